@@ -27,7 +27,10 @@ interface Session {
   unwatch(path: string, watch: Watch): void
 }
 
-/** If more events are waiting, they are replaced by one `none` event: the reader must reread. */
+/**
+ * The limit of buffered events. Beyond it, all buffered events are replaced by one event of type
+ * `none`, which tells the application to read the znodes again.
+ */
 const WAITING_MAX = 10_000
 
 export async function* streamEvents(

@@ -122,7 +122,7 @@ function writePath(writer: Writer, op: { readonly path: string }, chroot: Chroot
 
 function readData(reader: Reader): Results['getData'] {
   const { data, stat } = jute.GetDataResponse.read(reader)
-  // A copy: a view would keep the whole receive buffer alive for as long as the data.
+  // Copy the data, because a view would keep the whole receive buffer in memory.
   return { data: data === null ? null : Buffer.from(data), stat }
 }
 
@@ -290,7 +290,8 @@ const rows: { readonly [K in Kind]: Row<K> } = {
     write: (writer, op, chroot) => writePath(writer, { path: op.prefix }, chroot),
     read(reader, _op, chroot) {
       const found = jute.GetEphemeralsResponse.read(reader).ephemerals
-      // The server matches a string prefix, so `/app` also matches `/application`.
+      // The server only compares string prefixes, so for the chroot `/app` it also returns paths
+      // under `/application`. Drop the paths outside the chroot.
       return found.filter(path => chroot.covers(path)).map(path => chroot.toClient(path))
     },
   },

@@ -35,7 +35,10 @@ export function checkOptions<T extends object>(
   if (problem !== undefined) throw new RangeError(`${subject}: ${problem}`)
 }
 
-/** Lets several requests share one timeout. The result returns the options for the next request. */
+/**
+ * Lets several requests share one timeout. The returned function gives the options for the next
+ * request, with the time that remains.
+ */
 export function sharedDeadline(
   clock: Pick<Clock, 'now'>,
   { signal, timeoutMs }: CallOptions,

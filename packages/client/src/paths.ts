@@ -29,7 +29,7 @@ function isForbidden(unit: number): boolean {
 export class Chroot {
   readonly prefix: string
 
-  /** `prefix` is '' for none, else a valid path other than '/'. */
+  /** `prefix` is the chroot: a valid path other than '/', or '' if there is no chroot. */
   constructor(prefix: string) {
     this.prefix = prefix
   }

@@ -22,7 +22,7 @@ export function digestMd5Login(identity: DigestIdentity): BeginSaslLogin {
 }
 
 export interface KerberosLoginOptions {
-  /** The default is the ticket cache of the current user (`kinit`). */
+  /** The client's Kerberos credential. The default is the current user's ticket cache (`kinit`). */
   readonly credential?: InitiatorCredential
   /** The default is the system's GSSAPI library, which is loaded at the first login. */
   readonly gssapi?: Gssapi

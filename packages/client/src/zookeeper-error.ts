@@ -32,7 +32,7 @@ export interface ErrorContext {
   readonly server?: string | undefined
   /** Replaces the standard text for the error code. */
   readonly detail?: string | undefined
-  /** The request was sent, and no reply has come. */
+  /** True if the request was sent but no reply arrived. */
   readonly isUnanswered?: boolean
   readonly cause?: unknown
 }
@@ -67,7 +67,10 @@ export class AbortError extends ZooKeeperError {
   override readonly name = 'AbortError'
 }
 
-/** A failed multi: `codes` are 0 before the part that failed, -2 (`runtimeInconsistency`) after. */
+/**
+ * The error of a failed multi. `codes` has one entry per operation: 0 for those before the failed
+ * operation, its own error code, and -2 (`runtimeInconsistency`) for those after it.
+ */
 export class MultiError extends ZooKeeperError {
   override readonly name = 'MultiError'
   readonly codes: readonly number[]

@@ -205,7 +205,10 @@ export class ZooKeeper {
     return this.#core.stateReason
   }
 
-  /** True on a server without a quorum: reads may be stale, and writes fail with `notReadOnly`. */
+  /**
+   * True if the client is connected to a server without a quorum. Reads may then be stale, and
+   * writes fail with `notReadOnly`.
+   */
   get isReadOnly(): boolean {
     return this.#core.isReadOnly
   }
@@ -272,7 +275,10 @@ export class ZooKeeper {
     return this.#promise(reply => this.submit<K>(operation, reply), options)
   }
 
-  /** Creates a znode. A mode can replace the options: `create('/a', data, 'ephemeral')`. */
+  /**
+   * Creates a znode. A mode may be passed instead of the options: `create('/a', data,
+   * 'ephemeral')`.
+   */
   create(path: string, data: Data, options?: CreateArgument): Promise<string> {
     const call = creating(options)
     return this.#ask<'create'>({ kind: 'create', path, data, ...call }, call)
@@ -394,8 +400,9 @@ export class ZooKeeper {
   }
 
   /**
-   * Replaces the server list with that of a connect string. The session continues. The client moves
-   * if its server was removed, or possibly to spread the load onto added servers.
+   * Replaces the server list with the servers of a connect string, and keeps the session. The
+   * client switches servers if its current one was removed. It may also switch to an added server
+   * to spread the load.
    */
   updateServerList(servers: string): void {
     const { servers: list, chroot } = parseConnectString(servers)
@@ -427,9 +434,9 @@ export class ZooKeeper {
   }
 
   /**
-   * Ends the session and waits for the server's reply, at most `closeTimeoutMs`; never rejects.
-   * `closeAcknowledged` then tells whether the session is known to be gone. After `signal` or
-   * `timeoutMs`, the client stops trying and the servers let the session expire.
+   * Ends the session and waits at most `closeTimeoutMs` for the server's reply. Never rejects;
+   * `closeAcknowledged` tells whether a server confirmed the close. If `signal` aborts or
+   * `timeoutMs` passes first, the client stops trying and the session expires on the servers.
    */
   close(options?: CallOptions): Promise<void> {
     const closed = this.#promise<undefined>(reply =>

@@ -37,13 +37,16 @@ export const unreachable: NodeOutcome = {
 export const newer = (epoch: number): NodeOutcome =>
   refused(`IPC's epoch 1 is less than the last promised epoch ${epoch} ; journal id: j`)
 
-/** A script for an empty journal on which every call succeeds. */
+/** Answers calls like a JournalNode with an empty journal on which every call succeeds. */
 export function willing(node: number, { method }: NodeCall): NodeOutcome {
   if (method !== 'getJournalState') return ok()
   return ok({ lastPromisedEpoch: 0, httpPort: 8_480 + node })
 }
 
-/** A script for a journal whose newest segment starts at `txid` and has the given copies. */
+/**
+ * Returns a function that answers calls like JournalNodes whose newest segment starts at `txid`.
+ * `parts` has each node's answer to `prepareRecovery`.
+ */
 export function withSegment(
   txid: number,
   parts: readonly (PrepareRecoveryResponse | undefined)[],

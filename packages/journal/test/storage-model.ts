@@ -20,7 +20,10 @@ export interface Model {
   readonly accepted: ReadonlyMap<number, { readonly end: number; readonly epoch: number }>
   readonly open: number | undefined
   readonly fetched: { readonly txid: number; readonly end: number } | undefined
-  /** The state when the current upgrade began, and the state that a rollback restores. */
+  /**
+   * `begun` is the state at the start of the current upgrade. `previous` is the state that a
+   * rollback restores.
+   */
   readonly begun: Model | undefined
   readonly previous: Model | undefined
 }

@@ -58,9 +58,9 @@ export class CoreRunner<Input, Effect> {
   }
 
   /**
-   * Sets the timer for the core's deadline; `step` calls this automatically. A timer that is due
-   * earlier is kept and rechecks the deadline when it fires, which is cheaper than resetting it for
-   * every request.
+   * Sets the timer for the state machine's next deadline; `step` calls this automatically. If a
+   * timer is already set for an earlier time, it is kept and rechecks the deadline when it fires.
+   * That is cheaper than resetting the timer for every request.
    */
   arm(): void {
     const { core, clock } = this.#options

@@ -9,7 +9,10 @@ export interface Core<Input, Effect> {
   readonly wakeAt: number
 }
 
-/** Collects the effects of one input. All components of a core share one instance. */
+/**
+ * Collects the effects that a state machine (`Core`) emits while it handles one input. All
+ * components of the state machine share one instance.
+ */
 export class Effects<Effect> {
   #list: Effect[] = []
 

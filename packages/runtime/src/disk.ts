@@ -1,7 +1,10 @@
 /** File system access. Paths use `/` and may be relative. Methods reject with a `DiskError`. */
 export interface Disk {
   open(path: string, mode: OpenMode): Promise<DiskFile>
-  /** Atomic within a file system; durable after `syncDirectory` of the parent. Replaces `to`. */
+  /**
+   * Renames a file, replacing `to`. The rename is atomic within a file system, and durable after
+   * `syncDirectory` of the parent.
+   */
   rename(from: string, to: string): Promise<void>
   /** Creates a hard link. Fails with `EEXIST` if `to` exists. */
   link(from: string, to: string): Promise<void>

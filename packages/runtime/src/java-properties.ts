@@ -7,7 +7,7 @@
 export interface Property {
   readonly key: string
   readonly value: string
-  /** 1 for the first line of the file. */
+  /** The line number, starting at 1. */
   readonly line: number
 }
 

@@ -4,9 +4,14 @@ import type { TlsSource } from './tls.ts'
 export interface Network {
   /** Listens on `address`; port 0 picks a free port. Rejects with a `NetworkError`. */
   listen(address: Address, onConnection: (connection: Connection) => void): Promise<Listener>
-  /** Rejects with a `NetworkError`; `ETIMEDOUT` after `timeoutMs`. */
+  /**
+   * Opens a connection. Rejects with a `NetworkError`, whose code is `ETIMEDOUT` after `timeoutMs`.
+   */
   connect(address: Address, options: ConnectOptions): Promise<Connection>
-  /** Returns the IP addresses of a host, or the IP address given. Rejects with `ENOTFOUND`. */
+  /**
+   * Returns the IP addresses of a host name. An IP address is returned as it is. Rejects with
+   * `ENOTFOUND` if the name is unknown.
+   */
   resolve(host: string): Promise<readonly string[]>
   /** Looks up the host name of an IP address. Returns the address if it has no name. */
   reverse(ip: string): Promise<string>

@@ -81,8 +81,9 @@ export function readSetting<T>(row: Setting<T>, source: SettingSource): T {
 }
 
 /**
- * Reads all settings of a table. `tell` may collect the source's errors, in which case the default
- * is used; it must rethrow all other errors.
+ * Reads all settings of a table. `tell` is called with the error for each invalid value. If it
+ * returns instead of throwing, the default is used. It must rethrow errors that are not from
+ * `source`.
  */
 export function readSettings<Rows extends Settings>(
   rows: Rows,
@@ -111,7 +112,7 @@ function readOr<T>(
     else if (type.isLenient) source.warn?.(key, `${error.message}, so ${usual} is used`)
     else tell(source.problem(key, error.message))
   }
-  // If the row has no default, `T` includes undefined.
+  // The cast is safe, because `T` includes undefined for a setting without a default.
   return usual === undefined ? (undefined as T) : type.read(usual)
 }
 

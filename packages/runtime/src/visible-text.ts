@@ -6,7 +6,10 @@
 const STEERING =
   /\r(?!\n)|[^\P{Cc}\r\n\t]|[\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069\ufdd0-\ufdef]/gu
 
-/** Escapes unsafe characters. `own` overrides the replacement of characters that Baton inserted. */
+/**
+ * Escapes the characters that are unsafe to display. `own` maps characters that Baton itself
+ * inserted, such as the ESC of a color code, to the text to use instead of an escape.
+ */
 export function visibleText(text: string, own?: ReadonlyMap<string, string>): string {
   return text.replaceAll(STEERING, character => own?.get(character) ?? escaped(character))
 }

@@ -38,9 +38,9 @@ function kill(context, name, downMs) {
 }
 
 /**
- * Makes a single JournalNode answer a writer and then lose its disk while the writer is paused.
- * Much later, the call reaches just enough other nodes for a majority, and those nodes are
- * unavailable when the next writer starts.
+ * Injects a sequence of faults around a disk loss. One JournalNode answers a writer's call and then
+ * loses its disk while the writer is paused. Much later, the call reaches just enough other nodes
+ * to form a majority with that answer. Those nodes are unavailable when the next writer starts.
  */
 function loseAnswered(c) {
   const { world, random } = c

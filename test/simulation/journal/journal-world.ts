@@ -22,11 +22,20 @@ const IN_MEMORY = [
   ['dfs.ha.tail-edits.in-progress', 'true'],
   ['dfs.journalnode.edit-cache-size.bytes', String(64 * 1024)],
 ]
-/** Much shorter than the writers' timeout, so that restoring must be safe without this wait. */
+/**
+ * How long a JournalNode waits before it restores a lost disk. This is deliberately much shorter
+ * than the writers' timeout, to test that safety does not depend on the wait.
+ */
 const MAJORITY_WAIT_MS_MAX = TIMEOUT_MS / 10
-/** The maximum delays of a reader's links. A late answer can report a newer state than the rest. */
+/**
+ * The possible maximum delays of a reader's network links. Long delays test the case in which a
+ * late answer reports a newer state than the other answers.
+ */
 const READER_LINK_MS_MAX = [1, 60, 900]
-/** A segment takes seconds over the slowest link, and a reader may be a hundred segments behind. */
+/**
+ * How long the writers and readers may take to finish at the end of a run. A segment takes seconds
+ * over the slowest link, and a reader may be a hundred segments behind.
+ */
 const QUIET_MS_MAX = 600_000
 export const JOURNAL_ID = 'ns1'
 export const EDITS_DIRECTORY = '/data'
@@ -53,7 +62,7 @@ export class JournalWorldSim {
   #promises
   ends = []
   isLoadOver = false
-  /** Called before each turn of a simulated process. */
+  /** Called each time before a simulated process runs a callback. */
   onTurn = () => {}
   #turnOf
   #reigns = 0
@@ -88,7 +97,8 @@ export class JournalWorldSim {
         spy?.onJournalInput(core, input)
       },
       onJournalEffects: (core, effects) => {
-        // A host that has lost power sends no answers.
+        // Ignore the effects of a JournalNode whose host has lost power, because its answers are
+        // never sent.
         if (!this.host(this.turnOf).up) return
         this.#promises.onEffects(this.turnOf, core, effects)
         spy?.onJournalEffects(core, effects)
@@ -179,8 +189,8 @@ export class JournalWorldSim {
   }
 
   /**
-   * Replaces a JournalNode's disk with an empty one, but only if no other JournalNode is blank.
-   * Restoring is guaranteed to be safe only under that condition.
+   * Replaces a JournalNode's disk with an empty one, but only if all other JournalNodes still have
+   * their data. Restoring is guaranteed to be safe only under that condition.
    */
   wipe(name) {
     if (!this.areAllWhole) return false

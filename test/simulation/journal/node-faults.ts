@@ -14,7 +14,10 @@ import { FaultPoints, faultyNetwork, HOWS } from '../fault-points.ts'
  * | disk | crashAfter  | power fails when it is done, before the JournalNode knows it |
  */
 const DISK_HOWS = ['error', 'crashBefore', 'crashAfter']
-/** A rename or removal that fails with anything but EIO changes nothing, so the node continues. */
+/**
+ * Matches renames and removals. If one fails with an error other than EIO, nothing has changed on
+ * disk, so the JournalNode can continue.
+ */
 const CHANGES_NAME = /^(rename|remove) /
 const NODES = [0, 1, 2]
 
@@ -28,7 +31,7 @@ export class NodeFaults {
   #disks
   #diskFaults
   #isArmed = false
-  /** The host that will lose power before its next turn. */
+  /** The host that will lose power just before its process next runs. */
   #doomed
   diskHitCount = 0
 

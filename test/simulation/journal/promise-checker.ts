@@ -6,7 +6,8 @@
 export class PromiseChecker {
   #promised = new Map()
   /**
-   * The pending calls of each core by ticket. A restarted core numbers its tickets from the start.
+   * The pending calls by ticket (call id). They are kept per `Journal` instance, because a
+   * restarted JournalNode uses the same ticket numbers again.
    */
   #asked = new WeakMap()
   #fail

@@ -17,13 +17,18 @@ import { NodeFaults } from './node-faults.ts'
  * each of those two then exposes any bug that the third node would otherwise hide.
  */
 const FORMATS_MAX = 5
-/** A JournalNode retries a failed disk once a second. */
+/**
+ * The pause between attempts to format. It is longer than the one second after which a JournalNode
+ * retries a failed disk.
+ */
 const FORMAT_PAUSE_MS = 1_500
 const NEAR = { minMs: 0.2, maxMs: 0.4, loss: 0 }
 const FAR = { minMs: 4, maxMs: 5, loss: 0 }
 const DISK = { minMs: 0.01, maxMs: 0.02, syncMinMs: 0.1, syncMaxMs: 0.2 }
 const UP_MS_MAX = 2_000
-/** A blank JournalNode tries to restore itself every three seconds. */
+/**
+ * Enough time for a JournalNode that lost its disk to be restored. It tries every three seconds.
+ */
 const BACK_MS = 8_000
 /** Enough time for the slow JournalNode to receive everything that was sent. */
 const CATCH_UP_MS = 60
@@ -68,7 +73,8 @@ export class JournalStory {
     await sim.runFor(BACK_MS)
     await world.run('heir', async writer => {
       await writer.recover(1)
-      // A blank JournalNode is restored during the first segment and takes part in the second.
+      // Write two segments: a JournalNode that lost its disk is restored during the first and takes
+      // part in the second.
       for (const pauseMs of [BACK_MS, 2 * CATCH_UP_MS]) {
         await writer.begin()
         await writer.write(1)

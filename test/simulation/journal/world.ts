@@ -38,7 +38,10 @@ function sampleTailing(random) {
   }
 }
 
-/** A last writer must get an epoch, recover and write, and the next one read everything back. */
+/**
+ * Ends a run and checks that the journal still works: a new writer must obtain an epoch, recover
+ * and write, and another writer must then read all edits back.
+ */
 async function settle(world) {
   world.isLoadOver = true
   await world.quieten()

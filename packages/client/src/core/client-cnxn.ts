@@ -45,7 +45,7 @@ export interface ClientCnxnOptions extends ConversationOptions {
   readonly mayBeReadOnly: boolean
   /** After an expiry, opens a new session and restores all watches in it. */
   readonly renewSession: boolean
-  /** Each connection starts with a SASL login. */
+  /** True if each connection starts with a SASL login. */
   readonly logsIn: boolean
 }
 
@@ -88,7 +88,10 @@ export class ClientCnxn implements Core<Input, Effect> {
    * True if the current or next connection is only used to check whether the ensemble lost data.
    */
   #checksForDataLoss = false
-  /** The time since which servers have been closing connections without answering the handshake. */
+  /**
+   * The time since which servers have kept closing connections without answering the handshake. If
+   * this lasts for a session timeout, the client checks whether the ensemble has lost data.
+   */
   #refusedSince: number | undefined
   /** True if the session was abandoned because the ensemble lost data that the client had seen. */
   hasLostData = false
@@ -391,7 +394,8 @@ export class ClientCnxn implements Core<Input, Effect> {
     this.#liveAt = this.#now
     this.#state = 'connected'
     this.#liveness.begin(this.#negotiatedTimeoutMs, this.#now)
-    // A login does not keep the session alive.
+    // SASL requests do not renew the session, so the time until the next ping is counted from the
+    // handshake.
     this.#liveness.sent(this.#handshakeAt)
     if (!conversation.isReadOnly && this.#handshakeAt > conversation.lastAcknowledgedSendMs) {
       conversation.lastAcknowledgedSendMs = this.#handshakeAt
@@ -409,7 +413,10 @@ export class ClientCnxn implements Core<Input, Effect> {
     this.#drop(words, { isClosedByServer: true })
   }
 
-  /** True during a handshake that a server would refuse if it were behind this client's zxid. */
+  /**
+   * True while the client waits for a handshake reply and has already seen a zxid. If the server
+   * closes the connection now, the reason may be that the server is behind that zxid.
+   */
   get #isUnanswered(): boolean {
     return (
       this.#phase === 'handshake' && !this.#checksForDataLoss && this.conversation.lastZxidSeen > 0
@@ -508,7 +515,7 @@ export class ClientCnxn implements Core<Input, Effect> {
     this.#leaveIfQuiet()
   }
 
-  /** Performs a pending move to another server once no reply is outstanding. */
+  /** Switches to another server if a switch was requested and no reply is outstanding. */
   #leaveIfQuiet(): void {
     if (!this.#isLeaving || this.#closeReplies.length > 0) return
     if (this.#phase === 'live' && this.conversation.oldestSentAt !== undefined) return
@@ -560,7 +567,10 @@ export class ClientCnxn implements Core<Input, Effect> {
     return new ZooKeeperError(ErrorCode.sessionExpired, { operation, detail })
   }
 
-  /** If disconnected, keeps reconnecting until the close timeout: the session may hold a lock. */
+  /**
+   * Handles `close`. A disconnected client keeps reconnecting until the close timeout in order to
+   * send `closeSession`, because the session may hold a lock that others are waiting for.
+   */
   #onClose(reply: Reply<undefined>): void {
     if (this.#phase === 'ended') return this.#reply(reply, undefined)
     this.#closeReplies.push(reply)

@@ -33,7 +33,7 @@ export interface ConversationOptions {
   readonly responseBytesMax: number
 }
 
-/** The current connection, and the list that collects the effects. */
+/** Identifies the current connection, and collects the effects that the driver will carry out. */
 export interface Link {
   readonly generation: number
   readonly server: string
@@ -41,7 +41,10 @@ export interface Link {
   readonly now: number
 }
 
-/** The consequence of a frame for the connection or the session. Undefined means none. */
+/**
+ * Says whether a received frame breaks the connection or ends the session. Undefined means that
+ * both continue.
+ */
 export type Outcome =
   | { readonly kind: 'broken'; readonly reason: string }
   | { readonly kind: 'authFailed'; readonly reason: string }
@@ -69,16 +72,22 @@ export class Conversation {
   lastZxidSeen = 0
   /** True if the server has no quorum. Its replies then do not prove that the session is alive. */
   isReadOnly = false
-  /** The send time of the newest answered request. The server renewed the session after that. */
+  /**
+   * The time at which the newest answered request was sent. The server renewed the session at some
+   * later time, so the session timeout cannot have started earlier.
+   */
   lastAcknowledgedSendMs = Number.NEGATIVE_INFINITY
   readonly #options: ConversationOptions
   readonly #queue: RequestQueue
   readonly #pings = new Fifo<Ping>()
   readonly #auth: AuthEntry[]
   readonly #authSent = new Fifo<AuthEntry>()
-  /** The xid of a SASL or sync request that was sent before the connection became live. */
+  /** The xid of a SASL or `sync` request that is sent before ordinary requests are allowed. */
   #earlyXid: number | undefined
-  /** The largest outstanding request when a server closed the connection. It may be too large. */
+  /**
+   * The largest request that was unanswered when a server closed the connection. It may have
+   * exceeded the server's `jute.maxbuffer`, which the client tests on the next connection.
+   */
   #suspect: Packet | undefined
 
   constructor(options: ConversationOptions) {
@@ -182,7 +191,10 @@ export class Conversation {
     answer(reply as Reply<undefined>, givenUp(why, about), link)
   }
 
-  /** Removes one watch. If it was the last persistent one of its mode, also tells the server. */
+  /**
+   * Removes one watch function. If no other persistent watch of the same mode remains on the path,
+   * also sends `removeWatches` to the server.
+   */
   unwatch(path: string, watch: Watch, link: Link, live: boolean): void {
     const at = this.#options.chroot.toServer(path)
     for (const kind of this.watches.drop(at, watch)) {
@@ -347,7 +359,8 @@ export class Conversation {
     if (header.zxid > this.lastZxidSeen) this.lastZxidSeen = header.zxid
     if (packet.operation === 'closeSession') return { kind: 'sessionClosed' }
     if (packet.operation === 'setWatches') return rearmed(header.err)
-    // The server accepts this size, so the connection was closed for another reason.
+    // The server answered a test request as large as the suspected request. The previous connection
+    // was therefore not closed because of the size, so report a plain connection loss.
     if (packet.operation === 'lengthTest') return this.failSuspect(ErrorCode.connectionLoss, link)
     const { reply } = packet
     this.#afterReply(packet.operation, header.err, link, reply !== undefined)
@@ -367,9 +380,10 @@ export class Conversation {
     if (header.zxid > this.lastZxidSeen) this.lastZxidSeen = header.zxid
     const most = this.#options.responseBytesMax
     const detail = `the answer has ${bytes} bytes; the option responseBytesMax allows ${most}`
-    // The server has set the watch anyway, and it will fire if the data shrinks.
+    // The reply is too large to read, but the server has set the request's watch. Register the
+    // watch here too, so that the caller learns when the data changes.
     this.#afterReply(packet.operation, header.err, link, packet.reply !== undefined)
-    // The request may have been carried out.
+    // The server did answer, so the error must say that the request may have taken effect.
     failPacket(packet, ErrorCode.marshallingError, link, true, detail)
     return undefined
   }
@@ -412,10 +426,10 @@ export class Conversation {
   }
 
   /**
-   * Fails all requests that were sent but not answered; their outcome is unknown. A server silently
-   * closes the connection (`isClosedByServer`) if a request exceeds its `jute.maxbuffer`. The
-   * largest request is therefore held back until a test on the next connection shows whether its
-   * size was the cause.
+   * Fails all requests that were sent but not answered; their outcome is unknown. If the server
+   * closed the connection (`isClosedByServer`), a request may have exceeded its `jute.maxbuffer`.
+   * The error for the largest request is then delayed until a test request of the same size on the
+   * next connection shows whether the size was the cause.
    */
   failSent(code: number, link: Link, isClosedByServer = false): void {
     const sent = this.#queue.takeSent()
@@ -440,7 +454,8 @@ export class Conversation {
     const detail =
       `the request has ${bytes} bytes, and the server closes the connection at that size: its limit, ` +
       'jute.maxbuffer, is too low'
-    // Two outages in a row look the same, and the first server may have carried the request out.
+    // Two unrelated outages in a row would look like a size limit too. The first server may then
+    // have carried out the request, so the error still says that it may have taken effect.
     this.failSuspect(ErrorCode.marshallingError, link, detail)
   }
 
@@ -458,7 +473,10 @@ interface Answer {
 
 const NOTHING: Answer = { error: undefined, value: undefined }
 
-/** Smaller requests are never suspected of exceeding the server's limit. */
+/**
+ * When a server closes the connection, a request below this size is never suspected of having
+ * exceeded the server's `jute.maxbuffer`.
+ */
 const TOO_LONG_BYTES_MIN = 4096
 
 function findOversizedPacket(sent: readonly Packet[]): Packet | undefined {
@@ -489,7 +507,8 @@ function broken(words: string): Outcome {
 }
 
 /**
- * Drops the connection if restoring the watches failed, because events would be missed silently.
+ * Handles the reply to `setWatches`. An error drops the connection, because the client would
+ * otherwise miss watch events without noticing.
  */
 function rearmed(code: number): Outcome {
   if (code === ErrorCode.ok) return undefined

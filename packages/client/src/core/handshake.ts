@@ -6,7 +6,7 @@ import { ConnectRequest, ConnectResponse, frame, Reader, Writer } from '@baton/j
 import type { SessionCredentials } from './inputs-and-effects.ts'
 
 const NO_PASSWORD = new Uint8Array(16)
-/** ZooKeeper's session passwords have 16 bytes. One that exceeds this limit is rejected. */
+/** A longer session password from a server is rejected. ZooKeeper's passwords have 16 bytes. */
 const PASSWORD_BYTES_MAX = 1_024
 
 export interface HandshakeOptions {

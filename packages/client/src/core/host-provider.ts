@@ -62,7 +62,8 @@ export class HostProvider {
   }
 
   /**
-   * Records a failure. Returns the pause in ms if it completes a round of servers, else undefined.
+   * Records a failed connection attempt. Returns the pause in ms if every server has now failed
+   * once more, or undefined if the next server should be tried at once.
    */
   failed(): number | undefined {
     this.#failures++

@@ -36,7 +36,10 @@ export type GiveUp =
   | { readonly kind: 'timeout'; readonly timeoutMs: number }
   | { readonly kind: 'aborted'; readonly reason: unknown }
 
-/** `generation` names the connection attempt that an input belongs to; older ones are ignored. */
+/**
+ * An input of the session state machine. `generation` numbers the connection attempts, so that
+ * inputs from an earlier connection can be ignored.
+ */
 export type Input =
   | { readonly kind: 'start' }
   | { readonly kind: 'tick' }

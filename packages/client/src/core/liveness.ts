@@ -12,12 +12,19 @@
  */
 
 const PING_MS_MAX = 10_000
-/** The delay of the confirming tick: long enough for the event loop to read the sockets once. */
+/**
+ * When a deadline seems to have expired, it is checked again after this delay. That is long enough
+ * for the event loop to read any replies that are waiting in the sockets.
+ */
 export const CONFIRM_MS = 10
-/** A confirming tick that is later than this may itself have been delayed by a pause. */
+/**
+ * If the timer that rechecks an expired deadline fires later than this, the process may have been
+ * paused again, so the deadline is checked once more.
+ */
 const LATE_MS = 50
 /**
- * After this many late ticks the deadline expires anyway, so an overloaded client times out too.
+ * An expired deadline is rechecked at most this many times. Without a limit, an overloaded client
+ * whose timers are always late would never time out.
  */
 const CONFIRM_COUNT_MAX = 20
 

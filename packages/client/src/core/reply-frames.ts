@@ -4,7 +4,8 @@ const LENGTH_BYTES = 4
 /** The size of a `ReplyHeader`, which identifies the request that an oversized reply belongs to. */
 const HEADER_BYTES = 16
 /**
- * No real reply is this long. Text from a non-ZooKeeper server exceeds it when read as a length.
+ * A frame length of this size means that the peer is not a ZooKeeper server. No real reply is this
+ * long, but four bytes of text, such as `HTTP`, give such a number when read as a length.
  */
 const NONSENSE_BYTES = 0x2000_0000
 

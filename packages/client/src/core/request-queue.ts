@@ -66,7 +66,7 @@ export class RequestQueue {
     this.#sent.push(packet)
   }
 
-  /** Moves every waiting packet to the sent ones and returns them in order. */
+  /** Marks all unsent requests as sent and returns them in order. */
   sendWaiting(now: number): readonly Packet[] {
     const packets = this.takeWaiting()
     for (const packet of packets) this.sent(packet, now)

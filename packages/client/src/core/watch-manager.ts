@@ -105,7 +105,10 @@ export class WatchManager {
     if (path !== '/') collect(table.get('/'), told)
   }
 
-  /** Removes one watch. Returns the persistent modes that now have no watch left on the path. */
+  /**
+   * Removes one watch function from a path. Returns each mode (persistent or recursive) whose last
+   * watch on the path was removed, so that the caller can remove it on the server too.
+   */
   drop(path: string, watch: Watch): readonly ('persistent' | 'recursive')[] {
     const emptied: ('persistent' | 'recursive')[] = []
     for (const kind of watchKinds) {
@@ -135,7 +138,8 @@ export class WatchManager {
   }
 
   /**
-   * Builds the requests that restore all watches. Only a single huge path can exceed `bytesMax`.
+   * Builds the `setWatches` requests that restore all watches after a reconnect. Each request stays
+   * within `bytesMax`, unless a single path is longer than that.
    */
   rearm(relativeZxid: number, bytesMax = SET_WATCHES_BYTES_MAX): readonly RearmRequest[] {
     const second = this.#tables.persistent.size + this.#tables.recursive.size > 0

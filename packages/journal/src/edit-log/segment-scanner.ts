@@ -17,10 +17,13 @@ import {
   wrongChecksum,
 } from '../core/edit-log/edit-log-ops.ts'
 
-/** `OP_START_LOG_SEGMENT` has no body. */
+/** The size of `OP_START_LOG_SEGMENT`, which is the minimum because that op has no body. */
 const START_OP_BYTES = OP_BYTES_MIN
 const CHUNK_BYTES = 1024 * 1024
-/** A larger op is checksummed without being buffered, because its length may be corrupt. */
+/**
+ * An op above this size is checksummed piece by piece instead of being buffered, so that a corrupt
+ * length field cannot exhaust the memory.
+ */
 const HELD_OP_BYTES_MAX = 16 * 1024 * 1024
 const PADDING_WORD = 0xffff_ffff
 const CHECKSUM_BYTES = 4
@@ -36,7 +39,10 @@ export interface Scan {
   readonly isTailClean: boolean
   /** The reason why the scan stopped, such as "ends within an op". Undefined at a clean end. */
   readonly why: string | undefined
-  /** True if valid ops follow an invalid header or first op, so the file is corrupt, not new. */
+  /**
+   * True if the header or the first op is invalid but valid ops follow. The file is then corrupt,
+   * unlike a new segment whose first write was interrupted.
+   */
   readonly isHeadDamaged: boolean
 }
 
@@ -208,7 +214,10 @@ export class SegmentScanner {
     return false
   }
 
-  /** True if a valid second op follows. The first op was then complete once and is now corrupt. */
+  /**
+   * True if a valid second op follows the invalid first op. That shows that the first op was
+   * written completely and was corrupted later.
+   */
   #hasSecondOp(all: Uint8Array, at: number): boolean {
     const behind = readOp(all, at + START_OP_BYTES)
     return behind.kind === 'op' && behind.txid === this.#firstTxid + 1
@@ -239,9 +248,13 @@ export async function scanFile(
 
 const NOTHING = new Uint8Array(0)
 
-/** Checks four bytes at a time, because a segment often ends with a mebibyte of padding. */
+/**
+ * Returns true if all bytes are padding. It compares four bytes at a time for speed, because a
+ * segment often ends with a mebibyte of padding.
+ */
 function isPadding(bytes: Uint8Array): boolean {
-  // A Uint32Array must start at a multiple of four bytes, which a short piece may not contain.
+  // A Uint32Array must start at an offset that is a multiple of four. A very short array may not
+  // contain such an offset, so check it byte by byte.
   if (bytes.length < 8) return isFilled(bytes, OP_INVALID)
   const head = -bytes.byteOffset & 3
   const wordCount = (bytes.length - head) >>> 2

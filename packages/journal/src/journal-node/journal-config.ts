@@ -45,7 +45,11 @@ export interface JournalNodeConfig {
   readonly syncIntervalMs: number | undefined
   /** True if an unformatted journal is restored from the other JournalNodes. */
   readonly isRestored: boolean
-  /** How long a writer may still count an answer given before this JournalNode lost its disk. */
+  /**
+   * The longest time that a writer waits for a majority. After a disk loss, the restoration waits
+   * this long, because a writer may still count an answer that this JournalNode gave before the
+   * loss.
+   */
   readonly majorityWaitMsMax: number
   /** The bandwidth limit of each `/getJournal` response, or undefined if there is none. */
   readonly sentBytesPerSecMax: number | undefined

@@ -43,11 +43,14 @@ interface Waiting {
   reject(error: Error): void
 }
 
-/** Java's `WARN_SYNC_MILLIS_THRESHOLD`. */
+/** A sync that takes longer than this is logged (Java `WARN_SYNC_MILLIS_THRESHOLD`). */
 const SLOW_SYNC_MS = 1_000
 const REOPEN_INTERVAL_MS = 1_000
 const CHECK_INTERVAL_MS = 1_000
-/** Listing thousands of segments is slow, so only one in this many checks lists the directory. */
+/**
+ * Only one in this many periodic directory checks also looks for deleted segment files, because
+ * listing thousands of segments is slow.
+ */
 const CHECKS_PER_LISTING = 60
 
 export class JournalDriver {
@@ -63,7 +66,10 @@ export class JournalDriver {
   #isClosed = false
   #cancelCheck: (() => void) | undefined
   #checkCount = 0
-  /** The restorer updates this progress. All other code reads `restorationView`. */
+  /**
+   * The progress of restoring this journal after a disk loss. Only `journal-restorer.ts` and the
+   * syncer update it; use `restorationView` to read it.
+   */
   readonly restoration: RestorationProgress
 
   constructor(opened: OpenedJournal, parts: JournalParts) {
@@ -94,7 +100,10 @@ export class JournalDriver {
   get outOfUse(): string | undefined {
     return this.#opened.storage.hasFailed
   }
-  /** The time of the last load. An unformatted journal has been unformatted at least since then. */
+  /**
+   * The time at which the journal was last loaded from disk. If the journal is unformatted, it has
+   * been so at least since this time.
+   */
   get openedMs(): number {
     return this.#openedMs
   }
@@ -111,7 +120,10 @@ export class JournalDriver {
     return this.state.info !== undefined && view?.state !== 'restored' ? undefined : view
   }
 
-  /** Records why a blank journal is not restored yet, and the earliest time at which it can be. */
+  /**
+   * Records why an unformatted journal cannot be restored from the other JournalNodes yet, and the
+   * earliest time at which it can be.
+   */
   waits(why: string | undefined, dueMs?: number): void {
     if (why === undefined) this.restoration.waitsNoMore()
     else this.restoration.waits(why, dueMs)
@@ -137,7 +149,8 @@ export class JournalDriver {
   }
 
   /**
-   * Checks periodically that the directory still exists, which otherwise only a write would show.
+   * Schedules the periodic check that the journal's directory still exists. Without the check, a
+   * removed directory would be noticed only at the next write.
    */
   #scheduleCheck(): void {
     this.#cancelCheck = this.#parts.clock.after(CHECK_INTERVAL_MS, () => void this.#check())

@@ -69,7 +69,8 @@ export class JournalMetrics {
   #roll(window: Window, now: number): void {
     if (now < window.endsMs) return
     const lengthMs = window.seconds * 1_000
-    // Samples are discarded if a whole further window has passed since their window ended.
+    // The window that has just ended is reported only if it is recent. If another whole window has
+    // passed since its end, report empty counts instead.
     const isRecent = now < window.endsMs + lengthMs
     window.shown = isRecent ? window.counts : new Uint32Array(BUCKET_COUNT)
     window.counts = new Uint32Array(BUCKET_COUNT)

@@ -128,7 +128,8 @@ export class JournalNode {
     try {
       await this.#start()
     } catch (error) {
-      // Anything left open would keep the process from exiting or from starting again.
+      // The start failed, so close whatever it has opened. An open port or file would keep the
+      // process from exiting or from starting again.
       await this.#close()
       throw error
     }

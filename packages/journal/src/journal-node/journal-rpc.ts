@@ -35,7 +35,7 @@ interface CalledNode {
 interface OfJournal {
   readonly jid: JournalId
   readonly nameServiceId?: string | undefined
-  /** The spelling that the `doRollback` request uses. */
+  /** The nameservice id, as Hadoop spells the field in the `doRollback` request. */
   readonly nameserviceId?: string
 }
 interface OfWriter {
@@ -90,7 +90,10 @@ export function registerJournalProtocols(server: IpcServer, node: CalledNode): v
   })
 }
 
-/** Returns the journal, or throws if it is out of use, because its in-memory state may be wrong. */
+/**
+ * Returns the journal with this id. Throws if a disk error has taken the journal out of use,
+ * because its in-memory state may then be wrong.
+ */
 async function journalInUse(
   node: CalledNode,
   id: string,
@@ -145,7 +148,10 @@ function write<Request extends OfWriter, Response>(
   })
 }
 
-/** The casts are safe because the method name and the request come from the same handler above. */
+/**
+ * Passes an RPC call to the journal. The type casts are safe because each handler passes a method
+ * name together with that method's own request.
+ */
 function call<Response>(
   journal: JournalDriver,
   method: JournalCall['method'],

@@ -96,16 +96,18 @@ export class Journals {
     return undefined
   }
 
-  /** Compares the id too, because an invalid id could form the path of another journal. */
+  /**
+   * Returns the open journal `id` in the directory `parent`. The id is compared too, because an
+   * invalid id could form the path of another journal.
+   */
   #openedIn(parent: string, id: string): JournalDriver | undefined {
     const journal = this.#opened.get(`${parent}/${id}`)
     return journal?.id === id ? journal : undefined
   }
 
   /**
-   * Returns the journal with this id, opening it if needed. Rejects with a `JournalError`.
-   *
-   * Journals are tracked per directory, because the same id may be blank for one nameservice and
+   * Returns the journal with this id, opening it if needed. Rejects with a `JournalError`. Journals
+   * are tracked per directory, because the same id may be unformatted for one nameservice and
    * formatted for another. With `isRollback`, the current VERSION file need not be readable.
    */
   async journal(
@@ -147,7 +149,10 @@ export class Journals {
     return common
   }
 
-  /** Opens a journal. If `isFull`, only a journal whose directory exists is opened. */
+  /**
+   * Opens a journal. `isFull` means that the limit of unformatted journals is reached, so the
+   * journal is opened only if its directory already exists.
+   */
   async #open(
     id: string,
     parent: string,

@@ -26,8 +26,9 @@ export class JournalEpochs {
   }
 
   /**
-   * Returns an instance for a nameservice, or undefined if it uses no JournalNodes. Rejects with a
-   * `NetworkError` if a DNS name that stands for all of them cannot be resolved.
+   * Creates a `JournalEpochs` for a nameservice, or returns undefined if the nameservice uses no
+   * JournalNodes. Rejects with a `NetworkError` if the JournalNodes are configured as one DNS name
+   * and that name cannot be resolved.
    */
   static async open(
     conf: Configuration,

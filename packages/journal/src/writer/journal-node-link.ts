@@ -38,7 +38,8 @@ export class JournalNodeLink {
     try {
       const connection = await this.#connected(timeoutMs)
       isSent = true
-      // The core enforces the timeout, because it allows for pauses of this process.
+      // The RPC timeout is disabled here. `QuorumJournalManager` enforces its own, which is
+      // extended if this process was paused.
       const response = await connection.call(lookUpMethod(method), request, { rpcTimeoutMs: 0 })
       return { kind: 'ok', response }
     } catch (error) {

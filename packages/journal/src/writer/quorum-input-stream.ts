@@ -89,7 +89,7 @@ export class QuorumInputStream {
     this.#closing.abort('the reader was closed')
   }
 
-  /** See `QuorumJournal.readEdits`. */
+  /** Passes the edits from `sinceTxid` on to `handle`, and resolves with the last txid read. */
   async readEdits(sinceTxid: number, options: ReadOptions, handle: EditsHandler): Promise<number> {
     const reading: Reading = { nextTxid: sinceTxid, options, handle }
     if (!options.inProgressOk || !(await this.#readFromMemory(reading))) {
@@ -144,7 +144,10 @@ export class QuorumInputStream {
     throw new QuorumError('gap', `no JournalNode has txid ${missingTxid}`, words)
   }
 
-  /** Requests the manifests, twice if in-progress edits are read. See `edit-log-selection.ts`. */
+  /**
+   * Requests the JournalNodes' manifests. To read in-progress edits safely, it asks twice: the
+   * committed txid must come from an earlier query than the segments (see `edit-log-selection.ts`).
+   */
   async #manifests(
     sinceTxid: number,
     { inProgressOk, onlyDurable }: ReadOptions,

@@ -35,8 +35,8 @@ export interface QuorumJournalOptions {
   readonly logIn?: LogIn
   readonly timeouts?: Partial<QuorumTimeouts>
   /**
-   * The limit of unacknowledged edits, both for each JournalNode and for the majority
-   * (`dfs.qjournal.queued-edits.limit.mb`).
+   * The size limit of unacknowledged edits (`dfs.qjournal.queued-edits.limit.mb`). It applies to
+   * the queue of each JournalNode, and to the edits that no majority has acknowledged yet.
    */
   readonly queuedEditsBytesMax?: number
   /** The size limit of an op when reading (`dfs.namenode.max.op.size`). */
@@ -52,7 +52,10 @@ export interface QuorumJournalOptions {
   readonly onRollWanted?: (journalNode: string) => void
 }
 
-/** An input of the core without its ticket, which this class assigns. */
+/**
+ * An input of `QuorumJournalManager` without its `ticket`, the request id that `QuorumJournal`
+ * assigns.
+ */
 type Request<Input = QuorumInput> = Input extends { ticket: number } ? Omit<Input, 'ticket'> : never
 
 interface Waiter {

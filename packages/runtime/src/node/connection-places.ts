@@ -37,10 +37,12 @@ export class ConnectionPlaces {
     if (this.#silent.size + this.#answersDue.size <= this.#connectionsMax) return
     const [longest] = this.#silent
     if (longest === undefined) return
-    // The close event comes later, and the socket must not be chosen again before then.
+    // Remove the socket from the idle set now. Its close event comes later, and until then another
+    // new connection could pick the same socket to close.
     this.#silent.delete(longest)
     longest.destroy()
-    // The new socket is only chosen if all other connections are busy.
+    // If all other connections were busy, the new socket itself was closed. Count that as a refused
+    // connection.
     if (longest === socket) this.#refusals.add()
   }
 

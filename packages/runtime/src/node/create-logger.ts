@@ -21,8 +21,8 @@ export interface LoggerOptions {
 const STDERR = 2
 
 /**
- * A reader that stalls (a paused terminal, a full pipe) or a full disk must not stall failover:
- * lines are written in the background, and dropped once this many bytes wait.
+ * The size limit of log lines that wait to be written; further lines are dropped. Lines are written
+ * in the background, so that a paused terminal, a full pipe or a full disk cannot stall a failover.
  */
 const BACKLOG_BYTES_MAX = 4 * 1024 * 1024
 
@@ -44,7 +44,8 @@ export async function createLogger(options: LoggerOptions = {}): Promise<Logger>
 }
 
 /**
- * Lets ESC through for pino-pretty's colors. pino-pretty and JSON both sanitize ESC in messages.
+ * Exempts the ESC character from escaping, because pino-pretty uses it for colors. This is safe
+ * because pino-pretty and JSON encoding both sanitize any ESC within a message.
  */
 const COLOURS: ReadonlyMap<string, string> = new Map([['\x1b', '\x1b']])
 

@@ -21,7 +21,8 @@ export async function listenHttp(
 ): Promise<WebPort> {
   const onAccepted = (socket: Socket): void => void server.emit('connection', socket)
   const secure = tls === undefined ? undefined : behindTls(address, tls, { logger, onAccepted })
-  // Includes sockets that are still in the TLS handshake and unknown to the HTTP server.
+  // Track every socket here, because the HTTP server does not know about sockets that are still in
+  // the TLS handshake.
   const open = new Set<Socket>()
   const onConnection = (socket: Socket): void => {
     open.add(socket)
@@ -39,7 +40,8 @@ export async function listenHttp(
     },
     onConnection,
   })
-  // Node enforces its request timeouts only after this event.
+  // This server never calls `listen`, but Node enforces its request timeouts only after the
+  // `listening` event, so emit that event here.
   server.emit('listening')
   return {
     address: { host: address.host, port },

@@ -18,7 +18,10 @@ export interface HttpLimits {
   readonly connectionsMax?: number
   /** A connection is closed after this long without traffic. */
   readonly idleTimeoutMs?: number
-  /** The time limit for receiving a request. With 0, neither that nor the handler has a limit. */
+  /**
+   * The time limit for receiving a request. With 0, there is no such limit, and the handler may
+   * also take longer than the idle timeout.
+   */
   readonly requestTimeoutMs?: number
 }
 
@@ -46,7 +49,8 @@ export function nodeHttp(
       const asked = { method, header, remote, body, isSecured: tls !== undefined }
       const { socket } = request
       let isAnswering = false
-      // With this listener, Node no longer closes an idle connection by itself.
+      // Once a `timeout` listener is set, Node no longer closes an idle connection by itself. Close
+      // it here, unless the client is only waiting for a handler that has no time limit.
       response.on('timeout', () => {
         const waitsForHandler = requestTimeout === 0 && request.complete && !isAnswering
         if (!waitsForHandler) socket.destroy()
@@ -58,7 +62,8 @@ export function nodeHttp(
         .then(result => {
           isAnswering = true
           socket.setTimeout(idleTimeoutMs)
-          // Many clients read the answer only after they have sent everything, so discard the rest.
+          // Many clients read the response only after they have sent their whole request, so read
+          // and discard the rest of the request body.
           void body.return?.().then(() => request.resume())
           return send(response, result, request.method === 'HEAD')
         })

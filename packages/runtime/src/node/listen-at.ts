@@ -19,7 +19,10 @@ const EVERY_INTERFACE: ReadonlySet<string> = new Set(['0.0.0.0', '::'])
 const LOOPBACK = ['127.0.0.1', '::1']
 /** Error codes that mean that the machine lacks the address or its address family. */
 const ABSENT: ReadonlySet<string> = new Set(['EADDRNOTAVAIL', 'EAFNOSUPPORT'])
-/** A port that is free on one loopback address may be in use on the other, so retry. */
+/**
+ * The number of attempts to find a free port for `localhost`. A port that is free on one loopback
+ * address may be in use on the other.
+ */
 const FREE_PORT_TRIES = 10
 
 interface Options {
@@ -70,7 +73,10 @@ function acceptor(address: Address, { logger, onConnection }: Options): (socket:
   }
 }
 
-/** Returns the hosts to bind. Undefined makes Node bind `::`, or `0.0.0.0` without IPv6. */
+/**
+ * Returns the hosts to bind. An undefined entry makes Node bind `::`, or `0.0.0.0` on a machine
+ * without IPv6.
+ */
 async function resolveBindHosts(
   host: string,
   { resolve }: Options,

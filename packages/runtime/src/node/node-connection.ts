@@ -158,8 +158,8 @@ export class NodeConnection implements Connection {
     this.#pending = []
     this.#pendingBytes = 0
     this.#settle(cause)
-    // While a FIN is being sent, a reset fails and Node leaks the handle. The descriptor would stay
-    // open forever and keep the process from exiting.
+    // Do not reset a socket that is already sending its FIN. The reset would fail and Node would
+    // leak the descriptor, which would keep the process from exiting.
     if (this.#socket.writableEnded) this.#socket.destroy()
     else tcpSocketOf(this.#socket).resetAndDestroy()
   }
@@ -182,7 +182,10 @@ export class NodeConnection implements Connection {
     if (this.#close !== undefined) this.#deliver(cause)
   }
 
-  /** Calls `onClose` on the next tick, so that a handler that closes is not re-entered. */
+  /**
+   * Calls `onClose` on the next tick, so that it never runs inside the handler that closed the
+   * connection.
+   */
   #deliver(cause: CloseCause): void {
     this.#undelivered = undefined
     process.nextTick(() => this.#close?.(cause))

@@ -8,7 +8,10 @@ import type { DiskFile } from '../disk.ts'
 /** Larger reads check the file size first, so that a corrupt length cannot exhaust memory. */
 const READ_UNCHECKED_BYTES_MAX = 64 * 1024
 
-/** Undefined on systems without `O_DSYNC`, where a write and its sync remain two operations. */
+/**
+ * The open flags for writes that sync by themselves. Undefined on systems without `O_DSYNC`, where
+ * a write and its sync remain two operations.
+ */
 const DURABLE_FLAGS =
   constants.O_DSYNC === undefined ? undefined : constants.O_RDWR | constants.O_DSYNC
 
@@ -211,7 +214,10 @@ function settled(call: Promise<unknown>): Promise<unknown> {
   return call.catch(() => {})
 }
 
-/** Uses the callback API, which costs half as much as `FileHandle.write`. */
+/**
+ * Writes all bytes at an offset. It uses Node's callback API, which costs half as much as
+ * `FileHandle.write`.
+ */
 function writeAll({ fd }: FileHandle, at: number, bytes: Uint8Array): Promise<void> {
   return new Promise((resolve, reject) => {
     const writeFrom = (done: number): void => {

@@ -162,7 +162,10 @@ export class NodeDisk implements Disk {
 }
 
 const UNCHANGED = -1
-/** EINVAL: the container has no such user or group. */
+/**
+ * The errors of a `chown` that is not allowed. EINVAL occurs in a container that has no such user
+ * or group.
+ */
 const NOT_ALLOWED: ReadonlySet<string | undefined> = new Set(['EPERM', 'EINVAL'])
 
 async function chownIfAllowed(path: string, uid: number, gid: number): Promise<void> {

@@ -7,7 +7,8 @@ import { OutputCapture } from './output-capture.ts'
  */
 const OUTPUT_GRACE_MS = 200
 /**
- * A program can survive SIGKILL if it is stuck in the kernel (dead NFS) or runs as another user.
+ * How long to wait for a program to exit after SIGKILL. It can survive if it is stuck in the
+ * kernel, for example on a dead NFS mount, or if it runs as another user.
  */
 const KILL_GRACE_MS = 2_000
 const EXIT_NOT_EXECUTABLE = 126
@@ -121,8 +122,8 @@ function killGroup(pid: number): void {
   try {
     process.kill(-pid, 'SIGKILL')
   } catch (error) {
-    // ESRCH: the group has already exited. EPERM: the group runs as another user, and after the
-    // grace period the result reports that it survived.
+    // Ignore two errors. ESRCH means that the process group has already exited. EPERM means that it
+    // runs as another user; the result will then report that the program survived.
     const { code } = error as NodeJS.ErrnoException
     if (code !== 'ESRCH' && code !== 'EPERM') throw error
   }

@@ -104,7 +104,8 @@ export class TlsAcceptor {
       rejectUnauthorized: false, // Checked below, to give a readable reason.
       handshakeTimeout: HANDSHAKE_MS,
     })
-    // `createServer` has no option for an existing context or for partial chains.
+    // `createServer` cannot take an existing TLS context, and has no option to trust an
+    // intermediate certificate without its root. Set the context through Node's internal field.
     Object.assign(server, { _sharedCreds: getSecureContext(options) })
     server.on('secureConnection', socket => void this.#onSecured(socket, options))
     server.on('tlsClientError', (error, socket) => {
@@ -175,13 +176,16 @@ const FAULTS: Readonly<Record<string, string>> = {
 /** Describes a TLS error in plain words. Returns undefined for other errors. */
 export function describeTlsError(error: unknown): string | undefined {
   const { code = '', reason } = error as { readonly code?: string; readonly reason?: string }
-  // Node's reason lists the names in the certificate.
+  // Include Node's own `reason`, because it lists the host names in the certificate.
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID')
     return `its certificate is for another host: ${reason}`
   return FAULTS[code]
 }
 
-/** Describes a failed handshake. Only during the handshake does a reset count as a TLS failure. */
+/**
+ * Describes the error of a failed TLS handshake. Unlike `describeTlsError`, it treats a connection
+ * reset as a TLS failure.
+ */
 export function tlsFault(error: unknown): string {
   const { code, message } = error as { readonly code?: string; readonly message?: string }
   if (code === 'ECONNRESET') return 'it closed the connection during the TLS handshake'

@@ -10,7 +10,7 @@ EzNh0KD2+NhLzDhQdofucoo7QdFtxAIhAIbTPJmvYzfOseiyzOMSjNAzwTkLrjnn
 g3Oc7R5sAJz3
 -----END CERTIFICATE-----`
 
-/** For localhost and 127.0.0.1. */
+/** A key and a valid certificate for localhost and 127.0.0.1. */
 export const own = {
   key: `-----BEGIN PRIVATE KEY-----
 MIGHAgEAMBMGByqGSM49AgEGCCqGSM49AwEHBG0wawIBAQQgvlw1H2C/+wcc6qaF
@@ -30,7 +30,7 @@ HdqJ0Nl4lZ0ZdlS7zSwF
 -----END CERTIFICATE-----`,
 }
 
-/** For another host. */
+/** A key and a valid certificate for a host other than localhost. */
 export const other = {
   key: `-----BEGIN PRIVATE KEY-----
 MIGHAgEAMBMGByqGSM49AgEGCCqGSM49AwEHBG0wawIBAQQg6b+FEFkJPUOrHRxI
@@ -50,7 +50,7 @@ Rz7hEFPf6dEZDruMlSY=
 -----END CERTIFICATE-----`,
 }
 
-/** For localhost, until 2021. */
+/** A key and a certificate for localhost that expired in 2021. */
 export const expired = {
   key: `-----BEGIN PRIVATE KEY-----
 MIGHAgEAMBMGByqGSM49AgEGCCqGSM49AwEHBG0wawIBAQQgLyfGAd5FztaAsq6b
@@ -70,7 +70,7 @@ vbUCS/cATKWbMTmizCt7ws0nELLPRxG6cwIhAKZCpz3A3z+kmp+TGNJz7ZbmV9VG
 -----END CERTIFICATE-----`,
 }
 
-/** For localhost, but not signed by the test CA. */
+/** A key and a certificate for localhost that the test CA did not sign. */
 export const foreign = {
   key: `-----BEGIN PRIVATE KEY-----
 MIGHAgEAMBMGByqGSM49AgEGCCqGSM49AwEHBG0wawIBAQQgx2FZKkFhheCIQIx4

@@ -12,7 +12,10 @@ import CRC32 from 'crc-32'
 
 export const HEADER_BYTES = 8
 export const OP_BYTES_MIN = 17
-/** Java's length is an `int`. A JournalNode keeps ops of any size; readers have a limit. */
+/**
+ * The largest op that the format allows, because the length is a Java `int`. A JournalNode stores
+ * ops up to this size; only readers apply the lower `dfs.namenode.max.op.size`.
+ */
 const OP_BYTES_MAX = 2 ** 31 - 1
 export const OP_INVALID = 0xff
 /** The first layout version in which ops have a length field. Newer versions are lower. */
@@ -78,7 +81,10 @@ export function encodeHeader(layoutVersion: number): Uint8Array {
   return bytes
 }
 
-/** Returns the reason why a layout version is unsupported, as "has ...", or undefined. */
+/**
+ * Returns the reason why a layout version is unsupported, or undefined if it is supported. The text
+ * starts with "has", so that the caller can put a subject before it.
+ */
 export function layoutProblem(layoutVersion: number): string | undefined {
   if (layoutVersion <= OLDEST_LAYOUT) return undefined
   const wanted = `${OLDEST_LAYOUT} or a newer one (they count downwards) is expected`

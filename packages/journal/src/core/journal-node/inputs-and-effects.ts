@@ -23,7 +23,10 @@ import type { JournalErrorKind } from './journal-error.ts'
 /** The txid range of a segment file. */
 export interface Segment {
   readonly firstTxid: number
-  /** Undefined after a failed disk operation. The segment must then be scanned before use. */
+  /**
+   * The segment's last txid. It is undefined after a failed disk operation, and the file must then
+   * be scanned before the segment is used.
+   */
   readonly lastTxid: number | undefined
   readonly isInProgress: boolean
 }
@@ -58,9 +61,11 @@ export type JournalCall =
   | { readonly method: 'canRollBack'; readonly request: CanRollBackRequest }
   | { readonly method: 'doRollback'; readonly request: object }
   | { readonly method: 'discardSegments'; readonly request: DiscardSegmentsRequest }
-  /** From the syncer: adds a finalized segment that it has downloaded. */
+  /** An internal call that adds a finalized segment downloaded from another JournalNode. */
   | { readonly method: 'addFinalized'; readonly request: FinalizedSegment }
-  /** From the restorer: installs the journal that it has downloaded after a disk loss. */
+  /**
+   * An internal call that installs the journal copied from other JournalNodes after a disk loss.
+   */
   | { readonly method: 'restored'; readonly request: RestoredJournal }
 
 export interface FinalizedSegment {
@@ -74,7 +79,10 @@ export interface RestoredJournal {
   readonly promisedEpoch: number
   readonly writerEpoch: number
   readonly committedTxid: number
-  /** The segments in `edits.sync`. Each must exist and reach at least its last txid. */
+  /**
+   * The segments that were downloaded into `edits.sync`. The file of each must exist and contain
+   * the edits at least up to the last txid given here.
+   */
   readonly segments: readonly RestoredSegment[]
 }
 
@@ -90,7 +98,10 @@ export type StorageOperation =
   | { readonly kind: 'saveWriterEpoch'; readonly epoch: number }
   /** Creates and opens a segment file, replacing an existing one that has at most one txn. */
   | { readonly kind: 'createSegment'; readonly txid: number; readonly layoutVersion: number }
-  /** `isSynced` is false if the edits are already committed and this JournalNode is catching up. */
+  /**
+   * Appends edits to the open segment. `isSynced` is false if the edits are already committed, so
+   * that a JournalNode that is catching up need not sync them.
+   */
   | {
       readonly kind: 'append'
       readonly records: Uint8Array
@@ -122,7 +133,10 @@ export type StorageOperation =
   | { readonly kind: 'purge'; readonly minTxidToKeep: number }
   /** Removes the `previous` directory of an upgrade. A segment may be open meanwhile. */
   | { readonly kind: 'finalizeUpgrade' }
-  /** The following operations reload the directory and have the outcome `stored`. */
+  /**
+   * The operations from `format` to `rollback` change the whole directory and then reload it. Their
+   * outcome is `stored`, which carries the new state of the journal.
+   */
   | { readonly kind: 'format'; readonly info: StorageInfo; readonly isForced: boolean }
   | { readonly kind: 'restore'; readonly restored: RestoredJournal }
   | { readonly kind: 'discard'; readonly startTxid: number }
@@ -136,7 +150,10 @@ export type StorageOperation =
       readonly previous: StorageInfo
       readonly targetLayoutVersion: number
     }
-  /** Installs a segment that the syncer downloaded. The outcome `answer` says if it was needed. */
+  /**
+   * Installs a finalized segment that was downloaded from another JournalNode. The outcome is an
+   * `answer`, which is false if the segment was already present.
+   */
   | { readonly kind: 'addFinalized'; readonly startTxid: number; readonly endTxid: number }
 
 export type StorageOutcome =
@@ -157,7 +174,7 @@ export type StorageOutcome =
     }
 
 export type JournalInput =
-  /** `client` identifies the caller in messages. */
+  /** A call to the journal. `client` names the caller in log and error messages. */
   | {
       readonly kind: 'call'
       readonly ticket: number
@@ -165,11 +182,14 @@ export type JournalInput =
       readonly call: JournalCall
     }
   | { readonly kind: 'outcome'; readonly outcome: StorageOutcome }
-  /** The reason why the journal cannot be restored yet, or undefined if it is not waiting. */
+  /**
+   * Reports why an unformatted journal cannot be restored from the other JournalNodes yet. `why` is
+   * undefined if no restoration is waiting.
+   */
   | { readonly kind: 'waits'; readonly why: string | undefined }
   /**
-   * Another program deleted the files of these segments. They are compared by identity, so that a
-   * segment that was fetched again in the meantime stays.
+   * Reports that another program deleted the files of these segments. The `Segment` objects are
+   * compared by identity, so a segment that has since been downloaded again is not forgotten.
    */
   | { readonly kind: 'deleted'; readonly segments: ReadonlySet<Segment> }
 

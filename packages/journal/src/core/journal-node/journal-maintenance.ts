@@ -35,14 +35,20 @@ export const MAINTENANCE_CALLS: Calls<Exclude<JournalCall, WithEpoch>['method']>
 
   doRollback: () => [abandonCurrent, { kind: 'rollback' }],
 
-  /** The active NameNode calls this while it is writing, so the open segment stays open. */
+  /**
+   * Finalizes an upgrade. The active NameNode calls this while it is writing edits, so the current
+   * segment must stay open.
+   */
   doFinalize: () => [{ kind: 'finalizeUpgrade' }],
 
   canRollBack: (_, { storage: info, prevStorage: previous, targetLayoutVersion }) => [
     { kind: 'canRollBack', info, previous, targetLayoutVersion },
   ],
 
-  /** Accepts only committed segments, because one finalized copy alone may still be overruled. */
+  /**
+   * Adds a finalized segment that was downloaded from another JournalNode. Its txids must be known
+   * to be committed, because a recovery may still overrule a copy that only one node has finalized.
+   */
   addFinalized(j, { startTxId: startTxid, endTxId: endTxid }) {
     j.checkFormatted()
     if (endTxid > j.state.committedTxid) {

@@ -1,6 +1,6 @@
 /**
- * Applies the outcome of each storage operation to the journal's state. Only this file updates the
- * state's view of the disk, so the two agree between calls.
+ * Applies the outcome of each storage operation to the journal's in-memory state. No other file
+ * changes what that state says about the disk, so memory and disk agree between calls.
  */
 import { assert } from '@baton/runtime'
 import type { JournalContext } from './journal-context.ts'

@@ -41,7 +41,8 @@ export const RECOVERY_CALLS: Calls<'newEpoch' | 'prepareRecovery' | 'acceptRecov
         checkShortening(j, segment, stateToAccept)
         return [{ kind: 'fetchSegment', txid, endTxid, epoch, url }]
       },
-      // From here on the decision is durable. After a crash, the next start installs the segment.
+      // Once this step has saved the recovery decision, the recovery survives a crash: the
+      // JournalNode installs the downloaded segment when it starts again.
       { kind: 'saveAccepted', data: { segmentState: stateToAccept, acceptedInEpoch: epoch } },
       finishHalfDone,
     ]
@@ -79,8 +80,9 @@ function answerSegmentState(j: JournalContext, txid: number): Plan {
 }
 
 /**
- * Installs the downloaded segment of an accepted recovery. After a disk error this is retried
- * before every call, because installing it later would overwrite newer edits.
+ * Installs the downloaded segment of an accepted recovery, if one is pending. If a disk error
+ * prevents that, it is retried before every later call. No call may run first, because the
+ * installation would overwrite the edits that the call wrote.
  */
 export function finishHalfDone({ state: { halfDone } }: JournalContext): Plan {
   if (halfDone === undefined) return []

@@ -26,7 +26,8 @@ export const WRITING_CALLS: Calls<WritingMethod> = {
       scanIfNeeded(txid),
       () => checkReplaceable(j, txid),
       () => (j.state.writerEpoch === epoch ? [] : [{ kind: 'saveWriterEpoch', epoch }]),
-      // A writer that starts a segment here has finished any earlier recovery for this txid.
+      // The writer starts a segment at this txid, so any earlier recovery of that txid is over.
+      // Delete its stored decision.
       forgetAccepted(txid),
       { kind: 'createSegment', txid, layoutVersion },
     ]
@@ -57,7 +58,10 @@ function abandonMissedSegment(j: JournalContext, nextTxid: number): Plan {
   return abandonCurrent(j)
 }
 
-/** Allows replacing an existing segment only if it holds no more than its start op. */
+/**
+ * Throws if a segment at `txid` already exists and holds more than its `OP_START_LOG_SEGMENT`,
+ * because starting the segment again would discard those edits.
+ */
 function checkReplaceable(j: JournalContext, txid: number): void {
   const segment = segmentAt(j.state, txid)
   if (segment === undefined) return

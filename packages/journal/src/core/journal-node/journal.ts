@@ -103,7 +103,10 @@ export class Journal implements Core<JournalInput, JournalEffect> {
     return newer === undefined ? undefined : `a writer of epoch ${epochOf(newer.call)} came`
   }
 
-  /** True for a `newEpoch` from another namespace, which must not abort a download. */
+  /**
+   * True for a `newEpoch` call from a NameNode of another namespace. Such a call will be refused,
+   * so it must not abort the download of a running recovery.
+   */
   #isForeign({ method, request }: JournalCall): boolean {
     if (method !== 'newEpoch') return false
     const { namespceID, clusterID } = request.nsInfo.storageInfo
@@ -117,7 +120,8 @@ export class Journal implements Core<JournalInput, JournalEffect> {
       if (next === undefined) return
       const { ticket, call, client } = next
       this.#context.client = client
-      // Complete a half-done recovery before any other change to the journal.
+      // If a disk error kept an accepted recovery from installing its segment, install that segment
+      // before the call changes anything else.
       const steps = [finishHalfDone, (j: JournalContext) => planCall(j, call)]
       this.#running = { ticket, epoch: epochOf(call), steps, operation: undefined }
       this.#proceed(this.#running)

@@ -57,7 +57,10 @@ const TIMEOUTS: { readonly [M in NodeMethod]?: keyof QuorumTimeouts } = {
 
 /** The limit of concurrent quorum calls. */
 const ASKED_MAX = 100
-/** After this share of its timeout, a call is logged once a second (Java `QuorumCall`). */
+/**
+ * Once a quorum call has waited for this fraction of its timeout, a warning is logged every second
+ * (Java `QuorumCall`).
+ */
 const WARN_SHARE = 0.3
 const WARN_INTERVAL_MS = 1_000
 /** If a heartbeat takes longer than this, the connection is closed and opened again. */
@@ -107,7 +110,10 @@ export class AsyncLoggerSet implements ChannelRequests {
     return { jid: this.#jid, nameServiceId: this.options.nameServiceId }
   }
 
-  /** Assigns the next IPC serial number, so call it exactly once, when the request is sent. */
+  /**
+   * Builds the `RequestInfo` of a call to a JournalNode. This uses up an IPC serial number, so call
+   * it exactly once per request, at the time when the request is sent.
+   */
   reqInfo(node: number): RequestInfo {
     const { epoch, committedTxid } = this
     assert(epoch !== undefined, 'a writer has an epoch')
@@ -208,7 +214,7 @@ export class AsyncLoggerSet implements ChannelRequests {
     this.#decide(asked)
   }
 
-  /** Completes the calls that the latest answers have decided. */
+  /** Completes each pending quorum call for which enough JournalNodes have answered or failed. */
   proceed(): void {
     for (const asked of this.#asked) this.#decide(asked)
   }

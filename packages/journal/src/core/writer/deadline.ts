@@ -8,7 +8,8 @@ export interface Deadline {
 }
 
 /**
- * A deadline noticed later than this share of the timeout indicates a pause (Java `QuorumCall`).
+ * If an expired deadline is noticed late by more than this fraction of its timeout, this process is
+ * assumed to have been paused, and the timeout starts again (Java `QuorumCall`).
  */
 const ABSENCE_SHARE = 0.3
 

@@ -68,7 +68,10 @@ export type QuorumInput =
       readonly firstTxid: number
       readonly lastTxid: number
     }
-  /** Purging has no ticket, because its result is not awaited. */
+  /**
+   * Asks the JournalNodes to purge old segments. Nobody waits for the result, so this input has no
+   * `ticket` to identify a reply.
+   */
   | { readonly kind: 'purgeLogs'; readonly minTxidToKeep: number }
   | { readonly kind: 'everyNode'; readonly ticket: number; readonly call: EveryNodeCall }
   /** The result of the outstanding call to a JournalNode. */
@@ -84,6 +87,9 @@ export type QuorumEffect =
   | { readonly kind: 'failed'; readonly ticket: number; readonly error: QuorumError }
   /** The writer has stopped for good, and all further requests fail. */
   | { readonly kind: 'ended'; readonly error: QuorumError }
-  /** A JournalNode that missed edits is back and waits for the next segment. */
+  /**
+   * Asks for a log roll: a JournalNode that missed edits is reachable again, but can rejoin only
+   * when a new segment starts.
+   */
   | { readonly kind: 'rollWanted'; readonly node: number }
   | { readonly kind: 'log'; readonly level: 'info' | 'warn'; readonly message: string }

@@ -57,13 +57,16 @@ export interface ChannelRequests {
   readonly updateCommittedTxid: boolean
 }
 
-/** Java `HEARTBEAT_INTERVAL_MILLIS`. */
+/** The interval of heartbeats to an out-of-sync JournalNode (Java `HEARTBEAT_INTERVAL_MILLIS`). */
 const HEARTBEAT_INTERVAL_MS = 1_000
 /** The size limit of a batch, which keeps each call short. */
 const BATCH_BYTES_MAX = 1024 * 1024
 /** The minimum interval between two requests to roll the log for this JournalNode. */
 const ROLL_WAIT_MS = 5_000
-/** The maximum of that interval: the time between two regular rolls (`dfs.ha.log-roll.period`). */
+/**
+ * The interval between requests to roll the log grows up to this limit, which is the default time
+ * between two regular rolls (`dfs.ha.log-roll.period`).
+ */
 const ROLL_WAIT_MS_MAX = 120_000
 /** The limit of queued calls, not counting edits. At the limit, the whole queue is dropped. */
 const CALLS_MAX = 100
@@ -136,7 +139,10 @@ export class LoggerChannel {
     return true
   }
 
-  /** Queues a call. If it is refused, it counts as failed in its quorum call at once. */
+  /**
+   * Queues a call to the JournalNode. If the call cannot be queued, this JournalNode is counted as
+   * failed in the call's `QuorumCall` at once.
+   */
   addCall(work: Work): void {
     if (this.#callCount >= CALLS_MAX) {
       this.#dropEverything({

@@ -15,7 +15,7 @@ import { chooseSegment } from './segment-recovery-comparator.ts'
 
 type OnFailed = (error: QuorumError) => void
 
-/** The methods below are the steps of a recovery, in order. */
+/** One recovery by a new writer. The methods of this class are its steps, in order. */
 export class QuorumRecovery {
   readonly #q: AsyncLoggerSet
   readonly #onDone: () => void
@@ -121,8 +121,9 @@ export class QuorumRecovery {
   }
 
   /**
-   * Sends `acceptRecovery` with the first holder as the download source. If that fails, tries the
-   * next holder, which is safe because the chosen segment and the epoch stay the same.
+   * Sends `acceptRecovery`, naming the first of `holders` (the JournalNodes that have the chosen
+   * copy) as the download source. If that fails, tries the next one. Retrying is safe because the
+   * chosen segment and the epoch stay the same.
    */
   #offer(segment: SegmentState, holders: readonly number[], failure: QuorumError): void {
     const [holder, ...others] = holders

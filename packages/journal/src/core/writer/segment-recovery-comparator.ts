@@ -14,7 +14,10 @@ export interface Candidate {
 
 /** The chosen copy and its sources, or the reason why there is none. */
 export type RecoveryChoice =
-  /** No node of this majority has the segment, so it never reached a majority. */
+  /**
+   * None of the answering JournalNodes has the segment. They are a majority, so no edit in it was
+   * ever acknowledged, and there is nothing to recover.
+   */
   | { readonly kind: 'nothing' }
   /** `holders` are the JournalNodes that have exactly this copy. */
   | {

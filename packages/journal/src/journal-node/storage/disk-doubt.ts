@@ -11,7 +11,10 @@ export class DiskDoubt extends DiskError {
   }
 }
 
-/** Wraps a sync: every disk error becomes a `DiskDoubt`. */
+/**
+ * Awaits a sync. Any disk error is rethrown as a `DiskDoubt`, because it is then unknown what
+ * reached the disk.
+ */
 export async function orDoubt<T>(work: Promise<T>): Promise<T> {
   try {
     return await work
@@ -21,7 +24,10 @@ export async function orDoubt<T>(work: Promise<T>): Promise<T> {
   }
 }
 
-/** Wraps a rename or removal. Only EIO leaves the result unknown and becomes a `DiskDoubt`. */
+/**
+ * Awaits a rename or removal. EIO is rethrown as a `DiskDoubt`, because the operation may or may
+ * not have happened. Other errors mean that nothing changed, and are rethrown as they are.
+ */
 export async function orDoubtIo<T>(work: Promise<T>): Promise<T> {
   try {
     return await work

@@ -15,7 +15,10 @@ import type { JournalDirectory } from './journal-directory.ts'
 
 const MARKER_FILE = 'sync-failed'
 const COPY_BYTES = 1024 * 1024
-/** An epoch that no writer has. After a crash, the copy is removed like a partial download. */
+/**
+ * The copy of a segment is named like a recovery download, with this epoch that no writer has. If a
+ * crash leaves the copy behind, the next start therefore removes it.
+ */
 const NO_EPOCH = 0
 
 export class DoubtMarker {

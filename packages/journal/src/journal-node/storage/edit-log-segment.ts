@@ -11,7 +11,7 @@ import type { Disk, DiskFile } from '@baton/runtime'
 import { encodeHeader, OP_INVALID } from '../../core/edit-log/edit-log-ops.ts'
 import { describeDiskError, DiskDoubt } from './disk-doubt.ts'
 
-/** Java `MIN_PREALLOCATION_LENGTH`. */
+/** A segment file grows in steps of this size (Java `MIN_PREALLOCATION_LENGTH`). */
 export const GROWTH_BYTES = 1024 * 1024
 
 export interface SegmentOptions {
@@ -58,8 +58,9 @@ export class EditLogSegment {
   }
 
   /**
-   * Appends edits and undoes a failed write. Rejects with `DiskDoubt` if the undo fails or if the
-   * file was removed. The path is checked after the write, so acknowledged edits survive a restart.
+   * Appends edits, and undoes the write if it fails. Rejects with `DiskDoubt` if the undo fails or
+   * if the file was removed. Removal is checked after the write, because edits in a removed file
+   * would be lost at a restart and must not be acknowledged.
    */
   async append(records: Uint8Array, isSynced: boolean): Promise<void> {
     const at = this.#endBytes
@@ -123,7 +124,8 @@ export class EditLogSegment {
     const loss = this.#lossOfName()
     try {
       await this.#file.close()
-      // Opening a removed file would create a new one, which truncation would fill with zeros.
+      // Do not reopen a file that was removed: that would create a new, empty file, and the
+      // truncation below would fill it with zeros.
       if (loss !== undefined) throw loss
       await withFile(this.#disk, this.path, 'write', async file => {
         await file.truncate(this.#durableBytes)

@@ -11,7 +11,9 @@ export const COMMITTED_FILE = 'committed-txid'
 export const PAXOS_DIRECTORY = 'paxos'
 /** The old `current` directory during an upgrade. See `jn-upgrade.ts`. */
 export const PREVIOUS_TMP = 'previous.tmp'
-/** Where the syncer and the restorer put the segments they fetch. */
+/**
+ * The directory for segments that are downloaded from other JournalNodes, until they are installed.
+ */
 export const STAGING_DIRECTORY = 'edits.sync'
 
 /** The suffix of a segment that was moved aside because it held no txn. */
@@ -31,7 +33,7 @@ const TXID_DIGITS = 19
 export type EditsFile =
   | { readonly kind: 'finalized'; readonly firstTxid: number; readonly lastTxid: number }
   | { readonly kind: 'inProgress'; readonly firstTxid: number }
-  /** Downloaded for a recovery in `epoch`, but not installed yet. */
+  /** A segment that was downloaded for a recovery in `epoch` but is not installed yet. */
   | { readonly kind: 'fetched'; readonly firstTxid: number; readonly epoch: number }
   /** A download that is not complete yet. */
   | { readonly kind: 'part'; readonly firstTxid: number }
@@ -111,7 +113,10 @@ export function decodeCommitted(bytes: Uint8Array | undefined): number {
   return Number.isSafeInteger(txid) && txid >= 0 ? txid : INVALID_TXID
 }
 
-/** The largest length that fits in a one-byte varint. The message is never longer. */
+/**
+ * The size limit of an encoded recovery decision. Decisions are never longer, so their length
+ * prefix is always a one-byte varint.
+ */
 const PAXOS_BYTES_MAX = 127
 
 /** Encodes a length-prefixed protobuf message, followed by its `TextFormat` for human readers. */

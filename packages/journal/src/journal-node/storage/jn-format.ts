@@ -98,7 +98,10 @@ export async function openStaged(
   return file
 }
 
-/** Empties `current`. VERSION goes first, so a crash cannot leave a journal without its epochs. */
+/**
+ * Empties the `current` directory. VERSION is removed first, so that a crash cannot leave a journal
+ * that looks formatted but has lost its epoch files.
+ */
 async function emptyCurrent(directory: JournalDirectory): Promise<void> {
   const { disk, root, current, paxos } = directory
   if (await directory.removeIfThere(directory.path(VERSION_FILE)))

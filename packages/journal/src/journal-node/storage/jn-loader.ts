@@ -219,8 +219,9 @@ export class JournalLoader {
 
   /**
    * Reads the segments, newest first. A damaged in-progress segment may be moved aside if a later
-   * one exists, because a majority of other nodes then finalized it. A damaged finalized segment is
-   * an error, because this JournalNode may be part of its majority.
+   * segment exists, because a majority of other JournalNodes must then have finalized the damaged
+   * one. A damaged finalized segment is an error, because this copy may be one of the majority that
+   * keeps its edits safe.
    */
   async #readSegments(files: readonly SegmentFile[]): Promise<readonly Segment[]> {
     const newest = files.findLast(file => file.kind === 'finalized')

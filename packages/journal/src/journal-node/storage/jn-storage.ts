@@ -65,7 +65,10 @@ const WHOLE_DIRECTORY = new Set<StorageOperation['kind']>([
   ...(['preUpgrade', 'upgrade', 'finalizeUpgrade', 'rollback'] as const),
 ])
 
-/** Without its directory, the journal would append to deleted files and lose the edits. */
+/**
+ * The error text for a journal whose directory was removed. Such a journal must refuse calls,
+ * because it would append to deleted files and lose the edits.
+ */
 const GONE = 'out of use: its directory is gone; restart it'
 
 export class JNStorage {
@@ -145,7 +148,8 @@ export class JNStorage {
   /** Returns the finalized segments among `segments` whose files no longer exist. */
   async findDeleted(segments: readonly Segment[]): Promise<readonly Segment[]> {
     const names = new Set(await this.#directory.names(this.#directory.current))
-    // An upgrade or a format is replacing the whole directory.
+    // Without VERSION, an upgrade or a format is replacing the directory, so missing files do not
+    // mean that segments were deleted.
     if (!names.has(VERSION_FILE)) return []
     return segments.filter(
       ({ firstTxid, lastTxid = firstTxid, isInProgress }) =>
@@ -218,7 +222,8 @@ export class JNStorage {
     if (!(error instanceof DiskError)) throw error
     const isDoubt = error instanceof DiskDoubt
     const text = `${operation.kind} failed: ${describeDiskError(error)}`
-    // The core assumes that an abandoned segment has every appended edit, so it must be reloaded.
+    // These failures leave the in-memory state wrong, so the journal must be reloaded. For example,
+    // that state assumes that `abandonSegment` has synced every appended edit.
     const isLost = operation.kind === 'abandonSegment' || WHOLE_DIRECTORY.has(operation.kind)
     if (isDoubt || isLost) this.#fail(text)
     else this.#options.logger.warn({ directory: this.directory }, text)
@@ -384,7 +389,10 @@ export class JNStorage {
     return writing
   }
 
-  /** Finalizes a segment. As in Hadoop, one that its writer did not close keeps its padding. */
+  /**
+   * Finalizes a segment. As in Hadoop, the file keeps its padding if the segment was abandoned
+   * rather than closed by its writer.
+   */
   async #finalizeSegment(startTxid: number, endTxid: number): Promise<StorageOutcome> {
     assert(this.#writing?.firstTxid !== startTxid, 'a segment is closed before it is finalized')
     await this.#segments.settle(startTxid, endTxid)

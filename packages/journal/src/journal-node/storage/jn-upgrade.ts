@@ -89,7 +89,8 @@ export class JournalUpgrade {
   async preUpgrade(): Promise<void> {
     const { disk, root, current } = this.#directory
     const found = await this.#siblings()
-    // A NameNode that retries the upgrade starts it from the beginning.
+    // An earlier doPreUpgrade was never followed by doUpgrade. Undo it, because a NameNode that
+    // retries the upgrade starts from the beginning.
     if (found.previousTmp && !found.current) await this.#undo()
     else
       this.#checkState(!found.previousTmp, 'Previous.tmp directory must not exist for preupgrade.')
@@ -159,7 +160,8 @@ export class JournalUpgrade {
   }
 
   /**
-   * Compares the ids. A NameNode sends 0 or an empty string for an id that it does not know yet.
+   * Throws if the NameNode's namespace id or cluster id differs from the journal's. An id of 0 or
+   * an empty string is accepted, because a NameNode sends that for an id that it does not know yet.
    */
   #checkConsistent(mine: StorageInfo, theirs: StorageInfo): void {
     if (theirs.namespceID !== 0 && theirs.namespceID !== mine.namespceID) {
@@ -194,7 +196,10 @@ export class JournalUpgrade {
     await this.#remove(FINALIZED_TMP)
   }
 
-  /** Copies the promised epoch to another directory, unless that has a higher one. */
+  /**
+   * Copies the promised epoch from the directory `from` to `to`, unless `to` already has a higher
+   * one.
+   */
   async #keepPromise(from: string, to: string): Promise<void> {
     const promised = (await this.#directory.readEpoch(`${from}/${PROMISED_FILE}`)) ?? 0
     const known = (await this.#directory.readEpoch(`${to}/${PROMISED_FILE}`)) ?? 0

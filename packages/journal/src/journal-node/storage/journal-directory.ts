@@ -66,7 +66,8 @@ export class JournalDirectory {
   /** Replaces a file atomically and durably. A crash leaves either the old or the new content. */
   async replace(path: string, bytes: Uint8Array): Promise<void> {
     const aside = `${path}.tmp`
-    // A file whose sync failed must not be used again.
+    // Remove any temporary file of an earlier attempt. Its sync may have failed, and a second sync
+    // of the same file could then report success without writing the data.
     await this.removeIfThere(aside)
     await withFile(this.disk, aside, 'create', async file => {
       await file.write(0, bytes)
@@ -81,7 +82,7 @@ export class JournalDirectory {
     return orDoubt(this.disk.syncDirectory(path))
   }
 
-  /** Like `remove` and `removeIfThere`, this is not durable until `syncNames`. */
+  /** Renames a file. The change is not durable until `syncNames` is called for the directory. */
   rename(from: string, to: string): Promise<void> {
     return orDoubtIo(this.disk.rename(from, to))
   }

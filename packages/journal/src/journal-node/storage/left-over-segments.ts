@@ -8,7 +8,8 @@ import type { JournalDirectory } from './journal-directory.ts'
 import type { SegmentFiles } from './segment-files.ts'
 
 /**
- * Cleans up the directory. Rejects, keeping both copies, if a duplicate's finalized copy is bad.
+ * Cleans up the leftover segments in a journal's directory. If a segment has both an in-progress
+ * and a finalized copy and the finalized one is damaged, this rejects and keeps both.
  */
 export async function cleanUpLeftovers(
   directory: JournalDirectory,
@@ -21,8 +22,9 @@ export async function cleanUpLeftovers(
 }
 
 /**
- * Restores the newest segment if a Hadoop 3.x purge marked it stale. That happens right after a
- * restart, although its edits were acknowledged. It is not restored if a rollback discarded edits.
+ * Renames the newest segment back if it has the suffix `.stale`. A purge right after a restart
+ * makes Hadoop 3.x mark that segment as stale although its edits were acknowledged. The segment is
+ * not restored if a rollback discarded edits.
  */
 async function restoreStaleSegment(
   directory: JournalDirectory,
@@ -44,9 +46,9 @@ async function restoreStaleSegment(
 }
 
 /**
- * Moves an in-progress segment aside for good if a finalized one starts at the same txid, as
- * Hadoop's syncer leaves them. The finalized copy is verified first. It is authoritative because a
- * majority finalized it, and any extra edits in the other copy were never committed.
+ * Moves an in-progress segment aside permanently if a finalized segment starts at the same txid.
+ * Hadoop's `JournalNodeSyncer` leaves such pairs behind. The finalized copy is verified first. It
+ * wins because a majority finalized it, so any extra edits in the other copy were never committed.
  */
 async function setAsideUnfinished(
   directory: JournalDirectory,

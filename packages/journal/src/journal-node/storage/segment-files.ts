@@ -35,7 +35,10 @@ export class SegmentFiles {
    * that adds a file must call `added`.
    */
   #files: Map<number, SegmentFile> | undefined
-  /** Detects changes during a listing, whose result must then not be cached. */
+  /**
+   * Counts changes to the segment files. If the count changes while the directory is being listed,
+   * the listing may be outdated and is not cached.
+   */
   #changeCount = 0
 
   constructor(directory: JournalDirectory) {
@@ -95,7 +98,7 @@ export class SegmentFiles {
   async find(firstTxid: number): Promise<SegmentFile | undefined> {
     const known = this.#files?.get(firstTxid)
     if (known === undefined && this.#files !== undefined) return undefined
-    // An operator may have moved the file since it was listed.
+    // Check that the cached file still exists, because an operator may have moved it.
     if (
       known !== undefined &&
       (await this.#directory.exists(this.#directory.path(nameOf(known))))

@@ -97,7 +97,7 @@ export class SegmentRecovery {
     }
   }
 
-  /** If this fails, the next fetch or start removes the file. */
+  /** Removes a partial download. If that fails, the next download or restart removes the file. */
   async #discard(part: string): Promise<void> {
     try {
       await this.#directory.removeIfThere(part)

@@ -114,7 +114,8 @@ class Verifier {
     const { firstTxid } = said
     const isInProgress = said.kind === 'inProgress'
     const path = this.#directory.path(name)
-    // It may have been finalized, or purged, since the directory was listed.
+    // Skip a missing file: the running JournalNode may have finalized or purged the segment since
+    // the directory was listed.
     const file = await this.#directory.disk.open(path, 'read').catch(unlessMissing)
     if (file === undefined) return
     try {
@@ -149,7 +150,10 @@ class Verifier {
     }
   }
 
-  /** Checks that the segments reach the committed txid, which was read before them. */
+  /**
+   * Checks that the segments contain the edits up to the committed txid. That txid was read before
+   * the segments, so concurrent writes cannot cause a false alarm.
+   */
   #checkEnd(committedTxid: number): void {
     const lastTxid = this.#segments.reduce((last, one) => Math.max(last, one.lastTxid), 0)
     if (lastTxid >= committedTxid) return

@@ -36,7 +36,11 @@ export function lastTxidOf(told: readonly Witness[]): number {
   return Math.max(0, ...txids)
 }
 
-/** True if `neededCount` peers meet the conditions at the top of this file. */
+/**
+ * True if no writer can still count an answer that this JournalNode gave before it lost its disk.
+ * That requires `neededCount` peers that have started a new segment in the same epoch and have
+ * promised no newer epoch. The comment at the top of this file explains why.
+ */
 export function areAnswersOver(
   told: readonly Witness[],
   neededCount: number,

@@ -27,7 +27,10 @@ export interface SyncerOptions extends Quorum, Omit<PeerTools, 'signal'> {
   readonly config: Pick<JournalNodeConfig, 'isRestored' | 'majorityWaitMsMax'>
 }
 
-/** Restoring is retried more often than syncing, because the quorum lacks a member meanwhile. */
+/**
+ * The interval between attempts to restore a lost journal. It is shorter than the interval for
+ * fetching missed segments, because the quorum lacks a member until the journal is restored.
+ */
 const RESTORE_INTERVAL_MS = 3_000
 const RPC_TIMEOUT_MS = 10_000
 const STAYS_BLANK =

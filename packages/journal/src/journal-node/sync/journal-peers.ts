@@ -21,9 +21,10 @@ import type { JournalPeers } from './quorum-members.ts'
 const RPC_TIMEOUT_MS = 10_000
 const CONNECT_TIMEOUT_MS = 5_000
 /**
- * Matches the errors that mean a call is unavailable, so another one should be tried. Hadoop 2.10
- * lacks InterQJournalProtocol, and 3.0 to 3.4 lack one of its methods. With Kerberos, only
- * NameNodes may use QJournalProtocol, and only JournalNodes may use InterQJournalProtocol.
+ * Matches the exceptions with which a peer says that an RPC method is missing or forbidden, so that
+ * an alternative method should be tried. Hadoop 2.10 lacks InterQJournalProtocol, and 3.0 to 3.4
+ * lack one of its methods. With Kerberos, only NameNodes may use QJournalProtocol, and only
+ * JournalNodes may use InterQJournalProtocol.
  */
 const LACKS =
   /^org\.apache\.hadoop\.(?:ipc\.RpcNoSuch(?:Method|Protocol)|security\.authorize\.Authorization)Exception$/
@@ -99,9 +100,10 @@ export async function askPeer(
 /**
  * Lists all segments of a peer. Hadoop's JournalNode fails with "Invalid log manifest" if an old
  * writer left an in-progress segment behind. The request is then repeated from the next segment,
- * whose txid is in the error; a majority has finalized the skipped one. If the leftover overlaps
- * that txid, the call fails until the next roll. Finalized segments are listed last, so that none
- * is missed if it is finalized in between.
+ * whose txid is in the error message. Skipping the leftover is safe, because a majority has
+ * finalized that segment. If the leftover extends past that txid, the call fails until the log is
+ * rolled. Finalized segments are requested last, so that a segment that is finalized between two
+ * requests is not missed.
  */
 export async function wholeManifest(
   ask: (
@@ -126,13 +128,22 @@ export async function wholeManifest(
 }
 
 const LEFT_OVERS = {
-  /** A leftover is listed after a later segment. Captures the first txid of that segment. */
+  /**
+   * Matches Hadoop's error for a leftover in-progress segment that overlaps a later segment.
+   * Captures the first txid of the later segment.
+   */
   alone: /Invalid log manifest \(log \[\d+-\S* \(in-progress\)\] overlaps \[(\d+)/,
-  /** A leftover is listed beside its finalized copy. Captures the last txid of that copy. */
+  /**
+   * Matches Hadoop's error for a leftover in-progress segment that overlaps its own finalized copy.
+   * Captures the last txid of the finalized copy.
+   */
   oneOfSeveral: /Invalid log manifest \(log \[\d+,(\d+)\] overlaps \[\d+-\S* \(in-progress\)\]/,
 }
 
-/** Parses the error and returns a txid from which the manifest omits the leftover segment. */
+/**
+ * Parses Hadoop's "Invalid log manifest" error. Returns the txid from which to ask again in order
+ * to skip the leftover in-progress segment, or undefined for any other error.
+ */
 function behindLeftOver(error: unknown): number | undefined {
   if (!(error instanceof RemoteException)) return undefined
   const beginTxid = LEFT_OVERS.alone.exec(error.message)?.[1]
@@ -186,8 +197,9 @@ function urlOf({ host }: Address, { httpPort: port, fromURL = '' }: HttpEndpoint
 }
 
 /**
- * Reads a peer's storage info. Hadoop before 3.5 lacks the call (HDFS-16690), so the ids are taken
- * from its error for a wrong namespace, which omits the layout version.
+ * Reads a peer's storage info. Hadoop before 3.5 has no call for that (HDFS-16690). For those
+ * versions, a request with a wrong namespace is sent on purpose, and the ids are parsed from the
+ * error message. That message does not include the layout version.
  */
 async function fetchStorageInfo(
   tools: PeerTools,
@@ -235,8 +247,9 @@ async function fetchCreationTime(
 }
 
 /**
- * Reads the layout version from the header of the newest segment, because a NameNode refuses to
- * roll back over a VERSION with a newer layout than its own. Without segments, any will do.
+ * Reads a peer's layout version from the header of its newest segment. The restored VERSION file
+ * needs the real value, because a NameNode refuses a rollback if that file has a newer layout than
+ * its own. If the peer has no segments, any layout version will do.
  */
 async function fetchLayoutVersion(
   tools: PeerTools,
@@ -250,7 +263,8 @@ async function fetchLayoutVersion(
       const head = await fetchFirstBytes(tools, segment)
       return new DataView(head.buffer, head.byteOffset, head.length).getInt32(0)
     } catch (error) {
-      // Hadoop refuses to serve a segment that it has twice, and a segment may have been purged.
+      // Try another segment if this one was purged (404), or if Hadoop refuses to serve it because
+      // two of its files start at the same txid (500).
       const isRefused = error instanceof FetchError && [404, 500].includes(error.status ?? 0)
       if (!isRefused) throw error
     }

@@ -47,7 +47,11 @@ export type Restoration =
   | { readonly kind: 'fresh' }
   | { readonly kind: 'waiting'; readonly why: string; readonly dueMs?: number }
 
-/** The peers' last txid when a majority first answered after this journal was found unformatted. */
+/**
+ * The highest txid of the other JournalNodes, recorded the first time that a majority answered
+ * after this journal was found unformatted. The restoration waits for a segment that starts after
+ * it.
+ */
 export interface FirstSample {
   /** The time at which the journal was found unformatted. */
   readonly openedMs: number
@@ -202,8 +206,8 @@ function withoutOverlaps(segments: readonly WantedSegment[]): readonly WantedSeg
 }
 
 /**
- * Downloads a segment from the first peer that serves it. Hadoop's JournalNode refuses if it also
- * has an in-progress leftover with the same first txid.
+ * Downloads a segment from the first peer that serves it. Several peers may have to be tried,
+ * because Hadoop's JournalNode refuses to serve a segment of which it also has an in-progress copy.
  */
 async function fetch(
   tools: RestoreTools,

@@ -74,7 +74,10 @@ export class RestorationProgress {
     this.#dueMs = dueMs
   }
 
-  /** Clears the waiting state, because no other JournalNode has this journal either. */
+  /**
+   * Clears the waiting state. Called when there is nothing to restore, because the other
+   * JournalNodes do not have this journal either.
+   */
   waitsNoMore(): void {
     if (this.#state === 'waiting') this.#begunMs = undefined
   }

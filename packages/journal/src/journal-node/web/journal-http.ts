@@ -152,7 +152,8 @@ async function segmentAnswer(
 
 /**
  * Returns an error message if the caller's storage info (`lv:nsid:ctime:clusterid`) belongs to
- * another namespace or cluster. As in Hadoop, the other fields are ignored, and it may be absent.
+ * another namespace or cluster. As in Hadoop, the layout version and creation time are not
+ * compared, and a request without storage info is accepted.
  */
 function foreignStorage({ state }: JournalDriver, theirs: string | null): string | undefined {
   if (theirs === null) return undefined

@@ -30,7 +30,10 @@ export function journalSamples(node: JournalNodeView): string {
   return prometheusText([...metrics.values()])
 }
 
-/** Returns undefined for a bean without tags, which appears only in `/jmx`. */
+/**
+ * Returns the prefix of a bean's Prometheus metric names. Returns undefined for a bean without
+ * tags, which appears only in `/jmx`.
+ */
 function metricPrefixOf(bean: Bean): string | undefined {
   if (!(`${TAG}Context` in bean)) return undefined
   const type = String(bean['modelerType'])
