@@ -10,12 +10,12 @@ import { Chroot, pathProblem } from './paths.ts'
 import { RequestQueue } from './core/request-queue.ts'
 
 describe('a path', () => {
-  test('is valid if a ZooKeeper server would accept it', () => {
+  test('the client accepts a path that a ZooKeeper server would accept', () => {
     const fine = ['/', '/a', '/a/b', '/...', '/.x', '/a b', '/\u00e4\ud7ff\uffef', '/a.b/c-']
     for (const path of fine) expect([path, pathProblem(path)]).toEqual([path, undefined])
   })
 
-  test('that is invalid is rejected with the reason', () => {
+  test('an invalid path is rejected with the reason', () => {
     const wrong: readonly (readonly [string, string])[] = [
       ['', 'is empty'],
       ['a', 'does not begin with /'],
@@ -31,7 +31,7 @@ describe('a path', () => {
     for (const [path, reason] of wrong) expect(pathProblem(path)).toBe(reason)
   })
 
-  test('is unchanged after adding and removing a chroot', () => {
+  test('a path is unchanged after adding and removing a chroot', () => {
     const segments = fc.array(fc.stringMatching(/^[a-z]{1,3}$/), { maxLength: 4 })
     fc.assert(
       fc.property(segments, names => {
@@ -47,7 +47,7 @@ describe('a path', () => {
 })
 
 describe('a connect string', () => {
-  test('names servers and a chroot', () => {
+  test('a connect string is parsed into its servers and its chroot', () => {
     expect(parseConnectString('a:1, b ,[::1]:3/x/y')).toEqual({
       servers: [
         { host: 'a', port: 1 },
@@ -59,7 +59,7 @@ describe('a connect string', () => {
     expect(parseConnectString('a:1/').chroot).toBe('')
   })
 
-  test('that is invalid is rejected with the faulty part named', () => {
+  test('an invalid connect string is rejected with an error that names the faulty part', () => {
     for (const [text, words] of [
       ['', 'names no server'],
       [',', 'names no server'],
@@ -75,7 +75,7 @@ describe('a connect string', () => {
 describe('the order of servers', () => {
   const servers = ['a', 'b', 'c', 'd'].map(host => ({ host, port: 1 }))
 
-  test('is random and includes each server once', () => {
+  test('the client tries the servers in random order, each of them once per round', () => {
     const orders = new Set<string>()
     for (let seed = 0; seed < 40; seed++) {
       let state = seed
@@ -88,14 +88,14 @@ describe('the order of servers', () => {
     expect(orders.size).toBeGreaterThan(5)
   })
 
-  test('the pause between rounds is between half and all of the backoff', () => {
+  test('after all servers have failed, the random pause is between 50% and 100% of the backoff', () => {
     const pause = (share: (below: number) => number): number | undefined =>
       new HostProvider(servers.slice(0, 1), { int: share, bytes: () => new Uint8Array() }).failed()
     expect([pause(() => 0), pause(below => below - 1)]).toEqual([50, 100])
   })
 })
 
-test('request ids stay positive and start again after the largest', () => {
+test('xids stay positive and wrap around after the largest value', () => {
   const queue = new RequestQueue(1, 1, 0x7ffffffe)
   expect([queue.nextXid(), queue.nextXid()]).toEqual([0x7fffffff, 1])
 })

@@ -97,7 +97,7 @@ function start(states: SessionState[] = []): { runtime: HandRuntime; zk: ZooKeep
   return { runtime, zk: new ZooKeeper({ runtime, ...options }) }
 }
 
-test('destroys a connection that is established after its attempt timed out', async () => {
+test('the client destroys a connection that is established after its attempt timed out', async () => {
   const { runtime, zk } = start()
   runtime.ring(6_000)
   runtime.ring(6_010)
@@ -135,7 +135,7 @@ test('a callback never runs inside the call that submitted its request', async (
   expect(calls).toEqual(['badArguments'])
 })
 
-test('flushes a connection that is left normally and destroys a broken one', async () => {
+test('the client closes the connection gracefully on detach, and destroys it after malformed data', async () => {
   for (const [leave, ended] of [
     [(zk: ZooKeeper) => void zk.detach(), 'closed'],
     [(_zk: ZooKeeper, link: HandConnection) => link.onData(Buffer.alloc(4, 0xff)), 'destroyed'],
@@ -166,7 +166,7 @@ test('the log distinguishes a detached session from a closed one', async () => {
   expect(never.runtime.logged).toEqual(['session closed'])
 })
 
-test('requests share one timer', async () => {
+test('a hundred pending requests use only one timer, and detach cancels it', async () => {
   const { runtime, zk } = start()
   const link = runtime.attempts[0]?.accept()
   await turn()
@@ -177,7 +177,7 @@ test('requests share one timer', async () => {
   expect(runtime.timers.length).toBe(0)
 })
 
-test('rejects an invalid option in the constructor', () => {
+test('the constructor rejects a session timeout of 0 and an empty connect string', () => {
   const runtime = new HandRuntime()
   const make = (sessionTimeoutMs: number, connectString = 'a:1') => {
     return () => new ZooKeeper({ runtime, connectString, sessionTimeoutMs })

@@ -18,13 +18,13 @@ function fakeClient(configs) {
 
 const FIRST = 'server.1=zk1:2888:3888:participant;0.0.0.0:2181\nversion='
 
-test('the version of a new ensemble does not count as a change', () => {
+test('trackEnsemble keeps the server list if the ensemble still has its initial config version', () => {
   const client = fakeClient([`${FIRST}100000000`])
   trackEnsemble(client, { connectString: 'zk.example:2181' })
   expect(client.updates).toEqual([])
 })
 
-test('follows a reconfiguration but ignores the initial static configuration', () => {
+test('trackEnsemble updates the server list after each reconfig, but not for the static configuration', () => {
   const second = 'server.4=[::1]:2888:3888:participant;[::1]:2182'
   const client = fakeClient([`${FIRST}0`, `${second}\n${FIRST}500000007`, `${FIRST}600000001`])
   const stop = trackEnsemble(client, { connectString: 'zk.example:2181' })

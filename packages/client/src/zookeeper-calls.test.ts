@@ -69,7 +69,7 @@ test('an error shows whether the request was refused, unanswered or never sent',
   })
 })
 
-test('renews an expired session with its watches and fails the calls of the old one', async () => {
+test('with renewSession, an expired session is replaced, its watches are restored and its calls fail', async () => {
   const server = new FakeServer()
   const states = []
   const options = { renewSession: true, onState: state => states.push(state) }
@@ -101,7 +101,7 @@ test('renews an expired session with its watches and fails the calls of the old 
   )
 })
 
-test('unwatch removes one watch, and tells the server when the last persistent one goes', async () => {
+test('unwatch removes one watch, and sends removeWatches when no persistent watch is left', async () => {
   const server = new FakeServer()
   await run(server, async zk => {
     server.onRequest = ({ xid, link, type }) => {

@@ -45,7 +45,7 @@ async function stage(timeoutMs = 6_000): Promise<Stage> {
   return { server, zk, states, reached }
 }
 
-test('a thousand requests in one turn come back in order', async () => {
+test('a thousand requests made in one event loop turn are answered in order', async () => {
   const { server, zk } = await stage()
   server.onRequest = ({ xid, link }) => {
     const body = [GetDataResponse, { data: Buffer.from(`${xid}`), stat: STAT }] as const
@@ -56,7 +56,7 @@ test('a thousand requests in one turn come back in order', async () => {
   expect(found).toEqual(asked.map((_, i) => `${i + 1}`))
 })
 
-test('resumes the same session after the connection breaks', async () => {
+test('the client resumes the same session after the connection breaks', async () => {
   const { server, zk, states, reached } = await stage()
   await reached('connected')
   const id = zk.session?.id

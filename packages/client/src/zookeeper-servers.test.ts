@@ -32,7 +32,7 @@ async function run(count, program, options = {}, seed = 1) {
   await sim.runUntil(() => isDone, { limitMs: 300_000 })
 }
 
-test('moves to a new server list without losing a reply', () =>
+test('after updateServerList, the client moves to a new server without losing a reply', () =>
   run(3, async ({ zk, servers, until }) => {
     const id = zk.session.id
     const asked = Array.from({ length: 20 }, () => zk.delete('/a'))
@@ -43,7 +43,7 @@ test('moves to a new server list without losing a reply', () =>
     expect(() => zk.updateServerList('zk1/app')).toThrow('must not change the chroot ""')
   }))
 
-test('a share of the clients moves to added servers', async () => {
+test('when updateServerList adds servers, some but not all clients move to them', async () => {
   let movedCount = 0
   const program = async ({ zk, until }) => {
     zk.updateServerList('zk1,zk2,zk3,zk4')
@@ -55,7 +55,7 @@ test('a share of the clients moves to added servers', async () => {
   expect(movedCount).toBeLessThan(40)
 })
 
-test('uses a read-only server, if allowed, until a server with a quorum is available', () =>
+test('the client uses a read-only server, if allowed, until a server with a quorum is available', () =>
   run(
     2,
     async ({ zk, servers, until }) => {
@@ -74,7 +74,7 @@ test('uses a read-only server, if allowed, until a server with a quorum is avail
     { readOnly: true },
   ))
 
-test('resolves the host name again for each connection', () =>
+test('the client resolves the host name again for each connection', () =>
   run(2, async ({ zk, servers, until, sim }) => {
     sim.network.alias('moving', 'zk1')
     zk.updateServerList('moving')
@@ -109,7 +109,7 @@ test('events() streams changes and sends a none event when changes may have been
     await expect(next).rejects.toMatchObject({ name: 'AbortError', code: ErrorCode.requestTimeout })
   }))
 
-test('timeoutMs of events limits the wait for the first event, not the stream', () =>
+test('the timeoutMs option of events() limits only the wait for the first event', () =>
   run(1, async ({ zk, servers: [server] }) => {
     const events = zk.events('/a', { timeoutMs: 100 })
     expect((await events.next()).value.type).toBe(EventType.none)

@@ -162,7 +162,7 @@ test('a session that expired during an outage is reported as expired and not rep
   expect(stage.server.log).toHaveLength(2)
 })
 
-test('leaves a silent server after two thirds of the session timeout', async () => {
+test('the client leaves a silent server after two thirds of the session timeout', async () => {
   const stage = new Stage(2)
   for (const server of stage.servers) server.answersPings = false
   stage.run(async () => {})
@@ -172,7 +172,7 @@ test('leaves a silent server after two thirds of the session timeout', async () 
   expect(stage.clock.now() - stage.zk.lastHeardMs).toBeGreaterThan(3_900)
 })
 
-test('a client that was paused keeps its connection if the server does', async () => {
+test('a client process that is paused for 5 s keeps its connection if the server has not closed it', async () => {
   const stage = new Stage()
   stage.run(async () => {})
   await stage.sim.runUntil(() => stage.states.includes('connected'), LIMIT)
@@ -200,7 +200,7 @@ test('a request fails if the server sends half a reply and then stalls', async (
   expect(stage.notes.at(-2)).toContain('getData /a: the connection was lost')
 })
 
-test('reconnects at a limited rate if the server keeps sending garbage', async () => {
+test('the client reconnects at a limited rate if the server keeps sending garbage', async () => {
   const stage = new Stage()
   stage.server.onRequest = asked => asked.link.send(Buffer.from('GET / HTTP/1.1\r\n\r\n'))
   let failures = 0
@@ -213,7 +213,7 @@ test('reconnects at a limited rate if the server keeps sending garbage', async (
   expect(failures).toBeLessThan(60)
 })
 
-test('rejected credentials fail all calls', async () => {
+test('all calls fail once the server has rejected the credentials', async () => {
   const stage = new Stage()
   stage.server.onRequest = asked => {
     if (asked.type !== OpCode.auth) return

@@ -2,13 +2,13 @@ import { formatAddress, parseAddress, sameAddress } from '@baton/runtime'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 
-test('parses host:port, bracketed IPv6 addresses and a default port', () => {
+test('parseAddress parses host:port, bracketed IPv6 addresses and a default port', () => {
   expect(parseAddress(' nn1.example.com:8020 ')).toEqual({ host: 'nn1.example.com', port: 8020 })
   expect(parseAddress('[::1]:2181')).toEqual({ host: '::1', port: 2181 })
   expect(parseAddress('zk1', 2181)).toEqual({ host: 'zk1', port: 2181 })
 })
 
-test('rejects an invalid address with a readable message', () => {
+test('parseAddress rejects an invalid address with a readable message', () => {
   expect(() => parseAddress('nn1')).toThrow('"nn1" names no port: expected host:port')
   expect(() => parseAddress('nn1:65536')).toThrow('out of range 0-65535')
   for (const text of ['', ':1', 'a b:1', 'a:b', '::1:2181', '[::1']) {

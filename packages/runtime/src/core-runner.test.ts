@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { CoreRunner } from './core-runner.ts'
 import { Simulation } from '@baton/simulation'
 
-test('carries out effects in order, including those of an input caused by an effect', () => {
+test('CoreRunner runs effects in order, even if an effect causes a new input with effects of its own', () => {
   const done = []
   const effects = { a: ['a1', 'a2'], b: ['b1'] }
   const core = { wakeAt: Infinity, step: input => effects[input] }
@@ -19,7 +19,7 @@ test('carries out effects in order, including those of an input caused by an eff
   expect(done).toHaveLength(3)
 })
 
-test('wakes a core once at its deadline, however often the deadline was postponed', async () => {
+test('CoreRunner wakes its state machine once at the deadline, however often that was postponed', async () => {
   const sim = new Simulation({ seed: 1 })
   const woken = []
   const core = {

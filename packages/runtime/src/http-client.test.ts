@@ -42,7 +42,7 @@ afterAll(() => {
 
 const ask = (path, question = {}) => askHttp(runtime, web + path, { ...LIMITS, ...question })
 
-test('reads chunked, close-delimited and empty response bodies', async () => {
+test('the HTTP client reads chunked, close-delimited and empty response bodies', async () => {
   expect((await ask('/pieces')).text).toBe(PIECES.join(''))
   expect((await ask('/without-length')).text).toBe('all')
   expect(await ask('/none')).toMatchObject({ status: 204, statusText: '204 No Content', text: '' })
@@ -51,7 +51,7 @@ test('reads chunked, close-delimited and empty response bodies', async () => {
   expect(Date.parse(head.header('Date'))).toBeGreaterThan(0)
 })
 
-test('sends credentials and a JSON body', async () => {
+test('the HTTP client sends credentials and a JSON body', async () => {
   const ticketFor = async host => ({ authorization: `Negotiate ${host}`, userName: 'nn/a@R' })
   const question = { ...LIMITS, method: 'POST', json: { news: 'é' } }
   const { text } = await askHttp({ ...runtime, ticketFor }, `${web}/said?a=b`, question)
@@ -61,7 +61,7 @@ test('sends credentials and a JSON body', async () => {
   })
 })
 
-test('reports a timeout, an oversized body and a failed connection with their reasons', async () => {
+test('the HTTP client reports a timeout, an oversized body and a failed connection with their reasons', async () => {
   await expect(ask('/slow', { withinMs: 50 })).rejects.toThrow('no complete response within 50 ms')
   await expect(ask('/pieces', { bytesMax: 9 })).rejects.toThrow(
     'the response body is larger than 9 bytes',
@@ -71,7 +71,7 @@ test('reports a timeout, an oversized body and a failed connection with their re
   await expect(refused).rejects.toMatchObject({ code: 'ECONNREFUSED' })
 })
 
-test('delivers the received part of a body that stalls', async () => {
+test('the HTTP client delivers the received part of a body that stalls', async () => {
   let text = ''
   const asked = requestHttp(runtime, `${web}/slow`, { silenceMs: 50 }, async ({ body }) => {
     for await (const bytes of body) text += new TextDecoder().decode(bytes)

@@ -12,7 +12,7 @@ test.each([
   expect(editDistance(b, a)).toBe(distance)
 })
 
-test('suggests the nearest known word only if it is close', () => {
+test('nearest() suggests a known word for a misspelled one only if the two are similar', () => {
   const known = ['dataDir', 'dataLogDir', 'tickTime']
   expect(nearest('datDir', known)).toBe('dataDir')
   expect(nearest('TICKTIME', known)).toBe('tickTime')

@@ -32,7 +32,7 @@ function world() {
   }
 }
 
-test('logs the first warning per host at once and counts the rest at growing intervals', () => {
+test('the first warning per host is logged at once, and repetitions are summarized at growing intervals', () => {
   const { warnings, pass, take, isTicking } = world()
   const refuse = (host: string) => warnings.warn({ host, port: 5 }, 'refused', { zxid: '0x5' })
   for (const host of ['a', 'a', 'b', 'a']) refuse(host)
@@ -57,7 +57,7 @@ test('logs the first warning per host at once and counts the rest at growing int
   expect(take()).toHaveLength(1)
 })
 
-test('warnings from ten thousand hosts produce 20 lines and one count', () => {
+test('warnings about ten thousand hosts produce 20 log lines and one summary', () => {
   const { warnings, take } = world()
   for (let n = 0; n < 10_000; n++)
     warnings.warn({ host: `10.0.${n >> 8}.${n & 255}`, port: 1 }, 'no')

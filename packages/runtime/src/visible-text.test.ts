@@ -6,11 +6,11 @@ test.each([
   ['\x1b[31mred\x07\r', '\\x1b[31mred\\x07\\x0d'],
   ['\x9b2J\x7f', '\\u009b2J\\u007f'],
   ['moved by \u202enn1\u2066', 'moved by \\u202enn1\\u2066'],
-])('%j is shown as %j', (text, shown) => {
+])('visibleText shows %j as %j', (text, shown) => {
   expect(visibleText(text)).toBe(shown)
 })
 
-test('data that is printed as JSON keeps its value', () => {
+test('JSON text parses to the same value after its control characters are escaped', () => {
   const value = { reason: 'a\u202eb\x9b\x1b\n"\\' }
   const text = visibleText(JSON.stringify(value, undefined, 2))
   expect(text).not.toMatch(/[\u202e\x9b\x1b]/)

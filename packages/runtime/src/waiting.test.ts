@@ -23,7 +23,7 @@ test('sleep ends after its delay or when aborted, and leaves no timer behind', a
   expect(clock.timers.size).toBe(0)
 })
 
-test('within returns the result, or undefined after the time limit', async () => {
+test('within() returns the result of a promise, or undefined after the time limit', async () => {
   const clock = handClock()
   expect(await within(clock, 5, Promise.resolve('done'))).toBe('done')
   expect(clock.timers.size).toBe(0)

@@ -27,8 +27,8 @@ const cases: readonly (readonly [string, Buffer, string])[] = [
   ['an event without a body', reply(-1), 'int: 4 bytes expected, 0 left'],
 ]
 
-describe.each(cases)('%s', (_name, bytes, words) => {
-  test('drops the connection, fails the request and tries the next server', () => {
+describe.each(cases)('when the server sends %s', (_name, bytes, words) => {
+  test('the client drops the connection, fails the pending request and tries the next server', () => {
     const bench = waiting()
     const lines = bench.data(bytes)
     expect(lines[0]).toMatch(/^disconnect: the server sent /)
@@ -38,7 +38,7 @@ describe.each(cases)('%s', (_name, bytes, words) => {
   })
 })
 
-test('handles the replies before malformed data and ignores those after it', () => {
+test('the client handles the replies that precede malformed data and ignores those after it', () => {
   const bench = waiting()
   bench.submit({ kind: 'delete', path: '/b' })
   const body = [GetDataResponse, { data: null, stat: STAT }] as const
@@ -52,7 +52,7 @@ test('handles the replies before malformed data and ignores those after it', () 
   ])
 })
 
-test('random handshake bytes never throw and never grant a session', () => {
+test('random bytes as a handshake reply never make the client throw or accept a session', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), bytes => {
       const bench = new CoreBench()
@@ -64,7 +64,7 @@ test('random handshake bytes never throw and never grant a session', () => {
   )
 })
 
-test('random frames on a live connection never throw', () => {
+test('random frames on an established connection never make the client throw', () => {
   const frame = fc.uint8Array({ maxLength: 60 }).map(bytes => {
     const length = Buffer.alloc(4)
     length.writeInt32BE(bytes.length)
@@ -81,7 +81,7 @@ test('random frames on a live connection never throw', () => {
   )
 })
 
-test('a reply with any body to any operation never throws', () => {
+test('a reply with a random body never makes the client throw, whatever the operation', () => {
   const kinds = ['exists', 'getData', 'getChildren', 'getACL', 'sync', 'getAllChildrenNumber']
   const bodies = fc.tuple(fc.constantFrom(...kinds), fc.uint8Array({ maxLength: 90 }))
   fc.assert(

@@ -7,7 +7,7 @@ import { grant, reply, STAT } from '../../test/wire.ts'
 const body = (bytes: number) =>
   [GetDataResponse, { data: Buffer.alloc(bytes, 'x'), stat: STAT }] as const
 
-test('a reply above responseBytesMax fails only its own call, however it is split', () => {
+test('a reply above responseBytesMax fails only its own call, however TCP splits its bytes', () => {
   const stream = Buffer.concat([
     reply(1, { zxid: 5, body: body(1) }),
     reply(2, { zxid: 7, body: body(900) }),
@@ -45,26 +45,26 @@ function afterLongRequest(): CoreBench {
   return bench
 }
 
-test('reports jute.maxbuffer if two servers close the connection on a large request', () => {
+test('the error names jute.maxbuffer if servers twice close the connection on a large request', () => {
   expect(afterLongRequest().closed()).toContain(
     'fail setData /a: the request has 5022 bytes, and the server closes the connection at that size: ' +
       'its limit, jute.maxbuffer, is too low (marshallingError), server s2:1',
   )
 })
 
-test('a request reported as too large may still have taken effect', () => {
+test('a request that fails as too large for the server is marked as possibly having taken effect', () => {
   const bench = afterLongRequest()
   bench.closed()
   expect(bench.errors.at(-1)?.mayHaveHappened).toBe(true)
 })
 
-test('reports connection loss if the next server accepts a request of the same size', () => {
+test('a large request that was cut off fails with connectionLoss if the next server accepts its size', () => {
   expect(afterLongRequest().data(reply(2, { err: -101 }))).toEqual([
     expect.stringContaining('fail setData /a: the connection was lost, so whether it was'),
   ])
 })
 
-test('a large request waits for the size test only until a round of servers or its timeout', () => {
+test('a large request that was cut off fails with connectionLoss if no server is reachable to test its size', () => {
   const bench = new CoreBench()
   bench.goLive()
   bench.submit(LONG)

@@ -10,7 +10,7 @@ const challenge = (xid: number, token: string | null, err = 0): Uint8Array => {
 }
 const lost = 'the connection was lost, so whether it was carried out is unknown (connectionLoss)'
 
-test('queued requests are sent only after the login has completed', () => {
+test('queued requests are sent only after the SASL login has completed', () => {
   const bench = new CoreBench({ logsIn: true })
   expect(bench.goLive().slice(2)).toEqual(['evaluate nothing'])
   expect(bench.submit({ kind: 'delete', path: '/a' })).toEqual([])
@@ -54,7 +54,7 @@ test.each([
   expect(lines).toContainEqual(expect.stringMatching(reason))
 })
 
-test('a slow login drops the connection before the session can expire', () => {
+test('the client drops the connection if the SASL login is slow, before the session can expire', () => {
   const bench = new CoreBench({ logsIn: true })
   bench.goLive()
   bench.say('first')
@@ -62,7 +62,7 @@ test('a slow login drops the connection before the session can expire', () => {
   expect(line).toBe('4010: disconnect: the SASL login timed out')
 })
 
-test('an unexpected reply during the login drops the connection', () => {
+test('the client drops the connection if an unexpected reply arrives during the SASL login', () => {
   const bench = new CoreBench({ logsIn: true })
   bench.goLive()
   bench.say('first')

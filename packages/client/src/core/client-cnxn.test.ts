@@ -12,7 +12,7 @@ const lost = 'the connection was lost, so whether it was carried out is unknown 
 const gone = 'the session is gone (sessionExpired)'
 
 describe('a new session', () => {
-  test('is requested from the first server, and queued requests are sent once it is granted', () => {
+  test('the client asks the first server for a session and sends queued requests once it is granted', () => {
     const bench = new CoreBench()
     expect(bench.step({ kind: 'start' })).toEqual(['connect s1:1'])
     expect(bench.submit({ kind: 'getData', path: '/a' })).toEqual([])
@@ -29,7 +29,7 @@ describe('a new session', () => {
     ])
   })
 
-  test('is rejected if the server sends no id or no password', () => {
+  test('the client disconnects if the server grants a session without an id or a password', () => {
     for (const bytes of [grant({ id: 0n }), grant({ password: null })]) {
       const bench = new CoreBench()
       expect(bench.goLive(bytes)[2]).toBe(
@@ -39,7 +39,7 @@ describe('a new session', () => {
     }
   })
 
-  test('is accepted from an old server that omits the read-only flag', () => {
+  test('the client accepts a session from an old server that omits the read-only flag', () => {
     const bytes = grant()
     const short = Buffer.from(bytes.subarray(0, bytes.length - 1))
     short.writeInt32BE(short.length - 4)
@@ -48,7 +48,7 @@ describe('a new session', () => {
 })
 
 describe('a disconnect', () => {
-  test('fails the sent requests and resumes the session on the next server', () => {
+  test('after a disconnect, sent requests fail and the session resumes on the next server', () => {
     const bench = new CoreBench({ serverCount: 3 })
     bench.goLive()
     bench.submit({ kind: 'getData', path: '/a' })
@@ -65,7 +65,7 @@ describe('a disconnect', () => {
     expect(bench.data(grant())).toEqual(['state connected'])
   })
 
-  test('keeps unsent requests queued until every server has failed once', () => {
+  test('after a disconnect, unsent requests stay queued until every server has failed once', () => {
     const bench = new CoreBench({ serverCount: 2 })
     bench.step({ kind: 'start' })
     bench.submit({ kind: 'delete', path: '/a' })
@@ -78,7 +78,7 @@ describe('a disconnect', () => {
     expect(bench.ticksUntil(100)).toEqual(['100: connect s1:1'])
   })
 
-  test('is followed by a pause after each round of servers, doubling up to a second', () => {
+  test('the client pauses each time all servers have failed, and the pause doubles up to a second', () => {
     const bench = new CoreBench()
     bench.step({ kind: 'start' })
     const pauses: number[] = []
@@ -90,21 +90,21 @@ describe('a disconnect', () => {
     expect(pauses).toEqual([100, 200, 400, 800, 1_000, 1_000])
   })
 
-  test('after a stable connection starts a new round without a pause', () => {
+  test('the client reconnects without a pause if the lost connection had lasted for a second', () => {
     const bench = new CoreBench()
     bench.goLive()
     bench.now = 1_000
     expect(bench.closed()).toContain('connect s1:1')
   })
 
-  test('right after the handshake causes a pause, to spare a broken server', () => {
+  test('the client pauses before reconnecting if the connection drops right after the handshake', () => {
     const bench = new CoreBench()
     bench.goLive()
     expect(bench.closed()).toEqual(['disconnect: cut', 'state disconnected'])
     expect(bench.core.wakeAt).toBe(100)
   })
 
-  test('that outlasts the session timeout does not expire the session on the client', () => {
+  test('the client stays disconnected, not expired, when an outage outlasts the session timeout', () => {
     const bench = new CoreBench()
     bench.goLive()
     bench.now = 2_000
@@ -121,12 +121,12 @@ describe('a disconnect', () => {
 describe('resuming a session', () => {
   const session = { id: SESSION_ID, password: PASSWORD }
 
-  test('works across a restart of the process', () => {
+  test('a new client resumes an existing session when it is given the session id and password', () => {
     const bench = new CoreBench({ session })
     expect(bench.goLive()).toEqual(['connect s1:1', again(0), 'state connected'])
   })
 
-  test('ends as expired when the server says that it is gone', () => {
+  test('the state becomes expired if the server says that the session to resume is gone', () => {
     const bench = new CoreBench({ session })
     bench.submit({ kind: 'exists', path: '/a' })
     expect(bench.goLive(expired()).slice(2)).toEqual([
@@ -140,13 +140,13 @@ describe('resuming a session', () => {
     expect(bench.core.wakeAt).toBe(Infinity)
   })
 
-  test('ends as expired when the server hands out another session instead', () => {
+  test('the state becomes expired if the server answers with a different session id', () => {
     const bench = new CoreBench({ session })
     expect(bench.goLive(grant({ id: 7n }))).toContain('state expired')
     expect(bench.core.session).toBe(session)
   })
 
-  test('ends as expired after a reconnect too, and fails the queued requests', () => {
+  test('if the session has expired when the client reconnects, the queued requests fail', () => {
     const bench = new CoreBench()
     bench.goLive()
     bench.now = 9_000
@@ -161,7 +161,7 @@ describe('resuming a session', () => {
 })
 
 describe('stale inputs', () => {
-  test('from an earlier connection are ignored', () => {
+  test('the client ignores inputs that belong to an earlier connection', () => {
     const bench = new CoreBench({ serverCount: 2 })
     bench.goLive()
     bench.submit({ kind: 'getData', path: '/a' })
@@ -177,7 +177,7 @@ describe('stale inputs', () => {
 })
 
 describe('closing', () => {
-  test('sends closeSession after the earlier requests and completes with its reply', () => {
+  test('close sends closeSession after the earlier requests and completes with its reply', () => {
     const bench = new CoreBench()
     bench.goLive()
     bench.submit({ kind: 'delete', path: '/a' })
@@ -197,7 +197,7 @@ describe('closing', () => {
     expect(bench.close('later')).toEqual(['answer later: undefined'])
   })
 
-  test('times out and reports it if the server does not answer', () => {
+  test('close times out and reports that if the server does not answer', () => {
     const bench = new CoreBench()
     bench.goLive()
     bench.close()
@@ -209,7 +209,7 @@ describe('closing', () => {
     expect(bench.core.closeAcknowledged).toBe(false)
   })
 
-  test('while disconnected tries the servers at once, and closes at the first that answers', () => {
+  test('close on a disconnected client reconnects at once and ends the session on the first server that answers', () => {
     const bench = new CoreBench()
     bench.goLive()
     bench.closed()
@@ -219,7 +219,7 @@ describe('closing', () => {
     expect(bench.data(reply(1))).toContain('state closed')
   })
 
-  test('succeeds if the session has already expired', () => {
+  test('close succeeds if the session has already expired', () => {
     const bench = new CoreBench()
     bench.goLive()
     bench.now = 5_000
@@ -230,7 +230,7 @@ describe('closing', () => {
     expect(bench.core.closeAcknowledged).toBe(true)
   })
 
-  test('before any session was granted ends at once', () => {
+  test('close completes at once if no session has been granted yet', () => {
     const bench = new CoreBench()
     bench.step({ kind: 'start' })
     expect(bench.close()).toEqual([
@@ -240,7 +240,7 @@ describe('closing', () => {
     ])
   })
 
-  test('by detaching leaves the session at the server', () => {
+  test('detach disconnects and leaves the session open on the server', () => {
     const bench = new CoreBench()
     bench.goLive()
     bench.submit({ kind: 'delete', path: '/a' })
@@ -273,7 +273,7 @@ describe('the check for data loss', () => {
     return bench
   }
 
-  test('uses a temporary session to detect that the ensemble has lost data', () => {
+  test('a client that servers keep refusing opens a temporary session and detects that the ensemble lost data', () => {
     const bench = refused(new CoreBench({ renewSession: true }))
     expect(bench.connected()).toEqual([hello])
     expect(bench.data(grant({ id: 7n }))).toEqual(['send sync xid 2 {"path":"/"}'])
@@ -288,7 +288,7 @@ describe('the check for data loss', () => {
     expect([bench.connected(), bench.data(grant())]).toEqual([[hello], ['state connected']])
   })
 
-  test('resumes the session if the server has caught up', () => {
+  test('the client resumes its session if the server turns out to have the last zxid that the client saw', () => {
     const bench = refused(new CoreBench())
     bench.connected()
     bench.data(grant({ id: 7n }))

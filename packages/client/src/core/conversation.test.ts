@@ -58,11 +58,14 @@ describe('requests', () => {
       'reconfig xid 1 {"joiningServers":"server.4=d:1:2;3","leavingServers":"2,3","newMembers":null,"curConfigId":-1}',
     ],
   ]
-  test.each(cases)('are encoded correctly: %j', (operation, line) => {
-    expect(live().submit(operation)).toEqual([`send ${line}`])
-  })
+  test.each(cases)(
+    'the client encodes the operation %j as the expected request',
+    (operation, line) => {
+      expect(live().submit(operation)).toEqual([`send ${line}`])
+    },
+  )
 
-  test('with an invalid path, data or TTL are not sent', () => {
+  test('a request with an invalid path, data or TTL is not sent', () => {
     const bench = live()
     const refused: readonly (readonly [Operation, string])[] = [
       [{ kind: 'delete', path: 'a' }, 'does not begin with /'],
@@ -88,7 +91,7 @@ describe('requests', () => {
     }
   })
 
-  test('above the size limit are refused locally, because the server would disconnect', () => {
+  test('the client refuses a request above the size limit, because the server would disconnect', () => {
     const bench = live({ requestBytesMax: 100 })
     const [line] = bench.submit({ kind: 'setData', path: '/a', data: Buffer.alloc(200) })
     expect(line).toBe(
@@ -96,7 +99,7 @@ describe('requests', () => {
     )
   })
 
-  test('beyond the queue limit are refused until replies arrive', () => {
+  test('requests beyond the queue limit are refused until replies arrive', () => {
     const bench = live({ outstandingMax: 1 })
     bench.submit({ kind: 'setData', path: '/a', data: null })
     expect(bench.submit({ kind: 'delete', path: '/b' })).toEqual([
@@ -111,7 +114,7 @@ describe('requests', () => {
 })
 
 describe('replies', () => {
-  test('and events are delivered in wire order', () => {
+  test('replies and watch events are delivered in the order in which they arrived', () => {
     const bench = live()
     const watch = bench.watch('w')
     bench.submit({ kind: 'getData', path: '/a', watch })
@@ -124,7 +127,7 @@ describe('replies', () => {
     ])
   })
 
-  test('are decoded correctly when split at any byte', () => {
+  test('a reply is decoded correctly when it is split at any byte', () => {
     const bytes = Buffer.concat([grant(), reply(1, { zxid: 5, body: created('/a') })])
     for (let at = 0; at <= bytes.length; at++) {
       const bench = new CoreBench()
@@ -136,7 +139,7 @@ describe('replies', () => {
     }
   })
 
-  test('with noNode give undefined for exists and an error for other operations', () => {
+  test('a noNode reply gives undefined for exists and an error for other operations', () => {
     const bench = live()
     bench.submit({ kind: 'exists', path: '/a' })
     bench.submit({ kind: 'getData', path: '/a' })
@@ -147,13 +150,13 @@ describe('replies', () => {
     ])
   })
 
-  test('with an unknown error code report its number', () => {
+  test('a reply with an unknown error code gives an error that contains the number', () => {
     const bench = live()
     bench.submit({ kind: 'delete', path: '/a' })
     expect(bench.data(reply(1, { err: -777 }))).toEqual(['fail delete /a: error -777, server s1:1'])
   })
 
-  test('never lower lastZxidSeen', () => {
+  test('a reply with an older zxid does not lower lastZxidSeen', () => {
     const bench = live()
     for (const zxid of [30, 20]) bench.submit({ kind: 'delete', path: `/${zxid}` })
     bench.data(reply(1, { zxid: 30 }), reply(2, { zxid: 20 }))
@@ -168,7 +171,7 @@ describe('multi', () => {
     { type: OpCode.delete, body: { path: '/c', version: -1 } },
   ]
 
-  test('returns a result for each operation, with paths relative to the chroot', () => {
+  test('multi returns a result for each operation, with paths relative to the chroot', () => {
     const bench = live({ chroot: new Chroot('/app') })
     expect(bench.submit({ kind: 'multi', ops })[0]).toContain('"path":"/app/c"')
     const results = [
@@ -182,7 +185,7 @@ describe('multi', () => {
     ])
   })
 
-  test('reports the failed operation and a code for each one', () => {
+  test('a failed multi reports which operation failed, and an error code for each operation', () => {
     const bench = live()
     let failed: unknown
     bench.step({ kind: 'submit', operation: { kind: 'multi', ops }, reply: () => {} })
@@ -213,7 +216,7 @@ describe('multi', () => {
 describe('a chroot', () => {
   const chroot = new Chroot('/app')
 
-  test('is added to request paths and removed from reply paths', () => {
+  test('the chroot is added to request paths and removed from reply paths', () => {
     const bench = live({ chroot })
     expect(bench.submit({ kind: 'create', path: '/a', data: null })[0]).toContain('"/app/a"')
     expect(bench.submit({ kind: 'create2', path: '/b', data: null })[0]).toContain('"/app/b"')
@@ -233,7 +236,7 @@ describe('a chroot', () => {
     ])
   })
 
-  test('is removed from the paths of events', () => {
+  test('the chroot is removed from the paths of watch events', () => {
     const bench = live({ chroot })
     const watch = bench.watch('w')
     bench.submit({ kind: 'getChildren', path: '/', watch })
@@ -249,7 +252,7 @@ describe('credentials', () => {
   const auth = [{ scheme: 'digest', auth: Buffer.from('u:p') }]
   const sent = 'send auth xid -4 {"type":0,"scheme":"digest","auth":"u:p"}'
 
-  test('are sent first on every connection', () => {
+  test('credentials are sent before any request on every connection', () => {
     const bench = new CoreBench({ auth })
     bench.step({ kind: 'start' })
     bench.submit({ kind: 'getData', path: '/a', watch: bench.watch('w') })
@@ -271,7 +274,7 @@ describe('credentials', () => {
     ])
   })
 
-  test('added later are confirmed once and sent again on later connections', () => {
+  test('addAuth is confirmed once, and its credentials are sent again on later connections', () => {
     const bench = live()
     expect(bench.addAuth('digest')).toEqual([sent])
     expect(bench.data(reply(-4))).toEqual(['answer addAuth digest: undefined'])
@@ -282,7 +285,7 @@ describe('credentials', () => {
     expect(bench.data(reply(-4))).toEqual([])
   })
 
-  test('that are rejected end the session', () => {
+  test('the session ends if the server rejects its credentials', () => {
     const bench = live({ auth })
     bench.submit({ kind: 'delete', path: '/a' })
     expect(bench.data(reply(-4, { err: ErrorCode.authFailed }))).toEqual([
@@ -293,7 +296,7 @@ describe('credentials', () => {
     expect(bench.submit({ kind: 'delete', path: '/a' })[0]).toContain('(authFailed)')
   })
 
-  test('are limited to 64 per session', () => {
+  test('a session accepts at most 64 credentials', () => {
     const bench = live()
     for (let i = 0; i < 64; i++) bench.addAuth('digest')
     expect(bench.addAuth('digest')).toEqual([

@@ -12,7 +12,7 @@ function live(timeoutMs = 6_000): CoreBench {
 }
 
 describe('pings', () => {
-  test('are sent a third of the timeout after the last request', () => {
+  test('a ping is sent a third of the session timeout after the last request', () => {
     const bench = live()
     expect(bench.ticksUntil(2_000)).toEqual([`2000: ${PING}`])
     bench.data(reply(-2))
@@ -22,11 +22,11 @@ describe('pings', () => {
     expect(bench.ticksUntil(5_600)).toEqual([`5500: ${PING}`])
   })
 
-  test('are sent every 10 s if a third of the timeout is longer', () => {
+  test('a ping is sent every 10 s if a third of the session timeout is longer than that', () => {
     expect(live(60_000).ticksUntil(10_000)).toEqual([`10000: ${PING}`])
   })
 
-  test('from the application resolve with their own reply and fail without a connection', () => {
+  test('a ping from the application resolves with its own reply, and fails without a connection', () => {
     const bench = live()
     expect(bench.ping('a')).toEqual([PING])
     bench.now = 100
@@ -41,7 +41,7 @@ describe('pings', () => {
 })
 
 describe('a connection timeout', () => {
-  test('occurs after two thirds of the session timeout, confirmed by a second tick', () => {
+  test('a silent connection times out after two thirds of the session timeout and a second check', () => {
     const bench = live()
     expect(bench.ticksUntil(4_009)).toEqual([`2000: ${PING}`, `4000: ${PING}`])
     expect(bench.ticksUntil(4_010)).toEqual([
@@ -51,7 +51,7 @@ describe('a connection timeout', () => {
     ])
   })
 
-  test('is postponed by any received byte', () => {
+  test('any byte from the server postpones the connection timeout', () => {
     const bench = live()
     bench.ticksUntil(3_999)
     bench.data(reply(-2).subarray(0, 1))
@@ -59,7 +59,7 @@ describe('a connection timeout', () => {
     expect(bench.ticksUntil(7_998).filter(line => line.includes('disconnect'))).toEqual([])
   })
 
-  test('is not triggered by a late tick while the reply waits in the kernel', () => {
+  test('a late timer does not drop the connection while a reply is waiting unread in the kernel', () => {
     const bench = live()
     bench.ticksUntil(2_000)
     expect(bench.tick(9_000)).toEqual([PING])
@@ -68,7 +68,7 @@ describe('a connection timeout', () => {
     expect(bench.core.state).toBe('connected')
   })
 
-  test('is not triggered by a confirming tick that is itself late', () => {
+  test('the connection is kept if the timer that rechecks the timeout also fires late', () => {
     const bench = live()
     bench.ticksUntil(2_000)
     bench.tick(9_000)
@@ -77,7 +77,7 @@ describe('a connection timeout', () => {
     expect(bench.core.state).toBe('connected')
   })
 
-  test('does not occur after a pause of this process if no request was outstanding', () => {
+  test('the connection is kept after a pause of the client process if no request was outstanding', () => {
     const bench = live()
     bench.ticksUntil(2_000)
     bench.data(reply(-2))
@@ -87,7 +87,7 @@ describe('a connection timeout', () => {
     expect(bench.core.state).toBe('connected')
   })
 
-  test('still occurs eventually if every tick is late', () => {
+  test('a silent connection still times out eventually if every timer fires late', () => {
     const bench = live()
     for (let at = 4_000; bench.core.state === 'connected' && at < 100_000; at += 200) bench.tick(at)
     expect(bench.core.state).toBe('disconnected')
@@ -96,7 +96,7 @@ describe('a connection timeout', () => {
 })
 
 describe('connecting', () => {
-  test('has one timeout for the TCP connection and the handshake together', () => {
+  test('the TCP connect and the session handshake share one timeout', () => {
     const bench = new CoreBench({ serverCount: 2 })
     bench.step({ kind: 'start' })
     expect(bench.ticksUntil(2_010)).toEqual([

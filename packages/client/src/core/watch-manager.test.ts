@@ -24,7 +24,7 @@ function reconnect(bench: CoreBench): string[] {
 }
 
 describe('a watch', () => {
-  test('fires once even if several reads have set it', () => {
+  test('a watch fires once even if several reads have set it', () => {
     const bench = live()
     const watch = bench.watch('w')
     bench.submit({ kind: 'getData', path: '/a', watch })
@@ -35,7 +35,7 @@ describe('a watch', () => {
     expect(bench.data(changed)).toEqual([])
   })
 
-  test('on a missing znode is set by exists but not by getData', () => {
+  test('exists sets a watch on a missing znode, but getData does not', () => {
     const bench = live()
     bench.submit({ kind: 'getData', path: '/a', watch: bench.watch('get') })
     bench.submit({ kind: 'exists', path: '/a', watch: bench.watch('exists') })
@@ -46,13 +46,13 @@ describe('a watch', () => {
     ])
   })
 
-  test('is not restored if the reply to its request was lost', () => {
+  test('a watch is not restored after a reconnect if the reply to its request was lost', () => {
     const bench = live()
     bench.submit({ kind: 'getData', path: '/a', watch: bench.watch('w') })
     expect(reconnect(bench)).toEqual(['state connected'])
   })
 
-  test('that is persistent stays after firing and is restored with setWatches2', () => {
+  test('a persistent watch stays after firing and is restored with setWatches2', () => {
     const bench = live()
     const watch = bench.watch('p')
     expect(bench.submit({ kind: 'addWatch', path: '/a', mode: 'persistent', watch })).toEqual([
@@ -67,7 +67,7 @@ describe('a watch', () => {
     )
   })
 
-  test('that is recursive fires for descendants, but not for NodeChildrenChanged', () => {
+  test('a recursive watch fires for descendants, but not for NodeChildrenChanged', () => {
     const bench = live()
     const watch = bench.watch('r')
     bench.submit({ kind: 'addWatch', path: '/a', mode: 'persistentRecursive', watch })
@@ -85,7 +85,7 @@ describe('a watch', () => {
     ])
   })
 
-  test('fires for a missed change before the reply to setWatches', () => {
+  test('after a reconnect, a watch fires for an event that arrives before the reply to setWatches', () => {
     const bench = live()
     bench.submit({ kind: 'getData', path: '/a', watch: bench.watch('w') })
     bench.data(reply(1, { body: data }))
@@ -96,7 +96,7 @@ describe('a watch', () => {
     expect(reconnect(bench)).toEqual(['state connected'])
   })
 
-  test('that cannot be restored drops the connection', () => {
+  test('the client drops the connection if the server fails to restore its watches', () => {
     const bench = live()
     bench.submit({ kind: 'getData', path: '/a', watch: bench.watch('w') })
     bench.data(reply(1, { body: data }))
@@ -109,7 +109,7 @@ describe('a watch', () => {
 })
 
 describe('removeWatches', () => {
-  test('notifies each watch after the server has confirmed the removal', () => {
+  test('removeWatches notifies each watch after the server has confirmed the removal', () => {
     const bench = live()
     bench.submit({ kind: 'getData', path: '/a', watch: bench.watch('d') })
     bench.submit({ kind: 'addWatch', path: '/a', mode: 'persistent', watch: bench.watch('p') })
@@ -127,7 +127,7 @@ describe('removeWatches', () => {
     ])
   })
 
-  test('keeps the watches if the server refuses', () => {
+  test('the client keeps its watches if the server refuses removeWatches', () => {
     const bench = live()
     bench.submit({ kind: 'getData', path: '/a', watch: bench.watch('d') })
     bench.data(reply(1, { body: data }))
@@ -138,7 +138,7 @@ describe('removeWatches', () => {
 })
 
 describe('setWatches requests', () => {
-  test('stay below the size limit and include every path', () => {
+  test('setWatches is split into requests below the size limit that together include every path', () => {
     const watches = new WatchManager()
     const name = 'x'.repeat(90)
     for (let i = 0; i < 5_000; i++)
@@ -152,7 +152,7 @@ describe('setWatches requests', () => {
     expect(sizes.reduce((a, b) => a + b)).toBe(bytes.reduce((a, b) => a + b) + overhead)
   })
 
-  test('are not sent if there are no watches', () => {
+  test('no setWatches request is sent if there are no watches', () => {
     expect(new WatchManager().rearm(1)).toEqual([])
   })
 })

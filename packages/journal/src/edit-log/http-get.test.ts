@@ -43,13 +43,13 @@ async function fetched(
 const OK = 'HTTP/1.1 200 OK\r\n'
 
 describe('httpFetch downloads a body', () => {
-  test('that arrives in one piece with its header', async () => {
+  test('httpFetch downloads a body that arrives in one piece with the headers', async () => {
     const { url, asked } = await peer(socket => socket.write(`${OK}Content-Length: 5\r\n\r\nedits`))
     expect(await fetched(url)).toBe('edits')
     expect(asked[0]).toMatch(/^GET \/getJournal\?jid=j&segmentTxId=1 HTTP\/1\.1\r\nHost: 127/)
   })
 
-  test('that arrives byte by byte, with header names in any case', async () => {
+  test('httpFetch downloads a response that arrives byte by byte, with header names in any case', async () => {
     const answer = `${OK}content-length:4\r\n\r\nabcd`
     const { url } = await peer(socket => {
       const send = (at: number): void => {
@@ -60,12 +60,12 @@ describe('httpFetch downloads a body', () => {
     expect(await fetched(url)).toBe('abcd')
   })
 
-  test('that is empty', async () => {
+  test('httpFetch downloads an empty body', async () => {
     const { url } = await peer(socket => socket.end(`${OK}Content-Length: 0\r\n\r\n`))
     expect(await fetched(url)).toBe('')
   })
 
-  test('that is large, for a slow receiver', async () => {
+  test('httpFetch downloads a large body for a slow receiver', async () => {
     const body = Buffer.alloc(8 * 1024 * 1024, 'x')
     const { url } = await peer(socket => {
       socket.write(`${OK}Content-Length: ${body.length}\r\n\r\n`)
@@ -87,38 +87,42 @@ describe('httpFetch rejects with an error that gives the reason', () => {
   const refused = `HTTP/1.1 403 Forbidden\r\nContent-Length: ${page.length}\r\n\r\n${page}`
   test.each([
     ['an error page', refused, /403 Forbidden \(Error 403 This node has namespaceId/],
-    ['no length', `${OK}Transfer-Encoding: chunked\r\n\r\n`, /no Content-Length/],
+    ['no Content-Length', `${OK}Transfer-Encoding: chunked\r\n\r\n`, /no Content-Length/],
     [
-      'too long',
+      'a body above the size limit',
       `${OK}Content-Length: 9999999\r\n\r\n`,
       /9999999 bytes exceed the limit of 1048576/,
     ],
-    ['more than told', `${OK}Content-Length: 2\r\n\r\nabc`, /longer than its Content-Length/],
+    [
+      'a body longer than its Content-Length',
+      `${OK}Content-Length: 2\r\n\r\nabc`,
+      /longer than its Content-Length/,
+    ],
     ['another protocol', 'SSH-2.0-OpenSSH_9\r\n\r\n', /the response is not HTTP/],
-    ['a head without end', 'x'.repeat(70_000), /header is larger than 65536 bytes/],
-  ])('%s', async (_, answer, why) => {
+    ['headers that never end', 'x'.repeat(70_000), /header is larger than 65536 bytes/],
+  ])('httpFetch rejects a bad response: %s', async (_, answer, why) => {
     const { url } = await peer(socket => socket.write(answer))
     await expect(fetched(url)).rejects.toThrow(why)
   })
 
-  test('when the connection closes early', async () => {
+  test('httpFetch rejects when the connection closes early', async () => {
     const { url } = await peer(socket => socket.end(`${OK}Content-Length: 9\r\n\r\nabc`))
     await expect(fetched(url)).rejects.toThrow(/closed before the response was complete/)
   })
 
-  test('when the server stops sending', async () => {
+  test('httpFetch rejects when the server stops sending', async () => {
     const { url } = await peer(socket => socket.write(`${OK}Content-Length: 9\r\n\r\nabc`))
     await expect(fetched(url, { timeoutMs: 50 })).rejects.toThrow(/no data was received for 50 ms/)
   })
 
-  test('when the download is aborted', async () => {
+  test('httpFetch rejects when the download is aborted', async () => {
     const stop = new AbortController()
     const { url } = await peer(() => stop.abort('a writer of epoch 3 came'))
     const fetching = fetched(url, { signal: stop.signal })
     await expect(fetching).rejects.toThrow(/a writer of epoch 3 came/)
   })
 
-  test('when no server is listening or the URL is not HTTP', async () => {
+  test('httpFetch rejects when no server is listening or the URL is not HTTP', async () => {
     await expect(fetched('http://127.0.0.1:1/x')).rejects.toThrow(FetchError)
     await expect(fetched('file:///etc/passwd')).rejects.toThrow(/not an http URL/)
   })

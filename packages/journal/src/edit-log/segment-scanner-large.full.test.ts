@@ -13,7 +13,7 @@ function scan(bytes, chunkBytes) {
   return scanner.finish()
 }
 
-test('accepts a very large op, and rejects it if it is damaged', () => {
+test('the segment scanner accepts a very large op, and rejects it if it is damaged', () => {
   const large = op(2, new Uint8Array(60 * 1024 * 1024).fill(7))
   expect(checkOps(large, 2, 1)).toBeUndefined()
   const bytes = Buffer.concat([encodeHeader(-67), ops(1, 1), large, op(3), PADDING])

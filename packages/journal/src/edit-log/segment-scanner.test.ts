@@ -22,7 +22,7 @@ function scan(bytes: Uint8Array, firstTxid: number, chunkBytes = 1e9, lastTxidMa
   return scanner.finish()
 }
 
-test('reads segments written by Hadoop to their last txid', () => {
+test('the segment scanner reads segments written by Hadoop to their last txid', () => {
   for (const name of JAVA_NAMES) {
     const file = parseEditsName(name)
     if (file === undefined) continue
@@ -34,7 +34,7 @@ test('reads segments written by Hadoop to their last txid', () => {
   }
 })
 
-test('finds the last valid op wherever the data is split, truncated or corrupted', () => {
+test('the segment scanner finds the last valid op wherever the data is split, truncated or corrupted', () => {
   const cases = fc.record({
     count: fc.integer({ min: 0, max: 6 }),
     isPadded: fc.boolean(),
@@ -64,7 +64,7 @@ test('finds the last valid op wherever the data is split, truncated or corrupted
   )
 })
 
-test('reports what follows the last valid op', () => {
+test('the segment scanner reports whether padding or damaged data follows the last valid op', () => {
   const torn = Buffer.concat([segment(1, 2), op(3).subarray(0, 9)])
   expect(scan(torn, 1)).toMatchObject({ lastTxid: 2, isTailClean: false, why: 'ends within an op' })
   const damaged = Buffer.concat([segment(1, 2), op(3).fill(7, 14, 16), PADDING])
@@ -83,7 +83,7 @@ test('reports what follows the last valid op', () => {
   expect(scan(dirty, 1, 7)).toMatchObject({ lastTxid: 2, isTailClean: false })
 })
 
-test('detects valid ops after a first op with a corrupt length', () => {
+test('the segment scanner detects valid ops after a first op with a corrupt length', () => {
   for (const byte of [1, 2, 3]) {
     const bytes = Buffer.concat([encodeHeader(LAYOUT), segmentOps(1, 3)])
     bytes[HEADER_BYTES + byte] = 0x40
@@ -91,12 +91,12 @@ test('detects valid ops after a first op with a corrupt length', () => {
   }
 })
 
-test('treats ops after the given last txid as part of the tail', () => {
+test('the segment scanner treats ops after a given last txid as invalid trailing data', () => {
   const found = scan(Buffer.concat([segment(1, 5), PADDING]), 1, 64, 3)
   expect(found).toMatchObject({ lastTxid: 3, isTailClean: false, endBytes: segment(1, 3).length })
 })
 
-test('reports an invalid header as damage only if valid ops follow it', () => {
+test('the segment scanner reports an invalid header as damage only if valid ops follow it', () => {
   const noHeader = Buffer.concat([Buffer.alloc(HEADER_BYTES), ops(1, 2)])
   expect(scan(noHeader, 1)).toMatchObject({ lastTxid: 0, endBytes: 0, isHeadDamaged: true })
   for (const bytes of [Buffer.alloc(100), PADDING, Buffer.alloc(5), Buffer.alloc(0)]) {

@@ -18,7 +18,7 @@ beforeEach(async () => {
 })
 afterEach(() => rm(directory, { recursive: true }))
 
-test('accepts file: URIs as directories, and rejects one with another host', () => {
+test('the edits directory may be a file: URI, but not one that names another host', () => {
   const conf = Configuration.fromEntries([
     [EDITS_DIR, 'file:/srv/jn/'],
     [`${EDITS_DIR}.ns1`, 'file:///srv/a%20b'],
@@ -33,7 +33,7 @@ test('accepts file: URIs as directories, and rejects one with another host', () 
   )
 })
 
-test('allows an edits cache above 2 GiB, and warns if it is set as a heap fraction', () => {
+test('the edits cache may exceed 2 GiB, and setting it as a heap fraction causes a warning', () => {
   const warnings: string[] = []
   const cacheOf = (...entries: readonly (readonly [string, string])[]): number => {
     const tailed = ['dfs.ha.tail-edits.in-progress', 'true'] as const
@@ -50,7 +50,7 @@ test('allows an edits cache above 2 GiB, and warns if it is set as a heap fracti
   )
 })
 
-test('moves a journal that was stored under a URI-escaped name, once', async () => {
+test('a journal that was stored under a URI-escaped directory name is moved to the decoded name once', async () => {
   const disk = new NodeDisk()
   await disk.makeDirectory(join(directory, 'a%20b', 'mycluster'))
   await writeFile(join(directory, 'a%20b', 'mycluster', 'VERSION'), 'x')
@@ -61,7 +61,7 @@ test('moves a journal that was stored under a URI-escaped name, once', async () 
   expect(await moveLiteralDirectories(conf, disk)).toEqual([])
 })
 
-test('creates private directories unless a mode is configured, and rejects an invalid mode', () => {
+test('journal directories are private unless a mode is configured, and an invalid mode is rejected', () => {
   const modesOf = (...entries: readonly (readonly [string, string])[]) =>
     readJournalNodeConfig(Configuration.fromEntries([[EDITS_DIR, '/srv/jn'], ...entries]))
       .editsModes
@@ -70,7 +70,7 @@ test('creates private directories unless a mode is configured, and rejects an in
   expect(() => modesOf([`${EDITS_DIR}.perm`, 'rwx'])).toThrow(/edits\.dir\.perm = "rwx".*octal/)
 })
 
-test('a blank journal is restored unless that is switched off', () => {
+test('restoring an unformatted journal from the other JournalNodes is on unless it is disabled', () => {
   const key = 'dfs.journalnode.enable.sync.format'
   const conf = Configuration.fromEntries([[EDITS_DIR, '/srv/jn']])
   expect(readJournalNodeConfig(conf).isRestored).toBe(true)

@@ -189,14 +189,14 @@ async function bean(): Promise<Readonly<Record<string, unknown>> | undefined> {
   return (JSON.parse(text) as { beans: Record<string, unknown>[] }).beans[0]
 }
 
-test('reports that it stays blank, naming the key, if restoring is disabled', async () => {
+test('if restoring is disabled, an unformatted JournalNode says so in /jmx and names the key', async () => {
   blank = await start(2, loggerInto([]), gatedFetch, { isRestored: false })
   const found = expect.stringContaining('dfs.journalnode.enable.sync.format is false') as string
   await expect.poll(bean, IN_TIME).toMatchObject({ RestorationWaitsFor: found })
   await stop(blank)
 })
 
-test('reports which peers are missing while too few of them answer', async () => {
+test('an unformatted JournalNode names the missing peers while too few answer to restore it', async () => {
   blank = await start(2, loggerInto(told), gatedFetch, { majorityWaitMsMax: 3_600_000 })
   const missing = `127.0.0.1:${ports[1]}`
   await expect
@@ -208,7 +208,7 @@ test('reports which peers are missing while too few of them answer', async () =>
   expect(told.join('\n')).toMatch(new RegExp(`not restored yet.*${missing}`))
 })
 
-test('reports the remaining time while a writer may count an answer from before the loss', async () => {
+test('a JournalNode that lost its disk reports how long it must wait before it is restored', async () => {
   second = await start(1, silentLogger, httpFetch(runtime))
   const words =
     /from the other JournalNodes 3600 s after it was found blank: until then a writer may/
@@ -223,7 +223,7 @@ test('reports the remaining time while a writer may count an answer from before 
   expect(refused).toEqual([])
 })
 
-test('then reports that it waits for a new segment', async () => {
+test('a JournalNode that lost its disk reports that it waits for the writer to start a new segment', async () => {
   await stop(blank)
   blank = await start(2, loggerInto(told), gatedFetch)
   const found = expect.stringMatching(/has begun a new segment after txid 5: until/) as string
@@ -231,7 +231,7 @@ test('then reports that it waits for a new segment', async () => {
   expect(refused).toEqual([])
 })
 
-test('reports its progress in the middle of a download', async () => {
+test('a JournalNode that is being restored reports its progress in the middle of a download', async () => {
   await beginSegment([first.rpcAddress, second.rpcAddress])
   await gate.arrived()
   const found = await bean()
@@ -260,7 +260,7 @@ test('reports its progress in the middle of a download', async () => {
   expect(line).toContain('"segments":{"fetchedCount":1,"totalCount":3}')
 })
 
-test('reports the duration once it is restored', async () => {
+test('a restored JournalNode reports what it downloaded and how long that took', async () => {
   gate.free()
   await expect.poll(bean, IN_TIME).toMatchObject({
     RestorationState: 'restored',
@@ -275,14 +275,14 @@ test('reports the duration once it is restored', async () => {
   expect(line).toMatch(/"fetchedBytes":\d+,"elapsedMs":\d+/)
 })
 
-test('downloads a segment from another peer if the first peer refuses', () => {
+test('a JournalNode that is being restored downloads a segment from another peer if the first refuses', () => {
   expect(refused).toHaveLength(1)
   const lines = told.filter(text => /fetching a segment .*"firstTxid":1,/.test(text))
   const sources = lines.map(text => /"from":"([^"]+)"/.exec(text)?.[1])
   expect(new Set(sources).size).toBe(2)
 })
 
-test('reports no restoration for a journal that was formatted instead', async () => {
+test('/jmx has no Restoration bean for a journal that was formatted normally', async () => {
   const { host, port } = first.httpAddress
   const text = await (await fetch(`http://${host}:${port}/jmx`)).text()
   expect(text).not.toContain('Restoration-')

@@ -65,7 +65,7 @@ test('the web port reports that the JournalNode is starting until it serves RPC'
   expect((await fetch(`http://${formatAddress(node.httpAddress)}/jmx`)).status).toBe(200)
 })
 
-test('releases its other port if one port is in use, so that the process can exit', async () => {
+test('a JournalNode that cannot bind one port releases its other port, so that the process can exit', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'baton-journal-node-'))
   closers.push(() => rmSync(directory, { recursive: true, force: true }))
   const conf = (rpc: number, http: number): Configuration =>
@@ -81,7 +81,7 @@ test('releases its other port if one port is in use, so that the process can exi
   await start(createNodeRuntime(), conf(0, port))
 })
 
-test('logs its addresses and directory at startup, with the keys that set them', async () => {
+test('a JournalNode logs its addresses and directory at startup, with the keys that set them', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'baton-journal-node-'))
   closers.push(() => rmSync(directory, { recursive: true, force: true }))
   const told: string[] = []
@@ -100,7 +100,7 @@ test('logs its addresses and directory at startup, with the keys that set them',
   )
 })
 
-test('clears the edits of an older writer from the cache when it promises a newer epoch', async () => {
+test('a JournalNode clears the edits of an older writer from the cache when it promises a newer epoch', async () => {
   const runtime = createNodeRuntime()
   const directory = mkdtempSync(join(tmpdir(), 'baton-journal-node-'))
   closers.push(() => rmSync(directory, { recursive: true, force: true }))
@@ -189,7 +189,7 @@ describe('nameservices with directories of their own', () => {
     return readdirSync(join(root, directory), { recursive: true, encoding: 'utf8' })
   }
 
-  test('serves an HTTP reader that comes first, and the NameNode can still write afterwards', async () => {
+  test('after an HTTP reader has opened a journal, the NameNode still writes to the directory of its nameservice', async () => {
     const node = await written()
     for (const id of ['ns1', 'ns2', 'ns3']) {
       const url = `http://${formatAddress(node.httpAddress)}/getJournal?jid=${id}&segmentTxId=1`
@@ -202,7 +202,7 @@ describe('nameservices with directories of their own', () => {
     expect(files('common')).toEqual([])
   })
 
-  test('formats a journal in the directory of its nameservice even if it was requested before', async () => {
+  test('format uses the directory of the nameservice even if an HTTP reader asked for the journal earlier', async () => {
     const node = await startNode()
     const url = `http://${formatAddress(node.httpAddress)}/getJournal?jid=ns1&segmentTxId=1`
     expect((await fetch(url)).status).toBe(404)
@@ -214,7 +214,7 @@ describe('nameservices with directories of their own', () => {
     expect([...node.journals.values()].map(({ state }) => state.info?.clusterID)).toEqual(['c1'])
   })
 
-  test('an upgrade, which names no nameservice, finds the journal', async () => {
+  test('upgrade calls, which name no nameservice, find a journal in the directory of its nameservice', async () => {
     const { rpcAddress } = await written()
     const client = new IpcClient(createNodeRuntime(), { user: 'hdfs' })
     closers.push(() => client.close())
@@ -228,7 +228,7 @@ describe('nameservices with directories of their own', () => {
   })
 })
 
-test('restores a journal into a single directory if its URI has no nameservice', async () => {
+test('a lost journal is restored into only one directory if its quorum is configured without a nameservice', async () => {
   const runtime = createNodeRuntime()
   const root = mkdtempSync(join(tmpdir(), 'baton-journal-node-'))
   closers.push(() => rmSync(root, { recursive: true, force: true }))

@@ -2,7 +2,7 @@ import { Configuration, ConfigurationError } from '@baton/hadoop'
 import { expect, test } from 'vitest'
 import { qjournalOptions, QUORUM_TIMEOUTS, readJournalNodeConfig } from '../index.ts'
 
-test('uses the defaults of Hadoop for an empty configuration', () => {
+test('the writer uses the defaults of Hadoop for an empty configuration', () => {
   expect(qjournalOptions(Configuration.fromEntries([]))).toEqual({
     timeouts: QUORUM_TIMEOUTS,
     queuedEditsBytesMax: 10 * 1024 * 1024,
@@ -11,7 +11,7 @@ test('uses the defaults of Hadoop for an empty configuration', () => {
   })
 })
 
-test('reads each key as Hadoop does, with or without a unit', () => {
+test('the writer reads each of its configuration keys as Hadoop does, with or without a unit', () => {
   const conf = Configuration.fromEntries([
     ['dfs.qjournal.start-segment.timeout.ms', '1'],
     ['dfs.qjournal.prepare-recovery.timeout.ms', '2'],
@@ -45,7 +45,7 @@ test('reads each key as Hadoop does, with or without a unit', () => {
   expect(updateCommittedTxid).toBe(true)
 })
 
-test('derives the longest wait for a majority from the timeout keys', () => {
+test('the longest time that a writer waits for a majority is derived from the timeout keys', () => {
   const conf = (...entries: readonly (readonly [string, string])[]): Configuration =>
     Configuration.fromEntries([['dfs.journalnode.edits.dir', '/data'], ...entries])
   expect(readJournalNodeConfig(conf()).majorityWaitMsMax).toBe(120_000)
@@ -55,7 +55,7 @@ test('derives the longest wait for a majority from the timeout keys', () => {
   expect(readJournalNodeConfig(noMajority).majorityWaitMsMax).toBe(120_000)
 })
 
-test('reports all invalid values in one error', () => {
+test('all invalid values in the configuration of the writer are reported in one error', () => {
   const conf = Configuration.fromEntries([
     ['dfs.qjournal.write-txns.timeout.ms', '0'],
     ['dfs.qjm.operations.timeout', 'soon'],

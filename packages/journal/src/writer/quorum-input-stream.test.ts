@@ -42,7 +42,7 @@ function breaking(real: SegmentFetch, match: RegExp, bytes: number, count = 1): 
 }
 
 describe('a reader', () => {
-  test('gets finalized segments whole, in order, from any txid', async () => {
+  test('a reader gets finalized segments whole, in order, from any txid', async () => {
     const cluster = new QuorumCluster({ seed: 1 })
     const writer = await cluster.activeWriter()
     await finalized(writer, 1, 5)
@@ -57,7 +57,7 @@ describe('a reader', () => {
     expect(await reader.read(401)).toEqual({ lastTxid: 400, edits: [] })
   })
 
-  test('reads in-progress edits only up to the committed txid', async () => {
+  test('a reader reads in-progress edits only up to the committed txid', async () => {
     const cluster = new QuorumCluster({ seed: 12 })
     const writer = await cluster.activeWriter()
     await finalized(writer, 1, 5)
@@ -71,7 +71,7 @@ describe('a reader', () => {
     expect((await reader.read(1, { inProgressOk: true, onlyDurable: false })).lastTxid).toBe(10)
   })
 
-  test('tails new edits from the cache, including the last one', async () => {
+  test('a reader tails new edits from the cache, including the last one', async () => {
     const cluster = new QuorumCluster({ seed: 3, cacheBytesMax: 1024 * 1024 })
     const writer = await cluster.activeWriter({ updateCommittedTxid: true })
     await writer.segment(1, 4)
@@ -87,7 +87,7 @@ describe('a reader', () => {
     expect(fetchCount).toBe(0)
   })
 
-  test('falls back to HTTP for edits that are no longer cached', async () => {
+  test('a reader falls back to HTTP for edits that are no longer cached', async () => {
     const cluster = new QuorumCluster({ seed: 4, cacheBytesMax: 1024 * 1024 })
     const writer = await cluster.activeWriter()
     await finalized(writer, 1, 4)
@@ -96,7 +96,7 @@ describe('a reader', () => {
     expect(isEqual((await reader.read(1, TAIL)).edits, logOf([1], 1, 4))).toBe(true)
   })
 
-  test('switches to another source after a failed download, without repeating an edit', async () => {
+  test('a reader switches to another source after a failed download, without repeating an edit', async () => {
     const cluster = new QuorumCluster({ seed: 5 })
     const writer = await cluster.activeWriter()
     await finalized(writer, 1, 4_000)
@@ -109,7 +109,7 @@ describe('a reader', () => {
     expect(isEqual(edits, logOf([1], 1, 4_000))).toBe(true)
   })
 
-  test('never reads abandoned edits, even if their holder reports a newer committed txid late', async () => {
+  test('a reader never gets uncommitted edits of an old writer, even if a late answer reports a higher committed txid', async () => {
     const cluster = new QuorumCluster({ seed: 13 })
     const { network } = cluster.sim
     const first = await cluster.activeWriter()
@@ -143,7 +143,7 @@ describe('a reader', () => {
     expect(givenUp.result).toBeUndefined()
   })
 
-  test('reports why each source failed', async () => {
+  test('if no JournalNode can serve a segment, the error says why each of them failed', async () => {
     const cluster = new QuorumCluster({ seed: 6 })
     const writer = await cluster.activeWriter()
     await finalized(writer, 1, 4)
@@ -157,7 +157,7 @@ describe('a reader', () => {
     expect(new Set(sources).size, String(error)).toBeGreaterThanOrEqual(2)
   })
 
-  test('skips a damaged copy', async () => {
+  test('a reader skips a damaged copy of a segment and uses another JournalNode', async () => {
     const cluster = new QuorumCluster({ seed: 7 })
     const writer = await cluster.activeWriter()
     await finalized(writer, 1, 4)
@@ -174,7 +174,7 @@ describe('a reader', () => {
     expect(isEqual((await reader.read(1)).edits, logOf([1], 1, 4))).toBe(true)
   })
 
-  test('requires a majority, and passes errors of the handler on to the caller', async () => {
+  test('readEdits rejects if no majority answers, and also if its callback throws', async () => {
     const cluster = new QuorumCluster({ seed: 8 })
     const writer = await cluster.activeWriter()
     await finalized(writer, 1, 4)
@@ -192,7 +192,7 @@ describe('a reader', () => {
     await expect(reader.read(1)).rejects.toMatchObject({ kind: 'noQuorum' })
   })
 
-  test('does not wait for a JournalNode that hangs', async () => {
+  test('a reader does not wait for a JournalNode that hangs', async () => {
     const cluster = new QuorumCluster({ seed: 9 })
     const writer = await cluster.activeWriter()
     await finalized(writer, 1, 4)
@@ -206,7 +206,7 @@ describe('a reader', () => {
     await expect(reader.read(1)).rejects.toMatchObject({ kind: 'timeout' })
   })
 
-  test('asks again if its process was paused during a call', async () => {
+  test('a reader repeats a call instead of timing out if its own process was paused', async () => {
     const cluster = new QuorumCluster({ seed: 14 })
     const writer = await cluster.activeWriter()
     await finalized(writer, 1, 4)
@@ -225,7 +225,7 @@ describe('a reader', () => {
     expect(reading).toEqual({ result: 4 })
   })
 
-  test('reports a gap in the log', async () => {
+  test('a reader reports a gap in the log', async () => {
     const cluster = new QuorumCluster({ seed: 10 })
     const writer = await cluster.activeWriter()
     await finalized(writer, 1, 2)

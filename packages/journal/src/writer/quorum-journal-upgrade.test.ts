@@ -79,7 +79,7 @@ test('JournalNodes stay in use however long the steps of an upgrade take', async
   expect((await writer.read(1)).lastTxid).toBe(3)
 })
 
-test('discards segments from a txid on everywhere, and writing continues from there', async () => {
+test('discardSegments removes the segments from a txid on, on all JournalNodes, and writing continues there', async () => {
   const { cluster, writer } = await written(3)
   await writer.segment(4, 5)
   await writer.run(journal => journal.finalizeLogSegment(4, 5))

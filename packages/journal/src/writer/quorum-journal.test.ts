@@ -12,7 +12,7 @@ async function caught(promise: Promise<unknown>): Promise<QuorumError> {
 }
 
 describe('a writer of a journal on three JournalNodes', () => {
-  test('formats, recovers, writes and finalizes, leaving identical files on all three', async () => {
+  test('a writer formats, recovers, writes and finalizes, leaving identical files on all three', async () => {
     const cluster = new QuorumCluster({ seed: 1 })
     const writer = await cluster.writer()
     expect(await writer.run(journal => journal.hasSomeData())).toBe(false)
@@ -37,7 +37,7 @@ describe('a writer of a journal on three JournalNodes', () => {
     expect(writer.journal.committedTxid).toBe(6)
   })
 
-  test('loses no acknowledged edit when it dies and another writer takes over', async () => {
+  test('no acknowledged edit is lost when a writer dies and another writer takes over', async () => {
     const cluster = new QuorumCluster({ seed: 2 })
     const first = await cluster.activeWriter()
     await first.segment(1, 2)
@@ -57,7 +57,7 @@ describe('a writer of a journal on three JournalNodes', () => {
     expect(other?.equals(one ?? new Uint8Array(0))).toBe(true)
   })
 
-  test('ends with a fencing error after another writer takes over', async () => {
+  test('a writer stops with a fencing error after another writer takes over', async () => {
     const cluster = new QuorumCluster({ seed: 3 })
     const old = await cluster.activeWriter()
     await old.segment(1)
@@ -70,7 +70,7 @@ describe('a writer of a journal on three JournalNodes', () => {
     expect((await young.read(1)).lastTxid).toBe(1)
   })
 
-  test('continues without one JournalNode, which rejoins with the next segment', async () => {
+  test('a writer continues without one JournalNode, which rejoins with the next segment', async () => {
     const cluster = new QuorumCluster({ seed: 4 })
     const wanted: string[] = []
     const onRollWanted = (node: string): void => void wanted.push(node)
@@ -89,7 +89,7 @@ describe('a writer of a journal on three JournalNodes', () => {
     expect(Buffer.from(bytes).subarray(8, 8 + startOp(3).length)).toEqual(Buffer.from(startOp(3)))
   })
 
-  test('disconnects from a JournalNode that hangs and continues with the others', async () => {
+  test('a writer disconnects from a JournalNode that hangs and continues with the others', async () => {
     const cluster = new QuorumCluster({ seed: 5 })
     const writer = await cluster.activeWriter()
     await writer.segment(1)
@@ -104,7 +104,7 @@ describe('a writer of a journal on three JournalNodes', () => {
     expect(writer.journal.words[2]?.word).toBe('written up to txid 6')
   })
 
-  test('is refused by JournalNodes of another namespace', async () => {
+  test('a writer is refused by JournalNodes of another namespace', async () => {
     const cluster = new QuorumCluster({ seed: 6 })
     await cluster.activeWriter()
     const storageInfo = { layoutVersion: -67, namespceID: 8, clusterID: 'c1', cTime: 0 }
@@ -120,7 +120,7 @@ describe('a writer of a journal on three JournalNodes', () => {
     expect(error.message).toContain('Incompatible namespaceID')
   })
 
-  test('leaves no timer or connection behind when it is closed', async () => {
+  test('a writer leaves no timer or connection behind when it is closed', async () => {
     const cluster = new QuorumCluster({ seed: 7 })
     const writer = await cluster.activeWriter()
     await writer.segment(1)

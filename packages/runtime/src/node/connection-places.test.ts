@@ -15,7 +15,7 @@ function responseOn(socket: Socket): ServerResponse {
 }
 
 describe('at the connection limit', () => {
-  test('each new connection replaces a different idle one, even in a burst', () => {
+  test('at the connection limit, each new connection closes a different idle connection, even in a burst', () => {
     const places = new ConnectionPlaces(silentLogger)
     const old = sockets(CONNECTIONS_MAX)
     for (const socket of old) places.take(socket)
@@ -25,7 +25,7 @@ describe('at the connection limit', () => {
     expect(burst.some(({ destroyed }) => destroyed)).toBe(false)
   })
 
-  test('a connection is kept until its last response is sent', () => {
+  test('at the connection limit, a connection is not closed before its last response is sent', () => {
     const places = new ConnectionPlaces(silentLogger)
     const all = sockets(CONNECTIONS_MAX)
     for (const socket of all) places.take(socket)

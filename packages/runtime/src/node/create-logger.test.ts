@@ -23,14 +23,17 @@ test('a log line is a JSON object with level, time, fields and message', async (
   expect(line['time']).toMatch(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$/)
 })
 
-test.each([true, false])('escapes terminal control characters (pretty: %j)', async pretty => {
-  const [logger, lines] = await capture({ pretty })
-  logger.info({ peer: 'a\x1b[2J\u202e' }, 'said \x1b[2J\u202e\x9b')
-  await vi.waitFor(() => expect(lines.join('')).toContain('said'))
-  expect(lines.join('')).not.toMatch(/[\x1b\x9b\u202e]/)
-})
+test.each([true, false])(
+  'the logger escapes terminal control characters (pretty: %j)',
+  async pretty => {
+    const [logger, lines] = await capture({ pretty })
+    logger.info({ peer: 'a\x1b[2J\u202e' }, 'said \x1b[2J\u202e\x9b')
+    await vi.waitFor(() => expect(lines.join('')).toContain('said'))
+    expect(lines.join('')).not.toMatch(/[\x1b\x9b\u202e]/)
+  },
+)
 
-test('drops lines below the log level', async () => {
+test('the logger drops lines below the log level', async () => {
   const [logger, lines] = await capture({ level: 'warn' })
   logger.debug({}, 'no')
   logger.info({}, 'no')

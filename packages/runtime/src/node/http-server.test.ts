@@ -10,7 +10,7 @@ import { nodeHttp, NodeNetwork } from './index.ts'
 const SIZE_BYTES = 100_000_000
 const PIECE = new Uint8Array(4 * 1024 * 1024)
 
-test('closes the file if the client disconnects during a download', async () => {
+test('the HTTP server closes the file that it is sending if the client disconnects', async () => {
   let onRead = (): void => {}
   const isRead = new Promise<void>(resolve => (onRead = resolve))
   let closeCount = 0
@@ -53,7 +53,7 @@ test('without a request timeout, a handler may take longer than the idle timeout
   await server.close()
 })
 
-test('an upload that stalls is closed after the idle timeout, and its handler is told', async () => {
+test('an upload that stalls is closed after the idle timeout, and its handler gets an error', async () => {
   let onFailure
   const failure = new Promise(resolve => (onFailure = resolve))
   const start = nodeHttp(silentLogger, undefined, { idleTimeoutMs: 50, requestTimeoutMs: 0 })
@@ -87,7 +87,7 @@ async function ask(port: number): Promise<void> {
   await (await fetch(`http://127.0.0.1:${port}/`)).arrayBuffer()
 }
 
-test('serves HTTPS if keys are given, and closes the connections on shutdown', async () => {
+test('the HTTP server serves HTTPS if keys are given, and closes its connections on shutdown', async () => {
   const start = nodeHttp(silentLogger, () => own)
   const answer = () => Promise.resolve({ status: 200, headers: {}, body: Buffer.from('hello') })
   const server = await start({ host: '127.0.0.1', port: 0 }, answer)

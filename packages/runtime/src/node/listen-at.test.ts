@@ -44,7 +44,7 @@ test.each([
   await web.close()
 })
 
-test('binds the IPv4 address of a name that also has an IPv6 address, as Java does', async () => {
+test('a listener binds the IPv4 address of a name that also has an IPv6 address, as Java does', async () => {
   const network = new NodeNetwork()
   vi.spyOn(network, 'resolve').mockResolvedValue(['::1', '127.0.0.1'])
   const listener = await network.listen({ host: 'both', port: 0 }, () => {})
@@ -73,7 +73,7 @@ test.each(['EADDRNOTAVAIL', 'EAFNOSUPPORT'])(
   },
 )
 
-test('refuses connections near the limit of open files and logs their number', async () => {
+test('a listener refuses connections near the limit of open files and logs their number', async () => {
   const error = vi.fn()
   const network = new NodeNetwork({ logger: { ...silentLogger, error } })
   const listen = vi.spyOn(Server.prototype, 'listen')
@@ -91,7 +91,7 @@ test('refuses connections near the limit of open files and logs their number', a
   await listener.close()
 })
 
-test('fails to bind localhost if the port is in use on one loopback address', async () => {
+test('a listener fails to bind localhost if the port is in use on one loopback address', async () => {
   const network = new NodeNetwork()
   const other = await network.listen({ host: '::1', port: 0 }, () => {})
   const { port } = other.address

@@ -18,7 +18,7 @@ function run(program: string) {
 
 const alive = `setTimeout(() => process.stdout.write('goes on'), 50)`
 
-test('writes all lines whole and in order before the process exits', async () => {
+test('the log file receives all lines whole and in order before the process exits', async () => {
   const path = join(directory, 'made', 'log')
   const program = `const log = new LogFile(${JSON.stringify(path)}, 1 << 20)
     for (let at = 0; at < 20_000; at++) log.write(at + '\\n')
@@ -28,7 +28,7 @@ test('writes all lines whole and in order before the process exits', async () =>
   expect(lines).toEqual([...Array.from({ length: 20_000 }, (_, at) => String(at)), ''])
 })
 
-test('a full disk neither crashes the process nor blocks its exit', async () => {
+test('logging to a full disk neither crashes the process nor blocks its exit', async () => {
   const program = `const log = new LogFile('/dev/full', 1000)
     for (let at = 0; at < 500; at++) log.write('a line\\n')
     process.exitCode = log.droppedCount > 300 ? 4 : 5
@@ -36,7 +36,7 @@ test('a full disk neither crashes the process nor blocks its exit', async () => 
   expect(await run(program)).toMatchObject({ exitCode: 4, stdout: 'goes on' })
 })
 
-test('a closed pipe neither crashes the process nor blocks its exit', async () => {
+test('logging to a closed pipe neither crashes the process nor blocks its exit', async () => {
   const told = join(directory, 'told')
   const program = `import { writeFileSync } from 'node:fs'
     const log = new LogFile(1, 1000)

@@ -19,7 +19,7 @@ async function plainServer(onSocket: (socket: Socket) => void): Promise<[Server,
 
 const TIMEOUT = { timeoutMs: 60_000 }
 
-test('combines the sends of one event loop turn into one write', async () => {
+test('a connection combines the sends of one event loop turn into one write', async () => {
   const chunks: number[] = []
   let received = (): void => {}
   const all = new Promise<void>(resolve => {
@@ -39,7 +39,7 @@ test('combines the sends of one event loop turn into one write', async () => {
   server.close()
 })
 
-test('a batch too large to copy arrives whole and in order too', async () => {
+test('sends that are too large to be copied into one buffer still arrive whole and in order', async () => {
   const parts: Buffer[] = []
   const [server, port] = await plainServer(socket => {
     socket.on('data', bytes => parts.push(bytes))
@@ -62,7 +62,7 @@ async function partsHold(parts: readonly Buffer[], bytes: number): Promise<void>
   }
 }
 
-test('reports FIN from the peer as end and RST as reset', async () => {
+test('a connection reports a FIN from the peer as "end" and an RST as "reset"', async () => {
   for (const kind of ['end', 'reset'] as const) {
     const [server, port] = await plainServer(socket => {
       socket.on('data', () => {
@@ -79,7 +79,7 @@ test('reports FIN from the peer as end and RST as reset', async () => {
   }
 })
 
-test('bytes the peer sends after our close do not turn our last bytes into a reset', async () => {
+test('the peer receives the last bytes before close(), and no reset, even if it keeps sending', async () => {
   const parts: Buffer[] = []
   const errors: Error[] = []
   let ended = (): void => {}

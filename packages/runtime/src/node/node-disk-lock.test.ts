@@ -29,7 +29,7 @@ test('a lock held by another process is refused until that process is killed', a
   await world.dispose()
 })
 
-test('new files are private to their owner, unless asked otherwise', async () => {
+test('new files are accessible only to their owner unless another mode is configured', async () => {
   const { statSync } = await import('node:fs')
   const world = await makeNodeWorld()
   for (const [disk, mode] of [

@@ -11,7 +11,7 @@ beforeAll(async () => {
 })
 afterAll(() => rm(directory, { recursive: true }))
 
-test('creates all missing levels with mode 0700 and accepts an existing directory', async () => {
+test('makeDirectory creates missing parents with mode 0700 and accepts an existing directory', async () => {
   const path = join(directory, 'a', 'b')
   await disk.makeDirectory(path)
   await disk.makeDirectory(path)
@@ -20,7 +20,7 @@ test('creates all missing levels with mode 0700 and accepts an existing director
   }
 })
 
-test('fails if a file is in the way', async () => {
+test('makeDirectory fails if a file is in the way', async () => {
   const file = join(directory, 'file')
   await writeFile(file, '')
   await expect(disk.makeDirectory(file)).rejects.toMatchObject({ code: 'EEXIST', path: file })
@@ -28,7 +28,7 @@ test('fails if a file is in the way', async () => {
   await expect(below).rejects.toMatchObject({ code: 'ENOTDIR' })
 })
 
-test('fails instead of looping if the directory can never be created', async () => {
+test('makeDirectory fails instead of looping if the directory can never be created', async () => {
   const path = '/proc/none/below'
   await expect(disk.makeDirectory(path)).rejects.toMatchObject({
     name: 'DiskError',

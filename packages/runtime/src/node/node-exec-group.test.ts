@@ -21,7 +21,7 @@ async function gone(pid: number): Promise<void> {
   }
 }
 
-test('a kill reaches the grandchildren too', async () => {
+test('killing a command also kills the processes that it started', async () => {
   const pids: number[] = []
   const abort = new AbortController()
   const result = await new NodeExec().run(['sh', '-c', 'sleep 1000 & echo $!; wait'], {
@@ -37,7 +37,7 @@ test('a kill reaches the grandchildren too', async () => {
   await gone(pids[0] as number)
 })
 
-test('a child left in the background does not delay the result', async () => {
+test('a command that leaves a child running in the background returns its result without delay', async () => {
   const pids: number[] = []
   const result = await new NodeExec().run(['sh', '-c', 'sleep 1000 & echo $!; exit 4'], {
     ...OPTIONS,
@@ -53,13 +53,13 @@ test('an empty command gives exit code 127, and a non-executable file gives 126'
   expect((await exec.run([import.meta.filename], OPTIONS)).exitCode).toBe(126)
 })
 
-test('a program that never reads its stdin does no harm', async () => {
+test('a command that never reads its stdin still completes normally', async () => {
   const stdin = 'x'.repeat(1_000_000)
   const result = await new NodeExec().run(['true'], { ...OPTIONS, stdin })
   expect(result).toMatchObject({ exitCode: 0 })
 })
 
-test('decodes a UTF-8 character that is split across two reads', async () => {
+test('a UTF-8 character in the output of a command is decoded even if it is split across two reads', async () => {
   const lines: string[] = []
   const script = `printf '\\303'; sleep 0.05; printf '\\244\\n'`
   const onLine = (line: string): void => void lines.push(line)

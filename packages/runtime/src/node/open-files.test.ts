@@ -8,10 +8,13 @@ test.each([
   [65_279, 65_536, true],
   [65_280, 65_536, false],
   [1_000_000, Infinity, true],
-])('descriptor %i with a limit of %i may be used for a connection: %j', (fd, max, isFree) => {
-  expect(leavesFiles({ _handle: { fd } } as unknown as Socket, max)).toBe(isFree)
-})
+])(
+  'a socket with descriptor %i is accepted under an open file limit of %i: %j',
+  (fd, max, isFree) => {
+    expect(leavesFiles({ _handle: { fd } } as unknown as Socket, max)).toBe(isFree)
+  },
+)
 
-test('the limit of this process is known', () => {
+test('openFilesMax finds the limit of open files of this process', () => {
   expect(openFilesMax()).toBeGreaterThan(100)
 })

@@ -28,7 +28,7 @@ function readAll(
 const joined = (chunks: readonly EditsChunk[]): Uint8Array =>
   Buffer.concat(chunks.map(({ records }) => records))
 
-test('returns each op of the range exactly once, however the file is split', () => {
+test('the edit log reader returns each op of a txid range exactly once, however the file is split', () => {
   const size = fc.integer({ min: 1, max: 200 })
   fc.assert(
     fc.property(size, fc.integer({ min: 1, max: 9 }), fc.nat(9), (pieceBytes, from, more) => {
@@ -45,13 +45,13 @@ test('returns each op of the range exactly once, however the file is split', () 
   )
 })
 
-test('reassembles an op that spans many pieces', () => {
+test('the edit log reader reassembles an op that arrives in many pieces', () => {
   const large = op(2, new Uint8Array(100_000).fill(7))
   const chunks = readAll(file(op(1), large, op(3)), [1, 3], 1_000)
   expect(Buffer.concat([op(1), large, op(3)]).equals(joined(chunks))).toBe(true)
 })
 
-test('rejects an op above the size limit with an error that names the key', () => {
+test('the edit log reader rejects an op above the size limit and names the configuration key', () => {
   const bytes = file(op(1), op(2, new Uint8Array(200)))
   const read = (pieceBytes: number, opBytesMax: number): unknown => {
     const reader = new EditLogReader(1, 2, opBytesMax)
@@ -67,7 +67,7 @@ test('rejects an op above the size limit with an error that names the key', () =
   }
 })
 
-test('stops at the padding and ignores any bytes after it', () => {
+test('the edit log reader stops at the padding and ignores any bytes after it', () => {
   const reader = new EditLogReader(1, 9)
   expect(reader.push(file(ops(1, 2), padding, ops(3, 2)))?.lastTxid).toBe(2)
   expect(reader.isAtEnd).toBe(true)
@@ -96,13 +96,13 @@ test.each([
     bytes: Uint8Array.of(255, 255, 255, 189, 0, 0, 0, 1),
     text: 'it has 1 layout flags',
   },
-])('rejects $what with a descriptive error', ({ bytes, text }) => {
+])('the edit log reader rejects $what with a descriptive error', ({ bytes, text }) => {
   const read = (): unknown => readAll(bytes, [1, 9], 1_000)
   expect(read).toThrow(EditLogError)
   expect(read).toThrow(text)
 })
 
-test('returns no edits or an EditLogError for random bytes', () => {
+test('the edit log reader returns no edits or an EditLogError for random bytes', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), bytes => {
       try {

@@ -23,7 +23,7 @@ function refused(answer: object): string {
 }
 
 describe('a journal answers only after its state is durable', () => {
-  test('saves the promised epoch before it answers newEpoch', () => {
+  test('a JournalNode saves the promised epoch before it answers newEpoch', () => {
     const world = new JournalWorld()
     const ticket = world.send(new Writer(3).newEpoch())
     expect(world.pending).toEqual({ kind: 'savePromisedEpoch', epoch: 3 })
@@ -34,7 +34,7 @@ describe('a journal answers only after its state is durable', () => {
     expect(world.journal.state.promisedEpoch).toBe(3)
   })
 
-  test('refuses newEpoch if the promised epoch cannot be saved', () => {
+  test('a JournalNode refuses newEpoch if the promised epoch cannot be saved', () => {
     const world = new JournalWorld()
     world.outcomes = () => NO_ROOM
     expect(refused(world.call(new Writer(3).newEpoch()))).toBe(
@@ -43,7 +43,7 @@ describe('a journal answers only after its state is durable', () => {
     expect(world.journal.state.promisedEpoch).toBe(0)
   })
 
-  test('raises the promised epoch on any call with a newer epoch', () => {
+  test('a JournalNode raises the promised epoch on any call with a newer epoch', () => {
     const { world } = writing()
     const newer = new Writer(5)
     expect(world.call(newer.heartbeat())).toEqual({})
@@ -51,7 +51,7 @@ describe('a journal answers only after its state is durable', () => {
     expect(world.journal.state.promisedEpoch).toBe(5)
   })
 
-  test('a batch is answered once it is appended', () => {
+  test('a JournalNode acknowledges a batch of edits only after appending it', () => {
     const { world, writer } = writing()
     const ticket = world.send(writer.journal(1, 3))
     expect(world.pending).toMatchObject({ kind: 'append', isSynced: true })
@@ -60,7 +60,7 @@ describe('a journal answers only after its state is durable', () => {
     expect(world.answers.get(ticket)).toEqual({})
   })
 
-  test('does not sync a batch that is already committed', () => {
+  test('a JournalNode does not sync a batch of edits that is already committed', () => {
     const { world, writer } = writing()
     writer.committed = 3
     world.call(writer.journal(1, 3))
@@ -69,7 +69,7 @@ describe('a journal answers only after its state is durable', () => {
     expect(world.journal.state.counts.batchesWrittenWhileLagging).toBe(1)
   })
 
-  test('saves the writer epoch before it creates the segment', () => {
+  test('a JournalNode saves the writer epoch before it creates the segment', () => {
     const world = new JournalWorld()
     const writer = new Writer(1)
     world.call(writer.newEpoch())
@@ -98,7 +98,7 @@ describe('a journal answers only after its state is durable', () => {
     expect(world.kinds).toEqual(['settleSegment', 'saveAccepted'])
   })
 
-  test('completes a half-done recovery before it continues with the next one', () => {
+  test('if a disk error kept a recovered segment from being installed, prepareRecovery installs it first', () => {
     const { world } = writing()
     const next = new Writer(2)
     world.call(next.newEpoch())
@@ -114,7 +114,7 @@ describe('a journal answers only after its state is durable', () => {
     expect(world.kinds).toEqual(['installSegment'])
   })
 
-  test('completes a half-done recovery before it grants a new epoch', () => {
+  test('if a disk error kept a recovered segment from being installed, newEpoch installs it first', () => {
     const world = new JournalWorld()
     world.outcomes = ({ kind }) => (kind === 'installSegment' ? NO_ROOM : undefined)
     expect(refused(world.call(new Writer(2).accept(1, 5)))).toContain('ENOSPC')
@@ -125,7 +125,7 @@ describe('a journal answers only after its state is durable', () => {
     expect(refused(world.call(third.start(1)))).toContain('from 1 to 5 seems to contain valid')
   })
 
-  test('completes a half-done recovery before it adds a finalized copy of that segment', () => {
+  test('if a disk error kept a recovered segment from being installed, addFinalized installs it first', () => {
     const { world } = writing()
     const next = new Writer(2)
     next.committed = 5
@@ -142,7 +142,7 @@ describe('a journal answers only after its state is durable', () => {
 })
 
 describe('an old writer is refused', () => {
-  test('refuses an old epoch with the same message as Hadoop', () => {
+  test('a JournalNode refuses an old epoch with the same message as Hadoop', () => {
     const { world, writer } = writing()
     world.call(new Writer(6).newEpoch())
     expect(refused(world.call(writer.journal(1, 3)))).toBe(
@@ -153,7 +153,7 @@ describe('an old writer is refused', () => {
     )
   })
 
-  test('refuses edits from a writer that has an epoch but has not started a segment', () => {
+  test('a JournalNode refuses edits from a writer that has an epoch but has not started a segment', () => {
     const { world } = writing()
     const next = new Writer(2)
     world.call(next.newEpoch())
@@ -162,7 +162,7 @@ describe('an old writer is refused', () => {
     )
   })
 
-  test('refuses a repeated or late call by its IPC serial number', () => {
+  test('a JournalNode refuses a call whose IPC serial number is repeated or out of order', () => {
     const { world, writer } = writing()
     const call = writer.journal(1, 3)
     world.call(call)
@@ -172,7 +172,7 @@ describe('an old writer is refused', () => {
     )
   })
 
-  test('aborts a recovery download when a newer writer calls', () => {
+  test('a JournalNode aborts the download for a recovery when a writer with a newer epoch calls', () => {
     const { world } = writing()
     const second = new Writer(2)
     world.call(second.newEpoch())
@@ -185,7 +185,7 @@ describe('an old writer is refused', () => {
     expect(world.pending).toEqual({ kind: 'savePromisedEpoch', epoch: 3 })
   })
 
-  test('skips the download if a newer writer called during the scan', () => {
+  test('acceptRecovery skips its download if a newer writer called while the segment was being scanned', () => {
     const unknown = { firstTxid: 1, lastTxid: undefined, isInProgress: true }
     const world = new JournalWorld({ ...FORMATTED, promisedEpoch: 2, segments: [unknown] })
     world.scans.set(1, { ...unknown, lastTxid: 5 })
@@ -216,22 +216,25 @@ describe('an old writer is refused', () => {
 
 describe('a writer that is out of sync gets an error', () => {
   test.each([
-    ['a gap', 1, 4, "Can't write txid 4 expecting nextTxId=3"],
-    ['txns again', 1, 2, "Can't write txid 2 expecting nextTxId=3"],
+    ['a gap before its first txid', 1, 4, "Can't write txid 4 expecting nextTxId=3"],
+    ['txids that were already written', 1, 2, "Can't write txid 2 expecting nextTxId=3"],
     [
-      'another segment',
+      'the txid of another segment',
       7,
       7,
       'Writer out of sync: it thinks it is writing segment 7 but current segment is 1',
     ],
-  ])('%s', (_, segment, txid, text) => {
-    const { world, writer } = writing()
-    expect(refused(world.call(writer.journal(segment, txid)))).toBe(
-      `JournalOutOfSyncException: ${text} ; journal id: j`,
-    )
-  })
+  ])(
+    'a JournalNode throws JournalOutOfSyncException for a batch with %s',
+    (_, segment, txid, text) => {
+      const { world, writer } = writing()
+      expect(refused(world.call(writer.journal(segment, txid)))).toBe(
+        `JournalOutOfSyncException: ${text} ; journal id: j`,
+      )
+    },
+  )
 
-  test('refuses edits when no segment is open', () => {
+  test('a JournalNode refuses edits when no segment is open', () => {
     const { world, writer } = writing()
     world.call(writer.finalize(1, 2))
     expect(refused(world.call(writer.journal(1, 3)))).toBe(
@@ -239,7 +242,7 @@ describe('a writer that is out of sync gets an error', () => {
     )
   })
 
-  test('refuses a batch whose ops do not match its txids', () => {
+  test('a JournalNode refuses a batch with a wrong checksum and writes nothing', () => {
     const { world, writer } = writing()
     const call = writer.journal(1, 3)
     if (call.method !== 'journal') throw new Error('another call')
@@ -250,7 +253,7 @@ describe('a writer that is out of sync gets an error', () => {
     expect(world.done).toEqual([])
   })
 
-  test('never discards committed txns', () => {
+  test('a JournalNode refuses to lower its committed txid or to accept a recovery that ends below it', () => {
     const { world, writer } = writing()
     writer.committed = 2
     world.call(writer.heartbeat())
@@ -268,7 +271,7 @@ describe('a writer that is out of sync gets an error', () => {
     )
   })
 
-  test('refuses to rewrite a finalized segment or to change its last txid', () => {
+  test('a JournalNode refuses to rewrite a finalized segment or to change its last txid', () => {
     const { world, writer } = writing()
     world.call(writer.finalize(1, 2))
     expect(world.kinds).toEqual(['closeSegment', 'finalizeSegment'])
@@ -280,7 +283,7 @@ describe('a writer that is out of sync gets an error', () => {
 })
 
 describe('after a disk error', () => {
-  test('rescans the segment before it reports its state', () => {
+  test('after a failed append, a JournalNode rescans the segment and reports the edits that remain', () => {
     const { world, writer } = writing()
     world.outcomes = ({ kind }) => (kind === 'append' ? NO_ROOM : undefined)
     const left = { firstTxid: 1, lastTxid: 2, isInProgress: true }
@@ -297,7 +300,7 @@ describe('after a disk error', () => {
     })
   })
 
-  test('does not report an empty segment', () => {
+  test('newEpoch does not report a segment that was started but has no edits', () => {
     const world = new JournalWorld()
     const writer = new Writer(1)
     world.call(writer.newEpoch())
@@ -344,7 +347,7 @@ test('a purge forgets only the segments that the storage has removed', () => {
 })
 
 describe('a journal that is not formatted', () => {
-  test('refuses writers with the same exception class and message as Hadoop', () => {
+  test('an unformatted journal refuses writers with the same exception and message as Hadoop', () => {
     const world = new JournalWorld({ ...FORMATTED, info: undefined })
     expect(refused(world.call(new Writer(1).newEpoch()))).toBe(
       'JournalNotFormattedException: Journal Storage Directory root= /data/j; location= null' +
@@ -352,7 +355,7 @@ describe('a journal that is not formatted', () => {
     )
   })
 
-  test('takes its state from the directory after a format', () => {
+  test('after a format, the journal takes its state from the new directory', () => {
     const world = new JournalWorld({ ...FORMATTED, info: undefined })
     world.outcomes = () => ({ kind: 'stored', stored: FORMATTED })
     const request = { jid: { identifier: 'j' }, nsInfo: NAMESPACE }
@@ -360,7 +363,7 @@ describe('a journal that is not formatted', () => {
     expect(world.journal.state.info).toEqual(NAMESPACE.storageInfo)
   })
 
-  test('refuses NameNodes of another cluster or namespace', () => {
+  test('a JournalNode refuses NameNodes of another cluster or namespace', () => {
     const world = new JournalWorld({
       ...FORMATTED,
       info: { ...NAMESPACE.storageInfo, clusterID: 'c2' },
@@ -387,7 +390,7 @@ test('a downloaded segment replaces an open, empty segment with the same first t
   })
 })
 
-test('refuses calls beyond the queue limit and answers the queued calls in order', () => {
+test('a journal refuses calls beyond the queue limit and answers the queued calls in order', () => {
   const { world, writer } = writing()
   world.send(writer.journal(1, 3))
   const waiting = Array.from({ length: 1_000 }, () => world.send(writer.heartbeat()))

@@ -31,7 +31,7 @@ function missOf(cache: JournaledEditsCache, sinceTxid: number): CacheMissError {
   throw new Error(`${sinceTxid} was not missed`)
 }
 
-test('returns the requested number of edits from any txid on, with a header', () => {
+test('the edits cache returns the requested number of edits from any txid on, with a header', () => {
   const cache = new JournaledEditsCache(100_000)
   put(cache, 10, 3)
   put(cache, 13, 1)
@@ -44,7 +44,7 @@ test('returns the requested number of edits from any txid on, with a header', ()
   expect(file(12, 4).equals(some.editLog)).toBe(true)
 })
 
-test('returns no edits for a future txid or a limit of zero', () => {
+test('the edits cache returns no edits for a future txid or a limit of zero', () => {
   const cache = new JournaledEditsCache(100_000)
   put(cache, 1, 3)
   expect(cache.retrieve(4, 10)).toEqual({ txnCount: 0, editLog: new Uint8Array(0) })
@@ -85,7 +85,7 @@ test('a full cache evicts its oldest edits', () => {
   expect(file(69, 32).equals(cache.retrieve(69, 100).editLog)).toBe(true)
 })
 
-test('a gap or a new layout version clears the cache', () => {
+test('the edits cache is cleared by a gap in the txids or by a new layout version', () => {
   const cache = new JournaledEditsCache(100_000)
   put(cache, 1, 3)
   put(cache, 7, 2)
@@ -102,7 +102,7 @@ test('storing a txid again clears the cache, as after a recovery that shortened 
   expect(missOf(cache, 3).message).toContain('Cache started at txn ID 4')
 })
 
-test('returns the most recently stored edits for any sequence of stores and reads', () => {
+test('the edits cache returns the most recently stored edits for any sequence of stores and reads', () => {
   const batches = fc.array(fc.integer({ min: 1, max: 9 }), { minLength: 1, maxLength: 60 })
   const capacities = fc.integer({ min: OP_BYTES * 16, max: OP_BYTES * 200 })
   const asked = fc.tuple(fc.integer({ min: 1, max: 500 }), fc.integer({ min: 1, max: 300 }))

@@ -128,7 +128,7 @@ test.each(CASES)(
   },
 )
 
-test('caps the committed txid at the value known before the query', () => {
+test('the committed txid of each manifest is capped at the value that was known before the query', () => {
   const manifests = [17, 9, undefined].map((txid, node) => {
     const manifest = { logs: [log('1-20+')] }
     return { node, manifest: txid === undefined ? manifest : { ...manifest, committedTxnId: txid } }

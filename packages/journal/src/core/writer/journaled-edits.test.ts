@@ -12,25 +12,25 @@ const none = { txnCount: 0 }
 /** Edits of another writer with the same txids. */
 const foreign = Buffer.concat([op(11, Uint8Array.of(9)), op(12, Uint8Array.of(9))])
 
-test('returns the longest answer if edits need not be durable', () => {
+test('a reader that accepts uncommitted edits takes the longest getJournaledEdits answer', () => {
   expect(chooseEdits([given(2), given(5), none], 11, 2, false)?.lastTxid).toBe(15)
   expect(chooseEdits([none, none], 11, 2, false)).toBeUndefined()
 })
 
-test('returns only the edits that a majority has if they must be durable', () => {
+test('a reader that needs durable edits takes only the edits that a majority returned', () => {
   const chunk = chooseEdits([given(2), given(5), given(3)], 11, 2, true)
   expect(chunk?.lastTxid).toBe(13)
   expect(Buffer.from(chunk?.records ?? [])).toEqual(ops(11, 3))
   expect(chooseEdits([given(5), none], 11, 2, true)).toBeUndefined()
 })
 
-test('does not count the abandoned edits of an old writer toward a majority', () => {
+test('a reader does not count the abandoned edits of an old writer toward a majority', () => {
   const old = given(2, foreign)
   expect(chooseEdits([old, given(3), given(1)], 11, 2, true)?.lastTxid).toBe(11)
   expect(() => chooseEdits([old, given(2)], 11, 2, true)).toThrow('hold different edits')
 })
 
-test('throws if a JournalNode sends fewer edits than it announced', () => {
+test('chooseEdits throws if a JournalNode sends fewer edits than it announced', () => {
   const short = given(3, ops(11, 2))
   expect(() => chooseEdits([short, short], 11, 2, true)).toThrow(EditLogError)
 })

@@ -40,7 +40,7 @@ function opened(bytesMax?: number): LoggerChannel {
   return made
 }
 
-test('sends one call at a time, in order', () => {
+test('the writer sends its calls to a JournalNode one at a time, in order', () => {
   const made = opened()
   made.addEdits(edits(1))
   made.addCall(work('finalizeLogSegment'))
@@ -50,7 +50,7 @@ test('sends one call at a time, in order', () => {
   expect(made.next(0)?.method).toBe('finalizeLogSegment')
 })
 
-test('limits the size of a batch, however many edits are queued', () => {
+test('the writer limits the size of a batch, however many edits are queued', () => {
   const made = opened(10 * 1024 * 1024)
   made.addEdits(edits(1, 600 * 1024))
   made.addEdits(edits(2, 600 * 1024))
@@ -58,7 +58,7 @@ test('limits the size of a batch, however many edits are queued', () => {
   expect(first.edits.lastTxid).toBe(1)
 })
 
-test('sends an edit larger than the queue limit if the queue is empty', () => {
+test('the writer sends an edit larger than the queue limit if the queue is empty', () => {
   const made = opened(100)
   made.addEdits(edits(1, 500))
   expect(made.sync).toBe('open')
@@ -66,7 +66,7 @@ test('sends an edit larger than the queue limit if the queue is empty', () => {
   expect(made.sync).toBe('lost')
 })
 
-test('going out of sync drops the queued edits but keeps the start of the next segment', () => {
+test('when a JournalNode goes out of sync, its queued edits are dropped but the next startLogSegment is kept', () => {
   const made = opened()
   const finalize = new QuorumCall('finalize', [0], 1)
   made.addEdits(edits(1))
@@ -97,7 +97,7 @@ test('a JournalNode that goes out of sync while it starts a segment stays out of
   expect(made.sync).toBe('lost')
 })
 
-test('drops the queue when too many calls pile up for a silent JournalNode', () => {
+test('the writer drops the queue of a silent JournalNode when too many calls pile up', () => {
   const made = opened()
   made.addCall(work('purgeLogs'))
   made.next(0)
@@ -108,7 +108,7 @@ test('drops the queue when too many calls pile up for a silent JournalNode', () 
   expect(made.sync).toBe('lost')
 })
 
-test('reports a timeout once, and restarts the timeout after a pause of the process', () => {
+test('a call to a JournalNode times out only once, and its timeout restarts after the writer was paused', () => {
   const made = opened()
   made.addEdits(edits(1))
   made.next(0)

@@ -34,7 +34,7 @@ test('a call fails as soon as too few nodes are left to reach a quorum', () => {
   ])
 })
 
-test('txidOfMajority agrees with a direct count', () => {
+test('txidOfMajority returns the same txid as counting the JournalNodes that have each txid', () => {
   const txid = fc.option(fc.nat(6), { nil: undefined })
   fc.assert(
     fc.property(fc.array(txid, { minLength: 1, maxLength: 7 }), txids => {

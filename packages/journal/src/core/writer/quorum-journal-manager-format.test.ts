@@ -3,7 +3,7 @@ import { errorOf, ok, part, QuorumWorld, refused, requestOf } from '../../../tes
 import { willing, withSegment } from '../../../test/quorum-world.ts'
 
 describe('a call that needs every JournalNode', () => {
-  test('fails unless all JournalNodes succeed', () => {
+  test('format fails if one JournalNode refuses, and succeeds if all of them accept', () => {
     const world = new QuorumWorld((node, call) =>
       node === 2 ? refused('no') : willing(node, call),
     )
@@ -14,12 +14,12 @@ describe('a call that needs every JournalNode', () => {
     expect(requestOf(world.callsTo(0)[0])).toMatchObject({ force: false, jid: { identifier: 'j' } })
   })
 
-  test('reports data if any JournalNode is formatted', () => {
+  test('isFormatted returns true if any one JournalNode is formatted', () => {
     const world = new QuorumWorld(node => ok({ isFormatted: node === 1 }))
     expect(world.results.get(world.everyNode({ method: 'isFormatted' }))).toBe(true)
   })
 
-  test('lets the journal start from the beginning after a format', () => {
+  test('after a forced format, the writer can start a segment at txid 1 again', () => {
     const world = new QuorumWorld(withSegment(5, [part(5, 9), part(5, 9), part(5, 9)]))
     world.recover()
     world.everyNode({ method: 'format', force: true })
@@ -27,7 +27,7 @@ describe('a call that needs every JournalNode', () => {
   })
 })
 
-test('refuses to format while a segment is open', () => {
+test('the writer refuses to format while a segment is open', () => {
   const world = new QuorumWorld().open()
   const ticket = world.everyNode({ method: 'format', force: true })
   expect(errorOf(world.results.get(ticket)).kind).toBe('misuse')

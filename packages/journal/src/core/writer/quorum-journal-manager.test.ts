@@ -13,7 +13,7 @@ import { unreachable, willing, withSegment } from '../../../test/quorum-world.ts
 import type { Script } from '../../../test/quorum-world.ts'
 
 describe('a segment', () => {
-  test('must start directly after the previous segment', () => {
+  test('a new segment must start at the txid directly after the previous segment', () => {
     const world = new QuorumWorld(withSegment(5, [part(5, 9), part(5, 9), part(5, 9)]))
     world.recover()
     for (const txid of [9, 11]) {
@@ -22,7 +22,7 @@ describe('a segment', () => {
     expect(world.results.get(world.start(10))).toBe('done')
   })
 
-  test('is written if a majority of the JournalNodes has started it', () => {
+  test('a segment can be written once a majority of the JournalNodes has started it', () => {
     const world = new QuorumWorld((node, call) =>
       call.method === 'startLogSegment' && node === 1 ? refused('no') : willing(node, call),
     ).open()
@@ -31,7 +31,7 @@ describe('a segment', () => {
     expect(world.written(1)).toEqual([])
   })
 
-  test('ends the writer if no majority can start it', () => {
+  test('the writer stops if no majority of the JournalNodes can start a segment', () => {
     const world = new QuorumWorld((node, call) =>
       call.method === 'startLogSegment' && node > 0 ? refused('no') : willing(node, call),
     )
@@ -40,7 +40,7 @@ describe('a segment', () => {
     expect(world.ended).toBeDefined()
   })
 
-  test('can be finalized only with the txid range that was written', () => {
+  test('a segment can be finalized only with the txid range that was written', () => {
     const world = new QuorumWorld().begun()
     world.journal(2, 2)
     for (const [first, last] of [
@@ -54,7 +54,7 @@ describe('a segment', () => {
     expect(world.results.get(world.start(4))).toBe('done')
   })
 
-  test('is finalized on a slow JournalNode only after its edits were sent', () => {
+  test('a slow JournalNode is asked to finalize a segment only after it was sent all edits', () => {
     const world = new QuorumWorld().open()
     world.script = (node, call) => (node === 2 ? undefined : willing(node, call))
     world.journal(1)
@@ -81,7 +81,7 @@ describe('the first op of a segment', () => {
     return message
   }
 
-  test('must be OP_START_LOG_SEGMENT alone; any other first write is refused and not sent', () => {
+  test('the first write of a segment is refused unless it is OP_START_LOG_SEGMENT alone', () => {
     const world = new QuorumWorld().open(5)
     const wrongSum = startOp(5)
     wrongSum[16] = (wrongSum[16] ?? 0) ^ 1
@@ -103,7 +103,7 @@ describe('the first op of a segment', () => {
     expect(world.written(0)).toEqual(['5-5'])
   })
 
-  test('must be on a majority before further edits are accepted', () => {
+  test('further edits are refused until a majority has acknowledged OP_START_LOG_SEGMENT', () => {
     const world = new QuorumWorld().open()
     world.script = deaf
     const begin = world.journal(1)
@@ -121,7 +121,7 @@ describe('the first op of a segment', () => {
     expect(world.written(2)).toEqual(['1-1', '2-3'])
   })
 
-  test('is checked for every segment, not only the first', () => {
+  test('the writer requires OP_START_LOG_SEGMENT first in later segments too', () => {
     const world = new QuorumWorld().begun()
     world.journal(2)
     world.finalize(1, 2)
@@ -132,7 +132,7 @@ describe('the first op of a segment', () => {
 })
 
 describe('edits', () => {
-  test('are acknowledged when a majority has them, not before', () => {
+  test('edits are acknowledged when a majority has them, not before', () => {
     const world = new QuorumWorld().open()
     world.script = deaf
     const ticket = world.journal(1)
@@ -143,7 +143,7 @@ describe('edits', () => {
     expect(world.core.committedTxid).toBe(1)
   })
 
-  test('are batched separately for each JournalNode while a call to it is outstanding', () => {
+  test('edits are batched separately for each JournalNode while a call to it is outstanding', () => {
     const world = new QuorumWorld().begun()
     world.script = deaf
     for (let txid = 2; txid <= 5; txid += 1) world.journal(txid)
@@ -155,7 +155,7 @@ describe('edits', () => {
     expect(world.written(2)).toEqual(['1-1', '2-2'])
   })
 
-  test('carry the last committed txid and a serial number for each JournalNode', () => {
+  test('each batch of edits carries the last committed txid and the IPC serial number for its JournalNode', () => {
     const world = new QuorumWorld().open()
     world.journal(1)
     world.journal(2)
@@ -168,7 +168,7 @@ describe('edits', () => {
     ])
   })
 
-  test('that do not follow the last are refused, and nothing is sent', () => {
+  test('edits that do not continue at the next txid are refused, and nothing is sent', () => {
     const world = new QuorumWorld().open()
     world.journal(1)
     for (const txid of [1, 3]) {
@@ -177,7 +177,7 @@ describe('edits', () => {
     expect(world.results.get(world.journal(2))).toBe('done')
   })
 
-  test('are refused beyond the queue limit and can be written again later', () => {
+  test('edits beyond the queue limit are refused and can be written again later', () => {
     const world = new QuorumWorld(willing, { queuedEditsBytesMax: 100 }).begun()
     world.script = deaf
     world.journal(2, 4)
@@ -187,14 +187,14 @@ describe('edits', () => {
     expect(world.results.get(world.journal(6, 2))).toBe('done')
   })
 
-  test('are reported as committed by an empty batch if in-progress tailing is enabled', () => {
+  test('with in-progress tailing, the writer sends an empty batch to announce the committed txid', () => {
     const world = new QuorumWorld(willing, { updateCommittedTxid: true }).open()
     world.journal(1)
     expect(world.written(0)).toEqual(['1-1', '-'])
     expect(infoOf(world.callsTo(0).at(-1))).toMatchObject({ committedTxId: 1 })
   })
 
-  test('end the writer if no majority acknowledges them in time', () => {
+  test('the writer stops if no majority acknowledges its edits in time', () => {
     const world = new QuorumWorld().open()
     world.script = (node, call) => (node === 0 ? willing(node, call) : undefined)
     const ticket = world.journal(1)
@@ -207,7 +207,7 @@ describe('edits', () => {
     expect(errorOf(world.results.get(world.journal(2))).kind).toBe('ended')
   })
 
-  test('get a new timeout after the process of the writer was paused', () => {
+  test('the timeout for pending edits starts again after the writer process was paused', () => {
     const world = new QuorumWorld().open()
     world.script = deaf
     const ticket = world.journal(1)
@@ -222,7 +222,7 @@ describe('edits', () => {
 describe('a JournalNode that missed edits', () => {
   const failing: Script = (node, call) => (node === 2 ? unreachable : willing(node, call))
 
-  test('receives a heartbeat every second and rejoins with the next segment', () => {
+  test('an out-of-sync JournalNode gets a heartbeat every second and rejoins with the next segment', () => {
     const world = new QuorumWorld().open()
     world.script = failing
     world.journal(1)
@@ -239,7 +239,7 @@ describe('a JournalNode that missed edits', () => {
     expect(world.methodsTo(2).at(-1)).toBe('journal')
   })
 
-  test('causes one request to roll the log when it answers again', () => {
+  test('the writer requests one log roll when an out-of-sync JournalNode answers again', () => {
     const world = new QuorumWorld().open()
     world.script = failing
     world.journal(1)
@@ -250,7 +250,7 @@ describe('a JournalNode that missed edits', () => {
     expect(world.rollsWanted).toEqual([2])
   })
 
-  test('causes further roll requests, with backoff, if it cannot start the next segment', () => {
+  test('the writer requests log rolls with backoff if a JournalNode keeps failing to start a segment', () => {
     const world = new QuorumWorld().begun()
     let lastTxid = 1
     const gapsOfRolls = (ms: number): readonly number[] => {
@@ -280,7 +280,7 @@ describe('a JournalNode that missed edits', () => {
     expect(gapsOfRolls(30_000).slice(0, 3)).toEqual([1, 5, 10])
   })
 
-  test('does not stop the writer unless a second JournalNode fails too', () => {
+  test('the writer continues after one JournalNode fails, and stops when a second one fails', () => {
     const world = new QuorumWorld().open()
     world.script = failing
     expect(world.results.get(world.journal(1))).toBe('done')
@@ -293,7 +293,7 @@ describe('a JournalNode that missed edits', () => {
     expect(error.message).toContain('c:8485: nothing written, out of sync: connection refused')
   })
 
-  test('is left behind if it is too slow, while the others continue', () => {
+  test('the writer stops sending edits to a JournalNode that is too slow, and continues with the others', () => {
     const world = new QuorumWorld(willing, { queuedEditsBytesMax: 100 }).open()
     world.script = (node, call) => (node === 2 ? undefined : willing(node, call))
     for (let txid = 1; txid <= 8; txid += 1) {
@@ -307,7 +307,7 @@ describe('a JournalNode that missed edits', () => {
     expect(world.methodsTo(2).at(-1)).toBe('heartbeat')
   })
 
-  test('is disconnected if it does not answer, and is called again for the next segment', () => {
+  test('the writer disconnects from a silent JournalNode and calls it again for the next segment', () => {
     const world = new QuorumWorld().open()
     world.script = (node, call) => (node === 2 ? undefined : willing(node, call))
     world.journal(1)
@@ -324,14 +324,14 @@ describe('a JournalNode that missed edits', () => {
 })
 
 describe('a newer writer', () => {
-  test('does not stop this writer if only one JournalNode has promised its epoch', () => {
+  test('a writer continues if only one JournalNode has promised a newer epoch to another writer', () => {
     const world = new QuorumWorld().open()
     world.script = (node, call) => (node === 0 ? newer(9) : willing(node, call))
     expect(world.results.get(world.journal(1))).toBe('done')
     expect(world.ended).toBeUndefined()
   })
 
-  test('ends this writer once a majority has promised its epoch, and the error names that epoch', () => {
+  test('a writer stops once a majority has promised a newer epoch, and the error names that epoch', () => {
     const world = new QuorumWorld().open()
     world.script = (node, call) => (node === 0 ? willing(node, call) : newer(9))
     const error = errorOf(world.results.get(world.journal(1)))
@@ -344,7 +344,7 @@ describe('a newer writer', () => {
     expect(world.made).toHaveLength(calls)
   })
 
-  test('is also detected when a segment is finalized', () => {
+  test('a writer also detects that it was fenced when it finalizes a segment', () => {
     const world = new QuorumWorld().open()
     world.journal(1)
     world.script = () => newer(9)
@@ -354,7 +354,7 @@ describe('a newer writer', () => {
 })
 
 describe('a writer that is closed', () => {
-  test('fails all pending requests and sends no more calls', () => {
+  test('closing the writer fails all pending requests, and no more calls are sent', () => {
     const world = new QuorumWorld().begun()
     world.script = deaf
     const tickets = [world.journal(2), world.journal(3)]
@@ -366,7 +366,7 @@ describe('a writer that is closed', () => {
     expect(world.core.wakeAt).toBe(Infinity)
   })
 
-  test('sends no purge requests', () => {
+  test('a closed writer sends no purge requests', () => {
     const world = new QuorumWorld().open()
     world.purge(1)
     expect(world.methodsTo(0).at(-1)).toBe('purgeLogs')

@@ -11,7 +11,7 @@ import {
 import { willing, withSegment } from '../../../test/quorum-world.ts'
 
 describe('an epoch', () => {
-  test('is one above the highest that a majority promised', () => {
+  test('a new writer proposes an epoch one above the highest promised epoch that a majority reports', () => {
     const promised = [4, 7, 5]
     const world = new QuorumWorld((node, call) =>
       call.method === 'getJournalState'
@@ -23,7 +23,7 @@ describe('an epoch', () => {
     expect(world.results.get(ticket)).toBe(8)
   })
 
-  test('is not obtained from a minority, and the attempt can be repeated', () => {
+  test('a writer gets no epoch if only a minority answers, and it can try again', () => {
     const world = new QuorumWorld((node, call) => (node > 0 ? unreachable : willing(node, call)))
     const error = errorOf(world.results.get(world.recover()))
     expect(error.kind).toBe('noQuorum')
@@ -39,14 +39,14 @@ describe('an epoch', () => {
     expect(world.results.get(world.recover())).toBe(1)
   })
 
-  test('is refused if it would exceed the largest safe integer', () => {
+  test('recovery fails if the new epoch would exceed the largest safe integer', () => {
     const world = new QuorumWorld(() =>
       ok({ lastPromisedEpoch: Number.MAX_SAFE_INTEGER, httpPort: 1 }),
     )
     expect(errorOf(world.results.get(world.recover())).kind).toBe('inconsistent')
   })
 
-  test('is not used if another writer obtained it in the meantime', () => {
+  test('recovery fails as fenced if another writer has obtained the same epoch in the meantime', () => {
     const world = new QuorumWorld((node, call) =>
       call.method === 'newEpoch'
         ? refused('Proposed epoch 1 <= last promise 1')
@@ -58,7 +58,7 @@ describe('an epoch', () => {
     expect(world.core.phase).toBe('new')
   })
 
-  test('is awaited until the timeout, with a warning every second', () => {
+  test('the writer waits for its epoch until the timeout, and logs a warning every second', () => {
     const world = new QuorumWorld((node, call) => (node === 0 ? willing(node, call) : undefined))
     const ticket = world.recover()
     world.passSteadily(119_999)
@@ -73,7 +73,7 @@ describe('an epoch', () => {
 })
 
 describe('recovery', () => {
-  test('runs prepare, accept and finalize on a majority before any write', () => {
+  test('recovery runs prepare, accept and finalize on a majority before any write', () => {
     const parts = [part(5, 9), part(5, 7), part(5, 9)]
     const world = new QuorumWorld(withSegment(5, parts))
     const ready = world.script
@@ -102,14 +102,14 @@ describe('recovery', () => {
     expect(requestOf(world.callsTo(1)[4])).toMatchObject({ startTxId: 5, endTxId: 9 })
   })
 
-  test('does nothing for a journal without segments', () => {
+  test('recovery does nothing for a journal without segments', () => {
     const world = new QuorumWorld()
     world.recover()
     expect(world.methodsTo(0)).toEqual(['getJournalState', 'newEpoch'])
     expect(world.core.phase).toBe('ready')
   })
 
-  test('ignores a segment that never reached a majority', () => {
+  test('recovery ignores a segment that never reached a majority', () => {
     const nothing = { lastWriterEpoch: 1 }
     const world = new QuorumWorld(withSegment(5, [nothing, nothing, nothing]))
     world.recover()
@@ -117,7 +117,7 @@ describe('recovery', () => {
     expect(world.methodsTo(0).at(-1)).toBe('prepareRecovery')
   })
 
-  test('changes nothing if a JournalNode knows of a committed txid beyond the chosen copy', () => {
+  test('recovery changes nothing if a JournalNode knows of a committed txid beyond the chosen copy', () => {
     const world = new QuorumWorld(
       withSegment(5, [part(5, 9, { lastCommittedTxId: 10 }), part(5, 9), undefined]),
     )
@@ -128,14 +128,14 @@ describe('recovery', () => {
     expect(world.core.phase).toBe('ended')
   })
 
-  test('changes nothing if the JournalNodes answer for a different segment', () => {
+  test('recovery changes nothing if the JournalNodes answer for a different segment', () => {
     const world = new QuorumWorld(withSegment(5, [part(6, 9), part(6, 9), part(6, 9)]))
     const error = errorOf(world.results.get(world.recover()))
     expect(error.message).toContain('asked for segment 5, JournalNodes answered for 6-9')
     expect(world.made.some(({ call }) => call.method === 'acceptRecovery')).toBe(false)
   })
 
-  test('changes nothing if two finalized copies have different last txids', () => {
+  test('recovery changes nothing if two finalized copies have different last txids', () => {
     const done = { isInProgress: false }
     const world = new QuorumWorld(withSegment(5, [part(5, 9, done), part(5, 8, done), undefined]))
     const error = errorOf(world.results.get(world.recover()))
@@ -143,7 +143,7 @@ describe('recovery', () => {
     expect(world.core.phase).toBe('ended')
   })
 
-  test('ends the writer if no majority accepts the recovery', () => {
+  test('the writer stops if no majority accepts the recovery', () => {
     const base = withSegment(5, [part(5, 9), part(5, 8), part(5, 7)])
     const world = new QuorumWorld((node, call) =>
       call.method === 'acceptRecovery' && node > 0 ? refused('disk full') : base(node, call),
@@ -154,7 +154,7 @@ describe('recovery', () => {
     expect(world.made.some(({ call }) => call.method === 'finalizeLogSegment')).toBe(false)
   })
 
-  test('retries with another source of the segment if the first source fails', () => {
+  test('recovery offers another JournalNode as the download source if the first source fails', () => {
     const base = withSegment(5, [part(5, 9), part(5, 9), part(5, 7)])
     const world = new QuorumWorld((node, call) => {
       if (call.method !== 'acceptRecovery') return base(node, call)
@@ -165,7 +165,7 @@ describe('recovery', () => {
     expect(world.core.phase).toBe('ready')
   })
 
-  test('asks a JournalNode for its HTTP address if that is not known yet', () => {
+  test('recovery asks the source JournalNode for its HTTP address if that is not known yet', () => {
     const base = withSegment(5, [part(5, 7), part(5, 7), part(5, 9)])
     let states = 0
     const world = new QuorumWorld((node, call) => {

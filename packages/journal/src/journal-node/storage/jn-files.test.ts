@@ -5,7 +5,7 @@ import { JAVA_NAMES, javaFile } from '../../../test/java-files.ts'
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
 
-test('writes and reads a recovery decision in the same format as Hadoop', () => {
+test('a recovery decision (Paxos file) is written and read in the same format as in Hadoop', () => {
   const segmentState = { startTxId: 26, endTxId: 26, isInProgress: true }
   const data = { segmentState, acceptedInEpoch: 6 }
   expect(hex(files.encodePaxosFile(data))).toBe(hex(javaFile('paxos/26')))
@@ -19,7 +19,7 @@ test('the length of the largest recovery decision fits in one byte', () => {
   expect(files.decodePaxosFile(files.encodePaxosFile(data))).toEqual(data)
 })
 
-test('rejects a truncated or damaged recovery decision', () => {
+test('a truncated or damaged recovery decision (Paxos file) is rejected', () => {
   const whole = javaFile('paxos/26')
   for (const length of [0, 1, 5, 10]) {
     expect(files.decodePaxosFile(whole.subarray(0, length)), `${length} bytes`).toBeUndefined()
@@ -28,7 +28,7 @@ test('rejects a truncated or damaged recovery decision', () => {
   expect(files.decodePaxosFile(whole.with(1, 0xff))).toBeUndefined()
 })
 
-test('writes epochs and the committed txid in the same format as Hadoop', () => {
+test('the epoch files and committed-txid are written in the same format as in Hadoop', () => {
   expect(hex(files.encodeEpoch(5))).toBe(hex(javaFile('last-promised-epoch')))
   expect(files.decodeEpoch(javaFile('last-writer-epoch'))).toBe(5)
   expect(hex(files.encodeCommitted(25))).toBe(hex(javaFile('committed-txid')))
@@ -38,20 +38,20 @@ test('writes epochs and the committed txid in the same format as Hadoop', () => 
   expect(files.decodeCommitted(files.encodeCommitted(INVALID_TXID))).toBe(INVALID_TXID)
 })
 
-test('rejects an invalid epoch instead of reading it as 0', () => {
+test('an invalid epoch file is rejected instead of being read as 0', () => {
   for (const text of ['', '\n', '-1\n', '5x', '99999999999999999', '1 2', '\0\0']) {
     expect(files.decodeEpoch(new TextEncoder().encode(text)), text).toBeUndefined()
   }
 })
 
-test('reads an invalid committed txid as unknown', () => {
+test('an invalid committed-txid file is read as an unknown txid', () => {
   for (const bytes of [undefined, new Uint8Array(0), new Uint8Array(7), new Uint8Array(9)]) {
     expect(files.decodeCommitted(bytes)).toBe(INVALID_TXID)
   }
   expect(files.decodeCommitted(new Uint8Array(8).fill(0x7f))).toBe(INVALID_TXID)
 })
 
-test('builds and parses the same file names as Hadoop', () => {
+test('edit log files get the same names as in Hadoop, and those names can be parsed', () => {
   expect(JAVA_NAMES).toContain(files.finalizedName(6, 12))
   expect(JAVA_NAMES).toContain(files.inProgressName(26))
   const parsed = [

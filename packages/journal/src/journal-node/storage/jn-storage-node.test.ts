@@ -31,7 +31,7 @@ const LIFE: readonly StorageOperation[] = [
   { kind: 'purge', minTxidToKeep: 60_002 },
 ]
 
-test('stores and reloads a journal on a real disk', async () => {
+test('JNStorage stores and reloads a journal on a real disk', async () => {
   const root = await mkdtemp(join(tmpdir(), 'jn-storage-'))
   onTestFinished(() => rm(root, { recursive: true }))
   const directory = join(root, 'edits', 'ns')

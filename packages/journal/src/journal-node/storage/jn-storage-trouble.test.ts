@@ -41,7 +41,7 @@ async function refusal(world: StorageWorld): Promise<string> {
   return 'opened'
 }
 
-test('refuses a directory that another process has locked, and names that process', async () => {
+test('JNStorage refuses a directory that another process has locked, and names that process', async () => {
   const world = formatted()
   const first = world.host.spawn('first', async runtime => {
     await JNStorage.open({ ...world.options(runtime), lockText: '11@elsewhere' })
@@ -78,7 +78,7 @@ const DAMAGES: Readonly<Record<string, readonly [string, Uint8Array | string, st
 }
 
 for (const [name, [path, content, words]] of Object.entries(DAMAGES)) {
-  test(`refuses to load ${name}, names the file and changes nothing`, async () => {
+  test(`JNStorage refuses to load ${name}, names the file and changes nothing`, async () => {
     const world = formatted()
     world.disk.put(`${CURRENT}/${path}`, Buffer.from(content))
     const paths = (): readonly string[] => world.disk.paths().filter(at => !at.includes('lock'))
@@ -90,7 +90,7 @@ for (const [name, [path, content, words]] of Object.entries(DAMAGES)) {
   })
 }
 
-test('refuses a directory that has edits but no promised epoch', async () => {
+test('JNStorage refuses a directory that has edits but no promised epoch', async () => {
   const world = new StorageWorld()
   world.disk.put(`${CURRENT}/VERSION`, javaFile('VERSION'))
   world.disk.put(IN_PROGRESS_1, file(1, 2))
@@ -109,7 +109,7 @@ test('segments without an op are moved aside', async () => {
   expect(asides).toHaveLength(contents.length)
 })
 
-test('ignores a torn tail, and overwrites it with padding when the segment is settled', async () => {
+test('a partly written op at the end of a segment is ignored, and recovery overwrites it with padding', async () => {
   const world = formatted()
   const whole = file(1, 3)
   const torn = Buffer.concat([whole, op(4).subarray(0, 11), Buffer.alloc(40, 0xff)])
@@ -123,7 +123,7 @@ test('ignores a torn tail, and overwrites it with padding when the segment is se
   expect(settled.equals(world.disk.peek(FINALIZED_1_3) ?? Buffer.of())).toBe(true)
 })
 
-test('refuses to settle a segment at a txid other than its last one', async () => {
+test('settleSegment refuses an end txid that is not the last txid of the segment', async () => {
   const world = formatted()
   world.disk.put(IN_PROGRESS_1, file(1, 3))
   const { storage } = await world.open()
@@ -131,7 +131,7 @@ test('refuses to settle a segment at a txid other than its last one', async () =
   expect(outcome).toMatchObject({ kind: 'failed', message: expect.stringContaining('not with 4') })
 })
 
-test('refuses edits on a full disk, and accepts them again once there is space', async () => {
+test('JNStorage refuses edits on a full disk, and accepts them again once there is space', async () => {
   const world = formatted()
   world.growthBytes = 4096
   const { storage } = await world.open()
@@ -151,7 +151,7 @@ test('refuses edits on a full disk, and accepts them again once there is space',
   expect(stored.segments.map(({ lastTxid }) => lastTxid)).toEqual([1, 401])
 })
 
-test('truncates edits whose sync failed, and keeps working', async () => {
+test('JNStorage truncates edits whose sync failed, and keeps working', async () => {
   const world = formatted()
   const { storage } = await world.open()
   await world.perform(storage, create(1), append(1, 1), append(2, 1, false))
@@ -162,7 +162,7 @@ test('truncates edits whose sync failed, and keeps working', async () => {
   expect(found).toMatchObject({ segment: { lastTxid: 1 } })
 })
 
-test('refuses all operations if the truncation fails too', async () => {
+test('JNStorage refuses all operations if it cannot truncate the edits whose sync failed', async () => {
   const world = formatted()
   const { storage } = await world.open()
   await world.perform(storage, create(1), append(1, 1))
@@ -175,7 +175,7 @@ test('refuses all operations if the truncation fails too', async () => {
   expect(stored).toMatchObject({ promisedEpoch: 1, segments: [{ lastTxid: 1 }] })
 })
 
-test('saves an epoch durably on the next attempt after a failed sync', async () => {
+test('after a failed sync of an epoch file, the next attempt saves the epoch durably', async () => {
   const world = formatted()
   const { storage } = await world.open()
   world.disk.fail({ code: 'EIO', kinds: ['sync'], times: 1 })
@@ -231,7 +231,7 @@ for (const [when, trouble] of INSISTENT) {
   })
 }
 
-test('does not load an in-progress segment if the sync-failed marker cannot be written', async () => {
+test('JNStorage does not load an in-progress segment if it cannot write the sync-failed marker file', async () => {
   const world = formatted()
   world.disk.put(IN_PROGRESS_1, file(1, 2))
   world.disk.fail({ code: 'ENOSPC', pathPart: 'sync-failed', kinds: ['open'], times: 1 })
@@ -239,7 +239,7 @@ test('does not load an in-progress segment if the sync-failed marker cannot be w
   expect((await world.open()).stored.segments).toHaveLength(1)
 })
 
-test('refuses all operations after a directory sync has failed', async () => {
+test('JNStorage refuses all operations after a directory sync has failed', async () => {
   const world = formatted()
   const { storage } = await world.open()
   world.disk.fail({ code: 'EIO', kinds: ['syncDirectory'], times: 1 })
@@ -257,7 +257,7 @@ test.each<[string, (world: StorageWorld) => void]>([
       disk.onOperation = ({ kind }) => void (kind === 'sync' && disk.wipe())
     },
   ],
-])('never acknowledges a write into a directory that %s', async (_, lose) => {
+])('JNStorage never acknowledges a write into a directory that %s', async (_, lose) => {
   const world = formatted()
   const { storage } = await world.open()
   await world.perform(storage, create(1), append(1, 1))
@@ -268,7 +268,7 @@ test.each<[string, (world: StorageWorld) => void]>([
   expect(storage.isGone).toBe(true)
 })
 
-test('does not recreate a removed segment file when it undoes a write', async () => {
+test('JNStorage does not recreate a removed segment file when it undoes a write', async () => {
   const world = formatted()
   const { storage } = await world.open()
   await world.perform(storage, create(1), append(1, 1))
@@ -280,7 +280,7 @@ test('does not recreate a removed segment file when it undoes a write', async ()
   expect(world.disk.paths()).not.toContain(IN_PROGRESS_1)
 })
 
-test('refuses a write after the directory was replaced by another one', async () => {
+test('JNStorage refuses a write after the directory was replaced by another one', async () => {
   const world = formatted()
   const { storage } = await world.open()
   await world.perform(storage, create(1), append(1, 1))
@@ -293,7 +293,7 @@ test('refuses a write after the directory was replaced by another one', async ()
   expect(storage.hasFailed).toBeDefined()
 })
 
-test('two concurrent operations fail an assertion', async () => {
+test('starting a storage operation while another one is running fails an assertion', async () => {
   const world = formatted()
   const { storage } = await world.open()
   const both = world.until(() =>
@@ -302,7 +302,7 @@ test('two concurrent operations fail an assertion', async () => {
   await expect(both).rejects.toThrow(AssertionFailure)
 })
 
-test('refuses to format a non-empty directory unless the format is forced', async () => {
+test('JNStorage refuses to format a non-empty directory unless the format is forced', async () => {
   const world = new StorageWorld()
   for (const name of JAVA_NAMES) world.disk.put(`${CURRENT}/${name}`, javaFile(name))
   const { storage } = await world.open()
@@ -314,7 +314,7 @@ test('refuses to format a non-empty directory unless the format is forced', asyn
   expect(left).toEqual([`${CURRENT}/VERSION`])
 })
 
-test('settles and finalizes an abandoned segment without scanning it', async () => {
+test('a segment that was closed without being finalized can be finalized later without a scan', async () => {
   const world = formatted()
   const { storage } = await world.open()
   await world.perform(storage, create(1), append(1, 3, false), { kind: 'abandonSegment' })
@@ -328,7 +328,7 @@ test('settles and finalizes an abandoned segment without scanning it', async () 
   expect(stored.segments).toEqual([{ firstTxid: 1, lastTxid: 3, isInProgress: false }])
 })
 
-test('writes the committed txid periodically, one write at a time, and on close', async () => {
+test('the committed-txid file is written periodically, one write at a time, and on close', async () => {
   const world = formatted()
   const { storage } = await world.open()
   const kinds: string[] = []
@@ -342,7 +342,7 @@ test('writes the committed txid periodically, one write at a time, and on close'
   expect(stored.committedTxid).toBe(51)
 })
 
-test('keeps working if the committed txid cannot be written', async () => {
+test('JNStorage keeps working if the committed-txid file cannot be written', async () => {
   const world = formatted()
   const { storage } = await world.open()
   world.disk.fail({ code: 'EIO', pathPart: 'committed-txid', times: 3 })

@@ -16,7 +16,7 @@ function append(firstTxid: number, count: number, isSynced = true): StorageOpera
   return { kind: 'append', records: ops(firstTxid, count), lastTxid, isSynced }
 }
 
-test('does not create the directory before the journal is formatted', async () => {
+test('JNStorage does not create the directory before the journal is formatted', async () => {
   const world = new StorageWorld()
   const { storage, stored } = await world.open()
   expect(stored).toMatchObject({ info: undefined, promisedEpoch: 0, segments: [] })
@@ -27,7 +27,7 @@ test('does not create the directory before the journal is formatted', async () =
   expect(Buffer.from(world.disk.peek(`${DIRECTORY}/in_use.lock`) ?? []).toString()).toBe('7@jn')
 })
 
-test('reads finalized segments back after a restart', async () => {
+test('JNStorage reads finalized segments back after a restart', async () => {
   const world = new StorageWorld()
   const { storage } = await world.open()
   const outcome = await world.perform(
@@ -55,7 +55,7 @@ test('reads finalized segments back after a restart', async () => {
   ])
 })
 
-test('loads a directory written by a Hadoop JournalNode', async () => {
+test('JNStorage loads a directory written by a Hadoop JournalNode', async () => {
   const world = new StorageWorld()
   for (const name of JAVA_NAMES) world.disk.put(`${CURRENT}/${name}`, javaFile(name))
   const { stored } = await world.open()

@@ -77,7 +77,7 @@ test('a repeated doPreUpgrade restarts the upgrade', async () => {
   expect(done).toMatchObject({ kind: 'stored', stored: { info: UPGRADED, promisedEpoch: 3 } })
 })
 
-test('refuses upgrade steps in the wrong order, naming the directory in the error', async () => {
+test('a JournalNode refuses upgrade steps in the wrong order, naming the directory in the error', async () => {
   const world = new StorageWorld()
   put(world, 'current', 3)
   const { storage } = await world.open()
@@ -105,7 +105,7 @@ test('undoing an unfinished Hadoop upgrade keeps an epoch promised during it', a
   expect(siblings(world)).toEqual(['current'])
 })
 
-test('reads epoch files from previous if Hadoop had not copied them yet', async () => {
+test('the epoch files are read from the previous directory if a Hadoop upgrade had not copied them yet', async () => {
   const world = new StorageWorld()
   put(world, 'previous', 3)
   world.disk.put(`${CURRENT}/VERSION`, encodeVersion(UPGRADED, 0))
@@ -114,7 +114,7 @@ test('reads epoch files from previous if Hadoop had not copied them yet', async 
   expect(world.disk.peek(`${CURRENT}/last-promised-epoch`)).toHaveLength(2)
 })
 
-test('rolls back an upgrade whose VERSION is unreadable if a rollback was requested', async () => {
+test('a JournalNode rolls back an upgrade whose VERSION is unreadable if a rollback was requested', async () => {
   const world = new StorageWorld()
   put(world, 'previous', 3)
   put(world, 'current', 3)
@@ -163,7 +163,7 @@ const INCONSISTENT: readonly (readonly [readonly string[], string])[] = [
   [['removed.tmp'], 'one and only one directory current or previous'],
 ]
 
-test('refuses an impossible combination of directories and releases the lock', async () => {
+test('a JournalNode refuses an impossible combination of upgrade directories and releases its lock', async () => {
   for (const [names, words] of INCONSISTENT) {
     const world = new StorageWorld()
     for (const name of names) put(world, name, 3)
@@ -181,7 +181,7 @@ function canRollBack(change: object): StorageOperation {
   return { kind: 'canRollBack', ...asked, ...change }
 }
 
-test('answers canRollBack in the same way as Hadoop', async () => {
+test('a JournalNode answers canRollBack in the same way as Hadoop', async () => {
   const world = new StorageWorld()
   put(world, 'current', 3, UPGRADED)
   const { storage } = await world.open()

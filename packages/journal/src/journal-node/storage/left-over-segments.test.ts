@@ -251,7 +251,7 @@ for (const { what, java, files, served, accepted = [], made = [] } of ROWS) {
   })
 }
 
-test('a superseded segment stays ignored after its finalized copy is moved away', async () => {
+test('an in-progress segment that a finalized copy replaced stays ignored after that copy is moved away', async () => {
   const world = new StorageWorld()
   put(world, { ...finalized(1, 3), ...finalized(4, 9), ...inProgress(4, 12) })
   await world.open()

@@ -33,7 +33,7 @@ async function written(): Promise<{
 
 const FINALIZED_4 = 'edits_0000000000000000004-0000000000000000006'
 
-test('serves segments without listing the directory each time', async () => {
+test('a JournalNode serves segments without listing the directory each time', async () => {
   const { nameOf, listCount } = await written()
   const names = []
   for (const txid of [1, 4, 7, 10, 13]) names.push(await nameOf(txid))
@@ -47,7 +47,7 @@ test('serves segments without listing the directory each time', async () => {
   expect(listCount()).toBeLessThanOrEqual(1)
 })
 
-test('neither serves nor recreates a segment whose file was moved away', async () => {
+test('a JournalNode neither serves nor recreates a segment whose file was moved away', async () => {
   const { world, nameOf } = await written()
   expect(await nameOf(4)).toBe(FINALIZED_4)
   world.disk.rename(`${CURRENT}/${FINALIZED_4}`, '/elsewhere', '', world.host)

@@ -46,7 +46,7 @@ test('a downloaded segment replaces the local one only when it is installed', as
   expect(again).toEqual({ kind: 'done' })
 })
 
-test('overwrites downloaded edits after the accepted last txid with padding', async () => {
+test('a JournalNode overwrites downloaded edits after the accepted last txid with padding', async () => {
   const world = lagging(file(1, 9, 100))
   const { storage } = await world.open()
   await world.perform(storage, fetchOrder(4), { kind: 'installSegment', txid: 1, epoch: 2 })
@@ -68,7 +68,7 @@ const BROKEN: Readonly<Record<string, readonly [Uint8Array | undefined, string]>
 }
 
 for (const [name, [remote, words]] of Object.entries(BROKEN)) {
-  test(`refuses and removes a downloaded segment that is ${name}`, async () => {
+  test(`a JournalNode refuses and removes a downloaded segment that is ${name}`, async () => {
     const world = lagging(remote)
     const { storage } = await world.open()
     const outcome = await world.perform(storage, fetchOrder(9))
@@ -80,30 +80,33 @@ for (const [name, [remote, words]] of Object.entries(BROKEN)) {
   })
 }
 
-test.each([0, 50])('aborts a download for a newer writer after %i ms', async afterMs => {
-  const world = lagging(undefined)
-  let later = (): void => {}
-  const storage = await world.run(async runtime => {
-    const fetch: Parameters<typeof JNStorage.open>[0]['fetch'] = (_url, { signal }) =>
-      new Promise((_resolve, reject) => {
-        const giveUp = (): void => reject(new Error(String(signal.reason)))
-        if (signal.aborted) giveUp()
-        else signal.addEventListener('abort', giveUp)
-      })
-    const opened = await JNStorage.open({ ...world.options(runtime), fetch })
-    later = () =>
-      void runtime.clock.after(afterMs, () => opened.abortFetch('a writer of epoch 9 came'))
-    return opened
-  })
-  if (storage === undefined) throw new Error('it did not open')
-  await world.until(() => storage.load())
-  later()
-  const outcome = await world.perform(storage, fetchOrder(9))
-  const message = 'Unable to fetch the segment: a writer of epoch 9 came'
-  expect(outcome).toEqual({ kind: 'failed', error: 'io', message })
-})
+test.each([0, 50])(
+  'a JournalNode aborts a download for a newer writer after %i ms',
+  async afterMs => {
+    const world = lagging(undefined)
+    let later = (): void => {}
+    const storage = await world.run(async runtime => {
+      const fetch: Parameters<typeof JNStorage.open>[0]['fetch'] = (_url, { signal }) =>
+        new Promise((_resolve, reject) => {
+          const giveUp = (): void => reject(new Error(String(signal.reason)))
+          if (signal.aborted) giveUp()
+          else signal.addEventListener('abort', giveUp)
+        })
+      const opened = await JNStorage.open({ ...world.options(runtime), fetch })
+      later = () =>
+        void runtime.clock.after(afterMs, () => opened.abortFetch('a writer of epoch 9 came'))
+      return opened
+    })
+    if (storage === undefined) throw new Error('it did not open')
+    await world.until(() => storage.load())
+    later()
+    const outcome = await world.perform(storage, fetchOrder(9))
+    const message = 'Unable to fetch the segment: a writer of epoch 9 came'
+    expect(outcome).toEqual({ kind: 'failed', error: 'io', message })
+  },
+)
 
-test('removes a download left by a crash unless a recovery decision refers to it', async () => {
+test('a download left by a crash is removed at startup unless a recovery decision refers to it', async () => {
   const world = lagging(undefined)
   world.disk.put(`${IN_PROGRESS_1}.epoch=2`, file(1, 5))
   world.disk.put(`${IN_PROGRESS_1}.epoch=3.part`, file(1, 5))
@@ -112,7 +115,7 @@ test('removes a download left by a crash unless a recovery decision refers to it
   expect(leftovers(world)).toEqual([])
 })
 
-test('installs the download that matches the decision if a crash left two', async () => {
+test('if a crash left two downloads of a segment, the one that matches the recovery decision is installed', async () => {
   const world = lagging(file(1, 7))
   const { storage } = await world.open()
   const segmentState = { startTxId: 1, endTxId: 7, isInProgress: true }
@@ -127,7 +130,7 @@ test('installs the download that matches the decision if a crash left two', asyn
   expect(leftovers(world)).toEqual([])
 })
 
-test('serves a segment with its padding, under its current name', async () => {
+test('a JournalNode serves a segment with its padding, under its current name', async () => {
   const world = lagging(undefined)
   const { storage } = await world.open()
   const found = await world.until(() => storage.openSegment(1))

@@ -67,7 +67,7 @@ test('a purge keeps the open segment', async () => {
   expect(edits(world)).toEqual([inProgressName(9)])
 })
 
-test('discards segments only from a segment boundary on', async () => {
+test('discardSegments refuses a txid inside a segment and accepts the first txid of a segment', async () => {
   const world = filled()
   const { storage } = await world.open()
   const refused = await world.perform(storage, { kind: 'discard', startTxid: 5 })
@@ -88,7 +88,7 @@ async function bring(world: StorageWorld, bytes: Uint8Array): Promise<unknown> {
   return world.perform(storage, { kind: 'addFinalized', startTxid: 7, endTxid: 9 })
 }
 
-test('a synced segment replaces an in-progress copy and its recovery decision', async () => {
+test('a finalized segment from a peer replaces the in-progress copy and deletes its recovery decision', async () => {
   const world = filled()
   const segmentState = { startTxId: 7, endTxId: 8, isInProgress: true }
   const decision = encodePaxosFile({ segmentState, acceptedInEpoch: 1 })
@@ -101,14 +101,14 @@ test('a synced segment replaces an in-progress copy and its recovery decision', 
   expect(stored.segments.at(-1)).toEqual({ firstTxid: 7, lastTxid: 9, isInProgress: false })
 })
 
-test('does not install a segment that is already finalized locally', async () => {
+test('a segment from a peer is not installed if it is already finalized locally', async () => {
   const world = filled()
   await bring(world, file(7, 9))
   expect(await bring(world, file(7, 9))).toEqual({ kind: 'answer', answer: false })
   expect(world.disk.paths().filter(path => path.includes('edits.sync'))).toEqual([])
 })
 
-test('refuses a segment whose content does not match its name', async () => {
+test('a segment from a peer is refused if its content does not match its file name', async () => {
   const tails: readonly Uint8Array[] = [file(7, 8), file(8, 9), Buffer.of(), file(7, 9).fill(0, 40)]
   for (const bytes of tails) {
     const world = filled()
@@ -117,14 +117,14 @@ test('refuses a segment whose content does not match its name', async () => {
   }
 })
 
-test('overwrites the bytes after the last edit of a synced segment with padding', async () => {
+test('the bytes after the last edit of a segment from a peer are overwritten with padding', async () => {
   const world = filled()
   await bring(world, file(7, 9, Buffer.from('garbage')))
   const bytes = world.disk.peek(`${CURRENT}/${finalizedName(7, 9)}`) ?? Buffer.of()
   expect(file(7, 9, Buffer.alloc(7, 0xff)).equals(bytes)).toBe(true)
 })
 
-test('restores only an unformatted journal, and only from complete segments', async () => {
+test('a journal is restored only if it is unformatted and all downloaded segments are complete', async () => {
   const state = { info: javaInfo(), promisedEpoch: 4, writerEpoch: 3, committedTxid: 8 }
   const segments = [
     { firstTxid: 1, lastTxid: 3, isInProgress: false },

@@ -6,19 +6,19 @@ import { javaFile } from '../../../test/java-files.ts'
 const INFO = { layoutVersion: -67, namespceID: 819564946, clusterID: 'c1', cTime: 1795362661197 }
 const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text)
 
-test('writes the same VERSION file as Hadoop, apart from the timestamp', () => {
+test('the VERSION file is the same as that of Hadoop, apart from the timestamp', () => {
   const java = javaFile('VERSION')
   expect(decodeVersion(java)).toEqual(INFO)
   const writtenMs = Date.parse('2026-11-22T15:51:01Z')
   expect(Buffer.from(encodeVersion(INFO, writtenMs)).equals(java)).toBe(true)
 })
 
-test('the date is written as Java writes it', () => {
+test('the date in the VERSION file is written as Java writes it', () => {
   expect(javaDate(Date.parse('2028-02-29T23:59:59Z'))).toBe('Tue Feb 29 23:59:59 UTC 2028')
   expect(javaDate(Date.parse('2026-12-01T06:05:04Z'))).toBe('Tue Dec 01 06:05:04 UTC 2026')
 })
 
-test('parses unusual property syntax as Java does', () => {
+test('unusual property syntax in a VERSION file is parsed as in Java', () => {
   const odd = [
     '! a comment',
     '',
@@ -40,7 +40,7 @@ test('a cluster id with special characters survives writing and reading', () => 
   }
 })
 
-test('reports why a VERSION file is invalid', () => {
+test('parsing an invalid VERSION file returns the reason why it is invalid', () => {
   const text = Buffer.from(encodeVersion(INFO, 0)).toString()
   const change = (from: string, to: string): unknown =>
     decodeVersion(bytesOf(text.replace(from, to)))

@@ -16,7 +16,7 @@ function witness(
   }
 }
 
-test('the last txid is the highest of any peer, including the start of an empty segment', () => {
+test('lastTxidOf returns the highest txid of any peer, counting the first txid of an empty segment', () => {
   expect(lastTxidOf([witness({ promised: 1 }, [1, 9]), witness({ promised: 1 }, [1, 4])])).toBe(9)
   expect(lastTxidOf([witness({ promised: 1 }, [1, 4], [5, 4])])).toBe(5)
   expect(lastTxidOf([witness({ promised: 1 })])).toBe(4)
@@ -27,19 +27,31 @@ const BEGUN_BY_3 = witness({ promised: 3 }, NEW)
 
 test.each<[string, boolean, readonly Witness[]]>([
   ['a majority has begun a new segment', true, [BEGUN_BY_3, BEGUN_BY_3]],
-  ['one of them has not', false, [BEGUN_BY_3, witness({ promised: 3 }, [1, 9])]],
   [
-    'the new one of one of them has no op yet',
+    'only one of two peers has begun a new segment',
+    false,
+    [BEGUN_BY_3, witness({ promised: 3 }, [1, 9])],
+  ],
+  [
+    'the new segment of one peer is still empty',
     false,
     [BEGUN_BY_3, witness({ promised: 3 }, [10, 9])],
   ],
-  ['one has promised a newer epoch', false, [BEGUN_BY_3, witness({ promised: 4, writer: 3 }, NEW)]],
-  ['two writers have begun it', false, [BEGUN_BY_3, witness({ promised: 4 }, NEW)]],
   [
-    'a majority has, and one more writer is there',
+    'one peer has promised a newer epoch',
+    false,
+    [BEGUN_BY_3, witness({ promised: 4, writer: 3 }, NEW)],
+  ],
+  [
+    'different writers began the new segment on the two peers',
+    false,
+    [BEGUN_BY_3, witness({ promised: 4 }, NEW)],
+  ],
+  [
+    'a majority has the new segment of one writer, and one peer that of another',
     true,
     [BEGUN_BY_3, witness({ promised: 4 }, NEW), BEGUN_BY_3],
   ],
-])('whether answers from before the loss have expired if %s: %s', (_, isOver, told) => {
+])('a JournalNode that lost its disk may be restored if %s: %s', (_, isOver, told) => {
   expect(areAnswersOver(told, 2, 9)).toBe(isOver)
 })

@@ -86,7 +86,7 @@ afterAll(async () => {
   rmSync(root, { recursive: true, force: true })
 })
 
-test('copies missed segments unchanged, up to the locally known committed txid', async () => {
+test('the syncer copies missed segments unchanged, up to the committed txid that is known locally', async () => {
   const writer = await writerTo(whole.rpcAddress)
   for (const txid of [1, 2, 3]) await write(writer, txid)
   writer.close()

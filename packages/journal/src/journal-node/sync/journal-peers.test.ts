@@ -44,19 +44,30 @@ describe('reading the namespace of a peer', () => {
   }
 
   test.each([
-    ['3.5 says it', { getStorageInfo: { ...storage, layoutVersion: -67 } }, -67],
-    ['Baton 0.1 says it', { getStorageInfoFromJournal: { ...storage, layoutVersion: -67 } }, -67],
-    ['3.3 says it when it refuses, and in its newest segment', {}, -66],
-    ['2.10 does the same', { getStorageInfo: lacks('Protocol') }, -66],
-  ])('%s', async (_, answers, layoutVersion) => {
-    const client = clientOf({ ...ANSWERS, ...answers })
-    const tools = { client, fetch, signal: new AbortController().signal }
-    const journal = { journalId: 'ns1', nameServiceId: undefined }
-    const found = await askPeer(tools, { host: 'jn1', port: 8485 }, journal)
-    expect(found).toMatchObject({ info: { ...storage, layoutVersion }, writerEpoch: 3 })
-  })
+    [
+      'Hadoop 3.5 answers getStorageInfo',
+      { getStorageInfo: { ...storage, layoutVersion: -67 } },
+      -67,
+    ],
+    [
+      'Baton 0.1 answers getStorageInfoFromJournal',
+      { getStorageInfoFromJournal: { ...storage, layoutVersion: -67 } },
+      -67,
+    ],
+    ['Hadoop 3.3 reveals them in an error message and a segment header', {}, -66],
+    ['Hadoop 2.10, which lacks InterQJournalProtocol', { getStorageInfo: lacks('Protocol') }, -66],
+  ])(
+    'askPeer finds the namespace and layout version of a peer: %s',
+    async (_, answers, layoutVersion) => {
+      const client = clientOf({ ...ANSWERS, ...answers })
+      const tools = { client, fetch, signal: new AbortController().signal }
+      const journal = { journalId: 'ns1', nameServiceId: undefined }
+      const found = await askPeer(tools, { host: 'jn1', port: 8485 }, journal)
+      expect(found).toMatchObject({ info: { ...storage, layoutVersion }, writerEpoch: 3 })
+    },
+  )
 
-  test('falls back to the metrics for calls that Kerberos authorization denies', async () => {
+  test('askPeer reads the state of a peer from /jmx if Kerberos authorization denies the RPC calls', async () => {
     const told = {
       getEditLogManifestFromJournal: { manifest: { logs, committedTxnId: 9 }, httpPort: 8480 },
     }
@@ -123,7 +134,7 @@ describe('listing the segments of a Hadoop JournalNode that has leftover in-prog
     expect(asked).toEqual(['0 true', ...since.map(txid => `${txid} true`), '0 false'])
   })
 
-  test('rethrows any other error, and an error that repeats', async () => {
+  test('wholeManifest rethrows an unrelated error, and an overlap error that repeats', async () => {
     const same = refusal('[5-? (in-progress)] overlaps [20-? (in-progress)]')
     await expect(wholeManifest(() => Promise.reject(same))).rejects.toThrow('overlaps')
     const other = new Error('no')

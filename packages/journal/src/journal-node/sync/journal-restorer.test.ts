@@ -30,16 +30,16 @@ function chosen(...told: readonly PeerJournal[]): readonly string[] {
 }
 
 describe('choosing the segments to restore', () => {
-  test('takes every finalized segment that any peer has', () => {
+  test('the restorer takes every finalized segment that any peer has', () => {
     const found = chosen(peer('a', 1, [1, 4], [5, 9]), peer('b', 1, [5, 9], [10, 12]))
     expect(found).toEqual(['1-4 of a', '5-9 of a or b', '10-12 of b'])
   })
 
-  test('prefers a finalized copy to an in-progress copy of any length', () => {
+  test('the restorer prefers a finalized copy to an in-progress copy of any length', () => {
     expect(chosen(peer('a', 2, [1, 9, 'open']), peer('b', 1, [1, 4]))).toEqual(['1-4 of b'])
   })
 
-  test('prefers the in-progress copy of the newest writer, then the longest', () => {
+  test('the restorer prefers the in-progress copy of the newest writer, then the longest', () => {
     const [old, newer, longest] = [
       peer('a', 1, [1, 99, 'open']),
       peer('b', 2, [1, 4, 'open']),
@@ -49,26 +49,26 @@ describe('choosing the segments to restore', () => {
     expect(chosen(longest, old)).toEqual(['1-5 open of c'])
   })
 
-  test('skips an in-progress segment that finalized segments cover', () => {
+  test('the restorer skips an in-progress segment whose txids are all in finalized segments', () => {
     const found = chosen(peer('a', 3, [1, 4], [5, 8]), peer('b', 1, [3, 6, 'open']))
     expect(found).toEqual(['1-4 of a', '5-8 of a'])
   })
 
-  test('skips an empty in-progress segment', () => {
+  test('the restorer skips an empty in-progress segment', () => {
     const found = chosen(peer('a', 3, [1, 4], [5, 4, 'open']), peer('b', 3, [1, 4]))
     expect(found).toEqual(['1-4 of a or b'])
   })
 })
 
 describe('nothing is restored', () => {
-  test('if finalized copies conflict', () => {
+  test('nothing is restored if the finalized copies of a segment conflict', () => {
     expect(wantedSegments([peer('a', 1, [1, 4]), peer('b', 1, [1, 5])])).toBe(
       'a:8485 has finalized 1-4, b:8485 has finalized 1-5: the journal is not restored' +
         ' because these copies conflict',
     )
   })
 
-  test('if a peer belongs to another namespace', () => {
+  test('nothing is restored if a peer belongs to another namespace', () => {
     const foreign = peer('b', 1, [1, 4])
     const info = { ...foreign.info, clusterID: 'c2' }
     expect(wantedSegments([peer('a', 1, [1, 4]), { ...foreign, info }])).toBe(

@@ -14,7 +14,7 @@ const SHARED = 'dfs.namenode.shared.edits.dir'
 const URI = 'qjournal://jn1:8485;jn2:8485;jn3:8486/ns1'
 
 describe('reading the quorum from the configuration', () => {
-  test('a URI gives the JournalNodes and the journal id, and ports are optional', () => {
+  test('a qjournal URI gives the JournalNodes and the journal id, and its ports are optional', () => {
     expect(parseQuorumUri('qjournal://a;b:1,[::1]:2/ns1')).toEqual({
       journalId: 'ns1',
       all: [
@@ -26,7 +26,7 @@ describe('reading the quorum from the configuration', () => {
     expect(() => parseQuorumUri('qjournal://a;b')).toThrow(RangeError)
   })
 
-  test('the key may have the suffix of a nameservice, or of a NameNode too', () => {
+  test('dfs.namenode.shared.edits.dir is also read with a nameservice suffix or a NameNode suffix', () => {
     const names = [
       ['dfs.nameservices', 'ns1,ns2'],
       ['dfs.ha.namenodes.ns2', 'nn1,nn2'],
@@ -43,7 +43,7 @@ describe('reading the quorum from the configuration', () => {
     ])
   })
 
-  test('a key without a suffix belongs to a nameservice only if there is exactly one', () => {
+  test('dfs.namenode.shared.edits.dir without a suffix is assigned to a nameservice only if there is just one', () => {
     const of = (nameservices: string): unknown => {
       const conf = Configuration.fromEntries([
         ['dfs.nameservices', nameservices],
@@ -55,7 +55,7 @@ describe('reading the quorum from the configuration', () => {
     expect(of('ns1,ns2')).toBeUndefined()
   })
 
-  test('ignores a shared directory, and warns about an invalid URI', () => {
+  test('a file: URI as the shared edits directory is ignored, and an invalid qjournal URI causes a warning', () => {
     const warnings: string[] = []
     const warn = (text: string): void => void warnings.push(text)
     expect(peersOf(Configuration.fromEntries([[SHARED, 'file:///mnt/edits']]), warn)).toEqual([])
@@ -101,14 +101,14 @@ describe('finding this JournalNode in its quorum', () => {
     expect(othersIn(await findQuorum(networkOf(HOSTS), peers(URI), own))).toBe(others)
   })
 
-  test('reports the unresolvable names if no address matches', async () => {
+  test('a JournalNode that finds no address of its own in the quorum reports the unresolvable names', async () => {
     const own = { bound: { host: '0.0.0.0', port: 8485 }, toldHost: '0.0.0.0', local: ['10.0.0.9'] }
     const found = await findQuorum(networkOf({ jn1: ['10.0.0.1'] }), peers(URI), own)
     const list = 'none of jn1:8485, jn2:8485, jn3:8486 is port 8485 of an address of this machine'
     expect(found).toBe(`${list}; jn2 cannot be resolved`)
   })
 
-  test('logs a warning and retries until its name resolves', async () => {
+  test('a JournalNode logs a warning and retries until its own host name resolves', async () => {
     const told: string[] = []
     const tell = (_: object, text: string): void => void told.push(text)
     const logger = { ...silentLogger, warn: tell, info: tell }
@@ -155,7 +155,7 @@ describe('one DNS name for all JournalNodes', () => {
   const RESOLVED = ['dfs.namenode.edits.qjournals.resolution-enabled', 'true'] as const
   const network = networkOf({ ...HOSTS, all: ['10.0.0.1', '10.0.0.2', '10.0.0.3', 'fe80::1'] })
 
-  test('expands to the host name of each address that it resolves to', async () => {
+  test('a DNS name with several addresses is expanded into one JournalNode for each address', async () => {
     const conf = Configuration.fromEntries([RESOLVED, [SHARED, 'qjournal://all:1/ns1']])
     const [named] = peersOf(conf, () => {})
     const { all } = await resolveJournalNodes(network, named ?? peers(URI))
@@ -164,12 +164,12 @@ describe('one DNS name for all JournalNodes', () => {
     expect(othersIn(await findQuorum(network, named ?? peers(URI), own))).toBe('jn1, jn2')
   })
 
-  test('counts as one host unless resolution is enabled', async () => {
+  test('a DNS name with several addresses counts as one JournalNode unless resolution is enabled', async () => {
     const [named] = peersOf(Configuration.fromEntries([[SHARED, 'qjournal://all/ns1']]), () => {})
     expect((await resolveJournalNodes(network, named ?? peers(URI))).all).toHaveLength(1)
   })
 
-  test('is resolved by DNS, with a warning if a custom resolver is configured', () => {
+  test('a configured custom resolver causes a warning, and the name is resolved by DNS', () => {
     const warnings: string[] = []
     const resolver = ['dfs.namenode.edits.qjournals.resolver.impl', 'org.example.Zoo'] as const
     const conf = Configuration.fromEntries([RESOLVED, resolver, [SHARED, URI]])

@@ -27,7 +27,7 @@ function fileOf(bytes: Uint8Array) {
   return { path: '/f', read, close: async () => {} }
 }
 
-test('sends a whole file at the configured rate', async () => {
+test('the throttle sends a whole file at the configured rate', async () => {
   const clock = new PatientClock()
   const file = throttledFile(fileOf(content), new TransferThrottle(clock, 100))
   const sinceMs = clock.now()
@@ -42,7 +42,7 @@ test('sends a whole file at the configured rate', async () => {
   expect(clock.now() - sinceMs).toBeCloseTo(9_750)
 })
 
-test('carries over at most half a second of unused bandwidth', async () => {
+test('the throttle carries over at most half a second of unused bandwidth', async () => {
   const clock = new PatientClock()
   const throttle = new TransferThrottle(clock, 100)
   clock.pass(60_000)
@@ -54,7 +54,7 @@ test('carries over at most half a second of unused bandwidth', async () => {
   expect(clock.now() - sinceMs).toBeCloseTo(500)
 })
 
-test('limits a download to the rate, and does not throttle without one', async () => {
+test('a download is limited to the configured rate, and is not throttled if no rate is set', async () => {
   const clock = new PatientClock()
   const source: SegmentFetch = async (_url, _limits, onBytes) => {
     for (let at = 0; at < 1_000; at += 100) await onBytes(content.subarray(at, at + 100))

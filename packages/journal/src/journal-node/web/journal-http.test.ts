@@ -69,7 +69,7 @@ afterAll(async () => {
 const STORAGE = encodeURIComponent('-67:7:0:c1')
 
 describe('/getJournal', () => {
-  test('gives a finalized segment with the headers that NameNodes demand', async () => {
+  test('/getJournal serves a finalized segment with the headers that NameNodes require', async () => {
     const answer = await fetch(
       `${base}/getJournal?jid=ns1&segmentTxId=1&storageInfo=${STORAGE}&inProgressOk=true`,
     )
@@ -83,7 +83,7 @@ describe('/getJournal', () => {
     expect(body.subarray(8).equals(segmentOps(1, 3))).toBe(true)
   })
 
-  test('gives a segment in progress with its padding', async () => {
+  test('/getJournal serves an in-progress segment including its padding', async () => {
     const answer = await fetch(`${base}/getJournal?jid=ns1&segmentTxId=4`)
     expect(answer.headers.get('content-length')).toBe(String(1024 * 1024))
     const body = Buffer.from(await answer.arrayBuffer())
@@ -91,7 +91,7 @@ describe('/getJournal', () => {
     expect(body.at(-1)).toBe(0xff)
   })
 
-  test('does not serve an in-progress segment if inProgressOk is false', async () => {
+  test('/getJournal does not serve an in-progress segment if inProgressOk is false', async () => {
     const query = (txid: number): string =>
       `jid=ns1&segmentTxId=${txid}&storageInfo=${STORAGE}&inProgressOk=false`
     expect((await fetch(`${base}/getJournal?${query(1)}`)).status).toBe(200)
@@ -102,17 +102,17 @@ describe('/getJournal', () => {
     ['an unknown segment', 'jid=ns1&segmentTxId=9', 404, /No edit log found starting at txid 9/],
     ['a foreign cluster', 'jid=ns1&segmentTxId=1&storageInfo=-67%3A7%3A0%3Ac2', 403, /'c2'/],
     ['an unknown journal', `jid=nope&segmentTxId=1&storageInfo=${STORAGE}`, 403, /'0 and/],
-    ['no journal', 'segmentTxId=1', 500, /bad journal id: null/],
-    ['a path for a journal', 'jid=..%2Fx&segmentTxId=1', 500, /bad journal id: \.\.\/x/],
-    ['no txid', 'jid=ns1&segmentTxId=abc', 500, /segmentTxId &#34;abc&#34; is not a txid/],
-  ])('%s is refused: %s', async (_, query, status, why) => {
+    ['no journal id', 'segmentTxId=1', 500, /bad journal id: null/],
+    ['a path as the journal id', 'jid=..%2Fx&segmentTxId=1', 500, /bad journal id: \.\.\/x/],
+    ['an invalid txid', 'jid=ns1&segmentTxId=abc', 500, /segmentTxId &#34;abc&#34; is not a txid/],
+  ])('/getJournal refuses a request with %s: %s', async (_, query, status, why) => {
     const info = query.includes('storageInfo') ? '' : `&storageInfo=${STORAGE}`
     const answer = await fetch(`${base}/getJournal?${query}${info}`)
     expect(answer.status).toBe(status)
     expect((await answer.text()).replaceAll('&#39;', "'")).toMatch(why)
   })
 
-  test('serves only GET and HEAD', async () => {
+  test('/getJournal serves only GET and HEAD', async () => {
     expect((await fetch(`${base}/getJournal`, { method: 'POST', body: 'x' })).status).toBe(405)
     const head = await fetch(`${base}/getJournal?jid=ns1&segmentTxId=1`, { method: 'HEAD' })
     expect(head.status).toBe(200)
@@ -190,7 +190,7 @@ describe('monitoring endpoints', () => {
     expect(JSON.parse(JournalsStatus)).toEqual({ ns1: { Formatted: 'true' } })
   })
 
-  test('/jmx has the bean of the process', async () => {
+  test('/jmx has the JournalNodeInfo bean with the cluster ids, version and storage info', async () => {
     const { beans } = (await (await fetch(`${base}/jmx`)).json()) as { beans: object[] }
     expect(beans[0]).toMatchObject({
       name: 'Hadoop:service=JournalNode,name=JournalNodeInfo',
