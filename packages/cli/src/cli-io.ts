@@ -5,18 +5,25 @@ export type Signal = 'SIGTERM' | 'SIGINT' | 'SIGHUP' | 'SIGUSR2'
 /** The signals with which a user, a service manager or a closing terminal stops a command. */
 export const INTERRUPTS: readonly Signal[] = ['SIGINT', 'SIGTERM', 'SIGHUP']
 
-/** A command's view of its process. Tests pass a fake, so that they can run commands in-process. */
+/**
+ * Gives a command access to its process: streams, environment and signals. Tests pass a fake
+ * implementation, so that they can run commands without starting a process.
+ */
 export interface CliIo {
   readonly env: Readonly<Record<string, string | undefined>>
   /** Writes to standard output. Control characters are escaped unless `how` is `raw`. */
   readonly stdout: (text: string, how?: 'raw') => void
   readonly stderr: (text: string) => void
-  /** Writes a progress message to standard error if that is a terminal, so cron sends no mail. */
+  /**
+   * Writes a progress message to standard error, but only if that is a terminal. A cron job
+   * therefore prints no progress, which cron would send as mail.
+   */
   readonly progress: (text: string) => void
   /**
-   * Waits until the readers of both streams have caught up, or until `signal` aborts. A command
-   * that prints in a loop calls this in every round, which bounds its memory. Resolves with false
-   * if the reader of standard output has exited (`| head`).
+   * Waits until the programs that read standard output and standard error have caught up, or until
+   * `signal` aborts. A command that prints in a loop calls this in every round, so that unread
+   * output does not pile up in memory. Resolves with false if the reader of standard output has
+   * exited (`| head`).
    */
   readonly waitForReader: (signal?: AbortSignal) => Promise<boolean>
   /**
@@ -47,8 +54,8 @@ export interface CliIo {
   /** Calls `run` on each of these signals, which then no longer terminate the process. */
   readonly onSignal: (names: readonly Signal[], run: (name: Signal) => void) => Cancel
   /**
-   * Replaces the default handler of SIGQUIT, which prints one line about the process. `report`
-   * receives that line. SIGQUIT never ends the process.
+   * Replaces the default handler of SIGQUIT, which prints a one-line summary of the process. On
+   * each SIGQUIT, `report` receives that summary instead. SIGQUIT never ends the process.
    */
   readonly onQuit: (report: (processSummary: string) => void) => void
 }
@@ -78,7 +85,7 @@ export interface Shell {
    * a terminal, and `question` is called again whenever the prompt is redrawn.
    */
   ask(question: () => string): Promise<string | undefined>
-  /** Lets `print` write above the line that is being typed. */
+  /** Calls `print` so that its output appears above the line that the user is typing. */
   aside(print: () => void): void
   close(): void
 }

@@ -77,7 +77,10 @@ const REFUSED: Readonly<Record<string, string>> = {
   '--reexec': SCRIPT_INTERNAL,
 }
 
-/** Throws `UsageError` for an option without its value. */
+/**
+ * Extracts the generic options, such as `--conf` and `-D`, from the start of `argv`. Throws
+ * `UsageError` if an option lacks its value.
+ */
 export function parseGenericOptions(argv: readonly string[]): GenericOptions {
   const collected: Collected = { confs: [], overrides: [], logLevel: undefined, ignored: [] }
   let at = 0

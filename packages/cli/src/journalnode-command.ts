@@ -32,7 +32,8 @@ export async function runJournalNode(io: CliIo, generic: GenericOptions): Promis
     io.stderr('baton journalnode has no stop command: use systemctl stop, or send SIGTERM\n')
     return EXIT.problem
   }
-  // Container start scripts often run "journalnode start", which Hadoop accepts too.
+  // Ignore the extra word with a warning instead of failing: container start scripts often run
+  // "journalnode start", which Hadoop accepts too.
   if (word !== undefined) io.stderr(`WARN: baton journalnode ignores the word "${word}"\n`)
   try {
     return await serve(io, generic)
@@ -51,7 +52,8 @@ export async function runJournalNode(io: CliIo, generic: GenericOptions): Promis
 
 async function serve(io: CliIo, generic: GenericOptions): Promise<number> {
   const conf = await loadConfiguration(io, generic)
-  // Every key has a default, so without a warning the edits would silently go to /tmp.
+  // Warn if no configuration was found. The JournalNode starts anyway, because every key has a
+  // default, and the default edits directory is under /tmp.
   const hint = await missingConfigurationHint(io, generic)
   if (hint !== '') io.stderr(`WARN: ${hint}`)
   if (conf.sourceOf(EDITS_DIR) === 'default') {

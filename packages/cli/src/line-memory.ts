@@ -34,6 +34,6 @@ function attempt(write: () => void): void {
   try {
     write()
   } catch {
-    // If the home directory is not writable, the command still works without a history.
+    // Ignore the error: if the history file cannot be written, the shell works without saving it.
   }
 }

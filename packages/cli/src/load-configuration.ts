@@ -11,7 +11,10 @@ const SITE_FILES = ['core-site.xml', 'hdfs-site.xml']
 const NOTHING_READ =
   'no configuration was read: give --conf DIR or set HADOOP_CONF_DIR' +
   ' (a directory with core-site.xml and hdfs-site.xml)\n'
-/** If one of these keys is set with -D, the user has supplied a configuration without files. */
+/**
+ * If one of these keys is set with -D, the configuration comes from the command line. The hint that
+ * no configuration was found is then not printed.
+ */
 const SUFFICIENT_KEYS: ReadonlySet<string> = new Set([
   'dfs.nameservices',
   'dfs.journalnode.edits.dir',
@@ -69,7 +72,10 @@ export interface ConfigurationPaths {
   readonly files?: readonly string[]
 }
 
-/** Finds the configuration directory and any extra file. The result is empty if there are none. */
+/**
+ * Finds the directory of the Hadoop site files, and the extra file that `--conf FILE` may name. The
+ * result is empty if neither is found.
+ */
 export async function findConfiguration(
   disk: Disk,
   io: CliIo,

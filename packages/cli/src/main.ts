@@ -470,7 +470,8 @@ export async function main(argv: readonly string[], io: CliIo): Promise<number> 
     refuseScriptOption(rest[0])
     const row = COMMANDS.find(({ name }) => name === rest[0])
     if (row === undefined || rest[1] === '--help') return await help(rest, io)
-    // Global options may come before or directly after the command name. Later ones win.
+    // Global options may come before or directly after the command name, so parse the arguments
+    // again without that name. If an option is repeated, its last value wins.
     const generic = parseGenericOptions(argv.toSpliced(argv.length - rest.length, 1))
     const showHelp = (): Promise<number> => main([row.name, '--help'], io)
     return await row.run(io, applyLogLevel(row.name, generic), showHelp)
@@ -485,7 +486,8 @@ export async function main(argv: readonly string[], io: CliIo): Promise<number> 
 
 /** Handles `--help`, `help`, `--version` and unknown commands. Rejects with `CommanderError`. */
 async function help(argv: readonly string[], io: CliIo): Promise<number> {
-  // Check the name first, or `nope --help` would print the general help and exit with 0.
+  // Reject an unknown command name first. Otherwise `baton nope --help` would print the general
+  // help and exit with 0.
   const unknown = argv.find(arg => !arg.startsWith('-') && arg !== 'help') ?? 'help'
   const names = [...COMMANDS.map(({ name }) => name), 'help']
   if (!names.includes(unknown)) {
@@ -506,7 +508,7 @@ Start scripts for hdfs keep working: --config <dir> means --conf <dir>, and --lo
 The manual, systemd units, sample configuration and fencing scripts:
   ${DEPLOY_DIRECTORY}`
 
-/** Builds a commander program, which is used only to print help and the version. */
+/** Builds the `commander` library's parser, which is used only to print help and the version. */
 function createProgram(io: CliIo): Command {
   const program = new Command('baton')
     .description('Keeps HDFS available when a NameNode fails.')

@@ -15,12 +15,15 @@ export function parseTime(text: string): number | undefined {
   const [, date, time = '00:00'] =
     /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d)?)Z?)?$/.exec(text) ?? []
   const found = Date.parse(`${date}T${time}Z`)
-  // Date.parse accepts February 30 and turns it into a day in March.
+  // Check the day of the month, because Date.parse accepts February 30 as a day in March.
   const isDay = new Date(`${date}T00:00Z`).getUTCDate() === Number(date?.slice(-2))
   return isDay && !Number.isNaN(found) ? found : undefined
 }
 
-/** Also accepts a time of day such as `14:30`, which means its next occurrence after `nowMs`. */
+/**
+ * Parses a UTC date like `parseTime`, but also accepts a time of day such as `14:30`, which means
+ * the next occurrence of that time after `nowMs`.
+ */
 export function parseUpcomingTime(text: string, nowMs: number): number | undefined {
   if (!/^\d\d:\d\d$/.test(text)) return parseTime(text)
   const found = parseTime(`${new Date(nowMs).toISOString().slice(0, 10)} ${text}`)

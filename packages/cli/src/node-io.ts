@@ -18,10 +18,11 @@ const MIB = 1024 * 1024
 export function nodeIo(onStopSignal: () => void = () => {}): CliIo {
   process.stdout.on('error', onOutputError)
   const output = new Output(process.stdout)
-  // A failure of standard error cannot be reported anywhere, so the command continues.
+  // Write errors on standard error are ignored, because there is nowhere to report them.
   const errors = new Output(process.stderr)
   const stderr = (text: string): void => errors.writeOrDrop(shownText(text, process.stderr.isTTY))
-  // Operators send SIGQUIT to a JVM to get a thread dump, and expect the process to continue.
+  // Print a state report on SIGQUIT instead of exiting. Operators are used to sending SIGQUIT to
+  // Hadoop's JVMs for a thread dump, and expect the process to continue.
   let reportState = (summary: string): void => stderr(`state report (SIGQUIT): ${summary}\n`)
   process.on('SIGQUIT', () => reportState(summarizeProcess()))
   const canHangUp = hasTerminal()
@@ -89,7 +90,8 @@ function summarizeProcess(): string {
 }
 
 function openHistory(name: string): ShellHistory {
-  // In a container, a uid without a passwd entry may have no home directory.
+  // Without HOME, keep no shell history. HOME may be unset in a container whose uid has no passwd
+  // entry.
   const home = process.env['HOME']
   if (home === undefined || home === '') return { lines: [], add() {} }
   return openShellHistory(join(home, `.baton_${name}_history`))
@@ -113,8 +115,9 @@ function hasTerminal(): boolean {
 }
 
 /**
- * Ignores a reader that has exited (`| head`). Any other write error, such as a full disk, ends the
- * process with code 1, so that truncated output does not look like a success.
+ * Handles a write error on standard output. EPIPE is ignored, because it only means that the
+ * reading program has exited (`| head`). Any other error, such as a full disk, ends the process
+ * with code 1, so that truncated output does not look like a success.
  */
 function onOutputError({ code, message }: NodeJS.ErrnoException): void {
   if (code === 'EPIPE') return

@@ -25,7 +25,8 @@ interface Notifying {
 }
 
 /**
- * Returns undefined if the key is unset or invalid. The controller then runs without notifications.
+ * Creates the notifier that `baton.zkfc.notify` configures. Returns undefined if that key is unset
+ * or invalid, and the controller then runs without notifications.
  */
 export async function createNotifier(given: Notifying): Promise<Notifier | undefined> {
   try {
@@ -53,7 +54,8 @@ async function buildNotifier(
     getNameServiceIds(conf).map(id => [id, getNameNodeIds(conf, id)] as const),
   )
   const look = async (): Promise<NameserviceStatus | undefined> => {
-    // `baton status` runs in a separate process, so that its failure cannot affect the controller.
+    // The notifier needs the cluster's status. Get it by running `baton status` as a separate
+    // process, so that a failure of that query cannot affect the controller.
     const overrides = generic.overrides.flatMap(([key, value]) => ['-D', `${key}=${value}`])
     const files = generic.confs.flatMap(path => ['--conf', path])
     const command = [...io.program, ...files, ...overrides, 'status', '--json']

@@ -1,10 +1,16 @@
 /** Writes to standard output and standard error, whose readers may be slow or may exit. */
 import type { Writable } from 'node:stream'
 
-/** Messages that a command cannot hold back are dropped while this many bytes are unread. */
+/**
+ * The limit on output that is buffered for a slow reader. Above it, messages whose source cannot be
+ * paused, such as watch events, are dropped.
+ */
 export const BACKLOG_BYTES_MAX = 4 * 1024 * 1024
 
-/** One output stream. Node buffers without a limit when a pipe is full, so writers must wait. */
+/**
+ * Wraps standard output or standard error. When a pipe is full, Node buffers output without a
+ * limit, so code that prints a lot must wait for `drained`.
+ */
 export class Output {
   readonly #stream: Writable
   #hasFailed = false
@@ -25,7 +31,10 @@ export class Output {
     if (!this.#hasFailed) this.#stream.write(text)
   }
 
-  /** Writes a message, or drops it if the reader is too far behind. The reader gets the count. */
+  /**
+   * Writes a message, or drops it if too much earlier output is still unread. The number of dropped
+   * messages is printed later.
+   */
   writeOrDrop(text: string): void {
     if (this.#stream.writableLength < BACKLOG_BYTES_MAX) this.write(text)
     else this.#droppedCount++

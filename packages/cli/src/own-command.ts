@@ -36,7 +36,7 @@ export interface OwnCommand<Options> {
   readonly exitWrong?: number
 }
 
-/** The user's input cannot be used. The message says what to provide instead. */
+/** Thrown if the user's input cannot be used. The message says what to provide instead. */
 export class InputError extends Error {
   override readonly name = 'InputError'
 }

@@ -80,7 +80,10 @@ export class OwnProcesses {
   }
 }
 
-/** Sends a signal, and returns false if the process is gone. Signal 0 only checks for that. */
+/**
+ * Sends a signal to a process, and returns false if the process does not exist. Signal 0 only tests
+ * whether it exists.
+ */
 export function signalProcess(pid: number, signal: NodeJS.Signals | 0): boolean {
   try {
     return process.kill(pid, signal)

@@ -2,9 +2,9 @@ import { CommanderError } from 'commander'
 import type { Command } from 'commander'
 
 /**
- * Parses `given` with commander, without letting commander print or exit. Returns an error message,
- * or undefined on success; the results are then in `parser`. Long options may have one dash
- * (`-ns`), as in Hadoop's programs.
+ * Parses the arguments in `given` with the `commander` library, which is not allowed to print or
+ * exit. Returns an error message, or undefined on success; the results are then in `parser`. Long
+ * options may have one dash (`-ns`), as in Hadoop's programs.
  */
 export function readOptions(parser: Command, given: readonly string[]): string | undefined {
   parser

@@ -24,7 +24,7 @@ export class RestorableServer {
     return this.#current
   }
 
-  /** Resolves when the server has ended and will not be restarted for a restore. */
+  /** Resolves when the server has stopped permanently, and not just to have its data restored. */
   async whenEnded(): Promise<ServerEnd> {
     for (;;) {
       const server = this.#current

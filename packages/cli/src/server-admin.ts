@@ -19,8 +19,9 @@ interface AdminPort {
 }
 
 /**
- * Starts the AdminServer and returns a function that stops it. If the port is in use, this only
- * logs a warning, whereas ZooKeeper exits. Many other programs use the default port 8080.
+ * Starts the AdminServer and returns a function that stops it. If the port is in use, ZooKeeper
+ * exits, but this function only logs a warning, because many other programs use the default port
+ * 8080.
  */
 export async function serveAdmin(port: AdminPort): Promise<() => Promise<void>> {
   const { server, config, runtime } = port
@@ -52,7 +53,10 @@ export async function serveAdmin(port: AdminPort): Promise<() => Promise<void>> 
 
 const METHODS = ['GET', 'HEAD', 'POST']
 
-/** Replaces the data only after the whole upload has proved to be a valid snapshot. */
+/**
+ * Restores the server's data from an uploaded snapshot. The existing data is replaced only after
+ * the whole upload has been received and validated.
+ */
 async function restoreFrom(
   body: AsyncIterable<Uint8Array>,
   { server, config, runtime: { disk, logger }, owner }: AdminPort,

@@ -6,7 +6,10 @@ import { readOptions } from './read-options.ts'
 const LEVELS: readonly LogLevel[] = ['debug', 'info', 'warn', 'error', 'silent']
 const PORT_MAX = 65_535
 
-/** This is enough for tests on one machine. A larger ensemble only makes writes slower. */
+/**
+ * The most voters that `baton server --ensemble` starts. This is enough for tests on one machine,
+ * and a larger ensemble only makes writes slower.
+ */
 export const VOTERS_MAX = 9
 export const OBSERVERS_MAX = 9
 
@@ -24,10 +27,11 @@ export interface EnsembleArguments {
   readonly kind: 'ensemble'
   readonly votersCount: number
   readonly observersCount: number
-  /** An absolute path. */
+  /** The absolute path of the directory that holds the files of all servers. */
   readonly directory: string
   /**
-   * The client port of server 1; the others use the next ports. Default: the last run's, or 2181.
+   * The client port of server 1. The other servers use the following ports. If undefined, the port
+   * of the previous run in this directory is used, or else 2181.
    */
   readonly clientPort: number | undefined
   readonly json: boolean

@@ -40,7 +40,8 @@ async function runOne(
   if (config === undefined) return EXIT.usage
   for (const text of config.warnings) io.stderr(`WARN: ${given.file}: ${text}\n`)
   const { krb5File } = config.auth
-  // The system's Kerberos library reads this variable, whereas ZooKeeper's JVM reads a property.
+  // ZooKeeper's JVM takes the path of krb5.conf from a Java property. Baton uses the system's
+  // Kerberos library, which reads KRB5_CONFIG instead, so copy the path there.
   if (krb5File !== undefined) process.env['KRB5_CONFIG'] = krb5File
   const logger = await createLogger({ level: given.level, fields: { component: 'server' } })
   const runtime = await io.runtime(logger)
@@ -87,7 +88,7 @@ function describeServer(server: RunningServer): object {
   return {
     role: status.serverState,
     serving: status.isServing,
-    // The tree holds the root under two names.
+    // Subtract 1 because `nodeCount` counts the root znode twice, as "" and as "/".
     znodes: status.tree.nodeCount - 1,
     sessions: status.sessionCount,
     connections: status.connectionCount,
@@ -126,7 +127,7 @@ async function serveMetrics(
 
 /** Waits until standard input ends, which also happens if the parent process is killed. */
 async function inputEnded(io: CliIo): Promise<void> {
-  // The input itself is ignored. A line of more than a megabyte also counts as the end.
+  // Discard all lines. `readLine` also reports the end of the input for a line over a megabyte.
   while ((await io.readLine()) !== undefined);
 }
 

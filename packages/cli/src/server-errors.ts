@@ -54,8 +54,9 @@ const NETWORK_CAUSES: Readonly<Record<string, (at: Listening) => string>> = {
 }
 
 /**
- * Improves an "address in use" error. If another server holds the lock of the same directories, it
- * probably has the port too, so this returns the lock error, which identifies that server.
+ * Makes an "address in use" error more specific. If another server has locked the same data
+ * directories, that server probably uses the port too. In that case this returns the error about
+ * the lock, which identifies the other server.
  */
 export async function refinePortError(
   disk: Disk,
@@ -119,7 +120,10 @@ function diskCause(
   return `${name}=${value} cannot be used${where}: ${cause}`
 }
 
-/** Describes the lock's holder. The lock file may still name an earlier holder that has exited. */
+/**
+ * Describes the server that has locked a data directory. The process that the lock file names may
+ * be an earlier holder that has exited.
+ */
 function describeLockHolder({ holder }: DirectoryInUseError, own: ProcessInfo): string {
   if (holder === undefined) return 'another server uses it'
   const { id, host, clientAddress } = holder

@@ -7,8 +7,9 @@ import type { CliIo } from './cli-io.ts'
 export type DescribeState = () => object
 
 /**
- * Logs a state report on every SIGQUIT from now on. Returns a function that the daemon calls once
- * it can describe its own state; until then the report covers only the process.
+ * Logs a state report on every SIGQUIT from now on. At first the report covers only the process.
+ * Once the daemon has started, it passes its `DescribeState` callback to the returned function, and
+ * reports then include the daemon's state.
  */
 export async function logStateOnQuit(
   io: Pick<CliIo, 'onQuit'>,
@@ -22,7 +23,7 @@ export async function logStateOnQuit(
     try {
       logger.info({ state: describe() }, message)
     } catch (error) {
-      // A request for a report must never end the daemon.
+      // Only log the error, because SIGQUIT must never end the daemon.
       logger.warn({ error: messageOf(error) }, message)
     }
   })

@@ -5,7 +5,8 @@ import type { ShellHistory } from './line-memory.ts'
 
 /**
  * Reads lines from a terminal, with history and completion. Lines that are typed or pasted while a
- * command runs are queued. The queue is bounded, because input is paused while it is not empty.
+ * command runs are queued. Reading stops while lines are queued, so the queue cannot grow without
+ * limit.
  */
 export function terminalShell(
   input: NodeJS.ReadableStream,
@@ -42,7 +43,8 @@ export function terminalShell(
   })
   reader.on('SIGINT', () => {
     early.length = 0
-    // Move to the end of the input first, which may be several rows below the cursor.
+    // Move the cursor to the end of the typed text (Ctrl-E), so that `^C` is printed after it. A
+    // long line may end several rows below the cursor.
     if (take !== undefined) reader.write(null, { ctrl: true, name: 'e' })
     output.write('^C\n')
     if (take === undefined) return onInterrupt()

@@ -13,9 +13,10 @@ const COLOURS = { red: '1;31', yellow: '33', green: '1;32', dim: '2' } as const
 export type Colour = keyof typeof COLOURS
 
 /**
- * Stands for the start of an escape sequence between `paint` and `shownText`. It is random and is
- * never printed, so a znode name or other text from users cannot contain it. It is created on
- * first use because loading `crypto` would slow down commands without colours.
+ * A placeholder for the start of a colour escape sequence. `paint` inserts it, and `shownText`
+ * later replaces it. It is random and is never printed, so a znode name or other text from users
+ * cannot contain it. It is created on first use, because loading `crypto` would slow down commands
+ * without colours.
  */
 let colourMark: string | undefined
 
@@ -23,7 +24,10 @@ let colourMark: string | undefined
  * The width to assume if a terminal reports none, such as a serial console or a scripted `ssh -tt`.
  */
 const COLUMNS_UNKNOWN = 80
-/** Narrower pages would be unreadable. A narrower terminal wraps the lines by itself. */
+/**
+ * The smallest width to which text is wrapped, because narrower text would be unreadable. A
+ * terminal that is narrower than this breaks the lines by itself.
+ */
 const COLUMNS_MIN = 20
 
 /** Returns the page width to use for the width that a terminal reports. */
@@ -66,7 +70,8 @@ export const plain = visibleLine
 /** Formats a table. Each column is as wide as its widest cell, and columns are two spaces apart. */
 export function tableLines(rows: readonly (readonly string[])[]): readonly string[] {
   const shown = rows.map(row => row.map(plain))
-  // Math.max(...rows) could exceed the limit on the number of arguments.
+  // Use `reduce`, because `Math.max(...)` fails if the table has more rows than a call can take as
+  // arguments.
   const widths = (rows[0] ?? []).map((_, at) =>
     shown.reduce((widest, row) => Math.max(widest, row[at]?.length ?? 0), 0),
   )
@@ -85,7 +90,8 @@ export function paint(text: string, colour: Colour, { hasColours }: Page): strin
 }
 
 /**
- * Formats a finding. The first word of `head` is the severity and is coloured. `details` follow.
+ * Formats a finding as its `head` line, followed by its `details`. The first word of `head` is the
+ * severity, which is printed in `colour`.
  */
 export function findingLines(
   head: string,

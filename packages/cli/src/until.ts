@@ -7,13 +7,14 @@ const WITHIN_MS = 30_000
 export type Condition<T> = () => Promise<T | undefined | false> | T | undefined | false
 
 /**
- * A demo, a drill or the start of an ensemble has failed. Only the message is shown to the user.
+ * Thrown when a demo, a drill or the start of an ensemble fails. The user sees the message without
+ * a stack trace.
  */
 export class RunFailure extends Error {}
 
 /**
- * Polls until the check returns a value, and returns that value. Rejects with a `RunFailure` that
- * mentions `what` after `withinMs`, and rejects as soon as the signal aborts.
+ * Polls until `check` returns a value, and returns that value. If `withinMs` passes first, rejects
+ * with a `RunFailure` whose message includes `what`. Also rejects as soon as the signal aborts.
  */
 export async function until<T>(
   what: string,

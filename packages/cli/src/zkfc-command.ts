@@ -18,7 +18,10 @@ import { logStateOnQuit } from './state-report.ts'
 const EXIT_FAILED = 1
 const HELP: ReadonlySet<string> = new Set(['-h', '-help', '--help'])
 
-/** `baton zkfc`: connects `runZkfc`, which does the work, to the real process. */
+/**
+ * Runs `baton zkfc`. The controller itself is `runZkfc`; this function connects it to the real
+ * process.
+ */
 export async function runZkfcCommand(io: CliIo, generic: GenericOptions): Promise<number> {
   try {
     const exitCode = await runWith(io, generic)
@@ -81,8 +84,9 @@ async function runWith(io: CliIo, generic: GenericOptions): Promise<number> {
 }
 
 /**
- * Returns the configuration with the keys of the local NameNode promoted. If the local NameNode
- * cannot be identified, returns it unchanged; `runZkfc` then reports the error.
+ * Returns the configuration in which the local NameNode's suffixed keys (`key.NS.NN`) override the
+ * plain keys. If the local NameNode cannot be identified, returns the configuration unchanged, and
+ * `runZkfc` reports the error later.
  */
 async function promoteLocalKeys(
   conf: Configuration,
@@ -109,7 +113,10 @@ async function loadUnlessHelp(io: CliIo, generic: GenericOptions): Promise<Confi
   return loadConfiguration(io, { ...generic, overrides })
 }
 
-/** `--conf` does not count: it is Baton's own option, and not one of Hadoop's generic options. */
+/**
+ * Returns true if the command line had one of Hadoop's generic options, such as `-D`. Baton's own
+ * option `--conf` does not count.
+ */
 function hadGenericOptions(generic: GenericOptions): boolean {
   return generic.overrides.length > 0 || generic.ignored.length > 0
 }

@@ -22,10 +22,16 @@ net.createServer(client => {
   stream.pipeline(client, net.connect({ host, port, noDelay: true }), client, () => {})
 }).listen(path)`
 
-/** `silent` runs but does not answer. A signal has ended `killed`, and `exited` has ended itself. */
+/**
+ * The observed state of a NameNode. `silent` means that it runs but does not answer, `killed` that
+ * a signal ended it, and `exited` that it terminated by itself.
+ */
 type NameNodeState = 'active' | 'standby' | 'silent' | 'frozen' | 'killed' | 'exited'
 
-/** A time in which every poll found the same state. Both ends are wall times. */
+/**
+ * An interval in which every poll found the NameNode in the same state. `from` and `to` are
+ * wall-clock times.
+ */
 interface Period {
   readonly state: NameNodeState
   readonly from: number
@@ -33,8 +39,9 @@ interface Period {
 }
 
 /**
- * Polls the process and the HA state of one NameNode. The requests come from the NameNode's own
- * host, so no cut stops them, and the controller does not take them for clients that are stuck.
+ * Polls the process and the HA state of one NameNode. The requests are sent from the NameNode's own
+ * host. They therefore still arrive during a network partition, and the controller does not mistake
+ * them for requests of stuck clients.
  */
 export class NameNodeWatch {
   readonly periods: Period[] = []
@@ -84,7 +91,8 @@ export class NameNodeWatch {
     while (this.#isRunning) {
       const askedAt = Date.now()
       const state = await this.#poll()
-      // A period runs from its first answer to its last request, so the state held all that time.
+      // A period starts when its first poll was answered, and ends when its last poll was sent. It
+      // therefore covers only time in which the NameNode is known to have been in that state.
       const last = this.periods.at(-1)
       if (last?.state === state) last.to = askedAt
       else this.periods.push({ state, from: Date.now(), to: Date.now() })
@@ -94,7 +102,8 @@ export class NameNodeWatch {
 
   async #poll(): Promise<NameNodeState> {
     const { exitCode, pid } = this.#child
-    // The exit code does not tell: `unshare` replaces it.
+    // Use the log to tell whether the NameNode exited by itself or was killed. The exit code cannot
+    // show that, because the `unshare` wrapper replaces it.
     if (exitCode !== undefined) return OWN_EXIT.test(this.#child.log) ? 'exited' : 'killed'
     if (isStopped(pid)) return 'frozen'
     const answer = await this.#probe.state(this.#id, ANSWER_MS_MAX)
@@ -112,7 +121,9 @@ export function bothActiveMs(first: NameNodeWatch, second: NameNodeWatch): numbe
   return overlaps.reduce((sum, ms) => sum + Math.max(ms, 0), 0)
 }
 
-/** Returns the process that `unshare --fork` has started, or `pid` if that is another program. */
+/**
+ * If `pid` is an `unshare --fork` wrapper, returns the pid of its child. Otherwise returns `pid`.
+ */
 export function innerPid(pid: number): number {
   if (readProc(`${pid}/comm`) !== 'unshare\n') return pid
   return Number.parseInt(readProc(`${pid}/task/${pid}/children`), 10)
@@ -122,7 +133,7 @@ function isStopped(pid: number): boolean {
   return /^State:\s+T/m.test(readProc(`${innerPid(pid)}/status`))
 }
 
-/** Returns an empty text if the process has just ended. */
+/** Reads a file under /proc. Returns an empty string if the process has just ended. */
 function readProc(path: string): string {
   try {
     return readFileSync(`/proc/${path}`, 'utf8')
@@ -133,7 +144,10 @@ function readProc(path: string): string {
   }
 }
 
-/** Returns a loopback port that leads to the NameNode. Unix sockets cross network namespaces. */
+/**
+ * Starts a relay to the NameNode, which runs in another network namespace, and returns the relay's
+ * loopback port. The relay uses a Unix socket, because those work across network namespaces.
+ */
 async function startRelay(
   teardown: Teardown,
   cluster: HostCluster,
@@ -151,7 +165,7 @@ async function startRelay(
     `${rpc}`,
   ])
   teardown.start({ name: `relay-${id}`, command, logFile: `${path}.log` })
-  // A broken connection reaches the probe as a missing answer.
+  // Ignore connection errors here. The poll that used the connection sees them as a missing answer.
   const server = createServer({ noDelay: true }, client =>
     pipeline(client, connect(path), client, () => {}),
   )

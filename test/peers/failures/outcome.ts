@@ -9,19 +9,22 @@ import type { Row } from './rows.ts'
 import { IDS } from './trial.ts'
 import type { Trial } from './trial.ts'
 
-/** The cluster has recovered once it has served for so long without a change. It outlasts a session. */
+/**
+ * The cluster counts as recovered after it has served clients for this long while no NameNode
+ * changed its state. This is longer than the ZooKeeper session timeout.
+ */
 const QUIET_MS = 15_000
-/** A client that has waited longer is not being served. */
+/** The cluster counts as not serving if a client has waited this long for an answer. */
 const SERVED_MS = 3_000
 const WATCH_MS = 45_000
 /** The successor of a NameNode that was killed must begin to take over within this time. */
 const REPLACED_MS = 10_000
 
-/** A NameNode that has ended although the row did not kill it. */
+/** A NameNode whose process has ended although the test scenario did not kill it. */
 interface Loss {
   readonly id: NameNodeId
   readonly how: 'killed' | 'exited'
-  /** Whether it ended as a part of a failover that was completed. */
+  /** True if the NameNode ended during a failover in which the other NameNode became active. */
   readonly isReplaced: boolean
 }
 
@@ -29,21 +32,33 @@ interface Loss {
 export interface Outcome {
   readonly lostWrites: readonly string[]
   readonly longestPauseMs: number
-  /** Whether clients are served at the end. */
+  /** Whether the cluster serves clients at the end of the test. */
   readonly isServing: boolean
   readonly bothActiveMs: number
   readonly losses: readonly Loss[]
-  /** The NameNodes that are frozen at the end, although clients reach them. */
+  /**
+   * The NameNodes that are still stopped by SIGSTOP at the end of the test, although clients can
+   * connect to their host.
+   */
   readonly leftFrozen: readonly NameNodeId[]
-  /** The time from the fault until a NameNode began to become active, if it is active at the end. */
+  /**
+   * The time from the fault until the NameNode that is active at the end began its transition to
+   * active. Undefined if that NameNode made no such transition after the fault.
+   */
   readonly failoverMs: number | undefined
   /** How often a NameNode began to become active after the fault. */
   readonly activations: number
-  /** Every change of a NameNode's state, the machine's load, and where the logs are. */
+  /**
+   * A line for the test's output: every change of a NameNode's state, the machine's load, and the
+   * directory of the logs.
+   */
   readonly course: string
 }
 
-/** Causes the failure of a row, and watches until the cluster has recovered or the time is over. */
+/**
+ * Causes the failure that `row` describes, and observes the cluster until it has recovered or the
+ * time limit has passed.
+ */
 export async function observe(trial: Trial, row: Row): Promise<Outcome> {
   const { writer, watches } = trial
   await trial.untilWritten()
@@ -69,12 +84,16 @@ export async function observe(trial: Trial, row: Row): Promise<Outcome> {
     failoverMs: active.flatMap(sinceFault).at(-1),
     activations: IDS.flatMap(sinceFault).length,
     course: courseOf(trial, startedAt),
-    // This comes last, because it may change the cluster.
+    // Look for lost writes last. That step may have to make a NameNode active by hand, which would
+    // change the other results.
     lostWrites: await findLostWrites(trial, isServing),
   }
 }
 
-/** Returns whether clients are served at the end. A recovery that has begun in time may finish. */
+/**
+ * Waits until the cluster has recovered or `watchMs` has passed, and returns whether it serves
+ * clients. If it is serving at the deadline, it gets up to `QUIET_MS` more to prove stable.
+ */
 async function waitForRecovery({ writer, watches }: Trial, watchMs: number): Promise<boolean> {
   const deadline = Date.now() + watchMs
   let disturbedAt = Date.now()
@@ -110,7 +129,7 @@ async function findLostWrites(trial: Trial, isServing: boolean): Promise<readonl
   if (!isServing) await recoverByHand(trial)
   return until('an active NameNode answers for every write', async () => {
     const [id] = await trial.hadoop.probe.active()
-    // A late failover may interrupt the search, which then starts again.
+    // A late failover may make this check for missing writes fail. `until` then repeats it.
     return id !== undefined && trial.writer.missingOn(id).catch(() => undefined)
   })
 }

@@ -1,6 +1,7 @@
 /*
- * The table of failures. At the start of each row nn1 on host 1 is active, and nn2 on host 2 is its
- * standby. A row sleeps only where the length of a fault is part of the failure.
+ * The table of failure scenarios, with one row per scenario. At the start of each scenario, nn1 on
+ * host 1 is active and nn2 on host 2 is standby. A scenario sleeps for a fixed time only where the
+ * duration of a fault is part of the scenario.
  */
 import { copyFileSync, mkdirSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -13,27 +14,46 @@ import type { Setup, Trial } from './trial.ts'
 
 export interface Row {
   readonly name: string
-  /** Receives an empty folder, and returns how the cluster differs from the usual one. */
+  /**
+   * Returns the options in which this scenario's cluster differs from the default cluster.
+   * `scratch` is an empty folder for the scenario's files.
+   */
   readonly setup?: (scratch: string) => Setup
-  /** Steps before the failure, whose pauses do not count. */
+  /** Runs before the failure. Time that clients spend waiting during this step is not measured. */
   readonly prepare?: (trial: Trial) => Promise<unknown>
   /** Causes the failure. */
   readonly fail: (trial: Trial) => Promise<unknown>
   /** How long the cluster may take to serve again after `fail`. Default 45 s. */
   readonly watchMs?: number
-  /** If Baton completes a failover, the old NameNode may end. Without this field, none may end. */
+  /**
+   * Whether Baton's controllers may or must fail over. After a completed failover, the old active
+   * NameNode may have exited or been killed. If this field is unset, every NameNode that the
+   * scenario did not kill must keep running.
+   */
   readonly failover?: 'allowed' | 'required'
-  /** For a required failover, without the NameNode's own time. Default 25 s. */
+  /**
+   * If a failover is required: the time limit from the fault until the standby begins its
+   * transition to active. The transition itself is not counted. Default 25 s.
+   */
   readonly failoverWithinMs?: number
-  /** A limit that `deploy/limits.md` states. Default 0. */
+  /**
+   * For how long both NameNodes may report that they are active, in a case that `deploy/limits.md`
+   * documents. Default 0.
+   */
   readonly bothActiveLimitMs?: number
   /** Whether `npm run test:peers` runs the row. */
   readonly isInCi?: boolean
 }
 
-/** Root without capabilities is an ordinary user, who can still read the files of the test. */
+/**
+ * A command prefix that runs a program as root without any capabilities. The program has only the
+ * rights of an ordinary user, but can still read the test's files, which root owns.
+ */
 const UNPRIVILEGED = ['setpriv', '--bounding-set=-all', '--inh-caps=-all']
-/** The capability is only for the files of the test. */
+/**
+ * A command prefix that runs a program as the user `nobody`. The program keeps the capability
+ * `dac_override` only so that it can access the test's files.
+ */
 const AS_NOBODY = [
   'setpriv',
   '--reuid=65534',
@@ -44,12 +64,12 @@ const AS_NOBODY = [
   '--ambient-caps=+dac_override',
 ]
 const OWN_PID_NAMESPACE = ['unshare', '--pid', '--fork', '--mount-proc', '--kill-child']
-/** A class in `TroubledNameNode.java`. */
+/** The name of a slow compression codec in `TroubledNameNode.java`, which delays saveNamespace. */
 const SLOW_CODEC = 'SlowCodec'
 
 const NETWORK: readonly Row[] = [5, 15, 30, 90].flatMap((length): Row[] => {
   const forMs = length * 1000
-  // A session expires after 10 s.
+  // The controllers' sessions expire after 10 s, so a longer outage may cause a failover.
   const failover = length > 10 ? ({ failover: 'allowed' } as const) : {}
   return [
     {
@@ -76,7 +96,7 @@ const PARTIAL_OUTAGES: readonly Row[] = [
   {
     name: "the active NameNode's host has no network for 30 s during a pause",
     prepare: async trial => {
-      // Hadoop's controllers have no pause.
+      // Pause automatic failover only with Baton, because Hadoop's ZKFC has no such command.
       if (trial.kind === 'baton') await trial.baton('pause', ['--reason', 'new cable'])
     },
     fail: trial => trial.outage([1], 30_000),
@@ -84,7 +104,8 @@ const PARTIAL_OUTAGES: readonly Row[] = [
   {
     name: 'the active NameNode reaches only the JournalNodes and clients that read',
     setup: () => ({ hasServerHosts: true }),
-    // A write would make the replaced NameNode exit by itself.
+    // The client only reads during the outage, because a write would make the old active NameNode
+    // exit by itself after the failover.
     fail: ({ writer, cluster: { fabric } }) =>
       writer.whileReading(async () => {
         fabric.cut(1, 2)
@@ -173,7 +194,9 @@ const CONTROLLERS: readonly Row[] = [
   {
     name: 'the controller restarts with a lease file that it could not remove',
     setup: scratch => ({
-      // The state directory is the last argument of Baton's controller. Hadoop's has none.
+      // This wrapper mounts the controller's state directory read-only once the file `read-only`
+      // exists. That directory is the last argument of Baton's controller. Hadoop's ZKFC has no
+      // state directory.
       controllerLauncher: () => [
         'sh',
         '-ec',
@@ -223,7 +246,8 @@ const CONTROLLERS: readonly Row[] = [
       trial.startController('nn1')
     },
     failover: 'required',
-    // Nothing freezes the old NameNode until its controller runs again.
+    // Both NameNodes may be active for a while. Only its own controller can freeze the old active
+    // NameNode, and that controller is down until 10 s after the failover.
     bothActiveLimitMs: 15_000,
   },
   {
@@ -259,7 +283,7 @@ const NAME_NODES: readonly Row[] = [
   },
   {
     name: 'the active NameNode deadlocks after an update has replaced its JDK',
-    // The clients occupy all 10 threads that serve requests.
+    // Use 12 clients, so that their requests occupy all 10 RPC handler threads of the NameNode.
     setup: scratch => ({ nameNodeLauncher: withCopyOfJava(scratch), clients: 12 }),
     fail: async trial => {
       rmSync(join(trial.scratch, 'bin/java'))
@@ -307,7 +331,8 @@ const NAME_NODES: readonly Row[] = [
       hdfs: {
         'dfs.image.compress': 'true',
         'dfs.image.compression.codec': SLOW_CODEC,
-        // This periodic task would wait for the write lock during the save, and all reads behind it.
+        // Keep the redundancy monitor from running. During the save it would wait for the
+        // namesystem's write lock, and all reads would then queue behind it.
         'dfs.namenode.redundancy.interval.seconds': '3600',
       },
     }),
@@ -327,7 +352,7 @@ const NAME_NODES: readonly Row[] = [
   },
 ]
 
-/** In these setups the controller may be unable to freeze its NameNode. */
+/** Setups in which the controller may be unable to freeze its NameNode's process with SIGSTOP. */
 const UNREACHABLE_PROCESSES: Readonly<Record<string, Setup>> = {
   'the NameNode is process 1 of a container that its controller shares': {
     nameNodeLauncher: OWN_PID_NAMESPACE,
@@ -359,7 +384,10 @@ export const ROWS: readonly Row[] = [
   })),
 ]
 
-/** Uses the sample's fencing methods, with an `ipmitool` that gives up after 8 s as the real one does. */
+/**
+ * Simulates a BMC without power. The setup uses the fencing methods of the sample hdfs-site.xml,
+ * and a fake `ipmitool` that fails after 8 s, as the real one does.
+ */
 function withDeadBmc(scratch: string): Setup {
   const methods = sampleProperties('hdfs-site.xml').get('dfs.ha.fencing.methods') ?? ''
   const list = join(scratch, 'bmc.conf')
@@ -370,7 +398,10 @@ function withDeadBmc(scratch: string): Setup {
   }
 }
 
-/** Returns a launcher with which `java` is `<scratch>/bin/java`. */
+/**
+ * Copies the `java` executable to `<scratch>/bin/java`, and returns a command prefix that puts the
+ * copy first on the PATH.
+ */
 function withCopyOfJava(scratch: string): readonly string[] {
   const java = realpathSync(execaSync('sh', ['-c', 'command -v java']).stdout)
   mkdirSync(join(scratch, 'bin'))

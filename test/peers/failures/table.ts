@@ -1,7 +1,8 @@
 /*
- * Runs rows of the table of failures. Each row gets two new clusters, one with Hadoop's controllers
- * and one with Baton's, and the test compares what happens to them. Most rows only wait, so several
- * run at once. `test/bench/README.md` has the method and the results.
+ * Runs the failure scenarios in `rows.ts`. Each scenario gets two new clusters, one with Hadoop's
+ * controllers and one with Baton's, and the test compares what happens to them. Most scenarios
+ * spend their time waiting, so several run at once. `test/bench/README.md` has the method and the
+ * results.
  */
 import { join } from 'node:path'
 import { afterAll, beforeAll, test } from 'vitest'
@@ -18,15 +19,21 @@ import type { Row } from './rows.ts'
 import { Trial } from './trial.ts'
 import type { Shared } from './trial.ts'
 
-/** Two runs of one failure differ by this much: the client waits 5 s for an answer, and TCP backs off. */
+/**
+ * How much the client's longest wait may differ between two runs of the same scenario by chance.
+ * The client's request timeout is 5 s, and TCP retransmissions back off.
+ */
 const PAUSE_NOISE_MS = 8_000
-/** A completed failover may make the pause longer by this much. */
+/**
+ * If Baton completes a failover, the client's longest wait may exceed the wait with Hadoop's
+ * controllers by this much.
+ */
 const FAILOVER_MS = 25_000
 const TABLE_HEAD = `
 | failure: longest pause of the client | Hadoop's controllers | Baton's |
 | --- | --- | --- |
 `
-/** It includes the wait for the rows that start first. */
+/** The timeout of one scenario's test. It includes waiting for earlier scenarios to start. */
 const ROW_MS_MAX = 1_200_000
 
 export function testRows(rows: readonly Row[]): void {
@@ -71,10 +78,15 @@ function expectNoWorse(
   soft(baton.failoverMs ?? Infinity, 'failover time').toBeLessThan(failoverWithinMs ?? FAILOVER_MS)
 }
 
-/** Rows start one after the other, so that the running clusters keep enough of the processors. */
+/**
+ * Resolves when the clusters of the previous scenario have started. Scenarios start one at a time,
+ * so that enough CPU is left for the clusters that are already running.
+ */
 let lastStart: Promise<unknown> = Promise.resolve()
 
-/** Returns the outcomes with Hadoop's controllers and with Baton's. */
+/**
+ * Runs one scenario on two clusters. Returns the outcomes with Hadoop's controllers and Baton's.
+ */
 async function runRow(row: Row, shared: Shared): Promise<readonly [Outcome, Outcome]> {
   const teardown = new Teardown()
   const start = (kind: ControllerKind): Promise<Trial> =>
@@ -94,7 +106,10 @@ async function runRow(row: Row, shared: Shared): Promise<readonly [Outcome, Outc
   }
 }
 
-/** Unlike `Promise.all`, waits for both even if one fails, so that the teardown misses no process. */
+/**
+ * Like `Promise.all`, but waits for both promises even if one rejects. Otherwise the teardown could
+ * run while the other task is still starting processes, and miss them.
+ */
 async function both<T>(first: Promise<T>, second: Promise<T>): Promise<readonly [T, T]> {
   await Promise.allSettled([first, second])
   return Promise.all([first, second])
@@ -110,7 +125,7 @@ async function prepare(teardown: Teardown): Promise<Shared> {
   return { template, classes }
 }
 
-/** Returns a cell of the table in `test/bench/README.md`. */
+/** Formats an outcome as a cell of the results table in `test/bench/README.md`. */
 function summary(outcome: Outcome): string {
   const pause = seconds(outcome.longestPauseMs)
   const parts = [outcome.isServing ? pause : `still down after ${pause}`]

@@ -13,18 +13,18 @@ import { innerPid, NameNodeWatch } from './name-node-watch.ts'
 
 export const IDS = ['nn1', 'nn2'] as const
 const WRITER_PAUSE_MS = 200
-/** The cluster serves this many writes of each client before anything fails: about 5 s. */
+/** The number of writes that each client completes before the fault, which takes about 5 s. */
 const FIRST_WRITES = 25
 
-/** How the cluster of a row differs from the usual one. */
+/** The options in which the cluster of one failure scenario differs from the default cluster. */
 export interface Setup extends Omit<HostClusterOptions, 'template' | 'launcher'> {
   /** File systems to mount at `<scratch>/<name>/disk`. */
   readonly disks?: readonly string[]
   /** The number of clients. Default 1. */
   readonly clients?: number
-  /** Words before the command of nn1. */
+  /** A command prefix, such as `unshare ...`, with which the NameNode nn1 is started. */
   readonly nameNodeLauncher?: readonly string[]
-  /** Returns words before the command of each controller. */
+  /** Returns a command prefix with which the controller of NameNode `id` is started. */
   readonly controllerLauncher?: (id: NameNodeId, nn1Pid: number) => readonly string[]
 }
 
@@ -35,16 +35,19 @@ export interface Shared {
   readonly classes: string
 }
 
-/** A cluster in which nn1 is active and a client writes, with the steps that the rows are made of. */
+/**
+ * A running cluster for one failure scenario, in which nn1 is active and a client keeps writing.
+ * Its methods are the steps that the scenarios use, such as cutting a host off the network.
+ */
 export class Trial {
   readonly kind: ControllerKind
   readonly cluster: HostCluster
   readonly writer: EditWriter
   readonly watches: Readonly<Record<NameNodeId, NameNodeWatch>>
   readonly disks: ReadonlyMap<string, FrozenDisk>
-  /** A folder for the files of the row. */
+  /** A folder for the files that the failure scenario creates. */
   readonly scratch: string
-  /** The NameNodes that the row itself has killed. */
+  /** The NameNodes that the failure scenario has killed on purpose. */
   readonly victims = new Set<NameNodeId>()
   /** The hosts that clients cannot reach now. */
   readonly unplugged = new Set<number>()
@@ -86,7 +89,8 @@ export class Trial {
         return controllerLauncher(id, innerPid(nameNodes.get('nn1')?.pid ?? 0))
       },
     })
-    // A process that waits for a frozen disk cannot be killed.
+    // Unfreeze the file systems during the teardown, because a process that is blocked on a frozen
+    // file system cannot be killed.
     for (const disk of disks.values()) teardown.add(() => disk.thaw())
     const watches = {
       nn1: await NameNodeWatch.start(teardown, cluster, 'nn1'),
@@ -115,15 +119,19 @@ export class Trial {
     await until(`${count} more writes`, () => this.writer.acknowledged.length >= target)
   }
 
-  /** Waits until the NameNode is active, but only for `withinMs`: Hadoop may never get there. */
+  /**
+   * Waits until the NameNode is active, or returns without an error after `withinMs`. With Hadoop's
+   * controllers, the NameNode may never become active.
+   */
   async waitForActive(id: NameNodeId, withinMs = 40_000): Promise<void> {
     const deadline = Date.now() + withinMs
     while (this.watches[id].state !== 'active' && Date.now() < deadline) await sleep(10)
   }
 
   /**
-   * Cuts the hosts off from each other, from all other hosts and from the clients. That happens
-   * between two writes: a NameNode exits by itself if a write waits for the JournalNodes for 20 s.
+   * Cuts the hosts off from each other, from all other hosts and from the clients. The cut is made
+   * while no write is in progress, because a NameNode exits by itself if a write waits for the
+   * JournalNodes for 20 s.
    */
   async unplug(hosts: readonly number[]): Promise<void> {
     await this.writer.whileReading(async () => {
@@ -157,7 +165,10 @@ export class Trial {
     await this.nameNode(id).kill()
   }
 
-  /** Gives an order to `TroubledNameNode`, and waits until it has begun. */
+  /**
+   * Tells the test's NameNode wrapper (`TroubledNameNode.java`) to simulate a fault, such as
+   * `deadlock 0`, and waits until the wrapper has picked up that order.
+   */
   async trouble(id: NameNodeId, order: string): Promise<void> {
     const file = join(this.hadoop.directory, `trouble-${id}`)
     writeFileSync(file, order)
@@ -175,14 +186,16 @@ export class Trial {
     await this.controller(id).exited
   }
 
-  /** Moves the role to nn2 and back, so that nn1 writes with a newer epoch. */
+  /**
+   * Fails over to nn2 and back to nn1, so that nn1 writes to the JournalNodes with a newer epoch.
+   */
   async failOverAndBack(): Promise<void> {
     await this.hadoop.failOver('baton', 'nn2')
     await this.hadoop.failOver('baton', 'nn1')
     await this.untilWritten()
   }
 
-  /** Runs a command of Baton's that has to succeed. */
+  /** Runs a `baton` command, and throws if its exit code is not 0. */
   async baton(command: string, args: readonly string[]): Promise<void> {
     const { exitCode, text } = await this.hadoop.baton(command, args)
     if (exitCode !== 0) throw new Error(`baton ${command} exited with ${exitCode}: ${text}`)

@@ -29,7 +29,7 @@ interface Options {
 
 interface Asked extends Options {
   readonly namenodeId: string | undefined
-  /** The wall-clock time at which the pause ends. Only `pause` uses it. */
+  /** The wall-clock time at which the pause ends. Only `baton pause` uses this field. */
   readonly untilMs: number
 }
 
@@ -151,7 +151,7 @@ interface Shown {
   readonly head: string
   readonly answered: readonly Answered[]
   readonly foot: readonly string[]
-  /** Describes the consequence for a controller that did not accept the request. */
+  /** Describes what it means for the operator that this controller did not accept the request. */
   readonly describeProblem: (answered: Answered) => string
 }
 
@@ -198,7 +198,10 @@ function whyNotResumed({ answer }: Answered): string {
 const POLL_INTERVAL_MS = 500
 const FOLLOW_MS = 30_000
 
-/** Asks the controllers to retry, and waits up to 30 s to report the outcome. */
+/**
+ * Runs `baton retry`: asks the controllers to repeat a failed failover now, waits up to 30 s for
+ * the results, and prints them.
+ */
 async function retry(io: CliIo, controllers: Controllers, given: Asked): Promise<number> {
   const { clock } = await io.runtime()
   const chosen = controllers.all.filter(
@@ -206,7 +209,8 @@ async function retry(io: CliIo, controllers: Controllers, given: Asked): Promise
   )
   const before = await controllers.ask(askStatus, chosen)
   const answered = await controllers.ask((control, address) => control.retry(address), chosen)
-  // Also wait for a controller that refused because its retry is already in progress.
+  // Collect the controllers whose retry must be awaited: those that accepted the request, and those
+  // that refused it because they were already retrying.
   const begun = answered.flatMap(one => {
     const earlier = before.find(({ namenodeId }) => namenodeId === one.namenodeId)
     if (one.answer.kind === 'told') return one
@@ -239,7 +243,8 @@ async function retry(io: CliIo, controllers: Controllers, given: Asked): Promise
 }
 
 /**
- * Returns true if the request was denied. "There is nothing to retry" does not count as a denial.
+ * Returns true if the controller refused the request. A ServiceFailedException does not count,
+ * because it only means that the controller has nothing to retry.
  */
 function isDenied({ answer }: Answered): boolean {
   return answer.kind === 'refused' && answer.error.className !== SERVICE_FAILED
@@ -273,7 +278,8 @@ function isInProgress(begun: readonly Answered[]): (now: Answered) => boolean {
 }
 
 /**
- * Describes one controller's result. If it refused, its earlier status `before` gives the reason.
+ * Describes the result of `baton retry` for one controller. If the controller did not accept the
+ * request, the text adds the reason from `before`, which is its status before the request.
  */
 function describeOutcome(
   { namenodeId, answer }: Answered,
@@ -285,7 +291,8 @@ function describeOutcome(
 } {
   if (answer.kind !== 'told') {
     const why = before?.kind === 'told' ? before.value.why.reason : ''
-    // During a pause, the refusal already contains the reason.
+    // Do not print the reason twice: while automatic failover is paused, the controller's refusal
+    // already starts with that reason.
     if (why === '' || answer.why.startsWith(why)) {
       return { namenodeId, isActive: false, text: answer.why }
     }

@@ -42,7 +42,8 @@ export class Controllers {
   }
 
   /**
-   * Looks up the controllers without connecting. Rejects with `ConfigurationError` or `GssError`.
+   * Finds the addresses of the nameservice's controllers in the configuration, without connecting
+   * to them. Rejects with `ConfigurationError` or `GssError`.
    */
   static async find(
     io: CliIo,

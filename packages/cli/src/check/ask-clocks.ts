@@ -30,7 +30,8 @@ export async function askClocks(runtime: Runtime, conf: Configuration): Promise<
     }
   } catch (error) {
     if (!(error instanceof ConfigurationError)) throw error
-    // Broken key stores prevent only the clock check, and not the other checks.
+    // The TLS key stores cannot be opened. Report every clock as unreadable instead of throwing, so
+    // that the rest of `baton check` still runs.
     const unreadableClocks = webs.map(web => ({ host: hostOf(web), why: error.message }))
     return { clocks: [], unreadableClocks }
   }
@@ -61,7 +62,8 @@ async function askClock(access: HttpAccess, web: string): Promise<Clocks> {
     const { header } = await askHttp(access, web, question)
     const reportedMs = Date.parse(header('date') ?? '')
     if (Number.isNaN(reportedMs)) return { clocks: [], unreadableClocks: [] }
-    // Use the smallest offset that fits the duration of the request and the rounding to seconds.
+    // The host wrote its Date header at some moment during the request, and rounded it down to
+    // seconds. Of all clock offsets that fit these facts, use the one that is closest to zero.
     const aheadMs = Math.max(0, reportedMs - Date.now()) + Math.min(0, reportedMs + 1_000 - before)
     return { clocks: [{ host, aheadMs }], unreadableClocks: [] }
   } catch (error) {

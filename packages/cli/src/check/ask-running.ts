@@ -42,7 +42,10 @@ export async function askRunning(io: CliIo, site: Site): Promise<Running> {
   }
 }
 
-/** Reads a server's settings with `conf`. Returns nothing if the word is not in its whitelist. */
+/**
+ * Reads a ZooKeeper server's settings with the four-letter command `conf`. Returns an empty list if
+ * the server gives no such answer, for example because `conf` is not in its whitelist.
+ */
 async function askServer(runtime: Runtime, address: Address): Promise<readonly RunningServer[]> {
   const answer = await askWord(runtime, address, 'conf')
   if (answer.kind !== 'text') return []
@@ -80,7 +83,8 @@ async function askZnodes(
 }
 
 /**
- * Ignores a ZooKeeper error: a missing, protected or unreachable znode is no fault of the files.
+ * Ignores a ZooKeeper error and rethrows any other error. A missing, protected or unreachable znode
+ * does not show a mistake in the configuration files, so `baton check` does not report it here.
  */
 function ignoreZooKeeperError(error: unknown): undefined {
   if (!(error instanceof ZooKeeperError)) throw error

@@ -68,7 +68,8 @@ function isEmpty({ sites, servers, problems }: Files): boolean {
 }
 
 /**
- * Reads the files of a demo that is running on this machine. The result is empty if there is none.
+ * Reads the configuration files of a `baton demo` cluster that is running on this machine. The
+ * result is empty if no demo is running.
  */
 async function readDemoFiles(io: CliIo): Promise<Files> {
   const none = { conf: undefined, overrides: [] }
@@ -103,7 +104,8 @@ async function checkFiles(io: CliIo, files: Files): Promise<readonly Finding[]> 
 }
 
 /**
- * Checks the running daemons, using this host's files or else the first ones that have NameNodes.
+ * Compares the configuration with the running daemons. The daemons' addresses come from this host's
+ * site files, or else from the first site files that define NameNodes.
  */
 async function checkRunningDaemons(io: CliIo, files: Files): Promise<readonly Finding[]> {
   const { sites, servers } = files

@@ -14,7 +14,10 @@ const JOURNALNODE_LOGIN_KEYS = {
   principal: 'dfs.journalnode.kerberos.principal',
 }
 
-/** Finds wrong keytabs. This works before the daemons are first started with Kerberos. */
+/**
+ * Reports each keytab that has no key for the principal of a daemon on this host. The check also
+ * works before the daemons are first started with Kerberos.
+ */
 export async function keytabFindings(io: CliIo, { conf }: Site): Promise<readonly Finding[]> {
   if (!isKerberosOn(conf)) return []
   const { network } = await io.runtime()
@@ -29,7 +32,7 @@ export async function keytabFindings(io: CliIo, { conf }: Site): Promise<readonl
   for (const { view, identity } of [...nameNodes, ...journalNodes]) {
     const { host, keys } = identity
     const path = view.getTrimmed(keys.keytab)
-    // The host name does not resolve.
+    // If the host name does not resolve, assume that the daemon runs on another host and skip it.
     const ips = await network.resolve(host).catch(() => [] as readonly string[])
     if (
       path === undefined ||
@@ -48,7 +51,10 @@ export async function keytabFindings(io: CliIo, { conf }: Site): Promise<readonl
   return found
 }
 
-/** Skips unreadable keytabs and a missing NameNode keytab, which `rights.ts` reports. */
+/**
+ * Returns true if the keytab should be checked here. Returns false for an unreadable keytab, and
+ * for a missing NameNode keytab, which `rights.ts` already reports.
+ */
 function shouldCheck(path: string, key: string): Promise<boolean> {
   return access(path, constants.R_OK).then(
     () => true,

@@ -13,7 +13,10 @@ import { parseProblem, type Found } from '../core/check/findings.ts'
 
 const SITE_FILES = ['core-site.xml', 'hdfs-site.xml']
 const ZOO_CFG = 'zoo.cfg'
-/** Deep enough for a copy that keeps the full paths, such as `conf/nn1/etc/hadoop/conf`. */
+/**
+ * How many directory levels are searched for configuration files. This is enough for copied files
+ * that keep their full paths, such as `conf/nn1/etc/hadoop/conf`.
+ */
 const DEPTH_MAX = 5
 const HOSTS_MAX = 1000
 const MYID_BYTES_MAX = 1024
@@ -32,7 +35,10 @@ interface Draft {
   readonly problems: (Found & { readonly severity: 'error' | 'warning' })[]
 }
 
-/** Reads all files. `own` selects this host's configuration, and `named` lists further paths. */
+/**
+ * Reads all configuration files that `baton check` compares. `own` selects this host's
+ * configuration, and `named` lists further paths from the command line.
+ */
 export async function readFiles(
   io: CliIo,
   own: Pick<GenericOptions, 'conf' | 'overrides'>,
@@ -73,7 +79,7 @@ async function isEdited(disk: Disk, path: string): Promise<boolean> {
   )
 }
 
-/** Throws unless the directory contains a site file, because there would be nothing to check. */
+/** Throws if the directory has no Hadoop site file, because there would be nothing to check. */
 async function requireSite(disk: Disk, directory: string): Promise<void> {
   const found = await Promise.all(SITE_FILES.map(name => disk.stat(join(directory, name))))
   if (found.some(file => file !== undefined)) return
@@ -126,7 +132,8 @@ async function readServers(draft: Draft, places: readonly NamedPath[]): Promise<
   for (const server of found) {
     const { config } = server
     const isOnly = directories.filter(one => one === config.dataDir).length === 1
-    // If several copies of zoo.cfg name the same dataDir, we cannot tell whose the local one is.
+    // Several zoo.cfg files may name the same dataDir. The directory at that path on this host
+    // could then belong to any of those servers, so nothing is read from it.
     const places = [parentDirectory(config.file), ...(isOnly ? [config.dataDir] : [])]
     const changedMembership = isOnly ? await readChangedMembership(draft.disk, config) : undefined
     draft.servers.push({ ...server, changedMembership, myId: await readMyId(draft, places) })
@@ -142,7 +149,8 @@ async function readChangedMembership(
     const file = await ChangedMembershipFile.open(disk, dataDir, quorum.verifier)
     return file.isInForce ? file.list : undefined
   } catch (error) {
-    // Only the server's user may read its data, and the server reports any damage itself.
+    // These errors are not findings. The data directory may be readable only by the server's user,
+    // and the server itself reports a damaged file.
     if (error instanceof DiskError || error instanceof PersistenceError) return undefined
     throw error
   }
@@ -174,7 +182,7 @@ async function readMyId(
         problems.push({ severity: 'error', ...found })
         return undefined
       }
-      // Only the server's user may read its data directory.
+      // Skip a myid file that cannot be read: often only the server's user may read that directory.
       if (!(error instanceof DiskError)) throw error
     }
   }
@@ -217,7 +225,8 @@ async function search(disk: Disk, path: string, depth: number): Promise<readonly
 }
 
 /**
- * Removes duplicates. Entries that share a name, such as `conf`, are named by their paths instead.
+ * Removes entries with duplicate paths. If different paths have the same name, such as `conf`, each
+ * of those entries gets its path as its name.
  */
 function distinct(places: readonly NamedPath[]): readonly NamedPath[] {
   const each = [...new Map(places.map(place => [place.path, place])).values()]

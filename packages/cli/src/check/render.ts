@@ -27,7 +27,7 @@ export function render(
   return linesText(lines)
 }
 
-/** Shows the name only if the path does not already contain it. */
+/** Formats a configuration as `name (path)`, or as the path alone if that contains the name. */
 function formatSource(name: string, path: string): string {
   return name === path || path.split('/').includes(name) ? path : `${name} (${path})`
 }

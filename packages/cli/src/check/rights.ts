@@ -19,14 +19,16 @@ const SCRIPTS = 'fencing script'
 const SCRIPT = /^\s*(?:shell|[\w.]*ShellCommandFencer)\((\/[^\s)"';|&$]+)/gm
 
 /**
- * Matches values that need no protection: empty, a trust store password, or Redis without a login.
+ * Matches `key=value` settings that contain no secret: an empty value, a trust store password, or a
+ * Redis URL without credentials.
  */
 const NO_PASSWORD = /=$|truststore\.password=|=rediss?:\/\/[^@]*$/i
 
 type Named = Pick<SensitiveFile, 'key' | 'path' | 'what' | 'source'>
 
 /**
- * Collects the sensitive files of this host. Paths in other hosts' files cannot be checked here.
+ * Collects the files on this host whose permissions must be checked, such as keys and password
+ * files. Paths in the configuration of other hosts are skipped, because they are not local.
  */
 export async function findSensitiveFiles({
   sites,
@@ -54,7 +56,7 @@ export async function findSensitiveFiles({
 }
 
 function holdsPassword(key: string, value: string): boolean {
-  // This key may also hold a command, or a URL without a login.
+  // The notification key holds a command or a URL. Only a URL with credentials counts as a secret.
   if (key.startsWith('baton.zkfc.notify')) return /^https?:\/\/[^/]*@/i.test(value)
   return !NO_PASSWORD.test(`${key}=${value}`)
 }
@@ -120,7 +122,8 @@ async function readFileMode(path: string): Promise<number | undefined> {
     return (await stat(path)).mode & 0o777
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
-    // A file that this user cannot even stat is treated as closed to others.
+    // If this user may not even stat the file, return mode 0, so that the file is not reported as
+    // readable by other users.
     if (code === 'EACCES') return 0
     if (code === 'ENOENT' || code === 'ENOTDIR') return undefined
     throw error
@@ -175,7 +178,9 @@ export const RIGHTS_RULES: readonly Rule<readonly SensitiveFile[]>[] = [
 ]
 
 /**
- * Returns the forbidden mode bits. A group may read a site file, since several daemons share it.
+ * Returns the permission bits that a file with a secret must not have. Normally neither the group
+ * nor others may have access. The group may read a configuration file that contains a password,
+ * because several daemons share that file. A ZooKeeper auth secret does not get this exception.
  */
 function forbiddenBits({
   key,
@@ -185,7 +190,7 @@ function forbiddenBits({
   return path === source && !key.startsWith(AUTH) ? 0o007 : 0o077
 }
 
-/** Returns the setting that moves this password into a separate file. */
+/** Returns the setting to suggest, with which the password in `key` is read from its own file. */
 function separateFileSetting(key: string): string {
   if (key.startsWith(AUTH)) return `${key}=@/path/file`
   if (/^ssl\..*Store\.password$/.test(key)) return `${key}Path=/path/file`

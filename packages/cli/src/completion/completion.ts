@@ -16,10 +16,13 @@ const KINDS: Readonly<Record<string, (program: ProgramHelp) => string>> = {
   man: manualPage,
 }
 
-/** Commands that have subcommands, with the argument that makes them list those. */
+/** Maps each command that has subcommands to the argument that makes it list its subcommands. */
 const OWN_COMMANDS: Readonly<Record<string, string>> = { haadmin: '-help', zkcli: 'help' }
 
-/** Generates the script or manual page. Returns undefined if `kind` is unknown. */
+/**
+ * Generates the shell completion script or the manual page that `kind` names. Returns undefined if
+ * `kind` is unknown.
+ */
 export async function completion(kind = '', ask: Ask): Promise<string | undefined> {
   const write = Object.hasOwn(KINDS, kind) ? KINDS[kind] : undefined
   if (write === undefined) return undefined

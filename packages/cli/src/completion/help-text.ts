@@ -65,7 +65,7 @@ export function completionWords(help: string): readonly string[] {
   const choices = ways.map(way => way.split(' ')[0] ?? '').filter(word => /^[a-z]+$/.test(word))
   const own = help
     .replaceAll(/<[^>]*>/g, '')
-    // In the examples, options after a pipe belong to another program.
+    // Cut example lines at a `|`, because the options after it belong to another program.
     .replaceAll(/(?<=^ .*) \| .*/gm, '')
   const options = own.match(/(?<![\w/=.-])--?(?!D\w)[A-Za-z][\w-]*/g) ?? []
   return [...new Set([...choices, ...options])]

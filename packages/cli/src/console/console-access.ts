@@ -25,7 +25,7 @@ export interface AccessOptions {
   readonly certificate: string | undefined
   readonly key: string | undefined
   readonly passwordFile: string | undefined
-  /** Allow access to everybody who can reach the address. */
+  /** If true, everybody who can reach the console's address may use it without logging in. */
   readonly withoutLogin: boolean
 }
 

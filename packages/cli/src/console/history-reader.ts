@@ -7,7 +7,10 @@ import type { Runtime } from '@baton/runtime'
 import { mergeEvents, type ControllerEvent } from '@baton/zkfc'
 import { collectEvents, type Collected } from '../history/collect-events.ts'
 
-/** Stored events are expensive to read, and running controllers report the same events sooner. */
+/**
+ * How often the controllers' event files are read. Reading them is expensive, and it is rarely
+ * needed, because running controllers report the same events sooner over RPC.
+ */
 const COLLECT_EVERY_MS = 10_000
 /** How long to wait for controllers. The events of a slow controller appear in a later update. */
 const FOLLOW_WITHIN_MS = 300
@@ -16,7 +19,8 @@ export interface HistoryReaderOptions {
   readonly conf: Configuration
   readonly runtime: Runtime
   /**
-   * If undefined, all nameservices are shown, including those of other clusters that are in Redis.
+   * The nameservice whose history is shown. If undefined, all nameservices are shown, including
+   * those of other clusters that store their events in the same Redis server.
    */
   readonly nameservice: string | undefined
   readonly watches: readonly NameserviceWatch[]
@@ -59,7 +63,8 @@ export class HistoryReader {
     ])
     const live = this.#tails.map(({ events }) => events)
     const lists = [kept.events, ...live, ...this.#sharedEvents()]
-    // If every controller answers, unreadable event files do not matter: they hold nothing more.
+    // If every controller has sent its events over RPC, the event files add nothing. Errors from
+    // reading those files are then not shown.
     const problems = live.every(events => events.length > 0) ? [] : [...kept.problems]
     if (problem !== undefined) problems.push(problem)
     const fingerprint = JSON.stringify([lists.map(list => [list.length, list.at(-1)]), problems])

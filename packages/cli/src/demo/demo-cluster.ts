@@ -33,7 +33,10 @@ export type NameNodeId = 'nn1' | 'nn2'
 export const NAMENODES: readonly NameNodeId[] = ['nn1', 'nn2']
 export const NAMESERVICE = 'demo'
 export const SESSION_TIMEOUT_MS = 6_000
-/** An abandoned session has expired after this time. The server checks once per tick of 1 s. */
+/**
+ * The time after which a session without heartbeats has certainly expired. It exceeds the session
+ * timeout, because the server looks for expired sessions only once per tick of 1 s.
+ */
 export const SESSION_GONE_MS = SESSION_TIMEOUT_MS + 1_500
 export const HEALTH_TIMEOUT_MS = 3_000
 export const GRACEFUL_FENCE_MS = 1_000
@@ -44,7 +47,10 @@ const LAST_LINES = 5
 const POLL_INTERVAL_MS = 10
 const BEAN_LIMITS = { withinMs: 2_000, bytesMax: 1024 * 1024 }
 const ANSWER = { rpcTimeoutMs: 1_000, connectTimeoutMs: 1_000 }
-/** Removal is retried, because a process that has just been killed may still create a file. */
+/**
+ * How often the removal of the demo's directory is retried. The removal can fail because a process
+ * that has just been killed may still create a file there.
+ */
 const REMOVE_RETRIES_MAX = 10
 
 export function otherThan(id: NameNodeId): NameNodeId {
@@ -93,7 +99,7 @@ export class DemoCluster {
   readonly #pids = new Map<DaemonName, number>()
   readonly #ipc: IpcClient
   readonly #control: ControlClient
-  /** The daemons on the host that is powered off. */
+  /** The daemons that are frozen to simulate the power loss of their host. */
   #poweredOff: readonly DaemonName[] = []
   /** The name of the first process that exited with an error. */
   #failed: string | undefined
@@ -165,7 +171,8 @@ export class DemoCluster {
   }
 
   /**
-   * Sends a signal, and returns false if the daemon is not running. Signal 0 only checks for that.
+   * Sends a signal to a daemon, and returns false if the daemon is not running. Signal 0 only tests
+   * whether it is running.
    */
   signal(name: DaemonName, signal: NodeJS.Signals | 0): boolean {
     const pid = this.#pids.get(name)
@@ -185,7 +192,7 @@ export class DemoCluster {
   /** Simulates a power loss: freezes all daemons on the NameNode's host, including `server`. */
   powerOff(id: NameNodeId, server: ServerName): void {
     writeFileSync(this.#powerOffMarker(id), '')
-    // The controller is frozen first, so that it cannot react to the others.
+    // Freeze the controller first, so that it cannot react when the other daemons stop answering.
     const journalNode = JOURNALNODES[NAMENODES.indexOf(id)] ?? 'journalnode1'
     this.#poweredOff = [`zkfc-${id}`, id, journalNode, server]
     for (const name of this.#poweredOff) this.signal(name, 'SIGSTOP')
@@ -211,7 +218,8 @@ export class DemoCluster {
   async repair(): Promise<readonly string[]> {
     const found: string[] = []
     for (const name of DAEMONS) {
-      // The user may have stopped the daemon with SIGSTOP.
+      // SIGCONT resumes a daemon that the user has stopped with SIGSTOP. If the signal is
+      // delivered, the daemon is running and needs no other repair.
       if (this.signal(name, 'SIGCONT')) continue
       const listener = await createProcLocalProcesses().listener([this.addressOf(name).port])
       if (listener === undefined) {

@@ -5,7 +5,7 @@ import { parentDirectory } from '@baton/runtime'
 
 /** The name prefix of a demo's temporary directory, by which `baton drill` finds it. */
 export const DIRECTORY_PREFIX = 'baton-demo-'
-/** The subdirectory with the site files. */
+/** The subdirectory of a demo's directory that holds the Hadoop configuration files. */
 export const CONFIGURATION = 'conf'
 
 /** If `conf` belongs to a demo, returns a function that builds the command to start a NameNode. */

@@ -15,7 +15,7 @@ import type { TourResult } from './demo-report.ts'
 const SOCKET = 'drill.sock'
 
 export type DrillReply =
-  /** A piece of narration, the final result, or the reason for a refusal. */
+  /** A message from the demo to `baton drill`: progress text, the result, or a refusal. */
   { readonly text: string } | { readonly result: TourResult } | { readonly refused: string }
 
 export type SendReply = (answer: DrillReply) => void
@@ -36,7 +36,8 @@ export async function openControlSocket(
     }
   }
   const server = createServer(socket => {
-    // The client may disconnect during the drill. The cluster is repaired anyway.
+    // Ignore socket errors: if the client disconnects, the drill still ends and repairs the
+    // cluster.
     socket.on('error', () => {})
     const reply: SendReply = answer => void socket.write(`${JSON.stringify(answer)}\n`)
     createInterface({ input: socket }).once('line', line => {
@@ -69,7 +70,8 @@ export async function connectToDemo(): Promise<DemoConnection | undefined> {
 function connect(path: string): Promise<Socket | undefined> {
   return new Promise(resolve => {
     const socket = createConnection(path)
-    // The demo runs without --keep, belongs to another user, or was killed.
+    // A failed connection means that this demo offers no drills: it runs without --keep, belongs to
+    // another user, or was killed.
     socket.once('error', () => resolve(undefined))
     socket.once('connect', () => resolve(socket))
   })

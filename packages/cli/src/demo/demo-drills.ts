@@ -1,4 +1,7 @@
-/** The drills for the demo cluster. Each one is a tour step that also repairs the cluster. */
+/**
+ * The faults that `baton drill` can cause on the demo cluster. Each drill has the same form as a
+ * step of `baton demo`, and repairs the cluster afterwards.
+ */
 import { HANG, KILL, SWITCHOVER, type TourStep } from './demo-tour.ts'
 
 export const DRILL_KINDS = ['kill', 'hang', 'isolate', 'power-off', 'switchover'] as const
@@ -21,7 +24,10 @@ const ISOLATE: TourStep = {
   },
 }
 
-/** A host without power closes no connections, and no fencing method can reach it. */
+/**
+ * Simulates a power loss of the active NameNode's host. Such a host does not close its TCP
+ * connections, and no fencing method can reach it.
+ */
 const POWER_OFF: TourStep = {
   name: "active NameNode's host without power",
   announcement: active =>

@@ -4,7 +4,7 @@ import type { StateWatch } from '../drill/state-watch.ts'
 import { NAMENODES, SERVERS } from './demo-cluster.ts'
 import type { DemoCluster, NameNodeId } from './demo-cluster.ts'
 
-/** The actions and waits that the steps of the tour use. */
+/** The operations with which the steps of `baton demo` cause faults and wait for recovery. */
 export class DemoActions extends Gauge<NameNodeId> {
   readonly cluster: DemoCluster
   readonly watch: StateWatch<NameNodeId>
@@ -44,9 +44,9 @@ export class DemoActions extends Gauge<NameNodeId> {
   }
 
   /**
-   * Waits until the active NameNode's controller holds its lease. The controller then knows the
-   * NameNode's process, so it can freeze the process if the host is cut off, and prove that it
-   * died.
+   * Waits until the active NameNode's controller holds its lease. From then on the controller knows
+   * the NameNode's process. It can therefore freeze that process if the host is cut off from the
+   * network, and it can prove that the process has died.
    */
   async untilLeaseHeld(): Promise<void> {
     const active = await this.active()
@@ -66,7 +66,10 @@ export class DemoActions extends Gauge<NameNodeId> {
     await this.until(`${id} is ${state}`, () => this.watch.stateOf(id) === state)
   }
 
-  /** Waits for one active and one standby NameNode, both controllers, and successful writes. */
+  /**
+   * Waits until one NameNode is active, the other is standby, both controllers have joined the
+   * election, and writes succeed.
+   */
   async untilSettled(): Promise<void> {
     const isSettled = (): boolean => {
       const states = NAMENODES.map(id => this.watch.stateOf(id)).sort()

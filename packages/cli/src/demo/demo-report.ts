@@ -3,7 +3,10 @@ import type { CliIo } from '../cli-io.ts'
 import { printJson } from '../print.ts'
 import { tableLines } from '../text-page.ts'
 
-/** One row of the final table. A duration is undefined if the failover had no such phase. */
+/**
+ * One row of the demo's result table, which describes one fault. A duration is undefined if the
+ * failover did not have that phase.
+ */
 export interface TourRow {
   readonly event: string
   readonly from: string
@@ -28,7 +31,7 @@ export interface TourResult {
   readonly broken: readonly string[]
 }
 
-/** The measurements of the whole tour. */
+/** The measurements from all steps of a demo or drill. */
 export interface TourFindings {
   readonly steps: readonly StepFindings[]
   readonly totalMs: number
@@ -43,7 +46,7 @@ export interface StepFindings {
   readonly row: Omit<TourRow, 'kept'>
   /** The NameNode that should be active after the step. */
   readonly expected: string
-  /** Events that show an unexpected loss of a session or of the place in the election. */
+  /** The events in which a controller unexpectedly lost its session or left the election. */
   readonly losses: readonly string[]
 }
 
@@ -115,11 +118,12 @@ export function measurePhases(
 }
 
 /**
- * The events that mark detection: a controller leaves the election, is asked to, or gets the lock.
+ * The kinds of events that show that a fault was detected: a controller leaves the election, is
+ * asked to cede the active role, or acquires the election lock.
  */
 const DETECTIONS: ReadonlySet<string> = new Set(['electionLeft', 'cedeRequested', 'lockAcquired'])
 
-/** Lists the events after `faultAt` that show a lost session or a lost place in the election. */
+/** Lists the events after `faultAt` in which a controller lost its session or left the election. */
 export function findSessionLosses(
   events: readonly ControllerEvent[],
   faultAt: number,

@@ -11,15 +11,15 @@ import type { DemoActions } from './demo-hands.ts'
 export interface TourStep extends Pick<Fault, 'name' | 'isPlanned' | 'keepsSessions'> {
   /** Returns the announcement that is printed before the step. */
   readonly announcement: (active: NameNodeId) => string
-  /** If set, the other NameNode must become active. Otherwise the same one must stay active. */
+  /** If set, this step must cause a failover. Otherwise the active NameNode must stay active. */
   readonly moves?: true
-  /** Runs before the announcement and the measurement. */
+  /** Prepares the cluster for the step, before the step is announced and measured. */
   readonly prepare?: (actions: DemoActions) => Promise<void>
   /** Causes the fault. May return a note to print with the result. */
   readonly fault: (actions: DemoActions, active: NameNodeId) => Promise<string | void> | void
   /** Repairs the cluster. This is not part of the measurement. */
   readonly repair?: (actions: DemoActions, old: NameNodeId) => Promise<void> | void
-  /** Skips the repair, because the next step does it. */
+  /** If set, the cluster is not repaired after this step, because the next step repairs it. */
   readonly skipsRepair?: true
 }
 
@@ -104,7 +104,8 @@ export const TOUR: readonly TourStep[] = [
       const old = await actions.leader()
       await actions.cluster.kill(`server${old.id}`)
       const next = await actions.leader()
-      // Wait long enough for a lost session to expire.
+      // Wait longer than the session timeout, so that a session that did not survive the change of
+      // leader expires during this step and is noticed.
       await actions.quietFor(SESSION_GONE_MS)
       actions.cluster.start(`server${old.id}`)
       return `server ${next.id} leads instead of ${old.id} after ${Math.round(next.afterMs)} ms`

@@ -43,7 +43,7 @@ import { RunFailure, until, type Condition } from '../until.ts'
  */
 
 export interface DemoOptions {
-  /** Keep the cluster running after the tour, until Ctrl-C. */
+  /** Keep the cluster running after the demo's last step, until the user presses Ctrl-C. */
   readonly keep?: boolean
   /** Print the result as JSON on standard output, and the narration on standard error. */
   readonly json?: boolean
@@ -68,11 +68,15 @@ export const runDemoCommand = ownCommand<Pick<DemoOptions, 'keep' | 'json'>>({
   run: ({ io, options }) => runDemo(io, { ...options, tour: TOUR }),
 })
 
-/** Runs the tour. The exit code is 0 if all guarantees held, 1 if not, and 130 if interrupted. */
+/**
+ * Runs the demo's steps. The exit code is 0 if all guarantees held, 1 if one was violated, and 130
+ * if the demo was interrupted.
+ */
 export async function runDemo(io: CliIo, options: DemoOptions): Promise<number> {
   const over = new AbortController()
   const { signal } = over
-  // The handler is never removed: npm forwards Ctrl-C a second time, and that signal may come late.
+  // This signal handler is never removed. Under npm, Ctrl-C arrives twice because npm forwards it,
+  // and without a handler a late second signal would kill the process.
   io.onSignal(INTERRUPTS, () => over.abort())
   const narrator = new Narrator(options.json ? io.stderr : io.stdout)
   const onEvent = (event: ControllerEvent): void => narrator.event(event)
@@ -111,7 +115,7 @@ interface Stage {
   readonly over: AbortSignal
 }
 
-/** Starts the cluster, runs the tour and prints the result. Rejects if interrupted. */
+/** Starts the cluster, runs the demo's steps and prints the result. Rejects if interrupted. */
 async function play(stage: Stage): Promise<number> {
   const { io, cluster, runtime, narrator, options, over } = stage
   narrator.say(OPENING)
@@ -199,14 +203,18 @@ async function announce(narrator: Narrator, actions: DemoActions, step: TourStep
   }
 }
 
-/** Keeps the cluster running and serves drills. Rejects when the demo is interrupted. */
+/**
+ * Keeps the demo cluster running, and runs the drills that `baton drill` requests. Rejects when the
+ * demo is interrupted.
+ */
 async function stayUp(stage: Stage, actions: DemoActions): Promise<never> {
   const { cluster, narrator, over } = stage
   let drillsCount = 0
   await openControlSocket(cluster.directory, async (kind, reply) => {
     drillsCount += 1
     await drillOnce(stage, actions.watch, { kind, reply, prefix: `drill${drillsCount}-` })
-    // The drill may have changed the active NameNode and the process ids in the suggestions.
+    // Print the suggested commands again, because they name the active NameNode and process ids,
+    // which the drill may have changed.
     const { active } = actions.watch
     if (!over.aborted && active !== undefined) narrator.say(thingsToTry(stage, active))
   })
@@ -237,7 +245,7 @@ function thingsToTry({ io, cluster }: Stage, active: NameNodeId): string {
 interface Asked {
   readonly kind: DrillKind
   readonly reply: SendReply
-  /** The prefix of the directory names that the drill's writer creates. */
+  /** The name prefix of the HDFS directories that the test client creates during the drill. */
   readonly prefix: string
 }
 
@@ -251,7 +259,8 @@ async function drillOnce(stage: Stage, watch: StateWatch<NameNodeId>, asked: Ask
   const writer = startWriter(stage, prefix)
   const actions = new DemoActions(cluster, { watch, writer, over })
   try {
-    // During a pause, the user may have killed daemons on purpose, so they must not be restarted.
+    // Refuse the drill while automatic failover is paused. A drill restarts dead daemons, and
+    // during a pause the user may have killed daemons on purpose.
     const [pause] = (await cluster.reports()).flatMap(({ pauses }) => pauses)
     if (pause !== undefined) {
       const remedy = `End the pause with baton --conf ${cluster.configuration} resume`
@@ -278,7 +287,7 @@ class Narrator {
     this.#readers = new Set([write])
   }
 
-  /** Also sends the narration to `write`, until the returned function is called. */
+  /** Sends a copy of the demo's progress text to `write`, until the returned function is called. */
   listen(write: (text: string) => void): () => void {
     this.#readers.add(write)
     return () => void this.#readers.delete(write)
@@ -292,7 +301,7 @@ class Narrator {
     this.#write(`${text}\n`)
   }
 
-  /** Announces the next action on the cluster. */
+  /** Prints a line that announces what the demo does to the cluster next. */
   act(text: string): void {
     this.#write('\n')
     this.#line(`>> ${text}`)

@@ -12,7 +12,7 @@ const BLOCK_PORTS = 50
 const BLOCKS = 400
 const TRIES_MAX = 1_000
 
-/** The unused ports of this process's blocks, in the order in which they are handed out. */
+/** The ports that this process has reserved and that `freePorts` has not returned yet, in order. */
 const left: number[] = []
 
 /**
@@ -37,7 +37,8 @@ async function takeBlock(): Promise<number[]> {
     const first = FIRST_PORT + BLOCK_PORTS * randomInt(BLOCKS)
     const holder = await listenOn(first)
     if (holder === undefined) continue
-    // Hold the block until the process exits, without keeping the process alive.
+    // This listener reserves the block of ports until the process exits. It must not keep the
+    // process alive.
     holder.unref()
     return Array.from({ length: BLOCK_PORTS - 1 }, (_, index) => first + 1 + index)
   }

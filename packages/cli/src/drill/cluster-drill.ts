@@ -1,7 +1,8 @@
 /**
- * Runs a drill on a real cluster. The drill starts only if the status says that a failover would
- * work and the user confirms. It signals only processes on this host, and resumes frozen processes
- * however it ends.
+ * Runs a drill (a deliberate, measured fault) on a real cluster. The drill starts only if `baton
+ * status` says that a failover would work, and only after the user confirms. It sends signals only
+ * to processes on this host. The processes that it freezes are always resumed, even if the drill is
+ * killed.
  */
 import {
   confirm,
@@ -36,10 +37,13 @@ import { Writer } from './writer.ts'
 
 /** The time allowed for the failover. Fencing may have to power off a host first. */
 const TAKE_OVER_MS = 120_000
-/** How long to watch the resumed NameNode, which must not become active again. */
+/**
+ * How long the drill watches the old active NameNode after resuming it with SIGCONT. That NameNode
+ * must not become active again.
+ */
 const SETTLE_MS = 2_000
 
-/** Aborts the drill before it has changed anything. */
+/** The error that aborts a drill before the drill has changed anything. */
 class Refusal extends Error {}
 
 interface Scene {
@@ -82,7 +86,8 @@ async function checkReadiness(tools: Tools, say: (text: string) => void): Promis
   if (typeof plan === 'string') throw new Refusal(plan)
   for (const line of renderPreflight(nameservice, plan, detectPage(io))) say(line)
   const { state, isHealthy, id } = plan.to
-  // A drill is stricter than a switchover: if the standby fails, no NameNode is left.
+  // A drill needs a stricter check than a switchover. It may kill or freeze the active NameNode, so
+  // no NameNode is left if the standby then fails to take over.
   if (status.verdict.outcome !== 'ready' || !plan.isReady) {
     throw new Refusal('a drill needs a cluster in which a failover would work')
   }
@@ -144,7 +149,10 @@ function buildPrompt({ tools, kind, plan }: Scene, victims: readonly Victim[]): 
   )
 }
 
-/** Takes the drill lock and repeats the checks, because the user may have taken long to confirm. */
+/**
+ * Takes the lock that allows only one drill at a time, and calls `run`. The preflight checks are
+ * repeated first, because the cluster may have changed while the user was asked to confirm.
+ */
 async function withDrillLock<T>({ tools, plan, say }: Scene, run: () => Promise<T>): Promise<T> {
   const { io } = tools
   const who = `${userName(io)} at ${io.process.host}`
@@ -205,7 +213,8 @@ async function prepareFault(
   const own = promoteKeys(tools.conf, tools.nameservice, from)
   const { healthTimeoutMs, sessionTimeoutMs } = own.readAll(CONTROLLER_KEYS)
   const withinMs = healthTimeoutMs + sessionTimeoutMs + TAKE_OVER_MS
-  // Find the processes again: since the prompt, one may have exited and its pid been reused.
+  // Look up the processes again. While the user was asked to confirm, a process may have exited,
+  // and its pid may now belong to another process.
   const victims = await findVictims(scene)
   let freeze: Freeze | undefined
   return {

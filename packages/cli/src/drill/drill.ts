@@ -17,7 +17,7 @@ interface Options {
 }
 
 export const runDrill: Run = (io, generic, showHelp) => {
-  // --cluster is the former name of -ns.
+  // Accept --cluster, which is the former name of the option -ns.
   const rest = generic.rest.map(arg => arg.replace(/^--?cluster(?==|$)/, '--ns'))
   return drill(io, { ...generic, rest }, showHelp)
 }

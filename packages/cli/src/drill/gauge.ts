@@ -13,13 +13,16 @@ export interface Fault {
   readonly name: string
   /** The NameNode that is active before the fault. */
   readonly from: string
-  /** The likely successor; any other is accepted too. Equal to `from` if no failover may happen. */
+  /**
+   * The NameNode that is expected to take over, although any other standby is accepted too. If
+   * `next` equals `from`, the fault must not cause a failover.
+   */
   readonly next: string
   /** The time limit for the failover. */
   readonly withinMs?: number
-  /** The failover is requested, so there is no detection time. */
+  /** Set for a failover that an operator requests. No detection time is reported for it. */
   readonly isPlanned?: true
-  /** Every controller must keep its session and its place in the election. */
+  /** If set, no controller may lose its ZooKeeper session or leave the election. */
   readonly keepsSessions?: true
   readonly begin: () => Promise<void>
   /** Ends the fault. Called when writes succeed again, or when the wait for them fails. */
@@ -35,7 +38,7 @@ export interface Instruments<Id extends string> {
   readonly writer: Writer
   /** Returns the events of the controllers, oldest first. */
   readonly events: () => Promise<readonly ControllerEvent[]>
-  /** Aborts every wait. */
+  /** When this signal aborts, every wait of the measurement is aborted too. */
   readonly over: AbortSignal
 }
 
@@ -47,8 +50,8 @@ export class Gauge<Id extends string> {
   }
 
   /**
-   * Prepares and measures the faults one after the other, then stops the writer. `startedAt` is a
-   * value of `performance.now()`.
+   * Causes and measures the faults one after the other, then stops the client that writes test
+   * data. `startedAt` is a value of `performance.now()`.
    */
   async measure(faults: readonly (() => Promise<Fault>)[], startedAt: number): Promise<TourResult> {
     const { watch, writer } = this.#instruments
@@ -92,7 +95,10 @@ export class Gauge<Id extends string> {
     return { row, expected: moves && to !== from ? to : next, losses }
   }
 
-  /** Waits for an active NameNode and returns its id. On a busy machine, its answer may be late. */
+  /**
+   * Returns the id of the active NameNode. It waits if none is known, because on a busy machine the
+   * active NameNode may answer a poll late.
+   */
   active(): Promise<Id> {
     return this.until('a NameNode is active', () => this.#instruments.watch.active)
   }

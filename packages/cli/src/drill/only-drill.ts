@@ -7,22 +7,28 @@ import type { Tools } from '../switchover/tools.ts'
 
 const NAME = 'BatonDrill'
 const WITHIN_MS = 5_000
-/** A server may expire a session a few seconds after its timeout. */
+/**
+ * Extra time to wait for a session to expire, because the server may expire it a few seconds after
+ * its timeout.
+ */
 const SESSION_ENDS_WITHIN_MS = 5_000
 const POLL_INTERVAL_MS = 500
 
 interface Drill {
   readonly namenodeId: string
-  /** Identifies the user to others who try to start a drill. */
+  /** The user and host of this drill, which are shown to anybody who tries to start another one. */
   readonly who: string
   readonly say: (text: string) => void
-  /** How long to wait for the lock of a killed drill. The default follows the session timeout. */
+  /**
+   * How long to wait for another drill's lock to disappear, in case that drill was killed. The
+   * default is a little longer than the session timeout.
+   */
   readonly freeWithinMs?: number
 }
 
 /**
- * A lock that allows one drill at a time. It is an ephemeral znode next to the election lock, so it
- * disappears however the drill ends.
+ * A lock that allows only one drill at a time. It is an ephemeral znode next to the election lock,
+ * so it disappears even if the drill is killed.
  */
 export class DrillLock {
   readonly #zookeeper: ZooKeeper
@@ -32,7 +38,8 @@ export class DrillLock {
   }
 
   /**
-   * Takes the lock, or returns the reason why it cannot. Waits for a killed drill's lock to expire.
+   * Takes the drill lock, or returns a message that says why it cannot. If another drill holds the
+   * lock, this first waits for the lock to expire, in case that drill was killed.
    */
   static async begin(
     { conf, runtime, nameservice }: Pick<Tools, 'conf' | 'runtime' | 'nameservice'>,

@@ -20,8 +20,9 @@ export interface OpenedNamespace {
 }
 
 /**
- * Connects by WebHDFS, or else by the protocol of the reference NameNode. Returns an error message
- * if the active NameNode supports neither.
+ * Opens the file system that the drill writes to. It uses WebHDFS if possible, or else the RPC
+ * protocol of Baton's reference NameNode (the stand-in that the demo runs). Returns an error
+ * message if the active NameNode supports neither.
  */
 export async function openNamespace(
   { io, runtime, conf, nameservice }: Tools,

@@ -7,7 +7,10 @@ const WRITE = { rpcTimeoutMs: 400, connectTimeoutMs: 400 }
 const LIST = { rpcTimeoutMs: 10_000, connectTimeoutMs: 1_000 }
 const NOBODY: Address = { host: '127.0.0.1', port: 0 }
 
-/** Accesses the namespace of the reference NameNodes over their own RPC protocol. */
+/**
+ * Accesses the file system of Baton's reference NameNodes over their own RPC protocol. The demo
+ * runs these stand-ins in place of Hadoop's NameNodes.
+ */
 export function standInNamespace(
   runtime: Runtime,
   nameNodes: ReadonlyMap<string, Address>,

@@ -6,7 +6,7 @@ const ANSWER_WITHIN_MS = 600
 
 export interface StateWatchOptions<Id> {
   readonly clock: Clock
-  /** The watch closes this client when it is closed. */
+  /** The RPC client for polling the NameNodes. Closing the `StateWatch` also closes this client. */
   readonly client: IpcClient
   readonly nameNodes: ReadonlyMap<Id, Address>
   readonly onActive: (id: Id | undefined) => void

@@ -7,7 +7,7 @@ import type { Namespace } from './writer.ts'
 const WRITE_MS = 1_000
 const READ_MS = 10_000
 const FIRST_MS = 30_000
-/** The listing of a drill's directory takes about 300 bytes per entry. */
+/** The size limit of a response. Listing a drill's directory takes about 300 bytes per entry. */
 const BYTES_MAX = 256 * 1024 * 1024
 
 interface FileStatuses {
@@ -18,7 +18,10 @@ interface WebHdfsOptions {
   readonly access: HttpAccess
   /** The web address of each NameNode, as `scheme://host:port`. */
   readonly nameNodes: ReadonlyMap<string, string>
-  /** The user for simple authentication. Undefined with Kerberos, where NameNodes reject a name. */
+  /**
+   * The user name for simple authentication. It is undefined with Kerberos, because NameNodes then
+   * reject requests that name a user.
+   */
   readonly user: string | undefined
 }
 
@@ -45,8 +48,9 @@ export class WebHdfs implements Namespace {
   }
 
   /**
-   * Returns the reason why WebHDFS does not work on this NameNode, or undefined if it works. This
-   * also warms up the other NameNodes, whose slow first answer would later look like an outage.
+   * Returns the reason why WebHDFS does not work on this NameNode, or undefined if it works. It
+   * also sends a request to the other NameNodes: a NameNode answers its first WebHDFS request
+   * slowly, and during the drill that delay would be measured as an outage.
    */
   async probe(nameNode: string): Promise<string | undefined> {
     const question = { path: '/', operation: 'GETFILESTATUS', withinMs: FIRST_MS } as const

@@ -4,10 +4,11 @@ const RETRY_PAUSE_MS = 5
 const WRITE_PAUSE_MS = 25
 const ACKNOWLEDGED_MAX = 200_000
 
-/** A file system in which the writer creates directories, independent of the protocol. */
+/** A file system in which a drill creates test directories. It hides which protocol is used. */
 export interface Namespace {
   /**
-   * Returns true if the write was acknowledged. After false, the directory may or may not exist.
+   * Creates a directory through the given NameNode, and returns true if the NameNode acknowledged
+   * the write. If it returns false, the directory may or may not exist.
    */
   makeDirectory(nameNode: string, path: string): Promise<boolean>
   /** Returns the names of the entries in the directory. */
@@ -16,7 +17,7 @@ export interface Namespace {
 }
 
 export interface WriterOptions {
-  /** The writer closes the namespace when it is closed. */
+  /** The file system to write to. Closing the `Writer` also closes it. */
   readonly namespace: Namespace
   readonly nameNodes: readonly string[]
   /** The directory to write to, with a trailing `/`. */
@@ -40,7 +41,7 @@ export class Writer {
     this.#done = this.#run()
   }
 
-  /** Starts a new measurement. */
+  /** Starts a new measurement of the longest time without an acknowledged write. */
   mark(): void {
     this.#longestPauseMs = 0
     this.#lastAckMs = performance.now()
@@ -61,7 +62,9 @@ export class Writer {
     this.#options.namespace.close()
   }
 
-  /** Returns the acknowledged names that are missing on the NameNode. */
+  /**
+   * Returns the names of the directories that were acknowledged but are missing on the NameNode.
+   */
   async lostOn(nameNode: string): Promise<readonly string[]> {
     const { namespace, directory } = this.#options
     const names = await namespace.list(nameNode, directory)

@@ -14,13 +14,13 @@ export interface Member {
   readonly clientAddress: Address
 }
 
-/** A member whose files have yet to be written. */
+/** A server of the ensemble whose zoo.cfg and myid have not been written yet. */
 interface PlannedMember extends Member {
   readonly quorumPort: number
   readonly electionPort: number
 }
 
-/** A member whose files exist and have been read. */
+/** A server of the ensemble whose zoo.cfg exists and has been parsed. */
 export interface PreparedMember extends Member {
   readonly config: ServerConfig
 }
@@ -32,18 +32,27 @@ export interface EnsembleAsked {
   readonly clientPort: number | undefined
 }
 
-/** The directory's contents do not match the arguments. The message says what to do. */
+/**
+ * Thrown if the files in an ensemble's directory do not match the command-line arguments. The
+ * message says what to do.
+ */
 export class EnsembleError extends Error {
   override readonly name = 'EnsembleError'
 }
 
 const HOST = '127.0.0.1'
 const CLIENT_PORT = 2181
-/** With the default client port, these offsets give the usual ports 2888 and 3888. */
+/**
+ * The distance of a server's quorum and election ports from its client port. With the default
+ * client port 2181, these offsets give the usual ports 2888 and 3888.
+ */
 const QUORUM_PORT_OFFSET = 707
 const ELECTION_PORT_OFFSET = 1707
 
-/** Writes any missing files. Throws `EnsembleError`, or `ConfigError` for an invalid zoo.cfg. */
+/**
+ * Writes the zoo.cfg and myid files that the ensemble's servers do not have yet. Throws
+ * `EnsembleError`, or `ConfigError` for an invalid zoo.cfg.
+ */
 export async function prepareEnsemble(
   disk: Disk,
   asked: EnsembleAsked,
@@ -93,9 +102,9 @@ function memberConfig(
     `clientPort=${clientAddress.port}`,
     `clientPortAddress=${clientAddress.host}`,
     '4lw.commands.whitelist=*',
-    // Otherwise all servers would try to bind the same AdminServer port.
+    // Disable the AdminServer, because all servers would try to bind the same port for it.
     'admin.enableServer=false',
-    // By default, a configuration with one server line starts a standalone server.
+    // With only one voter, a server would start in standalone mode by default. Turn that off.
     ...(voters.length > 1 ? [] : ['standaloneEnabled=false']),
     ...(observer ? ['peerType=observer'] : []),
     ...peers.map(

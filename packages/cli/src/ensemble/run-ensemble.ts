@@ -27,7 +27,8 @@ export async function runEnsemble(io: CliIo, given: EnsembleArguments): Promise<
     try {
       const members = await prepareEnsemble(runtime.disk, given)
       for (const { config } of members) {
-        // Check the ports first: another process on a port could be mistaken for our server.
+        // Check that the ports are free before starting the servers. Otherwise another process that
+        // listens on one of the ports could be mistaken for a server that has started.
         const why = await findListenProblem(config, runtime, io)
         if (why === undefined) continue
         io.stderr(`The ensemble could not start: ${why}\n`)

@@ -38,7 +38,10 @@ export interface FailoverForce {
   readonly forceActive: boolean
 }
 
-/** Describes the state of the NameNodes if the failover is interrupted during each step. */
+/**
+ * For each step of a failover, the message that says in which state the NameNodes are left if the
+ * failover is interrupted during that step.
+ */
 const LEFT: Readonly<
   Record<'stepDown' | 'fence' | 'activate', (from: string, to: string) => string>
 > = {
@@ -62,8 +65,8 @@ export class FailoverController {
   }
 
   /**
-   * Fences with the methods configured for `from`. Rejects with Hadoop's `FailoverFailedError`
-   * texts.
+   * Fails over from `from` to `to`. If fencing is needed, it uses the methods that are configured
+   * for `from`. Rejects with a `FailoverFailedError` that has the same message as in Hadoop.
    */
   async failover(from: HaTarget, to: HaTarget, force: FailoverForce): Promise<void> {
     const fencer = this.#fencer(from)
@@ -159,7 +162,8 @@ export class FailoverController {
   }
 
   /**
-   * Activates the target. Returns an error message, or undefined once it reports that it is active.
+   * Makes the target NameNode active. Returns undefined once the target reports that it is active,
+   * or else an error message.
    */
   async #activate(to: HaTarget): Promise<string | undefined> {
     const { calls, logger, source, signal } = this.#options
@@ -178,7 +182,8 @@ export class FailoverController {
   }
 
   /**
-   * Fails back with forced fencing, because the target may have become active without answering.
+   * Makes `from` active again after the activation of `to` has failed. `to` is always fenced,
+   * because it may have become active without answering the request.
    */
   async #failBack(to: HaTarget, from: HaTarget): Promise<string> {
     try {

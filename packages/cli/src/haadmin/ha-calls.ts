@@ -29,7 +29,7 @@ export const END_STATE: Readonly<Record<Transition, ServiceState>> = {
 const PAUSES_WITHIN_MS = 1_000
 
 interface Limit {
-  /** The value 0 means no timeout. */
+  /** The timeout of one RPC call. The value 0 means no timeout. */
   readonly rpcTimeoutMs: number
   readonly connectRetriesOnTimeouts?: number
 }
@@ -91,7 +91,8 @@ export class HaCalls {
   }
 
   /**
-   * Returns the pauses that the target's controller reports, or none if it does not answer in time.
+   * Asks the target's controller whether automatic failover is paused, and returns the pauses.
+   * Returns an empty list if the controller does not answer in time.
    */
   async getPauses(target: HaTarget): Promise<readonly Pause[]> {
     const limits = { rpcTimeoutMs: PAUSES_WITHIN_MS, connectTimeoutMs: PAUSES_WITHIN_MS }

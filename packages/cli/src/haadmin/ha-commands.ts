@@ -69,7 +69,8 @@ async function getAllServiceState(run: HaAdminRun): Promise<void> {
     const records = answers.map(answer => answer.record)
     printJson(run.io, records)
   } else for (const { line } of answers) run.io.stdout(line)
-  // Pauses go to standard error, so that scripts can still parse Hadoop's output format.
+  // Warnings that automatic failover is paused go to standard error, so that standard output keeps
+  // Hadoop's format for scripts.
   for (const pause of pauses) run.io.stderr(`WARN: ${pause}\n`)
 }
 
@@ -148,8 +149,9 @@ async function transitionToActive(run: HaAdminRun): Promise<void> {
 }
 
 /**
- * Checks every other NameNode, as Hadoop does. The command fails at the first one that is active,
- * unreachable or managed by controllers. The error names that NameNode, and not the target.
+ * Checks that no NameNode other than `id` is active, as Hadoop does before -transitionToActive. The
+ * command fails at the first NameNode that is active, is unreachable or has automatic failover
+ * enabled. The error names that NameNode, and not the target.
  */
 async function requireNoOtherActive(run: HaAdminRun, id: string): Promise<void> {
   const usage = usageOf('-transitionToActive')
@@ -209,8 +211,8 @@ async function failover(run: HaAdminRun): Promise<void> {
 }
 
 /**
- * Requests a graceful failover. A connection error names the controller, since the NameNode may be
- * up.
+ * Asks the target's controller for a graceful failover. If the connection fails, the error names
+ * the controller and not the NameNode, because the NameNode itself may be running.
  */
 async function requestGracefulFailover(run: HaAdminRun, to: HaTarget): Promise<void> {
   const answer = await run.calls.gracefulFailover(to)

@@ -9,12 +9,18 @@ import { GUARD_TEXT, usageOf } from './haadmin-usage.ts'
 
 export const EXIT_FAILED = 255
 
-/** Ends a command with exit code 255. If no configuration was found, a hint follows the message. */
+/**
+ * An error that ends a haadmin command with exit code 255. If no configuration was found, a hint
+ * about that is printed after the error message.
+ */
 export class HaAdminError extends Error {
   override readonly name = 'HaAdminError'
 }
 
-/** Ends a command and prints exactly this text on standard error. The text includes its newline. */
+/**
+ * An error that ends a haadmin command. Its message is printed unchanged on standard error, so the
+ * message must include its own newline.
+ */
 export class Stop extends Error {
   override readonly name = 'Stop'
   readonly exitCode: number
@@ -67,7 +73,9 @@ export async function requireManual(run: HaAdminRun, target: HaTarget): Promise<
 }
 
 /**
- * Suggests the `-failover` command to use instead. `target` may differ from the requested NameNode.
+ * Returns a hint that suggests `haadmin -failover` in place of a refused `-transitionToActive`, or
+ * '' if there is no such hint. `target` supplies only the nameservice, because it may not be the
+ * NameNode that the user named.
  */
 function suggestFailover(
   { conf, command, args, nameserviceId }: HaAdminRun,
@@ -81,7 +89,10 @@ function suggestFailover(
   return `To fail over, run: baton haadmin ${ns}-failover ${from} ${to}\n`
 }
 
-/** Requests the transition, then reads the state back, so that only a confirmed change succeeds. */
+/**
+ * Asks a NameNode to change its HA state, then queries the state. The command succeeds only if the
+ * NameNode reports the new state.
+ */
 export async function transition(run: HaAdminRun, kind: Transition): Promise<void> {
   const target = onlyTarget(run)
   await requireManual(run, target)

@@ -99,7 +99,9 @@ async function runArguments(io: CliIo, generic: GenericOptions): Promise<void> {
   }
 }
 
-/** Moves a `--json` that precedes the command to after it, so that both positions work. */
+/**
+ * If `--json` comes before the command name, moves it behind the name, so that both orders work.
+ */
 function moveJsonFlag(argv: readonly string[]): readonly string[] {
   const at = argv[0] === '-ns' ? 2 : 0
   const json = argv[at]

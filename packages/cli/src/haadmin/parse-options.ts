@@ -1,5 +1,6 @@
 /**
- * Parsed as by commons-cli's GnuParser: options may be anywhere, `-x` equals `--x`, `--` ends them.
+ * The arguments of a haadmin command, parsed as by the GnuParser of commons-cli: options may appear
+ * anywhere, `-x` equals `--x`, and `--` ends the options.
  */
 export interface ParsedArguments {
   readonly options: ReadonlySet<string>
@@ -8,7 +9,7 @@ export interface ParsedArguments {
   readonly args: readonly string[]
 }
 
-/** Returns undefined if there is an option that is not in `known`. */
+/** Splits `argv` into options and arguments. Returns undefined if an option is not in `known`. */
 export function parseOptions(
   argv: readonly string[],
   known: readonly string[],

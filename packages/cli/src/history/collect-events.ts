@@ -78,8 +78,9 @@ async function readShared(
 }
 
 /**
- * Finds the controllers on this host that are not running, as `nameservice namenode` strings. A
- * killed controller records no final event, so this checks whether its port refuses connections.
+ * Finds the controllers on this host that are not running, as `nameservice namenode` strings. The
+ * events alone cannot show this, because a killed controller records no final event. So a
+ * controller counts as stopped if its port refuses connections.
  */
 export async function stoppedControllers(
   own: readonly ControllerEvent[],

@@ -98,8 +98,9 @@ async function list(
 }
 
 /**
- * Adds the length of an ongoing outage to the newest change. This needs a live status query,
- * because a controller that stores no events may have taken over.
+ * If no NameNode is active now, adds the length of this outage to the newest entry of the history.
+ * The stored events cannot prove an outage, because a controller that stores no events may have
+ * taken over. So this queries the running daemons.
  */
 async function withOutage(
   io: CliIo,

@@ -5,10 +5,13 @@ import { table } from '../print.ts'
 import { plain } from '../text-page.ts'
 
 export interface Numbered {
-  /** The newest change has the number 1. */
+  /** The position of this role change in the history. The newest change has the number 1. */
   readonly number: number
   readonly change: RoleChange
-  /** The length of the ongoing outage, from `baton status`. Only the newest change can have it. */
+  /**
+   * For how long no NameNode has been active, according to `baton status`. This is set only on the
+   * newest role change, and only while the outage lasts.
+   */
   readonly outageMs?: number
 }
 
@@ -57,7 +60,8 @@ function moveText({ from, to, withoutActive }: RoleChange): string {
 }
 
 /**
- * Describes one change step by step. `isAlone` means that only one controller's events are known.
+ * Describes one change of the active NameNode step by step. `isAlone` is true if the events of only
+ * one controller are known.
  */
 export function renderChange(change: RoleChange, isAlone: boolean): string {
   const { at, endedAt, events } = change
@@ -73,7 +77,10 @@ export function renderChange(change: RoleChange, isAlone: boolean): string {
   ].join('\n')
 }
 
-/** Returns one row per event. Of three or more attempts, only the first and the last are shown. */
+/**
+ * Returns one table row per event of a failover. If the failover took three or more attempts, only
+ * the events of the first and the last attempt are shown.
+ */
 function buildStepRows(events: readonly ControllerEvent[]): readonly (readonly string[])[] {
   const tries = events.flatMap(({ kind }, index) => (kind === 'lockAcquired' ? [index] : []))
   const [, second = 0] = tries

@@ -12,7 +12,10 @@ import { detectPage } from '../text-page.ts'
 import { stoppedControllers, type Collected } from './collect-events.ts'
 import { renderWhyNot } from './render-history.ts'
 
-/** Prints the explanation. Returns false if there is neither a live status nor a stored event. */
+/**
+ * Prints why no failover is happening. Returns false if there is neither a live status nor a stored
+ * event to explain it from.
+ */
 export async function explainWhyNot(
   io: CliIo,
   conf: Configuration,
@@ -32,7 +35,8 @@ export async function explainWhyNot(
   }
   const page = detectPage(io)
   const judged = nameservices.flatMap(status => [...renderJudgement(status, page), ''])
-  // The status output already contains advice, so the advice from the events is left out.
+  // If a live status is printed, it already contains advice. So remove the advice from the findings
+  // that were derived from stored events.
   const shown = nameservices.length === 0 ? findings : findings.map(({ advice: _, ...one }) => one)
   io.stdout(linesText(judged) + renderWhyNot(shown))
   return true

@@ -23,7 +23,8 @@ import type { JournalRun } from './journal-run.ts'
 const TIMEOUT_MS = 60_000
 const SEGMENT_BYTES_MAX = 2 ** 40
 /**
- * The delay before a second check. JournalNodes start and finalize a segment at different times.
+ * How long to wait before a segment that seems to be missing is checked again. JournalNodes start
+ * and finalize a segment at slightly different times, so the difference may be temporary.
  */
 const RECHECK_DELAY_MS = 2_000
 
@@ -50,8 +51,8 @@ export async function compare(run: JournalRun): Promise<number> {
 }
 
 /**
- * Lists the segments. If some are missing, checks again after a delay, and reports only the edits
- * that were committed at the first check and are still missing.
+ * Lists the segments of all JournalNodes. If a JournalNode lacks edits, lists them again after a
+ * delay. Only edits that were committed at the first listing and are still missing are reported.
  */
 async function listSegments(
   run: JournalRun,
@@ -116,7 +117,8 @@ async function hashCopy(
     await tools.fetch(url, limits, bytes => {
       pieces.push(bytes)
       scanner.push(bytes)
-      // Only complete ops are hashed. A partial op waits for its remaining bytes.
+      // Hash only up to the end of the last complete edit log op. The bytes of an incomplete op
+      // stay in `pieces` until the rest arrives.
       hashedBytes = hashUpTo(hash, pieces, hashedBytes, scanner.finish().endBytes)
       return Promise.resolve()
     })

@@ -14,7 +14,8 @@ export async function ls(run: JournalRun): Promise<number> {
   const { peers, answers, answered } = await askJournal(run)
   if (options.json) printJson(io, { journal: peers.journalId, journalNodes: answers.map(asData) })
   else {
-    // In a new journal all JournalNodes are blank, and none of them has anything to restore.
+    // If all JournalNodes are blank (not formatted), the journal is new. No JournalNode is then
+    // shown as waiting to restore its edits from the others.
     const isNew = answers.every(answer => 'why' in answer && answer.isBlank)
     const waiting = isNew ? [] : answers.filter(isToBeRestored)
     const rows = answers.map(answer => formatRow(answer, !isNew && isToBeRestored(answer)))
@@ -41,7 +42,7 @@ function formatRow(answer: PeerJournal | SilentPeer, isWaiting: boolean): readon
     return [address, why, '', '', '', '', '']
   }
   const { logs, committedTxid, promisedEpoch, writerEpoch } = answer
-  // Older in-progress segments were left behind by writers that died.
+  // Show only the newest in-progress segment. Older ones were left behind by writers that died.
   const open = logs.findLast(({ isInProgress }) => isInProgress === true)
   const last = Math.max(0, ...logs.map(({ endTxId }) => endTxId))
   return [
@@ -62,7 +63,8 @@ function isToBeRestored(answer: PeerJournal | SilentPeer): answer is Waiting {
 }
 
 /**
- * Formats the reason why a JournalNode waits. It is too long for a table cell, so it goes below.
+ * Formats the warning for a blank JournalNode that is waiting to restore its edits from the other
+ * JournalNodes. The warning is too long for a table cell, so it is printed below the table.
  */
 function describeWait({ address, waitsFor }: Waiting): string {
   return `${formatAddress(address)}: do not format it: ${waitsFor}\n`

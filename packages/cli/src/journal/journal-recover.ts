@@ -9,8 +9,9 @@ import type { JournalRun } from './journal-run.ts'
 
 /**
  * `baton journal recover --dry-run`: predicts how the next writer would recover the last segment.
- * It sends only read-only requests. The prediction cannot include a recovery that was accepted but
- * not finished, which would take precedence: only a writer can query that.
+ * It sends only read-only requests. The prediction can be wrong if JournalNodes have accepted an
+ * earlier recovery (`acceptRecovery`) that was never finished. Such a recovery takes precedence,
+ * but only a writer can query it.
  */
 export async function recover(run: JournalRun): Promise<number> {
   const { io, options } = run

@@ -39,7 +39,8 @@ export async function selectJournal(run: JournalRun): Promise<JournalPeers> {
   const found = all.filter(
     ({ journalId, nameServiceId }) =>
       (journal === undefined || journalId === journal) &&
-      // A journal without a nameservice id belongs to the only nameservice.
+      // A journal that has no nameservice id matches any -ns, because it belongs to the only
+      // nameservice.
       (ns === undefined || nameServiceId === undefined || nameServiceId === ns),
   )
   const [only] = found
@@ -65,7 +66,10 @@ async function resolved({ runtime }: JournalRun, peers: JournalPeers): Promise<J
   }
 }
 
-/** Logs in with the user's Kerberos ticket, if needed. JournalNodes require a NameNode's ticket. */
+/**
+ * Logs in with the user's Kerberos ticket if Kerberos is enabled. JournalNodes require a ticket for
+ * a NameNode's principal.
+ */
 export async function openAccess({ conf, runtime }: Pick<JournalRun, 'conf' | 'runtime'>): Promise<{
   readonly logIn: LogIn | undefined
   readonly fetch: SegmentFetch
@@ -75,7 +79,7 @@ export async function openAccess({ conf, runtime }: Pick<JournalRun, 'conf' | 'r
   return { logIn, fetch: httpFetch(await openWebAccess(options)) }
 }
 
-/** Runs `task` with a client, which is closed afterwards. */
+/** Runs `task` with an RPC client for the JournalNodes, and closes the client afterwards. */
 export async function withTools<T>(
   { io, conf, runtime }: JournalRun,
   task: (tools: PeerTools) => Promise<T>,

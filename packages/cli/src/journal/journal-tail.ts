@@ -13,7 +13,8 @@ const LAST_TXNS = 10
 const READ_OPTIONS = { inProgressOk: true, onlyDurable: false }
 
 /**
- * `baton journal tail`: prints the latest ops, which it reads from a majority as a standby does.
+ * `baton journal tail`: prints the latest edit log ops. It reads them from a majority of the
+ * JournalNodes, as a standby NameNode does.
  */
 export async function tail(run: JournalRun): Promise<number> {
   const { io, runtime, options } = run
@@ -73,7 +74,8 @@ async function printEdits(
       return last + 1
     } catch (error) {
       if (stop.signal.aborted && error === stop.signal.reason) return next
-      // JournalNodes close a download that waits too long for our reader, so it is resumed.
+      // If the program that reads our output is slow, the download stalls and the JournalNodes
+      // close it. Resume the download at `next`, provided that this attempt made progress.
       const canResume = error instanceof QuorumError && error.kind === 'noQuorum' && next > from
       if (!canResume) throw error
     }

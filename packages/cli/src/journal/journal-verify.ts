@@ -48,7 +48,10 @@ async function journalDirectories({
   throw new InputError(`${all} holds no journal (no directory with "current" in it)`)
 }
 
-/** Returns all configured edits directories. A nameservice may have its own. */
+/**
+ * Returns all edits directories of the JournalNode: the common one, and those that are configured
+ * for a single nameservice.
+ */
 function editsDirectories(conf: Configuration): readonly string[] {
   const { common, own } = readEditsDirectories(conf)
   return [...new Set([common, ...own.values()])]

@@ -172,7 +172,8 @@ async function change(run: Given<Options>, { joining, leaving }: Asked): Promise
     if (typeof after === 'string')
       throw new InputError(`the new membership would be invalid: ${after}`)
     const joined = joining && readQuorumText(joining)?.servers.values().next().value
-    // An existing member whose line changes has already been queried at its current address.
+    // Wait for the server and query it only if its id is new. If the change edits the `server.N`
+    // line of an existing member, that member's state is already in `before.members`.
     const newOne = joined && !before.list.servers.has(joined.sid) ? joined : undefined
     if (newOne) await untilInSync(run, newOne, { ...before, reach })
     const members = [
@@ -249,7 +250,10 @@ const REFUSALS: Readonly<Record<string, string>> = {
   badVersion: 'Somebody else changed the membership in the meantime: check it, and try again',
 }
 
-/** Waits until the new server follows the leader as a non-voter, which gives it all data. */
+/**
+ * Waits until the joining server is connected to the leader as a non-voting member, which means
+ * that it has received all data.
+ */
 async function untilInSync(
   { io, runtime }: Given<Options>,
   server: QuorumServer,

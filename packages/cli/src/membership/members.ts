@@ -11,7 +11,8 @@ export interface Member {
   /** The client address, or undefined if it is unknown. */
   readonly clients: Address | undefined
   /**
-   * `leader`, `follower` or `observer`. Undefined if the server is not serving or does not answer.
+   * The server's role: `leader`, `follower` or `observer`. Undefined if the server is not serving
+   * or does not answer.
    */
   readonly mode: string | undefined
   /** The zxid of the server's last write. */
@@ -37,7 +38,8 @@ export async function askEnsemble(access: ServerAccess, zk: ZooKeeper): Promise<
   const found = await queryMembers(access, String(data ?? ''))
   const leader = found.members.find(({ mode }) => mode === 'leader')?.clients
   if (leader === undefined || formatAddress(leader) === zk.server) return found
-  // During a rolling restart the servers may have different configurations. Prefer the leader's.
+  // During a rolling restart the servers may report different memberships, so prefer the membership
+  // that the leader reports.
   const reported = await readConfigFrom(access, leader)
   return reported === undefined || reported.config === found.list.text
     ? found
@@ -79,7 +81,10 @@ async function findClientAddresses(
   return addresses
 }
 
-/** The first byte of a session id is the id of the server that created the session. */
+/**
+ * The number of server ids that a session id can identify. Only the first byte of a session id
+ * holds the id of the server that created the session.
+ */
 const SIDS_IN_SESSIONS = 256
 const ANSWER_MS_MAX = 3000
 
@@ -103,7 +108,10 @@ async function readConfigFrom(
   }
 }
 
-/** Queries one server with `srvr`. The last argument is used if its line has no client address. */
+/**
+ * Queries the state of one server with the four-letter command `srvr`. `knownAddress` is used if
+ * the server's `server.N` line has no client address.
+ */
 export async function askMember(
   { runtime }: ServerAccess,
   server: QuorumServer,
@@ -130,7 +138,10 @@ export async function askMember(
 
 export const SILENT = 'it does not answer'
 
-/** Returns the client address. For a wildcard address, uses the host of the quorum address. */
+/**
+ * Returns the client address from a server's `server.N` line. A wildcard host such as 0.0.0.0 is
+ * replaced with the host of the server's quorum address.
+ */
 function configuredClientAddress({
   clientAddress,
   quorumAddress,

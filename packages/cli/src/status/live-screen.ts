@@ -8,8 +8,9 @@ const CLEAR_LINE = '\x1b[2K'
 const CLEAR_BELOW = '\x1b[J'
 
 /**
- * Redraws lines in place on the terminal's alternate screen, which preserves the earlier contents.
- * Each frame is a single write that overwrites the last one, so a slow connection does not flicker.
+ * Redraws lines in place on the terminal's alternate screen, so that the normal screen keeps its
+ * contents. Each frame is sent in one write that overwrites the previous frame, so the display does
+ * not flicker over a slow connection.
  */
 export class LiveScreen {
   readonly #io: CliIo
@@ -30,7 +31,8 @@ export class LiveScreen {
 
   close(): void {
     this.#cancel()
-    // Clear the screen first, because some terminals leave a part of it visible after a resize.
+    // Clear the alternate screen before leaving it, because some terminals keep a part of it
+    // visible after a resize.
     this.#io.stdout(HOME + CLEAR_BELOW + LEAVE, 'raw')
   }
 

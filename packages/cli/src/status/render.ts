@@ -11,7 +11,7 @@ import type {
 import { ageText } from '@baton/runtime'
 import { findingLines, paint, tableLines, wrap, type Colour, type Page } from '../text-page.ts'
 
-/** Red is reserved for outages and for risks to the data. */
+/** The colour of each severity. Red is reserved for outages and for risks to the data. */
 const SEVERITY_COLOURS: Readonly<Record<Severity, Colour>> = {
   critical: 'red',
   error: 'yellow',
@@ -25,7 +25,10 @@ function colourOf({ outcome, severity }: Verdict): Colour {
   return outcome === 'ready' ? 'green' : 'yellow'
 }
 
-/** Returns lines that fit the page. With several nameservices, all verdicts are printed first. */
+/**
+ * Formats the status of the nameservices as lines that fit the page width. With several
+ * nameservices, the verdicts of all of them come before the details.
+ */
 export function render(statuses: readonly NameserviceStatus[], page: Page): readonly string[] {
   const [only, another] = statuses
   if (only !== undefined && another === undefined) return renderOne(only, page)
@@ -135,7 +138,10 @@ function choose(value: boolean | null, yes: string, no: string): string {
   return value ? yes : no
 }
 
-/** Summarizes each service in one line. The findings name the daemons that are down. */
+/**
+ * Formats one summary line for each group of daemons, such as the JournalNodes. The lines do not
+ * name the daemons that are down, because the findings already do.
+ */
 function renderServices(status: NameserviceStatus): readonly string[] {
   const { coordinationServers: servers, journalNodes, hostLoss, nameNodes } = status
   const lines: string[] = []

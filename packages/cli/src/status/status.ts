@@ -21,7 +21,10 @@ const EXIT: Readonly<Record<Outcome, number>> = {
   cannotTell: 3,
 }
 const CANNOT_TELL = EXIT.cannotTell
-/** With several nameservices, the exit code is the first of these that any of them has. */
+/**
+ * The exit codes of `baton status`, from worst to best. With several nameservices, the command
+ * exits with the worst of their codes.
+ */
 const WORST_FIRST = [2, 3, 1, 0]
 const POLL_INTERVAL_MS = 1_000
 
@@ -63,7 +66,10 @@ function formatStatuses(io: CliIo, statuses: readonly NameserviceStatus[]): stri
   return linesText(render(statuses, detectPage(io)))
 }
 
-/** Refreshes the status until a signal arrives. On a terminal, the last status remains visible. */
+/**
+ * Refreshes the status until a signal arrives. On a terminal, the last status stays on the screen
+ * after the command exits.
+ */
 async function watch(
   io: CliIo,
   watches: readonly NameserviceWatch[],
@@ -103,7 +109,8 @@ async function watch(
 }
 
 /**
- * Returns the parts whose change is worth printing to a pipe. Txids, which always change, are not.
+ * Returns a text that changes only if a verdict or a finding changes. When its output goes to a
+ * pipe, `--watch` prints only on such changes. Txids are left out because they change all the time.
  */
 function fingerprint(statuses: readonly NameserviceStatus[]): string {
   return JSON.stringify(statuses.map(({ verdict, findings }) => [verdict, findings]))

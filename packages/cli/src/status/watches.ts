@@ -12,7 +12,10 @@ import { userName, type CliIo } from '../cli-io.ts'
 import { startInDemo } from '../demo/demo-directory.ts'
 import { problemOfNameservice } from '../named-nameservice.ts'
 
-/** Runs `task` with a watch for the named nameservice, or for each nameservice of this cluster. */
+/**
+ * Runs `task` with a `NameserviceWatch`, which queries the daemons' status, for the named
+ * nameservice. If none is named, `task` gets one for each nameservice of this cluster.
+ */
 export async function withWatches<T>(
   io: CliIo,
   conf: Configuration,
@@ -44,8 +47,8 @@ export function queryStatuses(
 }
 
 /**
- * Queries the status once. Returns nothing if the configuration is incomplete or a ticket is
- * missing.
+ * Queries the cluster's status once. Returns an empty list if the configuration is incomplete or
+ * the user has no Kerberos ticket.
  */
 export async function queryStatusOnce(
   io: CliIo,
@@ -65,7 +68,7 @@ function selectNameservices(conf: Configuration, named: string | undefined): rea
   const unknown = problemOfNameservice(conf, named)
   if (unknown !== undefined) throw unknown
   if (named !== undefined) return [named]
-  // Any other nameservice belongs to a remote cluster.
+  // If this key is set, nameservices that it does not list belong to remote clusters. Skip them.
   const own = conf.getTrimmedStrings('dfs.internal.nameservices')
   const all = own.length === 0 ? known : known.filter(id => own.includes(id))
   if (all.length === 0) throw new ConfigurationError(['dfs.nameservices names no nameservice'])

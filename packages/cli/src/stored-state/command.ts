@@ -11,7 +11,10 @@ import { ArgumentError } from '../zkcli/arguments.ts'
 import { hexadecimal } from '../zkcli/format-stat.ts'
 import { NoServerError } from '../zkcli/session.ts'
 
-/** Like `ownCommand`, but also reports errors of files and servers without a stack trace. */
+/**
+ * Defines a command that works on a server's stored data. It is like `ownCommand`, but also prints
+ * disk, network and ZooKeeper errors as plain messages, without a stack trace.
+ */
 export function storedCommand<Options extends object>(command: OwnCommand<Options>): Run {
   const run = (given: Given<Options>): Promise<number> =>
     command.run(given).catch((error: unknown) => failed(given.io, command.name, error))
@@ -32,12 +35,12 @@ const EXPECTED = [
   ...[ZooKeeperError, NoServerError, ArgumentError],
 ]
 
-/** Summarizes a state for JSON output. */
+/** Summarizes a server's stored state (its znodes and sessions) for JSON output. */
 export function stateFacts({ tree, sessions, lastZxid, lastTimeMs, problems }: HistoryState) {
   return {
     zxid: formatZxid(lastZxid),
     time: lastTimeMs === undefined ? null : new Date(lastTimeMs).toISOString(),
-    // The tree holds the root under two names.
+    // Subtract 1 because `nodeCount` counts the root znode twice, as "" and as "/".
     znodes: tree.nodeCount - 1,
     dataBytes: tree.approximateDataSizeBytes,
     sessions: sessions.size,
@@ -53,7 +56,8 @@ export function counted(count: number, name: string): string {
 }
 
 /**
- * Summarizes a state, as in `zxid 0x500000123 of 2026-12-21T14:05:09.120Z, 8 znodes, 2 sessions`.
+ * Summarizes a server's stored state in one line, as in `zxid 0x500000123 of
+ * 2026-12-21T14:05:09.120Z, 8 znodes, 2 sessions`.
  */
 export function stateText(state: HistoryState): string {
   const { zxid, time, znodes, sessions } = stateFacts(state)

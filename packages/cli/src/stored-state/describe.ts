@@ -45,7 +45,10 @@ export function dataFacts(
   return withData && data !== null ? { dataBytes, data: dataText(data) } : { dataBytes }
 }
 
-/** Default values, which the text format leaves out. `--json` includes all fields. */
+/**
+ * The usual values of txn fields. The text output omits a field that has its usual value, whereas
+ * `--json` includes all fields.
+ */
 const USUAL: Readonly<Record<string, unknown>> = {
   kind: 'persistent',
   ephemeral: false,
@@ -58,7 +61,7 @@ const LEFT_OUT: ReadonlySet<string> = new Set([
   ...['parentCVersion', 'cversion', 'czxid', 'pzxid', 'ctime'],
 ])
 
-/** Formats the fields on one line, as in `create /a dataBytes=5 …`. */
+/** Formats the fields of a txn on one line, as in `create /a dataBytes=5 …`. */
 export function factsText(facts: Readonly<Record<string, unknown>>): string {
   const { type, path, txns, ...rest } = facts
   const words = Object.entries(rest)

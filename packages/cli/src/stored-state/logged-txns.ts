@@ -5,14 +5,15 @@ import { decodeTxn, formatZxid, logRecords, mayFollow } from '@baton/server'
 
 export interface Txns {
   readonly zxid: number
-  /** The buffer is valid only until the next txn is read. */
+  /** The serialized txn. The buffer is valid only until the next txn is read. */
   readonly bytes: Buffer
 }
 
 export interface BadPart {
   readonly text: string
   /**
-   * False if there may be a harmless cause: a write in progress, or txns received in a snapshot.
+   * True if the log is certainly damaged. False if the problem may be harmless: the server may
+   * still be writing the last record, or it may have received missing txns as part of a snapshot.
    */
   readonly isDamage: boolean
 }
@@ -44,7 +45,10 @@ export async function* readTxns(
   }
 }
 
-/** A cleanup job may delete an old log after it was listed. */
+/**
+ * Yields the records of a txn log. A cleanup job may have deleted the file since it was listed, so
+ * a missing file is reported to `onBad` and does not count as damage.
+ */
 async function* recordsUnlessDeleted(
   disk: Disk,
   path: string,

@@ -16,14 +16,14 @@ import { walkSubtree, isSystemPath, type Znode } from './znodes.ts'
 export interface RestoreCounts {
   created: number
   changed: number
-  /** Znodes whose data differs from the backup and was not replaced. */
+  /** The number of znodes whose data differs from the backup but was not replaced. */
   left: number
 }
 
 /** A parent of sequential znodes whose sequence counter is lower than in the backup. */
 export interface CounterGap {
   readonly path: string
-  /** The counter in the backup. */
+  /** The value of the parent's sequence counter in the backup. */
   readonly wanted: number
   /** The number of children that must still be created to reach `wanted`. */
   readonly missing: number
@@ -52,7 +52,8 @@ export async function restoreZnodes(
   for (let at = 0; at < nodes.length; at += BATCH_COUNT) {
     const batch = nodes.slice(at, at + BATCH_COUNT)
     const found = await Promise.all(batch.map(([path]) => orAbsent(zk.getData(path))))
-    // The server applies a session's writes in order, so parents are created first.
+    // These writes can be sent without waiting for each other. The server applies a session's
+    // writes in order, so each parent is created before its children.
     const writes = batch.map(([path, node], index) => {
       const there = found[index]
       if (there === undefined) {
@@ -96,7 +97,8 @@ export async function findCounterGaps(
   for (const [path, node] of nodes) {
     if (![...node.childNames()].some(name => SEQUENTIAL.test(name))) continue
     const stat = await zk.exists(path)
-    // Clients see a `cversion` that counts creates and deletes, and that wraps at 32 bits.
+    // Compute how many children were ever created. The `cversion` in a Stat counts both creates and
+    // deletes, so adding `numChildren` gives twice the creates. The sum wraps at 32 bits.
     const current = stat === undefined ? 0 : ((stat.cversion + stat.numChildren) >>> 0) / 2
     const wanted = node.cversion
     if (current < wanted) gaps.push({ path, wanted, missing: wanted - current })

@@ -120,7 +120,8 @@ Exit code: 0; 1 if nothing was restored; 2 for wrong arguments or a wrong zoo.cf
       throw new InputError(`${file} is not a zoo.cfg: give the zoo.cfg of the server to restore`)
     }
     await refuseRootForOtherOwner(target.config.dataDir)
-    // ZooKeeper's own server takes no directory lock, so check whether its ports are in use.
+    // Make sure that no server is running on this data. Apache ZooKeeper does not lock its data
+    // directory, so check whether the ports in zoo.cfg are in use.
     const why = await findListenProblem(target.config, runtime, io)
     if (why !== undefined) throw new InputError(why)
     return withProgress(run, async () => {
@@ -167,7 +168,8 @@ async function restoreIntoRunning(run: Given<RestoreOptions>): Promise<number> {
       await confirmCounterWork(io, await findCounterGaps(zk, nodes), nodes.length)
     }
     const restored = await restoreZnodes(zk, nodes, { path, replaces })
-    // Restoring the children has advanced the counters, so they are read again.
+    // Read the parents' sequence counters again, because creating the restored children has
+    // advanced them.
     for (const gap of await findCounterGaps(zk, nodes)) {
       if (options.counters === 'skip') printWarnings(io, [skippedCounterText(gap)])
       else await advanceCounter(zk, gap)
@@ -184,11 +186,17 @@ async function restoreIntoRunning(run: Given<RestoreOptions>): Promise<number> {
   return EXIT.ok
 }
 
-/** Counters are advanced by this many steps, plus one per restored znode, without asking. */
+/**
+ * A restore advances a parent's sequence counter by creating and deleting children. It asks for
+ * confirmation if that takes more steps than this number plus the number of restored znodes.
+ */
 const COUNTER_STEPS_UNASKED = 4_000
 const GAPS_SHOWN_MAX = 5
 
-/** Asks before work that is out of proportion to the backup. Throws `InputError` on a no. */
+/**
+ * Asks the user to confirm if advancing the sequence counters needs far more writes than the
+ * restore itself. Throws `InputError` if the user declines.
+ */
 async function confirmCounterWork(
   io: CliIo,
   gaps: readonly CounterGap[],
@@ -218,7 +226,10 @@ function skippedCounterText({ path, wanted, missing }: CounterGap): string {
   )
 }
 
-/** Refuses to run as root for another user's directory: the server could not read the new files. */
+/**
+ * Throws if root runs the command on a data directory that another user owns. The new files would
+ * belong to root, and the server could not read them.
+ */
 async function refuseRootForOtherOwner(dataDir: string): Promise<void> {
   if (process.getuid?.() !== 0) return
   const owner = await stat(dataDir).catch(() => undefined)
@@ -229,7 +240,10 @@ async function refuseRootForOtherOwner(dataDir: string): Promise<void> {
   )
 }
 
-/** The result for one source. If the source cannot be read, only `problems` is filled in. */
+/**
+ * The result of `baton server check` for one zoo.cfg, directory or snapshot. If that source cannot
+ * be read, the result has only its name and `problems`.
+ */
 type CheckedSource = Partial<ReturnType<typeof stateFacts>> & {
   readonly source: string
   readonly snapshot?: string
@@ -257,8 +271,8 @@ async function checked(
 }
 
 /**
- * Checks the txn logs before the newest snapshot. A normal start skips them, but `--at` needs them,
- * and so does a start with a damaged newest snapshot.
+ * Looks for damage in the txn logs that are older than the newest snapshot. A server normally does
+ * not read these logs. They are needed for `--at`, and when the newest snapshot is damaged.
  */
 async function damageInOlderLogs(run: Given<object>, given: string): Promise<readonly string[]> {
   const { disk } = run.runtime

@@ -124,7 +124,7 @@ Exit code: 0; 1 if the files cannot be read or the znode does not exist; 2 for w
 
 function sumSubtrees(tree: DataTree, top: string, depth: number): readonly Sum[] {
   const sums: Sum[] = []
-  /** The sums of the current znode's ancestors, from `top` down. */
+  /** The running totals for the subtrees of the current znode's ancestors, from `top` down. */
   const above: Sum[] = []
   const levelOf = (path: string): number => path.split('/').filter(part => part !== '').length
   const topLevel = levelOf(top)
@@ -243,7 +243,8 @@ function howTheyDiffer(node: Znode, counterpart: Znode): readonly string[] {
   })
   const hasOtherData =
     Buffer.compare(node.data ?? Buffer.of(), counterpart.data ?? Buffer.of()) !== 0
-  // The ACL texts mask password hashes, so the lists themselves must be compared too.
+  // The formatted ACLs hide password hashes, so equal texts can stand for different ACLs. Compare
+  // the ACL entries too.
   const hasOtherHash = a.acl === b.acl && !isDeepStrictEqual(node.acl.list, counterpart.acl.list)
   return [
     ...(hasOtherData ? ['different data'] : []),

@@ -65,8 +65,9 @@ async function directoriesIn(disk: Disk, path: string): Promise<DataDirectories>
 }
 
 /**
- * Returns true if the snapshots were written by ZooKeeper's own server. That server writes a txn
- * log before it has any data, so snapshots without logs mean that the logs are elsewhere.
+ * Returns true if the snapshots were written by Apache ZooKeeper and not by Baton. ZooKeeper always
+ * writes a txn log before it has any data. So if its directory has snapshots but no logs, the logs
+ * must be in another directory.
  */
 async function isWrittenByZooKeeper(
   disk: Disk,

@@ -22,7 +22,8 @@ export function* walkSubtree(
 }
 
 /**
- * Returns true for /zookeeper, where each server writes quota usage and membership without a txn.
+ * Returns true for /zookeeper and its descendants. Each server writes quota usage and the
+ * membership there by itself, without a txn.
  */
 export function isSystemPath(path: string): boolean {
   return path === '/zookeeper' || path.startsWith('/zookeeper/')

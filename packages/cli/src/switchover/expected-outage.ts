@@ -12,7 +12,10 @@ export interface ExpectedOutage {
   readonly count: number
 }
 
-/** Summarizes the last ten switchovers. Returns undefined if none has been measured. */
+/**
+ * Summarizes how long no NameNode was active during the last ten switchovers. Returns undefined if
+ * no switchover has been measured.
+ */
 export function expectedOutage(
   events: readonly ControllerEvent[],
   nodes: NameNodeIds,

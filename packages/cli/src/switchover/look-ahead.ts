@@ -9,7 +9,10 @@ import {
 } from '../core/switchover/preflight.ts'
 import { fetchAllEvents, isActive, probeAccess, type Tools } from './tools.ts'
 
-/** The checks are repeated, because a busy host may answer late and a daemon may be restarting. */
+/**
+ * How often the checks before a switchover are tried. A failure may be temporary, because a busy
+ * host may answer late and a daemon may be restarting.
+ */
 const ATTEMPTS_MAX = 3
 const PAUSE_MS = 1_000
 
@@ -33,7 +36,8 @@ export async function runPreflight(tools: Tools, to: string | undefined): Promis
     const refusal = typeof found === 'string' ? undefined : await probeAccess(tools, found.to.id)
     const plan = typeof found === 'string' || !refusal ? found : refused(found, refusal)
     const isReady = typeof plan !== 'string' && plan.isReady
-    // Waiting does not change any of these conditions.
+    // Do not repeat the checks if waiting cannot help: automatic failover is paused, the user is
+    // denied access, or the target is already active.
     const isFinal =
       pauses.length > 0 || refusal !== undefined || (to !== undefined && isActive(status, to))
     if (isReady || isFinal || attempt === ATTEMPTS_MAX) return { status, plan, events }

@@ -7,7 +7,8 @@ import { CONTROL_LIMITS, isActive, type Tools } from './tools.ts'
 
 const POLL_MS = 500
 /**
- * After a step-down, a controller may stay out of the election for 10 s, so this limit is longer.
+ * How long to keep waiting while no NameNode is active and no controller reports work in progress.
+ * It must exceed the 10 s for which a controller may stay out of the election after a step-down.
  */
 const GAP_MS_MAX = 15_000
 
@@ -40,7 +41,10 @@ export async function moveRole(
   }
 }
 
-/** Sends the request. Resolves with an error message, or undefined on success. */
+/**
+ * Announces the switchover to the controller of `from`, then asks the controller of `to` for a
+ * graceful failover. Resolves with an error message, or undefined on success.
+ */
 async function requestMove(tools: Tools, { from, to }: Move): Promise<string | undefined> {
   const { io, conf, nameservice, client } = tools
   const control = new ControlClient(client, CONTROL_LIMITS)
@@ -56,12 +60,16 @@ async function requestMove(tools: Tools, { from, to }: Move): Promise<string | u
   const newController = zkfcAddress(conf, nameservice, to)
   const answer = await new ControlClient(client, { rpcTimeoutMs }).gracefulFailover(newController)
   if (answer.kind === 'told') return undefined
-  // After a timeout the request to cede may still arrive, so the announcement is left to expire.
+  // Withdraw the announcement of the switchover only after a clear refusal. After a timeout, the
+  // old controller may still receive `cedeActive`, so the announcement stays until it expires.
   if (answer.kind === 'refused') await control.announceSwitchover(oldController, false)
   return answer.why
 }
 
-/** Waits for the controllers. The request may have timed out while a slow transition continues. */
+/**
+ * Waits until no controller is running a transition or fencing, and returns the status. This is
+ * needed because the failover request can time out while a slow transition continues.
+ */
 async function untilSettled(
   { io, runtime: { clock }, watch }: Tools,
   signal: AbortSignal | undefined,

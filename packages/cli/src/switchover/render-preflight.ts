@@ -4,7 +4,10 @@ import type { Check, Preflight } from '../core/switchover/preflight.ts'
 
 const WORDS = { true: ['ok  ', 'green'], false: ['NO  ', 'red'] } as const
 
-/** Scripts may match these values in the JSON output, so only the text output rewords them. */
+/**
+ * Maps some result values of the preflight checks to clearer words for the text output. The JSON
+ * output keeps the original values, because scripts may match them.
+ */
 const SHOWN_VALUES: ReadonlyMap<string, string> = new Map([
   ['well', 'healthy'],
   ['not well', 'unhealthy'],

@@ -120,7 +120,8 @@ class Switchover {
   }
 
   /**
-   * Waits in short steps, because the host may be suspended or its clock adjusted in the meantime.
+   * Waits until the wall-clock time `atMs`. It sleeps in short steps and reads the clock after
+   * each, because the host may be suspended or its clock adjusted in the meantime.
    */
   async #waitUntil(atMs: number, signal: AbortSignal): Promise<true> {
     for (;;) {
@@ -186,7 +187,8 @@ class Switchover {
     }
     if (error !== undefined) return { isDone: false, error, status }
     const nodes = { [nameservice]: getNameNodeIds(conf, nameservice) }
-    // Take the newest change instead of comparing times exactly, because host clocks differ.
+    // Assume that the newest role change in the controllers' events is this switchover. Its time
+    // can be checked only roughly, because the clocks of the hosts differ.
     const change = roleChanges(await fetchAllEvents(this.#tools), nodes).findLast(
       ({ nameserviceId }) => nameserviceId === nameservice,
     )

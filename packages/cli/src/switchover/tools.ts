@@ -20,13 +20,13 @@ export interface Tools {
   readonly nameservice: string
   readonly watch: NameserviceWatch
   readonly client: IpcClient
-  /** Opens another client, which the caller must close. */
+  /** Opens an additional Hadoop RPC client, which the caller must close. */
   readonly openClient: () => IpcClient
 }
 
 /**
- * Runs `task` with open connections, then closes them. Rejects with `ConfigurationError` or
- * `GssError`.
+ * Runs `task` with the clients that query and command the controllers, and closes the clients
+ * afterwards. Rejects with `ConfigurationError` or `GssError`.
  */
 export async function withTools<T>(
   io: CliIo,
@@ -65,10 +65,10 @@ export async function fetchAllEvents({
 const ILLEGAL_ARGUMENT = 'java.lang.IllegalArgumentException'
 
 /**
- * Returns the reason why the controller denies this user, or undefined if it does not or is down.
- *
- * The probe is a request to resume a NameNode that does not exist. The controller checks access
- * before it checks the name, so an unauthorized user is denied and nothing changes for the others.
+ * Tests whether the controller accepts commands from this user. Returns the controller's reason if
+ * it denies access. Returns undefined if it allows access or is down. The test is a request to end
+ * the pause of a NameNode that does not exist. The controller checks access before it checks the
+ * name, so the request reveals a denial and never changes anything.
  */
 export async function probeAccess(
   { conf, nameservice, client }: Tools,

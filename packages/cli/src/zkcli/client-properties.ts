@@ -11,7 +11,10 @@ export type ClientProperties = ReadonlyMap<string, string>
 
 const BYTES_MAX = 16 * 1024 * 1024
 
-/** Rejects with `ArgumentError` if the file cannot be read. */
+/**
+ * Reads ZooKeeper's client properties from the JVM flags in the environment and from `file`.
+ * Rejects with `ArgumentError` if the file cannot be read.
+ */
 export async function readClientProperties(
   environment: Variables,
   file: string | undefined,

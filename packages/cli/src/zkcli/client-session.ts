@@ -53,7 +53,8 @@ export async function withSession<T>(
 }
 
 /**
- * Reads `digest:user:password` lines from a file. On a command line, other users could see them.
+ * Reads credentials from a file with `digest:user:password` lines. They come from a file because
+ * other users could see them on a command line.
  */
 async function identitiesIn(
   disk: Disk,

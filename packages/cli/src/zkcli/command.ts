@@ -30,7 +30,7 @@ export interface CommandContext {
   readonly chroot: string
   /** The width of the terminal, or undefined if the output goes to a file or a pipe. */
   readonly columns: number | undefined
-  /** A watch that prints its events, unless `printsWatches` is off. */
+  /** The watcher that commands register. It prints each event, unless `printsWatches` is false. */
   readonly watch: Watch
   printsWatches: boolean
   /** The command lines so far, including the current one. */
@@ -40,12 +40,14 @@ export interface CommandContext {
   /** Closes any current session and opens a new one, by default with the same servers. */
   connect(connectString?: string): Promise<void>
   close(): Promise<void>
-  /** Runs a line from the history, which replaces the `redo` line there. */
+  /**
+   * Runs the history entry `index` again. In the history, that line replaces the `redo` command.
+   */
   redo(index: number): Promise<void>
   quit(): void
 }
 
-/** A command has failed. The message is shown to the user. */
+/** Thrown when a zkcli command fails. The message is shown to the user. */
 export class CommandError extends Error {
   override readonly name = 'CommandError'
 }
@@ -58,7 +60,10 @@ export function pathArgument({ args: [path = ''] }: ParsedCommand): string {
   return checkedPath(path.replace(/(?<=[^/])\/$/, ''))
 }
 
-/** Validates a path. `end` stands for the suffix of a sequential znode. Throws `CommandError`. */
+/**
+ * Returns `path` if it is a valid znode path, or throws `CommandError`. For a sequential znode,
+ * `end` is a sample of the suffix that the server appends, and is validated as part of the path.
+ */
 export function checkedPath(path: string, end = ''): string {
   const problem = pathProblem(path + end)
   if (problem === undefined) return path

@@ -5,9 +5,12 @@ import { COMMANDS, optionsOf } from './commands/index.ts'
 export type Completion = readonly [found: readonly string[], end: string]
 
 const NONE: Completion = [[], '']
-/** More completions would push the input line off the screen. */
+/** The most completions to show. More would push the input line off the screen. */
 const SHOWN_MAX = 100
-/** The timeout is short, because the shell ignores keys while it waits. */
+/**
+ * How long tab completion waits for the server. It is short, because the shell ignores key presses
+ * while it waits.
+ */
 const ANSWER_WITHIN_MS = 1_000
 
 /** Completes the line up to the cursor. Paths are completed only if there is a session. */

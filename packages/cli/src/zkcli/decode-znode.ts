@@ -47,7 +47,8 @@ const NAME_NODE: Message = {
 }
 
 /**
- * Hadoop's election znodes (`ActiveRMInfoProto`, `ActiveNodeInfo`). The first matching path wins.
+ * Maps the paths of Hadoop's election znodes to the protobuf message that they hold
+ * (`ActiveRMInfoProto` or `ActiveNodeInfo`). The first matching pattern is used.
  */
 const ELECTIONS: readonly (readonly [path: RegExp, Message])[] = [
   [
@@ -56,7 +57,7 @@ const ELECTIONS: readonly (readonly [path: RegExp, Message])[] = [
   ],
   [
     /\/Active(BreadCrumb|StandbyElectorLock)$/,
-    // Baton's controllers add field 1000 for other NameNodes that may be active.
+    // Baton's controllers add protobuf field 1000, which lists other NameNodes that may be active.
     { ...NAME_NODE, 1000: ['also', NAME_NODE] },
   ],
 ]
@@ -95,7 +96,7 @@ export function decodeZnode(path: string, bytes: Buffer): unknown {
   const [table, body] = ofHBase === undefined ? [ELECTIONS, bytes] : [HBASE, ofHBase]
   const message = table.find(([pattern]) => pattern.test(path))?.[1]
   try {
-    // Kafka and many other programs store JSON.
+    // If no protobuf message is known for this path, try JSON, which Kafka and many others store.
     if (message === undefined) return JSON.parse(bytes.toString('utf8'))
     const found = readMessage(body, message)
     const names = Object.values(message).map(([name]) => name)

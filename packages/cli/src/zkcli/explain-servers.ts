@@ -20,11 +20,17 @@ const LOG = 'its log says why'
 
 const SHOWN_CHARS_MAX = 60
 
-/** Without local sessions, a read-only ZooKeeper 3.9 server refuses new read-only sessions. */
+/**
+ * The diagnosis for a read-only server that has refused a read-only client. ZooKeeper 3.9 does that
+ * unless local sessions are enabled.
+ */
 const READS_FOR_LOCAL_SESSIONS =
   'is read-only, and grants sessions only if its zoo.cfg has localSessionsEnabled=true'
 
-/** Returns one line per server. `readOnly` means that the client accepts a read-only server. */
+/**
+ * Returns one line per server that says why the server granted no session. `readOnly` is true if
+ * the client accepts a read-only server.
+ */
 export function explainServers(
   runtime: Pick<Runtime, 'network' | 'clock'>,
   servers: readonly Address[],

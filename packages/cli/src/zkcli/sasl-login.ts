@@ -9,7 +9,10 @@ const BYTES_MAX = 1024 * 1024
 const JAAS_FILE = 'java.security.auth.login.config'
 const KRB5_FILE = 'java.security.krb5.conf'
 
-/** Returns undefined if no JAAS file is configured. Rejects with `ArgumentError`. */
+/**
+ * Creates the SASL login from the JAAS file that the client properties name. Returns undefined if
+ * they name none. Rejects with `ArgumentError`.
+ */
 export async function readSaslLogin(
   properties: ClientProperties,
   disk: Runtime['disk'],
@@ -17,7 +20,8 @@ export async function readSaslLogin(
   const file = properties.get(JAAS_FILE) ?? ''
   if (file === '') return undefined
   const krb5File = properties.get(KRB5_FILE)
-  // The system's Kerberos library reads this variable, whereas Java reads the property.
+  // Java takes the path of krb5.conf from a property. Baton uses the system's Kerberos library,
+  // which reads KRB5_CONFIG instead, so copy the path there.
   if (krb5File !== undefined) process.env['KRB5_CONFIG'] = krb5File
   const bytes = await readFile(disk, file, BYTES_MAX)
   if (bytes === undefined) throw new ArgumentError(`${JAAS_FILE}=${file}: no such file`)

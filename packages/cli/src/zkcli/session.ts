@@ -6,11 +6,20 @@ import { CommandError } from './command.ts'
 import { explainServers } from './explain-servers.ts'
 import { ArgumentError } from './arguments.ts'
 
-/** The limit is high, so that users can list and delete a znode with very many children. */
+/**
+ * The size limit of a response. It is high, so that users can list and delete a znode with very
+ * many children.
+ */
 const RESPONSE_BYTES_MAX = 256 * 1024 * 1024
-/** A user is waiting, and a server that has not answered by then is unlikely to answer. */
+/**
+ * How long the shell waits for a connection. A user is waiting, and a server that has not answered
+ * within this time is unlikely to answer later.
+ */
 const CONNECT_TIMEOUT_MS = 10_000
-/** The timeout is short, so that an unreachable server does not delay quitting. */
+/**
+ * How long closing the session may take. It is short, so that an unreachable server does not delay
+ * quitting.
+ */
 const CLOSE_TIMEOUT_MS = 2_000
 /** After this time without a connection, the shell prints that it is still trying. */
 const NOTICE_AFTER_MS = 2_000
@@ -46,7 +55,7 @@ export class ZkSession {
   #server = ''
   #isLost = false
 
-  /** The callback receives a line of text for each change of the connection. */
+  /** `report` receives a message for the user whenever the state of the connection changes. */
   constructor(runtime: Runtime, options: SessionOptions, report: (text: string) => void) {
     this.#runtime = runtime
     this.#options = options

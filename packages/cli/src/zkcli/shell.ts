@@ -32,7 +32,10 @@ export class ZkShell implements CommandContext {
   readonly #aside: (print: () => void) => void
   #interrupt = new AbortController()
   #wantsData = false
-  /** The length of the watch events that were printed since the reader last caught up. */
+  /**
+   * The size of the watch events that were printed but that the program reading standard output may
+   * not have read yet.
+   */
   #unreadEventBytes = 0
   #droppedEventCount = 0
 
@@ -74,8 +77,8 @@ export class ZkShell implements CommandContext {
   readonly #watchAsData = (event: WatchedEvent): void => this.#printEvent(event, eventLine)
 
   /**
-   * Prints a watch event. A session cannot pause its events, so they are dropped and counted while
-   * the reader is too far behind.
+   * Prints a watch event. A client cannot ask the server to pause events. So while too much output
+   * is unread, events are dropped and counted instead of being buffered.
    */
   #printEvent(event: WatchedEvent, format: (event: WatchedEvent) => string): void {
     if (!this.printsWatches) return
@@ -107,7 +110,7 @@ export class ZkShell implements CommandContext {
 
   async redo(index: number): Promise<void> {
     const line = this.history[index]
-    // The last history entry is this `redo` command itself.
+    // Refuse to redo the last history entry, because that entry is this `redo` command itself.
     if (line === undefined || index === this.history.length - 1) {
       throw new CommandError('Command index out of range')
     }
@@ -145,14 +148,16 @@ export class ZkShell implements CommandContext {
     const { signal } = this // The next command replaces the signal.
     const { name, row, parsed } = readCommand(line)
     this.#wantsData = parsed.flags.has('json')
-    // `removewatches -l` must work while no server answers.
+    // Do not wait for a connection if the command needs no server. That includes `removewatches
+    // -l`, which must work while no server answers.
     const isLocal = Object.hasOwn(LOCAL_COMMANDS, name) || parsed.flags.has('l')
     if (!isLocal) await this.session.reach(signal)
     const answer = await row.run(this, parsed)
     if (answer === undefined || signal.aborted) return
     if (parsed.flags.has('json')) this.#io.stdout(`${JSON.stringify(answer.data)}\n`)
     else this.#io.stdout(answer.text, answer.isRaw === true ? 'raw' : undefined)
-    // The remaining commands of a script run even if the reader has exited: they may be writes.
+    // Ignore whether the program that reads the output has exited. The remaining commands of a
+    // script must still run, because they may change znodes.
     await this.#io.waitForReader(signal)
   }
 }

@@ -22,7 +22,7 @@ export class ScriptedNode {
   notReadyReason: string | undefined
   /** The exception to throw instead of answering, by method name. */
   readonly failures = new Map<string, ServiceException>()
-  /** Whether a transition really changes the state. */
+  /** If false, the NameNode acknowledges a transition request but keeps its old HA state. */
   obeys = true
   callerContexts = new Set<string | undefined>()
   users = new Set<string>()

@@ -7,12 +7,15 @@ import { findFilesThatSet, nameNodesOf, type NameNode } from './name-nodes.ts'
 interface Row {
   readonly key: string
   readonly severity: Severity
-  /** The consequence if the values differ. */
+  /** Describes what goes wrong if hosts have different values for the key. */
   readonly consequence: string
   /** Normalizes a value, so that equivalent spellings compare equal. */
   readonly plain?: (value: string) => string
   readonly remedy?: string
-  /** The milder consequence if the server lists differ but have a server in common. */
+  /**
+   * For a key that lists servers: the text that replaces `consequence` if the hosts' lists differ
+   * but have a server in common, which is less harmful.
+   */
   readonly consequenceIfShared?: string
 }
 
@@ -143,7 +146,8 @@ const ROWS: readonly Row[] = [
 ]
 
 /**
- * Compares the keys for each NameNode. Identical findings for several NameNodes are merged later.
+ * Reports keys whose values differ between hosts. The comparison runs once per NameNode, so it may
+ * return the same finding several times. Such duplicates are merged later.
  */
 export function differences({ sites }: Files): readonly Finding[] {
   const known = sites.map(site => ({ site, nodes: nameNodesOf(site.conf) }))

@@ -1,4 +1,7 @@
-/** The inputs of `baton check`: the files of several hosts, and the answers of the daemons. */
+/**
+ * The inputs of `baton check`: the configuration files of several hosts, and the answers of the
+ * running daemons.
+ */
 import type { NameserviceStatus } from '@baton/console/status'
 import type { ActiveNodeInfo, Configuration } from '@baton/hadoop'
 import type { QuorumVerifier, ServerConfig } from '@baton/server'
@@ -37,11 +40,11 @@ export interface SensitiveFile {
   readonly what: string
   /** The permission bits, such as `0o600`, or undefined if the file does not exist. */
   readonly mode: number | undefined
-  /** Whether the user who runs the check can read it. */
+  /** Whether the user who runs `baton check` can read the file. */
   readonly isReadable: boolean
 }
 
-/** A running coordination server, with the settings that it reports for `conf`. */
+/** A running coordination server, with its answer to the four-letter command `conf`. */
 export interface RunningServer {
   readonly address: string
   readonly values: ReadonlyMap<string, string>
@@ -60,12 +63,12 @@ export interface UnreadableClock {
   readonly why: string
 }
 
-/** An election znode, and the NameNode that it names. */
+/** An election znode (the lock or the breadcrumb), and the NameNode that its data identifies. */
 export interface NamedNode extends ActiveNodeInfo {
   readonly znode: string
 }
 
-/** The answers of the daemons that one host's configuration names. */
+/** What the running daemons answered when they were queried at the addresses in `site`. */
 export interface Running {
   readonly site: Site
   readonly statuses: readonly NameserviceStatus[]

@@ -1,4 +1,6 @@
-/** The types of findings and rules, and the code that applies the rules. */
+/**
+ * The types for the rules of `baton check` and their findings, and the code that runs the rules.
+ */
 import { ConfigurationError } from '@baton/hadoop'
 
 /**
@@ -29,7 +31,10 @@ export interface Rule<Facts> {
   readonly find: (facts: Facts) => readonly Found[]
 }
 
-/** Applies the rules. If a rule meets an invalid value, that value becomes its only finding. */
+/**
+ * Runs the rules and returns their findings. If a rule throws because a configuration value is
+ * invalid, that error is reported in place of the rule's findings.
+ */
 export function applyRules<Facts>(rules: readonly Rule<Facts>[], facts: Facts): readonly Finding[] {
   return rules.flatMap(({ name, severity, find }): readonly Finding[] => {
     try {

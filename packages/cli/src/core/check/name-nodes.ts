@@ -1,4 +1,7 @@
-/** Lists the NameNodes in a host's configuration, each with its suffixed keys promoted. */
+/**
+ * Lists the NameNodes in a host's configuration. Each NameNode gets its own view of the
+ * configuration, in which `key.NAMESERVICE.NAMENODE` overrides the plain `key`, as in Hadoop.
+ */
 import {
   getNameNodeIds,
   getNameServiceIds,
@@ -14,7 +17,7 @@ export interface NameNode extends Identity {
 
 /** Returns the NameNodes of this cluster's HA nameservices. */
 export function nameNodesOf(conf: Configuration): readonly NameNode[] {
-  // Any other nameservice belongs to a remote cluster.
+  // If this key is set, nameservices that it does not list belong to remote clusters. Skip them.
   const own = conf.getTrimmedStrings('dfs.internal.nameservices')
   return getNameServiceIds(conf)
     .filter(id => own.length === 0 || own.includes(id))

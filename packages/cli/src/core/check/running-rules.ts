@@ -6,14 +6,17 @@ import { about } from './name-nodes.ts'
 import { formatValuesByHost } from './difference-rules.ts'
 
 export interface Compared extends Running {
-  /** The `zoo.cfg` files that were given. */
+  /** The `zoo.cfg` files that `baton check` has read. */
   readonly zooCfgs: readonly Server[]
 }
 
 const QUORUM = 'ha.zookeeper.quorum'
 const FENCING = 'dfs.ha.fencing.methods'
 const SESSION = CONTROLLER_KEYS.sessionTimeoutMs
-/** The tolerance covers the one-second resolution of the Date header and the request's duration. */
+/**
+ * The largest clock difference between hosts that is not reported. It allows for the one-second
+ * resolution of the HTTP Date header and for the duration of the request.
+ */
 const CLOCK_MS_MAX = 2_000
 
 export const RUNNING_RULES: readonly Rule<Compared>[] = [
@@ -71,7 +74,8 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
     severity: 'notice',
     find: ({ site, statuses }) =>
       statuses.flatMap(({ hostLoss, nameNodes }) => {
-        // The other outcomes are reported by the rules above, or need no action.
+        // Report only the case in which a failover after the loss of the active host is uncertain.
+        // If it would fail, other rules report that. If it would work, no action is needed.
         if (hostLoss?.outcome !== 'perhaps') return []
         const active = nameNodes.find(({ state }) => state === 'active')?.id
         const why = `if the host of ${active} loses its power or its network, ${hostLoss.text}`
@@ -108,7 +112,8 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
     find: ({ servers }) => {
       const memberships = servers.map(({ address, values }) => {
         const lines = [...values].filter(([key]) => key.startsWith('server.'))
-        // Ignore client addresses, because a server may know only its own.
+        // Compare the `server.N` lines without the client address after the `;`, because a server
+        // may know only its own client address.
         const list = lines.map(([key, value]) => `${key}=${value.replace(/;.*$/, '')}`)
         return { name: address, value: list.sort().join(' ') }
       })

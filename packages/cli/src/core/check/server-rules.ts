@@ -245,7 +245,7 @@ function quorums({ sites }: Files): readonly Quorum[] {
       const all = parseConnectString(value).servers
       return [{ found: { key: QUORUM, files: findFilesThatSet(conf, QUORUM) }, all }]
     } catch (error) {
-      // The site rules already report the invalid value.
+      // Ignore the invalid value here, because a rule in `site-rules.ts` already reports it.
       if (error instanceof RangeError) return []
       throw error
     }

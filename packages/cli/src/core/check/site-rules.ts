@@ -63,7 +63,8 @@ export const SITE_RULES: readonly Rule<Site>[] = [
         const remedy = 'spell the nameservice the same way in every key of hdfs-site.xml'
         return misspelt.map(why => about(conf, 'dfs.nameservices', why, remedy))
       }
-      // The host of a JournalNode needs no nameservice.
+      // A host that runs only a JournalNode needs no nameservice, so nothing is reported if a
+      // `dfs.journalnode.*` key is set.
       const isOther = [...conf.keys()].some(
         key => /^dfs\.journalnode\./.test(key) && isSet(conf, key),
       )
@@ -184,7 +185,8 @@ export const SITE_RULES: readonly Rule<Site>[] = [
       checkFencing(conf, ({ methods }) => {
         if (methods.length === 0 || !methods.every(method => /^[\w.]*ssh/i.test(method)))
           return undefined
-        // With JournalNodes, the controller's lease allows a failover even if sshfence fails.
+        // With JournalNodes and controller leases enabled, the standby can take over after the old
+        // controller's lease has expired, even if sshfence fails. So sshfence alone is no problem.
         if (isOnJournal(conf) && conf.getTrimmed(ZKFC_KEYS.leaseMs.key) !== '0') return undefined
         const why =
           'sshfence alone cannot fence a host without power or network: no NameNode would take over'
@@ -268,7 +270,7 @@ const TIME_OUTS: readonly {
   readonly setting: Setting<number>
   readonly isWrong: (ms: number, conf: Configuration) => boolean
   readonly why: string
-  /** Advice to append to the sentence that gives the default. */
+  /** Extra advice, which is appended to the finding's sentence about the key's default value. */
   readonly remedy?: string
 }[] = [
   {
@@ -306,7 +308,10 @@ const TIME_OUTS: readonly {
   },
 ]
 
-/** Returns the files that list the NameNode, where a missing key should be added. */
+/**
+ * Returns the files that set `dfs.ha.namenodes` for this NameNode's nameservice. A finding about a
+ * missing key names these files as the place to add the key.
+ */
 function filesListing(conf: Configuration, { nameserviceId }: NameNode): readonly string[] {
   return findFilesThatSet(conf, suffixed('dfs.ha.namenodes', nameserviceId))
 }
@@ -391,7 +396,10 @@ interface NamedList {
   readonly all: readonly Address[]
 }
 
-/** Returns the server lists that need a majority: the coordination servers and the JournalNodes. */
+/**
+ * Returns the groups of servers in the configuration that work only while a majority is up: the
+ * coordination servers and the JournalNodes.
+ */
 export function listQuorums(conf: Configuration): readonly NamedList[] {
   const found = new Map<string, NamedList>()
   for (const { nameserviceId, namenodeId, conf: own } of nameNodesOf(conf)) {

@@ -19,7 +19,10 @@ export interface Problem {
 export interface Range {
   readonly firstTxid: number
   readonly lastTxid: number
-  /** For an open segment, the range ends at the last committed txid that all holders have. */
+  /**
+   * True if the segment is still in progress. The range then ends at the last committed txid that
+   * all JournalNodes in `holders` have.
+   */
   readonly isInProgress: boolean
   readonly holders: readonly PeerJournal[]
 }
@@ -105,7 +108,8 @@ function findMissingEverywhere({ answered, dueTxid }: Survey): readonly Problem[
   const logs = answered.flatMap(peer => peer.logs).sort((a, b) => a.startTxId - b.startTxId)
   const problems: Problem[] = []
   const add = (firstTxid: number, lastTxid: number): void => {
-    // A JournalNode that was down during a purge still has older segments. That gap is harmless.
+    // A JournalNode that was down during a purge keeps old segments, followed by a harmless gap. So
+    // a gap is reported only if most JournalNodes that answered have segments before it.
     const before = answered.filter(({ logs }) =>
       logs.some(({ startTxId }) => startTxId < firstTxid),
     )
@@ -123,7 +127,10 @@ function findMissingEverywhere({ answered, dueTxid }: Survey): readonly Problem[
   return problems
 }
 
-/** Returns a problem for each JournalNode that is blank or down. `size` counts all JournalNodes. */
+/**
+ * Returns a problem for each JournalNode that is down or blank (not formatted). `size` is the
+ * number of all JournalNodes, including the healthy ones.
+ */
 export function silentProblems(silent: readonly SilentPeer[], size: number): readonly Problem[] {
   const blankCount = silent.filter(({ isBlank }) => isBlank).length
   const someBlankAdvice = silent.length === size ? NONE_HAS_EDITS : IS_BLANK
@@ -143,8 +150,8 @@ interface Survey extends Required<Quorum>, Pick<Overview, 'committedTxid'> {
 type Indexed = PeerJournal & { readonly logAt: ReadonlyMap<number, Log> }
 
 /**
- * Builds the index. A killed JournalNode may have an in-progress and a finalized segment with the
- * same first txid; the finalized one is used.
+ * Indexes a JournalNode's segments by their first txid. A JournalNode that was killed may have an
+ * in-progress and a finalized segment with the same first txid; the finalized one is used.
  */
 function withLogsByStart(peer: PeerJournal): Indexed {
   const logAt = new Map<number, Log>()
@@ -183,7 +190,10 @@ function segmentAt(quorum: Survey, start: number): Found {
   return { ranges, problems }
 }
 
-/** Checks an open segment. JournalNodes that lack committed edits are reported and not compared. */
+/**
+ * Checks the in-progress segment that begins at txid `start`. A JournalNode whose copy lacks
+ * committed edits is reported as a problem, and its copy is left out of the comparison.
+ */
 function inProgressAt(
   { answered, size, dueTxid, committedTxid }: Survey,
   held: readonly Held[],
@@ -191,7 +201,8 @@ function inProgressAt(
 ): Found {
   const isOnMajority = held.length >= majorityOf(size)
   const isDue = start <= dueTxid
-  // An uncommitted segment that only a minority has started may never become part of the log.
+  // Report the segment as missing on a JournalNode only if a majority has the segment or if it
+  // holds committed edits. Any other segment may never become part of the edit log.
   const missing = answered.filter(
     peer =>
       peer.logAt.get(start) === undefined && (isOnMajority || (isDue && !isPurged(peer, start))),
@@ -229,7 +240,10 @@ export function findDifferences(all: readonly Compared[], quorumSize: number): r
   return all.flatMap(one => differencesAt(one, partsAt.get(one.firstTxid) ?? [], quorumSize))
 }
 
-/** Checks one range. `rivals` are all copies with the same first txid, wherever they end. */
+/**
+ * Compares the JournalNodes' copies of one range of edits. `rivals` are all copies that start at
+ * the same txid, including those that end at a different txid.
+ */
 function differencesAt(
   { firstTxid, lastTxid, isInProgress, parts }: Compared,
   rivals: readonly Part[],

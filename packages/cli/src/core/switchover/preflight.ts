@@ -6,7 +6,7 @@ import { FENCES_NOTHING } from '../../status/render.ts'
 export interface Check {
   readonly name: string
   readonly value: string
-  /** Null means that the result is unknown, which does not block the switchover. */
+  /** Whether the check passed. Null means unknown, which does not block the switchover. */
   readonly isOk: boolean | null
 }
 
@@ -19,7 +19,10 @@ export interface Preflight {
   readonly isReady: boolean
 }
 
-/** A standby that is further behind needs minutes to catch up before it becomes active. */
+/**
+ * The most edit log txns by which the target of a switchover may lag. A standby that is further
+ * behind would need minutes to catch up before it becomes active.
+ */
 const BEHIND_TXNS_MAX = 1_000_000
 const BLOCKING: readonly Finding['severity'][] = ['critical', 'error']
 /** Serious findings that do not block a switchover, because the switchover fixes them. */
@@ -58,7 +61,10 @@ export function preflight(
   }
 }
 
-/** Adds a failed check because the target's controller denies this user, for the reason `why`. */
+/**
+ * Returns the plan with one more failed check: the controller of the target NameNode denies access
+ * to this user. `why` is the reason that the controller gave.
+ */
 export function refused(plan: Preflight, why: string): Preflight {
   const finding: Finding = {
     ...{ rule: 'not-allowed', severity: 'error', about: `controller of ${plan.to.id}`, why },
@@ -162,7 +168,8 @@ function runChecks(
       value: fault === undefined ? 'would work' : (FENCING_FAULTS[fault.rule] ?? 'would fail'),
       isOk: fault === undefined ? true : BLOCKING.includes(fault.severity) ? false : null,
     },
-    // This check never blocks a switchover, because the old NameNode is up and can step down.
+    // This row shows whether a failover would work if the active host were lost. It never blocks a
+    // switchover, because in a switchover the active NameNode is up and can step down.
     ...(hostLoss === null
       ? []
       : [
@@ -189,7 +196,7 @@ function controllerCheck({ id, controller }: NameNodeStatus): Check {
   }
 }
 
-/** The text of the fencing check, by the rule that reported the fault. */
+/** Maps the name of a status rule that found a fencing problem to the text to show for it. */
 const FENCING_FAULTS: Readonly<Record<string, string>> = {
   'fences-nothing': FENCES_NOTHING,
   'fencing-by-people': 'left to a person',

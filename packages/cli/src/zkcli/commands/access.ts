@@ -59,8 +59,8 @@ export const ACCESS_COMMANDS: CommandTable = {
 }
 
 /**
- * Sets the ACL on a subtree and returns the number of znodes. If some znodes fail, it changes the
- * others and then rejects with `CommandError`.
+ * Sets the ACL of every znode in a subtree, and returns the number of znodes. If that fails for
+ * some znodes, it still changes the others and then rejects with `CommandError`.
  */
 async function setAllAcls(
   { zk, signal, note }: CommandContext,

@@ -146,8 +146,8 @@ async function readLimits(zk: ZooKeeper, path: string, name: string): Promise<Li
 }
 
 /**
- * Formats limits so that ZooKeeper before 3.7 can read them: the soft limits come first, and an `=`
- * makes the old parser stop before the hard limits.
+ * Formats quota limits as the data of a `zookeeper_limits` znode. ZooKeeper before 3.7 knows only
+ * soft limits, so they come first. An extra `=` makes its parser stop before the hard limits.
  */
 function limitsText({ count = NO_LIMIT, bytes = NO_LIMIT, ...hard }: Limits): string {
   const more = Object.entries(hard).sort(([a], [b]) => (a < b ? -1 : 1))

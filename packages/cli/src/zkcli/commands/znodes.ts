@@ -178,7 +178,8 @@ export async function pathsBelow(
       const children = found[at]
       if (children === undefined) continue
       below.set(path, children)
-      // push(...children) would exceed the argument limit for some hundred thousand children.
+      // Push the children one by one. With several hundred thousand children, `push(...children)`
+      // would exceed the limit on the number of arguments.
       for (const child of children) unasked.push(child)
     }
   }
@@ -245,7 +246,10 @@ function dataText(
   return safe
 }
 
-/** The create modes, keyed by their flags in the order s, e, c, t. */
+/**
+ * Maps the options of `create` to a create mode. A key consists of the option letters in this
+ * order: s (sequential), e (ephemeral), c (container), t (TTL).
+ */
 const MODES: Readonly<Record<string, CreateMode>> = {
   '': CreateMode.persistent,
   s: CreateMode.persistentSequential,
