@@ -16,7 +16,7 @@ test('the warning for an unknown key names its file and suggests a similar key',
   ])
 })
 
-test('a baton key may have the suffix of an existing nameservice or NameNode', () => {
+test('a baton.* key causes no warning if its suffix names an existing nameservice or NameNode', () => {
   const conf = Configuration.fromEntries([
     ['dfs.nameservices', 'ns'],
     ['dfs.ha.namenodes.ns', 'nn1,nn2'],

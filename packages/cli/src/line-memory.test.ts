@@ -7,7 +7,7 @@ import { openShellHistory } from './line-memory.ts'
 const directory = mkdtempSync(join(tmpdir(), 'baton-lines-'))
 afterAll(() => rmSync(directory, { recursive: true }))
 
-test('the history is kept for the next shell, newest first, in a file that only the user can read', () => {
+test("a shell's command history is saved in a file that only the user can read, and is loaded newest first", () => {
   const file = join(directory, 'lines')
   const first = openShellHistory(file)
   expect(first.lines).toEqual([])
@@ -17,7 +17,7 @@ test('the history is kept for the next shell, newest first, in a file that only 
   expect(statSync(file).mode & 0o777).toBe(0o600)
 })
 
-test('only the newest 1000 lines are kept', () => {
+test('the shell history keeps only the newest 1000 lines', () => {
   const file = join(directory, 'long')
   writeFileSync(file, Array.from({ length: 2001 }, (_, at) => `get /${at}\n`).join(''))
   const { lines } = openShellHistory(file)
@@ -25,7 +25,7 @@ test('only the newest 1000 lines are kept', () => {
   expect(readFileSync(file, 'utf8').split('\n')).toHaveLength(1001)
 })
 
-test('the history is empty, without an error, if its file cannot be written', () => {
+test('the shell history is empty, and no error is thrown, if its file cannot be written', () => {
   const memory = openShellHistory(join(directory, 'no', 'such', 'place'))
   memory.add('ls /')
   expect(memory.lines).toEqual([])

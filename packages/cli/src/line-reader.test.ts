@@ -12,7 +12,7 @@ test('lines are read correctly however the input is split into chunks', async ()
   expect(lines).toEqual(['eins', 'zwöi', '', 'drei', undefined, undefined])
 })
 
-test('an endless line is cut off at the length limit', async () => {
+test('the line reader stops reading at its length limit if the input never has a line break', async () => {
   async function* endless(): AsyncGenerator<string> {
     for (;;) yield 'x'.repeat(100_000)
   }

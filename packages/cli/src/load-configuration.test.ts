@@ -51,7 +51,7 @@ test('a JournalNode without a configuration warns at startup and names its edits
   expect(await started('dfs.journalnode.edits.dir')).toEqual({ rc: 0, stdout: '', stderr: '' })
 })
 
-test('there is no hint if a configuration was found in any of the supported places', async () => {
+test('the hint about a missing configuration is not printed if a configuration was found in any supported place', async () => {
   const argv = ['haadmin', '-getAllServiceState']
   const bare = { rc: 255, stdout: '', stderr: 'Failed to get service IDs\n' }
   expect(await run(['--conf', directory, ...argv])).toEqual(bare)

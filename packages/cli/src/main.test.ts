@@ -24,7 +24,7 @@ describe('baton', () => {
     for (const name of NAMES) expect(found.stdout).toMatch(new RegExp(`^ {2}${name} `, 'm'))
   })
 
-  test('--help names the folder of units and samples', async () => {
+  test('--help names the folder that holds the systemd units and sample configuration files', async () => {
     expect((await run(['--help'])).stdout).toContain(`  ${DEPLOY_DIRECTORY}\n`)
     expect(await readdir(DEPLOY_DIRECTORY)).toContain('systemd')
   })
@@ -61,10 +61,13 @@ describe('options of the hdfs script before the command', () => {
     ['--config /c --hosts f zkfc', /^error: --hosts is not supported/],
     ['--debug haadmin', /^error: --debug is not supported: .*--loglevel DEBUG/],
     ['--loglevel loud zkfc', /^error: --loglevel "loud": expected one of .*WARN/],
-  ])('%s is refused with an error that names it', async (line, message) => {
-    const { rc, stderr } = await run(line.split(' '))
-    expect([rc, stderr]).toEqual([1, expect.stringMatching(message)])
-  })
+  ])(
+    'the unsupported option in `baton %s` is refused with an error that names the option',
+    async (line, message) => {
+      const { rc, stderr } = await run(line.split(' '))
+      expect([rc, stderr]).toEqual([1, expect.stringMatching(message)])
+    },
+  )
 })
 
 test('--version prints the version of the package, commit and date', async () => {
@@ -89,7 +92,7 @@ describe('server', () => {
   })
   afterAll(() => rm(directory, { recursive: true }))
 
-  test('wrong arguments or an invalid zoo.cfg exit with 2, and every mistake is listed', async () => {
+  test('baton server exits with 2 for wrong arguments or an invalid zoo.cfg, and lists every mistake', async () => {
     expect((await run(['server'])).rc).toBe(2)
     expect((await run(['server', '--log-level', 'loud', 'zoo.cfg'])).rc).toBe(2)
     const missing = join(directory, 'nope.cfg')
@@ -108,7 +111,7 @@ describe('server', () => {
     expect(found.stderr).toMatch(new RegExp(`^unknown option '${arg}'\nUsage: baton server `))
   })
 
-  test('serves until it receives a signal, then exits with 0', async () => {
+  test('baton server serves clients until it receives a signal, then exits with 0', async () => {
     const file = join(directory, 'zoo.cfg')
     const data = join(directory, 'data')
     await writeFile(file, `dataDir=${data}\nclientPort=0\nclientPortAddress=127.0.0.1\n`)
@@ -211,7 +214,7 @@ describe('server', () => {
     )
   })
 
-  test('with datadir.autocreate=false, a missing directory is not treated as an empty one', async () => {
+  test('with datadir.autocreate=false, baton server refuses to start if its data directory is missing', async () => {
     const data = join(directory, 'not-mounted')
     const lines = `dataDir=${data}\ndatadir.autocreate=false\n${CLIENTS}`
     const found = await starts('mounted.cfg', lines)
@@ -230,7 +233,7 @@ describe('server', () => {
     ])
   })
 
-  test('the error for a dataLogDir that is a file names dataLogDir', async () => {
+  test('if dataLogDir is a file instead of a directory, the error names the key dataLogDir', async () => {
     const blocker = join(directory, 'log-file')
     await writeFile(blocker, '')
     const data = join(directory, 'data-of-log')
@@ -292,7 +295,7 @@ describe('zkfc', () => {
     expect((await zkfc(arg)).rc).toBe(1)
   })
 
-  test('a state directory that cannot be created does not prevent the start', async () => {
+  test('baton zkfc starts even if its state directory cannot be created', async () => {
     const keys = { 'baton.zkfc.state-dir': '/proc/none', 'dfs.ha.fencing.methods': 'shell(true)' }
     expect((await zkfc('', keys)).rc, 'no parent znode').toBe(3)
   })
@@ -325,9 +328,12 @@ describe('zkfc', () => {
     [{ 'dfs.ha.namenode.id': 'nn9' }, /dfs\.ha\.namenode\.id = "nn9"/],
     [{ 'baton.log.level': 'loud' }, /baton\.log\.level = "loud"/],
     [{ 'baton.events.redis.url': 'nonsense' }, /baton\.events\.redis\.url/],
-  ])('%j is refused with exit code 1', async (more, text) => {
-    const found = await zkfc('', more)
-    expect(found.rc).toBe(1)
-    expect(found.stderr).toMatch(text)
-  })
+  ])(
+    'baton zkfc exits with 1 and names the wrong or missing key if the configuration has %j',
+    async (more, text) => {
+      const found = await zkfc('', more)
+      expect(found.rc).toBe(1)
+      expect(found.stderr).toMatch(text)
+    },
+  )
 })

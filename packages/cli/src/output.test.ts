@@ -9,7 +9,7 @@ test.each([
   ['the reader reads', ({ stream }) => stream.resume(), false],
   ['the reader exits', ({ stream }) => stream.destroy(new Error('EPIPE')), true],
   ['the signal aborts', ({ stop }) => stop.abort(), false],
-])('a writer waits at a full pipe until %s', async (_, release, hasFailed) => {
+])('when the output pipe is full, a command waits until %s', async (_, release, hasFailed) => {
   const stream = new PassThrough()
   const stop = new AbortController()
   const output = new Output(stream)
@@ -21,7 +21,7 @@ test.each([
   expect(output.hasFailed).toBe(hasFailed)
 })
 
-test('messages for a stalled reader are dropped at the limit, and the reader gets the count', async () => {
+test('messages are dropped once too much output is unread, and the number of dropped messages is printed later', async () => {
   const stream = new PassThrough({ encoding: 'utf8' })
   const output = new Output(stream)
   for (let count = 0; count < 10; count++) output.writeOrDrop(MIB)

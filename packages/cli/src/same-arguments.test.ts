@@ -32,7 +32,7 @@ test.each(COMMANDS)('%s accepts -ns, and refuses an unknown nameservice', async 
   expect(wrong.rc).toBe(code)
 })
 
-test('an unexpected argument is named, with the options that it may belong to', async () => {
+test('the error for an unexpected argument names it and suggests the options that could take it as their value', async () => {
   const { rc, stderr } = await run([...configuration, 'switchover', 'nn2'])
   const options = '--ns, --to, --reason, --at'
   expect(stderr).toBe(

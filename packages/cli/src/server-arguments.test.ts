@@ -4,7 +4,7 @@ import { parseServerArguments } from './server-arguments.ts'
 
 const split = (text: string): readonly string[] => text.split(' ').filter(arg => arg !== '')
 
-test('parses the zoo.cfg and the log level of a single server', () => {
+test('the arguments of baton server are parsed into the path of zoo.cfg and the log level', () => {
   expect(parseServerArguments(split('--log-level debug zoo.cfg'))).toEqual({
     kind: 'one',
     file: 'zoo.cfg',
@@ -17,7 +17,7 @@ test('parses the zoo.cfg and the log level of a single server', () => {
   })
 })
 
-test('parses the server counts, directory and port of an ensemble', () => {
+test('the arguments of baton server --ensemble are parsed into server counts, directory and port', () => {
   const all = '--ensemble 3 --dir d --client-port 3000 --observers 2 --json --log-level warn'
   expect(parseServerArguments(split(all))).toEqual({
     kind: 'ensemble',
@@ -70,6 +70,6 @@ test.each([
     '--ensemble 3 --dir d --observers -1',
     "option '--observers <count>' argument '-1' is invalid. Expected a whole number from 0 to 9.",
   ],
-])('"%s" is refused: %s', (text, reason) => {
+])('the server arguments `%s` are refused with the message: %s', (text, reason) => {
   expect(parseServerArguments(split(text))).toBe(reason)
 })

@@ -41,10 +41,13 @@ test.each([
   [new NetworkError('EACCES', places.clientAddress, ''), /may not listen on port 2181 of client/],
   [new NetworkError('EACCES', { host: 'h', port: 2281 }, ''), /port 2281 of secureClientPort/],
   [new NetworkError('EMFILE', places.clientAddress, 'too many'), /clientPort: too many/],
-])('the message for %s names the key, the file and the cause', (error, text) => {
-  expect(startFailure({ file: 'zoo.cfg', locations: places, own }, error)).toMatch(text)
-})
+])(
+  'if a server fails to start with %s, the message names the zoo.cfg key, the file and the cause',
+  (error, text) => {
+    expect(startFailure({ file: 'zoo.cfg', locations: places, own }, error)).toMatch(text)
+  },
+)
 
-test('any other kind of error keeps its own message', () => {
+test('a startup error that is neither a disk nor a network error keeps its own message', () => {
   expect(startFailure({ file: 'zoo.cfg', locations: places, own }, new Error('x'))).toBeUndefined()
 })

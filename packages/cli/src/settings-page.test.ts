@@ -39,10 +39,13 @@ function settingsIn(cell = '', settings: readonly Setting[]): readonly Setting[]
   return settings.filter(({ key }) => patterns.some(pattern => pattern.test(key)))
 }
 
-test.each(TABLES)('%s: every key has a row', (heading, settings) => {
-  const named = tableBelow(heading).flatMap(cells => settingsIn(cells[0], settings))
-  expect(settings.filter(one => !named.includes(one)).map(({ key }) => key)).toEqual([])
-})
+test.each(TABLES)(
+  "the manual's table of settings under %s has a row for every key that the code defines",
+  (heading, settings) => {
+    const named = tableBelow(heading).flatMap(cells => settingsIn(cells[0], settings))
+    expect(settings.filter(one => !named.includes(one)).map(({ key }) => key)).toEqual([])
+  },
+)
 
 test('the upgrade steps list every key that was added after the first release', () => {
   const added = TABLES.flatMap(([, settings]) => settings).filter(({ since }) => since !== '0.1')

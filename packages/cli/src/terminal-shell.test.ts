@@ -35,7 +35,7 @@ test('lines that are pasted while a command runs are kept, and echoed after thei
   shell.close()
 })
 
-test('the end of the input is reported after the earlier lines, and on every later read', async () => {
+test('at the end of its input, the shell first returns the queued lines, and then reports the end on every read', async () => {
   const { input, shell } = makeShell()
   const first = shell.ask(() => '> ')
   input.end('ls /\nget /b\n')
@@ -45,7 +45,7 @@ test('the end of the input is reported after the earlier lines, and on every lat
   expect(await shell.ask(() => '> ')).toBeUndefined()
 })
 
-test('the previous history is available, and new lines are saved unless they contain secrets', async () => {
+test('the shell loads the history of earlier runs, and saves new lines unless they contain secrets', async () => {
   const { input, shell, kept } = makeShell()
   const first = shell.ask(() => '> ')
   input.write('\u001b[A\r')
@@ -90,7 +90,7 @@ test('asynchronous messages are printed above the line that is being typed', asy
   shell.close()
 })
 
-test('completion does not offer a name that would reorder the text on the terminal', async () => {
+test('tab completion does not offer a name with Unicode characters that would reorder the text on the terminal', async () => {
   const { input, shell, shown } = makeShell()
   const line = shell.ask(() => '> ')
   input.write('x')

@@ -37,13 +37,13 @@ function ask(trusted) {
   return askClocks(createNodeRuntime(), conf)
 }
 
-test('with HTTPS only, clocks are read using the key stores from ssl-client.xml', async () => {
+test('with HTTPS only, baton check reads the clocks of other hosts using the key stores from ssl-client.xml', async () => {
   const { clocks, unreadableClocks } = await ask(authority)
   expect(unreadableClocks).toEqual([])
   expect(clocks).toEqual([{ host: '127.0.0.1', aheadMs: expect.closeTo(AHEAD_MS, -4) }])
 })
 
-test('a web port with an untrusted certificate is reported', async () => {
+test('baton check reports that it cannot read the clock of a host whose HTTPS certificate is untrusted', async () => {
   expect(await ask(foreign.certificates)).toEqual({
     clocks: [],
     unreadableClocks: [

@@ -53,11 +53,11 @@ async function check(...args: readonly string[]): Promise<{ rc: number; findings
   return { rc, findings: JSON.parse(stdout).findings }
 }
 
-test('the shipped sample files have no findings', async () => {
+test('baton check finds no problem in the sample configuration files that Baton ships', async () => {
   expect(await check()).toEqual({ rc: 0, findings: [] })
 })
 
-test("this host's zoo.cfg is checked only after the sample has been edited", async () => {
+test("baton check skips this host's zoo.cfg while it is the unchanged sample, and checks it once it is edited", async () => {
   const defaultZooCfg = join(root, 'zk1/zoo.cfg')
   const look = async () => {
     const words = ['check', '--offline', '--json', '--conf', join(root, 'nn1')]
@@ -205,7 +205,7 @@ const MISTAKES: readonly (readonly [string, string | RegExp, string, number, str
 ]
 
 test.each(MISTAKES)(
-  'a mistake in %s is found when %s is changed to %s',
+  'baton check reports the mistake in %s when %s is changed to %s',
   async (file, from, to, code, key, why) => {
     edit(file, from, to)
     const { rc, findings } = await check()
@@ -258,11 +258,14 @@ test.each([
   [['/no/such'], /no such file or directory/],
   [['--ofline'], /unknown option '--ofline'/],
   [[], /no configuration was read/],
-])('%j exits with 3 and explains the error', async (args, text) => {
-  const { rc, stderr } = await run(['check', ...args])
-  expect(stderr).toMatch(text)
-  expect(rc).toBe(3)
-})
+])(
+  'baton check with the invalid arguments %j exits with 3 and explains the error',
+  async (args, text) => {
+    const { rc, stderr } = await run(['check', ...args])
+    expect(stderr).toMatch(text)
+    expect(rc).toBe(3)
+  },
+)
 
 test('with Kerberos, a keytab that lacks the key of a local daemon is reported', async () => {
   const keytab = join(root, 'nn.keytab')

@@ -11,7 +11,7 @@ import {
 
 const base = { nameserviceId: 'demo', namenodeId: 'nn1' }
 
-test('an expired session and leaving the election both count as losses', () => {
+test("the demo's report lists a controller whose session expired or that left the election, but not one that only reconnected", () => {
   const events: readonly ControllerEvent[] = [
     { ...base, at: 5, kind: 'lockLost' },
     { ...base, at: 10, kind: 'sessionChanged', state: 'disconnected' },
@@ -23,7 +23,7 @@ test('an expired session and leaving the election both count as losses', () => {
   expect(findSessionLosses(events.slice(0, 3), 10)).toEqual([])
 })
 
-test('the table has a row for each event, with a dash for a phase that did not occur', () => {
+test("the demo's result table has a row for each fault, with a dash for a failover phase that did not occur", () => {
   const times = { detectionMs: 14, fencingMs: undefined, activationMs: undefined }
   const row = {
     event: 'e',
@@ -58,7 +58,7 @@ const allKept: TourFindings = {
   twoActiveCount: 0,
 }
 
-test('the exit code is 0 if all guarantees held, and the summary shows the total time', () => {
+test('the demo exits with 0 if all guarantees held, and its summary shows the total time', () => {
   const result = judge(allKept)
   expect(result).toMatchObject({ broken: [], totalMs: 41_000, rows: [{ kept: true }] })
   expect(exitCodeOf(result)).toBe(0)
@@ -78,7 +78,7 @@ test.each<[string, Partial<TourFindings>, string]>([
     { steps: [moved, { ...moved, losses: ['nn1: lockLost'] }] },
     'killed: nn1: lockLost',
   ],
-])('the exit code is 1 after %s', (_, findings, text) => {
+])('the demo exits with 1 and names the violated guarantee after %s', (_, findings, text) => {
   const result = judge({ ...allKept, ...findings })
   expect(result.broken).toEqual([text])
   expect(exitCodeOf(result)).toBe(1)

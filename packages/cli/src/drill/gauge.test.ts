@@ -51,7 +51,7 @@ function open() {
   return { cluster, gauge, measure, moveTo }
 }
 
-test('any other NameNode may take over, and the outage lasts until it accepts writes', async () => {
+test('a drill accepts a takeover by any standby, and measures the outage until that NameNode accepts writes', async () => {
   const { gauge, measure, moveTo, cluster } = open()
   const begin = async (): Promise<void> => {
     cluster.active = 'none'
@@ -64,7 +64,7 @@ test('any other NameNode may take over, and the outage lasts until it accepts wr
   expect(rows[0]?.writeOutageMs).toBeGreaterThan(290)
 })
 
-test('an extra failover and lost writes are reported as violations', async () => {
+test('a drill reports an unexpected second failover and lost writes as violated guarantees', async () => {
   const { measure, moveTo, cluster } = open()
   const afterwards = async (): Promise<void> => {
     await moveTo('nn1')
@@ -77,7 +77,7 @@ test('an extra failover and lost writes are reported as violations', async () =>
   ])
 })
 
-test('the fault is undone even if no NameNode takes over', async () => {
+test('a drill undoes the fault that it caused even if no NameNode takes over', async () => {
   let isEnded = false
   const measured = open().measure({ withinMs: 1, end: () => (isEnded = true) })
   await expect(measured).rejects.toThrow('another NameNode is active')

@@ -39,7 +39,7 @@ test('a drill waits until the lock of a killed drill has expired', async () => {
   await drill.end()
 })
 
-test('a running drill blocks a second one, whose error names the first user', async () => {
+test('a second drill is refused while one is running, and the error names the user of the running drill', async () => {
   expect(await begin({ freeWithinMs: 1 })).toMatch(
     /^another drill is under way on this cluster: ann at nn1, since 20\d\d-.* UTC$/,
   )

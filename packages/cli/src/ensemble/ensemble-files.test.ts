@@ -50,7 +50,7 @@ test('each server gets a zoo.cfg and a myid, with the default ports on loopback'
   expect(config.warnings).toEqual([])
 })
 
-test('existing files are kept, and their ports are reused', async () => {
+test('preparing a local ensemble again keeps its existing zoo.cfg files and reuses their ports', async () => {
   await prepare({ clientPort: 5000 })
   const edited = `${await text('server2/zoo.cfg')}snapCount=500\n`
   await writeFile(join(directory, 'server2/zoo.cfg'), edited)
@@ -59,7 +59,7 @@ test('existing files are kept, and their ports are reused', async () => {
   expect(await text('server2/zoo.cfg')).toBe(edited)
 })
 
-test('files that an interrupted start left missing are created', async () => {
+test('preparing a local ensemble creates the files that are missing after an interrupted start', async () => {
   await prepare({ clientPort: 5000 })
   await rm(join(directory, 'server3'), { recursive: true })
   expect((await prepare())[2]?.clientAddress.port).toBe(5002)
@@ -90,18 +90,18 @@ test.each([
   await expect(failed).rejects.toBeInstanceOf(EnsembleError)
 })
 
-test('an edited zoo.cfg with an invalid line is refused', async () => {
+test('a local ensemble is refused if the user has added an invalid line to a zoo.cfg', async () => {
   await prepare()
   await writeFile(join(directory, 'server1/zoo.cfg'), 'tickTime=fast\n')
   await expect(prepare()).rejects.toBeInstanceOf(ConfigError)
 })
 
-test("a myid with another server's id is refused", async () => {
+test("a local ensemble is refused if a server's myid file contains another server's id", async () => {
   await prepare()
   await writeFile(join(directory, 'server1/data/myid'), '2')
   await expect(prepare()).rejects.toThrow(/server1\/data\/myid says 2, expected 1/)
 })
 
-test('a client port that would push the peer ports above 65535 is refused', async () => {
+test('a client port is refused if the quorum or election ports derived from it would exceed 65535', async () => {
   await expect(prepare({ clientPort: 64_000 })).rejects.toThrow(/no room for the peer ports/)
 })

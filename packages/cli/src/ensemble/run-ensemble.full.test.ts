@@ -61,7 +61,7 @@ function start(...more: readonly string[]): Started {
   }
 }
 
-test('the command prints its addresses and example commands, and stops all servers on a signal', async () => {
+test('baton server --ensemble prints its addresses and example commands, and stops all servers on a signal', async () => {
   const started = start()
   const text = await started.untilSaid('The ensemble serves')
   const connect = [0, 1, 2].map(more => `127.0.0.1:${port + more}`).join(',')
@@ -85,7 +85,7 @@ interface Told {
   readonly signal?: string
 }
 
-test('--json reports the events serving, ended and stopped, and a dead server is not restarted', async () => {
+test('baton server --ensemble --json prints `serving`, `ended` and `stopped` events, and does not restart a dead server', async () => {
   const started = start('--json', '--observers', '1', '--log-level', 'error')
   const serving = JSON.parse(await started.untilSaid('"serving"')) as Told
   expect(serving.servers?.map(server => server.mode)).toEqual([
@@ -107,7 +107,7 @@ test('--json reports the events serving, ended and stopped, and a dead server is
   expect(events).toEqual(['serving', 'ended', 'stopped'])
 })
 
-test('the command exits with 1 after all servers have exited by themselves', async () => {
+test('baton server --ensemble exits with 1 after all its servers have exited by themselves', async () => {
   const started = start('--json')
   const serving = JSON.parse(await started.untilSaid('"serving"')) as Told
   for (const { pid } of serving.servers ?? []) process.kill(pid, 'SIGTERM')
@@ -126,7 +126,7 @@ test('a server that cannot start stops the ensemble, and its error is shown', as
   expect(stderr).toContain('server 2 could not start: see its log lines above.\n')
 })
 
-test('a second signal kills a server that ignores the first', async () => {
+test('a second stop signal makes baton server --ensemble kill a server that did not exit after the first', async () => {
   const first = start()
   await first.untilSaid('The ensemble serves')
   first.signal('SIGINT')
@@ -139,7 +139,7 @@ test('a second signal kills a server that ignores the first', async () => {
   expect((await second.ended).rc).toBe(0)
 })
 
-test('the command refuses ports that another ensemble uses', async () => {
+test('baton server --ensemble refuses to start on ports that another ensemble uses', async () => {
   const first = start()
   await first.untilSaid('The ensemble serves')
   const { rc, stderr } = await run([
@@ -169,7 +169,7 @@ test('a second ensemble on the same directory is refused', async () => {
   await first.ended
 })
 
-test("the command refuses another ensemble's directory, and a directory that it cannot create", async () => {
+test("baton server --ensemble refuses another ensemble's directory, and a directory that it cannot create", async () => {
   const first = start()
   await first.untilSaid('The ensemble serves')
   first.signal('SIGTERM')

@@ -19,7 +19,7 @@ const manual = (args: string, more = {}): Promise<Ran> =>
   run(['haadmin', ...cluster.argv(false, more), ...args.split(' ')])
 
 describe('state queries', () => {
-  test('-getAllServiceState continues past a NameNode that is down', async () => {
+  test('-getAllServiceState still lists the other NameNodes if one is down', async () => {
     await cluster.nn1.stop()
     const found = await manual('-getAllServiceState')
     expect(found.rc).toBe(0)
@@ -41,7 +41,7 @@ describe('state queries', () => {
     },
   )
 
-  test('the other commands print JSON with --json', async () => {
+  test('-getServiceState and -checkHealth print JSON with --json', async () => {
     cluster.nn2.notReadyReason = 'safe mode'
     const state = await manual('-getServiceState nn2 --json')
     expect(JSON.parse(state.stdout)).toEqual({
@@ -134,15 +134,18 @@ describe('wrong arguments and wrong configuration', () => {
       { 'ha.failover-controller.cli-check.rpc-timeout.ms': '20s' },
       /cli-check\.rpc-timeout\.ms = "20s" \(-D\): expected a whole number/,
     ],
-  ])('%s fails with the configuration %j', async (args, more, expected) => {
-    const found = await manual(args, more)
-    expect(found.rc).toBe(255)
-    expect(found.stderr).toMatch(expected)
-    expect(found.stdout).toBe('')
-    expect(cluster.calls).toEqual([])
-  })
+  ])(
+    'haadmin %s fails with an explanation if the configuration has %j',
+    async (args, more, expected) => {
+      const found = await manual(args, more)
+      expect(found.rc).toBe(255)
+      expect(found.stderr).toMatch(expected)
+      expect(found.stdout).toBe('')
+      expect(cluster.calls).toEqual([])
+    },
+  )
 
-  test('options after -- are arguments', async () => {
+  test('haadmin treats a word after -- as an argument even if it starts with a dash', async () => {
     expect((await manual('-getServiceState nn1 --')).stdout).toBe('active\n')
     expect((await manual('-getServiceState -- -nn1')).stderr).toMatch(/namenode '-nn1'/)
   })

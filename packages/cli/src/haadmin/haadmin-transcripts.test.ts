@@ -37,7 +37,7 @@ afterAll(() => cluster.stop())
 
 describe('haadmin has the same output and exit code as hdfs haadmin', () => {
   test.each(runs.map(found => [found.args.join(' '), found] as const))(
-    '%s',
+    "baton haadmin %s prints the same output as Hadoop's haadmin",
     async (_, expected) => {
       cluster.nn1.state = 'active'
       cluster.nn2.state = 'standby'

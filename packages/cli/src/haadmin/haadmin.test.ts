@@ -70,13 +70,13 @@ describe('manual transitions', () => {
     expect(found.stderr).toMatch(/^Operation failed: .* said that it is active, expected standby/)
   })
 
-  test("the NameNode's error message is shown", async () => {
+  test("haadmin prints the NameNode's error message if the NameNode rejects a transition", async () => {
     cluster.nn1.failures.set('transitionToStandby', failure(SERVICE_FAILED, 'not now\n\tat x.Y'))
     const found = await manual('-transitionToStandby nn1')
     expect(found).toEqual({ rc: 255, stdout: '', stderr: 'Operation failed: not now\n\tat x.Y\n' })
   })
 
-  test("-transitionToObserver works, and reports a refusal in Hadoop's words", async () => {
+  test("-transitionToObserver makes a NameNode an observer, and prints Hadoop's message if it is refused", async () => {
     expect(await manual('-transitionToObserver nn2')).toEqual({ rc: 0, stdout: '', stderr: '' })
     cluster.nn2.failures.set('transitionToObserver', failure(SERVICE_FAILED))
     const found = await manual('-transitionToObserver nn2')
@@ -109,7 +109,7 @@ describe('manual transitions', () => {
 })
 
 describe('-failover without controllers', () => {
-  test('demotes the old NameNode and activates the new one without fencing', async () => {
+  test('-failover makes the old NameNode standby and the target active, without fencing', async () => {
     const fencer = { 'dfs.ha.fencing.methods': 'shell(/bin/false)' }
     const found = await manual('-failover nn1 nn2', fencer)
     expect(found).toEqual({ rc: 0, stdout: 'Failover from nn1 to nn2 successful\n', stderr: '' })
@@ -122,7 +122,7 @@ describe('-failover without controllers', () => {
     ])
   })
 
-  test('fences the old NameNode if it does not step down', async () => {
+  test('-failover fences the old active NameNode if it does not step down', async () => {
     await cluster.nn1.stop()
     const found = await manual('-failover nn1 nn2', FENCER)
     expect(found.rc).toBe(0)
@@ -134,25 +134,28 @@ describe('-failover without controllers', () => {
   test.each([
     ['nn1 transitionToStandby user', 'nn1 may be standby, and nn2 was not asked to become active'],
     ['nn2 transitionToActive user', 'nn1 is standby or fenced, and nn2 may be active'],
-  ])('stops at a signal during %s, and describes the state that it leaves', async (last, left) => {
-    let interrupt = (): void => {}
-    const onSignal: CliIo['onSignal'] = (_names, run) => {
-      interrupt = () => run('SIGTERM')
-      return () => {}
-    }
-    const { calls } = cluster
-    vi.spyOn(calls, 'push').mockImplementation(line => {
-      if (line === last) interrupt()
-      return calls.unshift(line)
-    })
-    const { rc, stderr } = await manual('-failover nn1 nn2', FENCER, { io: { onSignal } })
-    expect(rc).toBe(130)
-    expect(stderr).toContain(`\nInterrupted: ${left}. `)
-    expect(stderr).not.toMatch(/Failing back|Unable to get service state|Fencing/)
-    expect(calls[0]).toBe(last)
-  })
+  ])(
+    '-failover stops if a signal arrives during %s, and prints in which state it leaves the NameNodes',
+    async (last, left) => {
+      let interrupt = (): void => {}
+      const onSignal: CliIo['onSignal'] = (_names, run) => {
+        interrupt = () => run('SIGTERM')
+        return () => {}
+      }
+      const { calls } = cluster
+      vi.spyOn(calls, 'push').mockImplementation(line => {
+        if (line === last) interrupt()
+        return calls.unshift(line)
+      })
+      const { rc, stderr } = await manual('-failover nn1 nn2', FENCER, { io: { onSignal } })
+      expect(rc).toBe(130)
+      expect(stderr).toContain(`\nInterrupted: ${left}. `)
+      expect(stderr).not.toMatch(/Failing back|Unable to get service state|Fencing/)
+      expect(calls[0]).toBe(last)
+    },
+  )
 
-  test('aborts the fencing method at a signal, and runs no further step', async () => {
+  test('a signal during fencing aborts the fencing method, and -failover runs no further step', async () => {
     const directory = await mkdtemp(join(tmpdir(), 'baton-interrupted-'))
     const [began, next] = [join(directory, 'began'), join(directory, 'next')]
     let interrupt = (): void => {}
@@ -176,7 +179,7 @@ describe('-failover without controllers', () => {
     await rm(directory, { recursive: true })
   })
 
-  test('does not activate the target if fencing failed', async () => {
+  test('-failover does not activate the target if fencing the old active NameNode failed', async () => {
     await cluster.nn1.stop()
     const found = await manual('-failover nn1 nn2', {
       'dfs.ha.fencing.methods': 'shell(/bin/false)',
@@ -188,14 +191,14 @@ describe('-failover without controllers', () => {
     expect(cluster.nn2.state).toBe('standby')
   })
 
-  test('fences with --forcefence even if the old NameNode stepped down', async () => {
+  test('-failover --forcefence fences the old active NameNode even if it stepped down', async () => {
     const bad = { 'dfs.ha.fencing.methods': 'shell(/bin/false)' }
     expect((await manual('-failover --forcefence nn1 nn2', bad)).rc).toBe(255)
     expect(cluster.calls).not.toContain('nn2 transitionToActive user')
     expect((await manual('-failover --forcefence nn1 nn2', FENCER)).rc).toBe(0)
   })
 
-  test('fences the target and fails back if the target did not become active', async () => {
+  test('if the target does not become active, -failover fences it and reactivates the old NameNode', async () => {
     cluster.nn2.failures.set('transitionToActive', failure(SERVICE_FAILED))
     const found = await manual('-failover nn1 nn2', FENCER)
     expect(found.rc).toBe(255)
@@ -211,7 +214,7 @@ describe('-failover without controllers', () => {
     ])
   })
 
-  test('reports that the failback failed too', async () => {
+  test('-failover reports both failures if neither the target nor the old NameNode can be activated', async () => {
     cluster.nn1.failures.set('transitionToActive', failure(SERVICE_FAILED))
     cluster.nn2.failures.set('transitionToActive', failure(SERVICE_FAILED))
     const found = await manual('-failover nn1 nn2', FENCER)
@@ -220,7 +223,7 @@ describe('-failover without controllers', () => {
     )
   })
 
-  test('does not fail back to a NameNode that was fenced', async () => {
+  test('if the target does not become active, -failover does not reactivate an old NameNode that it has fenced', async () => {
     cluster.nn2.failures.set('transitionToActive', failure(SERVICE_FAILED))
     const found = await manual('-failover --forcefence nn1 nn2', FENCER)
     expect(found.rc).toBe(255)
@@ -253,15 +256,18 @@ describe('-failover without controllers', () => {
       () => cluster.nn2.failures.set('monitorHealth', failure('java.io.IOException')),
       /Failover failed: Got an IO exception\n$/,
     ],
-  ])('refuses a failover to %s before changing anything', async (_, ids, arrange, expected) => {
-    arrange()
-    const found = await manual(`-failover ${ids}`, FENCER)
-    expect(found.rc).toBe(255)
-    expect(found.stderr).toMatch(expected)
-    expect(cluster.calls.join()).not.toMatch(/transition/)
-  })
+  ])(
+    '-failover to %s is refused before any NameNode changes its state',
+    async (_, ids, arrange, expected) => {
+      arrange()
+      const found = await manual(`-failover ${ids}`, FENCER)
+      expect(found.rc).toBe(255)
+      expect(found.stderr).toMatch(expected)
+      expect(cluster.calls.join()).not.toMatch(/transition/)
+    },
+  )
 
-  test('refuses a failover to a NameNode that is down', async () => {
+  test('-failover is refused if the target NameNode is down', async () => {
     await cluster.nn2.stop()
     const found = await manual('-failover nn1 nn2', FENCER)
     expect(found.stderr).toMatch(
@@ -270,14 +276,14 @@ describe('-failover without controllers', () => {
     expect(cluster.calls).toEqual([])
   })
 
-  test('skips only the readiness check with --forceactive', async () => {
+  test('-failover --forceactive skips the check that the target is ready to become active, but no other check', async () => {
     cluster.nn2.notReadyReason = 'in safe mode'
     const found = await manual('-failover --forceactive nn1 nn2', FENCER)
     expect(found.rc).toBe(0)
     expect(found.stderr).toMatch(/not ready to become active, but forcing: in safe mode/)
   })
 
-  test('fails if the fencing method is missing or invalid', async () => {
+  test('-failover fails if the configured fencing method is missing or invalid', async () => {
     const none = await manual('-failover nn1 nn2')
     expect(none.stderr).toMatch(
       /^Illegal argument: failover requires a fencer: .*dfs\.ha\.fencing\.methods/,
@@ -290,19 +296,19 @@ describe('-failover without controllers', () => {
 })
 
 describe('-failover through the controllers', () => {
-  test("shows the controller's error message", async () => {
+  test("-failover prints the controller's error message if the graceful failover fails", async () => {
     cluster.nn2.failures.set('gracefulFailover', failure(SERVICE_FAILED, 'not healthy'))
     const found = await automatic('-failover nn1 nn2')
     expect(found).toEqual({ rc: 255, stdout: '', stderr: 'Operation failed: not healthy\n' })
   })
 
-  test('succeeds only if the target then reports that it is active', async () => {
+  test('-failover succeeds only if the target NameNode reports afterwards that it is active', async () => {
     const found = await automatic('-failover nn1 nn2')
     expect(found.rc).toBe(255)
     expect(found.stderr).toMatch(/said that it is standby, expected active/)
   })
 
-  test("names the NameNode, the port's key and baton zkfc if the controller is down", async () => {
+  test("if the target's controller is down, the error names the NameNode, the key of the controller's port and the command baton zkfc", async () => {
     await cluster.nn2.stopController()
     const found = await automatic('-failover nn1 nn2')
     expect(found.rc).toBe(255)

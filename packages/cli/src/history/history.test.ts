@@ -38,7 +38,7 @@ const attemptAt = ms => ({
 const baton = argv =>
   run(['-D', 'dfs.nameservices=ns', '-D', `baton.zkfc.state-dir=${directory}`, ...argv])
 
-test('history prints one row for each change, as text and as JSON', async () => {
+test('baton history prints one row for each change of the active NameNode, as text and as JSON', async () => {
   expect((await baton(['history'])).stdout).toBe(
     `N  TIME (UTC)           ACTIVE      NONE FOR            WHY
 1  2026-12-21 03:00:00  nn1 -> nn2  at least 1 min 0 s  the controller of nn1 released the lock, died or was cut off; nn1 was asked to step down, and did not: refused
@@ -50,7 +50,7 @@ test('history prints one row for each change, as text and as JSON', async () => 
   expect(later.stdout).toBe('the active NameNode has not changed since 2026-12-21 04:00:00 UTC\n')
 })
 
-test('explain shows the first and last of many attempts, and escapes control characters', async () => {
+test('baton explain shows only the first and last of many failover attempts, and escapes control characters', async () => {
   const { stdout } = await baton(['explain'])
   expect(stdout).toMatch(/^2026-12-21 03:00:00 UTC, 1 min 0 s in all\nnn2 took over from nn1: /)
   expect(stdout).toContain('nn1 was fenced by shell(off). Failed attempts: 3. ')
@@ -62,7 +62,7 @@ test('explain shows the first and last of many attempts, and escapes control cha
   )
 })
 
-test('history handles more events than a function call can take as arguments', async () => {
+test("baton history works with a number of events that exceeds JavaScript's limit on function arguments", async () => {
   const name = 'zkfc-ns-nn3.events'
   const count = 150_000
   const line = at =>
@@ -80,7 +80,7 @@ test.each([
   [['history', '--limit', '0'], 2, '--limit is "0": expected a whole number of at least 1'],
   [['explain', '--limit', '3'], 2, "unknown option '--limit'"],
   [['explain', '2'], 1, 'there is no change 2: `baton history` lists only 1'],
-])('%j exits with %i', async (argv, rc, text) => {
+])('the invalid command line %j prints an error and exits with %i', async (argv, rc, text) => {
   const ran = await baton(argv)
   expect(ran).toMatchObject({ rc, stdout: '' })
   expect(ran.stderr).toContain(text)

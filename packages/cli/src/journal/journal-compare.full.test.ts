@@ -82,7 +82,7 @@ describe.concurrent('baton journal compare', () => {
       /segment 5-7 has different edits than other copies\n {2}stop this JournalNode/,
     ],
     ['an end that was missed', ['1-4', '5-'], /segment 5-7 is not finalized\n {2}wait two minutes/],
-  ])('finds %s, and names the JournalNode', async (_, third, problem) => {
+  ])('compare detects %s, and names the affected JournalNode', async (_, third, problem) => {
     const { id, writers } = await journalWith([WHOLE, WHOLE, third])
     writers.forEach(writer => writer.close())
     const { rc, stdout } = await compare(uriOf(id))
@@ -95,21 +95,24 @@ describe.concurrent('baton journal compare', () => {
   test.each<readonly [what: string, parts: readonly (readonly Segment[])[], silent: number]>([
     ['a fork, one of three silent', [WHOLE, ['1-4', '5-6']], 1],
     ['other edits, two of five silent', [WHOLE, WHOLE, ['1-4', '5-7!']], 2],
-  ])('advises keeping all copies if no majority agrees: %s', async (_, parts, silent) => {
-    const { id, writers } = await journalWith(parts)
-    writers.forEach(writer => writer.close())
-    const all = [...parts.keys()].map(nameOf)
-    for (let port = 1; port <= silent; port += 1) all.push(`127.0.0.1:${port}`)
-    const { rc, stdout } = await compare(`qjournal://${all.join(';')}/${id}`)
-    expect(rc).toBe(1)
-    for (const at of parts.keys()) {
-      const line = new RegExp(`PROBLEM: ${nameOf(at)}: segment 5-.*\\n  keep all copies`)
-      expect(stdout).toMatch(line)
-    }
-    expect(stdout).not.toContain('stop this JournalNode')
-  })
+  ])(
+    'compare advises keeping every copy of a segment if no majority of the copies is identical: %s',
+    async (_, parts, silent) => {
+      const { id, writers } = await journalWith(parts)
+      writers.forEach(writer => writer.close())
+      const all = [...parts.keys()].map(nameOf)
+      for (let port = 1; port <= silent; port += 1) all.push(`127.0.0.1:${port}`)
+      const { rc, stdout } = await compare(`qjournal://${all.join(';')}/${id}`)
+      expect(rc).toBe(1)
+      for (const at of parts.keys()) {
+        const line = new RegExp(`PROBLEM: ${nameOf(at)}: segment 5-.*\\n  keep all copies`)
+        expect(stdout).toMatch(line)
+      }
+      expect(stdout).not.toContain('stop this JournalNode')
+    },
+  )
 
-  test('does not report a segment as damaged if it could not be downloaded', async () => {
+  test('compare does not report a segment as damaged if it only failed to download the segment', async () => {
     const { id, writers } = await journalWith([WHOLE, WHOLE, WHOLE])
     writers.forEach(writer => writer.close())
     const current = join(directory, 'jn2', id, 'current')
@@ -123,7 +126,7 @@ describe.concurrent('baton journal compare', () => {
     expect(stdout).not.toContain('stop this JournalNode')
   })
 
-  test('ignores segments that a minority has not purged, but reports one that a single JournalNode lacks', async () => {
+  test('compare reports a segment that one JournalNode has purged as missing, but not a segment that a majority has purged', async () => {
     const { id, writers } = await journalWith([WHOLE, WHOLE, WHOLE])
     await purge(writers[0], id, 0)
     const one = await compare(uriOf(id))
@@ -136,7 +139,7 @@ describe.concurrent('baton journal compare', () => {
     expect(two.stdout).toMatch(/\n1-4 .* only one copy\n5-7 .* the same\n$/)
   })
 
-  test('compares an open segment only up to the committed txid', async () => {
+  test('compare checks an in-progress segment only up to the committed txid', async () => {
     const { id, writers } = await journalWith([
       ['1-4', '5-'],
       ['1-4', '5-'],
@@ -155,7 +158,7 @@ describe.concurrent('baton journal compare', () => {
     expect(after.stdout).not.toContain('stop this JournalNode')
   })
 
-  test('reports a JournalNode whose open segment lacks committed edits', async () => {
+  test('compare reports a JournalNode whose in-progress segment lacks committed edits', async () => {
     const { id, writers } = await journalWith([['5-'], ['5-'], []])
     await writers[2]?.startLogSegment(5, -67)
     await writers[2]?.journal(5, 1, startOp(5))
@@ -175,7 +178,7 @@ describe.concurrent('baton journal compare', () => {
     expect(after.rc, after.stdout).toBe(0)
   })
 
-  test('ignores a segment that is finalized during the comparison', async () => {
+  test('compare reports no problem for a segment that is finalized while it runs', async () => {
     const { id, writers } = await journalWith([WHOLE, WHOLE, ['1-4', '5-']])
     let ending: Promise<void> | undefined
     const progress = (text: string): void => {
@@ -188,7 +191,7 @@ describe.concurrent('baton journal compare', () => {
     expect(rc, stdout).toBe(0)
   })
 
-  test('reports a problem if one or all JournalNodes are down or blank', async () => {
+  test('compare reports a problem if one or all JournalNodes are down or unformatted', async () => {
     const { id, writers } = await journalWith([WHOLE, WHOLE])
     writers.forEach(writer => writer.close())
     const one = await compare(`qjournal://${nameOf(0)};${nameOf(1)};127.0.0.1:1/${id}`)
@@ -207,7 +210,7 @@ describe.concurrent('baton journal compare', () => {
     )
   })
 
-  test('advises that a blank JournalNode is restored from those that have edits', async () => {
+  test('compare explains that an unformatted JournalNode is restored from the JournalNodes that have edits', async () => {
     const { id, writers } = await journalWith([WHOLE, WHOLE])
     writers.forEach(writer => writer.close())
     const { rc, stdout } = await compare(uriOf(id))

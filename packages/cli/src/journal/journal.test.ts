@@ -54,7 +54,7 @@ function baton(...argv: string[]): Promise<Ran> {
 }
 
 describe('baton journal', () => {
-  test('ls shows what each JournalNode holds', async () => {
+  test('ls shows the epochs and segments of each JournalNode', async () => {
     const { rc, stdout } = await baton('ls', '--segments')
     expect(rc).toBe(0)
     const lines = stdout.split('\n')
@@ -63,7 +63,7 @@ describe('baton journal', () => {
     expect(stdout).toMatch(/\n8 +to 9, in progress +to 9, in progress +to 9, in progress\n/)
   })
 
-  test('ls --json prints the same information as JSON', async () => {
+  test('ls --json prints the state of each JournalNode as JSON', async () => {
     const { stdout } = await baton('ls', '--json')
     const { journal, journalNodes } = JSON.parse(stdout) as {
       journal: string
@@ -73,7 +73,7 @@ describe('baton journal', () => {
     expect(journalNodes.map(({ segments }) => segments.length)).toEqual([3, 3, 3])
   })
 
-  test('ls names the newest of several segments in progress', async () => {
+  test('ls shows the newest in-progress segment if a JournalNode has several', async () => {
     const current = join(directory, 'jn0', 'left', 'current')
     cpSync(join(directory, 'jn0', 'ns1', 'current'), current, { recursive: true })
     const old = readdirSync(current).find(file => /^edits_0+5-/.test(file)) ?? ''
@@ -166,13 +166,13 @@ describe('baton journal', () => {
     writer.close()
   })
 
-  test('tail --follow waits for its reader, and ends when the reader has exited', async () => {
+  test('tail --follow waits while its output is unread, and ends when the program that reads the output exits', async () => {
     const argv = ['-D', `dfs.namenode.shared.edits.dir=${shared}`, 'journal', 'tail', '--follow']
     const { rc, stdout } = await run(argv, { io: { waitForReader: async () => false } })
     expect([rc, stdout]).toEqual([0, expect.stringMatching(/^1\t/)])
   })
 
-  test("recover predicts the next writer's recovery, and is refused without --dry-run", async () => {
+  test('recover --dry-run predicts how the next writer would recover the last segment, and recover without that flag is refused', async () => {
     const { rc, stdout } = await baton('recover', '--dry-run')
     expect(rc).toBe(0)
     expect(stdout).toMatch(/epoch 2 or a later one\.\nIt would finalize segment 8-9, as 127/)
@@ -229,7 +229,7 @@ describe('damage', () => {
     expect(compared.stdout).toContain(': segment 5-7 is intact only up to txid 5')
   })
 
-  test('verify finds a writer epoch that was never promised', async () => {
+  test('verify reports a JournalNode whose last writer epoch is higher than its promised epoch', async () => {
     const copy = join(directory, 'copy')
     cpSync(join(directory, 'jn0', 'ns1'), copy, { recursive: true })
     writeFileSync(join(copy, 'current', 'last-writer-epoch'), '9\n')
@@ -270,7 +270,7 @@ describe('damage', () => {
     expect(prom).not.toMatch(/current_lag_txns\{.*"ns1"/)
   })
 
-  test('one JournalNode down is reported as a problem, and two down leave too few', async () => {
+  test('ls reports a problem if one of three JournalNodes is down, and recover --dry-run fails if two are down', async () => {
     await nodes[2]?.stop()
     const one = await baton('ls')
     expect(one.rc).toBe(1)

@@ -68,7 +68,7 @@ const ended = (): void => {}
 test.each([
   ['no such nameservice', ['-ns', 'other'], /dfs\.nameservices = "mycluster".*does not name other/],
   ['wrong arguments', ['--wach'], /unknown option '--wach' \(Did you mean --watch\?\)/],
-])('%s exits with 3 and explains the error', async (_, args, text) => {
+])('baton status exits with 3 and explains the error in this case: %s', async (_, args, text) => {
   const { rc, stderr } = await run([...configuration, 'status', ...args])
   expect(rc).toBe(3)
   expect(stderr).toMatch(text)

@@ -30,7 +30,7 @@ const objects = (lines: string) =>
     .map(line => JSON.parse(line) as Record<string, unknown>)
 
 describe('txnlog', () => {
-  test('shows the txns that affected a znode', async () => {
+  test('txnlog show --path prints only the txns that affected that znode', async () => {
     const log = `${directory}/log.1`
     expect(await baton(`txnlog show ${log} --path /app/m1 --data`)).toBe(
       '2026-11-23T00:23:09.769Z 0x13 session 0x100001f97260000 multi { create /app/m1 dataBytes=1 ' +
@@ -43,7 +43,7 @@ describe('txnlog', () => {
     expect(all[11]).toMatchObject({ acl: 'digest:bob:x:cdrwa' })
   })
 
-  test('cuts a log, finds the differences between two logs, and continues after damage', async () => {
+  test('txnlog cut copies a log up to a zxid, and txnlog compare finds the differences between two logs even if one is damaged', async () => {
     const cut = `${directory}/cut`
     await baton(`txnlog cut ${directory}/log.1 0x12 ${cut}`)
     const again = await run(['txnlog', 'cut', `${directory}/log.1`, '0x12', cut])
@@ -67,7 +67,7 @@ describe('txnlog', () => {
 })
 
 describe('snapshot', () => {
-  test('shows and counts the znodes of a snapshot, with or without the later txn logs', async () => {
+  test('snapshot show and summary list and count the znodes of a snapshot, with or without the later txn logs applied', async () => {
     expect(await baton(`snapshot show ${directory} --path /app/eph --data`)).toBe(
       '/app/eph dataBytes=1 data=e kind=ephemeral session=0x100001f97260000 mzxid=0xb ' +
         'mtime=2026-11-23T00:23:09.718Z\n',
@@ -80,7 +80,7 @@ describe('snapshot', () => {
     )
   })
 
-  test('compares two sources at the last txn that both have', async () => {
+  test('snapshot compare compares the znodes of two sources at the last txn that both contain', async () => {
     const same = await baton(`snapshot compare ${FIXTURES}snapshot.18.gz ${directory}`)
     expect(same).toMatch(/^0 differences/)
     const other = await baton(
@@ -100,10 +100,13 @@ test.each([
   ['snapshot show /none --at 2027-02-30', 2, /Expected a zxid/],
   [`snapshot summary ${FIXTURES}snapshot.21 --path /none`, 1, /does not exist/],
   [`snapshot compare ${FIXTURES}snapshot.21 ${FIXTURES}snapshot.21 --path /none`, 1, /in neither/],
-])('%s exits with %i and gives advice', async (line, code, message) => {
-  const { rc, stdout, stderr } = await run(line.split(' '))
-  expect([rc, stdout + stderr]).toEqual([code, expect.stringMatching(message)])
-})
+])(
+  'the invalid command `baton %s` exits with %i and explains the mistake',
+  async (line, code, message) => {
+    const { rc, stdout, stderr } = await run(line.split(' '))
+    expect([rc, stdout + stderr]).toEqual([code, expect.stringMatching(message)])
+  },
+)
 
 test('a data directory whose txn logs are elsewhere is refused instead of showing stale data', async () => {
   const dataDir = join(directory, 'apart')
@@ -114,7 +117,7 @@ test('a data directory whose txn logs are elsewhere is refused instead of showin
   expect(await baton(`server check ${dataDir}/version-2/snapshot.0`)).toContain('zxid 0x0')
 })
 
-test('damage and gaps are also reported for txn logs that a start would not read', async () => {
+test('damage and gaps are also reported in old txn logs that a starting server would not read', async () => {
   const old = join(directory, 'old')
   await mkdir(old)
   for (const name of ['snapshot.0', 'snapshot.18.gz'])
@@ -143,7 +146,7 @@ test('damage and gaps are also reported for txn logs that a start would not read
 })
 
 test.each(['txnlog show', 'snapshot show', 'snapshot summary'])(
-  '%s waits for its reader after each line, and stops when the reader has exited',
+  '%s waits after each line while its output is unread, and stops when the program that reads the output exits',
   async command => {
     let waits = 0
     const io = { waitForReader: async () => ++waits < 2 }
@@ -152,7 +155,7 @@ test.each(['txnlog show', 'snapshot show', 'snapshot summary'])(
   },
 )
 
-test('a slow backup reports its progress with io.progress, not on standard error', async () => {
+test('a slow backup sends progress messages only to the terminal-only progress channel, not directly to standard error', async () => {
   const real = createNodeRuntime()
   // This clock fires an interval timer immediately.
   const every = (_: number, tick: () => void) => {

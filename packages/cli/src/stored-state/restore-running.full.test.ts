@@ -46,7 +46,7 @@ async function writeQueueBackup(queue: string, counter: number): Promise<string>
 
 const zkcli = (...line: string[]) => run(['zkcli', '-server', server.address, ...line])
 
-test('a restore asks before work that is out of proportion to the backup', async () => {
+test('a restore asks for confirmation if advancing a sequence counter would take far more writes than the backup has znodes', async () => {
   const restore = ['server', 'restore', server.address, await writeQueueBackup('/old', 50_000_000)]
   const refused = await run(restore)
   expect(refused.rc).toBe(1)
@@ -61,9 +61,14 @@ test('a restore asks before work that is out of proportion to the backup', async
 test.each([
   ['a yes', '/yes', [], ['y']],
   ['--counters advance', '/flag', ['--counters', 'advance'], []],
-])('a restore advances a large sequence counter after %s', async (_, queue, flags, stdin) => {
-  const file = await writeQueueBackup(queue, 4_100)
-  const { rc, stderr } = await run(['server', 'restore', server.address, file, ...flags], { stdin })
-  expect([rc, stderr.includes('(Y or N)')]).toEqual([0, stdin.length > 0])
-  expect((await zkcli('create', '-s', `${queue}/item-`)).stdout).toContain('item-0000004100')
-})
+])(
+  "a restore advances a parent's sequence counter by a large amount if the user allows it with %s",
+  async (_, queue, flags, stdin) => {
+    const file = await writeQueueBackup(queue, 4_100)
+    const { rc, stderr } = await run(['server', 'restore', server.address, file, ...flags], {
+      stdin,
+    })
+    expect([rc, stderr.includes('(Y or N)')]).toEqual([0, stdin.length > 0])
+    expect((await zkcli('create', '-s', `${queue}/item-`)).stdout).toContain('item-0000004100')
+  },
+)

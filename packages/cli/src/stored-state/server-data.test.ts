@@ -87,7 +87,7 @@ describe.sequential('backup and restore of an ensemble', () => {
     ])
   })
 
-  test('an ensemble that lost a majority of its disks recovers from the last copy', async () => {
+  test('an ensemble that lost two of its three disks recovers from a backup of the surviving server', async () => {
     await baton('zkcli', '-server', `127.0.0.1:${ports[0]}`, 'create', '/last', 'copy')
     await stop(...SIDS)
     await newDisk(2)
@@ -110,7 +110,7 @@ describe.sequential('backup and restore of an ensemble', () => {
     expect(await readdir(dataDir(1))).toContainEqual(expect.stringMatching(/^kept\./))
   })
 
-  test('deleted znodes are restored into a running ensemble, and sequential names continue', async () => {
+  test('deleted znodes are restored into a running ensemble, and new sequential znodes continue the old numbering', async () => {
     await Promise.all([start(1), start(2)])
     const zkcli = (...line: string[]): Promise<string> =>
       baton('zkcli', '-server', clients(), ...line)
@@ -169,7 +169,7 @@ test.each([
   [['server', 'backup', '/none', '/b'], /\/none: there is no such file/],
   [['server', 'backup', '/none', '/b', '--at', 'noon'], /Expected a zxid such as 0x/],
   [['server', 'check', '/usr'], /\/usr: this directory has no ZooKeeper snapshot/],
-])('%j is refused with a readable error', async (argv, message) => {
+])('the invalid command line %j is refused with a readable error', async (argv, message) => {
   const { rc, stderr } = await run(argv)
   expect(rc).toBeGreaterThan(0)
   expect(stderr).toMatch(message)

@@ -29,11 +29,14 @@ test.each([
   expect(found.values.get('v')).toBe(value)
 })
 
-test.each([[['-sx']], [['-x']], [['-s=1']], [['-v']], [['--jso']]])('%j is refused', argv => {
-  expect(() => parseCommand(argv, TABLE)).toThrow(ArgumentError)
-})
+test.each([[['-sx']], [['-x']], [['-s=1']], [['-v']], [['--jso']]])(
+  'the zkcli parser throws ArgumentError for the invalid option %j',
+  argv => {
+    expect(() => parseCommand(argv, TABLE)).toThrow(ArgumentError)
+  },
+)
 
-test('plain arguments survive being joined into a line and split again', () => {
+test('arguments without spaces or quotes are unchanged after being joined into a line and split again', () => {
   const arg = fc.stringMatching(/^[A-Za-z0-9/_.:-]{1,8}$/)
   fc.assert(
     fc.property(fc.array(arg, { maxLength: 6 }), argv => {

@@ -27,11 +27,11 @@ test.each<readonly [string, readonly string[]]>([
   ['ls /zookeeper/n', expect.arrayContaining(['/zookeeper/n0', 'and 200 more'])],
   ['ls /nope/', []],
   ['set /hbase va', []],
-])('%j completes to %j', async (line, expected) => {
+])('pressing Tab after %j in zkcli offers %j', async (line, expected) => {
   const [found] = await complete(line, zk)
   expect(found).toEqual(expected)
 })
 
-test('no znodes are offered without a server', async () => {
+test('tab completion offers no znode paths while zkcli is not connected to a server', async () => {
   expect(await complete('ls /', undefined)).toEqual([[], ''])
 })

@@ -54,6 +54,6 @@ test.each<readonly [string, Buffer, unknown]>([
   ['/app/config', Buffer.from('plain words'), undefined],
   ['/x/ActiveBreadCrumb', Buffer.from('plain words'), undefined],
   ['/app/binary', Buffer.from([0xff, 1, 2]), undefined],
-])('decodes %s', (path, bytes, expected) => {
+])('the data of the znode %s is decoded into readable fields', (path, bytes, expected) => {
   expect(decodeZnode(path, bytes)).toEqual(expected)
 })

@@ -60,14 +60,17 @@ test.each([
     (link: Connection) => link.close(),
     /^closed the connection without answering/,
   ],
-])('the diagnosis recognizes %s', async (_, behave, text) => {
-  const { host, port } = await something(behave)
-  const [line = ''] = await explainServers(runtime, [{ host, port }])
-  expect(line.slice(0, line.indexOf('  '))).toBe(`${host}:${port}`)
-  expect(line.slice(line.indexOf('  ') + 2)).toMatch(text)
-})
+])(
+  'zkcli explains why it got no session when the server is of this kind: %s',
+  async (_, behave, text) => {
+    const { host, port } = await something(behave)
+    const [line = ''] = await explainServers(runtime, [{ host, port }])
+    expect(line.slice(0, line.indexOf('  '))).toBe(`${host}:${port}`)
+    expect(line.slice(line.indexOf('  ') + 2)).toMatch(text)
+  },
+)
 
-test('a read-only server that refuses a read-only client gets a hint about local sessions', async () => {
+test('if a read-only server refuses a read-only client, zkcli suggests localSessionsEnabled=true', async () => {
   const { host, port } = await something(says('Zookeeper version: x\nMode: read-only\n'))
   const [line] = await explainServers(runtime, [{ host, port }], true)
   expect(line).toContain('localSessionsEnabled=true')

@@ -7,7 +7,7 @@ import { expect, test } from 'vitest'
 import { freePorts } from '../demo/free-ports.ts'
 import { ZkSession } from './session.ts'
 
-test('a lost and restored connection is reported, and commands wait for it unless interrupted', async () => {
+test('zkcli reports when its connection is lost and restored, and a command waits for the reconnection unless it is interrupted', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'baton-session-'))
   const [port] = await freePorts(1)
   const config = parseZooCfg(`dataDir=${directory}\nclientPort=${port}\n`, 'zoo.cfg')

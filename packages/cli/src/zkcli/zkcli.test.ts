@@ -105,7 +105,7 @@ describe('one command', () => {
     [['ls', '/nope'], 'Node does not exist: /nope'],
     [['ls', '-R', '/nope'], 'Node does not exist: /nope'],
     [['deleteall', '/nope'], 'Node does not exist: /nope'],
-  ])('%j fails with exit code 1', async (argv, text) => {
+  ])('zkcli %j prints the error text of zkCli.sh and exits with 1', async (argv, text) => {
     expect(await zkcli(argv)).toEqual(failed(text))
   })
 
@@ -133,11 +133,14 @@ describe('wrong arguments, help, no server', () => {
     [['ls', '-q', '/'], /^Unrecognized option: -q\nusage: ls/],
     [['delete', '/a', '-v'], /^Missing value for option -v/],
     [['delete', '-v', 'x', '/a'], /^-v x: expected a whole number/],
-  ])('%j exits with 2', async (argv, text) => {
-    const found = await zkcli(argv)
-    expect(found.stderr).toMatch(text)
-    expect(found).toMatchObject({ rc: 2, stdout: '' })
-  })
+  ])(
+    'zkcli with the invalid arguments %j prints a usage error and exits with 2',
+    async (argv, text) => {
+      const found = await zkcli(argv)
+      expect(found.stderr).toMatch(text)
+      expect(found).toMatchObject({ rc: 2, stdout: '' })
+    },
+  )
 
   test('an invalid connect string or timeout exits with 2', async () => {
     expect((await run(['zkcli', '-server', 'h:x', 'ls', '/'])).rc).toBe(2)
@@ -158,7 +161,7 @@ describe('wrong arguments, help, no server', () => {
     rmSync(directory, { recursive: true })
   })
 
-  test('help needs no server', async () => {
+  test('zkcli help works without a connection to a server', async () => {
     const found = await run(['zkcli', '-server', '127.0.0.1:1', 'help'])
     expect(found.rc).toBe(0)
     for (const name of ['ls', 'get', 'stat', 'create', 'set', 'delete', 'deleteall', 'sync']) {
@@ -166,7 +169,7 @@ describe('wrong arguments, help, no server', () => {
     }
   })
 
-  test('a chroot is the root of every path', async () => {
+  test('with a chroot in the connect string, zkcli resolves every path below that chroot', async () => {
     await zkcli(['create', '/top'])
     const argv = ['zkcli', '-server', `${server.address}/top`]
     expect(await run([...argv, 'create', '/x', 'y'])).toEqual(ok('Created /x\n'))
@@ -175,7 +178,7 @@ describe('wrong arguments, help, no server', () => {
 })
 
 describe('the shell', () => {
-  test("runs each line, continues after a failure, and exits with the failure's code", async () => {
+  test("the shell runs the remaining lines after a command fails, and exits with that command's exit code", async () => {
     const lines = [
       'create /sh "two words"',
       '',
@@ -193,7 +196,7 @@ describe('the shell', () => {
     })
   })
 
-  test('prints watch events in the format of the command that set the watch', async () => {
+  test('the shell prints a watch event as JSON or text, depending on the command that set the watch', async () => {
     const lines = [
       'create /w',
       'get -w /w',
@@ -209,7 +212,7 @@ describe('the shell', () => {
     expect(stdout).toMatch(/^\{"event":"NodeCreated","path":"\/w\/a","zxid":\d+\}$/m)
   })
 
-  test('supports help, and exits at the end of the input', async () => {
+  test('the shell answers the help command, and exits at the end of its input', async () => {
     const found = await zkcli([], ['help', "set /sh 'x y'", 'get /sh'])
     expect(found.rc).toBe(0)
     expect(found.stdout).toMatch(/deleteall path/)
@@ -217,7 +220,7 @@ describe('the shell', () => {
   })
 })
 
-test('a script waits for the reader of each answer, and goes on if the reader has exited', async () => {
+test('a script waits for its output to be read after each command, and keeps running if the program that reads it has exited', async () => {
   const steps: string[] = []
   const io = {
     stdout: (text: string) => void steps.push(text),
@@ -227,7 +230,7 @@ test('a script waits for the reader of each answer, and goes on if the reader ha
   expect(steps).toEqual(['Created /p1\n', 'wait', 'Created /p2\n', 'wait'])
 })
 
-test('watch events for a stalled reader are dropped at a limit, and counted', async () => {
+test('the shell drops watch events once too much output is unread, and later prints how many it dropped', async () => {
   let [printedBytes, notes] = [0, '']
   let catchUp = (): void => {}
   const io = {

@@ -32,8 +32,11 @@ test.each<[what: string, told: readonly PeerJournal[], missing: readonly string[
     [],
   ],
   ['nothing at all, as after a format', all(-12345), []],
-])('with %s, the edits missing on all JournalNodes are %s', (_, told, missing) => {
-  const { problems } = compareSegmentLists({ answered: told, size: 3 })
-  const onNone = problems.filter(({ journalNode }) => journalNode === 'all that answered')
-  expect(onNone.map(({ segment }) => segment)).toEqual(missing)
-})
+])(
+  'if the segment lists show %s, the txid ranges reported as missing on all JournalNodes are %s',
+  (_, told, missing) => {
+    const { problems } = compareSegmentLists({ answered: told, size: 3 })
+    const onNone = problems.filter(({ journalNode }) => journalNode === 'all that answered')
+    expect(onNone.map(({ segment }) => segment)).toEqual(missing)
+  },
+)

@@ -63,7 +63,7 @@ test.each([
     [],
     'coordination servers',
   ],
-])('%s blocks the switchover', (_, found, pauses, name) => {
+])('the checks before a switchover fail if they find %s', (_, found, pauses, name) => {
   const plan = preflight(found, undefined, pauses)
   expect(plan.checks.filter(({ isOk }) => isOk === false).map(one => one.name)).toEqual([name])
   expect(plan.isReady).toBe(false)
@@ -78,19 +78,19 @@ test('a failing fencing method does not block the switchover if another one work
   expect(plan.checks).toContainEqual({ name: 'fencing of nn1', value: 'would work', isOk: true })
 })
 
-test('a fencing method that fences nothing is labelled as in baton status', () => {
+test('the switchover checks describe a fencing method that does nothing in the same words as baton status', () => {
   const findings = [{ ...error('fencing of nn1'), rule: 'fences-nothing', severity: 'warning' }]
   const plan = preflight(status([nn1, nn2], { findings }), undefined, [])
   const value = 'FENCES NOTHING'
   expect(plan.checks).toContainEqual({ name: 'fencing of nn1', value, isOk: null })
 })
 
-test('a breadcrumb that names another NameNode does not block the switchover, which fixes it', () => {
+test('a breadcrumb znode that names the wrong NameNode does not block a switchover, because the switchover corrects it', () => {
   const findings = [{ ...error('nn1'), rule: 'breadcrumb-of-other' }]
   expect(preflight(status([nn1, nn2], { findings }), undefined, []).isReady).toBe(true)
 })
 
-test('a controller that denies the user blocks the switchover', () => {
+test("a switchover is blocked if the target's controller denies access to the user", () => {
   const plan = refused(preflight(status([nn1, nn2]), undefined, []), 'Disallowed')
   expect(plan.isReady).toBe(false)
   expect(plan.findings).toMatchObject([{ about: 'controller of nn2', why: 'Disallowed' }])
@@ -111,7 +111,7 @@ test.each([
   },
 )
 
-test('unknown results do not block the switchover, and the standby that is least behind is chosen', () => {
+test('checks with an unknown result do not block a switchover, and the standby with the least lag is chosen as its target', () => {
   const shy = { isHealthy: null, isInSafeMode: null }
   const nn3 = node('nn3', 'standby', { ...shy, behindTxns: 1 })
   const plan = preflight(
