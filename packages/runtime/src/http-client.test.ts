@@ -7,7 +7,7 @@ const runtime = createNodeRuntime()
 const LIMITS = { withinMs: 20_000, bytesMax: 1_000_000 }
 const PIECES = ['a', 'b\r\n'.repeat(20_000), 'c'.repeat(70_000)]
 
-/** How each path is answered. */
+/** The test server's response for each request path. */
 const ANSWERS = {
   '/pieces': (_, response) => {
     for (const piece of PIECES) response.write(piece)

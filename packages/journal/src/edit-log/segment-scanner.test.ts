@@ -55,7 +55,8 @@ test('the segment scanner finds the last valid op wherever the data is split, tr
       const wholeOps = Math.floor((Math.min(bytes.length, whole.length) - HEADER_BYTES) / opBytes)
       const untouched = isFlipped ? Math.floor((at - HEADER_BYTES) / opBytes) : wholeOps
       const wanted = Math.min(count, wholeOps, untouched)
-      // A changed layout version can still be a valid one.
+      // Corrupting the layout version in the header may produce another valid version, which the
+      // scanner cannot detect.
       const isHeaderBroken = isFlipped && at >= 4 && at < HEADER_BYTES
       const isBodyWhole = !isFlipped || at < 4
       const last = isBodyWhole ? Math.min(count, wholeOps) : Math.max(0, wanted)

@@ -15,7 +15,7 @@ import { NAMESPACE, op, segmentOps, startOp } from '../../test/journal-world.ts'
 
 /* Checks what a JournalNode reports at each step of its restoration after a disk loss. */
 const JOURNAL = 'ns1'
-/** Large enough to arrive in several pieces. */
+/** This size makes a segment large enough that its download arrives in several pieces. */
 const LARGE_BYTES = 600_000
 /** The size of segment 4-5: the header, the start op and the large op. */
 const SEGMENT_BYTES = 8 + 17 + 17 + LARGE_BYTES

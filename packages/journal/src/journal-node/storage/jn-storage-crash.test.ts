@@ -250,7 +250,10 @@ async function examine({ world, models }: Lived, what: string, isTwice: boolean)
   expect(again.stored, `${what}: again`).toEqual(stored)
 }
 
-/** Returns the first disk step to fail. Only the first sequence covers the shared format steps. */
+/**
+ * Returns the first disk step at which to inject a fault. All sequences start with the same format
+ * steps, so only the first sequence injects faults into those.
+ */
 async function firstOf(life: readonly StorageOperation[]): Promise<number> {
   const begin = life.findIndex(({ kind }) => kind === 'createSegment')
   if (life === FIRST_LIFE || life[0]?.kind !== 'format') return 0
@@ -307,8 +310,8 @@ for (const [name, life] of Object.entries(LIVES)) {
         failures += 1
         expect(lived.failure, what).toContain(code)
       }
-      // Without a crash, reopening reads the page cache, and must make it durable after a failed
-      // sync.
+      // The host did not crash, so reopening reads data from the page cache. After a failed sync
+      // that data may not be on disk, so reopening must make it durable.
       if (at % 2 === 0) lived.world.crash()
       await examine(lived, what, at % 2 === 0 || lived.isInDoubt)
     }

@@ -38,7 +38,7 @@ test('the throttle sends a whole file at the configured rate', async () => {
     at += piece.length
   }
   expect(Buffer.concat(pieces).equals(content)).toBe(true)
-  // The first of 40 pieces goes at once.
+  // The file is sent in 40 pieces, and the first piece is sent without a wait.
   expect(clock.now() - sinceMs).toBeCloseTo(9_750)
 })
 
