@@ -53,7 +53,7 @@ test('a listener binds the IPv4 address of a name that also has an IPv6 address,
 })
 
 test.each(['EADDRNOTAVAIL', 'EAFNOSUPPORT'])(
-  'binds localhost only on IPv4 if the machine has no IPv6 (%s)',
+  'a listener binds localhost only on IPv4 if the machine has no IPv6 (%s)',
   async code => {
     const { listen } = Server.prototype
     const spy = vi.spyOn(Server.prototype, 'listen').mockImplementation(function (

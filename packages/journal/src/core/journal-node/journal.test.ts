@@ -198,7 +198,7 @@ describe('an old writer is refused', () => {
   })
 
   test.each([{ namespceID: 8 }, { clusterID: 'c2' }])(
-    'does not abort a download for a writer with %o',
+    'a JournalNode does not abort a download for a writer with %o',
     changed => {
       const { world } = writing()
       const second = new Writer(2)

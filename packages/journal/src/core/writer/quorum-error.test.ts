@@ -10,7 +10,7 @@ const CASES: readonly (readonly [string, number | undefined])[] = [
 ]
 
 test.each(CASES)(
-  'extracts the newer epoch, if there is one, from the error: %s',
+  'the writer finds the newer epoch, if any, in this error of a JournalNode: %s',
   (message, epoch) => {
     expect(parseNewerEpoch({ reason: 'remote', message })).toBe(epoch)
   },
