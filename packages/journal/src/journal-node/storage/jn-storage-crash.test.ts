@@ -310,8 +310,8 @@ for (const [name, life] of Object.entries(LIVES)) {
         failures += 1
         expect(lived.failure, what).toContain(code)
       }
-      // The host did not crash, so reopening reads data from the page cache. After a failed sync
-      // that data may not be on disk, so reopening must make it durable.
+      // Crash the host in only half of the runs. In the others, reopening reads from the page
+      // cache, and must make that data durable after a failed sync.
       if (at % 2 === 0) lived.world.crash()
       await examine(lived, what, at % 2 === 0 || lived.isInDoubt)
     }
