@@ -44,6 +44,7 @@ async function runOne(
   // Kerberos library, which reads KRB5_CONFIG instead, so copy the path there.
   if (krb5File !== undefined) process.env['KRB5_CONFIG'] = krb5File
   const logger = await createLogger({ level: given.level, fields: { component: 'server' } })
+  if (config.skipAcl) logger.warn({}, 'skipACL=yes is set, so the server checks no ACLs')
   const runtime = await io.runtime(logger)
   const describeState = await logStateOnQuit(io, 'server')
   let server: RestorableServer

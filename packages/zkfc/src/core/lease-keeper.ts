@@ -152,7 +152,7 @@ const RENEWAL_INTERVAL_MS = 30_000
 const RESTORED_GRACE_MS = 500
 
 const NO_EVIDENCE =
-  'another NameNode may be taking over: neither the JournalNodes nor the coordination service can rule that out'
+  'the lease ran out, because neither the JournalNodes nor the coordination service renewed it'
 
 function initialState(): LeaseState {
   return {

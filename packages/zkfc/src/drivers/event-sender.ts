@@ -3,7 +3,7 @@ import { CoreRunner, messageOf } from '@baton/runtime'
 import type { Logger, Runtime } from '@baton/runtime'
 import type { CoreEvent } from '../core/inputs-and-effects.ts'
 import { describeEvent, notifyAll } from '../events.ts'
-import type { ControllerEvent, EventKind, EventListener } from '../events.ts'
+import type { ControllerEvent, EventDetails, EventKind, EventListener } from '../events.ts'
 import { RoleNews } from '../core/history/role-news.ts'
 import type { NewsLine } from '../core/history/role-news.ts'
 
@@ -20,6 +20,14 @@ const LEVELS: Readonly<Partial<Record<EventKind, Level>>> = {
   paused: 'warn',
   retryScheduled: 'warn',
   eventsDropped: 'warn',
+}
+
+const LEASE_LEVELS: Readonly<Record<EventDetails['leaseChanged']['what'], Level>> = {
+  kept: 'info',
+  problem: 'warn',
+  frozen: 'error',
+  thawed: 'info',
+  ended: 'error',
 }
 
 /** Adds the time and the NameNode's id to each event, logs it, and passes it to the listeners. */
@@ -75,5 +83,6 @@ function logLevelOf(event: ControllerEvent): Level {
   if (event.kind === 'fencingRehearsed' && event.outcome === 'failed') return 'warn'
   if (event.kind === 'activationEnded' && event.outcome !== 'active') return 'error'
   if (event.kind === 'healthChanged' && event.to !== 'healthy') return 'warn'
+  if (event.kind === 'leaseChanged') return LEASE_LEVELS[event.what]
   return LEVELS[event.kind] ?? 'info'
 }

@@ -328,7 +328,7 @@ const CASES = [
     ],
     [
       FIRST,
-      'nn2 took over from nn1: the host of nn1 was cut off, so that its controller froze it: nobody ' +
+      'nn2 took over from nn1: the controller of nn1 froze it: nobody ' +
         'answers. nn1 was fenced by the lease of its own controller. No NameNode was active for 17.5 s',
     ],
     undefined,
@@ -342,7 +342,7 @@ const CASES = [
     ],
     [
       FIRST,
-      'nn1 is active again: the host of nn1 was cut off, so that its controller froze it: nobody ' +
+      'nn1 is active again: the controller of nn1 froze it: nobody ' +
         'answers. No NameNode was active for 2.0 s',
     ],
     [`nn1: ${IS_ACTIVE}`, expect.stringMatching(/^nn2: the controller of nn1 holds the lock/)],

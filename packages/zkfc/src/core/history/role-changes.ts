@@ -400,7 +400,7 @@ function describeCause(
   if (from === undefined) return 'no NameNode was active'
   const frozen = events.find(event => isFrozen(event) && event.namenodeId === from)
   if (frozen !== undefined) {
-    return `the host of ${from} was cut off, so that its controller froze it${because(frozen.cause)}`
+    return `the controller of ${from} froze it${because(frozen.cause)}`
   }
   const health = find('healthChanged', from)
   if (health !== undefined && health.to !== 'healthy') {

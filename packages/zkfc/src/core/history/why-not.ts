@@ -46,9 +46,10 @@ const ROWS: readonly Row[] = [
       : {
           since: frozenAt,
           reason:
-            'its controller has frozen it, because this host is cut off and another NameNode may have ' +
-            'taken over',
-          advice: 'repair the network: the NameNode then continues, unless it has been replaced',
+            'its controller has frozen it, because it reaches neither the JournalNodes nor the ' +
+            'coordination service',
+          advice:
+            'repair the network, or start those services: the NameNode then continues, unless it has been replaced',
         },
   ({ disconnectedAt }) =>
     disconnectedAt === undefined
