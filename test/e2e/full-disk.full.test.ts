@@ -258,7 +258,7 @@ describe.concurrent('on a full disk', () => {
         expect(await rig.lock.read()).toEqual(lock)
       }
       expect(rig.controller('nn1').log).toMatch(
-        /could not be written \(ENOSPC.*may not keep the role/,
+        /could not be written \(ENOSPC.*might lose the lock when it restarts/,
       )
       expect(rig.fenced).toEqual([])
       // A controller that could never store its state still takes over.

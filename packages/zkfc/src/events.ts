@@ -389,7 +389,9 @@ export function pausedUntil({ untilMs, owner, reason }: Pause): string {
 function describeReader({ namenodeId, isForeign, misses }: BreadcrumbReader): string {
   const what = isForeign ? "is Hadoop's" : "does not answer, and may be Hadoop's"
   const todo =
-    misses.length === 0 ? '' : `. Before it takes over, stop ${misses.join(' and ')} by hand`
+    misses.length === 0
+      ? ''
+      : `. Before that controller takes over, stop ${misses.join(' and ')} by hand`
   return `the controller of ${namenodeId} ${what}${todo}`
 }
 
@@ -398,7 +400,7 @@ type Silence = EventDetails['silenceJudged']
 /** Describes each kind of evidence that a NameNode hangs. */
 export const HANG_PROOFS = {
   stopped: 'its process was stopped, by a signal or a debugger',
-  disk: 'its edits or requests wait for a disk that completes nothing',
+  disk: 'its edits or requests are waiting for a disk that has stopped responding',
   deadlock: 'its threads are deadlocked, and requests are waiting for them',
 } as const
 

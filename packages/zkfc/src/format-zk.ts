@@ -147,7 +147,8 @@ async function mayClear(
     options.tell?.(
       `WARNING: the failover controller of ${holder} holds the lock ` +
         `${parentPath}/${LOCK_NAME}. Clearing it takes the lock away: a failover may follow, and ` +
-        'without the breadcrumb nobody is fenced. Stop the failover controllers first',
+        'the old active NameNode would not be fenced, because the breadcrumb is deleted too. ' +
+        'Stop the failover controllers first',
     )
   }
   if (options.force) return true

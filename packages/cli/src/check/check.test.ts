@@ -247,7 +247,7 @@ test('passwords that other users can read are reported', async () => {
   edit(file, '</configuration>', `${properties.join('')}</configuration>`)
   chmodSync(join(root, file), 0o644)
   const { findings } = await check('--conf', join(root, 'nn1'))
-  const open = findings.filter(({ why }) => /^other users of this host may use/.test(why))
+  const open = findings.filter(({ why }) => /^other users of this host have access to/.test(why))
   expect(open.map(({ key, why }) => [key, why.replace(/.* in /, '')])).toEqual([
     ['ssl.server.keystore.password', `${join(root, file)} (mode 644)`],
     [name, `${password} (mode 640)`],

@@ -197,7 +197,9 @@ async function expandArgument(disk: Disk, arg: string): Promise<readonly NamedPa
   const name = given ?? baseName(path)
   if (!found.isDirectory) {
     if (!path.endsWith('.xml')) return [{ name, path }]
-    throw new InputError(`${path}: name the directory that contains it`)
+    throw new InputError(
+      `${path} is a single XML file: give the directory that contains it instead`,
+    )
   }
   const places = await search(disk, path, 0)
   if (places.length === 0) {

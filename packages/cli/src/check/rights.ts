@@ -167,7 +167,7 @@ export const RIGHTS_RULES: readonly Rule<readonly SensitiveFile[]>[] = [
       guarded
         .filter(({ mode = 0, ...one }) => one.what !== SCRIPTS && (mode & forbiddenBits(one)) !== 0)
         .map(({ key, source, path, what, mode = 0 }) => {
-          const why = `other users of this host may use the ${what} in ${path} (mode ${mode.toString(8)})`
+          const why = `other users of this host have access to the ${what} in ${path} (mode ${mode.toString(8)})`
           const remedy =
             path === source
               ? `move it into a separate file with mode 600, and refer to that file with ${separateFileSetting(key)}`

@@ -39,7 +39,7 @@ export async function openNamespace(
     const parent = `/tmp/baton-drill-${runtime.clock.wallTime()}`
     const clean = async (id: string): Promise<void> => {
       if (await hdfs.remove(id, parent)) return
-      io.stderr(`${parent} could not be removed: hdfs dfs -rm -r ${parent}\n`)
+      io.stderr(`${parent} could not be removed. Remove it with: hdfs dfs -rm -r ${parent}\n`)
     }
     return { namespace: hdfs, directory: `${parent}/`, clean }
   }

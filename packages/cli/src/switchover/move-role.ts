@@ -54,7 +54,10 @@ async function requestMove(tools: Tools, { from, to }: Move): Promise<string | u
     return `the controller of ${from} does not answer: ${announced.why}`
   if (announced.kind !== 'told') {
     const limit = durationText(conf.read(CONTROLLER_KEYS.gracefulFenceTimeoutMs))
-    io.stderr(`${from} is fenced if it needs more than ${limit} to step down: ${announced.why}\n`)
+    io.stderr(
+      `The switchover could not be announced to the controller of ${from} (${announced.why}), ` +
+        `so ${from} will be fenced if it needs more than ${limit} to step down\n`,
+    )
   }
   const rpcTimeoutMs = conf.read(HAADMIN_KEYS.newActiveTimeoutMs)
   const newController = zkfcAddress(conf, nameservice, to)

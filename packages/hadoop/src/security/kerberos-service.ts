@@ -79,7 +79,7 @@ export async function openKerberosService(
   } catch (error) {
     if (error instanceof RangeError) {
       const why =
-        'hadoop.security.auth_to_local maps this principal to no user name; DEFAULT covers'
+        'no rule of hadoop.security.auth_to_local maps this principal to a user name; the rule DEFAULT covers'
       const text = `${error.message}: ${why} only the default realm of krb5.conf`
       throw conf.problem(keys.principal, text)
     }

@@ -343,7 +343,7 @@ export class Activation implements SessionUser {
     if (verdict.kind !== 'refuse') return verdict
     const reason =
       `refusing to become active, and not fencing any NameNode: ${parentPath}/ActiveBreadCrumb cannot be ` +
-      `acted on: ${verdict.reason}. If you are sure that the NameNode it names is stopped, ` +
+      `used: ${verdict.reason}. If you are sure that the NameNode it names is stopped, ` +
       'delete that znode or run zkfc -formatZK'
     return { kind: 'refuse', reason }
   }

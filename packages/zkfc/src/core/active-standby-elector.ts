@@ -543,7 +543,7 @@ export class ActiveStandbyElector {
     this.state.role = 'waiting'
     this.state.waitedOwner = result.owner ?? 0n
     const text =
-      'the lock belongs to an earlier session of this controller: waiting for it to expire, without a demotion'
+      'the lock belongs to an earlier session of this controller: waiting for that session to expire, and leaving the state of the NameNode unchanged'
     this.#context.event({ kind: 'decision', text })
     this.watchLock()
   }

@@ -315,7 +315,7 @@ export class RoleKeeper implements SessionUser {
     }
     this.state.isFailoverOpen = false
     if (others.length > 0) {
-      const text = `${formatNameNodeIds(others)} may be active, too: the next failover, or the end of the pause, fences it`
+      const text = `${formatNameNodeIds(others)} may be active, too, and will be fenced at the next failover or when the pause ends`
       context.event({ kind: 'decision', text })
     }
     nameNode.expect('active')

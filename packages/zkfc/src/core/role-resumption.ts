@@ -66,7 +66,8 @@ export class RoleResumption implements SessionUser {
           return this.#fail('the data of the lock was not written by this controller')
         return this.#read('resumeCrumb', 'crumb')
       case 'resumeCrumb':
-        if (!this.#isOurData(result)) return this.#fail('the breadcrumb is not ours')
+        if (!this.#isOurData(result))
+          return this.#fail('the breadcrumb was not written by this controller')
         this.phase = 'resumeHold'
         if (this.#session.state.wanted) this.onHealthy()
         return

@@ -557,7 +557,9 @@ export class ZkFailoverController
     this.state.switchoverUntilMs = -Infinity
     if (!isForSwitchover && nameNode.state.current?.isForSwitchover === true) {
       this.#onCalled(
-        nameNode.giveUp('a failover was requested that does not wait for the step-down'),
+        nameNode.giveUp(
+          'the controller stopped waiting for the NameNode to step down, because a failover was requested',
+        ),
       )
     }
     nameNode.call({ call: 'standby', purpose: 'cede', cede, isForSwitchover, callerContext })

@@ -75,6 +75,8 @@ async function keepSession(p: ZkfcParts, id: number): Promise<void> {
   const ok = (await stored) && answered
   p.events.send({ kind: 'controllerStopping', mode: 'keep', returnByWallTime })
   const what = answered ? 'the session could not be stored' : 'ZooKeeper did not answer the ping'
-  const text = ok ? '' : `${what}: a restart may not keep the role`
+  const text = ok
+    ? ''
+    : `${what}: this controller might lose the lock when it restarts, which would cause a failover`
   p.owner.step({ kind: 'sessionKept', id, ok, text })
 }

@@ -203,7 +203,7 @@ test('a full disk causes a warning and leaves the stored session intact', async 
   await stores.pop()?.close()
   const store = await open(failing('rename', 'ENOSPC'))
   expect(await store.save({ ...STORED, sessionId: 1n })).toBe(false)
-  expect(lines[0]?.message).toContain('may not keep the role')
+  expect(lines[0]?.message).toContain('might lose the lock when it restarts')
   expect((await store.load(KEY))?.sessionId).toBe(STORED.sessionId)
 })
 

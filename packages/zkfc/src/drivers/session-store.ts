@@ -105,7 +105,7 @@ export class SessionStore {
         { path, code: error.code },
         `cannot use the state file ${path} (${error.message}): running without it. A restart of ` +
           'this controller will wait for its old lock to expire instead of keeping the role, and ' +
-          'a second controller for this NameNode is not noticed. Make the directory writable.',
+          'a second controller for this NameNode would not be detected. Make the directory writable.',
       )
       return new SessionStore(runtime, path, undefined)
     }
@@ -178,7 +178,7 @@ export class SessionStore {
       return this.#ignored('it was written before this host was last started')
     }
     return this.#ignored(
-      `it is for ${foreign} "${stored[foreign]}", this controller has "${key[foreign]}"`,
+      `it is for ${foreign} "${stored[foreign]}", but this controller has "${key[foreign]}"`,
     )
   }
 
@@ -195,7 +195,7 @@ export class SessionStore {
     this.#runtime.logger.warn(
       { path: this.path, code: error.code },
       `the state file ${this.path} could not be ${what} (${error.message}): ` +
-        'a restart of this controller may not keep the role',
+        'this controller might lose the lock when it restarts, which would cause a failover',
     )
     return false
   }

@@ -218,8 +218,9 @@ export function sharedEditsWarning({
 }: Pick<ZkfcConfig, 'sharedEdits'>): string | undefined {
   if (sharedEdits !== '') return undefined
   return (
-    'dfs.namenode.shared.edits.dir is not set; is it misspelt? Without it a dead NameNode is always' +
-    ' fenced, even if its process is known to be gone'
+    'dfs.namenode.shared.edits.dir is not set; check whether the key is misspelt. The controller' +
+    ' skips the fencing of a dead NameNode only if this key names JournalNodes. Until it does, a' +
+    ' failover has to run the fencing methods even if the old active NameNode has exited'
   )
 }
 

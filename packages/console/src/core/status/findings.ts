@@ -33,7 +33,7 @@ export const CUT_OFF: Finding = {
   remedy:
     'run this on the host of a NameNode. If everything really is down, start the coordination service and the' +
     ' JournalNodes, then the NameNodes, then the controllers',
-  gist: 'nothing answers this host',
+  gist: 'this host gets no answer from any component of the cluster',
 }
 
 /**

@@ -494,7 +494,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     outcome: 'notReady',
     says: nobody('it would not fence nn2'),
     finding: 'error breadcrumb-misread controller of nn3',
-    advice: /^stop the NameNode process of nn2 before it takes over/,
+    advice: /^stop the NameNode process of nn2 before this controller takes over/,
   },
   'fencing is configured wrongly': {
     differs: { nameNodes: [nameNode('nn1', 'active', { fencing: cannotFence }), nn2] },

@@ -145,7 +145,7 @@ const CASES = [
         `nn1 was asked to step down, and did not: ${REFUSED}. Failed attempts: 1`,
     ],
     [
-      'nn1: its controller has reported nothing since, and the controller of nn2 got the lock',
+      'nn1: its controller has stopped reporting events, and the controller of nn2 got the lock',
       'nn2: it cannot become active: Unable to fence ns/nn1: sshfence: no route to host. ' +
         'Next try: 00:00:11 UTC',
     ],

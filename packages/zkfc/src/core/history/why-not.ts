@@ -95,7 +95,7 @@ const ROWS: readonly Row[] = [
       ? undefined
       : {
           since: last.at,
-          reason: `its controller has reported nothing since, and the controller of ${next.namenodeId} got the lock`,
+          reason: `its controller has stopped reporting events, and the controller of ${next.namenodeId} got the lock`,
           advice: '`systemctl status baton-zkfc` on its host',
         }
   },

@@ -88,7 +88,7 @@ export const ROLE_RULES: readonly Rule[] = [
       const why = `the znode ActiveBreadCrumb names ${what}, although ${active.id} is active. The next failover would not fence ${active.id}, so two NameNodes could be active`
       const remedy =
         'make the other NameNode active once, which corrects the znode: baton switchover'
-      const never = 'restart a controller before that'
+      const never = 'restart a controller before the znode is corrected'
       const gist = `${what} would be fenced in place of ${active.id}`
       return [{ about: active.id, why, remedy, never, gist }]
     },
@@ -104,7 +104,7 @@ export const ROLE_RULES: readonly Rule[] = [
           const what = isForeign ? "is Hadoop's own" : "does not answer, and may be Hadoop's own"
           const missed = misses.join(' and ')
           const why = `${names.join(' and ')} may be active (according to the controller of ${by}). This controller ${what}, which would fence only ${names[0]}`
-          const remedy = `stop the NameNode process of ${missed} before it takes over; when started again, it is a standby`
+          const remedy = `stop the NameNode process of ${missed} before this controller takes over; when that process is started again, it is a standby`
           const about = `controller of ${namenodeId}`
           return [{ about, why, remedy, gist: `it would not fence ${missed}` }]
         })
