@@ -170,7 +170,7 @@ describe('damaged files', () => {
       'a layout before ops had their length',
       edit('VERSION', /layoutVersion=-67/, 'layoutVersion=-55'),
       INCORRECT_VERSION,
-      /VERSION has layout version -55, -56 or a newer one \(they count downwards\) is expected/,
+      /VERSION has layout version -55, which is not supported\. Baton supports version -56 and newer/,
     ],
     [
       'an empty promised epoch',
@@ -413,7 +413,7 @@ describe('forbidden requests', () => {
       'to discard half a segment',
       name => ['discardSegments', { ...jidOf(name), startTxId: 3 }],
       ILLEGAL_STATE,
-      /cannot be discarded in part/,
+      /Only whole segments can be discarded/,
     ],
     [
       'to upgrade what was not prepared',

@@ -275,8 +275,10 @@ export class Conversation {
   /** Reads the server's newest zxid from the `sync` reply and closes the temporary session. */
   endDataLossCheck(payload: Buffer, link: Link): number | Outcome {
     const header = ReplyHeader.read(new Reader(payload))
-    if (header.xid !== this.#earlyXid) return broken(`a reply to xid ${header.xid} to a sync`)
-    if (header.err !== ErrorCode.ok) return broken(`${errorName(header.err)} to a sync`)
+    if (header.xid !== this.#earlyXid)
+      return broken(`a reply with the wrong xid ${header.xid} after a sync request`)
+    if (header.err !== ErrorCode.ok)
+      return broken(`the error ${errorName(header.err)} in reply to a sync request`)
     sendBytes(requestFrame(this.#nextEarlyXid(), OpCode.closeSession), link)
     this.#earlyXid = undefined
     return header.zxid

@@ -87,6 +87,6 @@ export function encodeHeader(layoutVersion: number): Uint8Array {
  */
 export function layoutProblem(layoutVersion: number): string | undefined {
   if (layoutVersion <= OLDEST_LAYOUT) return undefined
-  const wanted = `${OLDEST_LAYOUT} or a newer one (they count downwards) is expected`
-  return `has layout version ${layoutVersion}, ${wanted}`
+  const wanted = `Baton supports version ${OLDEST_LAYOUT} and newer versions, which have lower numbers`
+  return `has layout version ${layoutVersion}, which is not supported. ${wanted}`
 }

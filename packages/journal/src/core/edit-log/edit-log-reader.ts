@@ -76,8 +76,8 @@ export class EditLogReader {
     if (flagsBytes !== 0) throw new EditLogError(`it has ${flagsBytes} layout flags, expected 0`)
     const layoutVersion = view.getInt32(0)
     if (layoutVersion > OLDEST_LAYOUT) {
-      const text = `it has layout ${layoutVersion}; only layouts up to ${OLDEST_LAYOUT}`
-      throw new EditLogError(`${text} can be read, because their ops have a length`)
+      const text = `it has layout ${layoutVersion}, which is too old`
+      throw new EditLogError(`${text}: only layout ${OLDEST_LAYOUT} and newer ones can be read`)
     }
     this.#layoutVersion = layoutVersion
   }

@@ -73,8 +73,8 @@ function answerSegmentState(j: JournalContext, txid: number): Plan {
   }
   const { segmentState, acceptedInEpoch } = accepted
   if (segment?.lastTxid !== segmentState.endTxId) {
-    const text = `accepted to end at txid ${segmentState.endTxId}, on disk is ${inWords(segment)}`
-    throw j.error('assertion', `Segment ${txid} was ${text}`)
+    const text = `accepted to end at txid ${segmentState.endTxId} in an earlier recovery`
+    throw j.error('assertion', `Segment ${txid} was ${text}, but the disk has ${inWords(segment)}`)
   }
   return [{ kind: 'answer', response: { ...known, segmentState, acceptedInEpoch } }]
 }

@@ -175,7 +175,7 @@ export class QuorumJournalManager implements Core<QuorumInput, QuorumEffect> {
     assert(segment !== undefined, 'whoever writes has a segment')
     const { firstTxid: first, lastTxid: last } = segment
     if (firstTxid !== first || lastTxid !== last || last < first) {
-      const what = `segment ${range} cannot be finalized: ${first}-${last} is written`
+      const what = `segment ${range} cannot be finalized: the open segment has txids ${first}-${last}`
       return this.#refuse(ticket, 'misuse', what)
     }
     this.#phase = 'finalizing'

@@ -131,7 +131,7 @@ describe('recovery', () => {
   test('recovery changes nothing if the JournalNodes answer for a different segment', () => {
     const world = new QuorumWorld(withSegment(5, [part(6, 9), part(6, 9), part(6, 9)]))
     const error = errorOf(world.results.get(world.recover()))
-    expect(error.message).toContain('asked for segment 5, JournalNodes answered for 6-9')
+    expect(error.message).toContain('asked about segment 5, but the JournalNodes reported 6-9')
     expect(world.made.some(({ call }) => call.method === 'acceptRecovery')).toBe(false)
   })
 

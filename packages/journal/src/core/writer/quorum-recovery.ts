@@ -103,7 +103,7 @@ export class QuorumRecovery {
     const { segment, holders } = choice
     const range = formatRange(segment)
     if (segment.startTxId !== txid) {
-      const what = `asked for segment ${txid}, JournalNodes answered for ${range}`
+      const what = `the writer asked about segment ${txid}, but the JournalNodes reported ${range}`
       throw new QuorumError('inconsistent', what, words)
     }
     this.#q.log('info', `recovering segment ${range} from: ${inWords}`)

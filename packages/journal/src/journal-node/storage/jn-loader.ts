@@ -117,7 +117,10 @@ export class JournalLoader {
       if (!this.#isRollback || !(error instanceof JournalError)) throw error
       const old = await this.#directory.readVersion(previous)
       if (old === undefined) throw error
-      logger.warn({ error: error.message }, 'uses the VERSION that the rollback restores')
+      logger.warn(
+        { error: error.message },
+        'the current VERSION file cannot be used, so the rollback uses the previous one',
+      )
       return old
     }
   }
@@ -259,7 +262,7 @@ export class JournalLoader {
     if (isOver || (await this.#directory.exists(discarded))) {
       this.#directory.logger.info(
         { txid, endTxid },
-        'removes the recovery decision of an old segment',
+        'removing the recovery decision of an old segment',
       )
       await this.#removeDecision(txid)
       return []

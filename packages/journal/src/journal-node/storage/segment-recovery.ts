@@ -103,7 +103,10 @@ export class SegmentRecovery {
       await this.#directory.removeIfThere(part)
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      this.#directory.logger.warn({ error, path: part }, 'could not remove what is left of a fetch')
+      this.#directory.logger.warn(
+        { error, path: part },
+        'could not remove the temporary file of a segment download',
+      )
     }
   }
 

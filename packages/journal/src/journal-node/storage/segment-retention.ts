@@ -96,8 +96,10 @@ export async function discardSegments(
     const found = await segments.describeFile(file)
     const lastTxid = found?.lastTxid ?? INVALID_TXID
     if (lastTxid < startTxid) continue
-    const text = `${nameOf(file)} goes up to txid ${lastTxid}: it cannot be discarded in part`
-    throw new JournalError('illegalState', `${text}, from ${startTxid} on`)
+    const text =
+      `Cannot discard the edits starting at txid ${startTxid}: that txid is inside the segment ` +
+      `${nameOf(file)}, which ends at txid ${lastTxid}. Only whole segments can be discarded`
+    throw new JournalError('illegalState', text)
   }
   for (const name of await directory.names(paxos)) {
     if (/^\d+$/.test(name) && Number(name) >= startTxid) await directory.remove(`${paxos}/${name}`)

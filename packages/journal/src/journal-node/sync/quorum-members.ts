@@ -206,10 +206,11 @@ export class QuorumSearch {
     }
     if (found !== this.#lastLogged) {
       const text =
-        'this JournalNode does not find itself among those of the journal, and looks again every' +
-        ' 30 s: until then it fetches no segment that it missed, and stays blank if its disk was' +
-        ' lost. Behind NAT, dfs.journalnode.rpc-address has to be as in the list, and' +
-        ' dfs.journalnode.rpc-bind-host says where to listen'
+        'this JournalNode does not find itself among those of the journal. It checks the list of' +
+        ' JournalNodes again every 30 s. Until it finds its own address there, it does not fetch' +
+        ' missed segments, and it is not restored after the loss of its disk. Behind NAT, set' +
+        ' dfs.journalnode.rpc-address to its address in the list, and set' +
+        ' dfs.journalnode.rpc-bind-host to the local address to listen on'
       logger.warn({ why: found }, text)
     }
     this.#lastLogged = found

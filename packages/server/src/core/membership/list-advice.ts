@@ -43,21 +43,22 @@ export function adviceToLearner(view: MembershipView, leader: number): Advice | 
   const now = `server ${leader} leads with the list of servers ${formatVoters(list)}`
   if (historyMemberships.some(before => sameQuorums(before, own))) {
     const next = list.servers.has(sid)
-      ? "restart this server with the leader's list"
-      : "this server is not in the leader's list, so stop it"
-    return { text: `${now}; this server still has ${formatVoters(own)}: ${next}`, isDue: true }
+      ? "Restart this server with the leader's list"
+      : "This server is not in the leader's list, so stop it"
+    const text = `${now}, but this server still has the old list ${formatVoters(own)}. ${next}`
+    return { text, isDue: true }
   }
   const obstacle = own.servers.has(leader) ? undefined : describeObstacle(view, list)
   if (obstacle !== undefined) {
     const both = formatVoters({ voters: new Set([...list.voters, ...own.voters]) })
     const next =
-      `restart all servers with the list ${both}, and once that list has a leader, with ` +
-      `${formatVoters(own)}`
-    return { text: `${now}; ${obstacle}${next}`, isDue: true }
+      `change the list in two steps. First restart all servers with the list ${both}. ` +
+      `When that list has a leader, restart them with the list ${formatVoters(own)}`
+    return { text: `${now}. ${obstacle}${next}`, isDue: true }
   }
-  const next = `to change the list to ${formatVoters(own)}, ${describeRemainingSteps(view, leader)}`
-  const voteless = list.voters.has(sid) ? '' : '; until then this server follows without a vote'
-  return { text: `${now}; ${next}${voteless}`, isDue: true }
+  const next = `To change the list to ${formatVoters(own)}, ${describeRemainingSteps(view, leader)}`
+  const voteless = list.voters.has(sid) ? '' : '. Until then, this server follows without a vote'
+  return { text: `${now}. ${next}${voteless}`, isDue: true }
 }
 
 /**
@@ -71,18 +72,18 @@ function describeObstacle(
   const lost = [...own.voters].filter(voter => blank.has(voter))
   if (lost.length > 0) {
     return (
-      `${serversText(lost)} have no data, and cannot find that leader because it is not in ` +
-      'their list: '
+      `There is no data on ${serversText(lost)}, and the data cannot be fetched from that ` +
+      'leader, because the leader is not in the new list. To solve this, '
     )
   }
   // Servers with the old configuration can only vote for servers that are in it.
   const inBoth = [...own.voters].filter(voter => list.voters.has(voter))
   if (inBoth.some(voter => voter === sid || others.has(voter))) return undefined
-  if (inBoth.length === 0) return 'no server is in both lists: '
+  if (inBoth.length === 0) return 'No server is in both the old and the new list, so '
   const who = formatVoters({ voters: new Set(inBoth) })
   return (
-    `none of the servers in both lists (${who}) is reachable from here: start one of them, ` +
-    'or repair the network. If that is not possible, '
+    `None of the servers that are in both the old and the new list (${who}) is reachable from ` +
+    'here. Start one of them, or repair the network. If that is not possible, '
   )
 }
 
@@ -120,7 +121,7 @@ export function adviceWithoutLeader(
     const { leader, told } = unknownLeader
     const text =
       `server ${told} follows server ${leader}, which is not in this server's list of servers: ` +
-      'restart this server with a list that has the old and the new servers'
+      'restart this server with a list that contains both the old and the new servers'
     return { text, isDue: true }
   }
   const heard = new Set([sid, ...others.keys()])
@@ -130,11 +131,11 @@ export function adviceWithoutLeader(
   if (lacking === undefined) return undefined
   const missing = [...lacking.voters].filter(voter => !heard.has(voter))
   const text =
-    `this data was last served with the list of servers ${formatVoters(lacking)}: until the new ` +
-    'list has had a leader, a majority of both lists is needed. Start ' +
-    `${serversText(missing)}. Only if too many of them are lost for good, remove ${file} on ` +
-    'every remaining server and restart those servers. Writes that only the lost servers had ' +
-    'are then lost'
+    `this data was last served with the list of servers ${formatVoters(lacking)}. Electing the ` +
+    'first leader of the new list needs a majority of the old list as well as a majority of the ' +
+    `new list. Start ${serversText(missing)}. Only if the old list can never have a majority ` +
+    `again, remove ${file} on every remaining server and restart those servers. That discards ` +
+    'any writes that were stored only on the lost servers'
   return { text, isDue: true }
 }
 
@@ -152,9 +153,10 @@ export function adviceBesideOtherEnsemble(
   if (isMembershipChanged) {
     const text =
       `server ${stranger} belongs to an ensemble that was formed without this server's data. ` +
-      `This server keeps its data. To continue with that data: stop server ${stranger} and its ` +
-      'followers, empty their data directories except for myid, and start them with a list ' +
-      `that has the old and the new servers. To discard the data: stop this server, ${giveUp}`
+      `This server keeps its data. To continue with this server's data: stop server ${stranger} ` +
+      'and its followers, empty their data directories except for myid, and start them with a ' +
+      "list that contains both the old and the new servers. To discard this server's data " +
+      `instead: stop this server, ${giveUp}`
     return { text, isDue: true }
   }
   if (leader !== undefined) {
@@ -167,10 +169,11 @@ export function adviceBesideOtherEnsemble(
     `server ${stranger} belongs to an ensemble that was formed without this server's data, ` +
     'as happens when servers lose their disks. This server does not join it, and keeps its ' +
     'data. If a backup was just restored here: stop all servers, and start this one first. ' +
-    'Otherwise, to continue with this data: leave this server running, stop server ' +
+    "Otherwise, to continue with this server's data: leave this server running, stop server " +
     `${stranger} and its followers, and empty their data directories except for myid. Create ` +
-    'an empty file `initialize` beside myid on enough of them to form a majority with this ' +
-    `server, and start those first. To discard the data: stop this server, ${giveUp}`
+    'an empty file `initialize` beside myid on enough of the emptied servers to form a ' +
+    "majority with this server, and start those servers first. To discard this server's data " +
+    `instead: stop this server, ${giveUp}`
   return { text, isDue: true }
 }
 
