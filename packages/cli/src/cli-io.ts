@@ -15,8 +15,8 @@ export interface CliIo {
   readonly stdout: (text: string, how?: 'raw') => void
   readonly stderr: (text: string) => void
   /**
-   * Writes a progress message to standard error, but only if that is a terminal. A cron job
-   * therefore prints no progress, which cron would send as mail.
+   * Writes a progress message to standard error, but only if standard error is a terminal. This
+   * keeps progress messages out of the output of cron jobs, which cron sends as mail.
    */
   readonly progress: (text: string) => void
   /**
@@ -36,11 +36,17 @@ export interface CliIo {
   readonly rows: () => number | undefined
   /** Calls `run` whenever the terminal is resized. */
   readonly onResize: (run: () => void) => Cancel
-  /** Opens a line reader: with history and completion on a terminal, or plain for a pipe. */
+  /**
+   * Opens the input of an interactive shell such as zkcli. On a terminal, the input has a command
+   * history and tab completion. From a pipe, it only reads lines.
+   */
   readonly openShell: (options: ShellOptions) => Promise<Shell>
   /** The user name of this process. HADOOP_USER_NAME takes precedence over it, as in Hadoop. */
   readonly processUser: string
-  /** The directory of the site files if neither `--conf` nor HADOOP_CONF_DIR names one. */
+  /**
+   * The directory that holds core-site.xml and hdfs-site.xml if neither `--conf` nor
+   * HADOOP_CONF_DIR names a directory.
+   */
   readonly defaultConfDirectory: string
   /** The zoo.cfg that `baton check` includes in its comparison if the file exists. */
   readonly defaultZooCfg: string
@@ -49,9 +55,15 @@ export interface CliIo {
   readonly process: ProcessInfo
   /** Returns the IP addresses of this machine's network interfaces. */
   readonly localAddresses: () => readonly string[]
-  /** Loads the runtime (clock, disk, network) on demand. Without a logger, it logs nothing. */
+  /**
+   * Loads and returns the `Runtime`, which gives access to the clock, the disk and the network. If
+   * `logger` is omitted, the runtime logs nothing.
+   */
   readonly runtime: (logger?: Logger) => Promise<Runtime>
-  /** Calls `run` on each of these signals, which then no longer terminate the process. */
+  /**
+   * Installs `run` as the handler of the named signals. While the handler is installed, these
+   * signals do not terminate the process.
+   */
   readonly onSignal: (names: readonly Signal[], run: (name: Signal) => void) => Cancel
   /**
    * Replaces the default handler of SIGQUIT, which prints a one-line summary of the process. On
@@ -69,7 +81,10 @@ export interface ProcessInfo {
 }
 
 export interface ShellOptions {
-  /** Returns the completions for the last word before the cursor, and that word. */
+  /**
+   * Performs tab completion on `line`, which is the text before the cursor. Returns a pair: the
+   * possible completions, and the unfinished word that they complete.
+   */
   readonly complete: (line: string) => Promise<readonly [readonly string[], string]>
   /** The name of the shell, which is part of the name of its history file. */
   readonly name: string
@@ -81,8 +96,9 @@ export interface ShellOptions {
 
 export interface Shell {
   /**
-   * Reads the next line, or returns undefined at the end of the input. The prompt is shown only on
-   * a terminal, and `question` is called again whenever the prompt is redrawn.
+   * Reads the next line, or returns undefined at the end of the input. `question` returns the text
+   * of the prompt, and is called again whenever the prompt is redrawn. The prompt is shown only on
+   * a terminal.
    */
   ask(question: () => string): Promise<string | undefined>
   /** Calls `print` so that its output appears above the line that the user is typing. */
@@ -110,8 +126,8 @@ export function untilSignal(
 }
 
 /**
- * Calls `run` with a signal that aborts when the command is interrupted. Returns undefined if `run`
- * rejects after the interrupt.
+ * Calls `run` with an `AbortSignal` that aborts when the command is interrupted, for example by
+ * Ctrl-C. Returns the result of `run`, or undefined if `run` rejects after such an interrupt.
  */
 export async function unlessInterrupted<T>(
   { onSignal }: Pick<CliIo, 'onSignal'>,

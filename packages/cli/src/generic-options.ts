@@ -8,7 +8,10 @@
 import type { LogLevel } from '@baton/runtime/node'
 
 export interface GenericOptions {
-  /** The directory of the site files, or a single file that is read after them. */
+  /**
+   * The value of `--conf`. It is either the directory of core-site.xml and hdfs-site.xml, or one
+   * more configuration file that is read after those two.
+   */
   readonly conf: string | undefined
   /** All values of `--conf`, for `baton check`, which compares several configurations. */
   readonly confs: readonly string[]
@@ -40,7 +43,8 @@ const OPTIONS: Readonly<
   config: ({ confs }, value) => confs.push(value),
   fs: ({ overrides }, value) => overrides.push(['fs.defaultFS', value]),
   loglevel: (collected, value) => (collected.logLevel = parseLogLevel(value)),
-  // These options concern MapReduce jobs. They are accepted so that scripts keep working.
+  // These generic options of Hadoop apply only to MapReduce jobs. Baton accepts and ignores them,
+  // so that existing scripts keep working.
   ...Object.fromEntries(
     ['jt', 'files', 'libjars', 'archives'].map(name => [
       name,

@@ -32,8 +32,8 @@ export async function runJournalNode(io: CliIo, generic: GenericOptions): Promis
     io.stderr('baton journalnode has no stop command: use systemctl stop, or send SIGTERM\n')
     return EXIT.problem
   }
-  // Ignore the extra word with a warning instead of failing: container start scripts often run
-  // "journalnode start", which Hadoop accepts too.
+  // `baton journalnode` takes no arguments, but container start scripts often run "journalnode
+  // start", and Hadoop accepts that. So only warn about the extra word instead of failing.
   if (word !== undefined) io.stderr(`WARN: baton journalnode ignores the word "${word}"\n`)
   try {
     return await serve(io, generic)
@@ -52,8 +52,8 @@ export async function runJournalNode(io: CliIo, generic: GenericOptions): Promis
 
 async function serve(io: CliIo, generic: GenericOptions): Promise<number> {
   const conf = await loadConfiguration(io, generic)
-  // Warn if no configuration was found. The JournalNode starts anyway, because every key has a
-  // default, and the default edits directory is under /tmp.
+  // Warn if no configuration was found. Every key has a default, so the JournalNode would otherwise
+  // start silently and store its edits under /tmp, which is the default location.
   const hint = await missingConfigurationHint(io, generic)
   if (hint !== '') io.stderr(`WARN: ${hint}`)
   if (conf.sourceOf(EDITS_DIR) === 'default') {

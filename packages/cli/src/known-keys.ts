@@ -30,7 +30,8 @@ export const SITE_SETTINGS: readonly Setting[] = [
 const KNOWN_KEYS = SITE_SETTINGS.map(({ key }) => key)
 
 /**
- * Keys with this prefix take no nameservice suffix, because a JournalNode serves all nameservices.
+ * The prefix of the keys that cannot have a nameservice suffix (`key.NAMESERVICE`). They configure
+ * a JournalNode, and one JournalNode serves all nameservices.
  */
 const WITHOUT_SUFFIX = 'baton.journalnode.'
 

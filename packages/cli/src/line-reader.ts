@@ -1,4 +1,7 @@
-/** A line that is longer than this is treated as the end of the input. */
+/**
+ * The maximum length of an input line. If a line is longer, the reader stops and reports the end of
+ * the input.
+ */
 const LINE_LENGTH_MAX = 1_048_576
 
 /**

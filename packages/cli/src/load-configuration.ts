@@ -12,8 +12,8 @@ const NOTHING_READ =
   'no configuration was read: give --conf DIR or set HADOOP_CONF_DIR' +
   ' (a directory with core-site.xml and hdfs-site.xml)\n'
 /**
- * If one of these keys is set with -D, the configuration comes from the command line. The hint that
- * no configuration was found is then not printed.
+ * If the user sets one of these keys with -D, Baton assumes that the whole configuration is given
+ * on the command line. Error messages then omit the hint that no configuration files were found.
  */
 const SUFFICIENT_KEYS: ReadonlySet<string> = new Set([
   'dfs.nameservices',
@@ -21,9 +21,10 @@ const SUFFICIENT_KEYS: ReadonlySet<string> = new Set([
 ])
 
 /**
- * Loads the Hadoop configuration from `--conf DIR`, else from HADOOP_CONF_DIR, else from the
- * default directory if that contains a site file. `--conf FILE` adds a file that is read after the
- * site files. Warnings go to `warn`, or by default to standard error.
+ * Loads core-site.xml and hdfs-site.xml. They are read from the directory of `--conf DIR`, else
+ * from HADOOP_CONF_DIR, else from the default directory if it contains one of them. With
+ * `--conf FILE`, that file is read after those two. Warnings are passed to `warn`, or by default
+ * printed on standard error.
  */
 export async function loadConfiguration(
   io: CliIo,

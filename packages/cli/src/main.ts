@@ -533,7 +533,10 @@ function createProgram(io: CliIo): Command {
   return program
 }
 
-/** Passes `--loglevel` on to the daemons. A daemon's own option or -D key takes precedence. */
+/**
+ * Passes the global option `--loglevel` on to a command that starts a daemon. If the command line
+ * also sets the log level with the daemon's own option or with -D, that setting takes precedence.
+ */
 function applyLogLevel(name: string, generic: GenericOptions): GenericOptions {
   const { rest, overrides, logLevel: level } = generic
   const isHelp = rest.length === 1 && /^--?h(elp)?$/.test(rest[0] ?? '')

@@ -10,8 +10,9 @@ export function problemOfNameservice(
 }
 
 /**
- * Chooses the nameservice: the one given with `-ns`, else this host's (`dfs.nameservice.id`), else
- * the only one. Throws `ConfigurationError` if the choice is unclear.
+ * Chooses the nameservice that a command works on. `-ns` takes precedence, followed by
+ * `dfs.nameservice.id`. If neither is set, the configuration must define exactly one nameservice.
+ * Throws `ConfigurationError` if no nameservice can be chosen.
  */
 export function oneNameservice(conf: Configuration, named: string | undefined): string {
   const unknown = problemOfNameservice(conf, named)

@@ -14,7 +14,11 @@ const DEFAULT_CONF_DIRECTORY = '/etc/hadoop/conf'
 const DEFAULT_ZOO_CFG = '/etc/baton/zoo.cfg'
 const MIB = 1024 * 1024
 
-/** Creates the `CliIo` of the real process. `onStopSignal` runs when a command handles a signal. */
+/**
+ * Creates the `CliIo` that gives commands access to the real process: its streams, environment and
+ * signals. `onStopSignal` is called whenever a signal arrives for which a command has installed a
+ * handler.
+ */
 export function nodeIo(onStopSignal: () => void = () => {}): CliIo {
   process.stdout.on('error', onOutputError)
   const output = new Output(process.stdout)
@@ -41,7 +45,7 @@ export function nodeIo(onStopSignal: () => void = () => {}): CliIo {
     },
     readLine,
     columns: () => (process.stdout.isTTY ? pageWidth(process.stdout.columns) : undefined),
-    // A terminal that does not know its size reports 0.
+    // Return undefined if the terminal reports 0 rows, which means that it does not know its size.
     rows: () => (process.stdout.isTTY && process.stdout.rows > 0 ? process.stdout.rows : undefined),
     onResize: run => {
       process.stdout.on('resize', run)
@@ -90,25 +94,27 @@ function summarizeProcess(): string {
 }
 
 function openHistory(name: string): ShellHistory {
-  // Without HOME, keep no shell history. HOME may be unset in a container whose uid has no passwd
-  // entry.
+  // If HOME is not set, there is no place for the history file, so the shell saves no history. That
+  // can happen in a container whose uid has no entry in /etc/passwd.
   const home = process.env['HOME']
   if (home === undefined || home === '') return { lines: [], add() {} }
   return openShellHistory(join(home, `.baton_${name}_history`))
 }
 
-/** Returns the stream for the prompt, which must not end up in redirected output. */
+/**
+ * Returns the stream on which the shell prints its prompt. If standard output is redirected, the
+ * prompt goes to standard error, so that it does not appear in the redirected output.
+ */
 function promptStream(): NodeJS.WriteStream {
   return process.stdout.isTTY ? process.stdout : process.stderr
 }
 
 /**
- * Returns true if any standard stream is a terminal, in which case SIGHUP should stop the command.
- *
- * A command started with `nohup` must outlive its terminal. Node resets all signal handlers at
- * startup, so we cannot see that SIGHUP was ignored. We can see the other effect of `nohup`: no
- * standard stream is a terminal. Call this at startup, because a terminal that has hung up is no
- * longer recognized as one.
+ * Returns true if any standard stream is a terminal. Only in that case may SIGHUP stop the command,
+ * because a command that was started with `nohup` must keep running when its terminal closes.
+ * `nohup` sets SIGHUP to be ignored, but Node resets that setting at startup. So we detect `nohup`
+ * by its other effect, which is that no standard stream is a terminal. Call this function at
+ * startup, because a terminal that has been closed is no longer recognized as a terminal.
  */
 function hasTerminal(): boolean {
   return [0, 1, 2].some(descriptor => isatty(descriptor))

@@ -2,8 +2,8 @@
 import type { Writable } from 'node:stream'
 
 /**
- * The limit on output that is buffered for a slow reader. Above it, messages whose source cannot be
- * paused, such as watch events, are dropped.
+ * The maximum size of the output that is buffered while the program that reads it is slow. Above
+ * this size, messages that cannot be delayed, such as ZooKeeper watch events, are dropped.
  */
 export const BACKLOG_BYTES_MAX = 4 * 1024 * 1024
 

@@ -1,4 +1,7 @@
-/** Help, argument parsing and error reporting for the commands that have no Java counterpart. */
+/**
+ * Help, argument parsing and error reporting for the commands that exist only in Baton. Commands
+ * that replace a Hadoop or ZooKeeper tool imitate that tool instead.
+ */
 import { ConfigurationError, GssError } from '@baton/hadoop'
 import type { Runtime } from '@baton/runtime'
 import type { CliIo } from './cli-io.ts'
@@ -28,9 +31,15 @@ export interface OwnCommand<Options> {
   /** The usage line, from which the argument parser is built (see `usage-parser.ts`). */
   readonly usage: string
   readonly readers?: Readers
-  /** The help text of a subcommand. Top-level commands have theirs in `main.ts`. */
+  /**
+   * The text that `--help` prints for a subcommand. The help texts of top-level commands are in
+   * `main.ts` instead.
+   */
   readonly help?: string
-  /** May throw `UsageError` and `InputError`. */
+  /**
+   * Runs the command and resolves with its exit code. It may throw `UsageError` or `InputError`,
+   * whose message is then shown to the user.
+   */
   readonly run: (given: Given<Options>) => Promise<number>
   /** The exit code for wrong arguments or an unusable configuration. The default is 2. */
   readonly exitWrong?: number
@@ -80,7 +89,10 @@ export function ownCommand<Options extends object>(command: OwnCommand<Options>)
   }
 }
 
-/** Dispatches to the subcommand that the first argument names. Shows the help if there is none. */
+/**
+ * Builds a command that has subcommands. Its first argument selects the subcommand to run. Without
+ * an argument, the command prints its help.
+ */
 export function oneOf(group: string, commands: Readonly<Record<string, Run>>): Run {
   return async (io, generic, showHelp) => {
     const [word, ...rest] = generic.rest

@@ -58,7 +58,10 @@ export class OwnProcesses {
     return own
   }
 
-  /** Sends a signal to the process group of every child, newest first. */
+  /**
+   * Sends a signal to the process group of every child process, starting with the child that was
+   * started last.
+   */
   signal(signal: NodeJS.Signals): void {
     for (const { pid } of [...this.#running].reverse()) {
       if (pid !== undefined) signalProcess(-pid, signal)

@@ -2,9 +2,10 @@ import { CommanderError } from 'commander'
 import type { Command } from 'commander'
 
 /**
- * Parses the arguments in `given` with the `commander` library, which is not allowed to print or
- * exit. Returns an error message, or undefined on success; the results are then in `parser`. Long
- * options may have one dash (`-ns`), as in Hadoop's programs.
+ * Parses the command-line arguments in `given` with `parser`, which comes from the `commander`
+ * library. The parser is configured not to print anything or exit the process. On success, this
+ * returns undefined, and the caller reads the values from `parser`. Otherwise it returns an error
+ * message. Long options may be written with one dash (`-ns`), as in Hadoop's programs.
  */
 export function readOptions(parser: Command, given: readonly string[]): string | undefined {
   parser

@@ -24,7 +24,10 @@ export class RestorableServer {
     return this.#current
   }
 
-  /** Resolves when the server has stopped permanently, and not just to have its data restored. */
+  /**
+   * Resolves when the server has stopped permanently. It does not resolve when the server stops
+   * temporarily for a restore of its data.
+   */
   async whenEnded(): Promise<ServerEnd> {
     for (;;) {
       const server = this.#current

@@ -19,9 +19,9 @@ interface AdminPort {
 }
 
 /**
- * Starts the AdminServer and returns a function that stops it. If the port is in use, ZooKeeper
- * exits, but this function only logs a warning, because many other programs use the default port
- * 8080.
+ * Starts the AdminServer and returns a function that stops it. If the port is in use, this function
+ * only logs a warning, and the server runs without an AdminServer. ZooKeeper exits in that case,
+ * but the conflict is common, because many other programs also use the default port 8080.
  */
 export async function serveAdmin(port: AdminPort): Promise<() => Promise<void>> {
   const { server, config, runtime } = port

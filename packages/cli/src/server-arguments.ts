@@ -18,7 +18,10 @@ export interface OneServerArguments {
   readonly kind: 'one'
   readonly file: string
   readonly level: LogLevel
-  /** Also stop when standard input ends, which means that the parent process has exited. */
+  /**
+   * If true, the server also stops when its standard input is closed. A parent process uses this to
+   * make sure that the server ends when the parent exits.
+   */
   readonly untilStdinEnds: boolean
 }
 
@@ -54,7 +57,7 @@ interface Options {
   readonly json?: true
 }
 
-/** The options that require `--ensemble`. */
+/** The options of `baton server` that are allowed only together with `--ensemble`. */
 const ENSEMBLE_OPTIONS = {
   dir: '--dir',
   clientPort: '--client-port',

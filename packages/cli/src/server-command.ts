@@ -128,7 +128,8 @@ async function serveMetrics(
 
 /** Waits until standard input ends, which also happens if the parent process is killed. */
 async function inputEnded(io: CliIo): Promise<void> {
-  // Discard all lines. `readLine` also reports the end of the input for a line over a megabyte.
+  // Read and discard all lines of standard input. A line of more than a megabyte also ends this
+  // loop, because `readLine` treats it as the end of the input.
   while ((await io.readLine()) !== undefined);
 }
 

@@ -21,7 +21,10 @@ type ServerLocations = Pick<
   'dataDir' | 'dataLogDir' | 'clientAddress' | 'defaultHosts' | 'quorum' | 'tls'
 >
 
-/** Explanations for common error codes of a directory. Other codes keep the system's message. */
+/**
+ * Explanations for the error codes that commonly occur when a server opens a data directory. For
+ * any other code, the operating system's message is shown.
+ */
 const DISK_CAUSES: Readonly<Record<string, string>> = {
   EEXIST: 'it is a file, not a directory; choose another path',
   ENOTDIR: 'it is a file, not a directory; choose another path',
@@ -54,9 +57,9 @@ const NETWORK_CAUSES: Readonly<Record<string, (at: Listening) => string>> = {
 }
 
 /**
- * Makes an "address in use" error more specific. If another server has locked the same data
- * directories, that server probably uses the port too. In that case this returns the error about
- * the lock, which identifies the other server.
+ * Replaces an "address in use" error with a more helpful error if possible. If another server has
+ * locked this server's data directories, that server probably occupies the port too. The error
+ * about the lock is then returned, because it identifies the other server.
  */
 export async function refinePortError(
   disk: Disk,
@@ -67,7 +70,10 @@ export async function refinePortError(
   return (await directoryUser(disk, locations)) ?? error
 }
 
-/** Explains a disk or network error. Returns undefined for any other error. */
+/**
+ * Returns a message that explains a disk or network error that prevented a server from starting.
+ * Returns undefined for any other kind of error.
+ */
 export function startFailure(
   { file, locations, own }: { file: string; locations: ServerLocations; own: ProcessInfo },
   error: unknown,
@@ -121,8 +127,9 @@ function diskCause(
 }
 
 /**
- * Describes the server that has locked a data directory. The process that the lock file names may
- * be an earlier holder that has exited.
+ * Describes the server that has locked a data directory, using the pid and host in the lock file.
+ * That information can be out of date. So for a pid on this host, the function also checks whether
+ * the process is still running.
  */
 function describeLockHolder({ holder }: DirectoryInUseError, own: ProcessInfo): string {
   if (holder === undefined) return 'another server uses it'

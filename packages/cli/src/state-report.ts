@@ -1,4 +1,7 @@
-/** The state report that a daemon logs on SIGQUIT (`kill -3`), where a JVM prints a thread dump. */
+/**
+ * Makes a daemon log a report of its state when it receives SIGQUIT (`kill -3`). The report takes
+ * the place of the thread dump that a JVM prints on that signal.
+ */
 import { messageOf } from '@baton/runtime'
 import { createLogger } from '@baton/runtime/node'
 import type { CliIo } from './cli-io.ts'
@@ -23,7 +26,8 @@ export async function logStateOnQuit(
     try {
       logger.info({ state: describe() }, message)
     } catch (error) {
-      // Only log the error, because SIGQUIT must never end the daemon.
+      // If building the state report fails, log the error and continue. SIGQUIT must never end the
+      // daemon.
       logger.warn({ error: messageOf(error) }, message)
     }
   })

@@ -21,7 +21,8 @@ export function terminalShell(
     removeHistoryDuplicates: true,
     history: [...memory.lines],
     completer: (line: string, done: (error: null, found: [string[], string]) => void) => {
-      // Readline prints completions unescaped, so names with control characters are left out.
+      // Do not offer completions that contain control characters. Node's readline prints
+      // completions without escaping, so such a name could manipulate the terminal.
       const isHarmless = (text: string): boolean => visibleText(text) === text
       void complete(line).then(([found, end]) => done(null, [found.filter(isHarmless), end]))
     },
@@ -43,8 +44,8 @@ export function terminalShell(
   })
   reader.on('SIGINT', () => {
     early.length = 0
-    // Move the cursor to the end of the typed text (Ctrl-E), so that `^C` is printed after it. A
-    // long line may end several rows below the cursor.
+    // Before printing `^C`, move the cursor to the end of the typed text by simulating Ctrl-E.
+    // Otherwise `^C` would be printed in the middle of the text, which may span several rows.
     if (take !== undefined) reader.write(null, { ctrl: true, name: 'e' })
     output.write('^C\n')
     if (take === undefined) return onInterrupt()

@@ -3,20 +3,24 @@ import { visibleLine, visibleText } from '@baton/runtime'
 import type { CliIo } from './cli-io.ts'
 
 export interface Page {
-  /** The width, or undefined for a file or a pipe, where lines are not wrapped. */
+  /**
+   * The width at which text is wrapped, in characters. It is undefined if the output goes to a file
+   * or a pipe, and lines are then not wrapped.
+   */
   readonly columns: number | undefined
   readonly hasColours: boolean
 }
 
-/** The SGR parameters of each colour. */
+/** The parameters of the ANSI escape sequence (SGR) that selects each colour on a terminal. */
 const COLOURS = { red: '1;31', yellow: '33', green: '1;32', dim: '2' } as const
 export type Colour = keyof typeof COLOURS
 
 /**
- * A placeholder for the start of a colour escape sequence. `paint` inserts it, and `shownText`
- * later replaces it. It is random and is never printed, so a znode name or other text from users
- * cannot contain it. It is created on first use, because loading `crypto` would slow down commands
- * without colours.
+ * A placeholder for the start of a colour escape sequence. All real escape characters in the output
+ * are made harmless, so `paint` inserts this placeholder, and `shownText` turns it into a colour
+ * afterwards. The placeholder is random and is never printed, so text from users, such as a znode
+ * name, cannot imitate it. It is created on first use, because loading `crypto` would slow down
+ * commands that print no colours.
  */
 let colourMark: string | undefined
 
@@ -70,8 +74,8 @@ export const plain = visibleLine
 /** Formats a table. Each column is as wide as its widest cell, and columns are two spaces apart. */
 export function tableLines(rows: readonly (readonly string[])[]): readonly string[] {
   const shown = rows.map(row => row.map(plain))
-  // Use `reduce`, because `Math.max(...)` fails if the table has more rows than a call can take as
-  // arguments.
+  // Find the widest cell with `reduce`. `Math.max(...widths)` would pass one argument per row, and
+  // a very large table would exceed JavaScript's limit on the number of arguments.
   const widths = (rows[0] ?? []).map((_, at) =>
     shown.reduce((widest, row) => Math.max(widest, row[at]?.length ?? 0), 0),
   )
@@ -108,8 +112,8 @@ export function findingLines(
 }
 
 /**
- * Escapes the control characters in a command's output, and turns the marks from `paint` into
- * colours if the output goes to a terminal.
+ * Prepares a command's output for printing by escaping its control characters. If the output goes
+ * to a terminal, the colour placeholders that `paint` inserted become real colour codes.
  */
 export function shownText(text: string, isTerminal: boolean): string {
   if (colourMark === undefined) return visibleText(text)

@@ -4,7 +4,8 @@ import type { CliIo } from './cli-io.ts'
 import { startFailure, refinePortError } from './server-errors.ts'
 
 /**
- * Returns the reason why a server with this zoo.cfg could not listen now, or undefined if it could.
+ * Checks whether a server with this zoo.cfg could bind all its ports right now. Returns a message
+ * that describes the problem, or undefined if there is none.
  */
 export async function findListenProblem(
   config: ServerConfig,

@@ -3,7 +3,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 const POLL_INTERVAL_MS = 10
 const WITHIN_MS = 30_000
 
-/** Checks a condition. The results undefined and false mean "not yet". */
+/**
+ * A function that `until` polls. It returns undefined or false while the awaited condition does not
+ * hold yet, and any other value once it holds.
+ */
 export type Condition<T> = () => Promise<T | undefined | false> | T | undefined | false
 
 /**

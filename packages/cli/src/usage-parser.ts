@@ -1,7 +1,8 @@
 import { Argument, Command, Option } from 'commander'
 
 /**
- * Value parsers by option or argument name. A parser throws `InvalidArgumentError` on bad input.
+ * Maps the name of a command-line option or argument to the function that parses its value. Such a
+ * function throws `InvalidArgumentError` if the value is invalid.
  */
 export type Readers = Readonly<Record<string, (text: string) => unknown>>
 

@@ -19,8 +19,8 @@ const EXIT_FAILED = 1
 const HELP: ReadonlySet<string> = new Set(['-h', '-help', '--help'])
 
 /**
- * Runs `baton zkfc`. The controller itself is `runZkfc`; this function connects it to the real
- * process.
+ * Runs `baton zkfc`. The failover controller is implemented in `runZkfc`. This function supplies it
+ * with the configuration, streams and signals of the real process.
  */
 export async function runZkfcCommand(io: CliIo, generic: GenericOptions): Promise<number> {
   try {
@@ -47,7 +47,7 @@ async function runWith(io: CliIo, generic: GenericOptions): Promise<number> {
   const runtime = await io.runtime(logger)
   const describeState = await logStateOnQuit(io, 'zkfc')
   await loadExec()
-  // The Redis client is loaded only if a shared event history is configured.
+  // Load the Redis client only if the controller is configured to store its events in Redis.
   const sink =
     own.read(REDIS_URL) === undefined
       ? undefined
@@ -103,7 +103,10 @@ async function promoteLocalKeys(
   }
 }
 
-/** Loads the configuration, except for `-help`, which must work even if the files are broken. */
+/**
+ * Loads the Hadoop configuration. If the only argument is `-help`, no files are read, so that the
+ * help works even if the configuration files are invalid.
+ */
 async function loadUnlessHelp(io: CliIo, generic: GenericOptions): Promise<Configuration> {
   const [arg = ''] = generic.rest
   const onlyHelp = generic.rest.length === 1 && HELP.has(arg) && !hadGenericOptions(generic)

@@ -12,7 +12,10 @@ export interface RunOptions {
   /** The lines of standard input, which is closed after the last one. */
   readonly stdin?: readonly string[]
   readonly env?: Readonly<Record<string, string>>
-  /** Overrides parts of the fake process. */
+  /**
+   * Replaces members of the fake `CliIo`, through which the command accesses its streams,
+   * environment and signals.
+   */
   readonly io?: Partial<CliIo>
 }
 

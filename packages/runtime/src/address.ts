@@ -11,8 +11,9 @@ export function formatAddress(address: Address): string {
 }
 
 /**
- * Parses `host:port` or `[v6]:port`. The port is optional if `defaultPort` is given. Throws a
- * `RangeError`, to which the caller adds the key or option that the text came from.
+ * Parses `host:port`, or `[address]:port` for IPv6. The port is optional if `defaultPort` is given.
+ * Throws a `RangeError` for invalid text. The error does not say which key or option the text came
+ * from, so the caller should add that.
  */
 export function parseAddress(text: string, defaultPort?: number): Address {
   const trimmed = text.trim()
@@ -33,7 +34,10 @@ export function sameAddress(a: Address, b: Address): boolean {
   return a.host === b.host && a.port === b.port
 }
 
-/** Picks one of a host's IP addresses as Java does: IPv4 first. Undefined if the list is empty. */
+/**
+ * Picks one of a host's IP addresses, preferring IPv4 as Java does. Returns undefined if the list
+ * is empty.
+ */
 export function preferredIp(ips: readonly string[]): string | undefined {
   return ips.find(ip => !ip.includes(':')) ?? ips[0]
 }

@@ -1,4 +1,7 @@
-/** A bug in Baton, never caused by a peer's input. The process must not continue. */
+/**
+ * Thrown when an internal assertion fails. This always indicates a bug in Baton, and never bad
+ * input from a peer. The process must not continue after this error.
+ */
 export class AssertionFailure extends Error {
   override readonly name = 'AssertionFailure'
 }
@@ -8,7 +11,10 @@ export function assert(condition: boolean, message: string): asserts condition {
   if (!condition) throw new AssertionFailure(message)
 }
 
-/** Ends a `switch` over a `kind`, so that the compiler reports a missing case. */
+/**
+ * Call this in the `default` branch of a `switch` that must handle every case. The compiler then
+ * reports an error if a case is missing. At run time, the function always throws.
+ */
 export function unreachable(value: never): never {
   throw new AssertionFailure(`unreachable: ${JSON.stringify(value)}`)
 }

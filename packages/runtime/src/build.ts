@@ -4,11 +4,15 @@ export interface Build {
   readonly version: string
   /** The full commit hash, followed by `-dirty` if the sources had uncommitted changes. */
   readonly commit?: string
-  /** When that commit was made, as `2025-03-10 12:53 UTC`. */
+  /** The time of the commit from which Baton was built, in the form `2025-03-10 12:53 UTC`. */
   readonly commitDate?: string
 }
 
-/** Set by `packages/cli/bundle.mjs`. Undefined when Baton runs directly from its sources. */
+/**
+ * The hash and date of the commit from which Baton was built. The bundler
+ * (`packages/cli/bundle.mjs`) defines this constant, so it is undefined when Baton runs directly
+ * from its sources.
+ */
 declare const BATON_COMMIT: Omit<Build, 'version'> | undefined
 
 export const BUILD: Build = {

@@ -5,16 +5,20 @@ export interface Clock {
   now(): number
   /** Milliseconds since 1970. This clock can jump, so use it only for displayed or stored times. */
   wallTime(): number
-  /** Calls `run` once, after at least `delayMs`. Canceling twice or too late has no effect. */
+  /**
+   * Calls `run` once, after at least `delayMs`. Returns a function that cancels the timer. Calling
+   * that function again, or after the timer has fired, has no effect.
+   */
   after(delayMs: number, run: () => void): Cancel
   /**
-   * Calls `run` every `intervalMs`; missed runs are skipped. With `inBackground`, the timer does
-   * not keep the process alive.
+   * Calls `run` every `intervalMs`. If the process was too busy for several intervals, the missed
+   * calls are not made up later. If `inBackground` is true, the timer does not keep the process
+   * alive.
    */
   every(intervalMs: number, run: () => void, options?: { readonly inBackground?: boolean }): Cancel
   /**
-   * Calls `run` once, after the I/O events of the current event loop turn. Use it to batch the work
-   * for many events into one write or one sync.
+   * Calls `run` once, after all I/O events of the current event loop iteration have been handled.
+   * Callers use this to combine the work for many events into one write or one sync.
    */
   afterTurn(run: () => void): void
 }

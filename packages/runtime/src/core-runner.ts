@@ -1,7 +1,9 @@
 /**
- * Runs a core: passes inputs to it, carries out its effects in order, and wakes it at its deadline.
- * An effect may cause a new input synchronously, for example when a reply unblocks a client's next
- * request. The effects of that input are queued behind the current ones.
+ * Runs a `Core`, which is a state machine that does no I/O itself. For each input, the state
+ * machine returns effects, which describe I/O such as sending a message. The runner carries out
+ * these effects in order, and sets a timer for the state machine's next deadline. An effect may
+ * cause a new input synchronously, for example when a reply unblocks a client's next request. The
+ * effects of that input are queued behind the current ones.
  */
 import type { Cancel, Clock } from './clock.ts'
 import type { Core } from './core.ts'
@@ -10,7 +12,10 @@ export interface CoreRunnerOptions<Input, Effect> {
   readonly core: Core<Input, Effect>
   readonly clock: Pick<Clock, 'now' | 'after'>
   readonly carryOut: (effect: Effect) => void
-  /** Called at the core's deadline. The driver should then pass its timer input to the core. */
+  /**
+   * Called when the state machine's deadline (`wakeAt`) is reached. The callback should pass an
+   * input to the state machine that tells it that its timer has fired.
+   */
   readonly wake: () => void
 }
 
@@ -51,7 +56,10 @@ export class CoreRunner<Input, Effect> {
     this.arm()
   }
 
-  /** Stops accepting inputs and drops all effects that have not been carried out yet. */
+  /**
+   * Stops the state machine. Later inputs are ignored, and actions (effects) that it has requested
+   * but that have not been carried out yet are dropped.
+   */
   close(): void {
     this.#closed = true
     this.#cancelTimer()

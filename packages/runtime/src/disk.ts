@@ -10,8 +10,8 @@ export interface Disk {
   link(from: string, to: string): Promise<void>
   remove(path: string): Promise<void>
   /**
-   * Removes an empty directory (else `ENOTEMPTY` or `ENOTDIR`). The removal is durable after
-   * `syncDirectory` of the parent.
+   * Removes an empty directory. Fails with `ENOTEMPTY` if it has entries, and with `ENOTDIR` if the
+   * path is not a directory. The removal is durable after `syncDirectory` of the parent.
    */
   removeDirectory(path: string): Promise<void>
   /** Returns the sorted names (not paths) of a directory's entries. */
@@ -41,24 +41,32 @@ export type OpenMode = 'read' | 'write' | 'create'
 export interface DiskFile {
   readonly path: string
   size(): Promise<number>
-  /** Returns fewer than `length` bytes only at the end of the file. */
+  /**
+   * Reads `length` bytes from the offset `at`. The result is shorter only if the file ends first.
+   */
   read(at: number, length: number): Promise<Uint8Array>
   /**
-   * Writes all bytes at the end of the file, as tracked by this handle. Not durable until `sync`.
+   * Appends all bytes to the file. This object tracks the end of the file itself, so it does not
+   * notice appends by others. The bytes are not durable until `sync` has finished.
    */
   append(bytes: Uint8Array): Promise<void>
   /** Writes at an offset and extends the file if needed. Not durable until `sync`. */
   write(at: number, bytes: Uint8Array): Promise<void>
-  /** `fdatasync`: every earlier append and write of this handle is durable once it resolves. */
+  /**
+   * Syncs the file with `fdatasync`. When the promise resolves, all earlier appends and writes
+   * through this object are durable.
+   */
   sync(): Promise<void>
   /**
-   * Writes and syncs, in a single operation where possible. Rejects with the error of the write if
-   * that failed, otherwise with the error of the sync.
+   * Writes the bytes at the offset `at` and makes them durable, in a single system call where
+   * possible. If the write fails, this rejects with the write's error. If only the sync fails, it
+   * rejects with the sync's error.
    */
   writeDurably(at: number, bytes: Uint8Array): Promise<void>
   /**
-   * Returns false if the file was removed, moved or replaced since it was opened. The call is
-   * synchronous because the kernel caches the directory entries of an open file.
+   * Returns true if this open file is still at its path, and false if it was removed, moved or
+   * replaced. The method can be synchronous because it does not wait for the disk: the kernel
+   * caches the directory entries of an open file.
    */
   isAtPath(): boolean
   truncate(size: number): Promise<void>
@@ -69,7 +77,10 @@ export interface DiskLock {
   release(): Promise<void>
 }
 
-/** `code` is the system error code: ENOENT, EEXIST, ENOSPC, EROFS, EACCES, EIO, ELOCKED, … */
+/**
+ * The error of a failed file system operation. `code` is an error code such as ENOENT, EEXIST,
+ * ENOSPC, EROFS, EACCES, EIO or ELOCKED.
+ */
 export class DiskError extends Error {
   override readonly name = 'DiskError'
   readonly code: string
@@ -101,7 +112,10 @@ export function unlessMissing(error: unknown): undefined {
   if (!(error instanceof DiskError) || error.code !== 'ENOENT') throw error
 }
 
-/** Reads a whole file. Returns undefined if it is missing; `EFBIG` if it exceeds `bytesMax`. */
+/**
+ * Reads a whole file. Returns undefined if the file does not exist. Rejects with the error code
+ * `EFBIG` if the file is larger than `bytesMax`.
+ */
 export async function readFile(
   disk: Disk,
   path: string,
@@ -125,7 +139,8 @@ export async function replaceFile(
   { accessOf }: { readonly accessOf?: string } = {},
 ): Promise<void> {
   const aside = `${path}.tmp`
-  // A temporary file left by a crash may be read-only.
+  // Remove a temporary file that an earlier crash may have left. It may have been given the
+  // read-only mode of the file `accessOf`, and opening it for writing would then fail.
   if (accessOf !== undefined && (await disk.stat(aside)) !== undefined) await disk.remove(aside)
   await withFile(disk, aside, 'write', async file => {
     if (accessOf !== undefined) await disk.copyAccess(accessOf, aside)

@@ -1,9 +1,9 @@
 export interface Exec {
   /**
-   * Runs `command` (a program and its arguments, without a shell) in its own process group. The
-   * whole group is killed after `timeoutMs` or when `signal` aborts. Resolves when the program
-   * exits, or two seconds after a kill that it survived. A missing program gives exit code 127.
-   * Never rejects.
+   * Runs `command`, which is a program and its arguments, without a shell and in its own process
+   * group. The whole group is killed after `timeoutMs` or when `signal` aborts. The promise
+   * resolves when the program exits. If the program does not exit after being killed, the promise
+   * resolves two seconds later anyway. It never rejects: a missing program gives the exit code 127.
    */
   run(command: readonly string[], options: ExecOptions): Promise<ExecResult>
 }
@@ -20,9 +20,14 @@ export interface ExecOptions {
 }
 
 export interface ExecResult {
-  /** If a signal killed the child, this is 128 plus the signal number. */
+  /**
+   * The exit code of the child process. If a signal killed it, this is 128 plus the signal number.
+   */
   readonly exitCode: number
-  /** Each stream is truncated after 64 KiB, and a marker is appended if that happens. */
+  /**
+   * The output of the child process. `stdout` and `stderr` are each cut off after 64 KiB, and then
+   * end with a note that says so.
+   */
   readonly stdout: string
   readonly stderr: string
   readonly timedOut: boolean

@@ -11,19 +11,28 @@ import { NetworkError, type CloseCause, type Connection, type Network } from './
 export interface HttpAccess {
   readonly clock: Pick<Clock, 'after' | 'now'>
   readonly network: Pick<Network, 'connect'>
-  /** The network for https URLs. Without it, such requests fail. */
+  /**
+   * The TLS-enabled network that is used for https URLs. If it is undefined, requests for https
+   * URLs fail.
+   */
   readonly httpsNetwork?: Pick<Network, 'connect'> | undefined
-  /** Provides the credentials for a host. Without it, only a login in the URL is sent. */
+  /**
+   * Returns the credentials, such as a Kerberos ticket, for requests to a host. If this function is
+   * undefined, a request has credentials only if its URL contains `user:password@`.
+   */
   readonly ticketFor?: GetWebTicket | undefined
 }
 
 /** The credentials of a request. */
 export interface WebTicket {
-  /** The value of the `Authorization` header. Absent if no ticket could be obtained. */
+  /** The value of the `Authorization` header. Absent if no Kerberos ticket could be obtained. */
   readonly authorization?: string
-  /** The reason why no ticket could be obtained. */
+  /** If no Kerberos ticket could be obtained, this is the reason. */
   readonly problem?: string
-  /** Sent as `user.name`, which Hadoop's simple authentication accepts without a ticket. */
+  /**
+   * The user name to send in the query parameter `user.name`. With Hadoop's simple authentication,
+   * this parameter identifies the user, and no Kerberos ticket is needed.
+   */
   readonly userName?: string
 }
 
@@ -34,7 +43,8 @@ export interface HttpQuestion {
   /** The request body, which is sent as JSON. */
   readonly json?: object
   /**
-   * `withinMs` limits the whole request, `silenceMs` the wait for the next byte. Set at least one.
+   * The timeouts of the request, of which at least one must be set. `withinMs` limits the duration
+   * of the whole request. `silenceMs` limits how long the client waits without receiving any data.
    */
   readonly withinMs?: number
   readonly silenceMs?: number
@@ -51,11 +61,14 @@ export interface HttpHead {
 }
 
 export interface HttpReply extends HttpHead {
-  /** Can be read only once. Rejects with an `HttpError` if the body is incomplete. */
+  /**
+   * The response body as a stream, which can be read only once. Reading rejects with an `HttpError`
+   * if the body is incomplete.
+   */
   readonly body: AsyncIterable<Uint8Array>
 }
 
-/** The request failed before a complete response was received. */
+/** Thrown if an HTTP request fails before the complete response has been received. */
 export class HttpError extends Error {
   override readonly name = 'HttpError'
   /** The code of the `NetworkError` if connecting failed. */
@@ -75,7 +88,10 @@ export class HttpError extends Error {
 const CONNECT_TIMEOUT_MS = 10_000
 const HEAD_BYTES_MAX = 64 * 1024
 const CHUNK_HEAD_BYTES_MAX = 1024
-/** The connection is paused when this many bytes wait for a slow reader. */
+/**
+ * The client stops reading from the connection when more than this many received bytes are buffered
+ * and the caller has not consumed them yet.
+ */
 const AHEAD_BYTES_MAX = 1024 * 1024
 const PORTS: Readonly<Record<string, number>> = { 'http:': 80, 'https:': 443 }
 
@@ -164,7 +180,8 @@ function parseTarget({ network, httpsNetwork }: HttpAccess, url: string): Place 
 /** Turns `user:password@` of a URL into Basic authentication (RFC 7617), as curl does. */
 function basicLogin({ username, password }: URL): WebTicket {
   if (username === '' && password === '') return {}
-  // `btoa` takes one character per byte. A `%` that starts no escape stays as it is.
+  // Decode the `%XX` escapes of the login into one character per byte, which is the form that the
+  // base64 encoder `btoa` needs. A `%` that is not followed by two hex digits stays unchanged.
   const bytes = `${username}:${password}`.replaceAll(/%([\da-f]{2})/gi, (_, hex: string) =>
     String.fromCharCode(Number.parseInt(hex, 16)),
   )
@@ -208,7 +225,10 @@ function parseHead(text: string, ticketProblem: string | undefined): HttpHead {
   return { status: Number(status), statusText: statusText.trim(), header, ticketProblem }
 }
 
-/** Returns the response body, delimited as in RFC 9112, section 6.3. */
+/**
+ * Returns the response body as a stream. The status and the headers determine where the body ends,
+ * as specified in RFC 9112, section 6.3.
+ */
 function readBody(
   incoming: Incoming,
   { status, header }: HttpHead,
@@ -245,7 +265,10 @@ class Incoming {
   readonly #question: HttpQuestion
   #parts: Uint8Array[] = []
   #length = 0
-  /** Set when no more bytes will arrive. */
+  /**
+   * Undefined while more bytes may arrive. It becomes 'ended' when the stream has ended normally,
+   * or an `HttpError` when receiving has failed or was stopped.
+   */
   #end: 'ended' | HttpError | undefined
   #wake: () => void = () => {}
 
@@ -274,7 +297,10 @@ class Incoming {
     this.#finish(new HttpError(why))
   }
 
-  /** Returns the text before `mark` and consumes the mark too. */
+  /**
+   * Reads up to and including the delimiter `mark`, and returns the text before the delimiter.
+   * Throws `HttpError` if the delimiter is not found within `bytesMax` bytes.
+   */
   async textUntil(mark: string, bytesMax: number): Promise<string> {
     let text = ''
     while (text.length < bytesMax) {

@@ -5,15 +5,25 @@ import type { DiskFile } from './disk.ts'
 export interface HttpAnswer {
   readonly status: number
   readonly headers: Readonly<Record<string, string>>
-  /** For a file, the server sends `sizeBytes` in chunks and then closes the file. */
+  /**
+   * The response body: bytes, an open file, or a stream. If it is a file, the server sends
+   * `sizeBytes` bytes of it in chunks and then closes the file.
+   */
   readonly body: Uint8Array | { readonly file: SentFile; readonly sizeBytes: number } | LiveBody
 }
 
-/** A streamed response body. The returned function is called when the client disconnects. */
+/**
+ * A response body that is streamed to the client. The server calls this function to start the
+ * stream, and the function writes to `reader`. It returns a cleanup function, which the server
+ * calls when the client disconnects.
+ */
 export type LiveBody = (reader: HttpReader) => () => void
 
 export interface HttpReader {
-  /** Returns false if the client's buffer is full. Wait for `onDrain` before writing more. */
+  /**
+   * Sends text to the HTTP client. Returns false if the send buffer is full. The caller should then
+   * wait for `onDrain` before writing more.
+   */
   write(text: string): boolean
   onDrain: () => void
 }
@@ -41,7 +51,10 @@ export interface HttpCaller {
   readonly principal: string
 }
 
-/** Handles a request. `target` is the path and query. Bad input must not cause a rejection. */
+/**
+ * Handles an HTTP request. `target` is the path and the query of the URL. For an invalid request,
+ * the handler must return an error response instead of rejecting its promise.
+ */
 export type AnswerHttp = (target: string, request: HttpRequest) => Promise<HttpAnswer>
 
 /**

@@ -1,8 +1,9 @@
 /**
- * The line grammar of Java's `Properties`, in which `zoo.cfg` and a JournalNode's `VERSION` are
- * written: `key=value`, `key: value` or `key value`; `#` and `!` open comments; a backslash at the
- * end continues the line; `\t`, `\n`, `\\`, `\uXXXX` are escapes. Later lines win, as in Java.
- * Blanks at the end of a value are dropped.
+ * One entry of a file in Java's `Properties` format, such as `zoo.cfg` or a JournalNode's
+ * `VERSION`. An entry is written as `key=value`, `key: value` or `key value`. Lines that start with
+ * `#` or `!` are comments. A backslash at the end of a line continues the entry on the next line.
+ * The escapes `\t`, `\n`, `\\` and `\uXXXX` are supported. If a key is repeated, its last value is
+ * used, as in Java. Spaces at the end of a value are dropped.
  */
 export interface Property {
   readonly key: string

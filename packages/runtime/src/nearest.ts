@@ -15,7 +15,10 @@ export function nearest(word: string, known: Iterable<string>): string | undefin
   return best
 }
 
-/** Counts insertions, deletions, replacements and adjacent swaps (optimal string alignment). */
+/**
+ * Returns the edit distance of two strings: the number of insertions, deletions, replacements and
+ * swaps of adjacent characters that turn `a` into `b` ("optimal string alignment" distance).
+ */
 export function editDistance(a: string, b: string): number {
   let before: number[] = []
   let last = Array.from({ length: b.length + 1 }, (_, at) => at)

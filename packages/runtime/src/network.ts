@@ -20,7 +20,10 @@ export interface Network {
 }
 
 export interface SecuredOptions {
-  /** Listeners also accept plaintext connections, which they recognize by the first byte. */
+  /**
+   * If true, a TLS listener also accepts plaintext connections. It tells the two kinds apart by the
+   * first byte that the client sends.
+   */
   readonly acceptsPlain?: boolean
 }
 
@@ -37,8 +40,9 @@ export interface Listener {
 }
 
 /**
- * A TCP connection. Set the three handlers in the event loop turn in which you receive the
- * connection; earlier data is buffered until then. No handler is called after `onClose`.
+ * A TCP connection. The code that receives a connection must set `onData`, `onDrain` and `onClose`
+ * in the same event loop iteration. Data that arrives before then is buffered. No handler is called
+ * after `onClose`.
  */
 export interface Connection {
   readonly remote: Address
@@ -51,26 +55,39 @@ export interface Connection {
    * connection has closed are dropped.
    */
   send(bytes: Uint8Array): boolean
-  /** Bytes queued and not yet handed to the system. */
+  /**
+   * The number of bytes that were passed to `send` and that have not been handed to the operating
+   * system yet.
+   */
   readonly queuedBytes: number
   /** Pauses or resumes `onData`. While paused, TCP flow control slows the peer down. */
   pause(): void
   resume(): void
   onData: (bytes: Uint8Array) => void
   onDrain: () => void
-  /** Called exactly once, also after a local `close`. */
+  /**
+   * Called exactly once when the connection has closed, even if this side closed it with `close`.
+   */
   onClose: (cause: CloseCause) => void
-  /** Sends what is queued, then FIN. `reason` is for the log only. */
+  /**
+   * Closes the connection gracefully: the queued bytes are sent first, followed by a TCP FIN.
+   * `reason` is used only for logging.
+   */
   close(reason?: string): void
   /** Discards the queued bytes and resets the connection. */
   destroy(reason?: string): void
 }
 
-/** `end`: the peer sent FIN. `reset`: RST or a broken connection. `local`: this side closed it. */
+/**
+ * Describes why a connection closed. `kind` is `end` if the peer closed it normally (FIN), `reset`
+ * if the peer reset it (RST) or it broke, and `local` if this side closed it.
+ */
 export interface CloseCause {
   readonly kind: 'end' | 'reset' | 'local'
   readonly reason?: string
-  /** The reason, if a TLS failure closed the connection. See `NetworkError.fault`. */
+  /**
+   * If a TLS failure closed the connection, this describes the failure. Otherwise it is undefined.
+   */
   readonly fault?: string | undefined
 }
 
@@ -83,7 +100,10 @@ export class NetworkError extends Error {
   override readonly name = 'NetworkError'
   readonly code: string
   readonly address: Address
-  /** For ETLS, the reason for the failure without the peer's address. */
+  /**
+   * If `code` is ETLS, this describes the TLS failure. Unlike the error's message, the text does
+   * not include the peer's address.
+   */
   readonly fault: string | undefined
   constructor(code: string, address: Address, message: string, fault?: string) {
     super(message)

@@ -9,7 +9,10 @@ export interface Metric {
 export interface Sample {
   readonly labels?: Readonly<Record<string, string>>
   readonly value: number
-  /** For a summary, marks the sample as its `_sum` or its `_count`. */
+  /**
+   * Used only for a metric of the Prometheus type `summary`. It selects the suffix, `_sum` or
+   * `_count`, that is appended to the metric's name for this sample.
+   */
   readonly part?: 'sum' | 'count'
 }
 

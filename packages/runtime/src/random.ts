@@ -1,5 +1,5 @@
 export interface Random {
-  /** An integer in [0, below). */
+  /** Returns a random integer that is at least 0 and less than `below`. */
   int(below: number): number
   bytes(count: number): Uint8Array
 }

@@ -9,14 +9,17 @@ import type { Logger } from './logger.ts'
 
 const PERIOD_MS_MIN = 60_000
 const PERIOD_MS_MAX = 60 * PERIOD_MS_MIN
-/** The number of hosts that are logged individually per message. Further hosts are only counted. */
+/**
+ * The maximum number of remote hosts for which the same warning is logged with a line of its own.
+ * For further hosts, the warning is only counted.
+ */
 const HOSTS_TOLD_MAX = 20
 const MESSAGES_MAX = 100
 
 interface Repeated {
-  /** The hosts that were logged individually. */
+  /** The remote hosts for which this warning has already been logged with a line of its own. */
   readonly told: Set<string>
-  /** The number of repetitions since the last summary. */
+  /** How often this warning has been repeated since its count was last logged. */
   count: number
   remotes: Set<string>
   periodMs: number
@@ -34,7 +37,10 @@ export class RepeatedWarnings {
     this.#logger = logger
   }
 
-  /** Logs or counts a warning. Keep `message` constant and put the details into `fields`. */
+  /**
+   * Logs a warning about the host `remote`, or only counts it if it is a repetition. Repetitions
+   * are recognized by `message`, so keep that text constant and put variable details into `fields`.
+   */
   warn(remote: Address, message: string, fields: object = {}): void {
     const known = this.#messages.get(message) ?? this.#begin(message)
     if (known === undefined) return
@@ -46,7 +52,10 @@ export class RepeatedWarnings {
     if (known.remotes.size < HOSTS_TOLD_MAX) known.remotes.add(remote.host)
   }
 
-  /** Logs the outstanding counts and stops the timer. */
+  /**
+   * Logs the number of repeated warnings that have been counted but not yet reported, and stops the
+   * timer for the periodic summaries.
+   */
   stop(): void {
     for (const [message, repeated] of this.#messages) this.#tellCount(message, repeated)
     this.#messages.clear()

@@ -5,7 +5,10 @@ import type { Logger } from './logger.ts'
 import type { Network } from './network.ts'
 import type { Random } from './random.ts'
 
-/** Everything that a driver uses for I/O and time: real in production, simulated in tests. */
+/**
+ * The interfaces through which Baton accesses time, randomness, the network, the disk and child
+ * processes. Production uses real implementations, and simulation tests use simulated ones.
+ */
 export interface Runtime {
   readonly clock: Clock
   readonly random: Random

@@ -6,9 +6,15 @@
 
 /** Parses and validates the text of a value. */
 export interface ValueType<T> {
-  /** Throws a `RangeError` that says what was expected. The caller adds key, value and file. */
+  /**
+   * Parses the text of a configuration value. For an invalid value, it throws a `RangeError` that
+   * says what was expected. The caller adds the key, the value and the file name to that message.
+   */
   read(text: string): T
-  /** Describes the allowed values for the manual. A row can override it. */
+  /**
+   * The text that describes the allowed values in the manual. The definition of an individual
+   * configuration key can override this text.
+   */
   readonly unit: string
   /** If true, an invalid value causes a warning and the default is used. */
   readonly isLenient?: true
@@ -55,7 +61,10 @@ export function row(
 /** A table of settings, indexed by the name that the code uses for each value. */
 export type Settings = Readonly<Record<string, Setting>>
 
-/** Applies the same attributes to all of the given rows. */
+/**
+ * Returns a copy of the table of settings `rows`, in which every setting also has the attributes in
+ * `more`, such as `since`.
+ */
 export function each<Rows extends Settings>(more: More, rows: Rows): Rows {
   const all = Object.entries(rows).map(([name, one]) => [name, { ...one, ...more }])
   return Object.fromEntries(all) as Rows
@@ -69,7 +78,10 @@ export type ValuesOf<Rows extends Settings> = {
 export interface SettingSource {
   /** Returns undefined if the key is not set. */
   getTrimmed(key: string): string | undefined
-  /** An error that names key, value and file; `text` says what was expected. */
+  /**
+   * Builds the error for an invalid value of `key`. The error names the key, its value and the file
+   * that sets it. `text` says what kind of value was expected.
+   */
   problem(key: string, text: string): Error
   /** Warns the operator that the configured value is not used as written. */
   warn?(key: string, text: string): void
@@ -81,9 +93,9 @@ export function readSetting<T>(row: Setting<T>, source: SettingSource): T {
 }
 
 /**
- * Reads all settings of a table. `tell` is called with the error for each invalid value. If it
- * returns instead of throwing, the default is used. It must rethrow errors that are not from
- * `source`.
+ * Reads the values of all settings in the table `rows`. For each invalid value, the callback `tell`
+ * receives the error. The callback may throw to abort the reading. If it returns, the setting gets
+ * its default value. The callback must rethrow any error that `source` did not create.
  */
 export function readSettings<Rows extends Settings>(
   rows: Rows,
@@ -122,7 +134,10 @@ function rethrow(error: unknown): never {
 
 const INT_MAX = 2 ** 31 - 1
 
-/** An integer within a range. Hexadecimal is accepted, as in Java. */
+/**
+ * Returns the type for a configuration value that is an integer between `min` and `max`. The value
+ * may be written in hexadecimal, as in Java.
+ */
 export function whole(min = 0, max = INT_MAX, unit = ''): ValueType<number> {
   const bounds = max < INT_MAX ? `${min} to ${max}` : min > 1 ? `at least ${min}` : ''
   return {
@@ -158,7 +173,10 @@ export const decimal: ValueType<number> = {
   },
 }
 
-/** A strict boolean. Java's `Boolean.parseBoolean` reads a typo as false; this type rejects it. */
+/**
+ * The type for a boolean configuration value that must be `true` or `false`. Any other text is an
+ * error, whereas Java's `Boolean.parseBoolean` would silently read a typo as false.
+ */
 export const flag = trueOrFalse('expected true or false')
 
 /**
@@ -182,7 +200,10 @@ function trueOrFalse(otherwise: string): ValueType<boolean> {
 
 export const text: ValueType<string> = { unit: '', read: value => value }
 
-/** One of the given words, ignoring case. */
+/**
+ * Returns the type for a configuration value that must be one of the given words. Upper and lower
+ * case are treated as equal.
+ */
 export function word<const T extends string>(...words: readonly T[]): ValueType<T> {
   return {
     unit: words.join(', '),

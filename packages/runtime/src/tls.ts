@@ -9,20 +9,33 @@ export interface TlsOptions {
   readonly maxVersion?: TlsVersion | undefined
   /** Cipher suites in OpenSSL's notation, separated by ":". The default is Node's list. */
   readonly ciphers?: string | undefined
-  /** Whether a client certificate is not requested, optional or required. */
+  /**
+   * Whether a server asks clients for a certificate. With `none` it does not ask, with `want` a
+   * certificate is optional, and with `need` it is required.
+   */
   readonly clientAuth?: 'none' | 'want' | 'need'
-  /** Whether a server's certificate must match its host name. The default is true. */
+  /**
+   * If true, a client checks that the server's certificate matches the server's host name. The
+   * default is true.
+   */
   readonly checksServerName?: boolean
-  /** Whether a client's certificate must match its IP address. The default is false. */
+  /**
+   * If true, a server checks that a client's certificate matches the client's IP address. The
+   * default is false.
+   */
   readonly checksClientName?: boolean
-  /** With `checksClientName`, also accepts the host name found by a reverse lookup. */
+  /**
+   * If true, a client's certificate may also match the host name that a reverse DNS lookup finds
+   * for the client's IP address. This applies only if `checksClientName` is true.
+   */
   readonly asksClientName?: boolean
 }
 
 export type TlsVersion = 'TLSv1.2' | 'TLSv1.3'
 
 /**
- * Called for each new connection, so that certificates can be renewed. Must return the same object
- * as long as nothing has changed.
+ * A function that returns the current TLS settings. It is called for each new connection, so that
+ * renewed certificates take effect without a restart. It must return the same object until the
+ * settings change, because TLS contexts are cached per object.
  */
 export type TlsSource = () => TlsOptions

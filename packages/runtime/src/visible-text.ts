@@ -7,14 +7,18 @@ const STEERING =
   /\r(?!\n)|[^\P{Cc}\r\n\t]|[\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069\ufdd0-\ufdef]/gu
 
 /**
- * Escapes the characters that are unsafe to display. `own` maps characters that Baton itself
- * inserted, such as the ESC of a color code, to the text to use instead of an escape.
+ * Escapes the characters in `text` that are unsafe to display, such as control characters. The
+ * optional map `own` lists exceptions: a character in that map is replaced with the mapped text
+ * instead of being escaped. Baton uses this for the ESC of its own color codes.
  */
 export function visibleText(text: string, own?: ReadonlyMap<string, string>): string {
   return text.replaceAll(STEERING, character => own?.get(character) ?? escaped(character))
 }
 
-/** Escapes line breaks and tabs too, for output that programs read line by line. */
+/**
+ * Escapes control characters like `visibleText`, and also escapes line breaks and tabs. Use it for
+ * output that other programs read line by line.
+ */
 export function escapedLine(text: string): string {
   return visibleText(text).replaceAll(/[\r\n\t]/g, escaped)
 }

@@ -1,4 +1,4 @@
-/** Helpers for drivers: sleeping, waiting with a time limit, and running tasks one at a time. */
+/** Helper functions for sleeping, waiting with a time limit, and running tasks one at a time. */
 import type { Clock } from './clock.ts'
 
 /** Resolves after `delayMs`, or as soon as `signal` has aborted. */

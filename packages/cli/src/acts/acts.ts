@@ -151,7 +151,10 @@ interface Shown {
   readonly head: string
   readonly answered: readonly Answered[]
   readonly foot: readonly string[]
-  /** Describes what it means for the operator that this controller did not accept the request. */
+  /**
+   * Returns the text that tells the operator what follows from the fact that one controller did not
+   * accept the request.
+   */
   readonly describeProblem: (answered: Answered) => string
 }
 
@@ -209,8 +212,9 @@ async function retry(io: CliIo, controllers: Controllers, given: Asked): Promise
   )
   const before = await controllers.ask(askStatus, chosen)
   const answered = await controllers.ask((control, address) => control.retry(address), chosen)
-  // Collect the controllers whose retry must be awaited: those that accepted the request, and those
-  // that refused it because they were already retrying.
+  // Collect the controllers whose retry of the failover this command must wait for. A controller is
+  // retrying if it accepted the request, or if it refused the request because a retry was already
+  // running.
   const begun = answered.flatMap(one => {
     const earlier = before.find(({ namenodeId }) => namenodeId === one.namenodeId)
     if (one.answer.kind === 'told') return one
@@ -262,7 +266,10 @@ function needsNoRetry(one: Answered): boolean {
   return hasRole(one) && report?.health.state === 'healthy' && report.pauses.length === 0
 }
 
-/** Returns true if the controller is active or standby, and so is not waiting for a retry. */
+/**
+ * Returns true if the controller reports the role active or standby. A controller with one of these
+ * roles is not waiting to retry a failed failover.
+ */
 function hasRole(one: Answered): boolean {
   const role = reportOf(one)?.role
   return role === 'active' || role === 'standby'
@@ -278,8 +285,9 @@ function isInProgress(begun: readonly Answered[]): (now: Answered) => boolean {
 }
 
 /**
- * Describes the result of `baton retry` for one controller. If the controller did not accept the
- * request, the text adds the reason from `before`, which is its status before the request.
+ * Describes the result of `baton retry` for one controller. `before` is the status that the
+ * controller reported before the request. If the controller did not accept the request, that status
+ * supplies an additional explanation.
  */
 function describeOutcome(
   { namenodeId, answer }: Answered,

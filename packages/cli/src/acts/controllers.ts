@@ -59,7 +59,10 @@ export class Controllers {
     return new Controllers(conf, nameservice, makeClient())
   }
 
-  /** Sends the request to all given controllers in parallel. */
+  /**
+   * Calls `question`, which sends one RPC request, for each of the given controllers in parallel.
+   * Returns the answers of all of them.
+   */
   ask(
     question: (control: ControlClient, address: Address) => Promise<Answered['answer']>,
     controllers = this.all,

@@ -62,13 +62,15 @@ async function askClock(access: HttpAccess, web: string): Promise<Clocks> {
     const { header } = await askHttp(access, web, question)
     const reportedMs = Date.parse(header('date') ?? '')
     if (Number.isNaN(reportedMs)) return { clocks: [], unreadableClocks: [] }
-    // The host wrote its Date header at some moment during the request, and rounded it down to
-    // seconds. Of all clock offsets that fit these facts, use the one that is closest to zero.
+    // The remote host read its clock at some moment during the request, and rounded the time down
+    // to seconds for the Date header. So only a range is known for the offset between its clock and
+    // ours. Use the value in that range that is closest to zero, to avoid false warnings.
     const aheadMs = Math.max(0, reportedMs - Date.now()) + Math.min(0, reportedMs + 1_000 - before)
     return { clocks: [{ host, aheadMs }], unreadableClocks: [] }
   } catch (error) {
     if (!(error instanceof HttpError)) throw error
-    // Only a TLS failure is reported. If the port is just down, the clock stays unknown.
+    // Report the clock as unreadable only if the request failed because of TLS. If the web port is
+    // simply down, the host is left out of the clock comparison without a message.
     const { fault: why } = error
     return { clocks: [], unreadableClocks: why === undefined ? [] : [{ host, why }] }
   }

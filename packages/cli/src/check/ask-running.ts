@@ -1,4 +1,7 @@
-/** Queries the daemons that a host's configuration names, so that the two can be compared. */
+/**
+ * Queries the running daemons at the addresses in a host's configuration. `baton check` then
+ * compares their answers with the configuration files.
+ */
 import { askWord, parseConnectString, withTls, ZooKeeper, ZooKeeperError } from '@baton/client'
 import { decodeActiveNodeInfo, isKerberosOn, requireOffered } from '@baton/hadoop'
 import { formatAddress, parentDirectory, type Address, type Runtime } from '@baton/runtime'

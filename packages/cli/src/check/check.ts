@@ -46,7 +46,8 @@ export const runCheck = ownCommand<Options>({
   run: async ({ io, overrides, args, options, ...generic }) => {
     const { conf = [], json = false, ns, offline = false } = options
     const confs = [...generic.confs, ...conf]
-    // The first --conf without a NAME= prefix is this host's configuration, as in other commands.
+    // `--conf` may be given several times, as `PATH` or as `NAME=PATH`. The first value without a
+    // name is taken as the configuration of this host.
     const isNamed = (arg: string): boolean => /^[\w.-]+=/.test(arg)
     const [ownConf, ...others] = confs.filter(arg => !isNamed(arg))
     const own = { conf: ownConf, overrides }
@@ -104,8 +105,9 @@ async function checkFiles(io: CliIo, files: Files): Promise<readonly Finding[]> 
 }
 
 /**
- * Compares the configuration with the running daemons. The daemons' addresses come from this host's
- * site files, or else from the first site files that define NameNodes.
+ * Compares the configuration files with the running daemons. The daemons' addresses are taken from
+ * this host's core-site.xml and hdfs-site.xml. If those files define no NameNodes, the files of the
+ * first host that defines some are used.
  */
 async function checkRunningDaemons(io: CliIo, files: Files): Promise<readonly Finding[]> {
   const { sites, servers } = files

@@ -71,7 +71,10 @@ export async function readFiles(
   return draft
 }
 
-/** Returns false for the unchanged sample zoo.cfg, which the packages install on every host. */
+/**
+ * Returns true if the zoo.cfg at `path` exists and is no longer the sample file that Baton's
+ * packages install on every host. The sample is recognized by its example host name.
+ */
 async function isEdited(disk: Disk, path: string): Promise<boolean> {
   const bytes = await readFile(disk, path, ZOO_CFG_BYTES_MAX)
   return (
@@ -132,8 +135,9 @@ async function readServers(draft: Draft, places: readonly NamedPath[]): Promise<
   for (const server of found) {
     const { config } = server
     const isOnly = directories.filter(one => one === config.dataDir).length === 1
-    // Several zoo.cfg files may name the same dataDir. The directory at that path on this host
-    // could then belong to any of those servers, so nothing is read from it.
+    // The files being checked may come from several hosts, and several zoo.cfg files may name the
+    // same dataDir. It is then unknown which server the local directory at that path belongs to. So
+    // read myid and the stored membership from dataDir only if a single zoo.cfg names it.
     const places = [parentDirectory(config.file), ...(isOnly ? [config.dataDir] : [])]
     const changedMembership = isOnly ? await readChangedMembership(draft.disk, config) : undefined
     draft.servers.push({ ...server, changedMembership, myId: await readMyId(draft, places) })
@@ -149,8 +153,8 @@ async function readChangedMembership(
     const file = await ChangedMembershipFile.open(disk, dataDir, quorum.verifier)
     return file.isInForce ? file.list : undefined
   } catch (error) {
-    // These errors are not findings. The data directory may be readable only by the server's user,
-    // and the server itself reports a damaged file.
+    // Do not report a failure to read the server's stored membership. The data directory may be
+    // readable only by the server's user, and the server itself reports a damaged file.
     if (error instanceof DiskError || error instanceof PersistenceError) return undefined
     throw error
   }
@@ -227,8 +231,9 @@ async function search(disk: Disk, path: string, depth: number): Promise<readonly
 }
 
 /**
- * Removes entries with duplicate paths. If different paths have the same name, such as `conf`, each
- * of those entries gets its path as its name.
+ * Removes duplicate paths from the list of configurations to check. Each configuration has a
+ * display name. If two different paths have the same name, such as `conf`, their full paths are
+ * used as their names instead.
  */
 function distinct(places: readonly NamedPath[]): readonly NamedPath[] {
   const each = [...new Map(places.map(place => [place.path, place])).values()]

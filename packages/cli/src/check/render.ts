@@ -1,4 +1,7 @@
-/** Formats findings as text, most severe first, each with its files and advice. */
+/**
+ * Formats the findings of `baton check` as text, most severe first. Each finding is shown with the
+ * files that it concerns and with advice.
+ */
 import { linesText } from '../print.ts'
 import { findingLines, wrap, type Colour, type Page } from '../text-page.ts'
 import type { Files } from '../core/check/facts.ts'
@@ -27,7 +30,10 @@ export function render(
   return linesText(lines)
 }
 
-/** Formats a configuration as `name (path)`, or as the path alone if that contains the name. */
+/**
+ * Formats the display name and the path of a checked configuration as `name (path)`. Returns only
+ * the path if the name is already a part of it.
+ */
 function formatSource(name: string, path: string): string {
   return name === path || path.split('/').includes(name) ? path : `${name} (${path})`
 }

@@ -56,7 +56,8 @@ export async function findSensitiveFiles({
 }
 
 function holdsPassword(key: string, value: string): boolean {
-  // The notification key holds a command or a URL. Only a URL with credentials counts as a secret.
+  // The value of `baton.zkfc.notify` is a shell command or a URL. It counts as a secret only if it
+  // is a URL that contains credentials (`user:password@`).
   if (key.startsWith('baton.zkfc.notify')) return /^https?:\/\/[^/]*@/i.test(value)
   return !NO_PASSWORD.test(`${key}=${value}`)
 }
@@ -97,7 +98,10 @@ function siteSecrets({ conf }: Site): readonly Named[] {
   ]
 }
 
-/** Resolves a relative name against the configuration directory, where Java's class path starts. */
+/**
+ * Resolves a relative file name against Hadoop's configuration directory. Hadoop looks for such a
+ * file on the Java class path, which starts with that directory.
+ */
 function resolveInConfDirectory(conf: Configuration, name: string): string {
   if (name === '' || name.startsWith('/')) return name
   return `${parentDirectory(conf.sourceOf(STORE_PASSWORD))}/${name}`
@@ -178,9 +182,10 @@ export const RIGHTS_RULES: readonly Rule<readonly SensitiveFile[]>[] = [
 ]
 
 /**
- * Returns the permission bits that a file with a secret must not have. Normally neither the group
- * nor others may have access. The group may read a configuration file that contains a password,
- * because several daemons share that file. A ZooKeeper auth secret does not get this exception.
+ * Returns the permission bits that must not be set on a file that contains a secret. Normally only
+ * the owner may have access. As an exception, the group may read a configuration file with a
+ * password, because several daemons share that file. The exception does not apply if the secret is
+ * a ZooKeeper credential.
  */
 function forbiddenBits({
   key,
@@ -190,7 +195,10 @@ function forbiddenBits({
   return path === source && !key.startsWith(AUTH) ? 0o007 : 0o077
 }
 
-/** Returns the setting to suggest, with which the password in `key` is read from its own file. */
+/**
+ * Returns a configuration line to suggest to the operator. With that line, the password of `key` is
+ * read from a separate file instead of being written in the configuration file.
+ */
 function separateFileSetting(key: string): string {
   if (key.startsWith(AUTH)) return `${key}=@/path/file`
   if (/^ssl\..*Store\.password$/.test(key)) return `${key}Path=/path/file`

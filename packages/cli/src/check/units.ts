@@ -1,6 +1,7 @@
 /**
- * Checks that systemd restarts the NameNode on this host. A NameNode that was replaced exits or is
- * killed by its controller, and it must come back as the next standby.
+ * Checks that systemd would restart the NameNode on this host. After a failover, the old active
+ * NameNode may exit or be killed by its failover controller. It must then be restarted, so that the
+ * cluster has a standby again.
  */
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -9,7 +10,10 @@ import type { Rule } from '../core/check/findings.ts'
 /** The unit directories in systemd's order of precedence. */
 const DIRECTORIES = ['/etc/systemd/system', '/usr/lib/systemd/system', '/lib/systemd/system']
 const NAMENODE = /(^|[^a-z])namenode[^/]*\.service$/i
-/** The values of `Restart=` that cover both a kill and an exit with an error. */
+/**
+ * The values of systemd's `Restart=` option with which a service is restarted both after it was
+ * killed and after it exited with an error.
+ */
 const RESTARTING: ReadonlySet<string> = new Set(['always', 'on-failure'])
 
 export interface Unit {

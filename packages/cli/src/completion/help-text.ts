@@ -21,7 +21,10 @@ export interface HelpRow {
   readonly text: string
 }
 
-/** A block of a help text: either a title with rows, or a paragraph. */
+/**
+ * One section of the output of `--help`. It is either a paragraph of text, or a title such as
+ * `Options:` followed by rows.
+ */
 export type HelpBlock =
   | { readonly kind: 'rows'; readonly title: string; readonly rows: readonly HelpRow[] }
   | { readonly kind: 'text'; readonly text: string }
@@ -58,7 +61,10 @@ export function findRows(help: string, title: string): readonly HelpRow[] {
   )
 }
 
-/** Extracts the words to complete: the subcommands in the usage line, and all options. */
+/**
+ * Extracts from a command's help text the words that shell completion should offer: the subcommands
+ * in the usage line, and all options.
+ */
 export function completionWords(help: string): readonly string[] {
   const [usage = ''] = help.split('\n')
   const ways = usage.replace(/^Usage: baton \S+ /, '').split(' | ')

@@ -31,7 +31,10 @@ function block(found: HelpBlock): readonly string[] {
   return ['.PP', text(found.title), ...rows]
 }
 
-/** Escapes a line for roff, which treats a leading dot or quote as a request. */
+/**
+ * Escapes a line of text for roff, the markup language of manual pages. Roff would read a line that
+ * starts with a dot or a quote as a formatting command.
+ */
 function text(line: string): string {
   return line
     .replaceAll('\\', '\\e')

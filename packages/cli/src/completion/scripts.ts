@@ -1,6 +1,9 @@
 import type { ProgramHelp } from './help-text.ts'
 
-/** Generates the bash script. If no word matches, bash completes file names, such as zoo.cfg. */
+/**
+ * Generates the completion script for bash. If no command or option matches the typed text, the
+ * script lets bash complete file names, such as zoo.cfg.
+ */
 export function bashScript({ words, commands }: ProgramHelp): string {
   const names = commands.map(({ name }) => name)
   const cases = commands.map(row => `    ${row.name}) words='${row.words.join(' ')}' ;;\n`)

@@ -36,7 +36,10 @@ interface World {
   readonly hostName: string
 }
 
-/** Sets up login and TLS. Rejects with `InputError`, `ConfigurationError` or `GssError`. */
+/**
+ * Sets up user authentication and TLS for the web console. Rejects with `InputError`,
+ * `ConfigurationError` or `GssError`.
+ */
 export async function openAccess(options: AccessOptions, world: World): Promise<ConsoleAccess> {
   const logIn = await openLogIn(options, world)
   const tls = await openTls(options, world)

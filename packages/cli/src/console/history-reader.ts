@@ -12,7 +12,10 @@ import { collectEvents, type Collected } from '../history/collect-events.ts'
  * needed, because running controllers report the same events sooner over RPC.
  */
 const COLLECT_EVERY_MS = 10_000
-/** How long to wait for controllers. The events of a slow controller appear in a later update. */
+/**
+ * How long one update of the console waits for the controllers to send their new events. If a
+ * controller answers later, its events appear in a later update.
+ */
 const FOLLOW_WITHIN_MS = 300
 
 export interface HistoryReaderOptions {
@@ -26,7 +29,10 @@ export interface HistoryReaderOptions {
   readonly watches: readonly NameserviceWatch[]
 }
 
-/** Merges the events of all controllers: live from running ones, and stored for the others. */
+/**
+ * Collects the failover history for the web console. It merges the events that running controllers
+ * send over RPC with the events that are stored in files or in Redis.
+ */
 export class HistoryReader {
   readonly #options: HistoryReaderOptions
   readonly #tails: readonly EventTail[]
@@ -63,8 +69,8 @@ export class HistoryReader {
     ])
     const live = this.#tails.map(({ events }) => events)
     const lists = [kept.events, ...live, ...this.#sharedEvents()]
-    // If every controller has sent its events over RPC, the event files add nothing. Errors from
-    // reading those files are then not shown.
+    // The event files on disk are only a fallback for controllers that send no events over RPC. So
+    // if every controller has sent events, do not show errors from reading those files.
     const problems = live.every(events => events.length > 0) ? [] : [...kept.problems]
     if (problem !== undefined) problems.push(problem)
     const fingerprint = JSON.stringify([lists.map(list => [list.length, list.at(-1)]), problems])

@@ -99,7 +99,7 @@ export class DemoCluster {
   readonly #pids = new Map<DaemonName, number>()
   readonly #ipc: IpcClient
   readonly #control: ControlClient
-  /** The daemons that are frozen to simulate the power loss of their host. */
+  /** The daemons that are stopped with SIGSTOP to simulate the power loss of their host. */
   #poweredOff: readonly DaemonName[] = []
   /** The name of the first process that exited with an error. */
   #failed: string | undefined
@@ -126,7 +126,8 @@ export class DemoCluster {
   }
 
   /**
-   * Returns an address of a daemon. `which` is 0 for its main port, 1 for its web or quorum port.
+   * Returns an address on which a daemon of the demo listens. `which` selects the port: 0 is the
+   * daemon's main port, and 1 is its web port or quorum port.
    */
   addressOf(name: DaemonName, which = 0): Address {
     const port = this.#ports[PORTS_EACH * DAEMONS.indexOf(name) + which] ?? 0
@@ -189,7 +190,10 @@ export class DemoCluster {
     this.start(name)
   }
 
-  /** Simulates a power loss: freezes all daemons on the NameNode's host, including `server`. */
+  /**
+   * Simulates a power loss of the host of NameNode `id`. It sends SIGSTOP to the NameNode, its
+   * controller, one JournalNode, and the coordination server named by `server`.
+   */
   powerOff(id: NameNodeId, server: ServerName): void {
     writeFileSync(this.#powerOffMarker(id), '')
     // Freeze the controller first, so that it cannot react when the other daemons stop answering.
@@ -212,8 +216,9 @@ export class DemoCluster {
   }
 
   /**
-   * Repairs the cluster after the user's experiments: restarts killed daemons, and adopts daemons
-   * that were started by hand. Returns one line for each repair.
+   * Repairs the demo cluster after the user has experimented with it. Daemons that were killed are
+   * restarted. If the user has restarted a daemon by hand, its new process id is recorded. Returns
+   * one line of text for each repair.
    */
   async repair(): Promise<readonly string[]> {
     const found: string[] = []
@@ -253,7 +258,10 @@ export class DemoCluster {
     return readEventFiles(this.#options.runtime.disk, this.#stateDirectory)
   }
 
-  /** Returns the server's mode, or undefined if it is not serving. */
+  /**
+   * Returns the mode of a coordination server, such as `leader` or `follower`. Returns undefined if
+   * the server is not serving clients.
+   */
   modeOf(server: ServerName): Promise<string | undefined> {
     return serverMode(this.#options.runtime, this.addressOf(server))
   }
@@ -289,7 +297,10 @@ export class DemoCluster {
     return join(this.directory, 'state')
   }
 
-  /** Throws with the last log lines if a process has failed. Used while the cluster starts. */
+  /**
+   * Throws if one of the demo's processes has exited with an error. The thrown error includes the
+   * last lines of that process's log. The demo calls this while the cluster starts.
+   */
   throwIfEnded(): void {
     if (this.#failed !== undefined) throw this.#startFailure(this.#failed)
   }

@@ -8,7 +8,10 @@ export const DIRECTORY_PREFIX = 'baton-demo-'
 /** The subdirectory of a demo's directory that holds the Hadoop configuration files. */
 export const CONFIGURATION = 'conf'
 
-/** If `conf` belongs to a demo, returns a function that builds the command to start a NameNode. */
+/**
+ * If `conf` is the configuration of a `baton demo` cluster, returns a function that builds the
+ * command line for starting one of the demo's NameNodes. Otherwise returns undefined.
+ */
 export function startInDemo(conf: Configuration): ((namenodeId: string) => string) | undefined {
   const file = conf.sourceOf('dfs.nameservices')
   if (!file.startsWith(join(tmpdir(), DIRECTORY_PREFIX))) return undefined

@@ -1,7 +1,8 @@
 /**
- * The control socket through which `baton drill` runs a drill on the cluster of `baton demo
- * --keep`. The demo must do the work, because only it can restart its processes. The socket is in
- * the demo's directory. The request is the name of the drill, and the replies are lines of JSON.
+ * The control socket of a demo cluster that was left running with `baton demo --keep`. Through this
+ * socket, `baton drill` asks the demo to run a drill, which is a deliberate, measured fault. The
+ * demo runs the drill itself, because only the demo can restart its child processes. The socket is
+ * in the demo's directory. A request is the name of a drill, and the replies are lines of JSON.
  */
 import { readdir } from 'node:fs/promises'
 import { createConnection, createServer, type Socket } from 'node:net'
@@ -20,7 +21,10 @@ export type DrillReply =
 
 export type SendReply = (answer: DrillReply) => void
 
-/** Listens on the control socket until the process exits. Runs one drill at a time. */
+/**
+ * Listens for requests from `baton drill` on a Unix socket in `directory`, until the process exits.
+ * It calls `run` to perform each requested drill, and allows only one drill at a time.
+ */
 export async function openControlSocket(
   directory: string,
   run: (kind: DrillKind, reply: SendReply) => Promise<void>,
@@ -36,8 +40,8 @@ export async function openControlSocket(
     }
   }
   const server = createServer(socket => {
-    // Ignore socket errors: if the client disconnects, the drill still ends and repairs the
-    // cluster.
+    // Ignore socket errors. If `baton drill` disconnects, the demo must still finish the drill and
+    // repair the cluster.
     socket.on('error', () => {})
     const reply: SendReply = answer => void socket.write(`${JSON.stringify(answer)}\n`)
     createInterface({ input: socket }).once('line', line => {
@@ -77,7 +81,10 @@ function connect(path: string): Promise<Socket | undefined> {
   })
 }
 
-/** Requests a drill, and resolves with its result or with the reason why it did not run. */
+/**
+ * Asks the running demo to perform a drill (a deliberate, measured fault). Resolves with the result
+ * of the drill, or with the reason why the demo did not run it.
+ */
 export async function requestDrill(
   socket: Socket,
   kind: DrillKind,

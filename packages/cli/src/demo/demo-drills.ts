@@ -6,7 +6,10 @@ import { HANG, KILL, SWITCHOVER, type TourStep } from './demo-tour.ts'
 
 export const DRILL_KINDS = ['kill', 'hang', 'isolate', 'power-off', 'switchover'] as const
 export type DrillKind = (typeof DRILL_KINDS)[number]
-/** The drills for a real cluster, where Baton cannot switch off the power. */
+/**
+ * The kinds of fault that `baton drill` can cause on a real cluster. `power-off` is excluded,
+ * because Baton can simulate a power loss only in the demo.
+ */
 export type ClusterDrillKind = Exclude<DrillKind, 'power-off'>
 
 const ISOLATE: TourStep = {

@@ -44,9 +44,10 @@ export class DemoActions extends Gauge<NameNodeId> {
   }
 
   /**
-   * Waits until the active NameNode's controller holds its lease. From then on the controller knows
-   * the NameNode's process. It can therefore freeze that process if the host is cut off from the
-   * network, and it can prove that the process has died.
+   * Waits until the active NameNode's controller holds its lease, which is its time-limited
+   * permission to let the NameNode run. By then the controller has identified the NameNode's
+   * process. Some faults of the demo depend on that: the controller can then suspend the process if
+   * the host loses its network, and can prove that the process has died.
    */
   async untilLeaseHeld(): Promise<void> {
     const active = await this.active()
@@ -56,7 +57,10 @@ export class DemoActions extends Gauge<NameNodeId> {
     })
   }
 
-  /** Freezes all daemons on the NameNode's host, and makes the host unreachable for fencing. */
+  /**
+   * Simulates a power loss of the NameNode's host. All daemons of that host are stopped with
+   * SIGSTOP, and the fencing script fails as if the host were unreachable.
+   */
   async powerOff(id: NameNodeId): Promise<void> {
     const leader = await this.leader()
     this.cluster.powerOff(id, leader.id === 1 ? 'server2' : 'server1')

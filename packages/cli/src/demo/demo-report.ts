@@ -15,7 +15,9 @@ export interface TourRow {
   readonly fencingMs: number | undefined
   readonly activationMs: number | undefined
   readonly writeOutageMs: number
-  /** The number of failovers beyond the expected one. */
+  /**
+   * The number of unnecessary failovers, not counting a failover that the fault was meant to cause.
+   */
   readonly falseFailoverCount: number
   readonly kept: boolean
 }
@@ -46,7 +48,10 @@ export interface StepFindings {
   readonly row: Omit<TourRow, 'kept'>
   /** The NameNode that should be active after the step. */
   readonly expected: string
-  /** The events in which a controller unexpectedly lost its session or left the election. */
+  /**
+   * Descriptions of the cases in which a controller unexpectedly lost its ZooKeeper session or left
+   * the election during this step.
+   */
   readonly losses: readonly string[]
 }
 
@@ -70,7 +75,10 @@ export function exitCodeOf({ broken }: Pick<TourResult, 'broken'>): number {
   return broken.length === 0 ? 0 : 1
 }
 
-/** Prints the result as JSON, or as text with `summary`. Returns the exit code. */
+/**
+ * Prints the result of a demo or drill, either as JSON or as the text that `summary` produces.
+ * Returns the exit code of the command.
+ */
 export function printResult(
   io: CliIo,
   result: TourResult,

@@ -19,11 +19,14 @@ export interface TourStep extends Pick<Fault, 'name' | 'isPlanned' | 'keepsSessi
   readonly fault: (actions: DemoActions, active: NameNodeId) => Promise<string | void> | void
   /** Repairs the cluster. This is not part of the measurement. */
   readonly repair?: (actions: DemoActions, old: NameNodeId) => Promise<void> | void
-  /** If set, the cluster is not repaired after this step, because the next step repairs it. */
+  /**
+   * If set, the demo does not repair the cluster after this step. The next step of the demo does
+   * that.
+   */
   readonly skipsRepair?: true
 }
 
-/** The number of the JournalNode that stays down during the first failovers. */
+/** The id of the JournalNode that the demo kills and leaves down during its first failovers. */
 const KILLED = 2
 
 export const KILL: TourStep = {
@@ -104,8 +107,8 @@ export const TOUR: readonly TourStep[] = [
       const old = await actions.leader()
       await actions.cluster.kill(`server${old.id}`)
       const next = await actions.leader()
-      // Wait longer than the session timeout, so that a session that did not survive the change of
-      // leader expires during this step and is noticed.
+      // Wait longer than the session timeout. If a ZooKeeper session was not carried over to the
+      // new leader, it then expires within this step, and the demo reports the loss.
       await actions.quietFor(SESSION_GONE_MS)
       actions.cluster.start(`server${old.id}`)
       return `server ${next.id} leads instead of ${old.id} after ${Math.round(next.afterMs)} ms`

@@ -43,9 +43,14 @@ import { RunFailure, until, type Condition } from '../until.ts'
  */
 
 export interface DemoOptions {
-  /** Keep the cluster running after the demo's last step, until the user presses Ctrl-C. */
+  /**
+   * If true, the cluster keeps running after the demo's last step, until the user presses Ctrl-C.
+   */
   readonly keep?: boolean
-  /** Print the result as JSON on standard output, and the narration on standard error. */
+  /**
+   * If true, the result is printed as JSON on standard output, and the demo's progress messages go
+   * to standard error.
+   */
   readonly json?: boolean
   readonly tour: readonly TourStep[]
   /** Formats the result as text. The default is a table of all steps. */
@@ -213,8 +218,8 @@ async function stayUp(stage: Stage, actions: DemoActions): Promise<never> {
   await openControlSocket(cluster.directory, async (kind, reply) => {
     drillsCount += 1
     await drillOnce(stage, actions.watch, { kind, reply, prefix: `drill${drillsCount}-` })
-    // Print the suggested commands again, because they name the active NameNode and process ids,
-    // which the drill may have changed.
+    // After a drill, print the list of commands that the user can try again. Those commands contain
+    // the name of the active NameNode and process ids, and the drill may have changed both.
     const { active } = actions.watch
     if (!over.aborted && active !== undefined) narrator.say(thingsToTry(stage, active))
   })
@@ -249,7 +254,10 @@ interface Asked {
   readonly prefix: string
 }
 
-/** Runs one drill. A failure is reported to the client, and the cluster keeps running. */
+/**
+ * Runs one drill (a deliberate, measured fault) that `baton drill` has requested. If the drill
+ * fails, the error is sent to `baton drill`, and the demo cluster keeps running.
+ */
 async function drillOnce(stage: Stage, watch: StateWatch<NameNodeId>, asked: Asked): Promise<void> {
   const { cluster, narrator, over } = stage
   const { kind, reply, prefix } = asked

@@ -3,9 +3,10 @@ import { createServer } from 'node:net'
 import type { Server } from 'node:net'
 
 /**
- * Ports are taken from below the kernel's ephemeral range (32768 and up on Linux). A client that
- * repeatedly connects to a closed port in that range can end up connected to itself, and the daemon
- * then cannot bind the port.
+ * The lowest port that `freePorts` uses. All its ports lie below the kernel's range of ephemeral
+ * ports (32768 and up on Linux). A client that repeatedly connects to a closed port in the
+ * ephemeral range can be given that same port as its source port, and so connect to itself. A
+ * daemon could then not bind the port.
  */
 const FIRST_PORT = 10_000
 const BLOCK_PORTS = 50

@@ -86,8 +86,9 @@ async function checkReadiness(tools: Tools, say: (text: string) => void): Promis
   if (typeof plan === 'string') throw new Refusal(plan)
   for (const line of renderPreflight(nameservice, plan, detectPage(io))) say(line)
   const { state, isHealthy, id } = plan.to
-  // A drill needs a stricter check than a switchover. It may kill or freeze the active NameNode, so
-  // no NameNode is left if the standby then fails to take over.
+  // A drill needs a stricter check than a planned switchover, because it may kill or suspend the
+  // active NameNode. If the standby then failed to take over, the cluster would have no working
+  // NameNode. So the drill also requires that `baton status` predicts a successful failover.
   if (status.verdict.outcome !== 'ready' || !plan.isReady) {
     throw new Refusal('a drill needs a cluster in which a failover would work')
   }
@@ -99,7 +100,10 @@ async function checkReadiness(tools: Tools, say: (text: string) => void): Promis
   return plan
 }
 
-/** Finds the processes that the drill will kill or freeze. A switchover has none. */
+/**
+ * Finds the processes that the drill will kill or stop with SIGSTOP. Returns an empty list for the
+ * drill `switchover`, which signals no process.
+ */
 async function findVictims({ tools, kind, plan }: Scene): Promise<readonly Victim[]> {
   if (kind === 'switchover') return []
   const { io, conf, nameservice, runtime } = tools
@@ -150,8 +154,9 @@ function buildPrompt({ tools, kind, plan }: Scene, victims: readonly Victim[]): 
 }
 
 /**
- * Takes the lock that allows only one drill at a time, and calls `run`. The preflight checks are
- * repeated first, because the cluster may have changed while the user was asked to confirm.
+ * Takes the lock that allows only one drill at a time, and calls `run`. Before `run` is called, the
+ * cluster's readiness for a failover is checked again, because the cluster may have changed while
+ * the user was asked to confirm.
  */
 async function withDrillLock<T>({ tools, plan, say }: Scene, run: () => Promise<T>): Promise<T> {
   const { io } = tools

@@ -20,16 +20,25 @@ export interface Fault {
   readonly next: string
   /** The time limit for the failover. */
   readonly withinMs?: number
-  /** Set for a failover that an operator requests. No detection time is reported for it. */
+  /**
+   * Set if this fault is a failover that an operator requests. Nothing has to detect such a
+   * failover, so the result contains no detection time.
+   */
   readonly isPlanned?: true
-  /** If set, no controller may lose its ZooKeeper session or leave the election. */
+  /**
+   * If set, the result reports a violation when a controller loses its ZooKeeper session or leaves
+   * the election during this fault.
+   */
   readonly keepsSessions?: true
   readonly begin: () => Promise<void>
   /** Ends the fault. Called when writes succeed again, or when the wait for them fails. */
   readonly end?: () => void
   /** How long to wait after `end` before checking which NameNode is active. */
   readonly settleMs?: number
-  /** Runs after the outage is measured. A failover during this call counts as unnecessary. */
+  /**
+   * A callback that runs after the write outage has been measured. `to` is the NameNode that is
+   * then active. A further failover during the callback is counted as an unnecessary failover.
+   */
   readonly afterwards: (to: string, writeOutageMs: number) => Promise<void> | void
 }
 
@@ -96,8 +105,8 @@ export class Gauge<Id extends string> {
   }
 
   /**
-   * Returns the id of the active NameNode. It waits if none is known, because on a busy machine the
-   * active NameNode may answer a poll late.
+   * Returns the id of the active NameNode. If the latest poll found no active NameNode, this waits
+   * until a poll finds one, because on a busy machine a NameNode may answer too late for a poll.
    */
   active(): Promise<Id> {
     return this.until('a NameNode is active', () => this.#instruments.watch.active)

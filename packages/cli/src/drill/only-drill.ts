@@ -16,7 +16,10 @@ const POLL_INTERVAL_MS = 500
 
 interface Drill {
   readonly namenodeId: string
-  /** The user and host of this drill, which are shown to anybody who tries to start another one. */
+  /**
+   * The user and the host that run this drill. Anybody who tries to start a second drill at the
+   * same time sees this text in the error message.
+   */
   readonly who: string
   readonly say: (text: string) => void
   /**
@@ -88,7 +91,8 @@ export class DrillLock {
 }
 
 /**
- * Describes the lock's holder, as in `: hdfs at nn1, since 2026-12-21 03:00 UTC`, or returns ''.
+ * Returns a text that names the holder of the drill lock, to be appended to a message. An example
+ * is `: hdfs at nn1, since 2026-12-21 03:00 UTC`. Returns '' if the holder is unknown.
  */
 async function describeHolder(zookeeper: ZooKeeper, path: string): Promise<string> {
   try {

@@ -12,7 +12,10 @@ export interface StateWatchOptions<Id> {
   readonly onActive: (id: Id | undefined) => void
 }
 
-/** Polls the HA state of all NameNodes, as an outside observer. */
+/**
+ * Polls the HA state of all NameNodes directly, so that a demo or drill can see which NameNode is
+ * active without relying on the failover controllers.
+ */
 export class StateWatch<Id extends string> {
   readonly #options: StateWatchOptions<Id>
   readonly #cancel: () => void
@@ -85,9 +88,9 @@ export class StateWatch<Id extends string> {
   }
 
   /**
-   * Confirms that the NameNodes are active at the same time. Two answers of one poll may come from
-   * before and after a failover, so this queries the first NameNode both before and after the
-   * others.
+   * Returns true if the given NameNodes really are active at the same time. One poll cannot prove
+   * that, because one answer may date from before a failover and another from after it. So this
+   * queries the NameNodes in sequence, and queries the first NameNode again at the end.
    */
   async #areAllActive(ids: readonly Id[]): Promise<boolean> {
     for (const id of [...ids, ...ids.slice(0, 1)]) {

@@ -1,4 +1,7 @@
-/** Finds and freezes the local processes that a drill targets, and makes sure that they resume. */
+/**
+ * Finds the local processes that a drill targets, and suspends them with SIGSTOP. It also makes
+ * sure that suspended processes are resumed.
+ */
 import { createProcLocalProcesses } from '@baton/zkfc/node'
 import { execa } from 'execa'
 import { signalProcess } from '../own-processes.ts'

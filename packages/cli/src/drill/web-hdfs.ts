@@ -3,7 +3,10 @@ import { askHttp, HttpError, type HttpAccess } from '@baton/runtime'
 import { RunFailure } from '../until.ts'
 import type { Namespace } from './writer.ts'
 
-/** After this timeout, the outcome of a write is unknown and the next NameNode is tried. */
+/**
+ * The timeout of one WebHDFS write. After it, the drill treats the outcome of the write as unknown
+ * and tries the next NameNode.
+ */
 const WRITE_MS = 1_000
 const READ_MS = 10_000
 const FIRST_MS = 30_000

@@ -26,7 +26,10 @@ export interface WriterOptions {
   readonly prefix?: string
 }
 
-/** Keeps creating directories on the active NameNode, and records each acknowledged write. */
+/**
+ * The test client of a demo or drill. It continuously creates directories on the active NameNode,
+ * and records each write that the NameNode acknowledged.
+ */
 export class Writer {
   /** The names of the directories whose creation was acknowledged. */
   readonly acknowledged: string[] = []
@@ -47,7 +50,10 @@ export class Writer {
     this.#lastAckMs = performance.now()
   }
 
-  /** The longest time without an acknowledged write since `mark`, including an ongoing pause. */
+  /**
+   * The longest time without an acknowledged write since the last call of `mark()`. The time since
+   * the latest acknowledged write counts too.
+   */
   get longestPauseMs(): number {
     return Math.max(this.#longestPauseMs, performance.now() - this.#lastAckMs)
   }

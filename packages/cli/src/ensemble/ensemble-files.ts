@@ -88,7 +88,7 @@ function planMembers(asked: EnsembleAsked, clientPort: number): readonly Planned
   }))
 }
 
-/** The text of a member's zoo.cfg. */
+/** Builds the text of the zoo.cfg for one server of the local test ensemble. */
 function memberConfig(
   { directory, clientAddress, observer }: Member,
   peers: readonly PlannedMember[],
@@ -116,7 +116,10 @@ function memberConfig(
   ].join('\n')
 }
 
-/** Writes the member's myid and zoo.cfg unless they exist. `peers` includes the member itself. */
+/**
+ * Writes the myid and zoo.cfg files of one server, unless they already exist. `peers` lists all
+ * servers of the ensemble, including this one.
+ */
 export async function writeMissing(
   disk: Disk,
   member: Member,
@@ -135,7 +138,11 @@ export async function writeMissing(
   }
 }
 
-/** Returns the requested client port, else the one in server 1's zoo.cfg, else the default. */
+/**
+ * Returns the client port for server 1 of the local ensemble. A port given on the command line
+ * takes precedence. Otherwise the port in that server's existing zoo.cfg is used, or the default
+ * port if there is no such file.
+ */
 async function knownClientPort(disk: Disk, asked: EnsembleAsked): Promise<number> {
   const file = `${asked.directory}/server1/zoo.cfg`
   if (asked.clientPort !== undefined || (await disk.stat(file)) === undefined) {
@@ -144,7 +151,10 @@ async function knownClientPort(disk: Disk, asked: EnsembleAsked): Promise<number
   return (await readZooCfg(disk, file)).clientAddress.port
 }
 
-/** Throws if the directory holds more servers than were requested. */
+/**
+ * Throws if the ensemble's directory already has subdirectories (`serverN`) for more servers than
+ * the command line asks for.
+ */
 async function refuseOthers(disk: Disk, asked: EnsembleAsked, count: number): Promise<void> {
   const names = await disk.list(asked.directory)
   const beyond = names.filter(name => Number(/^server(\d+)$/.exec(name)?.[1] ?? 0) > count)

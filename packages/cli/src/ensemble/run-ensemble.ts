@@ -18,7 +18,10 @@ import { serverMode } from './server-mode.ts'
 const SERVE_WITHIN_MS = 60_000
 const LOCK_FILE = 'baton-ensemble.lock'
 
-/** Runs until a signal arrives or all servers have exited. Resolves with the exit code. */
+/**
+ * Runs `baton server --ensemble`, which starts all servers of a local test ensemble. The command
+ * ends when a stop signal arrives or when all servers have exited. Resolves with the exit code.
+ */
 export async function runEnsemble(io: CliIo, given: EnsembleArguments): Promise<number> {
   const runtime = await io.runtime()
   try {
@@ -46,7 +49,10 @@ export async function runEnsemble(io: CliIo, given: EnsembleArguments): Promise<
   }
 }
 
-/** Returns the message for an expected error, or undefined for a bug. */
+/**
+ * Returns the message to print for an error in the ensemble's files or directory. Returns undefined
+ * for any other error, which indicates a bug.
+ */
 function failureText({ directory }: EnsembleArguments, error: unknown): string | undefined {
   if (error instanceof EnsembleError || error instanceof ConfigError) return error.message
   if (!(error instanceof DiskError)) return undefined
@@ -63,7 +69,8 @@ async function serve(
   const stopping = new AbortController()
   const processes = new OwnProcesses(io.env)
   const cancelSignals = io.onSignal(INTERRUPTS, () => {
-    // A second signal kills the servers without waiting.
+    // The first stop signal starts an orderly shutdown. If a second stop signal arrives during that
+    // shutdown, kill the servers at once.
     if (stopping.signal.aborted) processes.signal('SIGKILL')
     stopping.abort()
   })

@@ -1,7 +1,10 @@
 import { askWord, readSrvr } from '@baton/client'
 import type { Address, Runtime } from '@baton/runtime'
 
-/** The modes that count as serving. A server in an election or in read-only mode does not count. */
+/**
+ * The values of `Mode:` in a `srvr` answer for which the server counts as serving clients. A server
+ * that is in an election or in read-only mode does not count as serving.
+ */
 const SERVING: ReadonlySet<string> = new Set(['leader', 'follower', 'observer', 'standalone'])
 
 /**

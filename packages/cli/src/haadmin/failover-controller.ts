@@ -29,7 +29,10 @@ export interface FailoverOptions {
   readonly logger: Logger
   readonly environment: Readonly<Record<string, string | undefined>>
   readonly source: RequestSource
-  /** Aborts the running fencing method, and prevents further steps. */
+  /**
+   * When this signal aborts, the running fencing method is stopped, and no further step of the
+   * failover is started.
+   */
   readonly signal: AbortSignal
 }
 

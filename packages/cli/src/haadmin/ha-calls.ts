@@ -19,7 +19,7 @@ export const HEALTH_CHECK_FAILED = 'org.apache.hadoop.ha.HealthCheckFailedExcept
 
 export type Transition = 'transitionToActive' | 'transitionToStandby' | 'transitionToObserver'
 
-/** The state in which each transition should end. */
+/** The HA state that a NameNode should report after each kind of transition request. */
 export const END_STATE: Readonly<Record<Transition, ServiceState>> = {
   transitionToActive: 'active',
   transitionToStandby: 'standby',
@@ -41,8 +41,9 @@ interface Identity {
 }
 
 /**
- * The RPC calls of haadmin, with the timeouts from Hadoop's keys. A refused connection is reported
- * immediately, whereas Hadoop retries after a second, which only delays the answer.
+ * Sends the RPC calls of haadmin, using the timeouts from Hadoop's configuration keys. If a
+ * connection is refused, the error is reported immediately. Hadoop retries after a second in that
+ * case, which only delays the error.
  */
 export class HaCalls {
   readonly #client: IpcClient
@@ -91,8 +92,9 @@ export class HaCalls {
   }
 
   /**
-   * Asks the target's controller whether automatic failover is paused, and returns the pauses.
-   * Returns an empty list if the controller does not answer in time.
+   * Asks the controller of the target NameNode whether an operator has paused automatic failover
+   * (`baton pause`). Returns the pauses that are in effect, or an empty list if the controller does
+   * not answer in time.
    */
   async getPauses(target: HaTarget): Promise<readonly Pause[]> {
     const limits = { rpcTimeoutMs: PAUSES_WITHIN_MS, connectTimeoutMs: PAUSES_WITHIN_MS }

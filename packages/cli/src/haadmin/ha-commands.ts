@@ -51,8 +51,8 @@ async function getServiceState(run: HaAdminRun): Promise<void> {
 }
 
 /**
- * Queries all NameNodes in parallel. As in Hadoop, an unreachable one does not change the exit
- * code.
+ * Runs `-getAllServiceState`, which queries all NameNodes in parallel. As in Hadoop, an unreachable
+ * NameNode does not make the command fail.
  */
 async function getAllServiceState(run: HaAdminRun): Promise<void> {
   const targets = allTargets(run)
@@ -149,9 +149,9 @@ async function transitionToActive(run: HaAdminRun): Promise<void> {
 }
 
 /**
- * Checks that no NameNode other than `id` is active, as Hadoop does before -transitionToActive. The
- * command fails at the first NameNode that is active, is unreachable or has automatic failover
- * enabled. The error names that NameNode, and not the target.
+ * Checks that no NameNode other than `id` is active, as Hadoop does before -transitionToActive. It
+ * throws as soon as another NameNode is active, is unreachable or has automatic failover enabled.
+ * The error then names that other NameNode, and not the NameNode `id`.
  */
 async function requireNoOtherActive(run: HaAdminRun, id: string): Promise<void> {
   const usage = usageOf('-transitionToActive')
@@ -230,7 +230,8 @@ async function failoverByHand(
   to: HaTarget,
   force: { readonly forceFence: boolean; readonly forceActive: boolean },
 ): Promise<void> {
-  // Loaded on demand, because fencing pulls in the whole controller package.
+  // Import the code for manual failover only when it is needed. Its fencing methods depend on the
+  // whole failover controller package, which would slow down the start of other commands.
   const { FailoverController } = await import('./failover-controller.ts')
   const over = new AbortController()
   const controller = new FailoverController({

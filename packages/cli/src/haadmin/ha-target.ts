@@ -7,7 +7,10 @@ import {
 } from '@baton/hadoop'
 import type { Network } from '@baton/runtime'
 
-/** Looks up a NameNode, by default in the only nameservice. Throws `ConfigurationError`. */
+/**
+ * Looks up a NameNode in the configuration. If `nameserviceId` is undefined, the only configured
+ * nameservice is used. Throws `ConfigurationError` if the lookup fails.
+ */
 export function resolveTarget(
   conf: Configuration,
   nameserviceId: string | undefined,
@@ -17,9 +20,10 @@ export function resolveTarget(
 }
 
 /**
- * Names a NameNode as Hadoop does: `NameNode at localhost/127.0.0.1:8020`. Before the first
- * request, Java has no host name for an IP address and prints `NameNode at /127.0.0.1:8020`; pass
- * `named = false` for that form.
+ * Formats a NameNode for a message in the same way as Hadoop, for example
+ * `NameNode at localhost/127.0.0.1:8020`. If `named` is false, the host name of an IP address is
+ * not looked up, which gives `NameNode at /127.0.0.1:8020`. Hadoop prints that form in messages
+ * that come before its first request.
  */
 export async function targetText(
   { healthAddress }: HaTarget,

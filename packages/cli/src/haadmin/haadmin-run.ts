@@ -46,7 +46,10 @@ export interface HaAdminRun {
   readonly json: boolean
 }
 
-/** Returns the single NameNode that the arguments name. Throws `Stop`. */
+/**
+ * Returns the NameNode that the command's only argument names. Throws `Stop`, which ends the
+ * command with an error message, unless there is exactly one argument.
+ */
 export function onlyTarget(run: HaAdminRun): HaTarget {
   const [id] = run.args
   if (id !== undefined && run.args.length === 1) {
@@ -56,7 +59,8 @@ export function onlyTarget(run: HaAdminRun): HaTarget {
 }
 
 /**
- * Throws `Stop` with Hadoop's text if automatic failover is enabled and --forcemanual is not given.
+ * Refuses a manual state transition if automatic failover is enabled and --forcemanual is not
+ * given. It then throws `Stop`, which ends the command with the same message as in Hadoop.
  */
 export async function requireManual(run: HaAdminRun, target: HaTarget): Promise<void> {
   if (!isAutomaticFailoverEnabled(run.conf, target.nameserviceId)) return
@@ -73,9 +77,9 @@ export async function requireManual(run: HaAdminRun, target: HaTarget): Promise<
 }
 
 /**
- * Returns a hint that suggests `haadmin -failover` in place of a refused `-transitionToActive`, or
- * '' if there is no such hint. `target` supplies only the nameservice, because it may not be the
- * NameNode that the user named.
+ * Returns a hint that suggests `haadmin -failover` after a `-transitionToActive` was refused.
+ * Returns '' if the hint does not apply. The NameNode to activate is taken from the command's
+ * arguments. `target` may be a different NameNode, so only its nameservice is used.
  */
 function suggestFailover(
   { conf, command, args, nameserviceId }: HaAdminRun,

@@ -98,7 +98,7 @@ export function usageOf(command: string): string {
   return `${HEAD} [${withArgs(command, COMMANDS[command]?.args)}]\n`
 }
 
-/** The text of `-help <command>`. */
+/** Returns the text that `haadmin -help <command>` prints, or undefined for an unknown command. */
 export function formatCommandHelp(command: string): string | undefined {
   const usage = COMMANDS[command]
   if (usage === undefined) return undefined

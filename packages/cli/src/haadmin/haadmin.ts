@@ -115,7 +115,11 @@ interface Arguments {
   readonly argv: readonly string[]
 }
 
-/** Extracts `-ns <id>`, which is recognized only as the first argument. Throws `Stop`. */
+/**
+ * Removes a leading `-ns <id>` from haadmin's arguments, and returns the nameservice id and the
+ * remaining arguments. If the arguments are incomplete, throws `Stop`, which ends the command with
+ * a usage message.
+ */
 function stripNameservice(argv: readonly string[]): Arguments {
   if (argv.length === 0) throw new Stop(fullUsage())
   if (argv[0] !== '-ns') return { nameserviceId: undefined, argv }
@@ -124,7 +128,10 @@ function stripNameservice(argv: readonly string[]): Arguments {
   return { nameserviceId: argv[1], argv: argv.slice(2) }
 }
 
-/** Returns the text for `-help [command]`. Throws `Stop` for an unknown command. */
+/**
+ * Returns the text for `haadmin -help [command]`. For an unknown command it throws `Stop`, which
+ * ends haadmin with an error message.
+ */
 function helpText([arg, ...more]: readonly string[]): string {
   if (arg === undefined) return fullUsage()
   if (more.length > 0) throw new Stop(usageOf('-help'))

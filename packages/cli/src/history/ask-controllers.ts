@@ -17,8 +17,9 @@ const ANSWER_WITHIN_MS = 2_000
 const LIMITS = { rpcTimeoutMs: ANSWER_WITHIN_MS, connectTimeoutMs: ANSWER_WITHIN_MS }
 
 /**
- * Fetches the stored events of every controller over RPC, and returns one list per controller. A
- * controller that does not answer is skipped, so the history then relies on the others.
+ * Fetches the stored events of every failover controller over RPC, and returns one list of events
+ * per controller. A controller that does not answer is skipped, so its events may be missing from
+ * the failover history.
  */
 export async function askControllers(
   io: CliIo,

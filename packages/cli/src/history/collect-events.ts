@@ -14,7 +14,7 @@ export interface Collected {
   readonly nodes: NameNodeIds
   /** The directories in which controllers on this host may store their events. */
   readonly directories: readonly string[]
-  /** Messages about sources that could not be read. */
+  /** Error messages about event files or a Redis server that could not be read. */
   readonly problems: readonly string[]
 }
 
@@ -78,9 +78,10 @@ async function readShared(
 }
 
 /**
- * Finds the controllers on this host that are not running, as `nameservice namenode` strings. The
- * events alone cannot show this, because a killed controller records no final event. So a
- * controller counts as stopped if its port refuses connections.
+ * Finds the controllers on this host that are not running. Each one is returned as a string of the
+ * form `nameservice namenode`. The stored events cannot show whether a controller is running,
+ * because a killed controller records no final event. So this connects to each controller's port,
+ * and counts the controller as stopped if the connection is refused.
  */
 export async function stoppedControllers(
   own: readonly ControllerEvent[],

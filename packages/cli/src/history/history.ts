@@ -98,9 +98,10 @@ async function list(
 }
 
 /**
- * If no NameNode is active now, adds the length of this outage to the newest entry of the history.
- * The stored events cannot prove an outage, because a controller that stores no events may have
- * taken over. So this queries the running daemons.
+ * If no NameNode is active now, adds the duration of this outage to the newest entry of the
+ * failover history. To find out, this function queries the running daemons. The stored events are
+ * not enough: they may show no active NameNode although a controller that stores no events has
+ * taken over.
  */
 async function withOutage(
   io: CliIo,

@@ -4,11 +4,14 @@ import { parseDuration, parseTime } from '../moments.ts'
 export interface Arguments {
   readonly ns: string | undefined
   readonly json: boolean
-  /** The wall-clock time of the earliest change to show. */
+  /** The value of `--since`, in ms since 1970. Failovers before this time are not shown. */
   readonly since: number
   readonly limit: number
   readonly isWhyNot: boolean
-  /** The number of the change to explain. The newest change is 1. */
+  /**
+   * Selects which change of the active NameNode `baton explain` describes. The changes are numbered
+   * backwards in time, so 1 is the newest.
+   */
   readonly number: number
 }
 

@@ -5,7 +5,10 @@ import { table } from '../print.ts'
 import { plain } from '../text-page.ts'
 
 export interface Numbered {
-  /** The position of this role change in the history. The newest change has the number 1. */
+  /**
+   * The position of this change of the active NameNode in the history. The newest change has the
+   * number 1.
+   */
   readonly number: number
   readonly change: RoleChange
   /**

@@ -13,8 +13,8 @@ import { stoppedControllers, type Collected } from './collect-events.ts'
 import { renderWhyNot } from './render-history.ts'
 
 /**
- * Prints why no failover is happening. Returns false if there is neither a live status nor a stored
- * event to explain it from.
+ * Prints why no failover is happening. The explanation is based on the status of the running
+ * daemons and on the controllers' stored events. Returns false if neither is available.
  */
 export async function explainWhyNot(
   io: CliIo,
@@ -35,8 +35,9 @@ export async function explainWhyNot(
   }
   const page = detectPage(io)
   const judged = nameservices.flatMap(status => [...renderJudgement(status, page), ''])
-  // If a live status is printed, it already contains advice. So remove the advice from the findings
-  // that were derived from stored events.
+  // If the status of the running daemons is available, it is printed with its own advice. In that
+  // case, leave out the advice of the findings that come from stored events, so that the operator
+  // does not get advice twice.
   const shown = nameservices.length === 0 ? findings : findings.map(({ advice: _, ...one }) => one)
   io.stdout(linesText(judged) + renderWhyNot(shown))
   return true

@@ -51,8 +51,9 @@ export async function compare(run: JournalRun): Promise<number> {
 }
 
 /**
- * Lists the segments of all JournalNodes. If a JournalNode lacks edits, lists them again after a
- * delay. Only edits that were committed at the first listing and are still missing are reported.
+ * Lists the edit log segments of all JournalNodes. If a JournalNode seems to lack edits, it may
+ * only be lagging, so the segments are listed again after a delay. Edits are reported as missing
+ * only if they were already committed at the first listing and are still absent at the second.
  */
 async function listSegments(
   run: JournalRun,
@@ -97,7 +98,8 @@ async function compareRange(
 }
 
 /**
- * Downloads and hashes one copy of a segment. Returns undefined if it was purged in the meantime.
+ * Downloads an edit log segment from one JournalNode and computes its hash. Returns undefined if
+ * the JournalNode has purged the segment since it was listed.
  */
 async function hashCopy(
   tools: PeerTools,
@@ -140,7 +142,10 @@ function describe({ journalNode, segment, problem, advice }: Problem): string {
   return `PROBLEM: ${where} ${problem}\n  ${advice}\n`
 }
 
-/** Hashes and removes the bytes of `pieces` up to offset `endBytes`. Returns the new offset. */
+/**
+ * Adds the buffered bytes in `pieces` to `hash`, up to the offset `endBytes` in the segment, and
+ * removes those bytes from `pieces`. Returns the offset up to which the segment is now hashed.
+ */
 function hashUpTo(
   hash: ReturnType<typeof createHash>,
   pieces: Uint8Array[],

@@ -14,8 +14,8 @@ export async function ls(run: JournalRun): Promise<number> {
   const { peers, answers, answered } = await askJournal(run)
   if (options.json) printJson(io, { journal: peers.journalId, journalNodes: answers.map(asData) })
   else {
-    // If all JournalNodes are blank (not formatted), the journal is new. No JournalNode is then
-    // shown as waiting to restore its edits from the others.
+    // An unformatted ("blank") JournalNode normally waits to restore its edits from the others. But
+    // if all JournalNodes are blank, the journal is simply new, so none is shown as waiting.
     const isNew = answers.every(answer => 'why' in answer && answer.isBlank)
     const waiting = isNew ? [] : answers.filter(isToBeRestored)
     const rows = answers.map(answer => formatRow(answer, !isNew && isToBeRestored(answer)))

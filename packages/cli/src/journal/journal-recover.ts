@@ -8,10 +8,10 @@ import { askJournal } from './journal-run.ts'
 import type { JournalRun } from './journal-run.ts'
 
 /**
- * `baton journal recover --dry-run`: predicts how the next writer would recover the last segment.
- * It sends only read-only requests. The prediction can be wrong if JournalNodes have accepted an
- * earlier recovery (`acceptRecovery`) that was never finished. Such a recovery takes precedence,
- * but only a writer can query it.
+ * `baton journal recover --dry-run`: predicts how the next active NameNode would recover the last
+ * edit log segment. The command sends only read-only requests. The prediction can be wrong if the
+ * JournalNodes have accepted an earlier recovery (`acceptRecovery`) that was never finished. A
+ * NameNode would complete that earlier recovery, but read-only requests cannot detect it.
  */
 export async function recover(run: JournalRun): Promise<number> {
   const { io, options } = run

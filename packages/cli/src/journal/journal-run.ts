@@ -39,8 +39,8 @@ export async function selectJournal(run: JournalRun): Promise<JournalPeers> {
   const found = all.filter(
     ({ journalId, nameServiceId }) =>
       (journal === undefined || journalId === journal) &&
-      // A journal that has no nameservice id matches any -ns, because it belongs to the only
-      // nameservice.
+      // If the shared edits directory is configured without a nameservice id, it belongs to the
+      // cluster's only nameservice. So accept that journal for any value of -ns.
       (ns === undefined || nameServiceId === undefined || nameServiceId === ns),
   )
   const [only] = found
@@ -67,8 +67,8 @@ async function resolved({ runtime }: JournalRun, peers: JournalPeers): Promise<J
 }
 
 /**
- * Logs in with the user's Kerberos ticket if Kerberos is enabled. JournalNodes require a ticket for
- * a NameNode's principal.
+ * Logs in with the user's Kerberos ticket if Kerberos is enabled. JournalNodes accept the requests
+ * only if that ticket belongs to the principal of a NameNode.
  */
 export async function openAccess({ conf, runtime }: Pick<JournalRun, 'conf' | 'runtime'>): Promise<{
   readonly logIn: LogIn | undefined

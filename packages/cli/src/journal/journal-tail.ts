@@ -52,8 +52,9 @@ export async function tail(run: JournalRun): Promise<number> {
 }
 
 /**
- * Prints the edits that exist now, from `firstTxid` on, and returns the next txid. Aborts `stop` if
- * the reader of the output exits, and returns early once `stop` is aborted.
+ * Prints all edits that currently exist, starting at `firstTxid`. Returns the txid after the last
+ * printed edit. If the program that reads our output exits, this function aborts the `stop`
+ * controller. It returns early whenever `stop` is aborted.
  */
 async function printEdits(
   { io, options }: JournalRun,
@@ -74,8 +75,9 @@ async function printEdits(
       return last + 1
     } catch (error) {
       if (stop.signal.aborted && error === stop.signal.reason) return next
-      // If the program that reads our output is slow, the download stalls and the JournalNodes
-      // close it. Resume the download at `next`, provided that this attempt made progress.
+      // If the program that reads our output is slow, the download of the edits stalls, and the
+      // JournalNodes close their connections. In that case, start a new download at the txid
+      // `next`. Do so only if the failed download delivered some edits, to avoid an endless loop.
       const canResume = error instanceof QuorumError && error.kind === 'noQuorum' && next > from
       if (!canResume) throw error
     }

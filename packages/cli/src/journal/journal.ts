@@ -19,7 +19,10 @@ const USAGE =
 const EXPECTED = [EditLogError, FetchError, JournalError, QuorumError, DiskError]
 const CONFIGURATION_ERRORS = [ConfigurationError, InputError]
 
-/** Wraps a subcommand of `baton journal`. All subcommands share one help text. */
+/**
+ * Turns `task` into a subcommand of `baton journal`, by adding argument parsing and error
+ * reporting. All these subcommands share one help text.
+ */
 function journalCommand(task: (run: JournalRun) => Promise<number>): Run {
   const run = async ({ io, runtime, options, ...generic }: Given<JournalOptions>) => {
     try {

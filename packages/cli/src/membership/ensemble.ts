@@ -172,8 +172,9 @@ async function change(run: Given<Options>, { joining, leaving }: Asked): Promise
     if (typeof after === 'string')
       throw new InputError(`the new membership would be invalid: ${after}`)
     const joined = joining && readQuorumText(joining)?.servers.values().next().value
-    // Wait for the server and query it only if its id is new. If the change edits the `server.N`
-    // line of an existing member, that member's state is already in `before.members`.
+    // If the change adds a server with a new id, wait until that server has synced with the leader,
+    // and query its state. If the change only edits the `server.N` line of an existing member,
+    // neither step is needed, because `before.members` already has that member's state.
     const newOne = joined && !before.list.servers.has(joined.sid) ? joined : undefined
     if (newOne) await untilInSync(run, newOne, { ...before, reach })
     const members = [
@@ -197,11 +198,11 @@ async function change(run: Given<Options>, { joining, leaving }: Asked): Promise
 }
 
 /**
- * Refuses a change that loses the quorum, or that needlessly makes the next failure fatal.
- *
- * Two cases get only a warning. A membership that is too small to survive a failure is a necessary
- * step between one server and three. An ensemble that already cannot survive a failure must remain
- * repairable.
+ * Checks a proposed membership of the ensemble. Throws if the running servers would not form a
+ * quorum, or if one more server failure would then lose the quorum. The second problem causes only
+ * a warning in two cases. One is a new membership that is too small to survive any failure, because
+ * growing from one server to three must pass through two. The other is an ensemble that already
+ * cannot survive a failure, because the operator must be able to repair it.
  */
 function checkQuorumAfterChange(
   { io }: Given<Options>,

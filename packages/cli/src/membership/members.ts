@@ -26,7 +26,8 @@ export interface Ensemble {
 }
 
 /**
- * How to connect to the servers: a runtime that may use TLS, and the addresses that the user gave.
+ * Describes how to connect to the ensemble's servers. `runtime` provides the network, with TLS if
+ * that is configured. `named` holds the server addresses that the user gave.
  */
 export interface ServerAccess {
   readonly runtime: Runtime
@@ -82,8 +83,9 @@ async function findClientAddresses(
 }
 
 /**
- * The number of server ids that a session id can identify. Only the first byte of a session id
- * holds the id of the server that created the session.
+ * The number of different server ids that can be told apart in a session id. The first byte of a
+ * session id holds the id of the server that created the session, so that id is known only modulo
+ * 256.
  */
 const SIDS_IN_SESSIONS = 256
 const ANSWER_MS_MAX = 3000
@@ -153,7 +155,11 @@ function configuredClientAddress({
 
 const COUNTER_RANGE = 2 ** 32
 
-/** Returns how many writes the server is behind, or undefined if its zxid is from another epoch. */
+/**
+ * Returns by how many transactions the server lags behind the most advanced server. Returns
+ * undefined if its zxid is unknown or is from another epoch, because the lag cannot be computed
+ * then.
+ */
 export function behindBy(member: Member, members: readonly Member[]): number | undefined {
   const newest = Math.max(...members.map(({ zxid }) => zxid ?? 0))
   if (member.zxid === undefined) return undefined
@@ -167,13 +173,19 @@ export function clientAddressText({ clients }: Member): string {
 }
 
 export interface QuorumState {
-  /** A majority of the voters is up. */
+  /** True if a majority of the voting servers is running. */
   readonly hasQuorum: boolean
-  /** A majority would still be up after the failure of any one server. */
+  /**
+   * True if a majority of the voting servers would still be running after any one more server
+   * failed.
+   */
   readonly toleratesAnother: boolean
 }
 
-/** Checks the quorum. `present` holds the ids of the servers that are leading or following. */
+/**
+ * Determines whether the membership `list` has a quorum, and whether it would keep the quorum after
+ * one more failure. `present` holds the ids of the servers that are leading or following.
+ */
 export function assessQuorum(list: QuorumVerifier, present: ReadonlySet<number>): QuorumState {
   const without = (sid: number): ReadonlySet<number> =>
     new Set([...present].filter(other => other !== sid))

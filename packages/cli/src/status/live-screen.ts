@@ -23,7 +23,10 @@ export class LiveScreen {
     this.#cancel = io.onResize(() => this.#draw())
   }
 
-  /** Draws the lines. The callback is called again whenever the terminal is resized. */
+  /**
+   * Draws the lines that the callback `lines` returns. Whenever the terminal is resized, the
+   * callback is called again and the screen is redrawn.
+   */
   show(lines: () => readonly string[]): void {
     this.#lines = lines
     this.#draw()

@@ -1,5 +1,6 @@
 /**
- * Formats a status as text: the verdict, the findings with advice, and the state of each daemon.
+ * Formats the output of `baton status` as text. It shows the verdict (whether a failover would
+ * work), the problems that were found with advice, and the state of each daemon.
  */
 import type {
   Finding,
@@ -26,8 +27,8 @@ function colourOf({ outcome, severity }: Verdict): Colour {
 }
 
 /**
- * Formats the status of the nameservices as lines that fit the page width. With several
- * nameservices, the verdicts of all of them come before the details.
+ * Formats the status of the nameservices as lines that fit the page width. If there are several
+ * nameservices, the output starts with the overall result of each one, and the details follow.
  */
 export function render(statuses: readonly NameserviceStatus[], page: Page): readonly string[] {
   const [only, another] = statuses
@@ -41,7 +42,10 @@ function renderVerdict({ nameservice, verdict }: NameserviceStatus, page: Page):
   return wrap(`${nameservice}: ${verdict.text}`, page, '').map(line => paint(line, colour, page))
 }
 
-/** Formats only the verdict and the findings, without the table of daemons. */
+/**
+ * Formats only the overall result of `baton status` and the problems that it found, without the
+ * table of daemons.
+ */
 export function renderJudgement(status: NameserviceStatus, page: Page): readonly string[] {
   const findings = status.findings.flatMap(finding => renderFinding(finding, page))
   return [...renderVerdict(status, page), ...(findings.length === 0 ? [] : ['', ...findings])]
@@ -70,7 +74,10 @@ interface Column {
   readonly cell: (node: NameNodeStatus, status: NameserviceStatus) => string
 }
 
-/** The columns of the table. A narrow terminal drops columns in the order of `DROPPED_FIRST`. */
+/**
+ * The columns of the NameNode table in `baton status`. If the terminal is too narrow, columns are
+ * left out, in the order that `DROPPED_FIRST` lists.
+ */
 const COLUMNS: readonly Column[] = [
   { title: 'NAMENODE', cell: ({ id }) => id },
   { title: 'STATE', cell: stateText },
@@ -140,7 +147,7 @@ function choose(value: boolean | null, yes: string, no: string): string {
 
 /**
  * Formats one summary line for each group of daemons, such as the JournalNodes. The lines do not
- * name the daemons that are down, because the findings already do.
+ * name the daemons that are down, because the list of problems in the same output already does.
  */
 function renderServices(status: NameserviceStatus): readonly string[] {
   const { coordinationServers: servers, journalNodes, hostLoss, nameNodes } = status

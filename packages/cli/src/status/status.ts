@@ -67,8 +67,8 @@ function formatStatuses(io: CliIo, statuses: readonly NameserviceStatus[]): stri
 }
 
 /**
- * Refreshes the status until a signal arrives. On a terminal, the last status stays on the screen
- * after the command exits.
+ * Runs `baton status --watch`, which refreshes the status until a stop signal arrives. On a
+ * terminal, the last status stays on the screen after the command exits.
  */
 async function watch(
   io: CliIo,
@@ -109,8 +109,9 @@ async function watch(
 }
 
 /**
- * Returns a text that changes only if a verdict or a finding changes. When its output goes to a
- * pipe, `--watch` prints only on such changes. Txids are left out because they change all the time.
+ * Returns a string that is used to detect changes of the cluster's status. If its output goes to a
+ * pipe, `baton status --watch` prints the status again only when this string changes. The string
+ * covers the overall results and the problems found, but no txids, which change all the time.
  */
 function fingerprint(statuses: readonly NameserviceStatus[]): string {
   return JSON.stringify(statuses.map(({ verdict, findings }) => [verdict, findings]))

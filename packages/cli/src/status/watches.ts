@@ -13,8 +13,9 @@ import { startInDemo } from '../demo/demo-directory.ts'
 import { problemOfNameservice } from '../named-nameservice.ts'
 
 /**
- * Runs `task` with a `NameserviceWatch`, which queries the daemons' status, for the named
- * nameservice. If none is named, `task` gets one for each nameservice of this cluster.
+ * Creates `NameserviceWatch` objects and passes them to `task`. Each such object queries the
+ * daemons of one nameservice for their status. If the user named a nameservice, there is one object
+ * for it. Otherwise there is one for each nameservice of this cluster.
  */
 export async function withWatches<T>(
   io: CliIo,
@@ -68,7 +69,8 @@ function selectNameservices(conf: Configuration, named: string | undefined): rea
   const unknown = problemOfNameservice(conf, named)
   if (unknown !== undefined) throw unknown
   if (named !== undefined) return [named]
-  // If this key is set, nameservices that it does not list belong to remote clusters. Skip them.
+  // If `dfs.internal.nameservices` is set, it lists the nameservices of this cluster. All other
+  // nameservices belong to remote clusters and are skipped.
   const own = conf.getTrimmedStrings('dfs.internal.nameservices')
   const all = own.length === 0 ? known : known.filter(id => own.includes(id))
   if (all.length === 0) throw new ConfigurationError(['dfs.nameservices names no nameservice'])

@@ -44,7 +44,7 @@ export function stateFacts({ tree, sessions, lastZxid, lastTimeMs, problems }: H
     znodes: tree.nodeCount - 1,
     dataBytes: tree.approximateDataSizeBytes,
     sessions: sessions.size,
-    // The format matches ZooKeeper's `hash` command.
+    // Format the digest of the data tree in the same way as ZooKeeper's `hash` command.
     digest: hexadecimal(tree.digest.toBigInt()).slice('0x'.length),
     problems,
   }
@@ -69,7 +69,9 @@ export function printWarnings(io: Pick<CliIo, 'stderr'>, problems: readonly stri
   for (const problem of problems) io.stderr(`WARN: ${problem}\n`)
 }
 
-/** Prints the first `shownMax` lines, and the number of remaining ones. */
+/**
+ * Prints at most `shownMax` of the lines. If there are more, it also prints how many were omitted.
+ */
 export function printFirst(
   io: Pick<CliIo, 'stdout'>,
   lines: readonly string[],

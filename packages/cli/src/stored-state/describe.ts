@@ -10,7 +10,10 @@ export function aclText(list: readonly ACL[]): string {
   return list.map(({ perms, id }) => `${id.scheme}:${shownId(id)}:${permsText(perms)}`).join(',')
 }
 
-/** Masks the password hash of a digest id, as getACL does for non-admins. */
+/**
+ * Returns the id of an ACL entry for display. In the `digest` scheme, the password hash is replaced
+ * with `x`, as ZooKeeper's getACL does for a client without the admin permission.
+ */
 function shownId({ scheme, id }: ACL['id']): string {
   return scheme === 'digest' ? id.replace(/:.*/s, ':x') : id
 }
@@ -21,7 +24,10 @@ export function dataText(data: Uint8Array): string {
   return isText(bytes) ? bytes.toString() : `base64:${bytes.toString('base64')}`
 }
 
-/** Describes a txn. Without `withData`, only the length of its data is included. */
+/**
+ * Returns the fields of a txn as a plain object for output. If `withData` is false, the object has
+ * only the length of the znode data, and not the data itself.
+ */
 export function txnFacts(txn: Txn, withData: boolean): Readonly<Record<string, unknown>> {
   const type = opCodeName(txn.type)
   if (txn.type === OpCode.multi) {

@@ -12,8 +12,9 @@ export interface Txns {
 export interface BadPart {
   readonly text: string
   /**
-   * True if the log is certainly damaged. False if the problem may be harmless: the server may
-   * still be writing the last record, or it may have received missing txns as part of a snapshot.
+   * True if the problem proves that the txn log is damaged. False if it may have a harmless cause.
+   * An incomplete last record may still be being written, and a gap in the zxids may be covered by
+   * a snapshot that the server received from the leader.
    */
   readonly isDamage: boolean
 }

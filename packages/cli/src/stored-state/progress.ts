@@ -6,8 +6,9 @@ const MIB = 1024 * 1024
 const COUNTS = '/proc/self/io'
 
 /**
- * Runs `task`, and shows on a terminal every two seconds how many bytes the process has read and
- * written since the task began. A short task shows nothing.
+ * Runs `task` and reports its progress. Every two seconds, a message on the terminal shows how many
+ * bytes the process has read and written since the task began. If the task ends within two seconds,
+ * nothing is printed.
  */
 export async function withProgress<T>(
   { io, runtime }: Given<object>,
@@ -27,7 +28,10 @@ export async function withProgress<T>(
   }
 }
 
-/** Returns the bytes read and written by this process, or nothing if the kernel has no counters. */
+/**
+ * Returns two numbers: how many bytes this process has read, and how many it has written. Returns
+ * an empty array if the kernel does not provide these counters.
+ */
 function countedBytes(): readonly number[] {
   if (!existsSync(COUNTS)) return []
   const counts = readFileSync(COUNTS, 'utf8').matchAll(/^[rw]char: (\d+)/gm)

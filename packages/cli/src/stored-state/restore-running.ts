@@ -16,7 +16,10 @@ import { walkSubtree, isSystemPath, type Znode } from './znodes.ts'
 export interface RestoreCounts {
   created: number
   changed: number
-  /** The number of znodes whose data differs from the backup but was not replaced. */
+  /**
+   * The number of existing znodes that were left unchanged although their data differs from the
+   * backup.
+   */
   left: number
 }
 
@@ -25,7 +28,10 @@ export interface CounterGap {
   readonly path: string
   /** The value of the parent's sequence counter in the backup. */
   readonly wanted: number
-  /** The number of children that must still be created to reach `wanted`. */
+  /**
+   * The number of children that must still be created to raise the parent's sequence counter to its
+   * value in the backup.
+   */
   readonly missing: number
 }
 
@@ -61,7 +67,8 @@ export async function restoreZnodes(
         return zk.create(path, node.data, { acl: node.acl.list, ...toCreateOptions(node) })
       }
       const isSame = Buffer.compare(there.data ?? Buffer.of(), node.data ?? Buffer.of()) === 0
-      // An ancestor of `top` is created if it is missing, but is never changed.
+      // Skip a znode whose data already matches the backup. Also skip the ancestors of `top`, the
+      // root of the restored subtree: they are created if missing, but their data is never changed.
       if (isSame || path.length < top.length) return undefined
       counts[replaces ? 'changed' : 'left']++
       return replaces ? zk.setData(path, node.data) : undefined
@@ -88,7 +95,10 @@ function toCreateOptions({ kind, ephemeralOwner }: Znode) {
   return { mode: CreateMode.persistentWithTtl, ttlMs }
 }
 
-/** Compares the sequence counters of the service with those of the backup. Changes nothing. */
+/**
+ * Finds the parents of sequential znodes whose sequence counter is lower in the running ensemble
+ * than in the backup. This function only reads.
+ */
 export async function findCounterGaps(
   zk: ZooKeeper,
   nodes: readonly Entry[],
@@ -97,8 +107,9 @@ export async function findCounterGaps(
   for (const [path, node] of nodes) {
     if (![...node.childNames()].some(name => SEQUENTIAL.test(name))) continue
     const stat = await zk.exists(path)
-    // Compute how many children were ever created. The `cversion` in a Stat counts both creates and
-    // deletes, so adding `numChildren` gives twice the creates. The sum wraps at 32 bits.
+    // Compute the parent's sequence counter, which is the number of children that were ever
+    // created. `cversion` in a Stat is creates plus deletes, and `numChildren` is creates minus
+    // deletes. Their sum is therefore twice the number of creates. The sum wraps at 32 bits.
     const current = stat === undefined ? 0 : ((stat.cversion + stat.numChildren) >>> 0) / 2
     const wanted = node.cversion
     if (current < wanted) gaps.push({ path, wanted, missing: wanted - current })
@@ -106,7 +117,10 @@ export async function findCounterGaps(
   return gaps
 }
 
-/** Advances a sequence counter by creating and deleting a placeholder child. */
+/**
+ * Raises the counter from which a parent znode numbers its sequential children. A client cannot set
+ * that counter, so this repeatedly creates and deletes a placeholder child.
+ */
 export async function advanceCounter(zk: ZooKeeper, { path, missing }: CounterGap): Promise<void> {
   const child = `${path}/${PLACEHOLDER}`
   const body = { path: child, data: null, acl: OPEN_ACL_UNSAFE, flags: 0 }

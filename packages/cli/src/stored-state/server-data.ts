@@ -187,15 +187,18 @@ async function restoreIntoRunning(run: Given<RestoreOptions>): Promise<number> {
 }
 
 /**
- * A restore advances a parent's sequence counter by creating and deleting children. It asks for
- * confirmation if that takes more steps than this number plus the number of restored znodes.
+ * A restore raises the counter from which a parent znode numbers its sequential children by
+ * repeatedly creating and deleting a child. This is the number of such steps that are always done
+ * without asking. One more step is allowed for each restored znode. Beyond that, the user must
+ * confirm.
  */
 const COUNTER_STEPS_UNASKED = 4_000
 const GAPS_SHOWN_MAX = 5
 
 /**
- * Asks the user to confirm if advancing the sequence counters needs far more writes than the
- * restore itself. Throws `InputError` if the user declines.
+ * A restore raises the sequence counters of parent znodes by creating and deleting children. If
+ * that needs far more writes than restoring the znodes, this asks the user to confirm. Throws
+ * `InputError` if the user declines.
  */
 async function confirmCounterWork(
   io: CliIo,
@@ -271,8 +274,9 @@ async function checked(
 }
 
 /**
- * Looks for damage in the txn logs that are older than the newest snapshot. A server normally does
- * not read these logs. They are needed for `--at`, and when the newest snapshot is damaged.
+ * Looks for damage in the txn logs that are older than the newest snapshot. A starting server
+ * normally does not read these logs. But they are needed to restore an earlier state with `--at`,
+ * and to recover if the newest snapshot is damaged.
  */
 async function damageInOlderLogs(run: Given<object>, given: string): Promise<readonly string[]> {
   const { disk } = run.runtime
@@ -284,7 +288,8 @@ async function damageInOlderLogs(run: Given<object>, given: string): Promise<rea
   const onBad = ({ text, isDamage }: BadPart): void =>
     isDamage ? void damage.push(text) : printWarnings(run.io, [text])
   const newestZxid = logs.at(-1)?.zxid ?? 0
-  // The newest log was already checked and may be in use, so stop at its first txn.
+  // Stop reading at the first txn of the newest log file. That file was already checked, and a
+  // running server may still be writing to it.
   for await (const { zxid } of readTxns(disk, paths, onBad)) if (zxid >= newestZxid) break
   return damage
 }

@@ -198,7 +198,8 @@ type Pair<T> = readonly [T, T]
 async function statesAtOneTxn(run: Given<Common>): Promise<Pair<HistoryState>> {
   const [first = '', second = ''] = run.args
   const { at } = run.options
-  // Reading the first source may take long, so check both paths before that.
+  // Check that both paths on the command line are valid before loading either. Loading the first
+  // one may take a long time, and a typo in the second should be reported at once.
   for (const given of run.args) await identifySource(run, given)
   const [one, other] = [await readState(run, first, at), await readState(run, second, at)]
   const zxid = Math.min(one.lastZxid, other.lastZxid)

@@ -22,7 +22,10 @@ type Source =
 const VERSION_DIRECTORY = 'version-2'
 /** A marker file that a Baton server puts next to its snapshots if its txn logs are elsewhere. */
 const LOGS_APART = 'logsApart'
-/** The lock file that a Baton server or a restore leaves next to `version-2`. */
+/**
+ * The name of the lock file that a Baton server or `baton server restore` creates in a data
+ * directory, next to the subdirectory `version-2`.
+ */
 const LOCK = 'baton.lock'
 const SNAPSHOT_BEGINNINGS = ['5a4b534e', '1f8b', '82534e41']
 const LOG_BEGINNING = '5a4b4c47'
@@ -65,9 +68,10 @@ async function directoriesIn(disk: Disk, path: string): Promise<DataDirectories>
 }
 
 /**
- * Returns true if the snapshots were written by Apache ZooKeeper and not by Baton. ZooKeeper always
- * writes a txn log before it has any data. So if its directory has snapshots but no logs, the logs
- * must be in another directory.
+ * Returns true if the directory holds snapshots that Apache ZooKeeper wrote, which is recognized by
+ * the absence of Baton's lock file. The caller needs to know this for a directory without txn logs.
+ * ZooKeeper always writes a txn log before it has any data, so its logs must then be in another
+ * directory.
  */
 async function isWrittenByZooKeeper(
   disk: Disk,

@@ -27,7 +27,11 @@ function parseZxid(text: string): number {
   throw new InvalidArgumentError('Expected a zxid such as 0x500000123.')
 }
 
-/** Returns the given log file, or all logs of the given directory or server in zxid order. */
+/**
+ * Returns the paths of the txn logs that the argument `given` refers to. If it names a log file,
+ * that file is returned. If it names a directory or a zoo.cfg, all logs of that directory or server
+ * are returned in zxid order.
+ */
 async function findLogs(run: Given<object>, given: string): Promise<readonly string[]> {
   const { disk } = run.runtime
   const found = await disk.stat(given)
@@ -154,11 +158,12 @@ class LogCursor {
   async step(): Promise<void> {
     const { value } = await this.#txns.next()
     if (value === undefined) this.next = undefined
-    // Whether a txn carries a digest depends on the server's settings, so the digest is ignored.
+    // Remove the digest before comparing txns. Whether a server stores a digest with each txn
+    // depends on its settings, so two servers could otherwise differ on the same txn.
     else this.next = { zxid: value.zxid, bytes: withoutDigest(value.bytes) }
   }
 
-  /** Closes the file if it was not read to the end. */
+  /** Closes the txn log file that is still open if the caller stopped before the last txn. */
   async close(): Promise<void> {
     await this.#txns.return(undefined)
   }
@@ -240,7 +245,10 @@ async function findEndOffset(
 
 const PIECE_BYTES = 1024 * 1024
 
-/** Copies the first `end` bytes of a file. The target appears only after the copy is complete. */
+/**
+ * Copies the first `end` bytes of the file `path` to the file `to`. The file `to` does not exist
+ * until the copy is complete.
+ */
 async function copyTo(
   disk: Disk,
   { path, end, to }: { readonly path: string; readonly end: number; readonly to: string },

@@ -22,8 +22,8 @@ export function* walkSubtree(
 }
 
 /**
- * Returns true for /zookeeper and its descendants. Each server writes quota usage and the
- * membership there by itself, without a txn.
+ * Returns true for /zookeeper and its descendants. These znodes are special because each server
+ * updates the quota usage and the ensemble's membership in them locally, without a txn.
  */
 export function isSystemPath(path: string): boolean {
   return path === '/zookeeper' || path.startsWith('/zookeeper/')

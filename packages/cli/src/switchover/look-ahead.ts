@@ -10,8 +10,9 @@ import {
 import { fetchAllEvents, isActive, probeAccess, type Tools } from './tools.ts'
 
 /**
- * How often the checks before a switchover are tried. A failure may be temporary, because a busy
- * host may answer late and a daemon may be restarting.
+ * The maximum number of times that the checks before a switchover (a planned failover) are run.
+ * Failed checks are repeated because the cause may be temporary: a busy host may answer late, or a
+ * daemon may be restarting.
  */
 const ATTEMPTS_MAX = 3
 const PAUSE_MS = 1_000
@@ -23,7 +24,10 @@ export interface PreflightResult {
   readonly events: readonly ControllerEvent[]
 }
 
-/** Runs the preflight checks, up to three times if they fail. */
+/**
+ * Runs the checks that must pass before a switchover (a planned failover). If a check fails, all
+ * checks are repeated, for at most three attempts in total.
+ */
 export async function runPreflight(tools: Tools, to: string | undefined): Promise<PreflightResult> {
   for (let attempt = 1; ; attempt++) {
     const [status, events] = await Promise.all([tools.watch.look(), fetchAllEvents(tools)])

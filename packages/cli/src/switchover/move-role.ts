@@ -7,8 +7,9 @@ import { CONTROL_LIMITS, isActive, type Tools } from './tools.ts'
 
 const POLL_MS = 500
 /**
- * How long to keep waiting while no NameNode is active and no controller reports work in progress.
- * It must exceed the 10 s for which a controller may stay out of the election after a step-down.
+ * How long `baton switchover` keeps waiting while no NameNode is active and no controller reports a
+ * running transition or fencing. After giving up the active role, a controller may stay out of the
+ * election for 10 s, so this limit must be longer than that.
  */
 const GAP_MS_MAX = 15_000
 
@@ -18,12 +19,18 @@ export interface Move {
 }
 
 export interface MoveResult {
-  /** The reason for the failure. Undefined if `to` is now active and `from` is not. */
+  /**
+   * The reason why the failover failed. Undefined if it succeeded, which means that the target
+   * NameNode is now active and the old one is not.
+   */
   readonly error: string | undefined
   readonly status: NameserviceStatus
 }
 
-/** Requests the failover and waits for it. `signal` ends only the wait, not the failover. */
+/**
+ * Asks the controllers for a failover and waits until it has finished. If `signal` aborts, this
+ * function stops waiting, but the controllers continue the failover.
+ */
 export async function moveRole(
   tools: Tools,
   move: Move,
@@ -42,8 +49,10 @@ export async function moveRole(
 }
 
 /**
- * Announces the switchover to the controller of `from`, then asks the controller of `to` for a
- * graceful failover. Resolves with an error message, or undefined on success.
+ * Requests a planned failover from NameNode `from` to NameNode `to`. It first tells the controller
+ * of `from` that the failover is planned, so that its NameNode gets more time to become standby. It
+ * then asks the controller of `to` for a graceful failover. Resolves with an error message, or with
+ * undefined on success.
  */
 async function requestMove(tools: Tools, { from, to }: Move): Promise<string | undefined> {
   const { io, conf, nameservice, client } = tools
@@ -63,8 +72,9 @@ async function requestMove(tools: Tools, { from, to }: Move): Promise<string | u
   const newController = zkfcAddress(conf, nameservice, to)
   const answer = await new ControlClient(client, { rpcTimeoutMs }).gracefulFailover(newController)
   if (answer.kind === 'told') return undefined
-  // Withdraw the announcement of the switchover only after a clear refusal. After a timeout, the
-  // old controller may still receive `cedeActive`, so the announcement stays until it expires.
+  // The old active NameNode's controller was told above to expect a planned failover. Cancel that
+  // notice only if the new controller has clearly refused. If the request only timed out, the
+  // failover may still start, so leave the notice in place until it expires.
   if (answer.kind === 'refused') await control.announceSwitchover(oldController, false)
   return answer.why
 }

@@ -5,8 +5,8 @@ import type { Check, Preflight } from '../core/switchover/preflight.ts'
 const WORDS = { true: ['ok  ', 'green'], false: ['NO  ', 'red'] } as const
 
 /**
- * Maps some result values of the preflight checks to clearer words for the text output. The JSON
- * output keeps the original values, because scripts may match them.
+ * Maps some results of the checks before a switchover to clearer words for the text output. The
+ * JSON output keeps the original words, because existing scripts may depend on them.
  */
 const SHOWN_VALUES: ReadonlyMap<string, string> = new Map([
   ['well', 'healthy'],

@@ -100,7 +100,8 @@ class Switchover {
   }
 
   /**
-   * Explains that there are no controllers, and suggests `haadmin -failover` if that would work.
+   * Handles a switchover in a cluster without automatic failover, which has no controllers. It
+   * explains this to the user, and suggests `haadmin -failover` if that command would work.
    */
   async #explainNoControllers(): Promise<number> {
     const { io, nameservice, watch } = this.#tools
@@ -187,8 +188,9 @@ class Switchover {
     }
     if (error !== undefined) return { isDone: false, error, status }
     const nodes = { [nameservice]: getNameNodeIds(conf, nameservice) }
-    // Assume that the newest role change in the controllers' events is this switchover. Its time
-    // can be checked only roughly, because the clocks of the hosts differ.
+    // Find this switchover in the controllers' event history, to report its outage and any fencing.
+    // Use the newest change of the active NameNode if it has our target and happened after we
+    // started. The time comparison has a tolerance, because the clocks of the hosts differ.
     const change = roleChanges(await fetchAllEvents(this.#tools), nodes).findLast(
       ({ nameserviceId }) => nameserviceId === nameservice,
     )

@@ -65,10 +65,11 @@ export async function fetchAllEvents({
 const ILLEGAL_ARGUMENT = 'java.lang.IllegalArgumentException'
 
 /**
- * Tests whether the controller accepts commands from this user. Returns the controller's reason if
- * it denies access. Returns undefined if it allows access or is down. The test is a request to end
- * the pause of a NameNode that does not exist. The controller checks access before it checks the
- * name, so the request reveals a denial and never changes anything.
+ * Tests whether a controller accepts commands from this user. If the controller denies access, this
+ * returns its reason. If it allows access or is down, this returns undefined. As a test, the
+ * function sends a `resume` request for a NameNode that does not exist. That request can never
+ * change anything. It still reveals a denial, because the controller checks the user's access
+ * before it checks the NameNode's name.
  */
 export async function probeAccess(
   { conf, nameservice, client }: Tools,

@@ -1,4 +1,4 @@
-/** A zkcli command line has invalid arguments or options. */
+/** Thrown if a zkcli command line has invalid arguments or options. */
 export class ArgumentError extends Error {
   override readonly name = 'ArgumentError'
 }
@@ -49,7 +49,8 @@ function missing(arg: string): never {
 type Option = readonly [name: string, value: string | undefined]
 
 /**
- * Parses one argument such as `-s`, `--json` or `-v=1`, or combined letters such as `-sR`, `-v1`.
+ * Parses one command-line word that contains options. The word is either a single option (`-s`,
+ * `--json`, `-v=1`), or a combination such as `-sR` (two flags) or `-v1` (option and value).
  */
 function readOptions(arg: string, table: OptionTable): readonly Option[] {
   const [, name = '', value] = /^--?([^=]+)(?:=(.*))?$/s.exec(arg) ?? []

@@ -16,7 +16,10 @@ export type CommandTable = Readonly<Record<string, CommandRow>>
 export interface Answer {
   readonly text: string
   readonly data: unknown
-  /** Print the text exactly as stored, without escaping, because a program reads it. */
+  /**
+   * If true, the shell prints `text` without escaping control characters, because another program
+   * reads the output and needs the exact data.
+   */
   readonly isRaw?: boolean
 }
 
@@ -30,7 +33,10 @@ export interface CommandContext {
   readonly chroot: string
   /** The width of the terminal, or undefined if the output goes to a file or a pipe. */
   readonly columns: number | undefined
-  /** The watcher that commands register. It prints each event, unless `printsWatches` is false. */
+  /**
+   * The watcher that zkcli commands pass to the client when they set a watch. It prints each watch
+   * event, unless `printsWatches` is false.
+   */
   readonly watch: Watch
   printsWatches: boolean
   /** The command lines so far, including the current one. */
@@ -41,7 +47,8 @@ export interface CommandContext {
   connect(connectString?: string): Promise<void>
   close(): Promise<void>
   /**
-   * Runs the history entry `index` again. In the history, that line replaces the `redo` command.
+   * Runs the command line with the number `index` from the shell's history again. The history then
+   * records that command line, and not the `redo` command that asked for it.
    */
   redo(index: number): Promise<void>
   quit(): void
@@ -61,8 +68,9 @@ export function pathArgument({ args: [path = ''] }: ParsedCommand): string {
 }
 
 /**
- * Returns `path` if it is a valid znode path, or throws `CommandError`. For a sequential znode,
- * `end` is a sample of the suffix that the server appends, and is validated as part of the path.
+ * Returns `path` if it is a valid znode path, and throws `CommandError` otherwise. When a
+ * sequential znode is created, the server appends a number to the path. The caller then passes an
+ * example of that number as `end`, so that the complete path is validated.
  */
 export function checkedPath(path: string, end = ''): string {
   const problem = pathProblem(path + end)

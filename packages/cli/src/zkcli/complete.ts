@@ -5,7 +5,10 @@ import { COMMANDS, optionsOf } from './commands/index.ts'
 export type Completion = readonly [found: readonly string[], end: string]
 
 const NONE: Completion = [[], '']
-/** The most completions to show. More would push the input line off the screen. */
+/**
+ * The maximum number of tab completions to show. A longer list would not fit on the screen together
+ * with the input line.
+ */
 const SHOWN_MAX = 100
 /**
  * How long tab completion waits for the server. It is short, because the shell ignores key presses
@@ -52,7 +55,10 @@ async function znodes(zk: ZooKeeper, end: string): Promise<Completion> {
   return [[...paths.slice(0, SHOWN_MAX), `and ${paths.length - SHOWN_MAX} more`], end]
 }
 
-/** Lists the children, or none on an error: pressing Tab should not print an error. */
+/**
+ * Lists the children of a znode for tab completion. If the request fails, it returns an empty list,
+ * because pressing Tab should not print an error.
+ */
 async function listChildrenOrNone(zk: ZooKeeper, path: string): Promise<readonly string[]> {
   try {
     return (await zk.getChildren(path, { timeoutMs: ANSWER_WITHIN_MS })).children

@@ -2,11 +2,17 @@
 import { BinaryReader, WireType } from '@bufbuild/protobuf/wire'
 import { isText } from './show-text.ts'
 
-/** The fields of a protobuf message by number. An unknown field is shown under its number. */
+/**
+ * The schema of a protobuf message, which maps each field number to the field's name and type. A
+ * field that is not in the schema is displayed with its number as its name.
+ */
 interface Message {
   readonly [number: number]: readonly [name: string, kind: Kind]
 }
-/** The type of a field. An array holds the names of an enum, indexed by value. */
+/**
+ * The type of a protobuf field. An enum is described by an array of strings, in which each value is
+ * the index of its name.
+ */
 type Kind = 'text' | 'number' | 'flag' | readonly string[] | Message
 
 const flag = (name: string): Message => ({ 1: [name, 'flag'] })
@@ -62,7 +68,10 @@ const ELECTIONS: readonly (readonly [path: RegExp, Message])[] = [
   ],
 ]
 
-/** The znodes of HBase 1 and 2 (`ZooKeeper.proto` and related files), under any parent znode. */
+/**
+ * Maps the paths of the znodes of HBase 1 and 2 to the protobuf messages that they hold (see
+ * HBase's `ZooKeeper.proto` and related files). The patterns match under any parent znode.
+ */
 const HBASE: readonly (readonly [path: RegExp, Message])[] = [
   [/\/(master|backup-masters\/[^/]+)$/, MASTER],
   [
@@ -109,7 +118,11 @@ export function decodeZnode(path: string, bytes: Buffer): unknown {
 const WRITER_MARK = 0xff
 const PROTOBUF_MARK = 'PBUF'
 
-/** Strips HBase's header: an optional writer id (0xff, a length, a name), followed by `PBUF`. */
+/**
+ * Removes the header that HBase puts before the protobuf data of a znode. The header is an optional
+ * id of the writing process (0xff, a length and a name), followed by the text `PBUF`. Returns
+ * undefined if the data has no such header.
+ */
 function withoutHBaseHead(bytes: Buffer): Buffer | undefined {
   const isSigned = bytes[0] === WRITER_MARK && bytes.length > 5
   const body = isSigned ? bytes.subarray(5 + bytes.readUInt32BE(1)) : bytes

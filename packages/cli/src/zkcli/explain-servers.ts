@@ -1,6 +1,7 @@
 /**
- * Explains for each server why it granted no session. The diagnosis uses `srvr`, which ZooKeeper
- * servers answer by default even when they are not serving clients.
+ * When zkcli cannot open a session, this module finds out for each server what went wrong. It sends
+ * the four-letter command `srvr`, which ZooKeeper servers answer by default even when they are not
+ * serving clients.
  */
 import { askWord, readSrvr, type WordAnswer } from '@baton/client'
 import { formatAddress, unreachable, type Address, type Runtime } from '@baton/runtime'
@@ -21,8 +22,8 @@ const LOG = 'its log says why'
 const SHOWN_CHARS_MAX = 60
 
 /**
- * The diagnosis for a read-only server that has refused a read-only client. ZooKeeper 3.9 does that
- * unless local sessions are enabled.
+ * The explanation to print if a server in read-only mode has refused a session although the client
+ * accepts read-only mode. ZooKeeper 3.9 refuses such sessions unless local sessions are enabled.
  */
 const READS_FOR_LOCAL_SESSIONS =
   'is read-only, and grants sessions only if its zoo.cfg has localSessionsEnabled=true'
@@ -80,7 +81,8 @@ function explainText(text: string, readOnly: boolean): string {
 }
 
 /**
- * Shortens the answer of an unknown server, and replaces characters that could affect the terminal.
+ * Returns the start of the first line that a peer sent, for quoting in an error message. The peer
+ * may be any program, so characters other than printable ASCII are replaced with `?`.
  */
 function firstLine(text: string): string {
   const [line = ''] = text.trim().split(/[\r\n]/)

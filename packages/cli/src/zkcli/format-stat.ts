@@ -30,7 +30,8 @@ export function hexadecimal(id: bigint): string {
 }
 
 /**
- * Converts a Stat for JSON. The session id becomes a string, because it does not fit a JSON number.
+ * Converts a znode's Stat for JSON output. `ephemeralOwner` becomes a hexadecimal string, because a
+ * 64-bit session id is too large for a JavaScript number.
  */
 export function statRecord(stat: Stat): object {
   return { ...stat, ephemeralOwner: hexadecimal(stat.ephemeralOwner) }

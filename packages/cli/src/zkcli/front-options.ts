@@ -5,7 +5,7 @@ import { parseNumber, ArgumentError } from './arguments.ts'
 const SERVER_DEFAULT = '127.0.0.1:2181'
 const SESSION_TIMEOUT_MS = 30_000
 
-/** Maps each option to whether it takes a value. */
+/** The options that may precede a zkcli command. An entry is true if the option takes a value. */
 const FRONT: ReadonlyMap<string, boolean> = new Map([
   ['server', true],
   ['timeout', true],

@@ -21,19 +21,28 @@ const CONNECT_TIMEOUT_MS = 10_000
  * quitting.
  */
 const CLOSE_TIMEOUT_MS = 2_000
-/** After this time without a connection, the shell prints that it is still trying. */
+/**
+ * If the shell has waited this long for a connection, it tells the user that it is still trying to
+ * connect.
+ */
 const NOTICE_AFTER_MS = 2_000
 
 export interface SessionOptions {
   /** The connect string of the first session. */
   readonly server: string
   readonly sessionTimeoutMs: number
-  /** Also accept a read-only server that has no quorum. */
+  /**
+   * If true, the client may also connect to a server that has lost its quorum and is in read-only
+   * mode.
+   */
   readonly readOnly: boolean
   readonly sasl?: BeginSaslLogin | undefined
 }
 
-/** No server granted a session in time. The message gives the reason for each server. */
+/**
+ * Thrown if no server granted a session before the timeout. The message gives the reason for each
+ * server.
+ */
 export class NoServerError extends Error {
   override readonly name = 'NoServerError'
 }
@@ -80,7 +89,7 @@ export class ZkSession {
     return parseConnectString(this.#connectString).chroot
   }
 
-  /** The server and the state, in the format of zkCli.sh's prompt. */
+  /** The server address and the session state, formatted as in the prompt of zkCli.sh. */
   get summary(): string {
     const state = this.#zk?.state ?? 'closed'
     const kind = this.#zk?.isReadOnly === true ? 'READONLY' : ''
@@ -136,7 +145,8 @@ export class ZkSession {
   #changed(state: SessionState): void {
     const server = this.#zk?.server ?? ''
     if (server !== '') this.#server = server
-    // Only a reconnection is reported, not the first connection of a session.
+    // Tell the user about each change of the connection's state. The state `connected` is reported
+    // only after a lost connection, and not when the session first connects.
     if (state !== 'connected' || this.#isLost) {
       const message = STATE_MESSAGES[state]
       if (message !== undefined) this.#report(message(this.#server))

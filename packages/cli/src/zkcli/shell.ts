@@ -17,7 +17,7 @@ import { splitLine, ArgumentError } from './arguments.ts'
 
 export const ZKCLI_EXIT = { ok: 0, failed: 1, usage: 2, noServer: 3, interrupted: 130 } as const
 
-/** The user pressed Ctrl-C while a command was running. */
+/** The error that ends a running zkcli command when the user presses Ctrl-C. */
 class Interrupted extends Error {
   override readonly name = 'Interrupted'
 }
@@ -33,8 +33,8 @@ export class ZkShell implements CommandContext {
   #interrupt = new AbortController()
   #wantsData = false
   /**
-   * The size of the watch events that were printed but that the program reading standard output may
-   * not have read yet.
+   * The number of bytes of watch events that the shell has written to standard output and that may
+   * still be waiting in the output buffer.
    */
   #unreadEventBytes = 0
   #droppedEventCount = 0
@@ -77,8 +77,9 @@ export class ZkShell implements CommandContext {
   readonly #watchAsData = (event: WatchedEvent): void => this.#printEvent(event, eventLine)
 
   /**
-   * Prints a watch event. A client cannot ask the server to pause events. So while too much output
-   * is unread, events are dropped and counted instead of being buffered.
+   * Prints a watch event. If the program that reads our output is slow, the events would pile up in
+   * memory, because a client cannot ask the server to pause them. So while too much output is
+   * unread, events are dropped and only counted.
    */
   #printEvent(event: WatchedEvent, format: (event: WatchedEvent) => string): void {
     if (!this.printsWatches) return
@@ -156,8 +157,8 @@ export class ZkShell implements CommandContext {
     if (answer === undefined || signal.aborted) return
     if (parsed.flags.has('json')) this.#io.stdout(`${JSON.stringify(answer.data)}\n`)
     else this.#io.stdout(answer.text, answer.isRaw === true ? 'raw' : undefined)
-    // Ignore whether the program that reads the output has exited. The remaining commands of a
-    // script must still run, because they may change znodes.
+    // Wait until the output has been read. Continue even if the program that reads it has exited,
+    // because the remaining commands of a script may change znodes and must still run.
     await this.#io.waitForReader(signal)
   }
 }

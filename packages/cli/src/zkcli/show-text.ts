@@ -7,7 +7,8 @@ export function isText(bytes: Buffer): boolean {
 
 /** Formats data for a terminal. Control characters and binary data are escaped, as in `\x1b`. */
 export function safeText(bytes: Buffer): string {
-  // In latin1, each byte is one character.
+  // Data that is not text is decoded as latin1. That encoding turns each byte into one character,
+  // so each unprintable byte can be escaped separately.
   return isText(bytes)
     ? visibleText(bytes.toString('utf8'))
     : bytes.toString('latin1').replaceAll(/[^ -~]/g, escaped)

@@ -11,7 +11,10 @@ import {
 import type { Address } from '@baton/runtime'
 import { createNodeRuntime } from '@baton/runtime/node'
 
-/** A call that a NameNode or controller received, such as `nn1 transitionToActive user`. */
+/**
+ * One line of text that records an RPC call to a fake NameNode or controller, for use in
+ * assertions. An example is `nn1 transitionToActive user`.
+ */
 export type CallLine = string
 
 /** A fake NameNode and its controller, whose answers the test sets. */
@@ -20,7 +23,10 @@ export class ScriptedNode {
   readonly calls: CallLine[]
   state: ServiceState = 'standby'
   notReadyReason: string | undefined
-  /** The exception to throw instead of answering, by method name. */
+  /**
+   * Maps the name of an RPC method to the exception with which the fake NameNode or controller
+   * answers calls of that method.
+   */
   readonly failures = new Map<string, ServiceException>()
   /** If false, the NameNode acknowledges a transition request but keeps its old HA state. */
   obeys = true
@@ -95,7 +101,10 @@ export class ScriptedNode {
   }
 }
 
-/** Two NameNodes on free loopback ports, and the `-D` arguments that describe them. */
+/**
+ * Runs two fake NameNodes on free loopback ports, and provides the `-D` arguments that configure
+ * haadmin to use them.
+ */
 export class ScriptedCluster {
   readonly calls: CallLine[] = []
   readonly nn1 = new ScriptedNode('nn1', this.calls)

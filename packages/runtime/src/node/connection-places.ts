@@ -9,7 +9,10 @@ import type { Logger } from '../logger.ts'
 import { Refusals } from './refusals.ts'
 
 export const CONNECTIONS_MAX = 200
-/** The limit of pipelined requests per connection. No known client pipelines at all. */
+/**
+ * The maximum number of unanswered HTTP requests on one connection. A client can have more than one
+ * only by pipelining, which no known client does.
+ */
 export const ANSWERS_DUE_MAX = 16
 
 export class ConnectionPlaces {
@@ -41,12 +44,15 @@ export class ConnectionPlaces {
     // new connection could pick the same socket to close.
     this.#silent.delete(longest)
     longest.destroy()
-    // If all other connections were busy, the new socket itself was closed. Count that as a refused
-    // connection.
+    // If all other connections were busy, the new connection was the only idle one, so it was the
+    // one closed above. Count that as a refused connection.
     if (longest === socket) this.#refusals.add()
   }
 
-  /** Registers a request. If too many are outstanding, closes the connection and returns false. */
+  /**
+   * Records that an HTTP request has arrived on `socket`, and returns true if it may be served. If
+   * the connection has too many unanswered requests, this closes it and returns false.
+   */
   serve(socket: Socket, response: ServerResponse): boolean {
     if (socket.destroyed) return false
     const due = (this.#answersDue.get(socket) ?? 0) + 1

@@ -10,11 +10,14 @@ export type LogLevel = 'debug' | 'info' | 'warn' | 'error' | 'silent'
 export interface LoggerOptions {
   /** The lowest level that is logged. The default is `info`. */
   readonly level?: LogLevel
-  /** Writes readable text instead of JSON. The default is true if stderr is a terminal. */
+  /**
+   * If true, the logger writes readable text instead of JSON. The default is true if stderr is a
+   * terminal.
+   */
   readonly pretty?: boolean
   /** Fields that are added to every line. */
   readonly fields?: object
-  /** Receives the lines instead of stderr. */
+  /** If set, log lines are written to this stream instead of stderr. */
   readonly destination?: DestinationStream
 }
 
@@ -44,8 +47,9 @@ export async function createLogger(options: LoggerOptions = {}): Promise<Logger>
 }
 
 /**
- * Exempts the ESC character from escaping, because pino-pretty uses it for colors. This is safe
- * because pino-pretty and JSON encoding both sanitize any ESC within a message.
+ * Control characters in log output are normally escaped. This map lets the ESC character through,
+ * because pino-pretty uses it for colors. An ESC inside a log message still cannot reach the
+ * terminal, because pino-pretty and the JSON encoding have already made it harmless.
  */
 const COLOURS: ReadonlyMap<string, string> = new Map([['\x1b', '\x1b']])
 

@@ -40,8 +40,8 @@ export async function listenHttp(
     },
     onConnection,
   })
-  // This server never calls `listen`, but Node enforces its request timeouts only after the
-  // `listening` event, so emit that event here.
+  // The HTTP server gets its connections from our own listener and never calls `listen`. But Node
+  // enforces a server's request timeouts only after its `listening` event, so emit that event here.
   server.emit('listening')
   return {
     address: { host: address.host, port },

@@ -19,8 +19,8 @@ export interface HttpLimits {
   /** A connection is closed after this long without traffic. */
   readonly idleTimeoutMs?: number
   /**
-   * The time limit for receiving a request. With 0, there is no such limit, and the handler may
-   * also take longer than the idle timeout.
+   * The time limit for receiving a whole HTTP request. The value 0 removes this limit. With 0, the
+   * idle timeout also does not apply while the client waits for the handler's response.
    */
   readonly requestTimeoutMs?: number
 }
@@ -36,7 +36,8 @@ export function nodeHttp(
   }: HttpLimits = {},
 ): StartHttp {
   return async (address, answer, methods = ['GET', 'HEAD']) => {
-    // Loaded lazily: most commands serve no HTTP, and the import takes longer than their work.
+    // Import `node:http` only when a web server is started. Most commands start none, and the
+    // import would take longer than their actual work.
     const { createServer } = await import('node:http')
     const places = new ConnectionPlaces(logger, connectionsMax)
     const server = createServer({ ...TIMEOUTS, requestTimeout }, (request, response) => {
@@ -44,7 +45,8 @@ export function nodeHttp(
       const { method = '', headers } = request
       const header = (name: string): string | undefined => headers[name.toLowerCase()]?.toString()
       const remote = request.socket.remoteAddress
-      // If the handler stops reading early, the connection must stay open for its answer.
+      // By default, Node destroys the connection if the handler stops reading the request body
+      // before its end. Turn that off, because the handler's response must still be sent.
       const body = request.iterator({ destroyOnReturn: false })
       const asked = { method, header, remote, body, isSecured: tls !== undefined }
       const { socket } = request
@@ -113,7 +115,8 @@ async function send(
       const bytes = await file.read(at, Math.min(PIECE_BYTES, sizeBytes - at))
       if (bytes.length === 0) throw new Error(`${file.path} ended before its ${sizeBytes} bytes`)
       at += bytes.length
-      // A destroyed response emits no more events, so do not wait for one.
+      // If the send buffer is full, wait until it has drained. Do not wait if the response is
+      // already destroyed, because it would never emit the event that ends the wait.
       if (!response.write(bytes) && !response.destroyed) await drained(response)
     }
     response.end()

@@ -13,11 +13,14 @@ export { loadExec, nodeClock, nodeRandom, NodeDisk, NodeExec, NodeNetwork }
 export type { NodeDiskOptions, NodeNetworkOptions }
 
 export interface NodeRuntimeOptions extends NodeDiskOptions, NodeNetworkOptions {
-  /** By default nothing is logged. */
+  /** The logger of the runtime. If it is omitted, nothing is logged. */
   readonly logger?: Logger
 }
 
-/** Creates the runtime for production. Loads neither pino nor execa. */
+/**
+ * Creates the runtime that uses the real clock, network and disk. To keep startup fast, this does
+ * not load the libraries for logging (pino) and child processes (execa).
+ */
 export function createNodeRuntime(options: NodeRuntimeOptions = {}): Runtime {
   return {
     clock: nodeClock,

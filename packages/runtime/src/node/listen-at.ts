@@ -20,8 +20,9 @@ const LOOPBACK = ['127.0.0.1', '::1']
 /** Error codes that mean that the machine lacks the address or its address family. */
 const ABSENT: ReadonlySet<string> = new Set(['EADDRNOTAVAIL', 'EAFNOSUPPORT'])
 /**
- * The number of attempts to find a free port for `localhost`. A port that is free on one loopback
- * address may be in use on the other.
+ * How often the listener tries to find a free port for `localhost` when port 0 is requested. The
+ * same port must be bound on 127.0.0.1 and on ::1, and a port that is free on one of these
+ * addresses may be in use on the other.
  */
 const FREE_PORT_TRIES = 10
 
@@ -58,7 +59,10 @@ export async function listenAt(address: Address, options: Options): Promise<Boun
   }
 }
 
-/** Accepts connections unless the process is close to its limit of open files. */
+/**
+ * Returns the handler for a listener's new connections. The handler passes each connection to
+ * `onConnection`, but refuses it if the process is close to its limit of open files.
+ */
 function acceptor(address: Address, { logger, onConnection }: Options): (socket: Socket) => void {
   const refusals = new Refusals(refusedCount => {
     const fields = { address: formatAddress(address), refusedCount, openFilesMax: openFilesMax() }
@@ -109,7 +113,8 @@ async function listenAtEach(
       continue
     }
     server.on('error', error => {
-      // Usually the cause is too many open files. The listener keeps working.
+      // An error at this point means that one connection could not be accepted, usually because the
+      // process has too many open files. The listener keeps working, so only log the error.
       const fields = { address: formatAddress(address), error: error.message }
       logger.error(fields, 'could not accept a connection')
     })

@@ -17,7 +17,10 @@ const WRITE_BYTES_MAX = 64 * 1024
 /** The delay before a retry when the pipe is full because its reader is slow. */
 const BUSY_PAUSE_MS = 100
 const FAILED_PAUSE_MS = 1_000
-/** A stalled reader delays the exit of the process by at most this long. */
+/**
+ * The time limit for writing the buffered log lines when the process exits. If the program that
+ * reads the log has stalled, the exit is delayed by at most this time.
+ */
 const LAST_FLUSH_MS = 1_000
 const LAST_FLUSH_PAUSE_MS = 10
 
@@ -31,7 +34,10 @@ export class LogFile {
   #pause: NodeJS.Timeout | undefined
   #droppedCount = 0
 
-  /** `target` is a file descriptor or a path. A missing parent directory is created. */
+  /**
+   * Opens the log. `target` is a file descriptor or the path of a log file. If the file's directory
+   * does not exist, it is created.
+   */
   constructor(target: number | string, backlogBytesMax: number) {
     this.#backlogBytesMax = backlogBytesMax
     if (typeof target === 'string') mkdirSync(dirname(target), { recursive: true })
@@ -44,7 +50,10 @@ export class LogFile {
     return this.#droppedCount
   }
 
-  /** Takes whole lines and returns at once; never throws. */
+  /**
+   * Queues one or more complete log lines, to be written in the background. This method never
+   * blocks and never throws.
+   */
   write(lines: string): void {
     if (this.#readerGone) return
     const bytes = Buffer.from(lines)
@@ -69,7 +78,10 @@ export class LogFile {
     })
   }
 
-  /** Merges the first buffered lines into one chunk, which stays queued until it is written. */
+  /**
+   * Returns the next chunk to write, which it builds by merging the oldest buffered log lines. The
+   * chunk stays in the queue until it has been written.
+   */
   #next(): Buffer {
     let count = 0
     let length = 0
@@ -102,11 +114,15 @@ export class LogFile {
       this.#pause = undefined
       this.#pump()
     }, pauseMs)
-    // Lines that cannot be written must not keep the process alive.
+    // Do not let the retry timer keep the process alive. Otherwise a log that cannot be written
+    // would prevent the process from exiting.
     this.#pause.unref()
   }
 
-  /** Flushes synchronously at exit. A write that is already in progress finishes by itself. */
+  /**
+   * Writes the buffered log lines synchronously when the process exits. If a background write is in
+   * progress, its chunk is skipped here, because that write still completes.
+   */
   #lastFlush(): void {
     if (this.#writing) this.#waiting.shift()
     const endsAt = performance.now() + LAST_FLUSH_MS

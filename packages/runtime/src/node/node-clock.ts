@@ -5,8 +5,9 @@ import type { Cancel, Clock } from '../clock.ts'
 const TIMER_MS_MAX = 2 ** 31 - 1
 
 /**
- * libuv counts whole milliseconds and may fire up to 1 ms early. The caller's deadline would then
- * not be due according to `now()`, so an early timer is set again for the remaining time.
+ * Calls `run` after at least `delayMs`. Node's timers count whole milliseconds and may fire up to 1
+ * ms early. The caller would then see from `now()` that its deadline has not been reached. So if
+ * the timer fires early, it is set again for the remaining time.
  */
 function after(delayMs: number, run: () => void): Cancel {
   const dueMs = performance.now() + Math.max(0, delayMs)
@@ -33,7 +34,10 @@ function every(
   return () => clearInterval(timer)
 }
 
-/** `performance.now` (CLOCK_MONOTONIC) and the system's wall clock. */
+/**
+ * The real clock. It takes monotonic time from `performance.now` (CLOCK_MONOTONIC), and wall-clock
+ * time from `Date.now`.
+ */
 export const nodeClock: Clock = {
   now: () => performance.now(),
   wallTime: () => Date.now(),

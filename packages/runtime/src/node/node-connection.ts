@@ -14,9 +14,15 @@ import type { CloseCause, Connection } from '../network.ts'
 import { plainAddress, describeTlsError } from './node-tls.ts'
 import { SEND_MARK_BYTES, SEND_QUEUE_BYTES_MAX, SEND_QUEUE_REASON } from '../send-limits.ts'
 
-/** Batches up to this size are copied into one buffer; larger ones use a vectored write. */
+/**
+ * Queued buffers with at most this total size are copied into one buffer before they are written to
+ * the socket. Larger amounts are written without copying, with one vectored write (writev).
+ */
 const COALESCE_BYTES_MAX = 128 * 1024
-/** How long a closed connection may take to flush and to receive the peer's FIN. */
+/**
+ * After `close`, the socket stays open for at most this long, to send its queued bytes and to
+ * receive the peer's FIN.
+ */
 const LINGER_MS = 5_000
 
 export class NodeConnection implements Connection {
@@ -29,7 +35,7 @@ export class NodeConnection implements Connection {
   #flushDue = false
   #drainDue = false
   #paused = false
-  /** True once no more data may be sent or delivered. */
+  /** True once the connection is closed. No more data is then sent or passed to `onData`. */
   #closed = false
   #undelivered: CloseCause | undefined
   #data: ((bytes: Uint8Array) => void) | undefined
@@ -41,7 +47,8 @@ export class NodeConnection implements Connection {
     this.#socket = socket
     this.remote = remote
     this.local = { host: plainAddress(socket.localAddress), port: socket.localPort ?? 0 }
-    // Node returns an empty object if the peer presented no certificate.
+    // If the peer presented no certificate, `getPeerCertificate` returns an empty object, so
+    // `peerCertificate` becomes undefined.
     this.peerCertificate =
       socket instanceof TLSSocket ? socket.getPeerCertificate()?.raw : undefined
     socket.pause()
@@ -119,7 +126,7 @@ export class NodeConnection implements Connection {
     this.#abort(local(reason))
   }
 
-  /** Writes the bytes that were queued during this event loop turn. */
+  /** Writes to the socket all bytes that `send` has queued during this event loop iteration. */
   flush(): void {
     this.#flushDue = false
     const chunks = this.#pending

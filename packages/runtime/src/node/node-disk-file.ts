@@ -5,12 +5,15 @@ import type { FileHandle } from 'node:fs/promises'
 import { DiskError } from '../disk.ts'
 import type { DiskFile } from '../disk.ts'
 
-/** Larger reads check the file size first, so that a corrupt length cannot exhaust memory. */
+/**
+ * Before a read of more than this many bytes, the file's size is checked. The requested length may
+ * come from a corrupt file, and allocating a buffer of that length could exhaust the memory.
+ */
 const READ_UNCHECKED_BYTES_MAX = 64 * 1024
 
 /**
- * The open flags for writes that sync by themselves. Undefined on systems without `O_DSYNC`, where
- * a write and its sync remain two operations.
+ * The flags for opening a file so that every write is also synced to disk (`O_DSYNC`). Undefined on
+ * systems without `O_DSYNC`, where each write needs a separate sync call.
  */
 const DURABLE_FLAGS =
   constants.O_DSYNC === undefined ? undefined : constants.O_RDWR | constants.O_DSYNC
@@ -139,11 +142,15 @@ export class NodeDiskFile implements DiskFile {
     }
   }
 
-  /** Opens the `O_DSYNC` descriptor, unless the path now refers to a different file. */
+  /**
+   * Opens the file a second time with `O_DSYNC`, so that a write and its sync take one system call.
+   * The new descriptor is used only if the path still refers to the same file.
+   */
   async #openForDurableWrites(): Promise<void> {
     this.#isDurableHandleSought = true
     if (DURABLE_FLAGS === undefined) return
-    // If the file cannot be opened again for any reason, keep using the first descriptor.
+    // If opening the file with `O_DSYNC` fails, ignore the error. Durable writes then use the
+    // ordinary descriptor and a separate sync.
     const handle = await open(this.path, DURABLE_FLAGS).catch(() => undefined)
     if (handle === undefined) return
     if (this.#isMine(await handle.stat())) this.#durableHandle = handle
@@ -209,14 +216,17 @@ export class NodeDiskFile implements DiskFile {
   }
 }
 
-/** Waits for an operation and ignores its error, which the operation's own caller receives. */
+/**
+ * Returns a promise that resolves when `call` has succeeded or failed. Ignoring the error is safe,
+ * because the code that started the operation receives it from the original promise.
+ */
 function settled(call: Promise<unknown>): Promise<unknown> {
   return call.catch(() => {})
 }
 
 /**
- * Writes all bytes at an offset. It uses Node's callback API, which costs half as much as
- * `FileHandle.write`.
+ * Writes all bytes at the offset `at`. It uses Node's callback API for files, which has half the
+ * overhead of the promise-based `FileHandle.write`.
  */
 function writeAll({ fd }: FileHandle, at: number, bytes: Uint8Array): Promise<void> {
   return new Promise((resolve, reject) => {

@@ -36,8 +36,9 @@ const OPEN_FLAGS: Readonly<Record<OpenMode, number>> = {
 }
 
 /**
- * Creates directories one level at a time. Node's recursive mkdir loops forever if an existing
- * parent returns ENOENT for a new entry, as /proc does.
+ * Creates a directory and its missing parents, one level at a time. Node's recursive mkdir is not
+ * used, because it can loop forever: that happens if the parent exists but creating the child fails
+ * with ENOENT, as it does under /proc.
  */
 async function makeLevels(disk: Disk, path: string, mode: number): Promise<void> {
   const missing: string[] = []
@@ -132,7 +133,8 @@ export class NodeDisk implements Disk {
   async copyAccess(from: string, to: string): Promise<void> {
     const { mode, uid, gid } = await guard(from, () => stat(from))
     await guard(to, async () => {
-      // Set group and owner separately: an ordinary user may change the group but not the owner.
+      // Change the group and the owner in separate calls. A user other than root may change a
+      // file's group but not its owner, so a combined call would fail and change neither.
       await chownIfAllowed(to, UNCHANGED, gid)
       await chmod(to, mode & 0o777)
       await chownIfAllowed(to, uid, UNCHANGED)
@@ -140,9 +142,9 @@ export class NodeDisk implements Disk {
   }
 
   /**
-   * Takes an open file description lock (`fcntl` F_OFD_SETLK), which also refuses a second attempt
-   * in the same process. Uses a raw descriptor, because garbage collection would close a FileHandle
-   * and release the lock.
+   * Locks a file with an open file description lock (`fcntl` F_OFD_SETLK). Unlike a classic POSIX
+   * lock, this kind also refuses a second attempt from the same process. The file is held by a raw
+   * descriptor, because the garbage collector could close a `FileHandle` and so release the lock.
    */
   lock(path: string): Promise<DiskLock> {
     return guard(path, async () => {

@@ -3,7 +3,8 @@ import type { Exec, ExecOptions, ExecResult } from '../exec.ts'
 import { OutputCapture } from './output-capture.ts'
 
 /**
- * How long to wait for output after the program exits. A background child may keep the pipes open.
+ * How long to wait for remaining output after a program has exited. The wait needs a limit, because
+ * a background process that the program started may keep the output pipes open forever.
  */
 const OUTPUT_GRACE_MS = 200
 /**
@@ -18,8 +19,9 @@ const EXIT_KILLED = EXIT_SIGNAL_BASE + constants.signals.SIGKILL
 const SURVIVED_MARK = '\n[the process was killed but has not exited]\n'
 
 /**
- * Loads execa ahead of time. Daemons call this because an upgrade may replace their files on disk
- * before they first run a program.
+ * Loads the `execa` library, which runs child processes, now instead of on first use. Daemons call
+ * this at startup, because a package upgrade may replace the library's files on disk while the
+ * daemon is running.
  */
 export async function loadExec(): Promise<void> {
   await import('execa')
@@ -44,8 +46,9 @@ export class NodeExec implements Exec {
       stripFinalNewline: false,
       ...(options.stdin === undefined ? { stdin: 'ignore' as const } : { input: options.stdin }),
     })
-    // execa's promise waits for the pipes, which a background child may keep open. Its result is
-    // therefore used only if the program failed to start.
+    // The promise from the `execa` library settles only when the output pipes close, and a
+    // background process may keep them open forever. So use that promise only to find out why the
+    // program failed to start.
     const verdict = Promise.resolve(child)
     const stdout = new OutputCapture(line => options.onLine?.(line, 'stdout'))
     const stderr = new OutputCapture(line => options.onLine?.(line, 'stderr'))
@@ -105,7 +108,8 @@ function superviseGroup(child: Child, pid: number, options: ExecOptions): Promis
     }, options.timeoutMs)
     options.signal?.addEventListener('abort', kill, { once: true })
     if (options.signal?.aborted === true) kill()
-    // A fencing script must not keep running after this process has exited.
+    // Kill the child's process group if our own process exits first. The child may be a fencing
+    // script, which must not keep running without its controller.
     process.once('exit', kill)
     child.once('exit', (code, signal) => {
       clearTimeout(grace)

@@ -21,7 +21,11 @@ interface Secured {
   readonly acceptsPlain: boolean
 }
 
-/** If a host has several addresses, each gets half of the timeout, but at least this long. */
+/**
+ * The minimum time for a connection attempt to one IP address. If a host has several addresses, an
+ * attempt gets half of the connect timeout, but at least this time, before the next address is
+ * tried.
+ */
 const ATTEMPT_MS_MIN = 250
 
 /** Implements `Network` with `node:net`. Every connection has TCP_NODELAY set. */
@@ -52,8 +56,8 @@ export class NodeNetwork implements Network {
     })
     return {
       address: { host: address.host, port },
-      // Resolves when the port is free. Node's close callback would also wait for the accepted
-      // connections, which stay open.
+      // Closing the listener resolves as soon as the port is free. It does not use Node's close
+      // callback, which would also wait until all accepted connections have closed.
       close: () => {
         close()
         return new Promise(resolve => setImmediate(resolve))

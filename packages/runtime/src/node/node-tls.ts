@@ -25,7 +25,8 @@ function getSecureContext(options: TlsOptions): SecureContext {
   const set = Object.entries(given).filter(([, value]) => value !== undefined)
   const context = createSecureContext({
     ...Object.fromEntries(set),
-    // As in Java, a trusted certificate need not be a self-signed root.
+    // Accept a certificate chain that ends at any trusted certificate, even if that certificate is
+    // an intermediate CA and not a self-signed root. Java does the same.
     ...{ allowPartialTrustChain: true },
   })
   contexts.set(options, context)
@@ -95,7 +96,10 @@ export class TlsAcceptor {
     }
   }
 
-  /** Returns the TLS server. New keys get a new server, so that old sessions are not resumed. */
+  /**
+   * Returns the Node TLS server that performs the handshakes. When the keys or certificates change,
+   * a new server is created, so that clients cannot resume TLS sessions from before the change.
+   */
   #getServer(options: TlsOptions): Server {
     if (this.#server?.of === options) return this.#server.server
     const clientAuth = options.clientAuth ?? 'none'
@@ -104,8 +108,9 @@ export class TlsAcceptor {
       rejectUnauthorized: false, // Checked below, to give a readable reason.
       handshakeTimeout: HANDSHAKE_MS,
     })
-    // `createServer` cannot take an existing TLS context, and has no option to trust an
-    // intermediate certificate without its root. Set the context through Node's internal field.
+    // Give the server our own TLS context through a private field of Node. There is no public way:
+    // `createServer` does not accept an existing context, and it lacks the option that our context
+    // uses to trust an intermediate certificate without its root.
     Object.assign(server, { _sharedCreds: getSecureContext(options) })
     server.on('secureConnection', socket => void this.#onSecured(socket, options))
     server.on('tlsClientError', (error, socket) => {

@@ -27,8 +27,9 @@ function readMax(): number {
 }
 
 /**
- * Returns true if enough descriptors remain free. The kernel assigns the lowest free number, so the
- * socket's descriptor shows how many are in use.
+ * Returns true if the process has enough free file descriptors to keep this new socket. The kernel
+ * always assigns the lowest free descriptor number. So the number of the new socket is used as an
+ * estimate of how many descriptors are in use.
  */
 export function leavesFiles(socket: Socket, max = openFilesMax()): boolean {
   const { _handle: handle } = socket as { readonly _handle?: { readonly fd?: number } }

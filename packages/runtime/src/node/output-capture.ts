@@ -1,7 +1,10 @@
 import { StringDecoder } from 'node:string_decoder'
 import { OUTPUT_BYTES_MAX, OUTPUT_DROPPED_MARK } from '../output-limit.ts'
 
-/** An unterminated line is delivered in pieces of this many characters. */
+/**
+ * If a child process prints a line that is longer than this many characters, the line is reported
+ * in several pieces.
+ */
 const LINE_LENGTH_MAX = 8 * 1024
 
 /**
@@ -30,7 +33,10 @@ export class OutputCapture {
     this.#split(this.#decoder.write(bytes))
   }
 
-  /** Delivers an unterminated last line and returns the collected text. */
+  /**
+   * Ends the capture and returns the collected text. If the output did not end with a line break,
+   * its last line is passed to `onLine` first.
+   */
   end(): string {
     this.#split(this.#decoder.end())
     if (this.#line !== '') this.#onLine(this.#line)

@@ -1,4 +1,7 @@
-/** Rate-limits the log of refused connections: the first at once, then one count per minute. */
+/**
+ * The minimum interval between log messages about refused connections. The first refusal is logged
+ * at once. Later refusals are counted, and their number is logged once per interval.
+ */
 const TELL_EVERY_MS = 60_000
 
 export class Refusals {

@@ -1,4 +1,4 @@
-/** The keys that must have the same value on all hosts. */
+/** The rules of `baton check` for configuration keys that must have the same value on all hosts. */
 import { effectiveKey, isSecretKey } from '@baton/hadoop'
 import type { Files, Site } from './facts.ts'
 import type { Finding, Severity } from './findings.ts'
@@ -13,8 +13,9 @@ interface Row {
   readonly plain?: (value: string) => string
   readonly remedy?: string
   /**
-   * For a key that lists servers: the text that replaces `consequence` if the hosts' lists differ
-   * but have a server in common, which is less harmful.
+   * An alternative to the text in `consequence`, for a key whose value is a list of servers. It is
+   * shown if the hosts have different lists with at least one server in common, which is less
+   * harmful than lists with no server in common.
    */
   readonly consequenceIfShared?: string
 }
@@ -24,7 +25,10 @@ const port = (value: number) => (text: string) => {
   const plain = lower(text).replace(/^[a-z]+:\/\//, '')
   return /:\d+$/.test(plain) ? plain : `${plain}:${value}`
 }
-/** Normalizes a list of servers, whose order does not matter. */
+/**
+ * Returns a function that normalizes a configured list of servers, so that two lists with the same
+ * servers in a different order compare equal.
+ */
 const list = (defaultPort: number) => (text: string) => {
   const [, scheme = '', servers = '', rest = ''] = /^(\w+:\/\/)?([^/]*)(.*)$/.exec(text) ?? []
   const all = servers

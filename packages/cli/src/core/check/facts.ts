@@ -21,7 +21,10 @@ export interface Server {
   readonly name: string
   readonly config: ServerConfig
   readonly myId: number | undefined
-  /** The membership that is in effect, if `reconfig` has changed it from the one in zoo.cfg. */
+  /**
+   * The ensemble's current membership, if a `reconfig` has made it differ from the membership in
+   * zoo.cfg. Otherwise undefined.
+   */
   readonly changedMembership: QuorumVerifier | undefined
 }
 
@@ -40,7 +43,7 @@ export interface SensitiveFile {
   readonly what: string
   /** The permission bits, such as `0o600`, or undefined if the file does not exist. */
   readonly mode: number | undefined
-  /** Whether the user who runs `baton check` can read the file. */
+  /** True if the user who runs `baton check` can read the file. */
   readonly isReadable: boolean
 }
 
@@ -50,10 +53,13 @@ export interface RunningServer {
   readonly values: ReadonlyMap<string, string>
 }
 
-/** The clock of a host, as reported by its web port. */
+/** The clock offset of a host, measured from the HTTP Date header that its web port sends. */
 export interface HostClock {
   readonly host: string
-  /** The offset from this machine's clock, accurate to about a second. */
+  /**
+   * How far the host's clock is ahead of this machine's clock. The value is negative if it is
+   * behind, and is accurate to about a second.
+   */
   readonly aheadMs: number
 }
 
@@ -63,12 +69,18 @@ export interface UnreadableClock {
   readonly why: string
 }
 
-/** An election znode (the lock or the breadcrumb), and the NameNode that its data identifies. */
+/**
+ * The path of an election znode (ActiveStandbyElectorLock or ActiveBreadCrumb), together with the
+ * NameNode that the znode's data identifies.
+ */
 export interface NamedNode extends ActiveNodeInfo {
   readonly znode: string
 }
 
-/** What the running daemons answered when they were queried at the addresses in `site`. */
+/**
+ * The answers of the running daemons to the queries of `baton check`. `site` is the configuration
+ * from which the daemons' addresses were taken.
+ */
 export interface Running {
   readonly site: Site
   readonly statuses: readonly NameserviceStatus[]

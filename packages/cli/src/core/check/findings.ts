@@ -67,8 +67,9 @@ export function merged(findings: readonly Finding[]): readonly Finding[] {
 const CORRECT = 'correct the configuration'
 
 /**
- * Turns an error text into a finding. It understands the format of `Configuration.describe`, and
- * texts that begin with a file name.
+ * Converts the message of a configuration error into a finding of `baton check`. Two forms of
+ * message are recognized: `key = "value" (file): reason`, which `Configuration.describe` produces,
+ * and a message that begins with a file name.
  */
 export function parseProblem(problem: string): Found {
   const [, key, value, source, why] =

@@ -17,7 +17,8 @@ export interface NameNode extends Identity {
 
 /** Returns the NameNodes of this cluster's HA nameservices. */
 export function nameNodesOf(conf: Configuration): readonly NameNode[] {
-  // If this key is set, nameservices that it does not list belong to remote clusters. Skip them.
+  // If `dfs.internal.nameservices` is set, it lists the nameservices of this cluster. All other
+  // nameservices belong to remote clusters and are skipped.
   const own = conf.getTrimmedStrings('dfs.internal.nameservices')
   return getNameServiceIds(conf)
     .filter(id => own.length === 0 || own.includes(id))
@@ -39,7 +40,10 @@ export function isSet(conf: Configuration, key: string): boolean {
   return conf.has(key) && conf.sourceOf(key) !== 'default'
 }
 
-/** Returns the files that set these keys. Keys that are unset or have their default add nothing. */
+/**
+ * Returns the configuration files that set the given keys. No file is returned for a key that is
+ * unset or that has its value from Hadoop's defaults.
+ */
 export function findFilesThatSet(
   conf: Configuration,
   ...keys: readonly string[]
@@ -48,7 +52,10 @@ export function findFilesThatSet(
   return [...new Set(found.map(source => source.replace(/, from .*$/, '')))]
 }
 
-/** Builds a finding about a key, with the files that set it. */
+/**
+ * Builds a finding of `baton check` about one configuration key. The finding names the files that
+ * set the key.
+ */
 export function about(conf: Configuration, key: string, why: string, remedy: string): Found {
   return { key, files: findFilesThatSet(conf, key), why, remedy }
 }

@@ -74,8 +74,9 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
     severity: 'notice',
     find: ({ site, statuses }) =>
       statuses.flatMap(({ hostLoss, nameNodes }) => {
-        // Report only the case in which a failover after the loss of the active host is uncertain.
-        // If it would fail, other rules report that. If it would work, no action is needed.
+        // `hostLoss` predicts whether a failover would work if the active NameNode's host were
+        // lost. This rule reports only the prediction "perhaps". A certain failure is reported by
+        // other rules, and a certain success needs no report.
         if (hostLoss?.outcome !== 'perhaps') return []
         const active = nameNodes.find(({ state }) => state === 'active')?.id
         const why = `if the host of ${active} loses its power or its network, ${hostLoss.text}`

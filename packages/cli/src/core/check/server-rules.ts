@@ -1,4 +1,7 @@
-/** The rules that check `zoo.cfg` files, alone and against each other and the site files. */
+/**
+ * The rules of `baton check` for `zoo.cfg` files. They check each file alone, compare the files of
+ * different servers, and compare them with Hadoop's configuration.
+ */
 import { parseConnectString } from '@baton/client'
 import { CONTROLLER_KEYS } from '@baton/hadoop'
 import { formatAddress, type Address } from '@baton/runtime'

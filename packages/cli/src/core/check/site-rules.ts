@@ -1,4 +1,4 @@
-/** The rules that check the site files of a single host. */
+/** The rules of `baton check` for the core-site.xml and hdfs-site.xml of a single host. */
 import { parseConnectString } from '@baton/client'
 import {
   addressOf,
@@ -63,8 +63,8 @@ export const SITE_RULES: readonly Rule<Site>[] = [
         const remedy = 'spell the nameservice the same way in every key of hdfs-site.xml'
         return misspelt.map(why => about(conf, 'dfs.nameservices', why, remedy))
       }
-      // A host that runs only a JournalNode needs no nameservice, so nothing is reported if a
-      // `dfs.journalnode.*` key is set.
+      // A missing nameservice is normally reported. But a host that runs only a JournalNode needs
+      // no nameservice. Such a host is recognized by a `dfs.journalnode.*` key in its files.
       const isOther = [...conf.keys()].some(
         key => /^dfs\.journalnode\./.test(key) && isSet(conf, key),
       )
@@ -185,8 +185,10 @@ export const SITE_RULES: readonly Rule<Site>[] = [
       checkFencing(conf, ({ methods }) => {
         if (methods.length === 0 || !methods.every(method => /^[\w.]*ssh/i.test(method)))
           return undefined
-        // With JournalNodes and controller leases enabled, the standby can take over after the old
-        // controller's lease has expired, even if sshfence fails. So sshfence alone is no problem.
+        // A configuration with only sshfence is safe if JournalNodes are used and the controller's
+        // lease is enabled. A controller that is cut off from the network then suspends its own
+        // NameNode when the lease time has passed. So the standby can take over even if sshfence
+        // fails.
         if (isOnJournal(conf) && conf.getTrimmed(ZKFC_KEYS.leaseMs.key) !== '0') return undefined
         const why =
           'sshfence alone cannot fence a host without power or network: no NameNode would take over'
@@ -321,7 +323,10 @@ interface Methods {
   readonly problem: string | undefined
 }
 
-/** Applies a check once to each fencing key, even if several NameNodes use that key. */
+/**
+ * Runs `judgeMethods` on the configured fencing methods, and returns its findings. Each
+ * configuration key that lists fencing methods is checked once, even if several NameNodes use it.
+ */
 function checkFencing(
   conf: Configuration,
   judgeMethods: (methods: Methods) => Pick<Found, 'why' | 'remedy'> | undefined,
@@ -420,7 +425,10 @@ export function listQuorums(conf: Configuration): readonly NamedList[] {
   return [...found.values()]
 }
 
-/** Explains why a list of servers tolerates fewer failures than it could, or returns undefined. */
+/**
+ * Returns a text that explains why a quorum with these server addresses tolerates fewer failures
+ * than it could. Returns undefined if the list of addresses has no such weakness.
+ */
 export function describeWeakness(all: readonly Address[], what: string): string | undefined {
   const count = all.length
   const each = new Set(all.map(address => formatAddress(address).toLowerCase()))

@@ -27,10 +27,13 @@ export interface Range {
   readonly holders: readonly PeerJournal[]
 }
 
-/** The result of reading a range from one JournalNode. */
+/** The result of downloading and hashing one range of edits from one JournalNode. */
 export interface Part {
   readonly journalNode: string
-  /** The hash of all ops in the range, without padding. Absent if nothing could be read. */
+  /**
+   * The hash of all edit log ops in the range of txids. The padding at the end of a segment file is
+   * not hashed. The field is absent if nothing could be read.
+   */
   readonly digest?: string
   readonly problem?: string
 }
@@ -103,13 +106,17 @@ export function compareSegmentLists({ answered: answers, size, dueTxid }: Quorum
   }
 }
 
-/** Finds edits that no JournalNode has: gaps between segments, and a missing committed tail. */
+/**
+ * Finds edits that none of the answering JournalNodes has. These are gaps between segments, and
+ * committed edits after the end of the last segment.
+ */
 function findMissingEverywhere({ answered, dueTxid }: Survey): readonly Problem[] {
   const logs = answered.flatMap(peer => peer.logs).sort((a, b) => a.startTxId - b.startTxId)
   const problems: Problem[] = []
   const add = (firstTxid: number, lastTxid: number): void => {
-    // A JournalNode that was down during a purge keeps old segments, followed by a harmless gap. So
-    // a gap is reported only if most JournalNodes that answered have segments before it.
+    // A JournalNode that was down while old segments were purged still has those segments. The gap
+    // between them and the newer segments is harmless. To avoid reporting such a gap, require that
+    // a majority of the answering JournalNodes has segments from before the gap.
     const before = answered.filter(({ logs }) =>
       logs.some(({ startTxId }) => startTxId < firstTxid),
     )
@@ -201,8 +208,9 @@ function inProgressAt(
 ): Found {
   const isOnMajority = held.length >= majorityOf(size)
   const isDue = start <= dueTxid
-  // Report the segment as missing on a JournalNode only if a majority has the segment or if it
-  // holds committed edits. Any other segment may never become part of the edit log.
+  // Report that a JournalNode lacks this in-progress segment only if a majority has the segment, or
+  // if the segment holds committed edits. Otherwise the segment may never become part of the edit
+  // log, so its absence is not a problem.
   const missing = answered.filter(
     peer =>
       peer.logAt.get(start) === undefined && (isOnMajority || (isDue && !isPurged(peer, start))),

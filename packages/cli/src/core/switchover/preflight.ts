@@ -6,7 +6,10 @@ import { FENCES_NOTHING } from '../../status/render.ts'
 export interface Check {
   readonly name: string
   readonly value: string
-  /** Whether the check passed. Null means unknown, which does not block the switchover. */
+  /**
+   * True if the check passed, false if it failed, and null if its result is unknown. An unknown
+   * result does not block the switchover.
+   */
   readonly isOk: boolean | null
 }
 
@@ -20,8 +23,9 @@ export interface Preflight {
 }
 
 /**
- * The most edit log txns by which the target of a switchover may lag. A standby that is further
- * behind would need minutes to catch up before it becomes active.
+ * The maximum number of edit log transactions by which a standby may lag if it is to become active
+ * in a switchover (a planned failover). With a larger lag, the standby would need minutes to catch
+ * up.
  */
 const BEHIND_TXNS_MAX = 1_000_000
 const BLOCKING: readonly Finding['severity'][] = ['critical', 'error']
@@ -29,8 +33,9 @@ const BLOCKING: readonly Finding['severity'][] = ['critical', 'error']
 const FIXED_BY_SWITCHOVER: ReadonlySet<string> = new Set(['breadcrumb-of-other'])
 
 /**
- * Checks a switchover to `to`, or by default to the best standby. Returns a message if no
- * switchover is possible at all.
+ * Runs the checks before a switchover (a planned failover) to the NameNode `to`. If `to` is
+ * undefined, the most suitable standby is the target. Returns the results of the checks, or an
+ * error message if no switchover is possible at all.
  */
 export function preflight(
   status: NameserviceStatus,
@@ -81,8 +86,9 @@ export function refused(plan: Preflight, why: string): Preflight {
 }
 
 /**
- * Adds the check that the active NameNode can step down in time. `isSaving` says whether it is
- * saving its namespace, and is undefined if that is unknown.
+ * Adds one check to the plan of a switchover: whether the active NameNode can become standby in
+ * time. `isSaving` is true if that NameNode is saving its namespace, and undefined if this is
+ * unknown.
  */
 export function withStepDownCheck(plan: Preflight, isSaving: boolean | undefined): Preflight {
   const { id, controller } = plan.from
@@ -168,8 +174,9 @@ function runChecks(
       value: fault === undefined ? 'would work' : (FENCING_FAULTS[fault.rule] ?? 'would fail'),
       isOk: fault === undefined ? true : BLOCKING.includes(fault.severity) ? false : null,
     },
-    // This row shows whether a failover would work if the active host were lost. It never blocks a
-    // switchover, because in a switchover the active NameNode is up and can step down.
+    // This entry of the list of checks is only for information. It shows whether a failover would
+    // work if the active NameNode's host were lost. It never blocks a switchover, because in a
+    // switchover the active NameNode is running and can become standby on request.
     ...(hostLoss === null
       ? []
       : [
@@ -196,7 +203,10 @@ function controllerCheck({ id, controller }: NameNodeStatus): Check {
   }
 }
 
-/** Maps the name of a status rule that found a fencing problem to the text to show for it. */
+/**
+ * The short texts that the switchover checks show for fencing problems. Each key is the name of the
+ * `baton status` rule that detects the problem.
+ */
 const FENCING_FAULTS: Readonly<Record<string, string>> = {
   'fences-nothing': FENCES_NOTHING,
   'fencing-by-people': 'left to a person',

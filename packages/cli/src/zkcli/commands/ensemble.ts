@@ -94,7 +94,8 @@ function configRecord(config: string): {
   const clients = servers.flatMap(line => {
     const [, host = '', client] = /=(\[[^\]]*\]|[^:]*):[^;]*(?:;(.*))?$/.exec(line) ?? []
     if (client === undefined) return []
-    // For a wildcard client address, use the server's host name.
+    // If the client address is a wildcard such as 0.0.0.0, or only a port, clients cannot connect
+    // to it as written. Use the server's host name with that port instead.
     return [client.replace(/^(?:(?:0\.0\.0\.0|\[?[0:]+\]?):)?(\d+)$/, `${host}:$1`)]
   })
   const version = lines.find(line => line.startsWith('version='))?.slice('version='.length)

@@ -44,7 +44,10 @@ export interface Command {
   readonly parsed: ParsedCommand
 }
 
-/** Parses a command line. Throws `ArgumentError`, which includes the usage of a known command. */
+/**
+ * Parses a zkcli command line. Throws `ArgumentError` if it is invalid. If the command name is
+ * known, the error includes that command's usage.
+ */
 export function readCommand([name = '', ...rest]: readonly string[]): Command {
   const row = findCommand(name)
   try {

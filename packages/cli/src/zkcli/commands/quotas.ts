@@ -21,7 +21,8 @@ const LIMITS = 'zookeeper_limits'
 const STATS = 'zookeeper_stats'
 
 /**
- * The kinds of limits, by option letter. Exceeding a soft limit only logs a warning on the server.
+ * The kinds of quota limit, indexed by the option letter of `setquota`. If a soft limit is
+ * exceeded, the server only logs a warning.
  */
 const KINDS = {
   n: { key: 'count', what: 'znodes', least: 1, help: 'soft limit on the number of znodes' },
@@ -146,8 +147,9 @@ async function readLimits(zk: ZooKeeper, path: string, name: string): Promise<Li
 }
 
 /**
- * Formats quota limits as the data of a `zookeeper_limits` znode. ZooKeeper before 3.7 knows only
- * soft limits, so they come first. An extra `=` makes its parser stop before the hard limits.
+ * Formats quota limits as the data of a `zookeeper_limits` znode. The soft limits come first,
+ * because ZooKeeper before 3.7 knows no hard limits. An extra `=` follows the soft limits, which
+ * makes the parser of those old versions ignore the rest of the text.
  */
 function limitsText({ count = NO_LIMIT, bytes = NO_LIMIT, ...hard }: Limits): string {
   const more = Object.entries(hard).sort(([a], [b]) => (a < b ? -1 : 1))
@@ -155,7 +157,10 @@ function limitsText({ count = NO_LIMIT, bytes = NO_LIMIT, ...hard }: Limits): st
   return `count=${count},bytes=${bytes}${end}`
 }
 
-/** Refuses nested quotas, because ZooKeeper counts a znode only for the nearest quota. */
+/**
+ * Throws if an ancestor or a descendant of `path` already has a quota. Nested quotas would not
+ * work, because ZooKeeper counts a znode only towards the quota of its nearest ancestor.
+ */
 async function refuseNested(zk: ZooKeeper, path: string): Promise<void> {
   const other = await nestedQuota(zk, path)
   if (other === undefined) return
@@ -189,7 +194,10 @@ async function createQuota(zk: ZooKeeper, path: string, limits: Limits): Promise
   await zk.multi([create(LIMITS, limits), create(STATS, { count: 0, bytes: 0 })])
 }
 
-/** Deletes the znode and then its ancestors, as long as they are empty. */
+/**
+ * Deletes the znode at `path` and then its ancestors below /zookeeper/quota, from the bottom up.
+ * Stops at the first znode that still has children.
+ */
 async function deleteEmpty(zk: ZooKeeper, path: string): Promise<void> {
   for (let at = path; at !== ROOT; at = at.slice(0, at.lastIndexOf('/'))) {
     try {

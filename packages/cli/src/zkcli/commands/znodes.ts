@@ -157,7 +157,10 @@ function readOptions({ watch, signal }: CommandContext, { flags }: ParsedCommand
   return { signal, watch: flags.has('w') ? watch : undefined }
 }
 
-/** The number of concurrent requests. Pipelining saves one round trip per znode. */
+/**
+ * The maximum number of requests that are sent at once when a command works on a whole subtree.
+ * Sending them together avoids waiting for one round trip per znode.
+ */
 const BATCH_MAX = 1000
 
 /** Lists a subtree in the order of zkCli.sh: all children of a znode, then each child's subtree. */
@@ -194,7 +197,8 @@ export async function pathsBelow(
 }
 
 /**
- * Returns the children's full paths, or undefined if the znode is gone and `mustBeThere` is false.
+ * Returns the full paths of a znode's children, sorted. If the znode does not exist, this throws
+ * when `mustBeThere` is true, and returns undefined otherwise.
  */
 async function listChildPaths(
   zk: ZooKeeper,
