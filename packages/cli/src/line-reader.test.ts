@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { lineReader } from './line-reader.ts'
 
-test('lines are read correctly however the input is split into chunks', async () => {
+test('the line reader returns the same lines no matter how its input is split into chunks', async () => {
   const bytes = new TextEncoder().encode('eins\r\nzwöi\n\ndrei')
   async function* pieces(): AsyncGenerator<Uint8Array> {
     for (const byte of bytes) yield Uint8Array.of(byte)

@@ -139,7 +139,7 @@ describe('server', () => {
     expect(found).toEqual({ rc: 0, stdout: '', stderr: '' })
   })
 
-  test('a second server on the same directory or zoo.cfg fails and names the first one', async () => {
+  test('a second baton server with the same data directory or zoo.cfg fails to start, and its error identifies the running server', async () => {
     const free = await createNodeRuntime().network.listen({ host: '127.0.0.1', port: 0 }, () => {})
     const { port } = free.address
     await free.close()
@@ -243,7 +243,7 @@ describe('server', () => {
     expect(found.stderr).toContain(`dataLogDir=${blocker} cannot be used: it is a file`)
   })
 
-  test('a port in use or an unresolvable host is reported, and no files are created', async () => {
+  test('if its port is in use or its host name does not resolve, baton server reports the error and creates no files', async () => {
     const { network } = createNodeRuntime()
     const other = await network.listen({ host: '127.0.0.1', port: 0 }, () => {})
     const { port } = other.address
@@ -286,21 +286,24 @@ describe('zkfc', () => {
     return run(['zkfc', ...defined, ...argv.split(' ').filter(arg => arg !== '')], { stdin })
   }
 
-  test.each(['-h', '-help'])('%s alone prints the usage of hdfs zkfc', async arg => {
-    const found = await run(['zkfc', arg])
-    expect(found).toMatchObject({ rc: 0, stderr: '' })
-    expect(found.stdout).toMatch(
-      /^Usage: hdfs zkfc \[ -formatZK \[-force\] \[-nonInteractive\] \]\n\t-/,
-    )
-    expect((await zkfc(arg)).rc).toBe(1)
-  })
+  test.each(['-h', '-help'])(
+    'baton zkfc prints the usage text of hdfs zkfc if %s is its only argument',
+    async arg => {
+      const found = await run(['zkfc', arg])
+      expect(found).toMatchObject({ rc: 0, stderr: '' })
+      expect(found.stdout).toMatch(
+        /^Usage: hdfs zkfc \[ -formatZK \[-force\] \[-nonInteractive\] \]\n\t-/,
+      )
+      expect((await zkfc(arg)).rc).toBe(1)
+    },
+  )
 
   test('baton zkfc starts even if its state directory cannot be created', async () => {
     const keys = { 'baton.zkfc.state-dir': '/proc/none', 'dfs.ha.fencing.methods': 'shell(true)' }
     expect((await zkfc('', keys)).rc, 'no parent znode').toBe(3)
   })
 
-  test('-D after the arguments is refused with a hint about its position', async () => {
+  test('baton zkfc refuses a -D option that follows its other arguments, and says where the option belongs', async () => {
     const { rc, stderr } = await run(['zkfc', '-formatZK', '-D', 'a=b'])
     expect([rc, stderr]).toEqual([1, '-D comes after -formatZK: write -D key=value before it\n'])
   })

@@ -20,7 +20,7 @@ async function served(events: string[], startError?: Error) {
   return server
 }
 
-test('a server that restarts to restore its data is not reported as ended, and stop() stops the restarted server', async () => {
+test('a restart for restoring data does not count as the end of the server, and a later stop() stops the restarted server', async () => {
   const events: string[] = []
   const server = await served(events)
   const ended = server.whenEnded()
@@ -39,7 +39,7 @@ test('the server restarts with the old data if the restore fails', async () => {
   expect(events.at(-1)).toBe('server 2 starts')
 })
 
-test('if a server cannot restart after a restore, it is reported as ended with the error from that restart', async () => {
+test('if a server cannot restart after its data was restored, whenEnded() reports the error of the failed restart', async () => {
   const error = new Error('the port is taken')
   const server = await served([], error)
   const ended = server.whenEnded()

@@ -47,7 +47,7 @@ test.each(TABLES)(
   },
 )
 
-test('the upgrade steps list every key that was added after the first release', () => {
+test("the manual's upgrade steps list every configuration key that was added after the first release", () => {
   const added = TABLES.flatMap(([, settings]) => settings).filter(({ since }) => since !== '0.1')
   const lines = CHANGES.split('\n')
   const missing = added.filter(one => {

@@ -35,7 +35,7 @@ test('lines that are pasted while a command runs are kept, and echoed after thei
   shell.close()
 })
 
-test('at the end of its input, the shell first returns the queued lines, and then reports the end on every read', async () => {
+test('after its input has ended, the shell returns the lines that are still queued, and then reports the end of the input on every further read', async () => {
   const { input, shell } = makeShell()
   const first = shell.ask(() => '> ')
   input.end('ls /\nget /b\n')
@@ -59,7 +59,7 @@ test('the shell loads the history of earlier runs, and saves new lines unless th
   shell.close()
 })
 
-test('a tab completes a command', async () => {
+test('pressing Tab in the shell completes the name of a command', async () => {
   const { input, shell } = makeShell()
   const line = shell.ask(() => '> ')
   for (const key of ['g', 'e', '\t', ' ', '/', 'c', '\r']) input.write(key)

@@ -13,10 +13,13 @@ test.each([
   expect(detectPage({ env: {}, columns: () => said })).toMatchObject({ columns })
 })
 
-test.each([0, 1, 3, 7, 20])('wrapping at %i columns terminates and loses no text', columns => {
-  const lines = wrap(TEXT, { columns, hasColours: false }, '     ')
-  expect(lines.join('').replaceAll(' ', '')).toBe(TEXT.replaceAll(' ', ''))
-})
+test.each([0, 1, 3, 7, 20])(
+  'wrapping text at a width of %i columns does not loop forever and loses no text',
+  columns => {
+    const lines = wrap(TEXT, { columns, hasColours: false }, '     ')
+    expect(lines.join('').replaceAll(' ', '')).toBe(TEXT.replaceAll(' ', ''))
+  },
+)
 
 test("output keeps the program's own colours and escapes other control characters", () => {
   const page = { columns: 80, hasColours: true }

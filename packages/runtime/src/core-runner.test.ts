@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { CoreRunner } from './core-runner.ts'
 import { Simulation } from '@baton/simulation'
 
-test('CoreRunner runs effects in order, even if an effect causes a new input with effects of its own', () => {
+test('CoreRunner carries out the actions (effects) that a state machine requests in order, even if one action causes further actions', () => {
   const done = []
   const effects = { a: ['a1', 'a2'], b: ['b1'] }
   const core = { wakeAt: Infinity, step: input => effects[input] }
@@ -19,7 +19,7 @@ test('CoreRunner runs effects in order, even if an effect causes a new input wit
   expect(done).toHaveLength(3)
 })
 
-test('CoreRunner wakes its state machine once at the deadline, however often that was postponed', async () => {
+test('CoreRunner wakes its state machine only once, at the final deadline, even if the deadline was postponed several times', async () => {
   const sim = new Simulation({ seed: 1 })
   const woken = []
   const core = {

@@ -22,7 +22,7 @@ test('a Fifo returns its items in order for any sequence of push and shift', () 
   for (let i = 0; i < 5_000; i++) expect(long.shift()).toBe(i)
 })
 
-test('a Fifo releases removed items even if it never becomes empty', async () => {
+test('a Fifo queue lets removed items be garbage collected even if the queue never becomes empty', async () => {
   setFlagsFromString('--expose-gc')
   const collect = runInNewContext('gc')
   const fifo = new Fifo<object>()

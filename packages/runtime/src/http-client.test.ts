@@ -71,7 +71,7 @@ test('the HTTP client reports a timeout, an oversized body and a failed connecti
   await expect(refused).rejects.toMatchObject({ code: 'ECONNREFUSED' })
 })
 
-test('the HTTP client delivers the received part of a body that stalls', async () => {
+test('if a response body stalls, the HTTP client delivers the bytes received so far and then fails with an HttpError', async () => {
   let text = ''
   const asked = requestHttp(runtime, `${web}/slow`, { silenceMs: 50 }, async ({ body }) => {
     for await (const bytes of body) text += new TextDecoder().decode(bytes)

@@ -68,7 +68,7 @@ test("baton check skips this host's zoo.cfg while it is the unchanged sample, an
   expect(await look()).toBeGreaterThan(before)
 })
 
-test('a fencing script that is missing on this host is reported', async () => {
+test('baton check reports a configured fencing script that does not exist on this host', async () => {
   const hdfs = 'nn1/hdfs-site.xml'
   edit(hdfs, /shell\(\/\S+/, `shell(${root}/power-off.sh`)
   const look = async () => {
@@ -80,7 +80,7 @@ test('a fencing script that is missing on this host is reported', async () => {
   expect(await look()).toEqual([])
 })
 
-test('a zoo.cfg that is out of date after a reconfig is reported', async () => {
+test('baton check reports a zoo.cfg whose server list is out of date after a reconfig', async () => {
   const list = (version, ...ids) =>
     [
       ...ids.map(id => `server.${id}=zk${id}.example.com:2888:3888:participant`),
@@ -231,7 +231,7 @@ test('an ssh key for fencing that other users can read is reported', async () =>
   expect(rc).toBe(1)
 })
 
-test('passwords that other users can read are reported', async () => {
+test('baton check reports files with passwords that other users of the host can read', async () => {
   const password = join(root, 'password')
   writeFileSync(password, 'x')
   chmodSync(password, 0o640)

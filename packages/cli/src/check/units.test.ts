@@ -23,7 +23,7 @@ beforeAll(() => {
 })
 afterAll(() => rmSync(root, { recursive: true }))
 
-test('a NameNode unit that systemd would not restart is reported', async () => {
+test('baton check reports a systemd unit that would not restart its NameNode after a failure', async () => {
   const units = await nameNodeUnits(['etc', 'none', 'lib'].map(name => join(root, name)))
   const found = applyRules(UNIT_RULES, units).map(({ why }) => why.replace(/:.*/, ''))
   expect(found.sort()).toEqual(['"no" in hadoop-namenode.service', '"no" in namenode.service'])

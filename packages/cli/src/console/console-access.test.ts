@@ -70,7 +70,7 @@ test.each([
   expect(error.message).not.toMatch(/secret|apr1/)
 })
 
-test('over HTTPS, the console serves all pages to a user with a password, and only its liveness check to others', async () => {
+test('over HTTPS, the web console requires a password for every page except its liveness check', async () => {
   const file = await passwords('\uFEFF# ours\r\n\r\nops:se:cret \r\n')
   const access = await open({ isSecured: true, ...(await pemFiles()), ...file })
   const history = { problems: [], failovers: [] }

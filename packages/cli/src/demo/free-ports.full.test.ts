@@ -19,7 +19,7 @@ async function another() {
   return { ports: await child.getOneMessage(), child }
 }
 
-test('concurrent processes receive different ports, even before they listen on them', async () => {
+test('processes that call freePorts at the same time get different ports, even if nothing listens on those ports yet', async () => {
   const others = await Promise.all(Array.from({ length: 6 }, another))
   try {
     const all = [...(await freePorts(60)), ...others.flatMap(({ ports }) => ports)]

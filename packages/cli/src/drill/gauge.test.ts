@@ -51,7 +51,7 @@ function open() {
   return { cluster, gauge, measure, moveTo }
 }
 
-test('a drill accepts a takeover by any standby, and measures the outage until that NameNode accepts writes', async () => {
+test('baton drill accepts any standby as the new active NameNode, and measures the outage until that NameNode accepts writes', async () => {
   const { gauge, measure, moveTo, cluster } = open()
   const begin = async (): Promise<void> => {
     cluster.active = 'none'

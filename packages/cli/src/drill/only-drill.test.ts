@@ -32,7 +32,7 @@ function begin(more) {
   return DrillLock.begin(tools, drill)
 }
 
-test('a drill waits until the lock of a killed drill has expired', async () => {
+test('if a killed run of baton drill has left its lock znode behind, the next run waits until that znode expires', async () => {
   const begun = begin({ say: () => void other.close() })
   const drill = await begun
   expect(drill).toBeInstanceOf(DrillLock)

@@ -29,7 +29,7 @@ const prepare = (asked: Partial<EnsembleAsked> = {}): Promise<readonly Member[]>
 
 const text = (path: string): Promise<string> => readFile(join(directory, path), 'utf8')
 
-test('each server gets a zoo.cfg and a myid, with the default ports on loopback', async () => {
+test('each server of a local test ensemble gets a myid file and a zoo.cfg with the default ports on the loopback address', async () => {
   const members = await prepare({ observersCount: 1 })
   expect(members.map(({ id, observer, clientAddress }) => [id, observer, clientAddress])).toEqual([
     [1, false, { host: '127.0.0.1', port: 2181 }],
@@ -83,12 +83,15 @@ test.each([
   [{ votersCount: 1 }, /holds server2, server3 of a bigger ensemble than the 1 servers requested/],
   [{ votersCount: 2, observersCount: 1 }, /3 servers and 0 observers, but 2 and 1 were requested/],
   [{ clientPort: 6000 }, /serves clients on 127\.0\.0\.1:2181, but port 6000 was requested/],
-])('arguments that do not match the existing ensemble are refused: %o', async (asked, reason) => {
-  await prepare()
-  const failed = prepare(asked)
-  await expect(failed).rejects.toThrow(reason)
-  await expect(failed).rejects.toBeInstanceOf(EnsembleError)
-})
+])(
+  'command-line arguments that do not match the existing files of a local ensemble are refused: %o',
+  async (asked, reason) => {
+    await prepare()
+    const failed = prepare(asked)
+    await expect(failed).rejects.toThrow(reason)
+    await expect(failed).rejects.toBeInstanceOf(EnsembleError)
+  },
+)
 
 test('a local ensemble is refused if the user has added an invalid line to a zoo.cfg', async () => {
   await prepare()

@@ -114,7 +114,7 @@ test('baton server --ensemble exits with 1 after all its servers have exited by 
   expect((await started.ended).rc).toBe(1)
 })
 
-test('a server that cannot start stops the ensemble, and its error is shown', async () => {
+test('if one server cannot start, baton server --ensemble stops the other servers and shows the error', async () => {
   const first = start()
   await first.untilSaid('The ensemble serves')
   first.signal('SIGHUP')
@@ -157,7 +157,7 @@ test('baton server --ensemble refuses to start on ports that another ensemble us
   await first.ended
 })
 
-test('a second ensemble on the same directory is refused', async () => {
+test('baton server --ensemble refuses to start in a directory that a running ensemble uses', async () => {
   const first = start()
   await first.untilSaid('The ensemble serves')
   const { rc, stderr } = await start().ended

@@ -65,7 +65,7 @@ describe('state queries', () => {
     })
   })
 
-  test('a query fails for a peer that does not speak Hadoop RPC or never answers', async () => {
+  test("-getServiceState fails with a readable error if the server at the NameNode's address does not speak Hadoop RPC or never answers", async () => {
     const garbage = createServer(socket => {
       socket.on('error', () => {}).end('HTTP/1.1 400 Bad Request\r\n\r\n')
     })
@@ -150,7 +150,7 @@ describe('wrong arguments and wrong configuration', () => {
     expect((await manual('-getServiceState -- -nn1')).stderr).toMatch(/namenode '-nn1'/)
   })
 
-  test('the configuration can come from --conf, HADOOP_CONF_DIR, a single file, or -D in either position', async () => {
+  test('haadmin accepts its configuration from --conf, HADOOP_CONF_DIR, a single file, or -D options before or after the word haadmin', async () => {
     const directory = await mkdtemp(join(tmpdir(), 'baton-cli-'))
     try {
       const pairs = cluster.argv(false).filter(arg => arg !== '-D')
@@ -190,7 +190,7 @@ describe('wrong arguments and wrong configuration', () => {
     }
   })
 
-  test('a generic option without a value is refused', async () => {
+  test('haadmin refuses a generic Hadoop option whose value is missing', async () => {
     expect((await run(['haadmin', '-D'])).stderr).toMatch(/-D needs a value/)
     expect((await run(['haadmin', '-D', 'nonsense', '-help'])).stderr).toMatch(/expected key=value/)
   })

@@ -63,7 +63,7 @@ describe('manual transitions', () => {
     expect(cluster.calls).toEqual(['nn2 transitionToActive user', 'nn2 getServiceStatus'])
   })
 
-  test('a transition fails if the NameNode accepts it but keeps its state', async () => {
+  test('haadmin reports a failure if the NameNode acknowledges a transition request but stays in its old HA state', async () => {
     cluster.nn1.obeys = false
     const found = await manual('-transitionToStandby nn1')
     expect(found.rc).toBe(255)
@@ -89,7 +89,7 @@ describe('manual transitions', () => {
     expect(found.stderr).toMatch(/flag\.\nTo fail over, run: baton haadmin -failover nn1 nn2\n$/)
   })
 
-  test('--forcemanual sends a forced request after confirmation', async () => {
+  test('with --forcemanual, haadmin asks the user to confirm and then sends the transition request marked as forced', async () => {
     const found = await automatic(
       '-transitionToStandby nn1 -forcemanual',
       {},
@@ -223,7 +223,7 @@ describe('-failover without controllers', () => {
     )
   })
 
-  test('if the target does not become active, -failover does not reactivate an old NameNode that it has fenced', async () => {
+  test('-failover does not make a fenced NameNode active again, even if activating the target NameNode fails', async () => {
     cluster.nn2.failures.set('transitionToActive', failure(SERVICE_FAILED))
     const found = await manual('-failover --forcefence nn1 nn2', FENCER)
     expect(found.rc).toBe(255)
@@ -308,7 +308,7 @@ describe('-failover through the controllers', () => {
     expect(found.stderr).toMatch(/said that it is standby, expected active/)
   })
 
-  test("if the target's controller is down, the error names the NameNode, the key of the controller's port and the command baton zkfc", async () => {
+  test("if the target's failover controller is down, the error of -failover names the NameNode and the key for the controller's port, and mentions baton zkfc", async () => {
     await cluster.nn2.stopController()
     const found = await automatic('-failover nn1 nn2')
     expect(found.rc).toBe(255)

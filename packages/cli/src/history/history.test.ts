@@ -62,7 +62,7 @@ test('baton explain shows only the first and last of many failover attempts, and
   )
 })
 
-test("baton history works with a number of events that exceeds JavaScript's limit on function arguments", async () => {
+test('baton history handles more events than JavaScript allows as arguments of one function call', async () => {
   const name = 'zkfc-ns-nn3.events'
   const count = 150_000
   const line = at =>

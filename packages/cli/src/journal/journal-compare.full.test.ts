@@ -112,7 +112,7 @@ describe.concurrent('baton journal compare', () => {
     },
   )
 
-  test('compare does not report a segment as damaged if it only failed to download the segment', async () => {
+  test('compare does not call a segment damaged if its download from a JournalNode failed', async () => {
     const { id, writers } = await journalWith([WHOLE, WHOLE, WHOLE])
     writers.forEach(writer => writer.close())
     const current = join(directory, 'jn2', id, 'current')
@@ -126,7 +126,7 @@ describe.concurrent('baton journal compare', () => {
     expect(stdout).not.toContain('stop this JournalNode')
   })
 
-  test('compare reports a segment that one JournalNode has purged as missing, but not a segment that a majority has purged', async () => {
+  test('compare reports a purged segment as missing only if a majority of the JournalNodes still has it', async () => {
     const { id, writers } = await journalWith([WHOLE, WHOLE, WHOLE])
     await purge(writers[0], id, 0)
     const one = await compare(uriOf(id))
@@ -178,7 +178,7 @@ describe.concurrent('baton journal compare', () => {
     expect(after.rc, after.stdout).toBe(0)
   })
 
-  test('compare reports no problem for a segment that is finalized while it runs', async () => {
+  test('compare reports no problem if the JournalNodes finalize a segment during the comparison', async () => {
     const { id, writers } = await journalWith([WHOLE, WHOLE, ['1-4', '5-']])
     let ending: Promise<void> | undefined
     const progress = (text: string): void => {

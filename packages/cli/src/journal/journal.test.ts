@@ -84,7 +84,7 @@ describe('baton journal', () => {
     expect(stdout).toMatch(/ 3 +from 8\n$/)
   })
 
-  test('ls warns against formatting a blank JournalNode that is waiting to be restored', async () => {
+  test('ls warns the operator not to format an empty JournalNode that is waiting to copy its edits from the others', async () => {
     const [first = '', , third = ''] = nodes.map(({ rpcAddress }) => formatAddress(rpcAddress))
     const ls = (other: string, ...argv: string[]): Promise<Ran> => {
       const uri = `qjournal://${first};${other};${third}/lost`
@@ -113,7 +113,7 @@ describe('baton journal', () => {
     expect(stdout).toContain('all checksums are correct')
   })
 
-  test('verify also accepts the current directory of a journal, and ignores stray files', async () => {
+  test('verify accepts the subdirectory named current in place of the journal directory, and ignores unrelated files', async () => {
     writeFileSync(join(directory, 'jn0', 'README.txt'), 'ours')
     for (const path of ['jn0', 'jn0/ns1', 'jn0/ns1/current/']) {
       const { rc, stdout, stderr } = await baton('verify', '--dir', join(directory, path))
@@ -238,7 +238,7 @@ describe('damage', () => {
     expect(stdout).toContain('last-promised-epoch is 1, last-writer-epoch is 9: a writer was never')
   })
 
-  test('edits are reported as missing if the log ends before the committed txid', async () => {
+  test('verify reports missing edits if the edit log of a JournalNode ends before its committed txid', async () => {
     const copy = join(directory, 'shorter')
     cpSync(join(directory, 'jn0', 'ns1'), copy, { recursive: true })
     for (const name of readdirSync(join(copy, 'current'))) {
@@ -250,14 +250,14 @@ describe('damage', () => {
     expect(stdout).not.toContain('nothing is missing')
   })
 
-  test('a deleted segment is reported as a gap', async () => {
+  test('verify reports the txids of a deleted edit log segment as missing', async () => {
     rmSync(segment(2, /^edits_0+5-0+7$/))
     const { rc, stdout } = await baton('verify', '--dir', join(directory, 'jn2'))
     expect(rc).toBe(1)
     expect(stdout).toMatch(/PROBLEM: txids 5-7 are missing between/)
   })
 
-  test('the commands report a directory that was removed under a running JournalNode', async () => {
+  test('ls, the web page and the metrics report a journal whose directory was deleted while its JournalNode was running', async () => {
     rmSync(join(directory, 'jn2', 'ns1'), { recursive: true })
     const argv = 'out of use: its directory is gone; restart it'
     const ls = async (): Promise<string> => (await baton('ls')).stdout

@@ -25,7 +25,7 @@ beforeAll(async () => {
   configuration = entries.flatMap(entry => ['-D', entry])
 })
 
-test('--watch fits its output to the terminal, redraws after a resize, and exits cleanly', async () => {
+test('baton status --watch fits its output to the terminal, redraws it after a resize, and exits cleanly', async () => {
   const size = { columns: 50, rows: 12 }
   const pictures: string[][] = []
   let interrupt = (): void => {}

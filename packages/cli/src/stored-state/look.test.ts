@@ -108,7 +108,7 @@ test.each([
   },
 )
 
-test('a data directory whose txn logs are elsewhere is refused instead of showing stale data', async () => {
+test('reading a data directory without its txn logs is refused, because its snapshots alone would show outdated data', async () => {
   const dataDir = join(directory, 'apart')
   await mkdir(`${dataDir}/version-2`, { recursive: true })
   await copyFile(`${FIXTURES}snapshot.0`, `${dataDir}/version-2/snapshot.0`)
@@ -155,7 +155,7 @@ test.each(['txnlog show', 'snapshot show', 'snapshot summary'])(
   },
 )
 
-test('a slow backup sends progress messages only to the terminal-only progress channel, not directly to standard error', async () => {
+test('a slow backup reports its progress through io.progress, which prints only on a terminal, and writes nothing else to standard error', async () => {
   const real = createNodeRuntime()
   // This clock fires an interval timer immediately.
   const every = (_: number, tick: () => void) => {

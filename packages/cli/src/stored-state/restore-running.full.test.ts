@@ -46,7 +46,7 @@ async function writeQueueBackup(queue: string, counter: number): Promise<string>
 
 const zkcli = (...line: string[]) => run(['zkcli', '-server', server.address, ...line])
 
-test('a restore asks for confirmation if advancing a sequence counter would take far more writes than the backup has znodes', async () => {
+test("a restore asks for confirmation if restoring a parent's counter for sequential znodes needs far more writes than restoring the znodes", async () => {
   const restore = ['server', 'restore', server.address, await writeQueueBackup('/old', 50_000_000)]
   const refused = await run(restore)
   expect(refused.rc).toBe(1)

@@ -70,7 +70,7 @@ afterAll(() => rm(directory, { recursive: true }))
 describe.sequential('backup and restore of an ensemble', () => {
   let file = ''
 
-  test('a running server can be backed up, and the backup passes the check', async () => {
+  test('a backup can be taken from a running server, and baton server check finds no problem in it', async () => {
     await Promise.all(SIDS.map(start))
     await baton('zkcli', '-server', clients(), 'create', '/kept', 'hello')
     await baton('zkcli', '-server', clients(), 'sync', '/kept')

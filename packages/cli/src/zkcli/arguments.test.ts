@@ -4,13 +4,13 @@ import { parseCommand, splitLine, ArgumentError } from './arguments.ts'
 
 const TABLE = { s: '', R: '', json: '', v: ['version', ''] }
 
-test('a line is split at spaces, except inside quotes', () => {
+test('zkcli splits a command line into arguments at spaces, except inside quotes', () => {
   expect(splitLine('  set /a "b  c" \'d "e"\' f')).toEqual(['set', '/a', 'b  c', 'd "e"', 'f'])
   expect(splitLine('create /a ""')).toEqual(['create', '/a', ''])
   expect(splitLine(' \t ')).toEqual([])
 })
 
-test('options may appear anywhere before --, and numbers and a single - are arguments', () => {
+test('zkcli accepts options anywhere before --, and treats negative numbers and a single dash as arguments', () => {
   const found = parseCommand(['/a', '-s', '-v', '-1', '--json', '-', '-5', '--', '-s'], TABLE)
   expect([...found.flags]).toEqual(['s', 'json'])
   expect(found.values.get('v')).toBe('-1')

@@ -76,7 +76,7 @@ test('if a read-only server refuses a read-only client, zkcli suggests localSess
   expect(line).toContain('localSessionsEnabled=true')
 })
 
-test('zkcli explains each server that it tried, and exits with 3 within the timeout', async () => {
+test('if no server grants a session before the timeout, zkcli prints the reason for each server and exits with 3', async () => {
   const { port } = await something(says('hello\n'))
   const servers = `127.0.0.1:1,no-such-host.invalid:2181,127.0.0.1:${port}`
   const found = await run(['zkcli', '-server', `${servers}/top`, '-timeout', '200', 'ls', '/'])

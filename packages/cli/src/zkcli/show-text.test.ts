@@ -16,6 +16,9 @@ test.each([
   [12, '[one, two,\n three,\n four]'],
   [1, '[one,\n two,\n three,\n four]'],
   [3, '[one,\n two,\n three,\n four]'],
-])('a list wrapped at %j columns does not split any name', (columns, expected) => {
-  expect(listText(['one', 'two', 'three', 'four'], columns)).toBe(expected)
-})
+])(
+  'zkcli wraps a list of znode names at %j columns without splitting any name',
+  (columns, expected) => {
+    expect(listText(['one', 'two', 'three', 'four'], columns)).toBe(expected)
+  },
+)

@@ -49,7 +49,7 @@ describe('one command', () => {
     expect(await zkcli(['stat', '/a'])).toEqual(failed('Node does not exist: /a'))
   })
 
-  test('-s prints the stat after the data or the list', async () => {
+  test("with the option -s, the commands get, ls and set also print the znode's Stat", async () => {
     await zkcli(['create', '/s', 'x'])
     expect((await zkcli(['stat', '/s'])).stdout).toMatch(STAT)
     const get = await zkcli(['get', '-s', '/s'])
@@ -220,7 +220,7 @@ describe('the shell', () => {
   })
 })
 
-test('a script waits for its output to be read after each command, and keeps running if the program that reads it has exited', async () => {
+test('a zkcli script waits after each command until its output is read, but runs to the end if the reading program has exited', async () => {
   const steps: string[] = []
   const io = {
     stdout: (text: string) => void steps.push(text),

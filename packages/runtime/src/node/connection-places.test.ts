@@ -41,7 +41,7 @@ describe('at the connection limit', () => {
     expect(asking.destroyed).toBe(true)
   })
 
-  test('a new connection is refused and logged if all others are busy', () => {
+  test('at the connection limit, the web server refuses and logs a new connection if no existing connection is idle', () => {
     const warn = vi.fn()
     const places = new ConnectionPlaces({ ...silentLogger, warn })
     for (const socket of sockets(CONNECTIONS_MAX)) {
@@ -58,7 +58,7 @@ describe('at the connection limit', () => {
   })
 })
 
-test('a client that pipelines too many requests is disconnected', () => {
+test('the web server disconnects a client that exceeds the limit of unanswered requests on one connection', () => {
   const places = new ConnectionPlaces(silentLogger)
   const socket = new Socket()
   places.take(socket)
@@ -85,7 +85,7 @@ describe('with the HTTP server of Node', () => {
     })
   }
 
-  test('a connection stays open while a second response is outstanding', async () => {
+  test('after answering the first of two pipelined requests, the web server keeps the connection open for the second response', async () => {
     let giveSecond = (): void => {}
     const isSecondDue = new Promise<void>(resolve => (giveSecond = resolve))
     const ok = (text: string): HttpAnswer => ({

@@ -69,7 +69,7 @@ test('an upload that stalls is closed after the idle timeout, and its handler ge
   await server.close()
 })
 
-test('a client can finish an upload that the handler has refused, and gets the answer', async () => {
+test('if the handler rejects a request without reading its body, the client can still finish the upload and receives the response', async () => {
   const answer = async (_, { body }) => {
     for await (const piece of body) if (piece.length > 0) break
     return { status: 400, headers: {}, body: new Uint8Array(0) }

@@ -7,7 +7,7 @@ import { expect, test } from 'vitest'
 const openSockets = (): number =>
   process.getActiveResourcesInfo().filter(name => name === 'TCPSocketWrap').length
 
-test('a connection destroyed while it sends FIN releases its descriptor', async () => {
+test('a connection that is destroyed during a graceful close does not leak its file descriptor', async () => {
   const before = openSockets()
   const server = createServer(socket => socket.end())
   server.listen(0, '127.0.0.1')

@@ -39,7 +39,7 @@ test('a connection combines the sends of one event loop turn into one write', as
   server.close()
 })
 
-test('sends that are too large to be copied into one buffer still arrive whole and in order', async () => {
+test('data above the size limit for combining sends into one buffer still arrives complete and in order', async () => {
   const parts: Buffer[] = []
   const [server, port] = await plainServer(socket => {
     socket.on('data', bytes => parts.push(bytes))
@@ -79,7 +79,7 @@ test('a connection reports a FIN from the peer as "end" and an RST as "reset"', 
   }
 })
 
-test('the peer receives the last bytes before close(), and no reset, even if it keeps sending', async () => {
+test('after close(), the peer receives all queued bytes and no TCP reset, even if the peer keeps sending', async () => {
   const parts: Buffer[] = []
   const errors: Error[] = []
   let ended = (): void => {}

@@ -42,7 +42,7 @@ test('a durable write uses an O_DSYNC descriptor', async () => {
   expect(readFileSync(path, 'utf8')).toBe('firstsecond')
 })
 
-test('a durable write never goes to another file that has taken over the path', async () => {
+test('if another file has replaced an open file at its path, writeDurably does not write to that other file', async () => {
   const path = join(directory, 'log')
   const file = await disk.open(path, 'create')
   await file.writeDurably(0, Buffer.from('old'))
@@ -55,7 +55,7 @@ test('a durable write never goes to another file that has taken over the path', 
   expect(readFileSync(`${path}.old`, 'utf8')).toBe('old and older')
 })
 
-test('a durable write opens no second descriptor if the path no longer exists', async () => {
+test("writeDurably does not reopen its file with O_DSYNC if the file's path no longer exists", async () => {
   const path = join(directory, 'log')
   const file = await disk.open(path, 'create')
   await file.writeDurably(0, Buffer.from('old'))

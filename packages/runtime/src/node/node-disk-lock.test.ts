@@ -13,7 +13,7 @@ process.send(tryLock(openSync(process.argv[2], 'a+')))
 setInterval(() => {}, 1000)
 `
 
-test('a lock held by another process is refused until that process is killed', async () => {
+test('a file cannot be locked while another process holds its lock, but can be locked after that process is killed', async () => {
   const world = await makeNodeWorld()
   const disk = new NodeDisk()
   const path = `${world.directory}/lock`

@@ -20,7 +20,7 @@ test('makeDirectory creates missing parents with mode 0700 and accepts an existi
   }
 })
 
-test('makeDirectory fails if a file is in the way', async () => {
+test('makeDirectory fails if a regular file exists where a directory is needed', async () => {
   const file = join(directory, 'file')
   await writeFile(file, '')
   await expect(disk.makeDirectory(file)).rejects.toMatchObject({ code: 'EEXIST', path: file })

@@ -81,12 +81,15 @@ test.each([
   ['without a certificate', {}, 'it presented no certificate'],
   ['whose certificate has expired', expired, 'its certificate has expired'],
   ['with an untrusted certificate', foreign, UNTRUSTED],
-])('a client %s is refused', async (_what, client, message) => {
-  const met = await meet({ ...own, trusted, clientAuth: 'need' }, { ...client, trusted })
-  expect(met.said).toEqual([expect.stringContaining(message)])
-})
+])(
+  'a server that requires client certificates refuses a client %s',
+  async (_what, client, message) => {
+    const met = await meet({ ...own, trusted, clientAuth: 'need' }, { ...client, trusted })
+    expect(met.said).toEqual([expect.stringContaining(message)])
+  },
+)
 
-test('an optional client certificate may be missing but not invalid', async () => {
+test('if client certificates are optional, the server accepts a client without a certificate but refuses an untrusted certificate', async () => {
   const wants = { ...own, trusted, clientAuth: 'want' }
   expect(await meet(wants, { trusted })).toEqual({ heard: 'hello', certificate: undefined })
   expect((await meet(wants, { ...foreign, trusted })).said).toHaveLength(1)
@@ -122,7 +125,7 @@ test('a renewed certificate is used for the next connection', async () => {
   await listener.close()
 })
 
-test('unusable keys and cipher suites are rejected at once', () => {
+test('creating a TLS network throws if the key does not match its certificate or if no cipher suite is known', () => {
   const network = new NodeNetwork()
   const secured = tls => () => network.secured(() => tls)
   expect(secured({ ...own, ciphers: 'NOPE' })).toThrow('none of its cipher suites is known')

@@ -63,11 +63,14 @@ test.each([
     [],
     'coordination servers',
   ],
-])('the checks before a switchover fail if they find %s', (_, found, pauses, name) => {
-  const plan = preflight(found, undefined, pauses)
-  expect(plan.checks.filter(({ isOk }) => isOk === false).map(one => one.name)).toEqual([name])
-  expect(plan.isReady).toBe(false)
-})
+])(
+  'a planned failover (switchover) is blocked if the checks before it find %s',
+  (_, found, pauses, name) => {
+    const plan = preflight(found, undefined, pauses)
+    expect(plan.checks.filter(({ isOk }) => isOk === false).map(one => one.name)).toEqual([name])
+    expect(plan.isReady).toBe(false)
+  },
+)
 
 test('a failing fencing method does not block the switchover if another one works', () => {
   const findings = [
@@ -111,7 +114,7 @@ test.each([
   },
 )
 
-test('checks with an unknown result do not block a switchover, and the standby with the least lag is chosen as its target', () => {
+test('a switchover targets the standby with the least lag, and is not blocked by a check whose result is unknown', () => {
   const shy = { isHealthy: null, isInSafeMode: null }
   const nn3 = node('nn3', 'standby', { ...shy, behindTxns: 1 })
   const plan = preflight(
