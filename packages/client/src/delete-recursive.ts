@@ -8,7 +8,10 @@ import type { Clock } from '@baton/runtime'
 import type { CallOptions } from './operation.ts'
 import { CALL_OPTIONS, optionsProblem, sharedDeadline } from './options.ts'
 
-/** `batchMax` limits the number of concurrent requests. The default is 1000. */
+/**
+ * The options of `deleteRecursive`. `batchMax` limits the number of concurrent requests, and its
+ * default is 1000.
+ */
 export interface DeleteRecursiveOptions extends CallOptions {
   readonly batchMax?: number
 }
@@ -30,7 +33,10 @@ interface Tree {
 const BATCH_MAX = 1000
 const PASS_MAX = 10
 
-/** Rejects with `noNode` only if `path` itself did not exist at the start. */
+/**
+ * Deletes the znode at `path` and all its descendants. Rejects with `noNode` only if `path` itself
+ * did not exist at the start.
+ */
 export async function deleteRecursive(
   zk: Znodes,
   path: string,

@@ -1,4 +1,6 @@
-/** Watch events as a stream. */
+/**
+ * Implements `ZooKeeper.events`, which delivers the watch events of a path as an async iterator.
+ */
 import { ErrorCode, EventType } from '@baton/jute'
 import type { Clock } from '@baton/runtime'
 import type { SessionState } from './core/inputs-and-effects.ts'
@@ -9,9 +11,12 @@ import { CALL_OPTIONS, optionsProblem, sharedDeadline } from './options.ts'
 import type { OptionNames } from './options.ts'
 import { AbortError, isCode, ZooKeeperError } from './zookeeper-error.ts'
 
-/** `signal` ends the stream at any time. `timeoutMs` limits only the wait for the first event. */
+/**
+ * The options of `ZooKeeper.events`. Aborting `signal` ends the stream of events at any time.
+ * `timeoutMs` limits only the wait for the first event.
+ */
 export interface EventsOptions extends CallOptions {
-  /** Also reports changes of the znode's descendants. */
+  /** If true, the stream also reports changes of the znode's descendants. */
   readonly recursive?: boolean
 }
 
@@ -75,7 +80,7 @@ export async function* streamEvents(
 
 const GONE = { expired: 'sessionExpired', authFailed: 'authFailed' } as const
 
-/** Adds the watch, retrying after connection loss. */
+/** Sets the persistent watch for the event stream, and tries again if the connection is lost. */
 async function arm(
   zk: Session,
   path: string,

@@ -5,7 +5,7 @@ const ANSWER_CHARS_MAX = 64 * 1024
 
 /** The result of sending a four-letter word, such as `srvr`, to a server. */
 export type WordAnswer =
-  /** Connecting failed. `code` and `fault` are those of the `NetworkError`. */
+  /** The connection could not be opened. `code` and `fault` are copied from the `NetworkError`. */
   | { readonly kind: 'unreached'; readonly code: string; readonly fault?: string | undefined }
   /** The server accepted the connection but did not answer within a second. */
   | { readonly kind: 'silent' }
@@ -13,9 +13,12 @@ export type WordAnswer =
   | { readonly kind: 'closed' }
   | { readonly kind: 'text'; readonly text: string }
 
-/** The parsed answer to `srvr`. A field is undefined if its line is missing. */
+/**
+ * A server's parsed answer to the four-letter word `srvr`. A field is undefined if the answer has
+ * no line for it.
+ */
 export interface Srvr {
-  /** `leader`, `follower`, `observer`, `standalone` or `read-only`. */
+  /** The server's role: `leader`, `follower`, `observer`, `standalone` or `read-only`. */
   readonly mode: string | undefined
   /** The server's last zxid in hexadecimal, starting with `0x`. */
   readonly zxid: string | undefined

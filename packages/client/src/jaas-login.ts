@@ -6,8 +6,10 @@ import type { BeginSaslLogin } from './sasl.ts'
 const SECTION = 'Client'
 
 /**
- * The keys of `properties` omit the prefix `zookeeper.`. Returns undefined if SASL is disabled or
- * if the file has no `Client` section, as in a server's JAAS file. Throws a `JaasError`.
+ * Returns the SASL login that a JAAS file configures. `properties` holds the Java system
+ * properties, with the prefix `zookeeper.` removed from their names. Returns undefined if SASL is
+ * disabled or if the file has no `Client` section, as in a server's JAAS file. Throws a
+ * `JaasError`.
  */
 export function jaasLogin(
   file: JaasFile,

@@ -3,8 +3,9 @@ import type { Cancel } from '@baton/runtime'
 const waiting = new WeakMap<AbortSignal, Set<() => void>>()
 
 /**
- * Calls `run` when the signal aborts, or at once if it already has. All callers share one listener
- * per signal, because Node warns about more than ten and many calls may use the same signal.
+ * Calls `run` when the signal aborts, or at once if it has already aborted. Only one listener is
+ * added to each signal, and all callers share it. Many calls may use the same signal, and Node
+ * prints a warning if a signal has more than ten listeners.
  */
 export function onAbort(signal: AbortSignal, run: () => void): Cancel {
   if (signal.aborted) {

@@ -34,9 +34,15 @@ interface Row<K extends Kind> {
   /** Returns the reason why the operation is invalid, or undefined if it is valid. */
   problem?(op: OperationOf<K>): string | undefined
   write(writer: Writer, op: OperationOf<K>, chroot: Chroot): void
-  /** Throws a `JuteError` for malformed data, or a `ZooKeeperError` for an error in the body. */
+  /**
+   * Decodes the body of the reply. Throws a `JuteError` if the body is malformed, or a
+   * `ZooKeeperError` if the body reports an error.
+   */
   read(reader: Reader, op: OperationOf<K>, chroot: Chroot): Results[K]
-  /** Returns the table for the operation's watch, or undefined if this reply code sets no watch. */
+  /**
+   * Returns the kind of watch that the operation sets when its reply has the error code `code`, or
+   * undefined if it sets no watch.
+   */
   watchTable?(op: OperationOf<K>, code: number): WatchKind | undefined
 }
 
@@ -145,7 +151,7 @@ const rows: { readonly [K in Kind]: Row<K> } = {
     options: CREATE_OPTIONS,
     problem: createProblem,
     write: writeCreate,
-    // For container and TTL znodes the reply also has a Stat, which `create` ignores.
+    // The reply for a container or TTL znode also contains a Stat. `create` returns only the path.
     read: (reader, _op, chroot) => chroot.toClient(jute.CreateResponse.read(reader).path),
   },
   create2: {
@@ -366,7 +372,10 @@ function partProblem({ type, body }: MultiRequestOp): string | undefined {
   return 'data' in body ? dataProblem(body.data) : undefined
 }
 
-/** Returns a function that converts an operation of a multi to its wire form. */
+/**
+ * Returns a function that converts one operation of a multi to the form in which it is sent to the
+ * server, with the chroot added to its path.
+ */
 function wirePart(chroot: Chroot) {
   return (part: MultiRequestOp): MultiRequestOp => {
     const { body } = part
@@ -386,7 +395,10 @@ function outOfChroot(chroot: Chroot) {
   }
 }
 
-/** Validates the options of a call. See `optionsProblem`. */
+/**
+ * Returns the reason why the options are invalid for this kind of operation, or undefined if they
+ * are valid.
+ */
 export function callProblem(kind: Kind, options: unknown): string | undefined {
   return optionsProblem(options, { ...rows[kind].options, ...CALL_OPTIONS })
 }
@@ -422,7 +434,10 @@ export function pathOf(op: Operation): string | undefined {
   return 'path' in op ? op.path : undefined
 }
 
-/** Returns the watch that the server has set, given the reply's error code, if there is one. */
+/**
+ * Returns the watch that the server has set for this operation, or undefined if it has set none.
+ * That depends on `code`, the error code of the reply.
+ */
 export function findWatchRegistration(
   op: Operation,
   code: number,

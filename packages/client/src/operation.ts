@@ -12,7 +12,10 @@ export interface CallOptions {
 
 export type Data = Uint8Array | null
 
-/** Paths are relative to the chroot. A `version` of -1, the default, matches any version. */
+/**
+ * An operation that the client can send to a server. Its paths are relative to the chroot. A
+ * `version` of -1, which is the default, matches any version of the znode.
+ */
 export type Operation =
   | CreateOperation<'create'>
   | CreateOperation<'create2'>
@@ -56,11 +59,14 @@ interface CreateOperation<K extends string> extends CreateOptions {
 }
 
 export interface CreateOptions {
-  /** The default is world:anyone with all permissions. */
+  /** The ACL of the new znode. The default is world:anyone with all permissions. */
   readonly acl?: readonly ACL[]
   /** A mode or its name, such as `'ephemeral'` or `'EPHEMERAL'`. The default is persistent. */
   readonly mode?: CreateMode | CreateModeName
-  /** Required for the two TTL modes and not allowed for others. From 1 to 2^40 - 1 ms. */
+  /**
+   * The znode's time to live, from 1 to 2^40 - 1 ms. It is required for the two TTL modes and is
+   * not allowed for other modes.
+   */
   readonly ttlMs?: number
 }
 
@@ -73,7 +79,8 @@ export interface Reconfiguration {
   readonly leaving?: readonly (number | string)[]
   readonly members?: readonly string[]
   /**
-   * Applies the change only if the configuration has this version. The default, -1, matches any.
+   * If set, the server applies the change only if the current configuration has this version. The
+   * default, -1, matches any version.
    */
   readonly fromConfig?: number
 }
@@ -92,7 +99,10 @@ export interface Results {
   readonly create: string
   readonly create2: { readonly path: string; readonly stat: Stat }
   readonly delete: undefined
-  /** Undefined if the znode does not exist. A watch then fires when it is created. */
+  /**
+   * The znode's Stat, or undefined if the znode does not exist. A watch that was set on a missing
+   * znode fires when the znode is created.
+   */
   readonly exists: Stat | undefined
   readonly getData: { readonly data: Data; readonly stat: Stat }
   readonly getChildren: { readonly children: readonly string[]; readonly stat: Stat }
@@ -114,5 +124,8 @@ export interface Results {
 export type Kind = Operation['kind']
 export type OperationOf<K extends Kind> = Extract<Operation, { kind: K }>
 
-/** A callback that is called exactly once, never from inside `submit`, with an error or a value. */
+/**
+ * The callback that receives the error or the result of an operation. It is called exactly once,
+ * and never before `submit` has returned.
+ */
 export type Reply<T> = (error: ZooKeeperError | undefined, value: T | undefined) => void

@@ -5,7 +5,7 @@
 import type { Clock } from '@baton/runtime'
 import type { CallOptions } from './operation.ts'
 
-/** The names of all options in `T`, checked by the compiler. */
+/** An object with one key for each option in `T`. The compiler reports a key that is missing. */
 export type OptionNames<T> = Readonly<Record<keyof T, true>>
 
 export const CALL_OPTIONS: OptionNames<CallOptions> = { signal: true, timeoutMs: true }

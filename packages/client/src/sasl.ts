@@ -7,7 +7,10 @@ import type { DigestIdentity, Gssapi, InitiatorCredential, SaslLogin } from '@ba
 /** Starts a login at a server. It is called for every new connection. */
 export interface BeginSaslLogin {
   (server: Address, runtime: Pick<Runtime, 'network' | 'random'>): SaslLogin
-  /** The Kerberos options, if any, so that tickets can be fetched in advance. */
+  /**
+   * The options of a Kerberos login, or undefined for other mechanisms. They are exposed so that a
+   * caller can fetch the Kerberos tickets before it connects.
+   */
   readonly kerberos?: KerberosLoginOptions
 }
 
@@ -24,7 +27,10 @@ export function digestMd5Login(identity: DigestIdentity): BeginSaslLogin {
 export interface KerberosLoginOptions {
   /** The client's Kerberos credential. The default is the current user's ticket cache (`kinit`). */
   readonly credential?: InitiatorCredential
-  /** The default is the system's GSSAPI library, which is loaded at the first login. */
+  /**
+   * The GSSAPI implementation. The default is the system's library, which is loaded at the first
+   * login.
+   */
   readonly gssapi?: Gssapi
   /** A fixed principal for all servers, regardless of host name (`zookeeper.server.principal`). */
   readonly serverPrincipal?: string | undefined

@@ -1,4 +1,4 @@
-/** Tests the driver with a manually controlled network and clock. */
+/** Tests `SessionDriver` with a network and a clock that the test controls step by step. */
 import { ErrorCode } from '@baton/jute'
 import type { Clock, CloseCause, Connection, ConnectOptions } from '@baton/runtime'
 import { silentLogger } from '@baton/runtime'

@@ -1,9 +1,10 @@
 /**
- * Carries out the core's effects on a real or simulated network.
+ * Connects the session state machine (`client-cnxn.ts`) to a real or simulated network, and carries
+ * out the effects that the state machine requests.
  *
  * Effects on the connection are carried out at once. The application's callbacks go through one
- * queue, so they run in wire order even if a callback makes a new request. They never run inside a
- * call that the application makes.
+ * queue, so they run in the order in which the server's frames arrived, even if a callback makes a
+ * new request. They never run inside a call that the application makes.
  */
 import { CoreRunner, Fifo, formatAddress, unreachable } from '@baton/runtime'
 import type { Address, CloseCause, Connection, NetworkError, Runtime } from '@baton/runtime'
@@ -41,7 +42,7 @@ const closeWords: Readonly<Record<CloseCause['kind'], string>> = {
 export interface SessionDriverOptions {
   readonly runtime: ClientRuntime
   readonly core: ClientCnxn
-  /** Undefined if the client does not use SASL. */
+  /** Starts the SASL login on each new connection. Undefined if the client does not use SASL. */
   readonly beginSaslLogin: BeginSaslLogin | undefined
   readonly onState: (state: SessionState) => void
 }
@@ -71,13 +72,19 @@ export class SessionDriver {
     })
   }
 
-  /** Handles an input from the network or a timer. Callbacks run before this returns. */
+  /**
+   * Passes an input from the network or from a timer to the state machine. The application's
+   * callbacks that result from the input run before this method returns.
+   */
   #fromWorld(input: Input): void {
     this.#run.step(input)
     this.#drain()
   }
 
-  /** Handles an input from the application. Callbacks run later, in a microtask. */
+  /**
+   * Passes an input from the application to the state machine. The callbacks that result from the
+   * input run later, in a microtask, so that they never run inside the application's own call.
+   */
   fromUser(input: Input): void {
     this.#run.step(input)
     if (this.#calls.length === 0 || this.#calling || this.#drainDue) return
@@ -110,8 +117,8 @@ export class SessionDriver {
     }
   }
 
-  // An exception from an application callback becomes an uncaught error. The remaining callbacks
-  // still run.
+  // Runs the queued callbacks of the application. If a callback throws, the exception becomes an
+  // uncaught error of the process, and the remaining callbacks still run.
   #drain(): void {
     if (this.#calling) return
     this.#calling = true
@@ -170,7 +177,10 @@ export class SessionDriver {
     )
   }
 
-  /** Sends the four-letter word `isro`, to which a server answers `rw` or `ro`. */
+  /**
+   * Finds out whether a server accepts writes. It sends the four-letter word `isro`, to which the
+   * server answers `rw` (read-write) or `ro` (read-only).
+   */
   #probe({ server, timeoutMs }: Extract<LinkEffect, { kind: 'probe' }>): void {
     const { network } = this.#runtime
     network.connect(server, { timeoutMs }).then(

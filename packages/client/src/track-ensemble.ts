@@ -1,7 +1,8 @@
 /**
  * Updates a client's server list when the ensemble is reconfigured, like Curator's
- * `EnsembleTracker`. The servers of the connect string stay in the list, because their names may be
- * aliases for whichever servers currently exist.
+ * `EnsembleTracker`. The addresses of the original connect string always stay in the list. They may
+ * be DNS aliases that an operator points at the current servers, and so may still work after a
+ * reconfiguration.
  */
 import { formatAddress } from '@baton/runtime'
 import type { Address, Cancel } from '@baton/runtime'
@@ -27,7 +28,8 @@ export function trackEnsemble(
   let present = ''
   const read = (): void => {
     if (isOver || client.state !== 'connected') return
-    // If the read fails, it is repeated on the next connection.
+    // A failed read of the configuration is ignored here, because `read` runs again when the client
+    // next connects.
     client.submit({ kind: 'getConfig', watch: read }, (error, value) => {
       if (isOver || error !== undefined) return
       const found = changedServers(String(value?.data ?? ''))
@@ -54,7 +56,8 @@ export function trackEnsemble(
  * reconfigured (version 0), so that the client keeps its configured addresses.
  */
 export function changedServers(config: string): readonly Address[] {
-  // Before the first `reconfig`, the version is 0 or the zxid at which epoch 1 begins.
+  // An ensemble that was never reconfigured reports the configuration version 0 or 0x100000000,
+  // which is the zxid at which epoch 1 begins.
   if (!/^version=(?!100000000$)[0-9a-f]*[1-9a-f]/m.test(config)) return []
   return config.split('\n').flatMap(line => {
     const [, peer = '', host = '', port] = LINE.exec(line) ?? []

@@ -1,7 +1,10 @@
 import { ErrorCode, errorName, knownErrorName, mayRetry } from '@baton/jute'
 import type { ErrorName } from '@baton/jute'
 
-/** A readable text for each error code. Codes without one are shown by name. */
+/**
+ * A readable description of each error code. For a code that is not listed here, the error message
+ * shows the name of the code.
+ */
 const texts: Partial<Record<ErrorName, string>> = {
   connectionLoss: 'the connection was lost, so whether it was carried out is unknown',
   sessionExpired: 'the session is gone',
@@ -30,7 +33,9 @@ export interface ErrorContext {
   readonly operation?: string
   readonly path?: string | undefined
   readonly server?: string | undefined
-  /** Replaces the standard text for the error code. */
+  /**
+   * If set, the error message uses this text instead of the standard description of the error code.
+   */
   readonly detail?: string | undefined
   /** True if the request was sent but no reply arrived. */
   readonly isUnanswered?: boolean

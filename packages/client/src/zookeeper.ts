@@ -42,16 +42,23 @@ import { withTls } from './with-tls.ts'
 import { ZooKeeperError } from './zookeeper-error.ts'
 
 export interface SessionOptions {
-  /** The requested timeout, by default 10 s. The server may adjust it (`negotiatedTimeoutMs`). */
+  /**
+   * The session timeout that the client asks for, by default 10 s. The server may grant a different
+   * timeout, which `negotiatedTimeoutMs` reports.
+   */
   readonly sessionTimeoutMs?: number
   /** A session to resume. If it no longer exists, the state becomes `expired`. */
   readonly session?: SessionCredentials
   /**
-   * After an expiry, continues with a new session and restores all watches. Ephemeral znodes are
-   * lost. By default, `expired` is final.
+   * If true, the client opens a new session when its session expires, and sets all its watches
+   * again. The ephemeral znodes of the old session are lost. By default, the client stays in the
+   * state `expired`.
    */
   readonly renewSession?: boolean
-  /** Allows connecting to a read-only server, which has no quorum. See `isReadOnly`. */
+  /**
+   * If true, the client may connect to a read-only server, which is a server without a quorum.
+   * `isReadOnly` tells whether it has done so.
+   */
   readonly readOnly?: boolean
   /** Credentials that are sent on every connection before any request. */
   readonly auth?: readonly AuthInfo[]
@@ -64,22 +71,34 @@ export interface SessionOptions {
   readonly connectTimeoutMs?: number
   /** The time limit of `close`. The default is a third of the session timeout, at most 5 s. */
   readonly closeTimeoutMs?: number
-  /** The limit of unanswered operations. Further operations fail with `throttledOp`. */
+  /**
+   * The maximum number of operations that may wait for a reply at the same time. Further operations
+   * fail with `throttledOp`.
+   */
   readonly outstandingMax?: number
-  /** The limit of the total size of unanswered operations. */
+  /** The maximum total size of the requests that may wait for a reply at the same time. */
   readonly outstandingBytesMax?: number
-  /** Larger requests fail with `marshallingError`. Set it to the server's `jute.maxbuffer`. */
+  /**
+   * The size limit of one request. A larger request fails with `marshallingError`. Set this option
+   * to the server's `jute.maxbuffer`.
+   */
   readonly requestBytesMax?: number
-  /** A call whose answer is longer fails with `marshallingError`. */
+  /** The size limit of one reply. A call whose reply is larger fails with `marshallingError`. */
   readonly responseBytesMax?: number
   readonly onState?: (state: SessionState) => void
-  /** Connects with TLS. The connect string must then name each server's `secureClientPort`. */
+  /**
+   * If set, the client connects with TLS. The connect string must then name each server's
+   * `secureClientPort`.
+   */
   readonly tls?: TlsOptions | TlsSource | undefined
 }
 
 export interface ZooKeeperOptions extends SessionOptions {
   readonly runtime: ClientRuntime
-  /** `h1:p1,h2:p2[/chroot]`. The servers are tried in random order. */
+  /**
+   * The servers and an optional chroot, as `host1:port1,host2:port2[/chroot]`. The client tries the
+   * servers in random order.
+   */
   readonly connectString: string
 }
 
@@ -87,7 +106,10 @@ export interface ReadOptions extends CallOptions {
   readonly watch?: Watch | undefined
 }
 export interface WriteOptions extends CallOptions {
-  /** The expected version; a mismatch fails with `badVersion`. The default, -1, matches any. */
+  /**
+   * The version that the znode must have. If it has another version, the call fails with
+   * `badVersion`. The default, -1, matches any version.
+   */
   readonly version?: number | undefined
 }
 
@@ -121,12 +143,15 @@ const OUTSTANDING_BYTES_MAX = 64 * 1024 * 1024
 const RESPONSE_BYTES_MAX = 4 * 1024 * 1024
 
 /**
- * A ZooKeeper client with the method names of the Java API. It connects at once and runs until
- * `close`, `detach` or a final state. Replies, watch events and state changes are delivered in wire
- * order. Operations fail with a `ZooKeeperError`; invalid options throw a `RangeError`.
+ * A ZooKeeper client with the method names of the Java API. It starts connecting at once. It runs
+ * until `close` or `detach` is called or until its session ends. Replies, watch events and state
+ * changes are delivered in the order in which they arrived. Operations fail with a
+ * `ZooKeeperError`. The constructor throws a `RangeError` for invalid options.
  */
 export class ZooKeeper {
-  /** The client's clock, random source and logger, which recipes use too. */
+  /**
+   * The client's clock, source of random numbers and logger. Recipes such as locks use them too.
+   */
   readonly runtime: ClientRuntime
   readonly #core: ClientCnxn
   readonly #driver: SessionDriver
@@ -183,7 +208,10 @@ export class ZooKeeper {
     }
   }
 
-  /** Calls `listener` on every state change, in wire order. Returns a function that removes it. */
+  /**
+   * Calls `listener` on every change of the session state, in order with the replies and watch
+   * events. Returns a function that removes the listener.
+   */
   onState(listener: (state: SessionState) => void): Cancel {
     const own = (state: SessionState): void => listener(state)
     this.#listeners.add(own)
@@ -200,7 +228,10 @@ export class ZooKeeper {
     return this.#core.state
   }
 
-  /** A readable reason for the current state, or '' before the first change. */
+  /**
+   * A text for people that explains why the session is in its current state. It is '' until the
+   * state changes for the first time.
+   */
   get stateReason(): string {
     return this.#core.stateReason
   }
@@ -229,9 +260,10 @@ export class ZooKeeper {
   }
 
   /**
-   * The `clock.now()` time at which the newest answered request was sent, or -Infinity if none. The
-   * session cannot expire before this time plus the negotiated timeout. Unlike `lastHeardMs`, this
-   * stays safe if the process was slow to read the reply.
+   * The `clock.now()` time at which the newest answered request was sent, or -Infinity if no
+   * request was answered yet. The session cannot expire before this time plus the negotiated
+   * timeout. `lastHeardMs` gives no such guarantee, because this process may read a reply long
+   * after the server sent it.
    */
   get lastAcknowledgedSendMs(): number {
     return this.#core.conversation.lastAcknowledgedSendMs
@@ -245,7 +277,9 @@ export class ZooKeeper {
     return this.#core.hasLostData
   }
 
-  /** The highest zxid seen in a reply. The session never moves to a server that is behind it. */
+  /**
+   * The highest zxid seen in a reply. The session never moves to a server whose last zxid is lower.
+   */
   get lastZxidSeen(): number {
     return this.#core.conversation.lastZxidSeen
   }
@@ -295,7 +329,10 @@ export class ZooKeeper {
     return this.#ask<'delete'>({ kind: 'delete', path, version }, call)
   }
 
-  /** Resolves with undefined if the znode does not exist. A watch then fires when it is created. */
+  /**
+   * Resolves with the znode's Stat, or with undefined if the znode does not exist. A watch that was
+   * set on a missing znode fires when the znode is created.
+   */
   exists(path: string, options?: Watch | ReadOptions): Promise<Stat | undefined> {
     const call = reading(options)
     return this.#ask<'exists'>({ kind: 'exists', path, watch: call.watch }, call)
@@ -316,7 +353,10 @@ export class ZooKeeper {
     return this.#ask<'getACL'>({ kind: 'getACL', path }, options)
   }
 
-  /** `version` is the version of the ACL (`Stat.aversion`). */
+  /**
+   * Replaces a znode's ACL. The `version` option is compared with the version of the ACL
+   * (`Stat.aversion`), not with the version of the data.
+   */
   setACL(path: string, acl: readonly ACL[], options?: number | WriteOptions): Promise<Stat> {
     const call = writing(options)
     const { version = -1 } = call
@@ -333,7 +373,10 @@ export class ZooKeeper {
     return this.#ask<'sync'>({ kind: 'sync', path }, options)
   }
 
-  /** Runs the operations atomically. Rejects with a `MultiError` that has a code for each one. */
+  /**
+   * Runs the operations atomically. If one of them fails, the call rejects with a `MultiError`,
+   * which has an error code for each operation.
+   */
   multi(ops: readonly MultiOp[], options?: CallOptions): Promise<readonly MultiOpResult[]> {
     return this.#ask<'multi'>({ kind: 'multi', ops }, options)
   }
@@ -358,7 +401,9 @@ export class ZooKeeper {
     return this.#ask<'removeWatches'>({ kind: 'removeWatches', path, type }, options)
   }
 
-  /** Removes one watch function from a path. The function receives no further events for it. */
+  /**
+   * Removes one watch function from a path. The function receives no further events for that path.
+   */
   unwatch(path: string, watch: Watch): void {
     this.#driver.fromUser({ kind: 'unwatch', path, watch })
   }
@@ -428,7 +473,10 @@ export class ZooKeeper {
     )
   }
 
-  /** Resolves with the server's reply to this ping; without a connection it rejects at once. */
+  /**
+   * Sends a ping and resolves when the server has answered it. Rejects at once if the client is not
+   * connected.
+   */
   ping(options?: CallOptions): Promise<void> {
     return this.#call('ping', reply => this.#driver.fromUser({ kind: 'ping', reply }), options)
   }

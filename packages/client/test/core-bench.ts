@@ -1,4 +1,7 @@
-/** A test harness that feeds inputs to the core and returns its effects as lines of text. */
+/**
+ * A test harness that feeds inputs to the client's session state machine and returns the resulting
+ * effects as lines of text.
+ */
 import { formatAddress } from '@baton/runtime'
 import { ClientCnxn } from '../src/core/client-cnxn.ts'
 import type { ClientCnxnOptions } from '../src/core/client-cnxn.ts'
@@ -51,7 +54,7 @@ export class CoreBench {
     return this.core.step(input, this.now).map(effect => this.#line(effect))
   }
 
-  /** Reports that the core's latest connection attempt has succeeded. */
+  /** Tells the state machine that its latest attempt to open a TCP connection has succeeded. */
   connected(): string[] {
     return this.step({ kind: 'connected', generation: this.#generation })
   }
@@ -61,7 +64,10 @@ export class CoreBench {
     return this.step({ kind: 'data', generation: this.#generation, bytes })
   }
 
-  /** Supplies the next SASL token. Undefined completes the login. */
+  /**
+   * Gives the state machine the next token of the SASL mechanism. Passing undefined means that the
+   * login is complete.
+   */
   say(words: string | undefined): string[] {
     const token = words === undefined ? undefined : Buffer.from(words)
     return this.step({ kind: 'saslToken', generation: this.#generation, token })
@@ -80,7 +86,10 @@ export class CoreBench {
     return this.step({ kind: 'tick' })
   }
 
-  /** Advances the clock to `atMs` and delivers every tick exactly when the core wants it. */
+  /**
+   * Advances the clock to `atMs`. On the way, sends a `tick` input to the state machine at each
+   * time for which it has requested one.
+   */
   ticksUntil(atMs: number): string[] {
     const lines: string[] = []
     for (let at = this.core.wakeAt; at <= atMs; at = this.core.wakeAt) {

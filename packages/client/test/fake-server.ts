@@ -10,7 +10,7 @@ import { connectText, expired, grant, PASSWORD, reply, requestText, SESSION_ID }
 export interface Asked {
   readonly xid: number
   readonly type: number
-  /** The request as a line, without its xid. */
+  /** The request formatted as one line of text, without its xid. Tests compare it in assertions. */
   readonly line: string
   readonly link: FakeLink
 }

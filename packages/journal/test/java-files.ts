@@ -95,7 +95,10 @@ const FILES: readonly JavaFile[] = [
 
 export const JAVA_NAMES = FILES.map(({ name }) => name)
 
-/** A file in `current`, with its padding. */
+/**
+ * Returns the bytes of a file that Hadoop's JournalNode wrote to its `current` directory, including
+ * the padding at the end.
+ */
 export function javaFile(name: string): Uint8Array {
   const found = FILES.find(file => file.name === name)
   if (found === undefined) throw new Error(`no Java file ${name}`)

@@ -1,4 +1,7 @@
-/* Runs a journal's core with a fake storage that succeeds by default, and builds ops for tests. */
+/*
+ * Runs a journal's state machine with a fake storage, whose operations succeed unless the test says
+ * otherwise. Also builds edit log ops for tests.
+ */
 import CRC32 from 'crc-32'
 import type { NamespaceInfo, RequestInfo } from '@baton/hadoop'
 import { Journal } from '../src/core/journal-node/journal.ts'
@@ -45,7 +48,7 @@ export function ops(firstTxid: number, count: number): Uint8Array {
   return Buffer.concat(Array.from({ length: count }, (_, at) => op(firstTxid + at)))
 }
 
-/** The op that a segment begins with. */
+/** Builds the `OP_START_LOG_SEGMENT` op with which a segment begins. */
 export function startOp(txid: number): Uint8Array {
   return op(txid, new Uint8Array(0), OP_START_LOG_SEGMENT)
 }

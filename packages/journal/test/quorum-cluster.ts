@@ -89,7 +89,10 @@ export class QuorumCluster {
     return this.serving()
   }
 
-  /** A writer or reader in a process of its own. */
+  /**
+   * Starts a new simulated process with a `QuorumJournal`, which a test can use to write or read
+   * edits.
+   */
   async writer(options: Partial<QuorumJournalOptions> = {}): Promise<Writer> {
     const name = `nn${++this.#writerCount}`
     let journal: QuorumJournal | undefined
@@ -131,7 +134,10 @@ export class QuorumCluster {
     return done
   }
 
-  /** Creates a writer that has formatted and recovered the journal. */
+  /**
+   * Creates a writer, and lets it format the journal and run recovery, so that it is ready to start
+   * a segment.
+   */
   async activeWriter(options: Partial<QuorumJournalOptions> = {}): Promise<Writer> {
     const writer = await this.writer(options)
     await writer.run(journal => journal.format(false))
@@ -177,7 +183,10 @@ export class Writer {
     this.journal = journal
   }
 
-  /** Starts the work. Its outcome is filled in as the simulation advances. */
+  /**
+   * Starts `work` on this writer's journal without waiting for it. The returned object receives the
+   * result or the error once the simulation has run far enough.
+   */
   begin<T>(work: (journal: QuorumJournal) => Promise<T>): Outcome<T> {
     const outcome: Outcome<T> = {}
     work(this.journal).then(

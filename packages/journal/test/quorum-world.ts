@@ -1,4 +1,4 @@
-/* Runs a writer's core against JournalNodes whose answers the test scripts. */
+/* Runs the writer's state machine against fake JournalNodes. Each test decides how they answer. */
 import type { PrepareRecoveryResponse } from '@baton/hadoop'
 import { QuorumError } from '../src/core/writer/quorum-error.ts'
 import type { NodeOutcome } from '../src/core/writer/quorum-call.ts'
@@ -44,8 +44,8 @@ export function willing(node: number, { method }: NodeCall): NodeOutcome {
 }
 
 /**
- * Returns a function that answers calls like JournalNodes whose newest segment starts at `txid`.
- * `parts` has each node's answer to `prepareRecovery`.
+ * Returns a function that answers calls as JournalNodes would if their newest segment started at
+ * `txid`. `parts` holds each JournalNode's answer to `prepareRecovery`.
  */
 export function withSegment(
   txid: number,
@@ -132,7 +132,10 @@ export class QuorumWorld {
     this.step({ kind: 'tick' })
   }
 
-  /** Advances the time from one deadline to the next, as the driver's timer does. */
+  /**
+   * Advances the time by `ms` and stops at each deadline of the writer on the way, as a real timer
+   * would. The writer therefore does not conclude that its process was paused.
+   */
   passSteadily(ms: number): void {
     const endMs = this.now + ms
     for (let ticks = 0; ; ticks += 1) {
@@ -151,7 +154,10 @@ export class QuorumWorld {
     return this
   }
 
-  /** Like `open`, and also writes the start op, so that the next txid is `txid` + 1. */
+  /**
+   * Recovers the journal, opens a segment at `txid` and writes its `OP_START_LOG_SEGMENT`. The next
+   * edit has the txid `txid` + 1.
+   */
   begun(txid = 1): this {
     this.open(txid).journal(txid)
     return this
@@ -162,7 +168,7 @@ export class QuorumWorld {
     this.step({ kind: 'answer', node, outcome })
   }
 
-  /** Answers all pending and future calls with the script. */
+  /** Makes the function `script` answer all pending and future calls to the JournalNodes. */
   settle(script: Script): void {
     this.script = script
     for (const [node, call] of [...this.underWay]) {
@@ -177,7 +183,7 @@ export class QuorumWorld {
   methodsTo(node: number): readonly string[] {
     return this.callsTo(node).map(({ method }) => method)
   }
-  /** The journal calls to a JournalNode as ranges of txids. */
+  /** Returns the txid range of each `journal` call that the writer has sent to a JournalNode. */
   written(node: number): readonly string[] {
     return this.callsTo(node)
       .filter(({ method }) => method === 'journal')

@@ -40,7 +40,10 @@ export const BLANK: Model = {
   previous: undefined,
 }
 
-/** Returns the states that a crash during the operation may leave. The last is its final state. */
+/**
+ * Returns every state in which a crash during the operation may leave the journal. The last entry
+ * is the state after the operation has completed.
+ */
 export function outcomesOf(before: Model, operation: StorageOperation): readonly Model[] {
   const steps = stepsOf(before, operation)
   return [before, ...steps]
@@ -134,7 +137,10 @@ function forget(m: Model, txid: number): Model {
 
 type Accepted = Extract<StorageOperation, { kind: 'saveAccepted' }>['data']
 
-/** Once the decision is saved, a restart installs the downloaded segment. */
+/**
+ * Returns the expected state after a recovery decision has been saved. From that point on, a
+ * restart installs the downloaded segment.
+ */
 function accept(m: Model, { segmentState, acceptedInEpoch: epoch }: Accepted): Model {
   const { startTxId: txid, endTxId: end } = segmentState
   const accepted = new Map(m.accepted).set(txid, { end, epoch })
@@ -144,7 +150,10 @@ function accept(m: Model, { segmentState, acceptedInEpoch: epoch }: Accepted): M
     : put({ ...m, accepted }, fetched.txid, whole(fetched.end, true))
 }
 
-/** A purge removes decisions first, then finalized segments, then in-progress segments. */
+/**
+ * Returns the states that a purge passes through. It removes recovery decisions first, then
+ * finalized segments, then in-progress segments.
+ */
 function purge(m: Model, minTxid: number): readonly Model[] {
   const steps: Model[] = []
   let at = m
@@ -176,7 +185,10 @@ function addFinalized(m: Model, txid: number, end: number): readonly Model[] {
   return [undecided, put(undecided, txid, whole(end, true)), done]
 }
 
-/** Describes how a stored journal differs from the models, or returns undefined if one matches. */
+/**
+ * Compares a journal that was loaded from disk with the states that it may be in (`models`).
+ * Returns undefined if it matches one of them, and otherwise a text that describes the difference.
+ */
 export function difference(stored: StoredJournal, models: readonly Model[]): string | undefined {
   const findings = models.map(model => differs(stored, model))
   if (findings.some(finding => finding === undefined)) return undefined

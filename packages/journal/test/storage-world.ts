@@ -24,7 +24,7 @@ export class StorageWorld {
   readonly host: SimHost
   /** The content that `fetchSegment` downloads, by URL. */
   readonly remote = new Map<string, Uint8Array>()
-  /** The preallocation step, or undefined for the production default. */
+  /** The size of the steps in which segment files grow, or undefined for the production default. */
   growthBytes: number | undefined
   #process: SimProcess | undefined
 
@@ -55,7 +55,10 @@ export class StorageWorld {
     return outcome.value
   }
 
-  /** Opens and loads the storage in a process that keeps running until the next call. */
+  /**
+   * Opens and loads the storage in a new simulated process. That process keeps running until `open`
+   * is called again.
+   */
   async open(): Promise<Opened> {
     this.#process?.exit()
     const opened = await this.run(async runtime => {

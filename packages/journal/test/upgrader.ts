@@ -1,4 +1,7 @@
-/* Makes the upgrade calls of Hadoop's NameNode, which Baton's own writer does not implement. */
+/*
+ * Sends the upgrade and rollback calls that Hadoop's NameNode sends to JournalNodes. Tests need
+ * this helper because Baton's own writer does not implement those calls.
+ */
 import { QJournalProtocol } from '@baton/hadoop'
 import type { CanRollBackRequest, IpcClient, Method, StorageInfo } from '@baton/hadoop'
 import type { Address } from '@baton/runtime'

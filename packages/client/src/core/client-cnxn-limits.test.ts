@@ -38,7 +38,8 @@ function afterLongRequest(): CoreBench {
   const bench = new CoreBench({ serverCount: 2 })
   bench.goLive()
   bench.submit(LONG)
-  // The call does not fail yet: the client first tests the size on the next server.
+  // The call does not fail yet. The client first sends a test request of the same size to the next
+  // server, to learn whether the size caused the disconnect.
   expect(bench.closed()).toEqual(['disconnect: cut', 'connect s2:1', 'state disconnected'])
   bench.connected()
   expect(bench.data(grant())).toEqual([isProbe, 'state connected'])

@@ -254,7 +254,10 @@ describe('closing', () => {
 })
 
 describe('the check for data loss', () => {
-  /** Makes the servers close each connection, as they do when they are behind or not serving. */
+  /**
+   * Makes the servers close each connection during the handshake. Real servers do that if they are
+   * not serving yet, or if the client has seen a newer zxid than they have.
+   */
   function refused(bench: CoreBench): CoreBench {
     bench.goLive()
     bench.submit({ kind: 'getData', path: '/a' })

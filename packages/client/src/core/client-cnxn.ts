@@ -41,9 +41,12 @@ export interface ClientCnxnOptions extends ConversationOptions {
   readonly closeTimeoutMs: number
   readonly responseBytesMax: number
   readonly session: SessionCredentials | undefined
-  /** Allows connecting to a read-only server, which has no quorum. */
+  /** True if the client may connect to a read-only server, which is a server without a quorum. */
   readonly mayBeReadOnly: boolean
-  /** After an expiry, opens a new session and restores all watches in it. */
+  /**
+   * If true, the client opens a new session when its session expires, and sets all its watches
+   * again in the new session.
+   */
   readonly renewSession: boolean
   /** True if each connection starts with a SASL login. */
   readonly logsIn: boolean
@@ -60,7 +63,10 @@ type Phase =
   | 'live'
   | 'ended'
 
-/** While connected to a read-only server, probe for a read-write server at growing intervals. */
+/**
+ * While the client is connected to a read-only server, it keeps looking for a server that accepts
+ * writes. The interval between these probes starts at this value and grows up to `PROBE_MS_MAX`.
+ */
 const PROBE_MS_MIN = 100
 const PROBE_MS_MAX = 60_000
 
@@ -77,7 +83,7 @@ export class ClientCnxn implements Core<Input, Effect> {
   readonly #connectDeadline = new ConfirmedDeadline()
   #phase: Phase = 'idle'
   #state: SessionState = 'connecting'
-  /** A readable reason for the current state. */
+  /** A text for people that explains why the session is in its current state. */
   stateReason = ''
   #session: SessionCredentials | undefined
   #negotiatedTimeoutMs = 0
@@ -95,11 +101,17 @@ export class ClientCnxn implements Core<Input, Effect> {
   #refusedSince: number | undefined
   /** True if the session was abandoned because the ensemble lost data that the client had seen. */
   hasLostData = false
-  /** The deadline of the current phase. Dialing and the handshake share one deadline. */
+  /**
+   * The time at which the current phase of the connection times out. Opening the TCP connection and
+   * the session handshake share one deadline.
+   */
   #phaseEndsAt = 0
   #handshakeAt = 0
   #liveAt = 0
-  /** The time of the next probe for a read-write server, and the current probe interval. */
+  /**
+   * The time at which a client on a read-only server next looks for a server that accepts writes.
+   * `#probeMs` is the current interval between these probes.
+   */
   #probeAt = Number.POSITIVE_INFINITY
   #probeMs = PROBE_MS_MIN
   /** True if a read-only server created the session, so that no other server knows it. */
@@ -394,8 +406,8 @@ export class ClientCnxn implements Core<Input, Effect> {
     this.#liveAt = this.#now
     this.#state = 'connected'
     this.#liveness.begin(this.#negotiatedTimeoutMs, this.#now)
-    // SASL requests do not renew the session, so the time until the next ping is counted from the
-    // handshake.
+    // The time until the next ping is counted from the handshake, not from the end of the SASL
+    // login, because SASL requests do not renew the session on the server.
     this.#liveness.sent(this.#handshakeAt)
     if (!conversation.isReadOnly && this.#handshakeAt > conversation.lastAcknowledgedSendMs) {
       conversation.lastAcknowledgedSendMs = this.#handshakeAt
@@ -414,8 +426,9 @@ export class ClientCnxn implements Core<Input, Effect> {
   }
 
   /**
-   * True while the client waits for a handshake reply and has already seen a zxid. If the server
-   * closes the connection now, the reason may be that the server is behind that zxid.
+   * True if the client is waiting for the reply to its handshake and has seen a zxid before. A
+   * server closes the connection of a client that has seen a newer zxid than the server has. A
+   * close at this point may therefore mean that the server lacks data that the client saw.
    */
   get #isUnanswered(): boolean {
     return (
@@ -451,7 +464,8 @@ export class ClientCnxn implements Core<Input, Effect> {
   }
 
   /**
-   * Closes the connection. `flush` sends queued data first; never set it for a broken connection.
+   * Closes the connection. If `flush` is true, the queued data is sent first. Never set `flush` for
+   * a broken connection.
    */
   #disconnect(reason: string, flush: boolean): void {
     this.#effects.emit({ kind: 'disconnect', generation: this.#generation, reason, flush })

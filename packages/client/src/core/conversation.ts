@@ -42,8 +42,8 @@ export interface Link {
 }
 
 /**
- * Says whether a received frame breaks the connection or ends the session. Undefined means that
- * both continue.
+ * What the client must do after it has received a frame: drop the connection (`broken`) or end the
+ * session. Undefined means that the connection and the session both continue.
  */
 export type Outcome =
   | { readonly kind: 'broken'; readonly reason: string }
@@ -56,11 +56,14 @@ interface Ping {
   readonly sentAt: number
 }
 
-/** Credentials of the session. `reply` is cleared once a server has first accepted them. */
+/**
+ * One set of credentials of the session. `reply` is the callback of the `addAuth` call. It is
+ * cleared when a server accepts the credentials for the first time.
+ */
 interface AuthEntry {
   readonly info: AuthInfo
   reply: Reply<undefined> | undefined
-  /** 0 if the credentials have never been sent. */
+  /** The time at which the credentials were sent, or 0 if they have never been sent. */
   sentAt: number
 }
 
@@ -68,13 +71,17 @@ const AUTH_MAX = 64
 
 export class Conversation {
   readonly watches = new WatchManager()
-  /** The highest zxid seen in a reply. The next server must not be behind it. */
+  /**
+   * The highest zxid seen in a reply. After a reconnect, the new server must have at least this
+   * zxid.
+   */
   lastZxidSeen = 0
   /** True if the server has no quorum. Its replies then do not prove that the session is alive. */
   isReadOnly = false
   /**
-   * The time at which the newest answered request was sent. The server renewed the session at some
-   * later time, so the session timeout cannot have started earlier.
+   * The send time of the newest request that a server has answered. The server renewed the session
+   * when it received that request, so the session cannot expire before this time plus the session
+   * timeout.
    */
   lastAcknowledgedSendMs = Number.NEGATIVE_INFINITY
   readonly #options: ConversationOptions
@@ -85,8 +92,9 @@ export class Conversation {
   /** The xid of a SASL or `sync` request that is sent before ordinary requests are allowed. */
   #earlyXid: number | undefined
   /**
-   * The largest request that was unanswered when a server closed the connection. It may have
-   * exceeded the server's `jute.maxbuffer`, which the client tests on the next connection.
+   * The largest request that was unanswered when a server closed the connection. Servers close the
+   * connection if a request exceeds their `jute.maxbuffer`. To find out whether that was the cause,
+   * the client sends a harmless request of the same size on the next connection.
    */
   #suspect: Packet | undefined
 
@@ -157,7 +165,10 @@ export class Conversation {
     return buildError(ErrorCode.noWatcher, operation, 'this client has no such watch')
   }
 
-  /** Refuses a request if the queue is full or if its size would make the server disconnect. */
+  /**
+   * Returns an error if the request queue is full, or if the request is so large that the server
+   * would close the connection. Returns undefined if the request may be sent.
+   */
   #sizeRefusal(operation: Operation, bytes: number): ZooKeeperError | undefined {
     const most = this.#options.requestBytesMax
     if (bytes - 4 > most) {
@@ -204,13 +215,17 @@ export class Conversation {
         if (typeof operation === 'string' || operation.kind !== 'addWatch') return false
         return operation.mode === mode && operation.path === path
       }
-      // While disconnected there is nothing to remove: the watch will just not be restored.
+      // While the client is disconnected, no server holds the watch, so `removeWatches` is not
+      // needed. The client simply does not set the watch again after it reconnects.
       if (!live || this.#queue.findSent(isWanted) !== undefined) continue
       this.#send(this.#buildPacket({ kind: 'removeWatches', path, type: mode }, undefined), link)
     }
   }
 
-  /** Sends a ping. A ping tests the current connection, so it fails at once if there is none. */
+  /**
+   * Sends a ping. Without a connection the ping is not queued but fails at once, because its
+   * purpose is to test the current connection.
+   */
   ping(reply: Reply<undefined> | undefined, link: Link, live: boolean): void {
     if (!live) return failPing(reply, ErrorCode.connectionLoss, link, 'there is no connection')
     if (this.#pings.length >= this.#options.outstandingMax) {
@@ -252,7 +267,10 @@ export class Conversation {
     sendBytes(packet.bytes, link)
   }
 
-  /** Builds a SASL request. It precedes all other requests and bypasses the queue. */
+  /**
+   * Builds a SASL request. The SASL login comes before all other requests, so this request does not
+   * go through the request queue.
+   */
   saslFrame(token: Uint8Array): Buffer {
     const xid = this.#nextEarlyXid()
     return requestFrame(xid, OpCode.sasl, writer => SaslToken.write(writer, { token }))
@@ -272,7 +290,10 @@ export class Conversation {
     sendBytes(bytes, link)
   }
 
-  /** Reads the server's newest zxid from the `sync` reply and closes the temporary session. */
+  /**
+   * Finishes the check whether the ensemble has lost data. Returns the server's newest zxid from
+   * the reply to `sync`, and closes the temporary session that was opened for the check.
+   */
   endDataLossCheck(payload: Buffer, link: Link): number | Outcome {
     const header = ReplyHeader.read(new Reader(payload))
     if (header.xid !== this.#earlyXid)
@@ -361,8 +382,9 @@ export class Conversation {
     if (header.zxid > this.lastZxidSeen) this.lastZxidSeen = header.zxid
     if (packet.operation === 'closeSession') return { kind: 'sessionClosed' }
     if (packet.operation === 'setWatches') return rearmed(header.err)
-    // The server answered a test request as large as the suspected request. The previous connection
-    // was therefore not closed because of the size, so report a plain connection loss.
+    // The previous connection was closed while a large request was unanswered. The server has now
+    // answered a test request of the same size, so the size was not the cause. Fail the large
+    // request with an ordinary connection loss.
     if (packet.operation === 'lengthTest') return this.failSuspect(ErrorCode.connectionLoss, link)
     const { reply } = packet
     this.#afterReply(packet.operation, header.err, link, reply !== undefined)
@@ -407,8 +429,9 @@ export class Conversation {
   }
 
   /**
-   * Updates the watch tables after a reply. No watch is added for a call that the caller abandoned;
-   * the server's watch then fires once and is ignored.
+   * Updates the client's watch tables after a reply. If the caller has stopped waiting for the
+   * reply (`isAwaited` is false), its watch is not added. The server has still set that watch, and
+   * the client ignores the event that it causes.
    */
   #afterReply(operation: Operation, code: number, link: Link, isAwaited: boolean): void {
     const { chroot } = this.#options
@@ -456,8 +479,9 @@ export class Conversation {
     const detail =
       `the request has ${bytes} bytes, and the server closes the connection at that size: its limit, ` +
       'jute.maxbuffer, is too low'
-    // Two unrelated outages in a row would look like a size limit too. The first server may then
-    // have carried out the request, so the error still says that it may have taken effect.
+    // The client blames the size because two connections in a row were closed, but two unrelated
+    // outages would look the same. In that case the first server may have carried out the request.
+    // The error therefore still says that the request may have taken effect.
     this.failSuspect(ErrorCode.marshallingError, link, detail)
   }
 

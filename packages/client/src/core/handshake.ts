@@ -6,14 +6,17 @@ import { ConnectRequest, ConnectResponse, frame, Reader, Writer } from '@baton/j
 import type { SessionCredentials } from './inputs-and-effects.ts'
 
 const NO_PASSWORD = new Uint8Array(16)
-/** A longer session password from a server is rejected. ZooKeeper's passwords have 16 bytes. */
+/**
+ * The client rejects a session password that is longer than this. ZooKeeper servers send passwords
+ * of 16 bytes.
+ */
 const PASSWORD_BYTES_MAX = 1_024
 
 export interface HandshakeOptions {
   readonly session: SessionCredentials | undefined
   readonly lastZxidSeen: number
   readonly sessionTimeoutMs: number
-  /** Allows a read-only server, which has no quorum, to accept the connection. */
+  /** True if the client accepts a read-only server, which is a server without a quorum. */
   readonly mayBeReadOnly: boolean
 }
 

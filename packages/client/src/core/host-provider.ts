@@ -33,7 +33,7 @@ export class HostProvider {
     return server
   }
 
-  /** Makes `next` return this server. */
+  /** Makes this server the one that the client tries next, if it is in the server list. */
   prefer(server: Address): void {
     const at = this.#servers.findIndex(other => sameAddress(other, server))
     if (at >= 0) this.#next = at
@@ -56,14 +56,15 @@ export class HostProvider {
     return this.#random.int(servers.length) < servers.length - before.length
   }
 
-  /** Resets the backoff after a stable connection. */
+  /** Resets the growing pause between connection attempts. Called after a stable connection. */
   succeeded(): void {
     this.#failures = 0
   }
 
   /**
-   * Records a failed connection attempt. Returns the pause in ms if every server has now failed
-   * once more, or undefined if the next server should be tried at once.
+   * Records a failed connection attempt. The client tries the servers in rounds. If this failure
+   * ends a round, returns the pause in ms before the next round. Otherwise returns undefined, and
+   * the next server should be tried at once.
    */
   failed(): number | undefined {
     this.#failures++

@@ -23,7 +23,10 @@ export type SessionState =
   | 'authFailed'
   | 'closed'
 
-/** The reason given for the state `closed` after `detach`, which leaves the session open. */
+/**
+ * The `stateReason` of a client that was closed with `detach`. That call disconnects the client but
+ * leaves its session open on the server.
+ */
 export const DETACHED = 'detached; the session stays open on the server'
 
 export interface AuthInfo {
@@ -70,7 +73,10 @@ export type Input =
 
 export type Effect = LinkEffect | CallEffect
 
-/** Effects on the connection, which the driver carries out at once. */
+/**
+ * Actions on the network connection that the state machine requests. The session driver carries
+ * them out at once.
+ */
 export type LinkEffect =
   | {
       readonly kind: 'connect'
@@ -80,7 +86,10 @@ export type LinkEffect =
     }
   | { readonly kind: 'probe'; readonly server: Address; readonly timeoutMs: number }
   | { readonly kind: 'send'; readonly generation: number; readonly bytes: Uint8Array }
-  /** Asks the SASL mechanism for its next token. The first request has no challenge. */
+  /**
+   * Asks the SASL mechanism for the next token to send to the server. `challenge` is the server's
+   * last token, which does not exist yet at the start of the login.
+   */
   | {
       readonly kind: 'evaluate'
       readonly generation: number

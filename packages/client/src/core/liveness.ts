@@ -28,7 +28,11 @@ const LATE_MS = 50
  */
 const CONFIRM_COUNT_MAX = 20
 
-/** A deadline that expires only after a second, punctual timer tick has confirmed it. */
+/**
+ * A deadline that tolerates pauses of this process. When its time has passed, it is checked again
+ * after a short delay, so that waiting replies can be read first. It expires only if the timer for
+ * that second check fires on time.
+ */
 export class ConfirmedDeadline {
   #confirmAt: number | undefined
   #count = 0
@@ -38,7 +42,10 @@ export class ConfirmedDeadline {
     this.#count = 0
   }
 
-  /** Returns the time of the next tick for a deadline at `dueAt`. */
+  /**
+   * Returns the time at which the deadline must be checked next: `dueAt`, or the time of the second
+   * check if `dueAt` was already found to have passed.
+   */
   wakeAt(dueAt: number): number {
     return this.#confirmAt ?? dueAt
   }
@@ -90,7 +97,8 @@ export class Liveness {
   }
 
   /**
-   * Checks for a timeout. `oldestSentAt` is the send time of the oldest unanswered request, if any.
+   * Returns true if the server has been silent for so long that the connection has timed out.
+   * `oldestSentAt` is the send time of the oldest unanswered request, if there is one.
    */
   isSilent(oldestSentAt: number | undefined, now: number): boolean {
     return this.#silence.passed(this.#silentAt(oldestSentAt), now)

@@ -1,16 +1,22 @@
 import { FrameDecoder, JuteError } from '@baton/jute'
 
 const LENGTH_BYTES = 4
-/** The size of a `ReplyHeader`, which identifies the request that an oversized reply belongs to. */
+/**
+ * The size of a `ReplyHeader`. The header of an oversized reply is still read, because it
+ * identifies the request that must fail.
+ */
 const HEADER_BYTES = 16
 /**
- * A frame length of this size means that the peer is not a ZooKeeper server. No real reply is this
- * long, but four bytes of text, such as `HTTP`, give such a number when read as a length.
+ * A frame length of at least this value means that the peer is not a ZooKeeper server. No real
+ * reply is this long, but four bytes of text, such as `HTTP`, give such a number when they are read
+ * as a length.
  */
 const NONSENSE_BYTES = 0x2000_0000
 
 export interface FrameHandlers {
-  /** Handles a frame. Returns false to discard the remaining data. */
+  /**
+   * Handles one complete frame. If it returns false, the rest of the received data is discarded.
+   */
   onFrame(payload: Buffer): boolean
   /** Handles a frame above the size limit. Only its header is kept; the rest is skipped. */
   onTooLong(header: Buffer, bytes: number): boolean
@@ -58,7 +64,10 @@ export class ReplyFrames {
     }
   }
 
-  /** Returns the offset of the first frame with a bad or incomplete length, or the buffer's end. */
+  /**
+   * Returns the offset of the first frame whose length field is negative, above the size limit or
+   * not completely received. Returns the length of the buffer if there is no such frame.
+   */
   #findOdd(bytes: Buffer): number {
     let at = this.#aheadBytes
     while (at + LENGTH_BYTES <= bytes.length) {

@@ -44,7 +44,10 @@ export class RequestQueue {
     return this.#xid
   }
 
-  /** Returns the reason why a request of this size does not fit, or undefined if it fits. */
+  /**
+   * Returns the reason why the queue has no room for a request of this size, or undefined if it has
+   * room.
+   */
   refusal(bytes: number): string | undefined {
     if (this.count >= this.countMax) {
       return `the queue is full: ${this.count} operations have no answer yet`

@@ -23,10 +23,16 @@ export type WatchKind = (typeof watchKinds)[number]
 
 type Table = Map<string, Set<Watch>>
 
-/** Larger `setWatches` requests are split, because servers refuse long frames (ZOOKEEPER-706). */
+/**
+ * The size limit of one `setWatches` request. The client splits its watches over several requests,
+ * because servers refuse long frames (ZOOKEEPER-706).
+ */
 export const SET_WATCHES_BYTES_MAX = 128 * 1024
 
-/** For each event type: the one-time watches that it fires, and whether it fires recursive ones. */
+/**
+ * Says which watches each type of event fires. `once` lists the kinds of one-time watches, and
+ * `recursive` is true if the event also fires recursive watches.
+ */
 const fires: Readonly<Record<number, { once: readonly WatchKind[]; recursive: boolean }>> = {
   [EventType.nodeCreated]: { once: ['data', 'exist'], recursive: true },
   [EventType.nodeDataChanged]: { once: ['data', 'exist'], recursive: true },
@@ -65,7 +71,10 @@ export class WatchManager {
     recursive: new Map(),
   }
 
-  /** The number of watches. A function counts once per path and table. */
+  /**
+   * The number of watches. A watch function is counted once for each path and each kind of watch
+   * for which it is registered.
+   */
   get count(): number {
     let count = 0
     for (const kind of watchKinds) {
@@ -91,8 +100,8 @@ export class WatchManager {
       this.#tables[kind].delete(path)
     }
     collect(this.#tables.persistent.get(path), told)
-    // The server sends NodeChildrenChanged if there is also a child watch on a descendant, but a
-    // recursive watch must never receive that event.
+    // A recursive watch must never receive NodeChildrenChanged. The server still sends that event
+    // if the client also has a child watch on the znode, so check the event type here.
     if (row.recursive && this.#tables.recursive.size > 0) this.#collectAncestors(path, told)
     return told
   }
@@ -125,7 +134,8 @@ export class WatchManager {
   }
 
   /**
-   * Removes the watches of a type and returns each with the removal event that it should receive.
+   * Removes the watches of the given `WatcherType` from a path. Returns each removed watch together
+   * with the type of event that it must receive, such as `dataWatchRemoved`.
    */
   remove(watcherType: number, path: string): readonly { watch: Watch; type: EventType }[] {
     const told: { watch: Watch; type: EventType }[] = []
@@ -169,7 +179,10 @@ function emptyBatch(): Batch {
   return { data: [], exist: [], child: [], persistent: [], recursive: [] }
 }
 
-/** Uses `setWatches2` only if there are persistent watches, because servers before 3.6 lack it. */
+/**
+ * Builds one request that sets watches again after a reconnect. It is a `setWatches2` request only
+ * if there are persistent watches, because servers before ZooKeeper 3.6 know only `setWatches`.
+ */
 function buildRearmRequest(batch: Batch, relativeZxid: number, second: boolean): RearmRequest {
   const first = {
     relativeZxid,

@@ -28,31 +28,40 @@ export type { Watch, WatchedEvent } from '../core/watch-manager.ts'
 export { digestMd5Login, kerberosLogin } from '../sasl.ts'
 export type { BeginSaslLogin, KerberosLoginOptions } from '../sasl.ts'
 export { AbortError, MultiError, ZooKeeperError } from '../zookeeper-error.ts'
-/** The client type that the recipes accept. */
+/** The type of client that the recipes, such as locks and leader election, accept. */
 export type { ZooKeeper as ZooKeeperSession } from '../zookeeper.ts'
 export type { ReadOptions, SessionOptions, WriteOptions } from '../zookeeper.ts'
 
 /** The options that follow the connect string in the constructor. */
 export interface ConnectOptions extends SessionOptions {
-  /** Logs lost and refused connections, which are not logged by default. A pino logger works. */
+  /**
+   * If set, the client reports lost and refused connections to this logger. By default they are not
+   * logged. A pino logger can be passed.
+   */
   readonly logger?: Logger
 }
 
 export interface ZooKeeperOptions extends ConnectOptions {
-  /** `h1:p1,h2:p2[/chroot]`. The servers are tried in random order. */
+  /**
+   * The servers and an optional chroot, as `host1:port1,host2:port2[/chroot]`. The client tries the
+   * servers in random order.
+   */
   readonly connectString: string
 }
 
 /**
- * A ZooKeeper client with the method names of the Java API. It connects at once and runs until
- * `close`, `detach` or a final state. Operations fail with a `ZooKeeperError`.
+ * A ZooKeeper client with the method names of the Java API. It starts connecting at once. It runs
+ * until `close` or `detach` is called or until its session ends. Operations fail with a
+ * `ZooKeeperError`.
  *
- * `new ZooKeeper('zk1:2181,zk2:2181/app')` opens a new session after an expiry. If the connect
- * string is passed inside the options, `expired` is final unless `renewSession` is set.
+ * A client that is created as `new ZooKeeper('zk1:2181,zk2:2181/app')` opens a new session when its
+ * session expires. A client that is created as `new ZooKeeper({ connectString })` stays in the
+ * state `expired`, unless the option `renewSession` is set.
  */
 export class ZooKeeper extends Session {
   constructor(connect: string | ZooKeeperOptions, more?: ConnectOptions) {
-    // Reject a timeout that is passed as a number, as in Java, rather than ignore it.
+    // The Java constructor takes the session timeout as its second argument. If a caller passes
+    // such a number here, throw an error instead of silently ignoring it.
     checkOptions('ZooKeeper', more, { ...SESSION_OPTIONS, logger: true })
     const { logger, ...options } =
       typeof connect === 'string'
@@ -77,7 +86,9 @@ export async function openKeyStores(
   return (await TlsStores.open(settings, { read, clock, logger })).current
 }
 
-/** The default logger, which reports only errors, as Node process warnings. */
+/**
+ * The default logger. It reports errors with `process.emitWarning` and drops all other messages.
+ */
 const WARNINGS: Logger = {
   ...silentLogger,
   error: (_fields, message) => process.emitWarning(message, 'BatonWarning'),

@@ -1,4 +1,4 @@
-/** Downloads a segment over HTTP. Like Hadoop, it requires a Content-Length. */
+/** Downloads a segment over HTTP. As in Hadoop, the response must have a Content-Length header. */
 import { HttpError, requestHttp, type HttpAccess, type HttpReply } from '@baton/runtime'
 
 export interface FetchLimits {
@@ -6,7 +6,10 @@ export interface FetchLimits {
   readonly timeoutMs: number
   readonly bytesMax: number
   readonly signal: AbortSignal
-  /** Accepts a response without a Content-Length, which ends when the connection closes. */
+  /**
+   * If true, a response without a Content-Length header is accepted. Its body ends when the server
+   * closes the connection.
+   */
   readonly mayEndWithConnection?: boolean
   /** Called with the length of the body, before its first bytes. */
   readonly onLength?: (bytes: number) => void
@@ -61,7 +64,10 @@ export function httpFetch(access: HttpAccess): SegmentFetch {
   }
 }
 
-/** Describes an error response. Hadoop's error pages have the reason in their title. */
+/**
+ * Builds the error message for a failed HTTP request. Hadoop puts the reason for the failure into
+ * the title of its HTML error page.
+ */
 async function describeErrorResponse({
   statusText,
   ticketProblem,

@@ -17,7 +17,9 @@ import {
   wrongChecksum,
 } from '../core/edit-log/edit-log-ops.ts'
 
-/** The size of `OP_START_LOG_SEGMENT`, which is the minimum because that op has no body. */
+/**
+ * The size of `OP_START_LOG_SEGMENT`. That op has no body, so it has the smallest possible size.
+ */
 const START_OP_BYTES = OP_BYTES_MIN
 const CHUNK_BYTES = 1024 * 1024
 /**
@@ -37,7 +39,10 @@ export interface Scan {
   readonly sizeBytes: number
   /** True if only padding follows the last valid op. */
   readonly isTailClean: boolean
-  /** The reason why the scan stopped, such as "ends within an op". Undefined at a clean end. */
+  /**
+   * The reason why the scan stopped early, such as "ends within an op". Undefined if the scan found
+   * no damage.
+   */
   readonly why: string | undefined
   /**
    * True if the header or the first op is invalid but valid ops follow. The file is then corrupt,
@@ -98,7 +103,10 @@ export class SegmentScanner {
   #wantedBytes = HEADER_BYTES
   #large: LargeOp | undefined
 
-  /** Creates a scanner. Ops after `lastTxidMax` are treated as part of the invalid tail. */
+  /**
+   * Creates a scanner for the segment that starts at `firstTxid`. Ops after `lastTxidMax` are
+   * ignored like invalid data at the end of the segment.
+   */
   constructor(firstTxid: number, lastTxidMax = Number.MAX_SAFE_INTEGER) {
     this.#firstTxid = firstTxid
     this.#lastTxid = firstTxid - 1
@@ -119,7 +127,10 @@ export class SegmentScanner {
     if (this.#partsBytes >= this.#wantedBytes) this.#scanParts()
   }
 
-  /** Feeds bytes to the current large op and returns those that follow it. */
+  /**
+   * Passes bytes to the op that is too large to buffer, so that its checksum can be computed.
+   * Returns the bytes that come after the end of that op.
+   */
   #pushLarge(large: LargeOp, bytes: Uint8Array): Uint8Array {
     const end = large.push(bytes)
     if (!large.isWhole) return NOTHING
@@ -137,7 +148,8 @@ export class SegmentScanner {
   }
 
   finish(): Scan {
-    // The buffered bytes may be the start of the padding rather than an incomplete op.
+    // Bytes that are still buffered at the end of the data may be padding rather than an incomplete
+    // op. Scan them once more to tell the two cases apart.
     if (this.#hasHeader && this.#partsBytes > 0) this.#scanParts()
     const cut = this.#isStopped ? 0 : (this.#large?.sizeBytes ?? this.#partsBytes)
     return {
@@ -186,7 +198,8 @@ export class SegmentScanner {
   #await(all: Uint8Array, at: number, opBytes: number): number {
     this.#wantedBytes = opBytes
     if (opBytes <= HELD_OP_BYTES_MAX) return at
-    // The first op of a segment is always small, so this length must be corrupt.
+    // This op is very large, but it is the first op of the segment, which is always small. Its
+    // length field must therefore be corrupt.
     if (this.#endBytes === HEADER_BYTES) return this.#stop(all, at, `has an op of ${opBytes} bytes`)
     this.#large = new LargeOp(txidAt(all, at), opBytes)
     this.#large.push(all.subarray(at))

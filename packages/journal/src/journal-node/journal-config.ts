@@ -27,7 +27,7 @@ export interface JournalNodeConfig {
   /** The scheme of the web port that is advertised to clients. */
   readonly httpScheme: 'http' | 'https'
   readonly httpAddress: Address
-  /** The second web port, if both HTTP and HTTPS are enabled. */
+  /** The address of the HTTPS port, if the JournalNode serves both HTTP and HTTPS. */
   readonly httpsAddress: Address | undefined
   /** The host name of the web port that is advertised to clients. */
   readonly httpHost: string
@@ -39,21 +39,33 @@ export interface JournalNodeConfig {
   readonly requestBytesMax: number
   /** An idle web connection is closed after this long. */
   readonly idleTimeoutMs: number
-  /** The configured quorums that this JournalNode may belong to. */
+  /**
+   * For each journal in the configuration, the addresses of its JournalNodes. This JournalNode is
+   * not necessarily among them.
+   */
   readonly peers: readonly JournalPeers[]
-  /** The interval at which the syncer looks for missing segments, or undefined if it is off. */
+  /**
+   * How often this JournalNode checks the other JournalNodes for segments that it has missed, or
+   * undefined if that synchronization is disabled.
+   */
   readonly syncIntervalMs: number | undefined
-  /** True if an unformatted journal is restored from the other JournalNodes. */
+  /**
+   * True if the JournalNode may fill an unformatted journal with a copy from the other
+   * JournalNodes, as is needed after a disk loss.
+   */
   readonly isRestored: boolean
   /**
-   * The longest time that a writer waits for a majority. After a disk loss, the restoration waits
-   * this long, because a writer may still count an answer that this JournalNode gave before the
-   * loss.
+   * The longest time that a writer waits for answers from a majority. A JournalNode that has lost
+   * its disk waits this long before it restores its journal. Until then, a writer may still count
+   * an acknowledgement that the JournalNode sent before the loss, for edits that it no longer has.
    */
   readonly majorityWaitMsMax: number
   /** The bandwidth limit of each `/getJournal` response, or undefined if there is none. */
   readonly sentBytesPerSecMax: number | undefined
-  /** The bandwidth limit of each download by the syncer, or undefined if there is none. */
+  /**
+   * The bandwidth limit for downloading a missed segment from another JournalNode, or undefined if
+   * there is no limit.
+   */
   readonly syncedBytesPerSecMax: number | undefined
 }
 
@@ -102,7 +114,10 @@ function bound({ host, port }: Address, bindHost = host): Address {
   return { host: bindHost, port }
 }
 
-/** Reads the edits directories of all nameservices, even those not in `dfs.nameservices` here. */
+/**
+ * Reads the edits directory of every nameservice that has a key for it, even if `dfs.nameservices`
+ * does not list that nameservice.
+ */
 export function readEditsDirectories(conf: Configuration): EditsDirectories {
   const own = editsDirectoryKeys(conf).map(key => {
     return [key.slice(EDITS_DIR.length + 1), readEditsDirectory(conf, key)] as const
@@ -118,8 +133,9 @@ function editsDirectoryKeys(conf: Configuration): readonly string[] {
 }
 
 /**
- * Moves directories that version 0.1.0 created under the wrong name, and returns their new paths.
- * That version did not decode `file:` URIs, so `file:///a%20b` became the directory `/a%20b`.
+ * Renames edits directories that Baton 0.1.0 created under the wrong name, and returns their new
+ * paths. That version did not decode `file:` URIs, so it used the directory `/a%20b` instead of
+ * `/a b` for `file:///a%20b`.
  */
 export async function moveLiteralDirectories(
   conf: Configuration,

@@ -31,7 +31,10 @@ export interface OpenedJournal {
 export interface JournalParts {
   /** Reopens the journal after it was closed. Rejects with a `JournalError` or `DiskError`. */
   readonly open: () => Promise<OpenedJournal>
-  /** Undefined if tailing of in-progress edits is disabled. */
+  /**
+   * The cache of recent edits for standby NameNodes, or undefined if tailing of in-progress
+   * segments is disabled.
+   */
   readonly cache: JournaledEditsCache | undefined
   readonly metrics: JournalMetrics
   readonly clock: Clock
@@ -43,7 +46,7 @@ interface Waiting {
   reject(error: Error): void
 }
 
-/** A sync that takes longer than this is logged (Java `WARN_SYNC_MILLIS_THRESHOLD`). */
+/** A disk sync that takes longer than this is logged (Java `WARN_SYNC_MILLIS_THRESHOLD`). */
 const SLOW_SYNC_MS = 1_000
 const REOPEN_INTERVAL_MS = 1_000
 const CHECK_INTERVAL_MS = 1_000
@@ -101,8 +104,8 @@ export class JournalDriver {
     return this.#opened.storage.hasFailed
   }
   /**
-   * The time at which the journal was last loaded from disk. If the journal is unformatted, it has
-   * been so at least since this time.
+   * The time at which the journal was last loaded from disk. For an unformatted journal, this is
+   * the time at which the JournalNode found that it has no data.
    */
   get openedMs(): number {
     return this.#openedMs
@@ -114,7 +117,10 @@ export class JournalDriver {
     return this.#parts.metrics
   }
 
-  /** The progress of a restoration. Undefined if there was none or the journal was formatted. */
+  /**
+   * The progress of restoring this journal from the other JournalNodes. Undefined if no restoration
+   * has begun, or if a NameNode formatted the journal before the restoration finished.
+   */
   get restorationView(): RestorationView | undefined {
     const { view } = this.restoration
     return this.state.info !== undefined && view?.state !== 'restored' ? undefined : view
@@ -139,7 +145,10 @@ export class JournalDriver {
     })
   }
 
-  /** Closes the journal after the running disk operation. Pending calls are not answered. */
+  /**
+   * Waits for the running disk operation to end, then closes the journal. Pending calls are not
+   * answered.
+   */
   async close(): Promise<void> {
     this.#isClosed = true
     this.#cancelCheck?.()
@@ -163,8 +172,9 @@ export class JournalDriver {
   }
 
   /**
-   * Stops offering finalized segments that another program has deleted. Otherwise a JournalNode
-   * that synchronizes from this one would fail on the same missing segment in every round.
+   * Removes finalized segments from the journal's state if another program has deleted their files.
+   * Otherwise the manifest would still list them, and a JournalNode that copies missed segments
+   * from this one would fail on the same missing file at every attempt.
    */
   async forgetDeletedSegments(): Promise<void> {
     const { logger } = this.#parts
@@ -245,7 +255,10 @@ export class JournalDriver {
     return waiting
   }
 
-  /** Runs a storage operation. It rejects only because of a bug, which ends the process. */
+  /**
+   * Runs a storage operation and reports its outcome to the state machine. Disk errors are outcomes
+   * too, so the promise rejects only because of a bug. Such a rejection ends the process.
+   */
   async #perform(operation: StorageOperation): Promise<void> {
     this.#isBusy = true
     const { clock } = this.#parts

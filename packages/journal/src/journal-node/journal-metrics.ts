@@ -1,7 +1,8 @@
 /**
- * The metrics of a journal, named as in Hadoop's `JournalMetrics`. Latencies are counted in
- * buckets, eight per doubling, so percentiles are accurate to 12 percent at any call rate. As in
- * Hadoop's `MutableQuantiles`, the reported values are those of the last complete window.
+ * The metrics of a journal, named as in Hadoop's `JournalMetrics`. Latencies are counted in a
+ * histogram that has eight buckets for each power of two. Percentiles are therefore accurate to 12
+ * percent, however many calls there are. As in Hadoop's `MutableQuantiles`, the reported values are
+ * those of the last complete time window.
  */
 import type { Clock } from '@baton/runtime'
 

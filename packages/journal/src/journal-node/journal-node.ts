@@ -32,7 +32,10 @@ export interface JournalNodeOptions extends JournalsOptions {
   readonly localAddresses: readonly string[]
   /** The version that `/jmx` reports. */
   readonly version: string
-  /** Provides memory and GC figures. Without it, `/jmx` has no `JvmMetrics`. */
+  /**
+   * Returns statistics about memory and garbage collection. If it is not set, `/jmx` has no
+   * `JvmMetrics` bean.
+   */
   readonly processFigures?: () => ProcessFigures
 }
 
@@ -100,7 +103,10 @@ export class JournalNode {
     return this.#journals.storedIds
   }
 
-  /** Like `journal`, but synchronous. Returns undefined unless the journal is already open. */
+  /**
+   * Returns the journal with this id if it is already open, and undefined otherwise. Unlike the
+   * method `journal`, it never opens a journal and is synchronous.
+   */
   knownJournal(id: string, nameServiceId: string | undefined): JournalDriver | undefined {
     const journal = this.#journals.known(id, nameServiceId)
     if (journal !== undefined && nameServiceId !== undefined) {
@@ -109,7 +115,10 @@ export class JournalNode {
     return journal
   }
 
-  /** Returns a journal, opening it if needed. HTTP readers give no nameservice. */
+  /**
+   * Returns the journal with this id, and opens it if needed. `nameServiceId` is undefined for HTTP
+   * requests, because they do not name a nameservice.
+   */
   async journal(
     id: string,
     nameServiceId: string | undefined,

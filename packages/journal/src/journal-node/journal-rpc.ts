@@ -35,7 +35,10 @@ interface CalledNode {
 interface OfJournal {
   readonly jid: JournalId
   readonly nameServiceId?: string | undefined
-  /** The nameservice id, as Hadoop spells the field in the `doRollback` request. */
+  /**
+   * The nameservice id of a `doRollback` request. Hadoop spells the field with a lowercase "s" in
+   * that request.
+   */
   readonly nameserviceId?: string
 }
 interface OfWriter {

@@ -20,14 +20,20 @@ export interface JournalsOptions extends Pick<
   readonly config: Pick<JournalNodeConfig, 'editsDirectories' | 'cacheBytesMax'>
 }
 
-/** The limit of unformatted journals, so that invalid ids cannot fill the memory or the metrics. */
+/**
+ * The maximum number of unformatted journals that may be open. A request with an unknown journal id
+ * opens such a journal, so without a limit wrong ids could fill the memory and the metrics.
+ */
 const BLANK_MAX = 100
 /** The maximum length of a file name. */
 const NAME_BYTES_MAX = 255
 
 export class Journals {
   readonly #options: JournalsOptions
-  /** Both maps are keyed by the journal's directory. */
+  /**
+   * `#journals` holds the journals that are open or are being opened, and `#opened` only those that
+   * are open. Both maps are keyed by the journal's directory.
+   */
   readonly #journals = new Map<string, Promise<JournalDriver>>()
   readonly #opened = new Map<string, JournalDriver>()
   #storedIds: readonly string[] = []
@@ -36,7 +42,10 @@ export class Journals {
     this.#options = options
   }
 
-  /** The open journals by id. If ids collide, a formatted journal is preferred. */
+  /**
+   * The open journals by id. Journals in different directories can have the same id. In that case
+   * the map holds a formatted one, if there is one.
+   */
   get opened(): ReadonlyMap<string, JournalDriver> {
     const found = new Map<string, JournalDriver>()
     for (const journal of this.#opened.values()) {
@@ -47,7 +56,10 @@ export class Journals {
     return found
   }
 
-  /** The ids of the journals that were formatted at startup, whether or not they are open. */
+  /**
+   * The ids of the formatted journals that were found on disk at startup, whether or not they have
+   * been opened since.
+   */
   get storedIds(): readonly string[] {
     return this.#storedIds
   }
@@ -97,8 +109,9 @@ export class Journals {
   }
 
   /**
-   * Returns the open journal `id` in the directory `parent`. The id is compared too, because an
-   * invalid id could form the path of another journal.
+   * Returns the open journal with this `id` in the directory `parent`. The id has not been
+   * validated yet and may contain a slash, so `parent/id` could be the path of a different journal.
+   * The id of the journal that is found is therefore compared too.
    */
   #openedIn(parent: string, id: string): JournalDriver | undefined {
     const journal = this.#opened.get(`${parent}/${id}`)
@@ -106,9 +119,10 @@ export class Journals {
   }
 
   /**
-   * Returns the journal with this id, opening it if needed. Rejects with a `JournalError`. Journals
-   * are tracked per directory, because the same id may be unformatted for one nameservice and
-   * formatted for another. With `isRollback`, the current VERSION file need not be readable.
+   * Returns the journal with this id, and opens it if needed. Rejects with a `JournalError`.
+   * Journals are tracked by directory, because the same id may be unformatted for one nameservice
+   * and formatted for another. If `isRollback` is true, the journal is opened to roll back an
+   * upgrade, which works even if its current VERSION file is unreadable.
    */
   async journal(
     id: string,
@@ -167,7 +181,8 @@ export class Journals {
       const advice = 'restart it before using another new journal id'
       throw new JournalError('io', `${text}: ${advice} ; journal id: ${id}`)
     }
-    // The common directory was already created at startup.
+    // Create the edits directory if it belongs to a single nameservice. The directory that all
+    // other nameservices share was already created at startup.
     if (parent !== config.editsDirectories.common) await makeDurableDirectory(disk, parent)
     const { cacheBytesMax } = config
     const logger = runtime.logger.child({ journal: id })
@@ -209,7 +224,10 @@ export class Journals {
   }
 }
 
-/** Applies Hadoop's rule for ids, and also rejects ids that are unsafe in file names or metrics. */
+/**
+ * Returns true if `id` is a valid journal id. It must follow Hadoop's rule for ids, and must also
+ * be safe to use in file names and metrics.
+ */
 function isJournalId(id: string): boolean {
   return (
     /^[^/.\x00-\x1f\x7f][^/\x00-\x1f\x7f]*$/.test(id) && Buffer.byteLength(id) <= NAME_BYTES_MAX

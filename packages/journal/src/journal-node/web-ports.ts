@@ -1,4 +1,7 @@
-/** Sets up the web ports, and the HTTPS client for other JournalNodes, by `dfs.http.policy`. */
+/**
+ * Sets up the JournalNode's HTTP and HTTPS ports as `dfs.http.policy` requires. Also sets up the
+ * HTTPS client that downloads segments from other JournalNodes.
+ */
 import { openWebClientTls, openWebServerTls } from '@baton/hadoop'
 import type { Configuration } from '@baton/hadoop'
 import type { Network, Runtime, StartHttp, TlsSource } from '@baton/runtime'
@@ -8,7 +11,7 @@ interface WebPortsOptions {
   readonly conf: Configuration
   readonly runtime: Runtime
   readonly config: JournalNodeConfig
-  /** Creates a web server factory, for HTTPS if `tls` is given. */
+  /** Returns a function that starts a web server. The server uses HTTPS if `tls` is given. */
   readonly makeStart: (tls?: TlsSource) => StartHttp
 }
 

@@ -15,7 +15,10 @@ interface CallLimits {
   readonly signal?: AbortSignal
 }
 
-/** The limit of the connect timeout. Even a busy JournalNode accepts a connection quickly. */
+/**
+ * The upper limit of the timeout for connecting to a JournalNode. Waiting longer would not help,
+ * because even a busy JournalNode accepts a connection quickly.
+ */
 const CONNECT_MS_MAX = 10_000
 
 export class JournalEpochs {
@@ -50,7 +53,10 @@ export class JournalEpochs {
     return `${all.map(formatAddress).sort().join(';')}/${journalId}`
   }
 
-  /** Queries each JournalNode's promised epoch and calls `onTold` for each timely answer. */
+  /**
+   * Asks each JournalNode for its promised epoch. For each one that answers within the time limit,
+   * calls `onTold` with its index and its epoch.
+   */
   ask(ipc: IpcClient, limits: CallLimits, onTold: (at: number, epoch: number) => void): void {
     for (const at of this.#peers.all.keys()) {
       void this.#promisedBy(ipc, at, limits).then(epoch => {
@@ -60,8 +66,9 @@ export class JournalEpochs {
   }
 
   /**
-   * Makes a majority promise a higher epoch and returns it. Rejects with an `Error` that lists the
-   * failures. `newEpoch` scans the open segment, so it may have its own, longer timeout.
+   * Makes a majority of the JournalNodes promise a higher epoch, and returns that epoch. Rejects
+   * with an `Error` that lists the failures. A JournalNode scans its open segment before it answers
+   * `newEpoch`, which can be slow, so `newEpochLimitMs` can give that call a longer timeout.
    */
   async raise(
     ipc: IpcClient,

@@ -1,6 +1,6 @@
 /**
- * The connection to one JournalNode. It is opened on demand and carries all of the writer's calls,
- * so that they arrive in order. Read-only calls bypass it.
+ * The writer's connection to one JournalNode. It is opened on demand. All calls that change the
+ * journal use this one connection, so that they arrive in order. Read-only calls do not use it.
  */
 import { IpcError, RemoteException } from '@baton/hadoop'
 import { QJournalProtocol } from '@baton/hadoop'
@@ -55,7 +55,8 @@ export class JournalNodeLink {
   }
 
   /**
-   * Sends a read-only call without waiting for the writer's calls. Rejects like `IpcClient.call`.
+   * Sends a read-only call at once, without waiting for the outstanding call that changes the
+   * journal. Rejects with the same errors as `IpcClient.call`.
    */
   read<M extends NodeMethod>(
     method: M,

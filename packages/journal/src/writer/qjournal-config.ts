@@ -17,8 +17,9 @@ export interface ConfiguredQuorum {
 }
 
 /**
- * Returns the longest time that a writer waits for a majority. After that time, it no longer counts
- * a JournalNode's earlier answer. Throws a `ConfigurationError`.
+ * Returns the longest time that a writer waits for a majority of the JournalNodes to answer a call.
+ * After that time the call has failed, and the answers received so far no longer count. Throws a
+ * `ConfigurationError` if a timeout key is invalid.
  */
 export function majorityWaitMsMax(conf: Configuration): number {
   return Math.max(...Object.values(conf.readAll(QJOURNAL_MAJORITY_KEYS)))

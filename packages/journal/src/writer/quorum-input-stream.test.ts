@@ -26,7 +26,10 @@ const takeInto = (edits: EditsChunk[]) => (chunk: EditsChunk) => {
   edits.push({ ...chunk, records: chunk.records.slice() })
 }
 
-/** Makes the first `count` matching downloads fail after `bytes` bytes. */
+/**
+ * Wraps `real` so that the first `count` downloads whose URL matches `match` fail after `bytes`
+ * bytes.
+ */
 function breaking(real: SegmentFetch, match: RegExp, bytes: number, count = 1): SegmentFetch {
   let left = count
   return async (url, limits, onBytes) => {

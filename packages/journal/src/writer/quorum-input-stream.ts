@@ -35,9 +35,12 @@ import { FetchError } from '../edit-log/http-get.ts'
 import type { SegmentFetch } from '../edit-log/http-get.ts'
 
 export interface ReadOptions {
-  /** Includes the edits of a segment that is still being written. */
+  /** If true, the reader also gets the edits of a segment that is still being written. */
   readonly inProgressOk: boolean
-  /** Limits in-progress edits to those that a majority is known to have. */
+  /**
+   * If true, an in-progress segment is read only up to the last edit that a majority of the
+   * JournalNodes is known to have.
+   */
   readonly onlyDurable: boolean
 }
 
@@ -76,7 +79,10 @@ const SEGMENT_BYTES_MAX = 2 ** 40
 export class QuorumInputStream {
   readonly #options: QuorumInputStreamOptions
   readonly #closing = new AbortController()
-  /** True once the fallback to HTTP has been logged, so that it is not logged on every read. */
+  /**
+   * True once the reader has logged that it downloads edits over HTTP because it could not get them
+   * from the JournalNodes' caches. The flag keeps that message from being logged on every read.
+   */
   #isFallbackLogged = false
   readonly #names: readonly string[]
 
@@ -89,7 +95,10 @@ export class QuorumInputStream {
     this.#closing.abort('the reader was closed')
   }
 
-  /** Passes the edits from `sinceTxid` on to `handle`, and resolves with the last txid read. */
+  /**
+   * Reads the edits starting at `sinceTxid` and passes them to `handle`. Resolves with the last
+   * txid that was read.
+   */
   async readEdits(sinceTxid: number, options: ReadOptions, handle: EditsHandler): Promise<number> {
     const reading: Reading = { nextTxid: sinceTxid, options, handle }
     if (!options.inProgressOk || !(await this.#readFromMemory(reading))) {
@@ -98,7 +107,10 @@ export class QuorumInputStream {
     return reading.nextTxid - 1
   }
 
-  /** Reads from the edits caches. Returns false if the rest must be downloaded over HTTP. */
+  /**
+   * Reads edits from the JournalNodes' in-memory caches. Returns false if the remaining edits must
+   * be downloaded over HTTP.
+   */
   async #readFromMemory(reading: Reading): Promise<boolean> {
     const { onlyDurable } = reading.options
     for (;;) {
@@ -145,8 +157,10 @@ export class QuorumInputStream {
   }
 
   /**
-   * Requests the JournalNodes' manifests. To read in-progress edits safely, it asks twice: the
-   * committed txid must come from an earlier query than the segments (see `edit-log-selection.ts`).
+   * Requests the JournalNodes' lists of segments (manifests). To read in-progress edits safely, it
+   * asks twice: first for the committed txid, then for the segments. With a single request, a late
+   * answer could report a txid as committed while an earlier answer lists an old writer's abandoned
+   * edit under that txid. `edit-log-selection.ts` has the full argument.
    */
   async #manifests(
     sinceTxid: number,
@@ -227,7 +241,10 @@ export class QuorumInputStream {
     return { jid: { identifier: journalId }, nameServiceId }
   }
 
-  /** Returns the answers of a majority. Retries if this process was paused (see `deadline.ts`). */
+  /**
+   * Calls all JournalNodes and returns the answers of a majority. If the call timed out because
+   * this process was paused, for example by SIGSTOP, it is repeated instead of failing.
+   */
   async #ask<M extends NodeMethod>(
     method: M,
     request: RequestTo<M>,
@@ -248,7 +265,10 @@ export class QuorumInputStream {
     }
   }
 
-  /** Calls all JournalNodes and waits until the quorum call is decided or times out. */
+  /**
+   * Calls all JournalNodes once. Waits until a majority has answered, until so many have failed
+   * that no majority is possible, or until the call times out.
+   */
   async #askOnce<M extends NodeMethod>(method: M, request: RequestTo<M>): Promise<QuorumCall> {
     const { links, runtime, timeouts } = this.#options
     const nodes = links.map((_, node) => node)

@@ -54,7 +54,10 @@ test('an upgrade can be rolled back even if its new VERSION is unreadable', asyn
   expect(await cluster.upgrade(all => all.getJournalCTime())).toBe(0)
 })
 
-/** Longer than the interval at which a JournalNode checks that its directory exists. */
+/**
+ * The time that the simulated NameNode needs between two upgrade steps. It is longer than the
+ * interval at which a JournalNode checks that its directory exists.
+ */
 const SAVING_THE_NAMESPACE_MS = 1_500
 
 test('JournalNodes stay in use however long the steps of an upgrade take', async () => {

@@ -29,7 +29,7 @@ export interface QuorumJournalOptions {
   readonly nameServiceId?: string
   /** The NameNode's namespace. JournalNodes of another namespace or cluster refuse its calls. */
   readonly namespace: NamespaceInfo
-  /** The user that JournalNodes see (simple authentication). */
+  /** The user name that is sent to the JournalNodes with simple authentication. */
   readonly user: string
   /** The Kerberos login, which takes precedence over `user`. */
   readonly logIn?: LogIn
@@ -41,7 +41,11 @@ export interface QuorumJournalOptions {
   readonly queuedEditsBytesMax?: number
   /** The size limit of an op when reading (`dfs.namenode.max.op.size`). */
   readonly opBytesMax?: number
-  /** Sends the committed txid even when no edits follow (`dfs.ha.tail-edits.in-progress`). */
+  /**
+   * If true, the writer sends the committed txid to the JournalNodes even when it has no further
+   * edits to send. Standbys need that to tail in-progress segments
+   * (`dfs.ha.tail-edits.in-progress`).
+   */
   readonly updateCommittedTxid?: boolean
   /** Downloads a segment over HTTP. */
   readonly transfer: SegmentFetch
@@ -105,7 +109,7 @@ export class QuorumJournal {
     return this.#core.epoch
   }
 
-  /** The last edit that a majority is known to have. */
+  /** The txid of the last edit that a majority of the JournalNodes is known to have. */
   get committedTxid(): number | undefined {
     return this.#core.committedTxid
   }
@@ -115,12 +119,15 @@ export class QuorumJournal {
     return this.#core.words
   }
 
-  /** Returns true if any JournalNode is formatted. Every JournalNode must answer. */
+  /** Returns true if any JournalNode is formatted. Rejects unless every JournalNode answers. */
   async hasSomeData(): Promise<boolean> {
     return (await this.#ask({ kind: 'everyNode', call: { method: 'isFormatted' } })) === true
   }
 
-  /** Formats all JournalNodes. Without `force`, one that already has data refuses. */
+  /**
+   * Formats the journal on all JournalNodes. A JournalNode that already has data refuses, unless
+   * `force` is true.
+   */
   async format(force: boolean): Promise<void> {
     await this.#ask({ kind: 'everyNode', call: { method: 'format', force } })
   }
@@ -154,7 +161,10 @@ export class QuorumJournal {
     this.#run.step({ kind: 'purgeLogs', minTxidToKeep })
   }
 
-  /** Passes all edits from `sinceTxid` on to `onEdits`, and resolves with the last txid read. */
+  /**
+   * Reads all edits starting at `sinceTxid` and passes them to `onEdits`. Resolves with the last
+   * txid that was read.
+   */
   readEdits(sinceTxid: number, options: ReadOptions, onEdits: EditsHandler): Promise<number> {
     return this.#input.readEdits(sinceTxid, options, onEdits)
   }

@@ -18,13 +18,22 @@ export const OP_BYTES_MIN = 17
  */
 const OP_BYTES_MAX = 2 ** 31 - 1
 export const OP_INVALID = 0xff
-/** The first layout version in which ops have a length field. Newer versions are lower. */
+/**
+ * The oldest supported layout version, which is the first in which ops have a length field. Layout
+ * versions are negative, and a newer version has a lower number.
+ */
 export const OLDEST_LAYOUT = -56
-/** Opcode and checksum are not counted in an op's length. */
+/**
+ * The number of bytes of an op that its length field does not include: one for the opcode and four
+ * for the checksum.
+ */
 const UNCOUNTED_BYTES = 5
 const UINT32 = 0x1_0000_0000
 
-/** The result of parsing one op: its txid and end offset, or the reason why there is none. */
+/**
+ * The result of parsing one edit log op: its txid and end offset, or the reason why no valid op was
+ * found.
+ */
 export type OpAt =
   | { readonly kind: 'op'; readonly txid: number; readonly end: number }
   /** The op is incomplete; it needs `bytes` bytes in total. */
@@ -62,7 +71,10 @@ export function wrongChecksum(txid: number): string {
   return `has a wrong checksum at txid ${txid}`
 }
 
-/** Checks that the bytes are `count` valid ops from `firstTxid` on. Returns the problem, if any. */
+/**
+ * Checks that `bytes` holds `count` valid ops with consecutive txids, starting at `firstTxid`.
+ * Returns a description of the problem, or undefined if there is none.
+ */
 export function checkOps(bytes: Uint8Array, firstTxid: number, count: number): string | undefined {
   let at = 0
   for (let txid = firstTxid; txid < firstTxid + count; txid += 1) {

@@ -50,7 +50,10 @@ export class EditLogReader {
     return this.#nextTxid === undefined ? undefined : this.#nextTxid - 1
   }
 
-  /** Adds data and returns the ops that are now complete. Throws an `EditLogError`. */
+  /**
+   * Adds the next bytes of the edit log and returns the ops that are now complete. Throws an
+   * `EditLogError` if the data is invalid.
+   */
   push(bytes: Uint8Array): EditsChunk | undefined {
     if (this.#isAtEnd || bytes.length === 0) return undefined
     this.#parts.push(bytes)

@@ -13,8 +13,10 @@ export interface SegmentOwner {
 }
 
 /**
- * Builds a segment's URL from the configured `host` and the reported scheme and port, because a
- * JournalNode may have several addresses. Returns undefined if it has no HTTP port.
+ * Builds the URL from which a segment can be downloaded. The scheme and port are those that the
+ * JournalNode reported. The host is the one from the caller's configuration, because a JournalNode
+ * with several addresses may report one that the caller cannot reach. Returns undefined if the
+ * JournalNode has no HTTP port.
  */
 export function segmentUrl(
   host: string,

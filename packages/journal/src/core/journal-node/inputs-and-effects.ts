@@ -33,18 +33,24 @@ export interface Segment {
 
 /** The state of a journal as it was loaded from its directory. */
 export interface StoredJournal {
-  /** Undefined if the journal is not formatted. */
+  /** The contents of the VERSION file, or undefined if the journal is not formatted. */
   readonly info: StorageInfo | undefined
   readonly promisedEpoch: number
   readonly writerEpoch: number
   readonly committedTxid: number
   /** The non-empty segments, sorted by first txid. */
   readonly segments: readonly Segment[]
-  /** The recoveries that were accepted but not finalized. Their segment files are installed. */
+  /**
+   * The recovery decisions that this JournalNode stored in `acceptRecovery`, for segments that are
+   * not finalized yet. The file of each such segment is already the copy that the recovery chose.
+   */
   readonly accepted: readonly PersistedRecoveryPaxosData[]
 }
 
-/** The calls that change a journal and run one at a time. `journal-rpc.ts` answers all reads. */
+/**
+ * The calls that change a journal. They run one at a time. Read-only calls are not listed here,
+ * because `journal-rpc.ts` answers them directly.
+ */
 export type JournalCall =
   | { readonly method: 'format'; readonly request: FormatRequest }
   | { readonly method: 'newEpoch'; readonly request: NewEpochRequest }
@@ -73,7 +79,10 @@ export interface FinalizedSegment {
   readonly endTxId: number
 }
 
-/** The state of a lost journal, as collected from a majority of the other JournalNodes. */
+/**
+ * The state with which a JournalNode restores its journal after losing its disk. It is collected
+ * from a majority of the other JournalNodes.
+ */
 export interface RestoredJournal {
   readonly info: StorageInfo
   readonly promisedEpoch: number
@@ -96,11 +105,15 @@ export interface RestoredSegment {
 export type StorageOperation =
   | { readonly kind: 'savePromisedEpoch'; readonly epoch: number }
   | { readonly kind: 'saveWriterEpoch'; readonly epoch: number }
-  /** Creates and opens a segment file, replacing an existing one that has at most one txn. */
+  /**
+   * Creates and opens a segment file. An existing file for the same txid, which holds at most one
+   * txn, is replaced.
+   */
   | { readonly kind: 'createSegment'; readonly txid: number; readonly layoutVersion: number }
   /**
-   * Appends edits to the open segment. `isSynced` is false if the edits are already committed, so
-   * that a JournalNode that is catching up need not sync them.
+   * Appends edits to the open segment. If `isSynced` is false, the file is not synced afterwards.
+   * That is the case when this JournalNode lags behind and the edits are already committed, because
+   * a majority then has them on disk.
    */
   | {
       readonly kind: 'append'
@@ -115,7 +128,10 @@ export type StorageOperation =
   | { readonly kind: 'finalizeSegment'; readonly startTxid: number; readonly endTxid: number }
   /** Scans a segment for its last txid. An empty segment is moved aside and not reported. */
   | { readonly kind: 'scanSegment'; readonly txid: number }
-  /** Makes the ops up to `endTxid` durable and overwrites a torn tail with padding. */
+  /**
+   * Syncs the segment's ops up to `endTxid`. Any partly written data after the last of them is
+   * overwritten with padding.
+   */
   | { readonly kind: 'settleSegment'; readonly txid: number; readonly endTxid: number }
   /** Downloads a segment into a temporary file, checks that it ends at `endTxid` and syncs it. */
   | {
@@ -125,11 +141,14 @@ export type StorageOperation =
       readonly epoch: number
       readonly url: string
     }
-  /** Replaces the segment with the downloaded file. */
+  /** Replaces the local copy of a segment with the file that `fetchSegment` downloaded. */
   | { readonly kind: 'installSegment'; readonly txid: number; readonly epoch: number }
   | { readonly kind: 'saveAccepted'; readonly data: PersistedRecoveryPaxosData }
   | { readonly kind: 'deleteAccepted'; readonly txid: number }
-  /** Removes old files; the outcome is `purged`. The next purge retries any failed removal. */
+  /**
+   * Removes the files that hold only txids below `minTxidToKeep`. The outcome is `purged`. If a
+   * file cannot be removed, the next purge tries again.
+   */
   | { readonly kind: 'purge'; readonly minTxidToKeep: number }
   /** Removes the `previous` directory of an upgrade. A segment may be open meanwhile. */
   | { readonly kind: 'finalizeUpgrade' }
@@ -143,7 +162,9 @@ export type StorageOperation =
   | { readonly kind: 'preUpgrade' }
   | { readonly kind: 'upgrade'; readonly info: StorageInfo }
   | { readonly kind: 'rollback' }
-  /** Checks whether a rollback is possible. The outcome is `answer`. */
+  /**
+   * Checks whether an upgrade can be rolled back. The result comes in an outcome of kind `answer`.
+   */
   | {
       readonly kind: 'canRollBack'
       readonly info: StorageInfo
@@ -183,13 +204,15 @@ export type JournalInput =
     }
   | { readonly kind: 'outcome'; readonly outcome: StorageOutcome }
   /**
-   * Reports why an unformatted journal cannot be restored from the other JournalNodes yet. `why` is
-   * undefined if no restoration is waiting.
+   * Tells the journal why it cannot be restored from the other JournalNodes yet, so that its "not
+   * formatted" errors can give the reason. `why` is undefined if the journal is not waiting to be
+   * restored.
    */
   | { readonly kind: 'waits'; readonly why: string | undefined }
   /**
-   * Reports that another program deleted the files of these segments. The `Segment` objects are
-   * compared by identity, so a segment that has since been downloaded again is not forgotten.
+   * Tells the journal that another program deleted the files of these segments, so that it removes
+   * them from its state. Segments are matched by object identity, not by txid. A segment that has
+   * been downloaded again in the meantime is a new object and therefore stays.
    */
   | { readonly kind: 'deleted'; readonly segments: ReadonlySet<Segment> }
 
@@ -199,7 +222,10 @@ export type JournalEffect =
   | { readonly kind: 'refuse'; readonly ticket: number; readonly error: Error }
   /** Saves the committed txid in the background. Losing it in a crash is harmless. */
   | { readonly kind: 'saveCommitted'; readonly txid: number }
-  /** Aborts the running download because a newer writer is waiting. Its outcome is `failed`. */
+  /**
+   * Aborts the running download of a segment, because a writer with a newer epoch is waiting for
+   * its call to run. The download then ends with the outcome `failed`.
+   */
   | { readonly kind: 'abortFetch'; readonly why: string }
   /** Adds durable edits to the cache from which `getJournaledEdits` is served. */
   | {

@@ -12,7 +12,7 @@ export class JournalContext {
   readonly directory: string
   state: JournalState
   readonly effects = new Effects<JournalEffect>()
-  /** The client that made the current call, for messages. */
+  /** The name of the client that made the current call. It appears in log and error messages. */
   client = ''
 
   constructor(id: string, directory: string, state: JournalState) {
@@ -27,7 +27,10 @@ export class JournalContext {
     throw notFormatted(this.directory, this.id, this.state.waitsFor)
   }
 
-  /** Rejects an old layout version, whose segments could be written but never read back. */
+  /**
+   * Throws if the NameNode's layout version is too old. This JournalNode could write segments in
+   * such a layout, but could never read them back.
+   */
   checkLayout(layoutVersion: number): void {
     const why = layoutProblem(layoutVersion)
     if (why !== undefined) throw this.error('incorrectVersion', `The NameNode ${why}`)

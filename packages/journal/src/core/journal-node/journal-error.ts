@@ -30,12 +30,18 @@ export function notFormatted(
   return new JournalError('notFormatted', text)
 }
 
-/** Extracts the `waitsFor` reason from another JournalNode's "not formatted" error. */
+/**
+ * Takes the text of another JournalNode's "not formatted" error, and returns the part that says why
+ * its journal has not been restored yet. Returns undefined if there is no such part.
+ */
 export function waitsForIn(text: string): string | undefined {
   return / not formatted: (.+) ; journal id: /.exec(text)?.[1]
 }
 
-/** Rejects a request. The caller receives the message and the Java class for `kind`. */
+/**
+ * The error with which a JournalNode refuses a request. The RPC client receives the message and the
+ * name of the Java exception class that corresponds to `kind`.
+ */
 export class JournalError extends ServiceException {
   readonly kind: JournalErrorKind
   constructor(kind: JournalErrorKind, message: string) {

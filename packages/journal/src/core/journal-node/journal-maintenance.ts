@@ -1,4 +1,7 @@
-/** Handles format, upgrade and rollback, and the internal calls of the syncer and the restorer. */
+/**
+ * Handles the calls that format a journal, upgrade it and roll it back. Also handles the internal
+ * calls that install segments which were copied from other JournalNodes.
+ */
 import type { RequestInfo } from '@baton/hadoop'
 import type { JournalCall } from './inputs-and-effects.ts'
 import { abandonCurrent, forgetAccepted, scanIfNeeded } from './journal-plan.ts'
@@ -46,8 +49,10 @@ export const MAINTENANCE_CALLS: Calls<Exclude<JournalCall, WithEpoch>['method']>
   ],
 
   /**
-   * Adds a finalized segment that was downloaded from another JournalNode. Its txids must be known
-   * to be committed, because a recovery may still overrule a copy that only one node has finalized.
+   * Adds a finalized segment that was downloaded from another JournalNode. The call is refused
+   * unless this JournalNode knows that all txids of the segment are committed. Otherwise the other
+   * JournalNode may be the only one that finalized this copy, and a later recovery could choose a
+   * different copy.
    */
   addFinalized(j, { startTxId: startTxid, endTxId: endTxid }) {
     j.checkFormatted()

@@ -1,6 +1,7 @@
 /**
- * Applies the outcome of each storage operation to the journal's in-memory state. No other file
- * changes what that state says about the disk, so memory and disk agree between calls.
+ * Applies the outcome of each storage operation to the journal's in-memory state. This is the only
+ * file that changes the fields of that state which describe the disk. Memory and disk therefore
+ * agree whenever no call is running.
  */
 import { assert } from '@baton/runtime'
 import type { JournalContext } from './journal-context.ts'
@@ -12,7 +13,10 @@ import type { JournalState } from './journal-state.ts'
 
 type Failure = Extract<StorageOutcome, { kind: 'failed' }>
 
-/** Updates the state and returns any steps that the call must run next. */
+/**
+ * Updates the journal's in-memory state after a storage operation has ended. Returns any additional
+ * steps that the running call must perform next.
+ */
 export function onOutcome(
   j: JournalContext,
   operation: StorageOperation,
@@ -105,7 +109,10 @@ function onInstalled(state: JournalState): void {
   state.highestWrittenTxid = Math.max(0, ...state.segments.map(segment => segment.lastTxid ?? 0))
 }
 
-/** Marks the open segment as closed. `nextTxid` is undefined if the file's content is unknown. */
+/**
+ * Records in the journal's state that the open segment is no longer open. `nextTxid` is the txid
+ * after its last edit, or undefined if a disk error has left the file's content unknown.
+ */
 function leaveCurrent(state: JournalState, nextTxid: number | undefined): void {
   if (state.current === undefined) return
   const { firstTxid } = state.current
@@ -132,7 +139,8 @@ function onFailed(
     case 'append':
       assert(current !== undefined, 'edits are appended to the open segment')
       leaveCurrent(j.state, undefined)
-      // Rescan the segment, so that readers see the edits that remain in it.
+      // After a failed append, it is unknown where the segment ends. Close it and scan it again, so
+      // that readers can still see the edits that it holds.
       return [{ kind: 'abandonSegment' }, scanIfNeeded(current.firstTxid), refusal]
     default:
       return [refusal]

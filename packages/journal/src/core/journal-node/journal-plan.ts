@@ -1,9 +1,11 @@
 /**
- * Each call is written as a plan: a list of steps. This file also has the shared steps.
+ * The handler of each call to a journal returns a plan, which is a list of steps. This file defines
+ * the steps and has those that several handlers share.
  *
- * A storage operation starts when all earlier steps have succeeded. A function step inspects the
- * state and may return further steps, or refuse the call by throwing a `JournalError`. The call is
- * answered after the last step. `journal-outcomes.ts` applies the results to the state.
+ * A step is a storage operation or a function. A storage operation starts when all earlier steps
+ * have succeeded. A function inspects the state and may return further steps, or refuse the call by
+ * throwing a `JournalError`. The call is answered after the last step. `journal-outcomes.ts`
+ * applies the results to the state.
  */
 import type { RequestInfo } from '@baton/hadoop'
 import type { JournalContext } from './journal-context.ts'
@@ -28,7 +30,10 @@ export type Calls<Some extends Method = Method> = {
   readonly [M in Some]: (j: JournalContext, request: RequestOf<M>) => Plan
 }
 
-/** The implicit last step of every plan. */
+/**
+ * The step that answers a call with an empty response. It runs when all other steps of the call are
+ * done and none of them has given an answer.
+ */
 export const DONE: Step = { kind: 'answer', response: {} }
 
 /** Rejects a request with an old epoch or an old IPC serial number (`Journal.checkRequest`). */
@@ -68,7 +73,10 @@ export function abandonCurrent({ state }: JournalContext): Plan {
   return state.current === undefined ? [] : [{ kind: 'abandonSegment' }]
 }
 
-/** Scans the segment that starts at `txid` if its end is unknown. An empty one is moved aside. */
+/**
+ * Returns a step that scans the file of the segment starting at `txid`, if the segment's last txid
+ * is unknown. If the scan finds no edits, the file is renamed to `*.empty` and ignored.
+ */
 export function scanIfNeeded(txid: number): Step {
   return ({ state }) => {
     const known = segmentAt(state, txid)

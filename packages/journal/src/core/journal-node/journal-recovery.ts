@@ -49,7 +49,7 @@ export const RECOVERY_CALLS: Calls<'newEpoch' | 'prepareRecovery' | 'acceptRecov
   },
 }
 
-/** Answers with the first txid of the newest non-empty segment. */
+/** Answers `newEpoch` with the first txid of the newest segment that is not empty. */
 function answerNewestSegment({ state }: JournalContext): Plan {
   const newest = state.segments.at(-1)
   if (newest === undefined) return []
@@ -80,9 +80,10 @@ function answerSegmentState(j: JournalContext, txid: number): Plan {
 }
 
 /**
- * Installs the downloaded segment of an accepted recovery, if one is pending. If a disk error
- * prevents that, it is retried before every later call. No call may run first, because the
- * installation would overwrite the edits that the call wrote.
+ * Completes an accepted recovery whose downloaded segment has not yet replaced the local copy. If a
+ * disk error prevents the replacement, this step runs again at the start of every later call. It
+ * must run before the call itself, because replacing the segment afterwards would overwrite the
+ * edits that the call wrote.
  */
 export function finishHalfDone({ state: { halfDone } }: JournalContext): Plan {
   if (halfDone === undefined) return []

@@ -4,9 +4,9 @@ import type { PersistedRecoveryPaxosData, RemoteEditLogManifest, StorageInfo } f
 import type { Segment, StoredJournal } from './inputs-and-effects.ts'
 
 export interface JournalState {
-  /** Undefined if the journal is not formatted. */
+  /** The contents of the VERSION file, or undefined if the journal is not formatted. */
   info: StorageInfo | undefined
-  /** The reason why an unformatted journal cannot be restored yet. */
+  /** The reason why this unformatted journal cannot be restored from the other JournalNodes yet. */
   waitsFor: string | undefined
   promisedEpoch: number
   writerEpoch: number
@@ -14,9 +14,12 @@ export interface JournalState {
   /** The segments, sorted by first txid. */
   segments: Segment[]
   accepted: Map<number, PersistedRecoveryPaxosData>
-  /** An accepted recovery whose downloaded segment has not been installed yet. */
+  /**
+   * A recovery whose decision is already stored on disk, but whose downloaded segment has not yet
+   * replaced the local copy.
+   */
   halfDone: PersistedRecoveryPaxosData | undefined
-  /** The last IPC serial number received in the promised epoch. */
+  /** The IPC serial number of the last call from the writer that has the promised epoch. */
   ipcSerial: number
   current: CurrentSegment | undefined
   highestWrittenTxid: number
@@ -56,7 +59,10 @@ export function toJournalState(stored: StoredJournal): JournalState {
   }
 }
 
-/** Returns the segment that starts at `txid`. The open segment ends at its last appended txn. */
+/**
+ * Returns the segment that starts at `txid`. If that segment is being written, its `lastTxid` is
+ * that of the edit which was appended last.
+ */
 export function segmentAt(state: JournalState, txid: number): Segment | undefined {
   const found = state.segments.find(({ firstTxid }) => firstTxid === txid)
   const { current } = state
@@ -64,7 +70,10 @@ export function segmentAt(state: JournalState, txid: number): Segment | undefine
   return { ...found, lastTxid: current.nextTxid - 1 }
 }
 
-/** Returns false if the segment is empty or its end is unknown. */
+/**
+ * Returns true if the segment is known to hold at least one txn. Returns false if it is empty or if
+ * its last txid is unknown.
+ */
 export function hasTxns({ firstTxid, lastTxid = -1 }: Segment): boolean {
   return lastTxid >= firstTxid
 }
@@ -80,9 +89,10 @@ export function dropSegment(state: JournalState, txid: number): void {
 }
 
 /**
- * Lists the segments with txns from `sinceTxid` on (`Journal.getEditLogManifest`). An in-progress
- * segment is cut off where the next one starts, because later edits in it were abandoned. Hadoop's
- * JournalNode fails on such an overlap, and its NameNode rejects an overlapping list.
+ * Lists the segments that hold txids of `sinceTxid` or higher (`Journal.getEditLogManifest`). If an
+ * in-progress segment overlaps the next segment, it is reported as ending just before that one,
+ * because its later edits were abandoned. The list must have no overlap, because Hadoop's NameNode
+ * would reject it. Hadoop's own JournalNode fails the call in this situation.
  */
 export function manifestOf(
   state: JournalState,

@@ -1,4 +1,7 @@
-/** Handles the calls of the current writer. */
+/**
+ * Handles the calls with which the active NameNode writes the edit log: starting a segment,
+ * appending edits and finalizing the segment.
+ */
 import { checkOps } from '../edit-log/edit-log-ops.ts'
 import type { JournalContext } from './journal-context.ts'
 import { abandonCurrent, checkRequest, forgetAccepted, scanIfNeeded } from './journal-plan.ts'
@@ -50,7 +53,10 @@ export const WRITING_CALLS: Calls<WritingMethod> = {
   ],
 }
 
-/** Abandons a segment that is still open because this JournalNode missed its finalization. */
+/**
+ * Closes a segment that is still open when the writer starts the next one, without finalizing it.
+ * That happens if this JournalNode missed the `finalizeLogSegment` call.
+ */
 function abandonMissedSegment(j: JournalContext, nextTxid: number): Plan {
   const { current } = j.state
   if (current === undefined) return []

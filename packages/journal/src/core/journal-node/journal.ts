@@ -37,7 +37,7 @@ type Waiting = Extract<JournalInput, { kind: 'call' }>
 
 interface Running {
   readonly ticket: number
-  /** Undefined for a call that has no epoch. */
+  /** The epoch of the writer that made the call, or undefined if the request carries no epoch. */
   readonly epoch: number | undefined
   /** The remaining steps of the call. */
   readonly steps: Step[]
@@ -47,7 +47,10 @@ interface Running {
 const WAITING_MAX = 1_000
 
 export class Journal implements Core<JournalInput, JournalEffect> {
-  /** A journal has no timers. */
+  /**
+   * The time at which the state machine wants to be woken up. A journal has no timeouts, so that
+   * time never comes.
+   */
   readonly wakeAt = Number.POSITIVE_INFINITY
   readonly #context: JournalContext
   #running: Running | undefined
@@ -95,7 +98,11 @@ export class Journal implements Core<JournalInput, JournalEffect> {
     if (why !== undefined) effects.emit({ kind: 'abortFetch', why })
   }
 
-  /** Returns a reason to abort a recovery download if a writer with a newer epoch is waiting. */
+  /**
+   * Decides whether the running call must give up downloading a segment for its recovery. That is
+   * the case if a call from a writer with a newer epoch is waiting. Returns the reason as text, or
+   * undefined if the download may go on.
+   */
   #whyNotFetch({ epoch = Infinity }: Running): string | undefined {
     const isNewer = ({ call }: Waiting): boolean =>
       (epochOf(call) ?? 0) > epoch && !this.#isForeign(call)
@@ -137,7 +144,7 @@ export class Journal implements Core<JournalInput, JournalEffect> {
     this.#proceed(running)
   }
 
-  /** Runs the call until its next storage operation or its end. */
+  /** Runs the steps of a call until the call must wait for a storage operation or is finished. */
   #proceed(running: Running): void {
     const { ticket, steps } = running
     const { effects } = this.#context

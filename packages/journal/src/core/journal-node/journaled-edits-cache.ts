@@ -1,11 +1,11 @@
 /**
- * Caches the newest edits for standbys that tail an in-progress segment (Java
+ * Caches the newest edits for standby NameNodes that tail an in-progress segment (Java
  * `JournaledEditsCache`, HDFS-13607). The cached txids are always consecutive: a batch that would
  * leave a gap clears the cache first.
  *
- * Many batches have only one edit, so batches are packed into chunks, which keeps the real memory
- * use within the limit. The oldest chunk is evicted first. An edit is found within its chunk by
- * skipping over the ops before it.
+ * Many batches have only one edit, and a separate buffer for each would use far more memory than
+ * the configured limit. Batches are therefore packed into larger buffers, called chunks. The oldest
+ * chunk is evicted first. An edit is found within its chunk by skipping over the ops before it.
  */
 import { INVALID_TXID } from '@baton/hadoop'
 import { assert, joinBytes } from '@baton/runtime'
@@ -13,12 +13,21 @@ import { encodeHeader, OLDEST_LAYOUT, readOp } from '../edit-log/edit-log-ops.ts
 import { JournalError } from './journal-error.ts'
 
 const CHUNK_BYTES_MAX = 64 * 1024
-/** The cache has at least this many chunks, so that evicting one loses only a small part. */
+/**
+ * The cache's capacity is divided into at least this many chunks. Edits are evicted one chunk at a
+ * time, so each eviction drops only a small part of the cache.
+ */
 const CHUNKS_MIN = 16
 
-/** The edits are not cached (Java `CacheMissException`). The standby then uses HTTP instead. */
+/**
+ * The error for a request for edits that are not in the cache (Java `CacheMissException`). The
+ * standby NameNode then downloads them over HTTP.
+ */
 export class CacheMissError extends JournalError {
-  /** The number of additional txns that the cache would have needed, or 0 if it is empty. */
+  /**
+   * The number of txns between the requested txid and the start of the cache, or 0 if the cache is
+   * empty.
+   */
   readonly missedTxnCount: number
   constructor(missedTxnCount: number, message: string) {
     super('cacheMiss', message)
@@ -107,8 +116,8 @@ export class JournaledEditsCache {
   }
 
   /**
-   * Returns up to `txnsMax` edits from `sinceTxid` on, or none if that txid is not written yet.
-   * Throws a `CacheMissError` if the txid is no longer cached.
+   * Returns up to `txnsMax` edits, starting at `sinceTxid`. Returns no edits if that txid has not
+   * been written yet. Throws a `CacheMissError` if the txid is no longer cached.
    */
   retrieve(sinceTxid: number, txnsMax: number): JournaledEdits {
     const oldest = this.#chunks[0]

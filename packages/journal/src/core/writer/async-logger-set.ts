@@ -1,6 +1,7 @@
 /**
- * The JournalNodes of one writer (Java `AsyncLoggerSet`), with its epoch, its committed txid and
- * its pending quorum calls. A call ends when enough nodes have answered or failed, or on timeout.
+ * The JournalNodes that one writer writes to (Java `AsyncLoggerSet`). This class holds the writer's
+ * epoch, its committed txid and its pending quorum calls. A quorum call goes to several
+ * JournalNodes, and ends when enough of them have answered or failed, or when it times out.
  */
 import type { GetJournalStateResponse, JournalId, RequestInfo } from '@baton/hadoop'
 import { assert, Effects, formatAddress } from '@baton/runtime'
@@ -26,7 +27,7 @@ export type Answers<M extends NodeMethod> = ReadonlyMap<number, ResponseOf<M>>
 /** A call to several JournalNodes, with the handlers for its result. */
 export interface Question<M extends NodeMethod> {
   readonly method: M
-  /** The name in logs and errors. The default is the method name. */
+  /** The name of the call in logs and error messages. The default is the name of the RPC method. */
   readonly name?: string
   /** The JournalNodes to call. The default is all of them. */
   readonly nodes?: readonly number[]
@@ -75,11 +76,14 @@ export class AsyncLoggerSet implements ChannelRequests {
   readonly majority: number
   readonly #jid: JournalId
   readonly effects = new Effects<QuorumEffect>()
-  /** The time of the input that is being handled. */
+  /** The time in ms at which the writer's state machine received the input that it is handling. */
   now = 0
   epoch: number | undefined
   committedTxid: number | undefined
-  /** The last txid that was recovered or finalized, or undefined if none is known. */
+  /**
+   * The last txid of the segment that was most recently recovered or finalized, or undefined if the
+   * writer knows of no such segment.
+   */
   endTxid: number | undefined
   /** First txid of the segment that is being written. */
   segmentTxid = 0
@@ -148,7 +152,10 @@ export class AsyncLoggerSet implements ChannelRequests {
     return { method: 'heartbeat', request: { reqInfo: this.reqInfo(node) }, timeoutMs }
   }
 
-  /** Resets all known txids after a format. */
+  /**
+   * Forgets the last finalized txid and the committed txid. Called after a format, which deletes
+   * all edits.
+   */
   forgetEdits(): void {
     this.endTxid = undefined
     this.committedTxid = undefined

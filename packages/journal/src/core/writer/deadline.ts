@@ -1,6 +1,7 @@
 /**
- * Timeouts that tolerate a pause of this process, such as SIGSTOP. After a pause the answers may be
- * waiting unread, so the timeout starts again (HDFS-10733).
+ * A timeout that tolerates a pause of this process, such as a stop by SIGSTOP. The answers may have
+ * arrived during the pause and still be unread. If the process finds that it was paused, the
+ * timeout therefore starts again instead of expiring (HDFS-10733).
  */
 export interface Deadline {
   readonly timeoutMs: number
@@ -8,8 +9,9 @@ export interface Deadline {
 }
 
 /**
- * If an expired deadline is noticed late by more than this fraction of its timeout, this process is
- * assumed to have been paused, and the timeout starts again (Java `QuorumCall`).
+ * The threshold for detecting a pause of this process, as a fraction of the timeout. If a deadline
+ * is checked more than this long after it was due, the process is assumed to have been paused, and
+ * the timeout starts again (Java `QuorumCall`).
  */
 const ABSENCE_SHARE = 0.3
 

@@ -7,7 +7,10 @@ import {
   takesInProgress,
 } from './edit-log-selection.ts'
 
-/** Parses a segment: `1-5` is finalized and `6-9+` is in progress. */
+/**
+ * Parses the tests' notation for a segment. `1-5` is a finalized segment with the txids 1 to 5, and
+ * a trailing plus sign, as in `6-9+`, marks a segment as in progress.
+ */
 function log(text: string): RemoteEditLog {
   const [, start, end, mark] = /^(\d+)-(\d+)(\+?)$/.exec(text) ?? []
   return { startTxId: Number(start), endTxId: Number(end), isInProgress: mark === '+' }
@@ -20,7 +23,10 @@ const CASES: readonly {
   readonly committed?: readonly number[]
   readonly since?: number
   readonly onlyDurable?: boolean
-  /** The expected segments. `1-5 of 0, 1` gives a txid range and its sources in order. */
+  /**
+   * The segments that are expected to be selected. `1-5 of 0, 1` means that the txids 1 to 5 are
+   * read from JournalNode 0, or else from JournalNode 1.
+   */
   readonly chosen: readonly string[]
   readonly missing?: number
 }[] = [

@@ -31,11 +31,14 @@ export interface SegmentSource {
   readonly endTxid: number
 }
 
-/** A segment, with its sources in the order in which they are to be tried. */
+/**
+ * A segment to read, with the JournalNodes' copies of it in the order in which the reader tries
+ * them.
+ */
 export interface SourcedSegment {
   readonly startTxid: number
   readonly isInProgress: boolean
-  /** The last txid of the first source. */
+  /** The last txid of the copy that is tried first, which is `sources[0]`. */
   readonly endTxid: number
   readonly sources: readonly SegmentSource[]
 }
@@ -52,7 +55,8 @@ interface Copy extends SegmentSource {
 }
 
 /**
- * Selects the segments to read. With `onlyDurable`, in-progress copies end at the committed txid.
+ * Selects the segments that a reader must read, starting at `sinceTxid`. If `onlyDurable` is true,
+ * an in-progress segment is read only up to the committed txid.
  */
 export function selectSegments(
   manifests: readonly NodeManifest[],
@@ -97,14 +101,19 @@ export function committedIn(manifests: readonly NodeManifest[]): number {
   return Math.max(-1, ...manifests.map(({ manifest }) => manifest.committedTxnId ?? -1))
 }
 
-/** Returns true if reading from `sinceTxid` on would use an in-progress copy. */
+/** Returns true if a reader that starts at `sinceTxid` would read from an in-progress segment. */
 export function takesInProgress(manifests: readonly NodeManifest[], sinceTxid: number): boolean {
   return manifests
     .flatMap(manifest => listCopies(manifest, true))
     .some(({ isInProgress, endTxid }) => isInProgress && endTxid >= sinceTxid)
 }
 
-/** Caps the committed txid of each manifest at `committedTxid`. */
+/**
+ * Returns the manifests with their committed txid lowered to at most `committedTxid`, which is the
+ * value that was known before the manifests were requested. A JournalNode that answers late may
+ * report a newer committed txid. Trusting that txid could make a reader take abandoned edits from
+ * the segments that another JournalNode listed earlier.
+ */
 export function asKnownBefore(
   manifests: readonly NodeManifest[],
   committedTxid: number,

@@ -13,7 +13,7 @@ export type QuorumTimeouts = Readonly<ValuesOf<typeof QJOURNAL_TIMEOUT_KEYS>>
 export const QUORUM_TIMEOUTS: QuorumTimeouts = defaultsOf(QJOURNAL_TIMEOUT_KEYS)
 export const QUEUED_EDITS_BYTES_MAX = defaultsOf(QJOURNAL_KEYS).queuedEditsBytesMax
 
-/** The writer's side of one journal. */
+/** The settings with which a writer (a NameNode) writes to one journal. */
 export interface WriterOptions {
   readonly journalNodes: readonly Address[]
   readonly journalId: string
@@ -22,8 +22,9 @@ export interface WriterOptions {
   readonly timeouts: QuorumTimeouts
   readonly queuedEditsBytesMax: number
   /**
-   * Sends the committed txid even when no edits follow, so that a standby that tails in-progress
-   * edits need not wait for the next write (HDFS-10519).
+   * If true, the writer sends the committed txid to the JournalNodes even when it has no further
+   * edits to send. A standby that tails in-progress segments then sees the newest edits without
+   * waiting for the next write (HDFS-10519).
    */
   readonly updateCommittedTxid: boolean
 }
@@ -45,7 +46,10 @@ export type EveryNodeCall =
   | { readonly method: 'isFormatted' }
   | { readonly method: 'format'; readonly force: boolean }
 
-/** `ticket` identifies a request in the `done` or `failed` effect that completes it. */
+/**
+ * An input of the writer's state machine. `ticket` is the id of a request. The `done` or `failed`
+ * effect that completes the request carries the same id.
+ */
 export type QuorumInput =
   | { readonly kind: 'recover'; readonly ticket: number }
   | {
@@ -54,7 +58,10 @@ export type QuorumInput =
       readonly txid: number
       readonly layoutVersion: number
     }
-  /** Writes `count` ops starting at `firstTxid`. The core takes ownership of `records`. */
+  /**
+   * Writes `count` ops starting at `firstTxid`. The state machine keeps `records`, so the caller
+   * must not modify that buffer afterwards.
+   */
   | {
       readonly kind: 'journal'
       readonly ticket: number
@@ -85,7 +92,7 @@ export type QuorumEffect =
   | { readonly kind: 'abandon'; readonly node: number }
   | { readonly kind: 'done'; readonly ticket: number; readonly result: unknown }
   | { readonly kind: 'failed'; readonly ticket: number; readonly error: QuorumError }
-  /** The writer has stopped for good, and all further requests fail. */
+  /** Reports that the writer has stopped permanently. All further requests fail. */
   | { readonly kind: 'ended'; readonly error: QuorumError }
   /**
    * Asks for a log roll: a JournalNode that missed edits is reachable again, but can rejoin only

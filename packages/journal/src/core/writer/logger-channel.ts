@@ -14,7 +14,10 @@ import { failureInWords } from './quorum-error.ts'
 import type { NodeFailure } from './quorum-error.ts'
 import type { NodeOutcome, QuorumCall } from './quorum-call.ts'
 
-/** Complete edits of one segment. All channels share `records`, so it must not be modified. */
+/**
+ * A batch of complete edits that belong to one segment. The queues of all JournalNodes share the
+ * buffer `records`, so it must not be modified.
+ */
 export interface Edits {
   readonly segmentTxid: number
   readonly firstTxid: number
@@ -22,12 +25,18 @@ export interface Edits {
   readonly records: Uint8Array
 }
 
-/** A queued call. `request` runs when the call is sent, and assigns its IPC serial number. */
+/**
+ * A call that is queued for one JournalNode. The function `request` builds the request only when
+ * the call is sent, so that IPC serial numbers are assigned in sending order.
+ */
 export interface Work {
   readonly method: NodeMethod
   readonly request: () => object
   readonly timeoutMs: number
-  /** The quorum call that counts the answer, or undefined if the answer is not awaited. */
+  /**
+   * The quorum call in which this JournalNode's answer is counted, or undefined if the writer does
+   * not wait for the answer.
+   */
   readonly quorumCall: QuorumCall | undefined
   readonly onResponse?: (response: object) => void
 }
@@ -43,12 +52,16 @@ type InFlight =
   | { readonly kind: 'committed' }
 
 /**
- * `none`: no segment is open. `starting`: `startLogSegment` is pending, and edits may be queued.
- * `open`: the JournalNode is in sync with this segment. `lost`: it has missed edits.
+ * The state of one JournalNode with respect to the writer's current segment. `none`: no segment is
+ * open. `starting`: `startLogSegment` has not been answered yet, and edits may already be queued.
+ * `open`: the JournalNode is in sync with the segment. `lost`: the JournalNode has missed edits.
  */
 export type SyncState = 'none' | 'starting' | 'open' | 'lost'
 
-/** Builds the writer's requests for a channel. */
+/**
+ * The functions and values of the writer that a `LoggerChannel` needs to build its requests to a
+ * JournalNode.
+ */
 export interface ChannelRequests {
   journal(node: number, edits: Edits | undefined): NodeCall
   heartbeat(node: number): NodeCall
@@ -59,16 +72,22 @@ export interface ChannelRequests {
 
 /** The interval of heartbeats to an out-of-sync JournalNode (Java `HEARTBEAT_INTERVAL_MILLIS`). */
 const HEARTBEAT_INTERVAL_MS = 1_000
-/** The size limit of a batch, which keeps each call short. */
+/** The size limit of the edits that are sent in one `journal` call. It keeps each call short. */
 const BATCH_BYTES_MAX = 1024 * 1024
-/** The minimum interval between two requests to roll the log for this JournalNode. */
+/**
+ * The writer asks for a log roll so that an out-of-sync JournalNode can rejoin. This is the minimum
+ * time between two such requests for the same JournalNode.
+ */
 const ROLL_WAIT_MS = 5_000
 /**
  * The interval between requests to roll the log grows up to this limit, which is the default time
  * between two regular rolls (`dfs.ha.log-roll.period`).
  */
 const ROLL_WAIT_MS_MAX = 120_000
-/** The limit of queued calls, not counting edits. At the limit, the whole queue is dropped. */
+/**
+ * The maximum number of calls that may be queued for one JournalNode, not counting edits. When it
+ * is reached, the whole queue is dropped and the JournalNode counts as out of sync.
+ */
 const CALLS_MAX = 100
 
 export const NOT_IN_SYNC: NodeFailure = {
@@ -93,7 +112,10 @@ export class LoggerChannel {
   ackedTxid: number | undefined
   /** The failure that put the JournalNode out of sync. */
   lossReason: NodeFailure | undefined
-  /** True if a roll was already requested during the current segment. */
+  /**
+   * True if the writer has already asked, during the current segment, for a log roll that would let
+   * this JournalNode rejoin.
+   */
   #isRollAsked = false
   #rollAskDueMs = -Infinity
   #rollWaitMs = ROLL_WAIT_MS
@@ -132,7 +154,10 @@ export class LoggerChannel {
     return this.#sync === 'lost' && !this.#isClosed ? this.#heartbeatDueMs : Infinity
   }
 
-  /** Returns true once if the outstanding call has timed out. The caller must then abort it. */
+  /**
+   * Returns true if the outstanding call has timed out, and the caller must then abort that call.
+   * Each timeout is reported only once.
+   */
   takeOverdue(now: number): boolean {
     if (this.#answerDue === undefined || !hasExpired(this.#answerDue, now)) return false
     this.#answerDue = undefined
@@ -174,7 +199,10 @@ export class LoggerChannel {
     work.quorumCall?.add(this.node, { kind: 'failed', failure })
   }
 
-  /** Queues edits; requires `canTakeEdits`. If the queue overflows, the node goes out of sync. */
+  /**
+   * Queues edits for the JournalNode. Call it only if `canTakeEdits` is true. If the queue
+   * overflows, the JournalNode is marked as out of sync.
+   */
   addEdits(edits: Edits): void {
     assert(this.canTakeEdits, 'edits go to those in sync')
     const bytes = edits.records.length
@@ -276,8 +304,9 @@ export class LoggerChannel {
   }
 
   /**
-   * Returns true if the log should be rolled so that this out-of-sync JournalNode can rejoin. This
-   * happens at most once per segment, with exponential backoff if rolling did not help.
+   * Returns true if the log should be rolled now, so that this out-of-sync JournalNode can rejoin
+   * with the new segment. It returns true at most once per segment. If the JournalNode soon goes
+   * out of sync again, the wait before the next roll doubles each time.
    */
   askRoll(now: number): boolean {
     if (this.#sync !== 'lost' || this.#isRollAsked || now < this.#rollAskDueMs) return false

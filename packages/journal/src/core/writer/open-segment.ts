@@ -2,17 +2,18 @@
  * The segment that is being written (Java `QuorumOutputStream`). Validates the next edits and
  * tracks those that a majority has not acknowledged yet.
  *
- * A segment must start with `OP_START_LOG_SEGMENT` alone, and a majority must acknowledge it before
- * more edits follow. This has two consequences. A segment with more edits exists on a majority, so
- * the next writer finds it. And recovery may treat copies with the same last txid as identical,
- * because the start op is the same for every writer. With any other first op, one writer could
- * leave it on a single JournalNode while the next writes a different one.
+ * The first write to a segment must contain only `OP_START_LOG_SEGMENT`, and a majority must
+ * acknowledge it before more edits follow. This rule has two consequences. First, a segment with
+ * more than one op exists on a majority, so the next writer finds it. Second, recovery may treat
+ * copies with the same last txid as identical, because the start op is the same for every writer.
+ * If other first ops were allowed, one writer could leave its op on a single JournalNode, and the
+ * next writer could write a different op with the same txid to the others.
  */
 import { OP_BYTES_MIN, readOp } from '../edit-log/edit-log-ops.ts'
 import { hasExpired } from './deadline.ts'
 import type { Deadline } from './deadline.ts'
 
-/** `OP_START_LOG_SEGMENT`. It has no body. */
+/** The opcode of the op with which every segment starts. That op has no body. */
 export const OP_START_LOG_SEGMENT = 24
 
 interface NextEdits {
@@ -81,7 +82,10 @@ export class OpenSegment {
     this.#waitingBytes += records.length
   }
 
-  /** Removes the pending writes up to `txid` (by default all) and returns their tickets. */
+  /**
+   * Stops tracking the unacknowledged writes that end at or before `txid`, by default all of them.
+   * Returns their request ids (tickets), so that the caller can complete those requests.
+   */
   take(txid = Infinity): readonly number[] {
     const count = this.#waiting.findIndex(({ lastTxid }) => lastTxid > txid)
     const taken = this.#waiting.splice(0, count < 0 ? this.#waiting.length : count)

@@ -1,7 +1,7 @@
 /**
- * Counts the answers to one call to several JournalNodes (Java `QuorumCall`). The verdict becomes
- * `reached` when enough have succeeded, or `lost` when that is no longer possible. Later answers
- * are ignored.
+ * Counts the answers to one call that was sent to several JournalNodes (Java `QuorumCall`). The
+ * result is `reached` as soon as enough JournalNodes have succeeded. It is `lost` as soon as so
+ * many have failed that too few remain. Answers that arrive after that are ignored.
  */
 import { assert } from '@baton/runtime'
 import { failureInWords } from './quorum-error.ts'
@@ -18,7 +18,10 @@ export function majorityOf(nodeCount: number): number {
   return Math.floor(nodeCount / 2) + 1
 }
 
-/** Given each JournalNode's highest txid, returns the highest one that a majority has, if any. */
+/**
+ * Takes the highest txid of each JournalNode, and returns the highest txid that a majority of them
+ * has stored. Returns undefined if no majority has any txid.
+ */
 export function txidOfMajority(txids: readonly (number | undefined)[]): number | undefined {
   const held = txids.filter(txid => txid !== undefined).sort((a, b) => b - a)
   return held[majorityOf(txids.length) - 1]

@@ -56,13 +56,14 @@ export class QuorumError extends Error {
 const NEWER_EPOCHS = [
   /IPC's epoch \d+ is less than the last promised epoch (\d+)/,
   /Proposed epoch \d+ <= last promise (\d+)/,
-  // A newer writer aborted the download for this writer's recovery.
+  // The JournalNode was downloading a segment for this writer's recovery, and gave up because a
+  // writer with a newer epoch called.
   /a writer of epoch (\d+) came/,
 ]
 
 /**
- * Returns the newer writer's epoch if a JournalNode refused a call because of it. Hadoop has no
- * exception class for this case, so the message is parsed.
+ * If a JournalNode refused a call because another writer has a newer epoch, returns that epoch.
+ * Hadoop has no exception class for this case, so the epoch is parsed from the error message.
  */
 export function parseNewerEpoch({ reason, message }: NodeFailure): number | undefined {
   if (reason !== 'remote') return undefined

@@ -26,7 +26,8 @@ type InputOf<Kind extends QuorumInput['kind']> = Extract<QuorumInput, { kind: Ki
 
 /**
  * The writer's phases: `new` -> `recovering` -> `ready` -> `starting` -> `writing` -> `finalizing`
- * -> `ready`. Any phase can lead to `ended`. A recovery that obtains no epoch returns to `new`.
+ * -> `ready`. Any phase can lead to `ended`. If the writer fails to obtain an epoch while it is
+ * `recovering`, it goes back to `new`.
  */
 type Phase = 'new' | 'recovering' | 'ready' | 'starting' | 'writing' | 'finalizing' | 'ended'
 
@@ -36,7 +37,9 @@ export class QuorumJournalManager implements Core<QuorumInput, QuorumEffect> {
   readonly #loggers: AsyncLoggerSet
   readonly #effects: Effects<QuorumEffect>
   #phase: Phase = 'new'
-  /** The current segment. It is kept after the writer has ended. */
+  /**
+   * The segment that is being written. The field is not cleared when the writer stops permanently.
+   */
   #segment: OpenSegment | undefined
   #end: QuorumError | undefined
 
@@ -53,7 +56,7 @@ export class QuorumJournalManager implements Core<QuorumInput, QuorumEffect> {
     return this.#loggers.epoch
   }
 
-  /** The last edit that a majority is known to have. */
+  /** The txid of the last edit that a majority of the JournalNodes is known to have. */
   get committedTxid(): number | undefined {
     return this.#loggers.committedTxid
   }
@@ -197,7 +200,9 @@ export class QuorumJournalManager implements Core<QuorumInput, QuorumEffect> {
     })
   }
 
-  /** Runs a quorum call whose failure ends the writer. */
+  /**
+   * Sends a call to the JournalNodes. If no majority carries it out, the writer stops permanently.
+   */
   #write<M extends NodeMethod>(ticket: number, question: Omit<Question<M>, 'onFailed'>): void {
     this.#loggers.ask({
       ...question,
@@ -290,7 +295,10 @@ export class QuorumJournalManager implements Core<QuorumInput, QuorumEffect> {
     this.#effects.emit({ kind: 'rollWanted', node: channel.node })
   }
 
-  /** Ends the writer if the latest edits can no longer reach a majority. */
+  /**
+   * Stops the writer permanently if too few JournalNodes are still in sync to acknowledge the
+   * pending edits with a majority.
+   */
   #checkMajority(): void {
     const segment = this.#segment
     if (segment === undefined || segment.isSafe) return
@@ -334,7 +342,7 @@ export class QuorumJournalManager implements Core<QuorumInput, QuorumEffect> {
     if (this.#end === undefined) this.#finish(new QuorumError(kind, what, this.words))
   }
 
-  /** Stops the writer for good and fails all pending requests. */
+  /** Stops the writer permanently and fails all pending requests. */
   #finish(error: QuorumError): void {
     if (this.#end !== undefined) return
     this.#end = error

@@ -172,7 +172,8 @@ describe('recovery', () => {
       const isFirst = call.method === 'getJournalState' && node === 2 && states++ === 0
       return isFirst ? unreachable : base(node, call)
     })
-    // Node c is too late for newEpoch, but is in the majority that answers prepareRecovery.
+    // JournalNode c is not in the majority from which the writer gets its epoch, but it is in the
+    // majority that answers `prepareRecovery`.
     world.script = (node, call) => {
       if (call.method === 'prepareRecovery' && node === 0) return undefined
       return call.method === 'getJournalState' && node === 2 && states++ === 0

@@ -107,7 +107,9 @@ export class QuorumRecovery {
       throw new QuorumError('inconsistent', what, words)
     }
     this.#q.log('info', `recovering segment ${range} from: ${inWords}`)
-    // HDFS-3863: a committed edit is on a majority, so one of the answering nodes must have it.
+    // A committed edit is stored on a majority, so one of the answering JournalNodes must have it.
+    // Fail if any of them knows a committed txid beyond the end of the chosen copy, because the
+    // recovery would lose that edit (HDFS-3863).
     for (const [node, { lastCommittedTxId = 0 }] of parts) {
       if (lastCommittedTxId <= segment.endTxId) continue
       const what =

@@ -1,9 +1,11 @@
 /**
- * Chooses the copy of the last segment that a recovery keeps (Java `SegmentRecoveryComparator`).
+ * Chooses which JournalNode's copy of the last segment a recovery keeps (Java
+ * `SegmentRecoveryComparator`).
  *
- * A finalized copy always wins. Otherwise the highest epoch wins, whether the copy was written or
- * accepted in it, because edits that a newer writer did not keep must stay discarded. Within one
- * epoch the longest copy wins, since it has every acknowledged edit.
+ * A finalized copy always wins. Otherwise the copy with the highest epoch wins. A copy's epoch is
+ * that of the writer that wrote it or of the recovery that accepted it, whichever is higher. The
+ * epoch comes before the length, because edits that a newer writer discarded must stay discarded.
+ * Among copies with the same epoch the longest wins, since it has every acknowledged edit.
  */
 import type { PrepareRecoveryResponse, SegmentState } from '@baton/hadoop'
 
@@ -12,7 +14,10 @@ export interface Candidate {
   readonly answer: PrepareRecoveryResponse
 }
 
-/** The chosen copy and its sources, or the reason why there is none. */
+/**
+ * The copy of the segment that the recovery keeps and the JournalNodes that have it, or the reason
+ * why no copy was chosen.
+ */
 export type RecoveryChoice =
   /**
    * None of the answering JournalNodes has the segment. They are a majority, so no edit in it was

@@ -1,13 +1,18 @@
 /**
- * Writes `committed-txid` in the background without syncing (Java `BestEffortLongFile`); the
- * writer's next call restores a lost value. The file is replaced by a rename, because a
- * half-written number could be too large and make the JournalNode reject the writer.
+ * Writes the file `committed-txid` in the background, without syncing it (Java
+ * `BestEffortLongFile`). Losing the value in a crash is harmless, because the writer sends it again
+ * with its next call. The file is replaced by a rename and is not overwritten. A half-written
+ * number could be too large, and the JournalNode would then reject the writer's lower committed
+ * txid.
  */
 import { DiskError, withFile } from '@baton/runtime'
 import type { Cancel, Clock, Disk, Logger } from '@baton/runtime'
 import { encodeCommitted } from './jn-files.ts'
 
-/** Limits the file to ten writes a second. The stored value may lag by this long. */
+/**
+ * The delay before a new committed txid is written to the file. It limits the writes to ten a
+ * second, and the stored value may be out of date by this long.
+ */
 const DELAY_MS = 100
 
 export class CommittedTxidFile {
@@ -32,7 +37,10 @@ export class CommittedTxidFile {
     this.#plan()
   }
 
-  /** Writes any pending value. The file is then left alone until the next `save`. */
+  /**
+   * Writes the committed txid now if a write is pending. After that, the file is not written again
+   * until the next call of `save`.
+   */
   async flush(): Promise<void> {
     this.#cancel?.()
     this.#cancel = undefined

@@ -1,6 +1,7 @@
 /**
- * Locks a journal's directory with an operating system lock on `in_use.lock`. Hadoop does the same,
- * so the two can never use one directory at once. The file's content is informational.
+ * Locks a journal's directory with an operating system lock on the file `in_use.lock`. Hadoop's
+ * JournalNode takes the same lock, so Baton and Hadoop can never use one directory at the same
+ * time. The file's content only tells operators which process holds the lock.
  */
 import { DiskError, readFile, withFile } from '@baton/runtime'
 import type { Disk, DiskLock } from '@baton/runtime'

@@ -1,11 +1,11 @@
 /**
  * Records that a sync failed. After a failed sync, the kernel marks the unwritten pages as clean,
  * so the next sync succeeds without writing them, even in another process. An in-progress segment
- * must therefore be copied to a new file and synced before any answer relies on it.
+ * must therefore be copied to a new file and synced before the JournalNode reports its edits.
  *
- * A marker file records that this copy is needed. It is created after a failed sync, or before a
- * sync whose failure a crash could hide. It need not be durable, because a power loss also discards
- * the affected pages.
+ * A marker file records that this copy is needed. It is created after a sync has failed. For some
+ * syncs it is created beforehand, in case the process crashes between the failure and creating the
+ * marker. The marker need not be durable, because a power loss also discards the affected pages.
  */
 import { DiskError, withFile } from '@baton/runtime'
 import type { DiskFile } from '@baton/runtime'
@@ -16,8 +16,9 @@ import type { JournalDirectory } from './journal-directory.ts'
 const MARKER_FILE = 'sync-failed'
 const COPY_BYTES = 1024 * 1024
 /**
- * The copy of a segment is named like a recovery download, with this epoch that no writer has. If a
- * crash leaves the copy behind, the next start therefore removes it.
+ * After a failed sync, an in-progress segment is copied into a temporary file. That file is named
+ * like an incomplete download of a recovery, so the next startup removes it if a crash leaves it
+ * behind. Such a name contains an epoch, and this is one that no writer has.
  */
 const NO_EPOCH = 0
 
@@ -41,7 +42,10 @@ export class DoubtMarker {
     await file.close()
   }
 
-  /** Like `make`, but only logs a disk error. The caller must try again later. */
+  /**
+   * Tries to create the marker file that records a failed sync. A disk error is only logged, so the
+   * caller must try again later.
+   */
   async tryMake(): Promise<void> {
     try {
       await this.make()

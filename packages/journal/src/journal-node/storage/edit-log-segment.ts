@@ -58,9 +58,10 @@ export class EditLogSegment {
   }
 
   /**
-   * Appends edits, and undoes the write if it fails. Rejects with `DiskDoubt` if the undo fails or
-   * if the file was removed. Removal is checked after the write, because edits in a removed file
-   * would be lost at a restart and must not be acknowledged.
+   * Appends edits to the file. If the write fails, the file is truncated to undo it. Rejects with
+   * `DiskDoubt` if that truncation fails too, or if the file was deleted. The check for a deleted
+   * file comes after the write. Writing to a deleted file succeeds, but the edits would be lost at
+   * a restart and must not be acknowledged.
    */
   async append(records: Uint8Array, isSynced: boolean): Promise<void> {
     const at = this.#endBytes
@@ -83,7 +84,10 @@ export class EditLogSegment {
     throw new DiskDoubt(loss)
   }
 
-  /** Returns an error if the file is no longer at its path. */
+  /**
+   * Returns an error if the open segment file was deleted, moved or replaced, and undefined if it
+   * is still at its path.
+   */
   #lossOfName(): DiskError | undefined {
     try {
       if (this.#file.isAtPath()) return undefined

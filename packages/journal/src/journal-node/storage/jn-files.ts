@@ -9,7 +9,7 @@ export const PROMISED_FILE = 'last-promised-epoch'
 export const WRITER_FILE = 'last-writer-epoch'
 export const COMMITTED_FILE = 'committed-txid'
 export const PAXOS_DIRECTORY = 'paxos'
-/** The old `current` directory during an upgrade. See `jn-upgrade.ts`. */
+/** The name that the old `current` directory has while an upgrade is in progress. */
 export const PREVIOUS_TMP = 'previous.tmp'
 /**
  * The directory for segments that are downloaded from other JournalNodes, until they are installed.
@@ -105,7 +105,10 @@ export function encodeCommitted(txid: number): Uint8Array {
   return bytes
 }
 
-/** Decodes `committed-txid`. The file is never synced, so invalid content means "unknown". */
+/**
+ * Decodes the file `committed-txid`. The file is never synced, so a crash may leave it with invalid
+ * content. The committed txid is then unknown, and `INVALID_TXID` is returned.
+ */
 export function decodeCommitted(bytes: Uint8Array | undefined): number {
   if (bytes?.length !== COMMITTED_BYTES) return INVALID_TXID
   const view = new DataView(bytes.buffer, bytes.byteOffset, COMMITTED_BYTES)
@@ -119,7 +122,10 @@ export function decodeCommitted(bytes: Uint8Array | undefined): number {
  */
 const PAXOS_BYTES_MAX = 127
 
-/** Encodes a length-prefixed protobuf message, followed by its `TextFormat` for human readers. */
+/**
+ * Encodes a recovery decision in the format of Hadoop's Paxos files: a protobuf message with a
+ * length prefix, followed by the same data as text (`TextFormat`) for human readers.
+ */
 export function encodePaxosFile(data: PersistedRecoveryPaxosData): Uint8Array {
   const message = encodePaxosData(data)
   const { startTxId, endTxId, isInProgress } = data.segmentState

@@ -20,7 +20,7 @@ import { clearTail } from './segment-files.ts'
 import { scanFile } from '../../edit-log/segment-scanner.ts'
 import { encodeVersion } from './version-file.ts'
 
-/** Formats the directory. Unless forced, it fails if `current` is not empty. */
+/** Formats a journal's directory. It fails if `current` is not empty, unless `isForced` is true. */
 export async function formatDirectory(
   directory: JournalDirectory,
   options: { readonly info: StorageInfo; readonly isForced: boolean; readonly wallTimeMs: number },
@@ -38,8 +38,9 @@ export async function formatDirectory(
 }
 
 /**
- * Builds the journal from the segments in `edits.sync`. VERSION is written last, so the journal
- * stays unformatted and out of every quorum until it is complete.
+ * Restores a journal from the segments that were downloaded into `edits.sync`. The VERSION file is
+ * written last. Until then the journal counts as unformatted and refuses writers, so an incomplete
+ * copy is never part of a quorum.
  */
 export async function restoreDirectory(
   directory: JournalDirectory,
@@ -85,7 +86,10 @@ export interface StagedSegment {
   readonly lastTxid: number | undefined
 }
 
-/** Creates an empty file in `edits.sync` with the segment's final name. */
+/**
+ * Creates an empty file in `edits.sync` into which a segment can be downloaded. The file already
+ * has the name that the segment will have in `current`.
+ */
 export async function openStaged(
   { disk, staging }: JournalDirectory,
   { firstTxid, lastTxid }: StagedSegment,
@@ -112,7 +116,10 @@ async function emptyCurrent(directory: JournalDirectory): Promise<void> {
   await directory.syncNames(parentDirectory(root))
 }
 
-/** Checks that a downloaded segment matches its name and reaches `lastTxidMin`, then syncs it. */
+/**
+ * Checks that a downloaded segment holds the txids that its file name states, and that its last
+ * txid is at least `lastTxidMin`. Then syncs the file.
+ */
 export async function checkStaged(
   directory: JournalDirectory,
   name: string,

@@ -1,6 +1,7 @@
 /**
- * Loads a journal's directory after a possible crash. Completes accepted recoveries, removes
- * partial downloads, and syncs everything that it reports, because later answers depend on it.
+ * Loads a journal's directory, which a crash may have left in the middle of an operation. The
+ * loader completes accepted recoveries and removes partial downloads. It also syncs the data that
+ * it loads, because the JournalNode will report that data to writers as durable.
  */
 import { assert, DiskError, withFile } from '@baton/runtime'
 import type { PersistedRecoveryPaxosData, StorageInfo } from '@baton/hadoop'
@@ -92,7 +93,10 @@ export class JournalLoader {
     }
   }
 
-  /** Syncs an unformatted directory, so that a power loss cannot bring back an old VERSION. */
+  /**
+   * Loads a journal that has no VERSION file. The file may have been removed just before a crash,
+   * without a sync. The directories are synced now, so that a power loss cannot bring it back.
+   */
   async #loadUnformatted(): Promise<StoredJournal> {
     const { root, current } = this.#directory
     for (const path of [root, current]) {
@@ -101,14 +105,20 @@ export class JournalLoader {
     return NOT_FORMATTED
   }
 
-  /** Reads VERSION. Between doPreUpgrade and doUpgrade, the one in `previous.tmp` applies. */
+  /**
+   * Reads the journal's VERSION file. Between `doPreUpgrade` and `doUpgrade`, `current` has no such
+   * file, and the one in `previous.tmp` is read instead.
+   */
   async #readInfo(): Promise<StorageInfo | undefined> {
     const { root, beforeUpgrade } = this.#directory
     const info = await this.#readCurrent(`${root}/previous`)
     return info ?? this.#directory.readVersion(beforeUpgrade)
   }
 
-  /** Reads `current/VERSION`. If it is invalid during a rollback, the previous one is used. */
+  /**
+   * Reads `current/VERSION`. If that file is invalid and the journal is being opened for a
+   * rollback, reads `previous/VERSION` instead.
+   */
   async #readCurrent(previous: string): Promise<StorageInfo | undefined> {
     const { current, logger } = this.#directory
     try {
@@ -125,7 +135,10 @@ export class JournalLoader {
     }
   }
 
-  /** Reads the epoch files. If edits exist, a missing promised epoch is an error rather than 0. */
+  /**
+   * Reads the promised epoch and the writer epoch from their files. If the journal has segments, a
+   * missing file for the promised epoch is an error. Reading it as 0 would let a fenced writer in.
+   */
   async #readEpochs(
     hasSegments: boolean,
   ): Promise<{ readonly promisedEpoch: number; readonly writerEpoch: number }> {
@@ -139,8 +152,9 @@ export class JournalLoader {
   }
 
   /**
-   * Reads an epoch file, copying it from `previous` if it is missing. Hadoop's upgrade copies these
-   * files after it writes VERSION, so a crash can leave them out.
+   * Reads an epoch file. If `current` lacks the file, it is copied from the directory `previous`.
+   * Hadoop's upgrade copies the epoch files after it has written VERSION, so they are missing if
+   * Hadoop crashed between these two steps.
    */
   async #readEpoch(name: string): Promise<number | undefined> {
     const path = this.#directory.path(name)
@@ -204,7 +218,10 @@ export class JournalLoader {
     if (count > 0) await this.#directory.syncNames(current)
   }
 
-  /** Reads the segments and syncs those in progress, whose data may not be on disk yet. */
+  /**
+   * Reads the segments. In-progress segments are synced, because the previous process may have
+   * written edits to them that are not on disk yet.
+   */
   async #readDurable(): Promise<readonly Segment[]> {
     const files = await this.#segments.list()
     const inProgress = files.filter(({ kind }) => kind === 'inProgress')
@@ -222,9 +239,9 @@ export class JournalLoader {
 
   /**
    * Reads the segments, newest first. A damaged in-progress segment may be moved aside if a later
-   * segment exists, because a majority of other JournalNodes must then have finalized the damaged
-   * one. A damaged finalized segment is an error, because this copy may be one of the majority that
-   * keeps its edits safe.
+   * segment exists. A writer starts a segment only after a majority has finalized the previous one,
+   * so other JournalNodes have the damaged segment's edits. A damaged finalized segment is an
+   * error, because this JournalNode may be part of the majority that must keep its edits.
    */
   async #readSegments(files: readonly SegmentFile[]): Promise<readonly Segment[]> {
     const newest = files.findLast(file => file.kind === 'finalized')
@@ -247,8 +264,9 @@ export class JournalLoader {
   }
 
   /**
-   * Returns the recovery decision if its segment matches it. Removes obsolete decisions, which
-   * Hadoop leaves behind after purging or discarding a segment.
+   * Checks a stored recovery decision against the segments on disk. Returns the decision if its
+   * segment ends at the accepted txid. Otherwise removes the decision if it is obsolete, and throws
+   * if it is not. Hadoop leaves obsolete decisions behind when it purges or discards a segment.
    */
   async #validateDecision(
     { txid, data }: Decision,

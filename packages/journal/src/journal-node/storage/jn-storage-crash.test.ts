@@ -238,7 +238,10 @@ async function live(
   return { world, models, failure: undefined, isInDoubt: false }
 }
 
-/** Reopens the journal and checks it. With `isTwice`, checks it again after a power loss. */
+/**
+ * Reopens the journal and checks that it is in one of the allowed states. If `isTwice` is true,
+ * also simulates a power loss and checks the journal again.
+ */
 async function examine({ world, models }: Lived, what: string, isTwice: boolean): Promise<void> {
   world.disk.onOperation = undefined
   if (!world.host.up) world.host.restart()
@@ -265,7 +268,10 @@ const [FIRST_LIFE] = Object.values(LIVES)
 const HOWS = ['power', 'kill'] as const
 const IS_FULL = import.meta.env.MODE === 'full'
 
-/** `npm test` fails every 11th disk step of a sequence; `npm run test:full` fails each one. */
+/**
+ * Returns the disk steps at which a fault is injected. `npm test` uses every 11th step of a
+ * sequence of operations, and `npm run test:full` uses every step.
+ */
 function stepsOf(count: number, first: number): readonly number[] {
   const all = Array.from({ length: count - first }, (_, at) => first + at)
   return IS_FULL ? all : all.filter((_, at) => at % 11 === 5)

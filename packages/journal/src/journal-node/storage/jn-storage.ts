@@ -50,7 +50,10 @@ export interface JNStorageOptions {
   readonly fetch: SegmentFetch
   /** True if the journal is opened to roll back an upgrade (Java `StartupOption.ROLLBACK`). */
   readonly isRollback?: boolean
-  /** The preallocation step of segment files. The default is 1 MiB; simulations use less. */
+  /**
+   * A segment file is extended with padding in steps of this size. The default is 1 MiB, and
+   * simulations use a smaller value.
+   */
   readonly growthBytes?: number
 }
 
@@ -66,8 +69,8 @@ const WHOLE_DIRECTORY = new Set<StorageOperation['kind']>([
 ])
 
 /**
- * The error text for a journal whose directory was removed. Such a journal must refuse calls,
- * because it would append to deleted files and lose the edits.
+ * The error text for a journal whose directory was removed while the JournalNode was running. Such
+ * a journal must refuse all calls. Otherwise it would append to deleted files and lose the edits.
  */
 const GONE = 'out of use: its directory is gone; restart it'
 
@@ -137,11 +140,15 @@ export class JNStorage {
     return this.#isGone
   }
 
-  /** Takes a formatted journal out of use if its directory is gone. Called periodically. */
+  /**
+   * Checks that the directory of a formatted journal still exists. If it is gone, the journal
+   * refuses all further calls. This check runs periodically.
+   */
   async checkDirectory(): Promise<void> {
     const before = this.#operationCount
     if (this.#isBusy || this.#failure !== undefined || !(await this.#isMissing())) return
-    // A format or an upgrade moves the directory briefly, so ignore a check that overlaps one.
+    // A format or an upgrade moves the directory away for a moment. Ignore the missing directory if
+    // any storage operation ran during this check.
     if (!this.#isBusy && this.#operationCount === before) this.#lose()
   }
 
@@ -175,7 +182,7 @@ export class JNStorage {
     this.#recovery.abortFetch(why)
   }
 
-  /** Opens a segment for reading, including its padding. The caller closes it. */
+  /** Opens a segment file for reading. The file may end with padding. The caller must close it. */
   openSegment(firstTxid: number): Promise<OpenedSegment | undefined> {
     return this.#segments.open(firstTxid)
   }
@@ -222,8 +229,10 @@ export class JNStorage {
     if (!(error instanceof DiskError)) throw error
     const isDoubt = error instanceof DiskDoubt
     const text = `${operation.kind} failed: ${describeDiskError(error)}`
-    // These failures leave the in-memory state wrong, so the journal must be reloaded. For example,
-    // that state assumes that `abandonSegment` has synced every appended edit.
+    // After some failures, the journal's in-memory state no longer matches the disk, and the
+    // journal must be reloaded. This applies to operations on the whole directory. It also applies
+    // to `abandonSegment`, because the state assumes that this operation synced every appended
+    // edit.
     const isLost = operation.kind === 'abandonSegment' || WHOLE_DIRECTORY.has(operation.kind)
     if (isDoubt || isLost) this.#fail(text)
     else this.#options.logger.warn({ directory: this.directory }, text)
@@ -293,7 +302,10 @@ export class JNStorage {
     }
   }
 
-  /** Changes the whole directory and reloads it, because the core needs the new state. */
+  /**
+   * Runs an operation that changes the whole directory, such as a format or a rollback. Then loads
+   * the directory again, because the journal's state machine needs the new state.
+   */
   async #change(operation: DirectoryChange): Promise<StorageOutcome> {
     assert(this.#writing === undefined, 'nothing is written while the directory changes')
     await this.#committed.flush()
@@ -346,7 +358,8 @@ export class JNStorage {
   }
 
   /**
-   * Creates a segment. An old recovery decision is deleted first, since it would no longer match.
+   * Creates a segment file. Any stored recovery decision for the same txid is deleted first,
+   * because it describes the old segment and would not match the new one.
    */
   async #createSegment(firstTxid: number, layoutVersion: number): Promise<StorageOutcome> {
     assert(this.#writing === undefined, 'one segment is written at a time')
@@ -374,7 +387,10 @@ export class JNStorage {
     return DONE
   }
 
-  /** Closes the open segment, if any. A failed append has already closed it. */
+  /**
+   * Closes the open segment without finalizing it. There may be nothing to close, because a failed
+   * append closes the segment too.
+   */
   async #abandonSegment(): Promise<StorageOutcome> {
     const writing = this.#takeWriting()
     if (writing === undefined) return DONE
@@ -390,8 +406,8 @@ export class JNStorage {
   }
 
   /**
-   * Finalizes a segment. As in Hadoop, the file keeps its padding if the segment was abandoned
-   * rather than closed by its writer.
+   * Finalizes a segment. The padding at the end of the file is removed only when the segment's own
+   * writer closes it. A segment that was left unfinished keeps its padding, as it does in Hadoop.
    */
   async #finalizeSegment(startTxid: number, endTxid: number): Promise<StorageOutcome> {
     assert(this.#writing?.firstTxid !== startTxid, 'a segment is closed before it is finalized')
@@ -435,7 +451,7 @@ export class JNStorage {
     if (this.#lock === undefined) await this.#takeLock()
   }
 
-  /** Takes the lock. Concurrent callers share one attempt. */
+  /** Locks the journal's directory. Callers that overlap in time all wait for the same attempt. */
   #takeLock(): Promise<void> {
     const { disk, directory, lockText } = this.#options
     this.#locking ??= lockDirectory(disk, directory, lockText).then(lock => {

@@ -30,7 +30,10 @@ const PREVIOUS = 'previous'
 const REMOVED_TMP = 'removed.tmp'
 const FINALIZED_TMP = 'finalized.tmp'
 
-/** Which upgrade directories exist. `current` counts only if it has a VERSION file. */
+/**
+ * Says which of the directories that an upgrade uses exist. `current` is true only if that
+ * directory has a VERSION file.
+ */
 interface Siblings {
   readonly current: boolean
   readonly previous: boolean
@@ -172,7 +175,10 @@ export class JournalUpgrade {
     }
   }
 
-  /** Undoes doPreUpgrade but keeps the promised epoch and the edits written since. */
+  /**
+   * Undoes `doPreUpgrade`. An epoch that was promised after that call, and any edits that were
+   * written after it, are kept.
+   */
   async #undo(): Promise<void> {
     const { current } = this.#directory
     if (await this.#directory.exists(this.#directory.path(PROMISED_FILE))) {
@@ -185,7 +191,10 @@ export class JournalUpgrade {
     await this.#move(PREVIOUS_TMP, 'current')
   }
 
-  /** Removes `finalized.tmp`, after copying its VERSION file to `current` if that has none. */
+  /**
+   * The last step of undoing `doPreUpgrade`. The old directory has been renamed to `finalized.tmp`.
+   * Copies its VERSION file to `current` if `current` has none, and then removes the old directory.
+   */
   async #endUndo(): Promise<void> {
     const path = this.#directory.path(VERSION_FILE)
     if (!(await this.#directory.exists(path))) {
@@ -208,8 +217,9 @@ export class JournalUpgrade {
   }
 
   /**
-   * Copies the writer epoch, committed txid and recovery decisions if `current` lacks them. Hadoop
-   * copies some of them later or not at all.
+   * Copies the files for the writer epoch, the committed txid and the recovery decisions from the
+   * directory `from` to `current`, if they are missing there. They can be missing after an upgrade
+   * that Hadoop began, because Hadoop copies some of them in a later step or not at all.
    */
   async #copyMissing(from: string): Promise<void> {
     const { disk, current, paxos } = this.#directory

@@ -15,7 +15,10 @@ import {
 import { decodeVersion } from './version-file.ts'
 
 const SMALL_FILE_BYTES_MAX = 64 * 1024
-/** A depth limit that no real journal directory reaches. */
+/**
+ * The deepest nesting of directories that `removeTree` follows. No real journal directory is nested
+ * this deeply.
+ */
 const DEPTH_MAX = 8
 
 export class JournalDirectory {

@@ -16,11 +16,14 @@ interface Row {
   readonly what: string
   readonly java: string
   readonly files: Readonly<Record<string, Uint8Array>>
-  /** The segments served, or the error with which the journal is refused without any change. */
+  /**
+   * The segments that Baton must serve. A pattern instead means that Baton must refuse the journal
+   * with a matching error and leave its files unchanged.
+   */
   readonly served: readonly string[] | RegExp
   /** The first txids of the recovery decisions that remain valid. */
   readonly accepted?: readonly number[]
-  /** The new file names in `current`. */
+  /** The names of the files that loading the journal must create in `current`. */
   readonly made?: readonly string[]
 }
 

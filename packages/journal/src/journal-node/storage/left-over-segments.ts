@@ -8,8 +8,9 @@ import type { JournalDirectory } from './journal-directory.ts'
 import type { SegmentFiles } from './segment-files.ts'
 
 /**
- * Cleans up the leftover segments in a journal's directory. If a segment has both an in-progress
- * and a finalized copy and the finalized one is damaged, this rejects and keeps both.
+ * Cleans up the segment files that Hadoop's JournalNode left behind in a journal's directory. A
+ * segment may have both an in-progress and a finalized copy. If the finalized copy is damaged, this
+ * function rejects and keeps both files.
  */
 export async function cleanUpLeftovers(
   directory: JournalDirectory,
@@ -22,9 +23,9 @@ export async function cleanUpLeftovers(
 }
 
 /**
- * Renames the newest segment back if it has the suffix `.stale`. A purge right after a restart
- * makes Hadoop 3.x mark that segment as stale although its edits were acknowledged. The segment is
- * not restored if a rollback discarded edits.
+ * Removes the suffix `.stale` from the newest segment, so that the segment is used again. If Hadoop
+ * 3.x purges right after a restart, it wrongly marks that segment as stale although its edits were
+ * acknowledged. The suffix is kept if a rollback has discarded edits.
  */
 async function restoreStaleSegment(
   directory: JournalDirectory,
@@ -46,9 +47,10 @@ async function restoreStaleSegment(
 }
 
 /**
- * Moves an in-progress segment aside permanently if a finalized segment starts at the same txid.
- * Hadoop's `JournalNodeSyncer` leaves such pairs behind. The finalized copy is verified first. It
- * wins because a majority finalized it, so any extra edits in the other copy were never committed.
+ * Renames an in-progress segment to `*.superseded` if a finalized segment starts at the same txid.
+ * Hadoop's `JournalNodeSyncer` leaves such pairs behind. The finalized copy is verified first. That
+ * copy is the one to keep, because a majority finalized it. Any extra edits in the in-progress copy
+ * were never committed.
  */
 async function setAsideUnfinished(
   directory: JournalDirectory,

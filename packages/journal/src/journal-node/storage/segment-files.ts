@@ -13,7 +13,10 @@ import type { Scan } from '../../edit-log/segment-scanner.ts'
 
 const PADDING = new Uint8Array(1024 * 1024).fill(OP_INVALID)
 
-/** A segment is renamed at most twice: when it is finalized and when it is moved aside. */
+/**
+ * How often opening a segment is retried because its file was renamed in the meantime. A segment is
+ * renamed at most twice: when it is finalized and when it is moved aside.
+ */
 const RENAMES_MAX = 2
 
 export interface OpenedSegment {
@@ -26,9 +29,12 @@ export type SegmentFile = Extract<EditsFile, { kind: 'finalized' | 'inProgress' 
 
 export class SegmentFiles {
   readonly #directory: JournalDirectory
-  /** Cached scans of synced in-progress files, by first txid. */
+  /** The cached results of scanning in-progress segments that have been synced, by first txid. */
   readonly #scans = new Map<number, Scan>()
-  /** Segments that were closed cleanly: synced, with only padding after the last op. */
+  /**
+   * The first txids of the segments that were closed cleanly. Their files are synced and have only
+   * padding after the last op.
+   */
   readonly #inOrder = new Set<number>()
   /**
    * A cache of the directory listing by first txid, or undefined if it must be read again. Code
@@ -77,7 +83,10 @@ export class SegmentFiles {
     this.#inOrder.add(firstTxid)
   }
 
-  /** Lists the segments by first txid. Throws if two start at one txid (see `cleanUpLeftovers`). */
+  /**
+   * Lists the segment files in the order of their first txids. Throws if two files start at the
+   * same txid; `cleanUpLeftovers` resolves such pairs at startup.
+   */
   async list(): Promise<readonly SegmentFile[]> {
     const found = new Map<number, SegmentFile>()
     for (const name of await this.#directory.names(this.#directory.current)) {
@@ -163,7 +172,10 @@ export class SegmentFiles {
     return scan
   }
 
-  /** Verifies that a finalized segment has all its txns. Hadoop trusts the file name instead. */
+  /**
+   * Reads a finalized segment and verifies that it holds every txn that its file name states.
+   * Hadoop makes no such check.
+   */
   async checkFinalized(file: Extract<SegmentFile, { kind: 'finalized' }>): Promise<void> {
     const { firstTxid, lastTxid } = file
     const name = nameOf(file)

@@ -1,4 +1,7 @@
-/** Downloads a segment for a recovery and installs it once the decision is on disk (HDFS-3955). */
+/**
+ * Downloads the copy of a segment that a recovery has chosen. The download replaces the local copy
+ * only after the recovery decision has been saved on disk (HDFS-3955).
+ */
 import { AssertionFailure, DiskError, withFile } from '@baton/runtime'
 import type { DiskFile } from '@baton/runtime'
 import type { PersistedRecoveryPaxosData } from '@baton/hadoop'
@@ -37,7 +40,8 @@ export class SegmentRecovery {
   }
 
   /**
-   * Downloads a segment. The file loses its `.part` suffix only when it is complete and durable.
+   * Downloads a segment into a file with the suffix `.part`. The suffix is removed only after the
+   * file is complete and synced.
    */
   async fetch(order: FetchOrder): Promise<void> {
     const fetching = new AbortController()

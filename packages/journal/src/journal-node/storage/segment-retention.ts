@@ -1,4 +1,7 @@
-/** Purges and discards segments, and installs the segments that the syncer downloaded. */
+/**
+ * Purges old segments, discards segments for a rollback, and installs the finalized segments that
+ * were downloaded from other JournalNodes.
+ */
 import { INVALID_TXID } from '@baton/hadoop'
 import { DiskError, unlessMissing } from '@baton/runtime'
 import { JournalError } from '../../core/journal-node/journal-error.ts'
@@ -67,7 +70,10 @@ async function purgeDecisions(
   return { gone, left }
 }
 
-/** Removes a file and returns false if that fails. A leftover file only wastes disk space. */
+/**
+ * Removes a file during a purge. A failure returns false and does not stop the purge, because an
+ * old file that stays behind only wastes disk space.
+ */
 async function removeOld(directory: JournalDirectory, path: string): Promise<boolean> {
   try {
     // Another program may have deleted the file since it was listed.
@@ -81,8 +87,9 @@ async function removeOld(directory: JournalDirectory, path: string): Promise<boo
 }
 
 /**
- * Moves aside all segments from `startTxid` on, for the rollback of an upgrade (HDFS-8432). The
- * newest are moved first, so that a crash leaves no gap. The txid must not be inside a segment.
+ * Renames all segments that start at or after `startTxid` to `*.trash`, for the rollback of an
+ * upgrade (HDFS-8432). The newest segment is renamed first, so that a crash leaves no gap in the
+ * log. `startTxid` must not be in the middle of a segment.
  */
 export async function discardSegments(
   directory: JournalDirectory,
@@ -114,8 +121,9 @@ export async function discardSegments(
 }
 
 /**
- * Installs a finalized segment from `edits.sync`, or returns false if it is already present. An
- * in-progress copy is first overwritten and then renamed, so that exactly one file starts at this
+ * Moves a downloaded finalized segment from `edits.sync` into `current`. Returns false if the
+ * journal already has that segment. If the journal has an in-progress copy, the download first
+ * replaces that file and then gets its finalized name. That way, exactly one file starts at this
  * txid at all times.
  */
 export async function addFinalized(
@@ -133,7 +141,8 @@ export async function addFinalized(
   }
   if (!(await directory.exists(staged))) throw new JournalError('io', `${staged} is missing`)
   await checkStaged(directory, name, lastTxid)
-  // An old recovery decision may have a different last txid, so remove it.
+  // Remove any stored recovery decision for this segment, because its last txid may differ from
+  // that of the finalized copy.
   if (await directory.removeIfThere(`${paxos}/${firstTxid}`)) await directory.syncNames(paxos)
   if (existing === undefined) {
     await directory.rename(staged, directory.path(name))

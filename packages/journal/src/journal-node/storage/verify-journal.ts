@@ -29,7 +29,7 @@ export interface VerifiedSegment {
 
 export interface VerifiedJournal {
   readonly directory: string
-  /** Undefined if the journal is not formatted. */
+  /** The contents of the VERSION file, or undefined if the journal is not formatted. */
   readonly info: StorageInfo | undefined
   readonly promisedEpoch: number | undefined
   readonly writerEpoch: number | undefined
@@ -129,7 +129,10 @@ class Verifier {
     }
   }
 
-  /** Checks for gaps and overlaps. An abandoned in-progress segment may overlap others. */
+  /**
+   * Checks that consecutive segments have no gaps or overlaps between them. An in-progress segment
+   * that an old writer abandoned is allowed to overlap other segments.
+   */
   #checkOrder(): void {
     const isDouble = (one: VerifiedSegment): boolean =>
       one.isInProgress &&

@@ -37,9 +37,11 @@ export function lastTxidOf(told: readonly Witness[]): number {
 }
 
 /**
- * True if no writer can still count an answer that this JournalNode gave before it lost its disk.
- * That requires `neededCount` peers that have started a new segment in the same epoch and have
- * promised no newer epoch. The comment at the top of this file explains why.
+ * Returns true if no writer can still count an answer that this JournalNode gave before it lost its
+ * disk. That requires `neededCount` other JournalNodes on which the same writer has started a new
+ * segment, and which have promised no newer epoch. That writer starts a segment only after its
+ * earlier calls have ended, and those JournalNodes refuse all older writers. The comment at the top
+ * of this file has the full argument.
  */
 export function areAnswersOver(
   told: readonly Witness[],

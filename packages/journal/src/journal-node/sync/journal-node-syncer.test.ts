@@ -10,7 +10,9 @@ import { httpFetch, JournalNode, QuorumJournal, readJournalNodeConfig } from '..
 import { JournalNodeSyncer } from './journal-node-syncer.ts'
 import { NAMESPACE, startOp } from '../../../test/journal-world.ts'
 
-/* Two JournalNodes are written to separately, so that one lacks segments that the other has. */
+/*
+ * These tests write to two JournalNodes separately, so that one lacks segments that the other has.
+ */
 const JOURNAL = 'ns1'
 const runtime = createNodeRuntime()
 const client = new IpcClient(runtime, { user: 'hdfs' })

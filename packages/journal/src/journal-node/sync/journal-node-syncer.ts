@@ -1,6 +1,7 @@
 /**
- * Fetches the finalized segments that this JournalNode has missed, asking the others in turn (Java
- * `JournalNodeSyncer`). Also restores a blank journal (`journal-restorer.ts`).
+ * Downloads the finalized segments that this JournalNode has missed, from each of the other
+ * JournalNodes in turn (Java `JournalNodeSyncer`). If the journal is unformatted, for example after
+ * a disk loss, it runs `journal-restorer.ts` to copy the whole journal.
  */
 import { IpcError, RemoteException } from '@baton/hadoop'
 import type { RemoteEditLog } from '@baton/hadoop'
@@ -42,7 +43,7 @@ export class JournalNodeSyncer {
   readonly #abort = new AbortController()
   #running: Promise<void> = Promise.resolve()
   #roundCount = 0
-  /** State that the restorer keeps between attempts. */
+  /** The data that `restore` keeps from one attempt to restore the journal to the next. */
   readonly #memory: { firstSample?: FirstSample } = {}
 
   constructor(options: SyncerOptions) {
@@ -120,8 +121,9 @@ export class JournalNodeSyncer {
   }
 
   /**
-   * Returns the peer's finalized segments that are missing here. Only committed segments count,
-   * because a recovery may still overrule the others.
+   * Returns the finalized segments of another JournalNode that this JournalNode lacks. A segment is
+   * included only if its txids are known to be committed. Otherwise a later recovery could still
+   * choose a different copy of it.
    */
   #missing(theirs: readonly RemoteEditLog[]): readonly RemoteEditLog[] {
     const { state } = this.#options.journal

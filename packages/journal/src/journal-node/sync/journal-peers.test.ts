@@ -14,7 +14,10 @@ describe('reading the namespace of a peer', () => {
   const lacks = (kind: string): RemoteException =>
     new RemoteException(`org.apache.hadoop.ipc.RpcNoSuch${kind}Exception`, 'no', details)
 
-  /** Builds a client that answers by method name, and throws answers that are errors. */
+  /**
+   * Builds a fake RPC client that looks up the answer to each call in `answers` by method name. If
+   * the answer is an error, the call fails with that error.
+   */
   function clientOf(answers: Readonly<Record<string, object>>): IpcClient {
     const call = (_: unknown, { name }: { name: string }): Promise<object> => {
       const answer = answers[name] ?? lacks('Method')
@@ -111,7 +114,8 @@ describe('listing the segments of a Hadoop JournalNode that has leftover in-prog
       since: [8, 15],
     },
     {
-      // Hadoop reorders one in-progress segment; a second one then overlaps its finalized copy.
+      // Hadoop copes with only one in-progress segment when it builds a manifest. It reports a
+      // second one as overlapping the finalized copy of the same segment.
       name: 'skips one of several leftovers by asking from the end of its finalized copy',
       refusals: [
         '[5,9] overlaps [5-? (in-progress)]',

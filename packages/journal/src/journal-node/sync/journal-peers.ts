@@ -28,10 +28,16 @@ const CONNECT_TIMEOUT_MS = 5_000
  */
 const LACKS =
   /^org\.apache\.hadoop\.(?:ipc\.RpcNoSuch(?:Method|Protocol)|security\.authorize\.Authorization)Exception$/
-/** The layout version of Hadoop 3.0. Newer versions are lower. */
+/**
+ * The layout version of Hadoop 3.0. It is assumed for a JournalNode that has no segment from which
+ * the real version could be read.
+ */
 const OLD_LAYOUT = -64
 const SEGMENT_BYTES_MAX = 2 ** 40
-/** The maximum number of leftover in-progress segments that are skipped in a peer's manifest. */
+/**
+ * Listing the segments of a Hadoop JournalNode takes one extra request for each in-progress segment
+ * that an old writer left behind. This is the limit of such requests.
+ */
 const LEFT_OVER_MAX = 1_000
 const JMX_BYTES_MAX = 1024 * 1024
 
@@ -52,7 +58,10 @@ export interface SilentPeer {
   readonly why: string
   /** True if the JournalNode answered that it is not formatted. */
   readonly isBlank: boolean
-  /** The reason why that unformatted JournalNode has not been restored yet. */
+  /**
+   * If the JournalNode is unformatted, the reason that it gave for not having restored its journal
+   * yet.
+   */
   readonly waitsFor?: string
 }
 
@@ -98,12 +107,16 @@ export async function askPeer(
 }
 
 /**
- * Lists all segments of a peer. Hadoop's JournalNode fails with "Invalid log manifest" if an old
- * writer left an in-progress segment behind. The request is then repeated from the next segment,
- * whose txid is in the error message. Skipping the leftover is safe, because a majority has
- * finalized that segment. If the leftover extends past that txid, the call fails until the log is
- * rolled. Finalized segments are requested last, so that a segment that is finalized between two
- * requests is not missed.
+ * Lists all segments of another JournalNode.
+ *
+ * Hadoop's JournalNode fails with "Invalid log manifest" if an old writer left an in-progress
+ * segment behind. The request is then repeated, starting at the next segment, whose first txid is
+ * in the error message. It is safe to skip the leftover segment, because a majority has finalized
+ * its edits. If the leftover segment extends past that txid, this function fails until the log is
+ * rolled.
+ *
+ * Finalized segments are requested last, so that a segment that is finalized between two requests
+ * is not missed.
  */
 export async function wholeManifest(
   ask: (
@@ -163,7 +176,10 @@ function silent(address: Address, error: unknown): SilentPeer {
   return waitsFor === undefined ? found : { ...found, waitsFor }
 }
 
-/** Requests a manifest with InterQJournalProtocol, or with QJournalProtocol from Hadoop 2.10. */
+/**
+ * Requests a manifest from another JournalNode with InterQJournalProtocol. Hadoop 2.10 lacks that
+ * protocol, so QJournalProtocol is the fallback.
+ */
 export async function manifestOf(
   client: IpcClient,
   address: Address,
@@ -304,7 +320,10 @@ async function fetchRefusalText({ fetch, signal }: PeerTools, url: string): Prom
   }
 }
 
-/** Reads a peer's epochs from its metrics, the only place that reports the writer epoch. */
+/**
+ * Reads the promised epoch and the writer epoch of another JournalNode from its `/jmx` metrics. No
+ * RPC call reports the writer epoch.
+ */
 async function fetchEpochs(
   tools: PeerTools,
   url: string,

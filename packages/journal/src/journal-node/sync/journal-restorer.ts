@@ -1,13 +1,15 @@
 /**
- * Restores a JournalNode whose disk was lost (HDFS-16690). It joins no quorum until it has copied
- * the epochs and edits of a majority of all JournalNodes, not counting itself. That majority
- * overlaps every quorum that it was part of.
+ * Restores the journal of a JournalNode whose disk was lost (HDFS-16690). The JournalNode refuses
+ * writers until it has copied the epochs and edits from other JournalNodes, which must form a
+ * majority without it. That majority overlaps every quorum in which this JournalNode took part, so
+ * the copy includes everything that such a quorum acknowledged.
  *
- * A writer may still hold an answer from before the loss. The copy therefore waits until the
- * writer's timeouts have passed and such answers cannot count (`answers-before-loss.ts`).
+ * A writer may still hold an answer that this JournalNode gave before the loss. Copying therefore
+ * starts only after the writer's timeouts have passed and such an answer can no longer count toward
+ * a majority (`answers-before-loss.ts`).
  *
- * For each segment, a finalized copy wins, then the newest writer's, then the longest. Nothing is
- * restored if two finalized copies have different ends.
+ * For each segment, a finalized copy is preferred, then the copy of the newest writer, then the
+ * longest copy. Nothing is restored if two finalized copies end at different txids.
  */
 import { INVALID_TXID } from '@baton/hadoop'
 import type { RemoteEditLog } from '@baton/hadoop'
@@ -36,21 +38,27 @@ export interface WantedSegment {
   /** Other peers that have the same finalized segment. */
   readonly orFrom: readonly PeerJournal[]
   readonly firstTxid: number
-  /** For an in-progress segment, the lowest acceptable last txid. */
+  /**
+   * The segment's last txid. An in-progress segment may still grow, so its download must reach at
+   * least this txid.
+   */
   readonly lastTxid: number
   readonly isInProgress: boolean
 }
 
-/** The result of an attempt. `fresh` means that no peer is formatted, so nothing was lost. */
+/**
+ * The result of one attempt to restore a journal. `fresh` means that none of the other JournalNodes
+ * is formatted either, so the journal is new and there is nothing to restore.
+ */
 export type Restoration =
   | { readonly kind: 'restored' }
   | { readonly kind: 'fresh' }
   | { readonly kind: 'waiting'; readonly why: string; readonly dueMs?: number }
 
 /**
- * The highest txid of the other JournalNodes, recorded the first time that a majority answered
- * after this journal was found unformatted. The restoration waits for a segment that starts after
- * it.
+ * The highest txid that the other JournalNodes had when a majority of them first answered, after
+ * this journal was found unformatted. The restoration waits until the writer has started a segment
+ * after that txid.
  */
 export interface FirstSample {
   /** The time at which the journal was found unformatted. */
@@ -145,7 +153,10 @@ function noNewSegment(lastTxid: number): string {
   )
 }
 
-/** Chooses the segments to restore, or returns the reason why the peers conflict. */
+/**
+ * Chooses which copy of each segment to download from the other JournalNodes. If their data
+ * conflicts, returns a text that describes the conflict instead.
+ */
 export function wantedSegments(told: readonly PeerJournal[]): readonly WantedSegment[] | string {
   const [first] = told
   const foreign = told.find(

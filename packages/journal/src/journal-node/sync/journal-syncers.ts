@@ -1,4 +1,7 @@
-/** Finds the quorum of each configured journal and starts a syncer for it. */
+/**
+ * For each configured journal, finds the other JournalNodes that store it and starts a
+ * `JournalNodeSyncer`, which copies missed segments from them.
+ */
 import type { IpcClient } from '@baton/hadoop'
 import { assert, DiskError } from '@baton/runtime'
 import type { Runtime } from '@baton/runtime'
@@ -26,7 +29,10 @@ export class JournalSyncers {
   readonly #options: JournalSyncersOptions
   readonly #syncers: JournalNodeSyncer[] = []
   readonly #searches: QuorumSearch[] = []
-  /** Journals whose directory is unknown until a NameNode names their nameservice, by id. */
+  /**
+   * The quorums of the journals that cannot be synchronized yet, by journal id. The directory of
+   * such a journal depends on its nameservice, which is unknown until a NameNode sends a request.
+   */
   readonly #unplaced = new Map<string, Quorum>()
 
   constructor(options: JournalSyncersOptions) {
@@ -55,7 +61,10 @@ export class JournalSyncers {
     await Promise.all(this.#syncers.map(syncer => syncer.stop()))
   }
 
-  /** Starts a postponed syncer once a NameNode's request has revealed the journal's nameservice. */
+  /**
+   * Called when a NameNode's request has named the nameservice of a journal. Starts the journal's
+   * syncer if it was postponed because the nameservice, and with it the directory, was unknown.
+   */
   onNamed(journal: JournalDriver, nameServiceId: string): void {
     const quorum = this.#unplaced.get(journal.id)
     if (quorum === undefined) return
@@ -75,7 +84,10 @@ export class JournalSyncers {
     if (journal !== undefined) this.#synchronize(journal, quorum)
   }
 
-  /** Opens a journal and only logs a failure, so that the other journals are still served. */
+  /**
+   * Opens a journal. If that fails, logs the error and returns undefined, so that the JournalNode
+   * still serves its other journals.
+   */
   async #open({ journalId, nameServiceId }: JournalPeers): Promise<JournalDriver | undefined> {
     try {
       return await this.#options.journals.journal(journalId, nameServiceId)

@@ -16,8 +16,8 @@ export interface JournalPeers {
   /** All JournalNodes of the quorum, including this one. */
   readonly all: readonly Address[]
   /**
-   * True if each name in `all` stands for every host that it resolves to. See
-   * `resolveJournalNodes`.
+   * True if each host name in `all` is a DNS name for several JournalNodes. It must then be
+   * expanded into one JournalNode for each address that it resolves to (`resolveJournalNodes`).
    */
   readonly isResolved?: boolean
 }
@@ -64,7 +64,8 @@ function sharedEditsKeys(
       keys.push({ key: suffixed(SHARED_EDITS, nameServiceId, id), nameServiceId })
     }
   }
-  // If there are several nameservices, the key without a suffix may belong to any of them.
+  // The key without a nameservice suffix is assigned to a nameservice only if there is just one.
+  // With several nameservices, it could belong to any of them.
   const only = nameServiceIds.length === 1 ? nameServiceIds[0] : undefined
   return [...keys, { key: SHARED_EDITS, nameServiceId: only }].filter(({ key }) => conf.has(key))
 }
@@ -109,7 +110,10 @@ export async function resolveJournalNodes(
 export interface OwnAddresses {
   /** The address that the RPC server listens on. */
   readonly bound: Address
-  /** The host of `dfs.journalnode.rpc-address`, which a bind host may have replaced. */
+  /**
+   * The host in `dfs.journalnode.rpc-address`. It can differ from the host in `bound` if a separate
+   * bind host is configured.
+   */
   readonly toldHost: string
   /** The IP addresses of this machine. */
   readonly local: readonly string[]
@@ -168,8 +172,9 @@ export interface QuorumSearchOptions {
 }
 
 /**
- * Searches a quorum's addresses for this JournalNode, and retries until it is found. While the
- * machine is booting, its name may not resolve and its network may not be up yet.
+ * Searches the configured addresses of a quorum for the address of this JournalNode, and retries
+ * until it is found. Retries are needed because, while the machine is booting, its name may not
+ * resolve and its network may not be up yet.
  */
 export class QuorumSearch {
   readonly #options: QuorumSearchOptions

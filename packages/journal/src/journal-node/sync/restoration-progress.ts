@@ -18,7 +18,10 @@ export interface RestorationView {
   readonly state: RestorationState
   /** In the state `waiting`, the reason for the wait. */
   readonly waitsFor: string | undefined
-  /** In the state `waiting`, the minimum remaining time. */
+  /**
+   * In the state `waiting`, the shortest time that must still pass before the restoration can
+   * start.
+   */
   readonly waitLeftMs: number
   readonly segment: SegmentProgress | undefined
   readonly segments: { readonly fetchedCount: number; readonly totalCount: number }
@@ -94,7 +97,10 @@ export class RestorationProgress {
     this.#reportedMs = this.#clock.now()
   }
 
-  /** Returns true every ten seconds, so that the progress of a large download is logged. */
+  /**
+   * Returns true if the progress of the current download should be logged now, which is the case
+   * once every ten seconds.
+   */
   isReportDue(): boolean {
     const now = this.#clock.now()
     if (now - this.#reportedMs < REPORT_INTERVAL_MS) return false
@@ -141,7 +147,10 @@ export class RestorationProgress {
   }
 }
 
-/** Counts the txns that the manifests listed. An in-progress segment may have grown since. */
+/**
+ * Returns the total number of txns in the segments, as the other JournalNodes listed them. The
+ * download can hold more, because an in-progress segment may have grown since it was listed.
+ */
 function txnCountOf(segments: readonly SegmentRange[]): number {
   return segments.reduce((sum, { firstTxid, lastTxid }) => sum + lastTxid - firstTxid + 1, 0)
 }

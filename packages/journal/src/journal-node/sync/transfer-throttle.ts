@@ -1,13 +1,17 @@
 /**
  * Limits the bandwidth of one segment transfer (Java `DataTransferThrottler`), so that it does not
- * slow down the writers. As in Hadoop, at most half a second of unused bandwidth is carried over.
+ * slow down the writers. A transfer that was slower than the limit may catch up afterwards. As in
+ * Hadoop, it may catch up on at most half a second's worth of bytes.
  */
 import { sleep } from '@baton/runtime'
 import type { Clock, SentFile } from '@baton/runtime'
 import type { SegmentFetch } from '../../edit-log/http-get.ts'
 
 const CREDIT_MS_MAX = 500
-/** A slow transfer is sent in small pieces, so that its reader does not time out. */
+/**
+ * A throttled transfer is sent in pieces, each with the bytes that are allowed in this fraction of
+ * a second. The receiver then gets data often enough not to time out.
+ */
 const PIECE_SHARE_OF_SECOND = 0.25
 
 export class TransferThrottle {
@@ -48,7 +52,10 @@ export function throttledFile(file: SentFile, throttle: TransferThrottle): SentF
   }
 }
 
-/** Limits the bandwidth of each download separately, unless `bytesPerSecMax` is undefined. */
+/**
+ * Wraps `fetch` so that each download is limited to `bytesPerSecMax`. If that is undefined,
+ * downloads are not limited.
+ */
 export function throttledFetch(
   fetch: SegmentFetch,
   clock: Pick<Clock, 'now' | 'after'>,

@@ -1,6 +1,12 @@
-/** Formats `/jmx` with exactly Hadoop's whitespace (`JMXJsonServlet`), because scripts grep it. */
+/**
+ * Formats the JSON of `/jmx` with exactly the same whitespace as Hadoop's `JMXJsonServlet`, because
+ * monitoring scripts search that text with grep.
+ */
 
-/** Attributes that are doubles in Java, so that 0 is printed as 0.0. */
+/**
+ * Matches the names of the attributes that have the type `double` in Hadoop. Their whole numbers
+ * are printed as Java prints them, for example 0.0 instead of 0.
+ */
 const DOUBLES = /(?:AvgTime|AvgTxns|^Mem\w+M)$/
 
 export function jmxText(value: unknown): string {

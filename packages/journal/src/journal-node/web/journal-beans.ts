@@ -9,7 +9,10 @@ import { processBean, rpcBean } from './process-beans.ts'
 
 const SERVICE = 'Hadoop:service=JournalNode'
 
-/** Returns the beans that match `query`, a JMX `ObjectName` pattern, or all beans without one. */
+/**
+ * Returns the beans that match `query`, which is a JMX `ObjectName` pattern. Returns all beans if
+ * `query` is undefined.
+ */
 export function journalBeans(node: JournalNodeView, query: string | undefined): readonly Bean[] {
   const journals = [...node.journals.values()]
   const beans = [
@@ -23,8 +26,9 @@ export function journalBeans(node: JournalNodeView, query: string | undefined): 
 }
 
 /**
- * Matches a JMX name pattern: the properties may be in any order, and a `*` property allows others.
- * The query is also tried as a plain wildcard pattern.
+ * Returns true if a bean's name matches a JMX `ObjectName` pattern. The `key=value` properties may
+ * be in any order, and a `*` in place of a property allows additional properties. The name also
+ * matches if it fits the query as a plain wildcard pattern.
  */
 function matches(name: string, query: string): boolean {
   if (isLike(name, query)) return true
@@ -42,8 +46,9 @@ function splitBeanName(name: string): readonly [string, readonly string[]] {
 }
 
 /**
- * Matches a wildcard pattern in which `*` is any text and `?` is any character. A regular
- * expression could take minutes on some patterns, so this backtracks only to the last `*`.
+ * Returns true if the text matches a wildcard pattern in which `*` is any text and `?` is any
+ * character. A regular expression could backtrack for minutes on some patterns. This function
+ * avoids that by going back only to the last `*` after a mismatch.
  */
 function isLike(text: string, pattern: string): boolean {
   let at = 0
@@ -129,7 +134,8 @@ function journalBean(node: JournalNodeView, journal: JournalDriver): Bean {
     LastPromisedEpoch: state.promisedEpoch,
     LastWriterEpoch: state.writerEpoch,
     LastJournalTimestamp: Math.round(metrics.lastJournalMs),
-    // A journal that is out of use does not learn the committed txid, so its lag is unknown.
+    // After a disk error has taken a journal out of use, it refuses the calls that carry the
+    // committed txid. Its lag is then unknown, so report the reason for the failure instead.
     ...(outOfUse === undefined
       ? { CurrentLagTxns: lagTxnCount(state) }
       : { WhyOutOfUse: outOfUse }),

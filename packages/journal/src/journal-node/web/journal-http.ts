@@ -51,7 +51,10 @@ export class JournalHttp {
     }
   }
 
-  /** Reports "not ready" if any journal is out of use. */
+  /**
+   * Answers the readiness check. The JournalNode is not ready if any of its journals refuses all
+   * calls, for example after a disk error.
+   */
   #readiness(): HttpAnswer {
     const bad = [...this.#node.journals.values()].filter(({ outOfUse }) => outOfUse !== undefined)
     if (bad.length === 0) return textAnswer(200, 'ready\n')
@@ -121,7 +124,10 @@ export class JournalHttp {
   }
 }
 
-/** Serves a segment file. With `isFinalized`, an in-progress segment counts as not found. */
+/**
+ * Serves a segment file. If `isFinalized` is true, the caller wants only a finalized segment, and
+ * an in-progress segment is reported as not found.
+ */
 async function segmentAnswer(
   journal: JournalDriver,
   txid: number,
@@ -176,7 +182,10 @@ function json(value: object, status = 200): HttpAnswer {
   return text('application/json; charset=utf8', jmxText(value), status)
 }
 
-/** Builds an error page like Jetty's, because clients read the reason from its title. */
+/**
+ * Builds an HTML error page like those of Hadoop's web server (Jetty), because clients read the
+ * reason for the error from the page's title.
+ */
 function failure(status: number, message: string): HttpAnswer {
   const safe = escaped(message)
   const page =

@@ -4,14 +4,17 @@ import type { Address, Clock, HttpCaller } from '@baton/runtime'
 import type { JournalDriver } from '../journal-driver.ts'
 
 export interface JournalNodeView {
-  /** False during startup, because the web port opens before the RPC port. */
+  /**
+   * True once the RPC port is open. The web port opens first, so it can receive requests while this
+   * is still false.
+   */
   readonly isServing: boolean
   readonly startedMs: number
   readonly rpcAddress: Address
   readonly rpc: Pick<IpcServer, 'metrics' | 'callCount' | 'connectionCount'>
   /** The journals that have been opened, by id. */
   readonly journals: ReadonlyMap<string, JournalDriver>
-  /** The ids of the journals that were formatted at startup. */
+  /** The ids of the formatted journals that were found on disk at startup. */
   readonly storedIds: readonly string[]
   journal(id: string, nameServiceId: string | undefined): Promise<JournalDriver>
   readonly options: {
@@ -37,5 +40,5 @@ export interface ProcessFigures {
   readonly gcMs: number
 }
 
-/** One object of `/jmx`. */
+/** One JMX bean in the output of `/jmx`, as a map from attribute names to values. */
 export type Bean = Readonly<Record<string, unknown>>

@@ -1,4 +1,7 @@
-/** Renders the metrics of `/jmx` for `/prom`, named and labeled as by Hadoop's Prometheus sink. */
+/**
+ * Renders the metrics of `/jmx` in the Prometheus format for `/prom`. They have the same names and
+ * labels as in Hadoop's Prometheus sink.
+ */
 import { prometheusText } from '@baton/runtime'
 import type { Metric, Sample } from '@baton/runtime'
 import { journalBeans } from './journal-beans.ts'
