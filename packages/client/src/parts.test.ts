@@ -88,7 +88,7 @@ describe('the order of servers', () => {
     expect(orders.size).toBeGreaterThan(5)
   })
 
-  test('after all servers have failed, the random pause is between 50% and 100% of the backoff', () => {
+  test('after all servers have failed, the client pauses for a random time between 50% and 100% of the current backoff delay', () => {
     const pause = (share: (below: number) => number): number | undefined =>
       new HostProvider(servers.slice(0, 1), { int: share, bytes: () => new Uint8Array() }).failed()
     expect([pause(() => 0), pause(below => below - 1)]).toEqual([50, 100])

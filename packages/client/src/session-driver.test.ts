@@ -109,7 +109,7 @@ test('the client destroys a connection that is established after its attempt tim
   expect(zk.state).toBe('connecting')
 })
 
-test('an exception in a callback is raised, and later callbacks still run', async () => {
+test('an exception from an application callback is not swallowed, and later callbacks still run', async () => {
   const { runtime, zk } = start()
   const link = runtime.attempts[0]?.accept()
   await turn()

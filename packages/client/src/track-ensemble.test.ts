@@ -24,7 +24,7 @@ test('trackEnsemble keeps the server list if the ensemble still has its initial 
   expect(client.updates).toEqual([])
 })
 
-test('trackEnsemble updates the server list after each reconfig, but not for the static configuration', () => {
+test('trackEnsemble leaves the server list alone until the first reconfig, and updates it after each reconfig', () => {
   const second = 'server.4=[::1]:2888:3888:participant;[::1]:2182'
   const client = fakeClient([`${FIRST}0`, `${second}\n${FIRST}500000007`, `${FIRST}600000001`])
   const stop = trackEnsemble(client, { connectString: 'zk.example:2181' })

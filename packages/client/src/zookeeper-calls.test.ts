@@ -69,7 +69,7 @@ test('an error shows whether the request was refused, unanswered or never sent',
   })
 })
 
-test('with renewSession, an expired session is replaced, its watches are restored and its calls fail', async () => {
+test('with renewSession, the client fails the calls of an expired session, opens a new session and sets its watches again', async () => {
   const server = new FakeServer()
   const states = []
   const options = { renewSession: true, onState: state => states.push(state) }

@@ -55,7 +55,7 @@ test('when updateServerList adds servers, some but not all clients move to them'
   expect(movedCount).toBeLessThan(40)
 })
 
-test('the client uses a read-only server, if allowed, until a server with a quorum is available', () =>
+test('a client with the readOnly option uses a read-only server until a server with a quorum is available', () =>
   run(
     2,
     async ({ zk, servers, until }) => {
@@ -84,7 +84,7 @@ test('the client resolves the host name again for each connection', () =>
     await until(() => servers[1].links.size === 1 && zk.server === 'moving:2181')
   }))
 
-test('events() streams changes and sends a none event when changes may have been missed', () =>
+test('events() delivers znode changes, and an event of type none whenever changes may have been missed', () =>
   run(1, async ({ zk, servers: [server], until }) => {
     const seen = []
     const stop = new AbortController()

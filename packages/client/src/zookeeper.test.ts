@@ -74,7 +74,7 @@ interface Extra {
 const answerData = (asked: Asked): void =>
   asked.link.send(reply(asked.xid, { body: data, zxid: 9 }))
 
-test('a client reads a znode, receives a watch event and closes', async () => {
+test('a client can read a znode, receive a watch event for it and close its session', async () => {
   const stage = new Stage()
   stage.server.onRequest = asked => {
     answerData(asked)
@@ -315,7 +315,7 @@ test('a request made inside a callback is sent and answered in order', async () 
   ])
 })
 
-test('a long outage is logged once a minute with its reason', async () => {
+test('while no server is reachable, the client logs the reason once a minute', async () => {
   const stage = new Stage()
   const lines: string[] = []
   stage.sim.onLog = line => {

@@ -46,26 +46,26 @@ function afterLongRequest(): CoreBench {
   return bench
 }
 
-test('the error names jute.maxbuffer if servers twice close the connection on a large request', () => {
+test('a large request fails with an error that names jute.maxbuffer if two connections in a row are closed at that request size', () => {
   expect(afterLongRequest().closed()).toContain(
     'fail setData /a: the request has 5022 bytes, and the server closes the connection at that size: ' +
       'its limit, jute.maxbuffer, is too low (marshallingError), server s2:1',
   )
 })
 
-test('a request that fails as too large for the server is marked as possibly having taken effect', () => {
+test('the error for a request that seems too large for the server says that the request may have taken effect', () => {
   const bench = afterLongRequest()
   bench.closed()
   expect(bench.errors.at(-1)?.mayHaveHappened).toBe(true)
 })
 
-test('a large request that was cut off fails with connectionLoss if the next server accepts its size', () => {
+test('after a disconnect, an unanswered large request fails with connectionLoss if the next server accepts a request of that size', () => {
   expect(afterLongRequest().data(reply(2, { err: -101 }))).toEqual([
     expect.stringContaining('fail setData /a: the connection was lost, so whether it was'),
   ])
 })
 
-test('a large request that was cut off fails with connectionLoss if no server is reachable to test its size', () => {
+test('after a disconnect, an unanswered large request fails with connectionLoss if the client cannot reach any server', () => {
   const bench = new CoreBench()
   bench.goLive()
   bench.submit(LONG)

@@ -54,7 +54,7 @@ test.each([
   expect(lines).toContainEqual(expect.stringMatching(reason))
 })
 
-test('the client drops the connection if the SASL login is slow, before the session can expire', () => {
+test('the client gives up on a stalled SASL login and disconnects before its session can expire', () => {
   const bench = new CoreBench({ logsIn: true })
   bench.goLive()
   bench.say('first')

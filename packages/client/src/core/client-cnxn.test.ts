@@ -197,7 +197,7 @@ describe('closing', () => {
     expect(bench.close('later')).toEqual(['answer later: undefined'])
   })
 
-  test('close times out and reports that if the server does not answer', () => {
+  test('if the server does not answer closeSession, close ends after its timeout and closeAcknowledged stays false', () => {
     const bench = new CoreBench()
     bench.goLive()
     bench.close()
@@ -276,7 +276,7 @@ describe('the check for data loss', () => {
     return bench
   }
 
-  test('a client that servers keep refusing opens a temporary session and detects that the ensemble lost data', () => {
+  test('if servers keep refusing its session, the client opens a temporary session and detects that the ensemble has lost data', () => {
     const bench = refused(new CoreBench({ renewSession: true }))
     expect(bench.connected()).toEqual([hello])
     expect(bench.data(grant({ id: 7n }))).toEqual(['send sync xid 2 {"path":"/"}'])
@@ -291,7 +291,7 @@ describe('the check for data loss', () => {
     expect([bench.connected(), bench.data(grant())]).toEqual([[hello], ['state connected']])
   })
 
-  test('the client resumes its session if the server turns out to have the last zxid that the client saw', () => {
+  test('the client resumes its session if the check for data loss shows that the server has the last zxid that the client saw', () => {
     const bench = refused(new CoreBench())
     bench.connected()
     bench.data(grant({ id: 7n }))

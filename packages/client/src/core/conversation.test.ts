@@ -274,7 +274,7 @@ describe('credentials', () => {
     ])
   })
 
-  test('addAuth is confirmed once, and its credentials are sent again on later connections', () => {
+  test('addAuth calls its callback only once, although the credentials are sent again on later connections', () => {
     const bench = live()
     expect(bench.addAuth('digest')).toEqual([sent])
     expect(bench.data(reply(-4))).toEqual(['answer addAuth digest: undefined'])

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { CONFIRM_MS, ConfirmedDeadline } from './liveness.ts'
 
-test('a deadline counts as passed only if it is checked again at least CONFIRM_MS later', () => {
+test('an overdue deadline expires only when a second check, at least CONFIRM_MS after the first, confirms it', () => {
   const deadline = new ConfirmedDeadline()
   expect(deadline.passed(1000, 1000)).toBe(false)
   // After a pause of the process, several timers may fire at once, before the sockets are read. A

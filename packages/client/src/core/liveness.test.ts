@@ -41,7 +41,7 @@ describe('pings', () => {
 })
 
 describe('a connection timeout', () => {
-  test('a silent connection times out after two thirds of the session timeout and a second check', () => {
+  test('the client disconnects shortly after the server has been silent for two thirds of the session timeout', () => {
     const bench = live()
     expect(bench.ticksUntil(4_009)).toEqual([`2000: ${PING}`, `4000: ${PING}`])
     expect(bench.ticksUntil(4_010)).toEqual([
@@ -59,7 +59,7 @@ describe('a connection timeout', () => {
     expect(bench.ticksUntil(7_998).filter(line => line.includes('disconnect'))).toEqual([])
   })
 
-  test('a late timer does not drop the connection while a reply is waiting unread in the kernel', () => {
+  test('if the timeout timer fires later than scheduled, the client reads a waiting reply and keeps the connection', () => {
     const bench = live()
     bench.ticksUntil(2_000)
     expect(bench.tick(9_000)).toEqual([PING])
@@ -68,7 +68,7 @@ describe('a connection timeout', () => {
     expect(bench.core.state).toBe('connected')
   })
 
-  test('the connection is kept if the timer that rechecks the timeout also fires late', () => {
+  test('the client keeps the connection if both the timeout timer and the timer for the second check fire later than scheduled', () => {
     const bench = live()
     bench.ticksUntil(2_000)
     bench.tick(9_000)
@@ -87,7 +87,7 @@ describe('a connection timeout', () => {
     expect(bench.core.state).toBe('connected')
   })
 
-  test('a silent connection still times out eventually if every timer fires late', () => {
+  test('a connection to a silent server eventually times out even if every timer fires later than scheduled', () => {
     const bench = live()
     for (let at = 4_000; bench.core.state === 'connected' && at < 100_000; at += 200) bench.tick(at)
     expect(bench.core.state).toBe('disconnected')

@@ -33,7 +33,7 @@ test('the edits directory may be a file: URI, but not one that names another hos
   )
 })
 
-test('the edits cache may exceed 2 GiB, and setting it as a heap fraction causes a warning', () => {
+test('the size of the edits cache can be set above 2 GiB in bytes, but a size given as a fraction of the heap causes a warning', () => {
   const warnings: string[] = []
   const cacheOf = (...entries: readonly (readonly [string, string])[]): number => {
     const tailed = ['dfs.ha.tail-edits.in-progress', 'true'] as const
@@ -70,7 +70,7 @@ test('journal directories are private unless a mode is configured, and an invali
   expect(() => modesOf([`${EDITS_DIR}.perm`, 'rwx'])).toThrow(/edits\.dir\.perm = "rwx".*octal/)
 })
 
-test('restoring an unformatted journal from the other JournalNodes is on unless it is disabled', () => {
+test('restoring an unformatted journal from the other JournalNodes is enabled by default and can be disabled', () => {
   const key = 'dfs.journalnode.enable.sync.format'
   const conf = Configuration.fromEntries([[EDITS_DIR, '/srv/jn']])
   expect(readJournalNodeConfig(conf).isRestored).toBe(true)

@@ -196,7 +196,7 @@ test('if restoring is disabled, an unformatted JournalNode says so in /jmx and n
   await stop(blank)
 })
 
-test('an unformatted JournalNode names the missing peers while too few answer to restore it', async () => {
+test('an unformatted JournalNode that cannot reach a majority to restore from reports which JournalNodes do not answer', async () => {
   blank = await start(2, loggerInto(told), gatedFetch, { majorityWaitMsMax: 3_600_000 })
   const missing = `127.0.0.1:${ports[1]}`
   await expect

@@ -45,7 +45,7 @@ function breaking(real: SegmentFetch, match: RegExp, bytes: number, count = 1): 
 }
 
 describe('a reader', () => {
-  test('a reader gets finalized segments whole, in order, from any txid', async () => {
+  test('a reader gets all edits of the finalized segments in order, starting at any txid', async () => {
     const cluster = new QuorumCluster({ seed: 1 })
     const writer = await cluster.activeWriter()
     await finalized(writer, 1, 5)
@@ -112,7 +112,7 @@ describe('a reader', () => {
     expect(isEqual(edits, logOf([1], 1, 4_000))).toBe(true)
   })
 
-  test('a reader never gets uncommitted edits of an old writer, even if a late answer reports a higher committed txid', async () => {
+  test('a reader never gets uncommitted edits of an old writer, even if the last JournalNode to answer reports a higher committed txid', async () => {
     const cluster = new QuorumCluster({ seed: 13 })
     const { network } = cluster.sim
     const first = await cluster.activeWriter()

@@ -60,7 +60,7 @@ test('an upgrade can be rolled back even if its new VERSION is unreadable', asyn
  */
 const SAVING_THE_NAMESPACE_MS = 1_500
 
-test('JournalNodes stay in use however long the steps of an upgrade take', async () => {
+test('a JournalNode does not mistake an upgrade for a lost directory, whatever the pause between the upgrade steps', async () => {
   const { cluster, writer } = await written(7)
   const journalNodes = [...cluster.nodes.values()]
   for (let pauseMs = 0; pauseMs <= SAVING_THE_NAMESPACE_MS; pauseMs += 100) {
@@ -82,7 +82,7 @@ test('JournalNodes stay in use however long the steps of an upgrade take', async
   expect((await writer.read(1)).lastTxid).toBe(3)
 })
 
-test('discardSegments removes the segments from a txid on, on all JournalNodes, and writing continues there', async () => {
+test('after discardSegments has removed the newest segments on all JournalNodes, a writer continues at the first discarded txid', async () => {
   const { cluster, writer } = await written(3)
   await writer.segment(4, 5)
   await writer.run(journal => journal.finalizeLogSegment(4, 5))
@@ -101,7 +101,7 @@ test('a call that needs all JournalNodes fails and names the one that is down', 
   await expect(refused).rejects.toThrow(/format: 1 failed[^]*jn2:8485/)
 })
 
-test('a journal with data is formatted again only with force', async () => {
+test('formatting a journal that already has data fails unless the format is forced', async () => {
   const { writer } = await written(5)
   await expect(writer.run(journal => journal.format(false))).rejects.toMatchObject({
     kind: 'noQuorum',

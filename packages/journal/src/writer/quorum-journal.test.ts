@@ -12,7 +12,7 @@ async function caught(promise: Promise<unknown>): Promise<QuorumError> {
 }
 
 describe('a writer of a journal on three JournalNodes', () => {
-  test('a writer formats, recovers, writes and finalizes, leaving identical files on all three', async () => {
+  test('all three JournalNodes have identical files after a writer has written and finalized a segment', async () => {
     const cluster = new QuorumCluster({ seed: 1 })
     const writer = await cluster.writer()
     expect(await writer.run(journal => journal.hasSomeData())).toBe(false)

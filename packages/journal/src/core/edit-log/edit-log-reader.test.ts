@@ -102,7 +102,7 @@ test.each([
   expect(read).toThrow(text)
 })
 
-test('the edit log reader returns no edits or an EditLogError for random bytes', () => {
+test('given random bytes, the edit log reader either returns no edits or throws an EditLogError', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), bytes => {
       try {

@@ -43,7 +43,7 @@ describe('a journal answers only after its state is durable', () => {
     expect(world.journal.state.promisedEpoch).toBe(0)
   })
 
-  test('a JournalNode raises the promised epoch on any call with a newer epoch', () => {
+  test('a JournalNode raises its promised epoch when any call carries a newer epoch', () => {
     const { world } = writing()
     const newer = new Writer(5)
     expect(world.call(newer.heartbeat())).toEqual({})
@@ -60,7 +60,7 @@ describe('a journal answers only after its state is durable', () => {
     expect(world.answers.get(ticket)).toEqual({})
   })
 
-  test('a JournalNode does not sync a batch of edits that is already committed', () => {
+  test('a lagging JournalNode skips the disk sync for a batch of edits that is already committed', () => {
     const { world, writer } = writing()
     writer.committed = 3
     world.call(writer.journal(1, 3))
@@ -89,7 +89,7 @@ describe('a journal answers only after its state is durable', () => {
     ])
   })
 
-  test('acceptRecovery syncs a matching local segment before it saves the decision', () => {
+  test('if the local segment already is the chosen copy, acceptRecovery syncs it before saving the recovery decision', () => {
     const { world } = writing()
     const next = new Writer(2)
     world.call(next.newEpoch())
@@ -198,7 +198,7 @@ describe('an old writer is refused', () => {
   })
 
   test.each([{ namespceID: 8 }, { clusterID: 'c2' }])(
-    'a JournalNode does not abort a download for a writer with %o',
+    'a JournalNode does not abort a recovery download when a NameNode of another namespace or cluster calls: %o',
     changed => {
       const { world } = writing()
       const second = new Writer(2)
@@ -324,7 +324,7 @@ test('a manifest lists finalized segments, and in-progress segments on request',
   expect(manifestOf(state, 5, true).logs).toEqual([open])
 })
 
-test('a manifest cuts off an in-progress segment where the next segment starts', () => {
+test('a manifest reports an in-progress segment as ending just before the next segment if the two overlap', () => {
   const { world, writer } = writing()
   world.call(writer.journal(1, 3, 5))
   putSegment(world.journal.state, { firstTxid: 4, lastTxid: 9, isInProgress: false })
@@ -335,7 +335,7 @@ test('a manifest cuts off an in-progress segment where the next segment starts',
   ])
 })
 
-test('a purge forgets only the segments that the storage has removed', () => {
+test('after a purge, the journal still lists every segment whose file was not removed', () => {
   const { world, writer } = writing()
   world.call(writer.finalize(1, 2))
   world.call(writer.start(3))
@@ -355,7 +355,7 @@ describe('a journal that is not formatted', () => {
     )
   })
 
-  test('after a format, the journal takes its state from the new directory', () => {
+  test('after a format, the in-memory state of the journal is that of the newly formatted directory', () => {
     const world = new JournalWorld({ ...FORMATTED, info: undefined })
     world.outcomes = () => ({ kind: 'stored', stored: FORMATTED })
     const request = { jid: { identifier: 'j' }, nsInfo: NAMESPACE }

@@ -31,7 +31,7 @@ function missOf(cache: JournaledEditsCache, sinceTxid: number): CacheMissError {
   throw new Error(`${sinceTxid} was not missed`)
 }
 
-test('the edits cache returns the requested number of edits from any txid on, with a header', () => {
+test('the edits cache returns an edit log header and the requested number of edits, starting at any cached txid', () => {
   const cache = new JournaledEditsCache(100_000)
   put(cache, 10, 3)
   put(cache, 13, 1)
@@ -62,7 +62,7 @@ test('an empty cache reports a cache miss', () => {
   expect(missOf(cache, 5).message).toBe(words)
 })
 
-test('a cache miss reports how many txns were missing', () => {
+test('a cache miss reports how many txns lie between the requested txid and the start of the cache', () => {
   const cache = new JournaledEditsCache(100_000)
   put(cache, 50, 3)
   const miss = missOf(cache, 48)
@@ -95,7 +95,7 @@ test('the edits cache is cleared by a gap in the txids or by a new layout versio
   expect(Buffer.from(cache.retrieve(9, 1).editLog).readInt32BE(0)).toBe(LAYOUT - 1)
 })
 
-test('storing a txid again clears the cache, as after a recovery that shortened a segment', () => {
+test('the edits cache drops its old edits when a txid that it already holds is stored again', () => {
   const cache = new JournaledEditsCache(100_000)
   put(cache, 1, 5)
   put(cache, 4, 1)

@@ -30,9 +30,9 @@ const CASES: readonly {
   readonly chosen: readonly string[]
   readonly missing?: number
 }[] = [
-  { name: 'an empty journal', logs: [[], []], chosen: [] },
+  { name: 'a reader selects no segments from an empty journal', logs: [[], []], chosen: [] },
   {
-    name: 'reads finalized segments from any node that has them',
+    name: 'a reader takes finalized segments from any node that has them',
     logs: [
       ['1-5', '6-9'],
       ['1-5', '6-9'],
@@ -40,49 +40,54 @@ const CASES: readonly {
     chosen: ['1-5 of 0, 1', '6-9 of 0, 1'],
   },
   {
-    name: 'prefers finalized copies to in-progress copies',
+    name: 'a reader prefers finalized copies to in-progress copies',
     logs: [['1-7+'], ['1-5'], ['1-3+']],
     chosen: ['1-5 of 1'],
   },
   {
-    name: 'tries the longest in-progress copy first',
+    name: 'a reader tries the longest in-progress copy first',
     logs: [['1-3+'], ['1-5+'], ['1-5+']],
     chosen: ['1-5 of 1, 2, 0'],
   },
   {
-    name: 'reads an in-progress copy only up to the committed txid',
+    name: 'a reader that needs durable edits reads an in-progress copy only up to the committed txid',
     logs: [['1-9+'], ['1-8+']],
     committed: [4, 6],
     onlyDurable: true,
     chosen: ['1-6 of 1, 0'],
   },
   {
-    name: 'reads a finalized segment fully, whatever the committed txid',
+    name: 'a reader reads a finalized segment to its end, even beyond the committed txid',
     logs: [['1-9']],
     committed: [4],
     onlyDurable: true,
     chosen: ['1-9 of 0'],
   },
   {
-    name: 'starts in the middle of a segment',
+    name: 'a reader can start in the middle of a segment',
     logs: [['1-5', '6-9']],
     since: 4,
     chosen: ['1-5 of 0', '6-9 of 0'],
   },
-  { name: 'from behind the end', logs: [['1-5', '6-5+']], since: 6, chosen: [] },
   {
-    name: 'combines segments from different JournalNodes',
+    name: 'a reader that starts after the last txid selects no segments',
+    logs: [['1-5', '6-5+']],
+    since: 6,
+    chosen: [],
+  },
+  {
+    name: 'a reader combines segments from different JournalNodes',
     logs: [['1-5'], ['6-9'], ['10-11+']],
     chosen: ['1-5 of 0', '6-9 of 1', '10-11 of 2'],
   },
   {
-    name: 'stops at a gap',
+    name: 'a reader stops at a gap in the txids',
     logs: [['1-5', '8-9']],
     chosen: ['1-5 of 0'],
     missing: 6,
   },
   {
-    name: 'cuts off an in-progress copy where a later segment starts',
+    name: 'a reader leaves an in-progress copy at the txid where a later segment starts',
     logs: [['1-13+'], ['13-17+']],
     committed: [17, 17],
     since: 13,
@@ -90,7 +95,7 @@ const CASES: readonly {
     chosen: ['13-17 of 1'],
   },
   {
-    name: 'cuts off an in-progress copy at a later finalized segment too',
+    name: 'a reader leaves an in-progress copy at the txid where a later finalized segment starts',
     logs: [
       ['1-20+', '16-17+'],
       ['1-20+', '13-15'],
@@ -99,7 +104,7 @@ const CASES: readonly {
     chosen: ['1-12 of 0, 1', '13-15 of 1', '16-17 of 0'],
   },
   {
-    name: 'cuts off an in-progress copy even if the later segment is empty',
+    name: 'a reader leaves an in-progress copy where a later segment starts, even if that segment is empty',
     logs: [['1-20+'], ['13-12+']],
     committed: [12, 12],
     since: 10,
@@ -107,7 +112,7 @@ const CASES: readonly {
     chosen: ['1-12 of 0'],
   },
   {
-    name: 'reports a gap after an in-progress copy that ends too early',
+    name: 'a reader reports a gap if txids are missing between an in-progress copy and the next segment',
     logs: [['1-3+', '6-9'], ['6-9']],
     chosen: ['1-3 of 0'],
     missing: 4,

@@ -86,7 +86,7 @@ test('when a JournalNode goes out of sync, its queued edits are dropped but the 
   expect(made.queuedBytes).toBe(0)
 })
 
-test('a JournalNode that goes out of sync while it starts a segment stays out of sync', () => {
+test('a JournalNode that goes out of sync while its startLogSegment call is pending stays out of sync for that segment', () => {
   const made = channel(100)
   made.addCall(work('startLogSegment'))
   made.next(0)
@@ -97,7 +97,7 @@ test('a JournalNode that goes out of sync while it starts a segment stays out of
   expect(made.sync).toBe('lost')
 })
 
-test('the writer drops the queue of a silent JournalNode when too many calls pile up', () => {
+test('the writer drops the queue of a silent JournalNode when more than 100 calls are queued for it', () => {
   const made = opened()
   made.addCall(work('purgeLogs'))
   made.next(0)
@@ -108,7 +108,7 @@ test('the writer drops the queue of a silent JournalNode when too many calls pil
   expect(made.sync).toBe('lost')
 })
 
-test('a call to a JournalNode times out only once, and its timeout restarts after the writer was paused', () => {
+test('the timeout of a call to a JournalNode starts again after a pause of the writer process, and is reported only once', () => {
   const made = opened()
   made.addEdits(edits(1))
   made.next(0)

@@ -7,7 +7,7 @@ test('a majority is more than half, also for an even number of nodes', () => {
   expect([1, 2, 3, 4, 5].map(majorityOf)).toEqual([1, 2, 2, 3, 3])
 })
 
-test('a call succeeds once enough nodes have succeeded, and later answers do not change that', () => {
+test('a quorum call succeeds once the required number of JournalNodes have succeeded, and later answers do not change that', () => {
   const call = new QuorumCall('call', [0, 1, 2], 2)
   call.add(0, ok({ value: 0 }))
   expect(call.verdict).toBe('open')
@@ -20,7 +20,7 @@ test('a call succeeds once enough nodes have succeeded, and later answers do not
   ])
 })
 
-test('a call fails as soon as too few nodes are left to reach a quorum', () => {
+test('a quorum call fails as soon as so many JournalNodes have failed that the rest cannot form a quorum', () => {
   const call = new QuorumCall('call', [0, 1, 2, 3], 3)
   call.add(1, unreachable)
   expect(call.verdict).toBe('open')

@@ -16,7 +16,7 @@ test.each(CASES)(
   },
 )
 
-test('newerEpochOf finds no newer epoch in an error that did not come from a JournalNode', () => {
+test('parseNewerEpoch finds no newer epoch in an error that did not come from a JournalNode', () => {
   const message = 'Proposed epoch 5 <= last promise 7'
   expect(parseNewerEpoch({ reason: 'unknown', message })).toBeUndefined()
 })

@@ -194,7 +194,7 @@ describe('edits', () => {
     expect(infoOf(world.callsTo(0).at(-1))).toMatchObject({ committedTxId: 1 })
   })
 
-  test('the writer stops if no majority acknowledges its edits in time', () => {
+  test('the writer stops if no majority acknowledges its edits before the write timeout', () => {
     const world = new QuorumWorld().open()
     world.script = (node, call) => (node === 0 ? willing(node, call) : undefined)
     const ticket = world.journal(1)
@@ -293,7 +293,7 @@ describe('a JournalNode that missed edits', () => {
     expect(error.message).toContain('c:8485: nothing written, out of sync: connection refused')
   })
 
-  test('the writer stops sending edits to a JournalNode that is too slow, and continues with the others', () => {
+  test('the writer stops sending edits to a slow JournalNode whose queue exceeds its size limit, and continues with the others', () => {
     const world = new QuorumWorld(willing, { queuedEditsBytesMax: 100 }).open()
     world.script = (node, call) => (node === 2 ? undefined : willing(node, call))
     for (let txid = 1; txid <= 8; txid += 1) {
@@ -344,7 +344,7 @@ describe('a newer writer', () => {
     expect(world.made).toHaveLength(calls)
   })
 
-  test('a writer also detects that it was fenced when it finalizes a segment', () => {
+  test('a writer that tries to finalize a segment detects that a newer writer has fenced it', () => {
     const world = new QuorumWorld().open()
     world.journal(1)
     world.script = () => newer(9)

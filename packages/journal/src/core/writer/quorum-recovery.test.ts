@@ -46,7 +46,7 @@ describe('an epoch', () => {
     expect(errorOf(world.results.get(world.recover())).kind).toBe('inconsistent')
   })
 
-  test('recovery fails as fenced if another writer has obtained the same epoch in the meantime', () => {
+  test('recovery fails with a fencing error if another writer has obtained the same epoch in the meantime', () => {
     const world = new QuorumWorld((node, call) =>
       call.method === 'newEpoch'
         ? refused('Proposed epoch 1 <= last promise 1')
@@ -58,7 +58,7 @@ describe('an epoch', () => {
     expect(world.core.phase).toBe('new')
   })
 
-  test('the writer waits for its epoch until the timeout, and logs a warning every second', () => {
+  test('a writer that gets no epoch from a majority logs a warning every second until the call times out', () => {
     const world = new QuorumWorld((node, call) => (node === 0 ? willing(node, call) : undefined))
     const ticket = world.recover()
     world.passSteadily(119_999)
@@ -117,7 +117,7 @@ describe('recovery', () => {
     expect(world.methodsTo(0).at(-1)).toBe('prepareRecovery')
   })
 
-  test('recovery changes nothing if a JournalNode knows of a committed txid beyond the chosen copy', () => {
+  test('recovery changes nothing if a JournalNode knows of a committed txid beyond the end of the segment copy that was chosen', () => {
     const world = new QuorumWorld(
       withSegment(5, [part(5, 9, { lastCommittedTxId: 10 }), part(5, 9), undefined]),
     )

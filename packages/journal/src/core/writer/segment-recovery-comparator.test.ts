@@ -14,23 +14,37 @@ const CASES: readonly {
   readonly holders?: readonly number[]
   readonly kind?: 'nothing' | 'contradiction'
 }[] = [
-  { name: 'nobody has any', answers: [nothing, nothing], kind: 'nothing' },
-  { name: 'one has it', answers: [nothing, part(1, 3)], range: '1-3', holders: [1] },
+  {
+    name: 'no copy is chosen if no JournalNode has the segment',
+    answers: [nothing, nothing],
+    kind: 'nothing',
+  },
+  {
+    name: 'if only one JournalNode has the segment, its copy is chosen',
+    answers: [nothing, part(1, 3)],
+    range: '1-3',
+    holders: [1],
+  },
   {
     name: 'the longest copy wins within one epoch',
     answers: [part(1, 2), part(1, 4)],
     range: '1-4',
     holders: [1],
   },
-  { name: 'all alike', answers: [part(1, 4), part(1, 4)], range: '1-4', holders: [0, 1] },
   {
-    name: 'a newer epoch wins over a longer copy',
+    name: 'if all copies are identical, every JournalNode is a download source',
+    answers: [part(1, 4), part(1, 4)],
+    range: '1-4',
+    holders: [0, 1],
+  },
+  {
+    name: 'a copy from a newer epoch wins over a longer copy from an older epoch',
     answers: [part(1, 9, { lastWriterEpoch: 1 }), part(1, 2, { lastWriterEpoch: 2 })],
     range: '1-2',
     holders: [1],
   },
   {
-    name: 'an accepted epoch counts like a writer epoch',
+    name: 'the epoch in which a recovery accepted a copy ranks that copy as a writer epoch would',
     answers: [
       part(1, 9, { lastWriterEpoch: 2 }),
       part(1, 5, { lastWriterEpoch: 1, acceptedInEpoch: 3 }),
@@ -39,13 +53,13 @@ const CASES: readonly {
     holders: [1],
   },
   {
-    name: 'a finalized copy wins over any epoch and length',
+    name: 'a finalized copy wins over an in-progress copy of any epoch and length',
     answers: [part(1, 9, { lastWriterEpoch: 8 }), part(1, 4, finalized), part(1, 4)],
     range: '1-4',
     holders: [1],
   },
   {
-    name: 'identical finalized copies are all sources',
+    name: 'every JournalNode with the same finalized copy is a download source',
     answers: [part(1, 4, finalized), part(1, 4, { ...finalized, lastWriterEpoch: 7 })],
     range: '1-4',
     holders: [0, 1],
@@ -55,7 +69,11 @@ const CASES: readonly {
     answers: [part(1, 4), part(2, 4)],
     kind: 'contradiction',
   },
-  { name: 'one that is empty', answers: [part(1, 0)], kind: 'contradiction' },
+  {
+    name: 'a copy without any txn is reported as a contradiction',
+    answers: [part(1, 0)],
+    kind: 'contradiction',
+  },
   {
     name: 'finalized copies with different last txids are a contradiction',
     answers: [part(1, 4, finalized), part(1, 5, finalized)],

@@ -47,7 +47,7 @@ function finalize(startTxid: number, endTxid: number): StorageOperation {
 }
 
 const LIVES: Readonly<Record<string, readonly StorageOperation[]>> = {
-  'a segment written, closed and finalized': [
+  'writing, closing and finalizing a segment': [
     FORMAT,
     ...promise(1),
     create(1),
@@ -61,7 +61,7 @@ const LIVES: Readonly<Record<string, readonly StorageOperation[]>> = {
     create(10),
     append(10, 1),
   ],
-  'a segment begun again': [
+  'starting a segment again': [
     FORMAT,
     ...promise(1),
     create(1),
@@ -73,7 +73,7 @@ const LIVES: Readonly<Record<string, readonly StorageOperation[]>> = {
     append(1, 1),
     append(2, 2),
   ],
-  'a recovery that fetches': [
+  'a recovery that downloads the segment': [
     FORMAT,
     ...promise(1),
     create(1),
@@ -91,7 +91,7 @@ const LIVES: Readonly<Record<string, readonly StorageOperation[]>> = {
     create(10),
     append(10, 1),
   ],
-  'a recovery of what is here': [
+  'a recovery that keeps the local segment': [
     FORMAT,
     ...promise(1),
     create(1),
@@ -105,7 +105,7 @@ const LIVES: Readonly<Record<string, readonly StorageOperation[]>> = {
     finalize(1, 4),
     { kind: 'deleteAccepted', txid: 1 } as const,
   ],
-  'segments that go': [
+  'removing segments': [
     FORMAT,
     ...promise(1),
     create(1),
@@ -127,7 +127,7 @@ const LIVES: Readonly<Record<string, readonly StorageOperation[]>> = {
     { kind: 'discard', startTxid: 6 } as const,
     { kind: 'purge', minTxidToKeep: 9 } as const,
   ],
-  'a segment that the syncer brings': [
+  'installing a segment from another JournalNode': [
     FORMAT,
     ...promise(1),
     create(1),
@@ -138,7 +138,7 @@ const LIVES: Readonly<Record<string, readonly StorageOperation[]>> = {
     create(5),
     append(5, 1),
   ],
-  'an upgrade finalized': [
+  'upgrading and finalizing the upgrade': [
     FORMAT,
     ...promise(1),
     create(1),
@@ -158,7 +158,7 @@ const LIVES: Readonly<Record<string, readonly StorageOperation[]>> = {
     finalize(4, 4),
     { kind: 'finalizeUpgrade' } as const,
   ],
-  'an upgrade rolled back': [
+  'upgrading and rolling back': [
     FORMAT,
     ...promise(1),
     create(1),
@@ -175,7 +175,7 @@ const LIVES: Readonly<Record<string, readonly StorageOperation[]>> = {
     { kind: 'rollback' } as const,
     { kind: 'format', info: INFO, isForced: true } as const,
   ],
-  'a lost disk restored': [
+  'restoring a journal after a disk loss': [
     {
       kind: 'restore',
       restored: {
@@ -279,7 +279,7 @@ function stepsOf(count: number, first: number): readonly number[] {
 const CODES = ['EIO', 'ENOSPC'] as const
 
 for (const [name, life] of Object.entries(LIVES)) {
-  test(`${name}: a crash at any step leaves the old or the new state`, async () => {
+  test(`${name}: a crash at any disk step leaves the journal as it was before or after the interrupted operation`, async () => {
     const whole = await live(life, 0, () => undefined)
     expect(whole.failure).toBeUndefined()
     const count = whole.world.disk.operationCount
@@ -299,7 +299,7 @@ for (const [name, life] of Object.entries(LIVES)) {
     }
   })
 
-  test(`${name}: a disk error at any step leaves the old or the new state`, async () => {
+  test(`${name}: an error at any disk step leaves the journal as it was before or after the failed operation`, async () => {
     const count = (await live(life, 0, () => undefined)).world.disk.operationCount
     const first = await firstOf(life)
     let failures = 0

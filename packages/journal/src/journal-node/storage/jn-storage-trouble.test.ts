@@ -54,18 +54,26 @@ test('JNStorage refuses a directory that another process has locked, and names t
 })
 
 const DAMAGES: Readonly<Record<string, readonly [string, Uint8Array | string, string]>> = {
-  'an epoch that is damaged': ['last-promised-epoch', 'x\n', 'last-promised-epoch holds no epoch'],
-  'an epoch that is empty': ['last-writer-epoch', '', 'last-writer-epoch holds no epoch'],
-  'a VERSION of a NameNode': [
+  'a damaged epoch file': ['last-promised-epoch', 'x\n', 'last-promised-epoch holds no epoch'],
+  'an empty epoch file': ['last-writer-epoch', '', 'last-writer-epoch holds no epoch'],
+  'the VERSION file of a NameNode': [
     'VERSION',
     'storageType=NAME_NODE\n',
     'VERSION has storage type NAME_NODE',
   ],
-  'a VERSION that is cut': ['VERSION', 'namespaceID=7\n', 'VERSION lacks storageType, clusterID'],
-  'a decision that is damaged': ['paxos/9', '\x05abc', 'Bad persisted data for segment 9'],
-  'a decision under another name': ['paxos/9', javaFile('paxos/26'), 'data for segment 9'],
-  'a decision without its segment': ['paxos/26', javaFile('paxos/26'), 'but is not here'],
-  'a finalized segment that is cut': [
+  'a truncated VERSION file': [
+    'VERSION',
+    'namespaceID=7\n',
+    'VERSION lacks storageType, clusterID',
+  ],
+  'a damaged recovery decision': ['paxos/9', '\x05abc', 'Bad persisted data for segment 9'],
+  'a recovery decision that is stored under the wrong txid': [
+    'paxos/9',
+    javaFile('paxos/26'),
+    'data for segment 9',
+  ],
+  'a recovery decision without its segment': ['paxos/26', javaFile('paxos/26'), 'but is not here'],
+  'a truncated finalized segment': [
     'edits_0000000000000000001-0000000000000000009',
     file(1, 8),
     'up to txid 8 only, then it ends there. Move it away, then restart',
@@ -97,7 +105,7 @@ test('JNStorage refuses a directory that has edits but no promised epoch', async
   expect(await refusal(world)).toContain('last-promised-epoch is missing though edits were written')
 })
 
-test('segments without an op are moved aside', async () => {
+test('JNStorage moves aside segment files that contain no op', async () => {
   const world = formatted()
   const contents = [Buffer.alloc(0), encodeHeader(-67), Buffer.alloc(64), Buffer.alloc(64, 0xff)]
   contents.forEach((bytes, at) => {
@@ -189,14 +197,14 @@ test('after a failed sync of an epoch file, the next attempt saves the epoch dur
 
 const INSISTENT: readonly (readonly [string, (world: StorageWorld) => Promise<void>])[] = [
   [
-    'at the start',
+    'one failed sync at startup',
     async world => {
       world.disk.fail({ code: 'EIO', kinds: ['sync'], pathPart: 'edits_inprogress', times: 1 })
       expect(await refusal(world)).toContain('EIO')
     },
   ],
   [
-    'once and again, when it is to be written anew',
+    'failed syncs at two startups in a row',
     async world => {
       world.disk.fail({ code: 'EIO', kinds: ['sync'], pathPart: 'edits_inprogress', times: 2 })
       expect(await refusal(world)).toContain('EIO')
@@ -204,7 +212,7 @@ const INSISTENT: readonly (readonly [string, (world: StorageWorld) => Promise<vo
     },
   ],
   [
-    'and that could not be taken back',
+    'a failed sync of a write that could not be undone',
     async world => {
       const { storage } = await world.open()
       await world.perform(storage, create(3), append(3, 1))
@@ -217,7 +225,7 @@ const INSISTENT: readonly (readonly [string, (world: StorageWorld) => Promise<vo
 ]
 
 for (const [when, trouble] of INSISTENT) {
-  test(`edits whose sync failed ${when} are durable once they are reported`, async () => {
+  test(`after ${when}, the edits that JNStorage reports when it is reopened survive a power loss`, async () => {
     const world = formatted()
     const { storage } = await world.open()
     await world.perform(storage, create(1), append(1, 1), append(2, 1, false))

@@ -136,7 +136,7 @@ const HALF_DONE: Readonly<Record<string, readonly [readonly string[], readonly s
     ['current', 'previous.tmp'],
     ['current', 'previous'],
   ],
-  'a finalizing': [['current', 'finalized.tmp'], ['current']],
+  'the finalization of an upgrade': [['current', 'finalized.tmp'], ['current']],
   'a rollback': [['current', 'removed.tmp'], ['current']],
   'a rollback that had moved one directory': [
     ['previous', 'removed.tmp'],
@@ -145,7 +145,7 @@ const HALF_DONE: Readonly<Record<string, readonly [readonly string[], readonly s
 }
 
 for (const [name, [before, after]] of Object.entries(HALF_DONE)) {
-  test(`${name} interrupted by a crash is completed or undone at startup`, async () => {
+  test(`if a crash interrupts ${name}, the JournalNode completes or undoes it at startup`, async () => {
     const world = new StorageWorld()
     for (const sibling of before) put(world, sibling, 3)
     const { stored } = await world.open()

@@ -52,7 +52,7 @@ function decision(startTxId: number, endTxId: number): Record<string, Uint8Array
 
 const ROWS: readonly Row[] = [
   {
-    what: 'serves a synced finalized segment instead of its in-progress copy',
+    what: 'serves a finalized segment that the syncer downloaded instead of its in-progress copy',
     java: 'serves the finalized one, refuses prepareRecovery and /getJournal for this txid',
     files: { ...finalized(1, 3), ...finalized(4, 9), ...inProgress(4, 6) },
     served: ['1-3', '4-9'],
@@ -60,65 +60,65 @@ const ROWS: readonly Row[] = [
   },
   {
     what: 'serves the finalized copy even if the in-progress copy has extra edits',
-    java: 'as above',
+    java: 'also serves the finalized copy',
     files: { ...finalized(4, 6), ...inProgress(4, 9), ...inProgress(7, 8) },
     served: ['4-6', '7-8+'],
     made: [`${inProgressName(4)}.superseded`],
   },
   {
     what: 'serves the finalized copy even if the other copy has a recovery decision',
-    java: 'as above; a finalized segment says more than a decision',
+    java: 'also prefers the finalized copy to the recovery decision',
     files: { ...finalized(4, 9), ...inProgress(4, 6), ...decision(4, 6) },
     served: ['4-9'],
     made: [`${inProgressName(4)}.superseded`],
   },
   {
     what: 'refuses a truncated finalized copy beside an in-progress copy',
-    java: 'trusts its name, and loses what it lacks',
+    java: 'trusts the file name and loses the missing edits',
     files: { [finalizedName(4, 9)]: edits(4, 8), ...inProgress(4, 9) },
     served: /0009 can be read up to txid 8 only.* Move it away, then restart/,
   },
   {
-    what: 'two finalized segments with different ends',
-    java: 'serves the longer one, refuses calls for this txid; never makes this itself',
+    what: 'refuses two finalized copies of a segment with different last txids',
+    java: 'serves the longer copy and refuses calls for this txid, but never creates such a pair',
     files: { ...finalized(4, 6), ...finalized(4, 9) },
     served: /More than one log segment starting at txid 4: edits_.*6 and edits_.*9; compare/,
   },
   {
-    what: 'segments in progress of several writers that died',
-    java: 'recovers the newest, refuses to list its segments with those in progress',
+    what: 'keeps the in-progress segments that several crashed writers left',
+    java: 'recovers the newest one and refuses to list in-progress segments',
     files: { ...finalized(1, 3), ...inProgress(4, 9), ...inProgress(7, 8), ...inProgress(12, 12) },
     served: ['1-3', '4-9+', '7-8+', '12-12+'],
   },
   {
-    what: 'an empty in-progress segment',
-    java: 'moves it aside and goes by the one before',
+    what: 'moves an empty in-progress segment aside',
+    java: 'also moves it aside and uses the previous segment',
     files: { ...finalized(1, 3), [inProgressName(4)]: encodeHeader(-67) },
     served: ['1-3'],
     made: [`${inProgressName(4)}.empty`],
   },
   {
-    what: 'an old in-progress segment that is damaged',
-    java: 'looks into the newest alone',
+    what: 'moves a damaged in-progress segment aside if a later segment exists',
+    java: 'reads only the newest segment',
     files: { [inProgressName(1)]: damaged(1, 3), ...inProgress(4, 5) },
     served: ['4-5+'],
     made: [`${inProgressName(1)}.corrupt`],
   },
   {
-    what: 'a damaged newest in-progress segment',
-    java: 'reads on behind the damage',
+    what: 'refuses a journal whose newest in-progress segment is damaged',
+    java: 'continues to read after the damaged op',
     files: { ...finalized(1, 3), [inProgressName(4)]: damaged(4, 6) },
     served: /although valid ops follow: the file is damaged. Move it away/,
   },
   {
-    what: 'the newest finalized segment, cut short by a loss of power',
-    java: 'trusts its name, and gives others less than it says',
+    what: 'refuses a journal whose newest finalized segment was truncated by a power loss',
+    java: 'trusts the file name and serves fewer edits than the name states',
     files: { [finalizedName(1, 3)]: edits(1, 2), ...inProgress(4, 5) },
     served: /0003 can be read up to txid 2 only/,
   },
   {
-    what: 'files that were moved aside',
-    java: 'ignores them',
+    what: 'ignores segment files that were moved aside',
+    java: 'also ignores them',
     files: {
       ...finalized(1, 3),
       ...inProgress(4, 5),
@@ -131,7 +131,7 @@ const ROWS: readonly Row[] = [
     served: ['1-3', '4-5+'],
   },
   {
-    what: 'the newest segment, marked stale by a purge right after a restart (3.x)',
+    what: 'uses the newest segment again if a purge by Hadoop 3.x marked it as stale',
     java: 'forgets the edits that it had acknowledged',
     files: { ...finalized(1, 3), ...inProgress(4, 6, '.stale'), ...decision(4, 6) },
     served: ['1-3', '4-6+'],
@@ -139,34 +139,34 @@ const ROWS: readonly Row[] = [
     made: [inProgressName(4)],
   },
   {
-    what: 'a stale segment followed by segments that a rollback discarded',
-    java: 'ignores both',
+    what: 'ignores a stale segment if a rollback discarded the segments after it',
+    java: 'also ignores these segments',
     files: { ...finalized(1, 3), ...inProgress(6, 8, '.stale'), ...inProgress(9, 9, '.trash') },
     served: ['1-3'],
   },
   {
-    what: 'a decision with its segment',
-    java: 'answers the next writer with it',
+    what: 'keeps a recovery decision that matches its segment',
+    java: 'reports the decision to the next writer',
     files: { ...inProgress(4, 6), ...decision(4, 6) },
     served: ['4-6+'],
     accepted: [4],
   },
   {
-    what: 'a decision whose segment was fetched and not put in place yet',
-    java: 'puts it in place when a writer asks for it',
+    what: 'installs a downloaded segment at startup if a recovery decision refers to it',
+    java: 'installs it when a writer asks for the segment',
     files: { ...inProgress(4, 5), ...decision(4, 6), [fetchedName(4, 2)]: edits(4, 6) },
     served: ['4-6+'],
     accepted: [4],
   },
   {
-    what: 'a fetched segment without a decision',
+    what: 'does not use a downloaded segment that has no recovery decision',
     java: 'ignores it until a purge',
     files: { ...inProgress(4, 5), [fetchedName(4, 3)]: edits(4, 9) },
     served: ['4-5+'],
   },
   {
-    what: 'a decision whose segment a purge took or marked stale',
-    java: 'ignores it: a later segment has begun',
+    what: 'drops a recovery decision whose segment was purged or marked as stale',
+    java: 'ignores the decision because a later segment has begun',
     files: {
       ...decision(1, 3),
       ...decision(4, 6),
@@ -176,14 +176,14 @@ const ROWS: readonly Row[] = [
     served: ['7-8+'],
   },
   {
-    what: 'a decision whose segment was discarded when an upgrade was undone',
-    java: 'ignores it: what it was for is given up',
+    what: 'drops a recovery decision whose segment was discarded by a rollback',
+    java: 'ignores the decision',
     files: { ...finalized(1, 3), ...decision(4, 6), ...inProgress(4, 6, '.trash') },
     served: ['1-3'],
   },
   {
-    what: 'a damaged decision for an old segment',
-    java: 'reads it when asked for that segment alone',
+    what: 'drops a damaged recovery decision for an old segment',
+    java: 'reads the decision only when asked for that segment',
     files: {
       'paxos/1': Buffer.from('x'),
       ...finalized(1, 3),
@@ -193,14 +193,14 @@ const ROWS: readonly Row[] = [
     served: ['1-3', '7-8+'],
   },
   {
-    what: 'a decision for the newest segment, which is gone',
+    what: 'refuses a journal that has a recovery decision for its newest segment but lacks that segment',
     java: 'answers with edits that it does not have',
     files: { ...finalized(1, 3), ...decision(4, 6) },
     served: /Segment 4 was accepted to end with txid 6 but is not here/,
   },
   {
-    what: 'partly written files and unfinished downloads',
-    java: 'ignores it',
+    what: 'ignores partly written files and unfinished downloads',
+    java: 'also ignores them',
     files: {
       ...finalized(1, 3),
       'last-promised-epoch.tmp': Buffer.from('9'),
@@ -211,7 +211,7 @@ const ROWS: readonly Row[] = [
     served: ['1-3'],
   },
   {
-    what: 'no paxos directory, and a committed txid of another length',
+    what: 'loads a journal that has no paxos directory and a committed-txid file of the wrong length',
     java: 'creates the directory and treats the txid as unknown',
     files: { ...finalized(1, 3), 'committed-txid': Buffer.from('12') },
     served: ['1-3'],
@@ -233,7 +233,7 @@ function namesIn(world: StorageWorld): readonly string[] {
 }
 
 for (const { what, java, files, served, accepted = [], made = [] } of ROWS) {
-  test(`${what} (Java ${java})`, async () => {
+  test(`a JournalNode ${what} (Hadoop ${java})`, async () => {
     const world = new StorageWorld()
     put(world, files)
     const before = namesIn(world)

@@ -55,16 +55,19 @@ test('a JournalNode overwrites downloaded edits after the accepted last txid wit
 })
 
 const BROKEN: Readonly<Record<string, readonly [Uint8Array | undefined, string]>> = {
-  'too short': [
+  'shorter than the recovery expects': [
     file(1, 8),
     'goes from 1 to 8 only, then it ends there; the expected last txid is 9',
   ],
-  'cut within an op': [file(1, 9).subarray(0, 180), 'goes from 1 to 8 only'],
-  'damaged in its midst': [file(1, 9).fill(1, 101, 103), 'has a wrong checksum at txid 5'],
-  'another one': [file(5, 9), 'has txid 5 where 1 was expected'],
-  'no segment at all': [Buffer.from('<html>not found</html>'), 'goes from 1 to 0 only'],
+  'truncated in the middle of an op': [file(1, 9).subarray(0, 180), 'goes from 1 to 8 only'],
+  'damaged in the middle': [file(1, 9).fill(1, 101, 103), 'has a wrong checksum at txid 5'],
+  'not the requested segment': [file(5, 9), 'has txid 5 where 1 was expected'],
+  'not an edit log file': [Buffer.from('<html>not found</html>'), 'goes from 1 to 0 only'],
   empty: [Buffer.alloc(0), 'goes from 1 to 0 only'],
-  'not to be had': [undefined, 'Unable to fetch the segment: http://other:8480/getJournal is not'],
+  'missing on the other JournalNode': [
+    undefined,
+    'Unable to fetch the segment: http://other:8480/getJournal is not',
+  ],
 }
 
 for (const [name, [remote, words]] of Object.entries(BROKEN)) {
@@ -81,7 +84,7 @@ for (const [name, [remote, words]] of Object.entries(BROKEN)) {
 }
 
 test.each([0, 50])(
-  'a JournalNode aborts a download for a newer writer after %i ms',
+  'a JournalNode aborts a recovery download if a newer writer calls %i ms after it began',
   async afterMs => {
     const world = lagging(undefined)
     let later = (): void => {}
@@ -130,7 +133,7 @@ test('if a crash left two downloads of a segment, the one that matches the recov
   expect(leftovers(world)).toEqual([])
 })
 
-test('a JournalNode serves a segment with its padding, under its current name', async () => {
+test('a JournalNode serves a segment with its padding, and reports the new file name once the segment is finalized', async () => {
   const world = lagging(undefined)
   const { storage } = await world.open()
   const found = await world.until(() => storage.openSegment(1))

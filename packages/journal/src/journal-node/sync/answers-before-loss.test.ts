@@ -52,6 +52,9 @@ test.each<[string, boolean, readonly Witness[]]>([
     true,
     [BEGUN_BY_3, witness({ promised: 4 }, NEW), BEGUN_BY_3],
   ],
-])('a JournalNode that lost its disk may be restored if %s: %s', (_, isOver, told) => {
-  expect(areAnswersOver(told, 2, 9)).toBe(isOver)
-})
+])(
+  'when %s, the check whether a JournalNode that lost its disk may be restored returns %s',
+  (_, isOver, told) => {
+    expect(areAnswersOver(told, 2, 9)).toBe(isOver)
+  },
+)

@@ -106,7 +106,7 @@ describe('listing the segments of a Hadoop JournalNode that has leftover in-prog
   test.each([
     {
       // The errors are Hadoop's: a leftover covers txids 5 to 12, and later segments start at 8.
-      name: 'skips a single leftover by asking from the start of the next segment',
+      name: 'wholeManifest skips a single leftover segment by asking again, starting at the next segment',
       refusals: [
         '[5-? (in-progress)] overlaps [8,14]',
         '[5-? (in-progress)] overlaps [15-? (in-progress)]',
@@ -116,7 +116,7 @@ describe('listing the segments of a Hadoop JournalNode that has leftover in-prog
     {
       // Hadoop copes with only one in-progress segment when it builds a manifest. It reports a
       // second one as overlapping the finalized copy of the same segment.
-      name: 'skips one of several leftovers by asking from the end of its finalized copy',
+      name: 'wholeManifest skips one of several leftover segments by asking again, starting after its finalized copy',
       refusals: [
         '[5,9] overlaps [5-? (in-progress)]',
         '[12-? (in-progress)] overlaps [20-? (in-progress)]',
@@ -138,7 +138,7 @@ describe('listing the segments of a Hadoop JournalNode that has leftover in-prog
     expect(asked).toEqual(['0 true', ...since.map(txid => `${txid} true`), '0 false'])
   })
 
-  test('wholeManifest rethrows an unrelated error, and an overlap error that repeats', async () => {
+  test('wholeManifest fails if an error is not about overlapping segments, or if the same overlap is reported again', async () => {
     const same = refusal('[5-? (in-progress)] overlaps [20-? (in-progress)]')
     await expect(wholeManifest(() => Promise.reject(same))).rejects.toThrow('overlaps')
     const other = new Error('no')

@@ -91,11 +91,39 @@ const othersIn = (found: Quorum | string): unknown =>
 
 describe('finding this JournalNode in its quorum', () => {
   test.each([
-    ['by its name', 'jn1', 8485, 'jn1', [], 'jn2, jn3'],
-    ['by the address it is bound to', '10.0.0.2', 8485, '0.0.0.0', [], 'jn1, jn3'],
-    ['by an address of the machine', '0.0.0.0', 8486, '0.0.0.0', ['10.0.0.3'], 'jn1, jn2'],
+    [
+      'a JournalNode finds itself in the quorum by its host name',
+      'jn1',
+      8485,
+      'jn1',
+      [],
+      'jn2, jn3',
+    ],
+    [
+      'a JournalNode finds itself in the quorum by the IP address that it listens on',
+      '10.0.0.2',
+      8485,
+      '0.0.0.0',
+      [],
+      'jn1, jn3',
+    ],
+    [
+      'a JournalNode finds itself in the quorum by an IP address of its machine',
+      '0.0.0.0',
+      8486,
+      '0.0.0.0',
+      ['10.0.0.3'],
+      'jn1, jn2',
+    ],
     // This is the configuration of a machine behind NAT.
-    ['by the name it is told by, wherever it is bound', '0.0.0.0', 8485, 'jn2', [], 'jn1, jn3'],
+    [
+      'a JournalNode finds itself in the quorum by its configured RPC host, whatever address it listens on',
+      '0.0.0.0',
+      8485,
+      'jn2',
+      [],
+      'jn1, jn3',
+    ],
   ] as const)('%s', async (_, host, port, toldHost, local, others) => {
     const own = { bound: { host, port }, toldHost, local }
     expect(othersIn(await findQuorum(networkOf(HOSTS), peers(URI), own))).toBe(others)

@@ -42,7 +42,7 @@ test('the throttle sends a whole file at the configured rate', async () => {
   expect(clock.now() - sinceMs).toBeCloseTo(9_750)
 })
 
-test('the throttle carries over at most half a second of unused bandwidth', async () => {
+test('after an idle period, a throttled transfer may catch up on at most half a second of unused bandwidth', async () => {
   const clock = new PatientClock()
   const throttle = new TransferThrottle(clock, 100)
   clock.pass(60_000)
@@ -77,14 +77,17 @@ test.each([
   ['0', undefined],
   ['-1', undefined],
   ['', undefined],
-])('a rate of "%s" is %s bytes a second', (text, rate) => {
+])('a configured bandwidth limit of "%s" is read as %s bytes a second', (text, rate) => {
   const keys = ['dfs.image.transfer.bandwidthPerSec', 'dfs.edit.log.transfer.bandwidthPerSec']
   const conf = Configuration.fromEntries(keys.map(key => [key, text] as const))
   const { sentBytesPerSecMax, syncedBytesPerSecMax } = readJournalNodeConfig(conf)
   expect([sentBytesPerSecMax, syncedBytesPerSecMax]).toEqual([rate, rate])
 })
 
-test.each(['fast', '1.5m', '50 m', '9999999e'])('a rate of "%s" is refused', text => {
-  const conf = Configuration.fromEntries([['dfs.image.transfer.bandwidthPerSec', text]])
-  expect(() => readJournalNodeConfig(conf)).toThrow(/bandwidthPerSec.*bytes per second/)
-})
+test.each(['fast', '1.5m', '50 m', '9999999e'])(
+  'a configured bandwidth limit of "%s" is refused as invalid',
+  text => {
+    const conf = Configuration.fromEntries([['dfs.image.transfer.bandwidthPerSec', text]])
+    expect(() => readJournalNodeConfig(conf)).toThrow(/bandwidthPerSec.*bytes per second/)
+  },
+)

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { jmxText } from './jmx-text.ts'
 
-test('/jmx is printed as Hadoop prints it', () => {
+test('the JSON text of /jmx is formatted exactly as Hadoop formats it', () => {
   const beans = [
     { name: 'a', ClusterIds: ['c1', 'c2'], StorageInfos: [], OutOfUse: 0, RpcQueueTimeAvgTime: 0 },
     {
