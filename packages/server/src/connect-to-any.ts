@@ -58,8 +58,9 @@ export function connectToAny(
 }
 
 /**
- * Picks the error to report. "Connection refused" proves that a server is down, so it is reported
- * only if every address refused.
+ * Picks the error to report when connecting has failed on all addresses of a server. The caller
+ * takes "connection refused" as proof that the server is down, so that error is picked only if
+ * every address refused the connection.
  */
 function pickError(faults: readonly unknown[]): unknown {
   const isSilence = (fault: unknown): boolean =>

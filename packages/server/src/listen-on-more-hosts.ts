@@ -14,9 +14,9 @@ interface MoreHosts<Listener> {
 const LOOPBACK_IPS = ['127.0.0.1', '::1']
 
 /**
- * Listens on each of `hosts` that an earlier address does not already cover. A host that cannot be
- * used only causes a warning, because another server on this machine may have the same port on
- * loopback, for example.
+ * Listens on each of `hosts` that an earlier address does not already cover. If a host cannot be
+ * bound, the function only logs a warning. Such a failure can be harmless: for example, another
+ * server on this machine may use the same port on loopback.
  */
 export async function listenOnMoreHosts<Listener>(
   { network, logger }: Pick<Runtime, 'network' | 'logger'>,

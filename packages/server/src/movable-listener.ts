@@ -5,7 +5,10 @@
 import { NetworkError, oneByOne } from '@baton/runtime'
 import type { Listener } from '@baton/runtime'
 
-/** Whether a listen error means that this machine cannot use the address, not that it is in use. */
+/**
+ * Returns true if a listen error means that this machine cannot use the address at all. Returns
+ * false if the address is merely in use (EADDRINUSE).
+ */
 export function isAddressUnusable(error: unknown): error is NetworkError {
   return error instanceof NetworkError && error.code !== 'EADDRINUSE'
 }
@@ -48,7 +51,8 @@ export class MovableListener<Place> {
       const isTaken = error instanceof NetworkError && error.code === 'EADDRINUSE'
       if (old === undefined || !isTaken) throw error
     }
-    // Our old listener may be in the way: a wildcard address conflicts with a specific one.
+    // Close the old listeners and try again. They may be what blocks the new address, because a
+    // wildcard address conflicts with a specific address on the same port.
     await closeAll(old)
     try {
       return await this.#openAt(place)

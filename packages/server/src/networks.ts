@@ -14,7 +14,10 @@ export interface ServerNetworks {
 
 const STORE_BYTES_MAX = 16 * 1024 * 1024
 
-/** Loads the key stores. If one is unusable, rejects with a message that names its key and file. */
+/**
+ * Loads the TLS key stores and creates the networks. If a key store is unusable, rejects with a
+ * message that names the setting and the file.
+ */
 export async function openNetworks(
   { network, disk, clock, logger }: Pick<Runtime, 'network' | 'disk' | 'clock' | 'logger'>,
   { tls }: ServerConfig,
@@ -33,8 +36,9 @@ export async function openNetworks(
 }
 
 /**
- * Returns the network between servers. With `portUnification`, used for a rolling switch to TLS, a
- * server accepts both plain and TLS connections. `sslQuorum` alone decides which kind it opens.
+ * Returns the network between servers. With `portUnification`, which is used for a rolling switch
+ * to TLS, a server accepts both plaintext and TLS connections. Whether its outgoing connections use
+ * TLS depends only on `sslQuorum`.
  */
 function peerNetwork(
   network: Network,

@@ -109,9 +109,9 @@ export class PeerNetwork implements Network {
   }
 
   /**
-   * This server's entry in the current quorum configuration, or undefined if it matches zoo.cfg.
-   * The caller then uses the entry in zoo.cfg, which may have a wildcard address instead of a host
-   * name.
+   * This server's `server.N` entry in the current quorum configuration, or undefined if that entry
+   * matches the one in zoo.cfg. If it is undefined, the caller uses the entry in zoo.cfg, which may
+   * have a wildcard address instead of a host name.
    */
   get #ownLine(): QuorumServer | undefined {
     const { quorum, lists } = this.#options
@@ -132,7 +132,10 @@ export class PeerNetwork implements Network {
     return isSame ? undefined : own
   }
 
-  /** Listens on each address that is usable. Some may not be, if a network is down at startup. */
+  /**
+   * Listens on each of the addresses that this machine can bind. An address may be unavailable if
+   * its network is down when the server starts.
+   */
   async #listenAtAll(
     places: readonly Address[],
     onConnection: (connection: Connection) => void,

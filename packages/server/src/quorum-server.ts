@@ -94,8 +94,8 @@ export class EnsembleMember {
       const { initialize, lastZxid } = recovered
       const rules = { blank: recovered.blank && !initialize, logger: runtime.logger }
       const epochs = await EpochFiles.open(runtime.disk, config.dataDir, lastZxid, rules)
-      // The operator's file `initialize` marks the history as valid, even if the first
-      // synchronization with a leader was interrupted.
+      // An operator who creates the file `initialize` declares that this server's history is valid.
+      // This holds even if the server's first synchronization with a leader was interrupted.
       if (epochs.blank && initialize) await epochs.found()
       const served = await ServedMembershipsFile.open(runtime.disk, config.dataDir)
       const changed = await ChangedMembershipFile.open(
@@ -105,8 +105,8 @@ export class EnsembleMember {
         opened.fullDisk,
       )
       const founding = await FoundingFile.open(runtime.disk, config.dataDir)
-      // Without data, forget when the ensemble was formed, because that time described the lost
-      // data.
+      // If the server has no data, delete the stored time at which its ensemble was formed. That
+      // time belonged to the data that was lost.
       if (recovered.blank) await founding.save(undefined)
       const files = {
         closeStore: opened.close,
@@ -240,7 +240,10 @@ export class EnsembleMember {
     })
   }
 
-  /** Applies the logged txns that were deferred at startup to the tree and the sessions. */
+  /**
+   * Applies the last txns of the log to the tree and the sessions. Recovery at startup read these
+   * txns but did not apply them yet.
+   */
   #catchUp(): void {
     const recovered = this.#behind
     if (recovered === undefined) return

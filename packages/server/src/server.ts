@@ -15,7 +15,10 @@ export type ServerRuntime = Pick<Runtime, 'clock' | 'random' | 'network' | 'disk
 export interface ServerOptions {
   readonly runtime: ServerRuntime
   readonly config: ServerConfig
-  /** The process to record in the directory lock, so that a second server can name it. */
+  /**
+   * The pid and host name to write into the directory's lock file. A second server that finds the
+   * directory locked shows them in its error message.
+   */
   readonly owner?: ServerProcess
 }
 

@@ -39,7 +39,7 @@ async function serve(
   const { dataDir, dataLogDir } = options.config
   const { recovered } = opened
   const driver: ServerDriver = new ServerDriver(options, recovered, {
-    // There are no learners to catch up, so no recent txns need to be kept.
+    // A standalone server has no learners to synchronize, so it needs no cache of recent txns.
     recent: new CommittedLog(1),
     onTurnEnd: () => log.kick(),
     onSynced: zxid => {

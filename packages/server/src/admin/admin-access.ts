@@ -53,7 +53,10 @@ function authenticateHeader(
   return authenticate(scheme, Buffer.from(proof), { superDigest, algorithm: auth.digestAlgorithm })
 }
 
-/** Allows one call per interval. Snapshots and restores are limited because they are expensive. */
+/**
+ * A rate limit that allows one call per interval. The AdminServer applies it to the commands
+ * `snapshot` and `restore`, because they are expensive.
+ */
 export class RateLimit {
   readonly #intervalMs: number
   #allowedFromMs = Number.NEGATIVE_INFINITY
@@ -62,7 +65,10 @@ export class RateLimit {
     this.#intervalMs = intervalMs
   }
 
-  /** Records a call and returns true, or returns false if the interval has not passed yet. */
+  /**
+   * Returns true and records the call if the rate limit allows it. Returns false if the last
+   * allowed call was less than one interval ago.
+   */
   take(nowMs: number): boolean {
     if (nowMs < this.#allowedFromMs) return false
     this.#allowedFromMs = nowMs + this.#intervalMs

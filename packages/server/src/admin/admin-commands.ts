@@ -36,7 +36,7 @@ export type AdminAnswer = Fields | Gathering<Fields> | Promise<Fields>
 
 export interface AdminCommand {
   readonly names: readonly string[]
-  /** Whether the command is refused while the server is not serving clients. */
+  /** True if the AdminServer refuses this command while the server is not serving clients. */
   readonly needsServing: boolean
   readonly answer: (source: AdminSource, query: URLSearchParams) => AdminAnswer
 }

@@ -21,7 +21,7 @@ export interface AdminOptions {
   readonly initialConfiguration: string
   /** Returns the running server. A restore replaces it with a new one. */
   readonly server: () => AdminTarget
-  /** Restarts the server from the uploaded snapshot, and returns the zxid at which it continues. */
+  /** Restarts the server from the uploaded snapshot, and returns the zxid of the restored state. */
   readonly restore: (body: AsyncIterable<Uint8Array>) => Promise<number>
 }
 
@@ -40,8 +40,9 @@ const RESTORE_RUNNING = 'another restore is in progress; try again when it has e
 /** The commands that expose or replace all data, and therefore require authorization. */
 type Guarded = 'snapshot' | 'restore'
 /**
- * The number of snapshots allowed per `admin.rateLimiterIntervalInMS`. ZooKeeper treats the
- * interval as microseconds for this command, so a failed backup can be repeated almost at once.
+ * The number of `snapshot` commands allowed per `admin.rateLimiterIntervalInMS`. For this command,
+ * ZooKeeper reads the interval as microseconds instead of milliseconds, which makes it 1000 times
+ * shorter. Baton does the same, so a failed backup can be repeated almost at once.
  */
 const SNAPSHOTS_EACH = 1000
 const SNAPSHOT = ['snapshot', 'snap']
@@ -61,7 +62,10 @@ export class AdminServer {
   readonly #options: AdminOptions
   readonly #snapshots: RateLimit
   readonly #restores: RateLimit
-  /** Creates one snapshot at a time, because each may need as much memory as the tree. */
+  /**
+   * A queue that lets only one snapshot be created at a time, because creating a snapshot may need
+   * as much memory as the data tree.
+   */
   readonly #making = oneByOne()
   #isRestoring = false
 
@@ -180,8 +184,9 @@ export class AdminServer {
   }
 
   /**
-   * Takes a snapshot and opens its file. With `isWhole`, the snapshot can be restored without the
-   * txn log. A download needs this, because the client receives no log.
+   * Takes a snapshot and opens its file. If `isWhole` is true, the snapshot is made complete, so
+   * that it can be restored without the txn log. A snapshot that a client downloads must be
+   * complete, because the client does not receive the txn log.
    */
   async #make(isWhole: boolean): Promise<WholeSnapshot> {
     const { runtime, config, server } = this.#options

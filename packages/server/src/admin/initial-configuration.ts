@@ -6,7 +6,8 @@ import { readFile, type Disk } from '@baton/runtime'
 
 const BYTES_MAX = 1024 * 1024
 /**
- * Matches a line with a secret. A space may replace the `=`, and a backslash continues the line.
+ * Matches a line of zoo.cfg that sets a password or another secret. As in any Java properties file,
+ * a space may replace the `=`, and a backslash continues the value on the next line.
  */
 const SECRET =
   /^([^=:\n]*?(?:password|passwd|secret|superDigest)[^=:\s]*[ \t]*[=: \t][ \t]*)(?:\\\r?\n|.)*/gim

@@ -10,7 +10,7 @@ export interface PeerStanding {
   readonly leader: number | undefined
   readonly phase: 'election' | 'discovery' | 'synchronization' | 'broadcast'
   readonly clientAddress: Address
-  /** The observers that are in sync. Only a leader knows them. */
+  /** The observers that are in sync with the leader. Only the leader has this information. */
   readonly observers: readonly { readonly sid: number; readonly remote: Address }[]
 }
 
@@ -61,7 +61,10 @@ function serverFields(server: QuorumServer): Json {
   }
 }
 
-/** ZooKeeper tests which of these addresses are reachable. Baton reports all as reachable. */
+/**
+ * Returns a server's addresses in the AdminServer's format. ZooKeeper tests which of the addresses
+ * are reachable, but Baton reports all of them as reachable.
+ */
 function addressFields(addresses: readonly Address[] | undefined): Json {
   const [first] = addresses ?? []
   if (addresses === undefined || first === undefined) return null

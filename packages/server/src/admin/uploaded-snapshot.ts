@@ -11,14 +11,20 @@ import { SnapshotDecoder } from '../storage/snapshot-reader.ts'
 export interface MemoryBudget {
   /** The number of bytes that the upload may use. */
   readonly bytesMax: number
-  /** Whether the process has grown by more than its budget since the budget was made. */
+  /**
+   * Returns true if the memory of the process has grown by more than this budget allows since the
+   * budget was created.
+   */
   isExceeded(): boolean
 }
 
 const MIB = 1024 * 1024
 /** The size limit for one znode or ACL in an upload. A large `jute.maxbuffer` raises the limit. */
 const RECORD_BYTES_MAX = 64 * MIB
-/** The first piece of an upload must hold the file header, or the magic bytes of a compression. */
+/**
+ * The minimum size of a piece that is passed to the snapshot decoder. The first piece must hold the
+ * whole file header, or the magic bytes that identify a compressed file.
+ */
 const PIECE_BYTES_MIN = 16
 const PIECE_BYTES_MAX = MIB
 
@@ -39,8 +45,9 @@ export async function readUploadedSnapshot(
 }
 
 /**
- * Checks the budget, and joins small chunks into pieces that grow with the input. The decoders scan
- * an incomplete record again for each piece, which would take quadratic time with small pieces.
+ * Joins the small chunks of an upload into larger pieces, and checks the memory budget on the way.
+ * The more has been uploaded, the larger the pieces are. The reason is that the decoders scan an
+ * incomplete record from its start for each new piece, so small pieces would take quadratic time.
  */
 async function* inPieces(
   chunks: AsyncIterable<Uint8Array>,

@@ -11,7 +11,10 @@ import type { ServerCnxn } from './server-cnxn.ts'
 import { bodyReader } from '../core/requests/request.ts'
 import { authenticate, ipId } from '../core/tree/acl.ts'
 
-/** The most identities that a connection may have. Each ACL check has to compare all of them. */
+/**
+ * The maximum number of authenticated identities per connection. It is limited because each ACL
+ * check has to compare all identities.
+ */
 const IDS_MAX = 256
 
 /**

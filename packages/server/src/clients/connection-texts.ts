@@ -14,7 +14,7 @@ export interface SessionTimes {
   readonly all: SessionTracker
   /** The local sessions, or undefined if this server does not use local sessions. */
   readonly local: SessionTracker | undefined
-  /** Whether this server expires the global sessions. Otherwise the leader does. */
+  /** True if this server expires the global sessions itself. False if its leader does that. */
   readonly isExpiring: boolean
   /** The current wall time. It is shown as the expiry time of a connection without a session. */
   readonly wallTimeMs: number
@@ -115,7 +115,7 @@ interface End {
   readonly wallTimeMs: number
 }
 
-/** Groups the entries by expiry time, and lists the earliest group first. */
+/** Formats sessions or connections for `dump`, grouped by expiry time, the earliest time first. */
 function expiryLines(what: string, ends: readonly End[]): string[] {
   const sets = new Map<number, string[]>()
   for (const { text, wallTimeMs } of ends.toSorted((a, b) => a.wallTimeMs - b.wallTimeMs)) {

@@ -59,7 +59,8 @@ export class ContainerManager {
     if (config.extendedTypesEnabled) {
       for (const path of tree.ttls()) if (this.#isExpired(path)) candidates.push(path)
     }
-    // Reverse the array, because `#proposeDeletions` takes the candidates from its end.
+    // Reverse the array to keep the order of the scan: `#proposeDeletions` takes the last element
+    // first.
     this.#candidates = candidates.reverse()
     this.#proposeDeletions()
   }

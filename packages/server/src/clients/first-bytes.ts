@@ -14,7 +14,9 @@ export type FourLetterWord = (typeof FOUR_LETTER_WORDS)[number]
  */
 export type WordAnswer = string | Iterator<string>
 
-/** The bytes that telnet sends on an interrupt. The server just closes the connection. */
+/**
+ * The bytes that telnet sends when its user presses Ctrl-C. The server closes such a connection.
+ */
 const TELNET_CLOSE = 0xfff4fffd
 
 /** Returns the four-letter word, '' for telnet's interrupt, or undefined for any other bytes. */

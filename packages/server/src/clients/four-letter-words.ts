@@ -83,7 +83,8 @@ export interface WordSource {
 interface Word {
   readonly answer: (source: WordSource, argument: Buffer) => WordAnswer
   /**
-   * The answer while the server is not serving clients. If undefined, the normal answer is sent.
+   * The text that the server sends for this four-letter word while it is not serving clients. If
+   * this is undefined, the server sends the word's normal answer even then.
    */
   readonly notServing: string | undefined
 }

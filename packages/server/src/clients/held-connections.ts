@@ -41,7 +41,10 @@ export interface HoldOptions {
     readonly minSessionTimeoutMs: number
   }
   readonly connections: () => Iterable<ServerCnxn>
-  /** The request pipeline. Its `role` is asked whether a session is alive and has not moved. */
+  /**
+   * The request pipeline. This class asks `pipeline.role` to confirm that a session is alive and
+   * has not moved to another connection.
+   */
   readonly pipeline: RequestPipeline
 }
 
@@ -60,8 +63,8 @@ export class HeldConnections {
   #bytes = 0
   #serving = false
   /**
-   * The epochs of the previous leader, if it logged a txn whenever a session moved to another
-   * connection (a "claim"). Undefined if it did not.
+   * The epochs in which the previous leader logged "claims". A claim is a txn that records that a
+   * session has moved to another connection. Undefined if that leader did not log claims.
    */
   #claims: KeptClaims | undefined
   #isReplaced = false
@@ -99,8 +102,9 @@ export class HeldConnections {
   }
 
   /**
-   * Returns the held connections that have unanswered requests, whose outcome is unknown. Call
-   * this before the request queues of the sessions are cleared.
+   * Returns the connections that are held (paused for an election) and have unanswered requests.
+   * This server does not know whether those requests were committed. Call this method before the
+   * sessions' request queues are cleared, because it reads the queues.
    */
   inDoubt(): readonly ServerCnxn[] {
     return [...this.#options.connections()].filter(
@@ -108,7 +112,7 @@ export class HeldConnections {
     )
   }
 
-  /** Records that a snapshot or a reload from disk has replaced the tree. */
+  /** Records that the data tree was replaced, by a leader's snapshot or by a reload from disk. */
   onReplaced(): void {
     this.#isReplaced = true
   }
@@ -125,7 +129,8 @@ export class HeldConnections {
     this.#isReplaced = false
     const doubted = new Set(inDoubt)
     for (const cnxn of [...this.#options.connections()]) {
-      // Stop if a connection that was just resumed sent a request that ended the server's new role.
+      // Stop if the server is no longer serving. A connection that this loop has just resumed may
+      // have sent a request that made the server give up its new role.
       if (!this.#serving) return
       if (!cnxn.isHeld) continue
       const isInDoubt = doubted.has(cnxn)
@@ -139,7 +144,10 @@ export class HeldConnections {
     return claims.historyEpoch <= this.#claims.epoch
   }
 
-  /** Resumes or closes a held connection. `doubt` is a reason to close it, if there is any. */
+  /**
+   * Resumes or closes a connection that was held (paused) during an election. If `doubt` is set, it
+   * is the reason for closing the connection.
+   */
   #resumeOrClose(cnxn: ServerCnxn, doubt: string | undefined): void {
     this.#forget(cnxn)
     const { session } = cnxn
@@ -161,13 +169,17 @@ export class HeldConnections {
     this.#options.pipeline.role?.revalidate(session.id, session.timeoutMs, true)
   }
 
-  /** Handles the leader's answer to whether a held connection may continue its session. */
+  /**
+   * Handles the leader's answer to whether the session of a connection that was paused during an
+   * election is still valid.
+   */
   onRevalidated(sessionId: bigint, valid: boolean): void {
     const cnxn = this.#revalidating.get(sessionId)
     if (cnxn === undefined) return
     this.#revalidating.delete(sessionId)
     const { session } = cnxn
-    // The client finds out what happened to its session when it reconnects.
+    // If the session is not valid, just close the connection. The client learns whether its session
+    // has expired when it reconnects.
     if (!valid || session === undefined)
       return cnxn.close('its session has ended or has moved to another connection')
     session.owner = cnxn
@@ -194,7 +206,10 @@ export class HeldConnections {
     this.#entries.delete(cnxn)
   }
 
-  /** Starts the timer that closes a connection that is held too long, unless it already runs. */
+  /**
+   * Starts the timer that closes this connection if an election keeps it paused for too long. If
+   * the timer is already running, it is not restarted.
+   */
   #startTimeout(cnxn: ServerCnxn): Entry {
     const known = this.#entries.get(cnxn)
     if (known !== undefined) return known

@@ -11,7 +11,7 @@ interface Sources {
   text: string
   counter: number
   gauge: number
-  /** A gauge that `mntr` always prints with a decimal point. */
+  /** A gauge whose value the four-letter word `mntr` always prints with a decimal point. */
   decimal: number
   summary: Distribution
   /** A summary for which `mntr` also prints quantiles. */
@@ -359,7 +359,10 @@ const MEASURED: readonly MetricRow[] = [
 
 const NOTHING = new Distribution()
 
-/** Defines ZooKeeper metrics that do not apply to Baton. Dashboards expect them, so they are 0. */
+/**
+ * Returns table rows for ZooKeeper metrics that do not apply to Baton. They are still reported,
+ * with the value 0, because existing dashboards expect them.
+ */
 function without(
   why: string,
   names: Partial<Record<'counter' | 'gauge' | 'summary' | 'quantiles', string>>,

@@ -9,8 +9,8 @@ import { counterOf, epochOf } from '../core/tree/zxid.ts'
 import { Distribution, DistributionSet, Sizes, Summary } from './statistics.ts'
 
 /**
- * The most namespaces (first components of paths) that get their own metrics. Without a limit,
- * clients could create any number of metrics.
+ * The maximum number of namespaces that get their own metrics. A namespace is the first component
+ * of a znode path. Without a limit, clients could create any number of metrics.
  */
 const NAMESPACES_MAX = 100
 
@@ -52,14 +52,14 @@ export class ServerMetrics {
     children: new Distribution(),
   }
 
-  // Replication. Each latency is measured from the leader's timestamp in the txn.
+  // Replication metrics. Each latency starts at the timestamp that the leader wrote into the txn.
   readonly propagationLatency = new Distribution()
   proposalCount = 0
   commitCount = 0
   readonly quorumAckLatency = new Distribution()
   /** The latency of acknowledgements, by server id. */
   readonly ackLatency = new DistributionSet()
-  /** The number of packets sent in one batch, by server id. */
+  /** The number of packets that the leader sent to a learner in one batch, by the learner's id. */
   readonly learnerPackets = new DistributionSet()
   proposalsReceivedCount = 0
   commitsReceivedCount = 0
@@ -100,7 +100,7 @@ export class ServerMetrics {
   readonly pauseTime = new Distribution()
 
   readonly #fsyncWarningMs: number
-  /** The event that is currently being sent to its watchers. */
+  /** The watch event that the server is currently sending to its watchers. */
   #event: { readonly type: EventType } | undefined
   #eventWatchers = 0
   #syncedZxid: number | undefined
@@ -109,7 +109,10 @@ export class ServerMetrics {
     this.#fsyncWarningMs = fsyncWarningMs
   }
 
-  /** Turns off the distributions for `NullMetricsProvider`. The counters keep counting. */
+  /**
+   * Stops recording distributions, such as latencies, but not counters. This is used when zoo.cfg
+   * selects `NullMetricsProvider`.
+   */
   mute(): void {
     for (const value of [...Object.values(this), ...Object.values(this.watchersNotified)]) {
       if (value instanceof Distribution || value instanceof DistributionSet) value.mute()
@@ -150,7 +153,10 @@ export class ServerMetrics {
     if (code === ErrorCode.throttledOp) this.throttledCount++
   }
 
-  /** Counts a write in the namespace `name` that a quota refused. */
+  /**
+   * Counts a write that was refused because it exceeded a quota. `name` is the first component of
+   * the write's path.
+   */
   onQuotaExceeded(name: string): void {
     this.quotaExceeded.set(name, (this.quotaExceeded.get(name) ?? 0) + 1)
   }

@@ -5,7 +5,7 @@ import type { Distribution } from './statistics.ts'
 
 export type MonitorValue =
   | { readonly name: string; readonly value: string | number; readonly isDecimal: false }
-  /** ZooKeeper prints this value as a `double`. */
+  /** A value that is printed with a decimal point, because it is a `double` in ZooKeeper. */
   | { readonly name: string; readonly value: number; readonly isDecimal: true }
 
 const whole = (name: string, value: string | number): MonitorValue => ({

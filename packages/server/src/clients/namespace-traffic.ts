@@ -15,7 +15,10 @@ const PATH_AT = 12
 const LENGTH_BYTES = 4
 const STAT_BYTES = 68
 
-/** The bytes of a reply's body that are neither znode data nor child names, by operation. */
+/**
+ * The fixed overhead in the body of a read's reply, by opcode: the number of bytes that are neither
+ * znode data nor child names.
+ */
 const AROUND_BYTES: Readonly<Record<number, number>> = {
   [OpCode.exists]: STAT_BYTES,
   [OpCode.getData]: LENGTH_BYTES + STAT_BYTES,

@@ -31,7 +31,8 @@ export async function openSaslAcceptor(options: Options): Promise<SaslAcceptor |
   const { auth, random, logger } = options
   const { sasl } = auth
   if (sasl === undefined) {
-    // Warn if ACLs may use the scheme `sasl`, because no client could ever match such an entry.
+    // SASL is not configured. Warn if ACLs may still use the scheme `sasl`, because no client could
+    // ever match such an ACL entry.
     if (auth.schemes.has('sasl')) logger.warn({}, `no client can log in by SASL: ${whyNone(auth)}`)
     return undefined
   }

@@ -19,7 +19,10 @@ interface Options {
   readonly logger: Logger
   readonly warnings: RepeatedWarnings
   readonly onFailed: () => void
-  /** Is called after an asynchronous reply was written, so that the server flushes it. */
+  /**
+   * Is called after a SASL reply was buffered asynchronously. The server must then flush the
+   * connection's output.
+   */
   readonly onAnswered: () => void
 }
 
@@ -34,7 +37,7 @@ export class SaslLogins {
     this.#options = options
   }
 
-  /** Whether the client's last token is still being evaluated. */
+  /** Returns true if the server is still evaluating the last SASL token from this connection. */
   isEvaluating(cnxn: ServerCnxn): boolean {
     return this.#evaluating.has(cnxn)
   }
@@ -103,7 +106,8 @@ export class SaslLogins {
       return answer(cnxn, xid, undefined)
     }
     const { authFailed, sessionClosedRequireSaslAuth } = ErrorCode
-    // Send a token with the error too. The Java client expects one, and would retry forever.
+    // Include a token field in the error reply too. The Java client expects that field, and would
+    // retry forever without it.
     answer(cnxn, xid, undefined, isRequired ? sessionClosedRequireSaslAuth : authFailed)
     cnxn.close('its login by SASL was refused')
   }

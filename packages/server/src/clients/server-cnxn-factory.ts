@@ -44,7 +44,10 @@ export class ServerCnxnFactory {
   /** The port numbers that were actually bound, or -1 for a port that is not open. */
   readonly ports = { plain: -1, secure: -1 }
   readonly #options: FactoryOptions
-  /** Each open connection, with the timer that closes it if it gets no session. */
+  /**
+   * Each open connection, with a function that cancels its handshake timer. That timer closes the
+   * connection if the client does not establish a session in time.
+   */
   readonly #cnxns = new Map<ServerCnxn, Cancel>()
   readonly #countByHost = new Map<string, number>()
   readonly #host: CnxnHost
@@ -205,13 +208,19 @@ export class ServerCnxnFactory {
     return this.#cnxns.keys()
   }
 
-  /** Holds (pauses) all current and future connections, until `release` is called on each. */
+  /**
+   * Pauses all current and future client connections during an election. Each connection stays
+   * paused until its `release` method is called.
+   */
   holdAll(): void {
     this.#holding = true
     for (const cnxn of this.#cnxns.keys()) cnxn.hold()
   }
 
-  /** Ends the effect of `holdAll` on new connections, so that they are served at once again. */
+  /**
+   * Stops pausing new connections, which `holdAll` started. Connections that are already paused
+   * stay paused.
+   */
   stopHolding(): void {
     this.#holding = false
   }

@@ -49,9 +49,15 @@ export interface CnxnHost {
   onFourLetterWord(word: FourLetterWord, argument: Buffer): WordAnswer
   /** Is called when the server closes the connection for a reason that should be logged. */
   onRejected(cnxn: ServerCnxn, reason: string, fields?: object): void
-  /** True while this connection's next frame must wait for requests in progress. */
+  /**
+   * Returns true if this connection must not process its next request until some of the requests in
+   * progress have finished.
+   */
   mustWait(cnxn: ServerCnxn): boolean
-  /** Is called when the connection pauses. The server must call `resume` after it sends replies. */
+  /**
+   * Is called when the connection stops reading requests. The server must then call `resume` on the
+   * connection after it has sent replies.
+   */
   onWaiting(cnxn: ServerCnxn): void
   /** Is called when the connection has output to flush at the end of this event loop iteration. */
   onOutput(cnxn: ServerCnxn): void
@@ -72,9 +78,15 @@ const EMPTY = Buffer.alloc(0)
 const WORD_BYTES = 4
 const TRACE_MASK_BYTES = 8
 const OUTPUT_BYTES_MIN = 128
-/** Output above this size is sent at once, instead of at the end of the event loop iteration. */
+/**
+ * If a connection has buffered more output than this, it sends the output at once. Less output is
+ * sent at the end of the event loop iteration.
+ */
 const OUTPUT_GATHER_BYTES_MAX = 256 * 1024
-/** After this many frames a connection yields, so that one busy client cannot starve the others. */
+/**
+ * The maximum number of frames that a connection processes in a row. It then lets other connections
+ * run, so that one busy client cannot starve the others.
+ */
 const FRAMES_IN_A_ROW_MAX = 64
 /** The offset of `err` in a reply, after the length, the xid and the zxid. */
 const ERR_OFFSET = 16
@@ -93,7 +105,7 @@ export class ServerCnxn implements ClientCnxn {
   /** The id of the session that the client wants to resume, until the leader confirms it. */
   revalidatingId: bigint | undefined
   queue: SessionQueue | undefined
-  /** Whether the client has sent closeSession. Later requests are dropped. */
+  /** True if the client has sent closeSession. The server drops any later request of the client. */
   isEnding = false
   /**
    * Whether the connect request had the `readOnly` byte, which ZooKeeper 3.4 added. The connect
@@ -101,25 +113,34 @@ export class ServerCnxn implements ClientCnxn {
    */
   readOnlyByte = false
   statistics = new CnxnStatistics()
-  /** The number of bytes that the client had not read at the last measurement. */
+  /** The number of output bytes that the client had not yet read when they were last measured. */
   unreadBytes = 0
   readonly #connection: Connection
   readonly #host: CnxnHost
   readonly #decoder: FrameDecoder
   #phase: Phase = 'new'
   #firstBytes: Buffer = EMPTY
-  /** The unsent part of a long answer to a four-letter word. It waits for room in the socket. */
+  /**
+   * The unsent part of a long answer to a four-letter word. It is sent when the socket's send
+   * buffer has space again.
+   */
   #pieces: Iterator<string> | undefined
   #output: Writer | undefined
   #outputSizeHint = OUTPUT_BYTES_MIN
   #replyAt = 0
-  /** The bytes of watch events written since the socket's buffer last had room. */
+  /**
+   * The bytes of watch events that were queued since the socket's send buffer last had space. If
+   * they exceed `outputQueueBytesMax`, the client is disconnected for not reading.
+   */
   #eventBytes = 0
   #full = false
   #waiting = false
   #decoding = false
   #framesInARow = 0
-  /** Whether the connection pauses for one event loop iteration, so that others are served. */
+  /**
+   * True while this connection pauses for one event loop iteration, so that the server can serve
+   * other connections.
+   */
   #isYielding = false
   #held = false
 
@@ -225,7 +246,7 @@ export class ServerCnxn implements ClientCnxn {
     this.#decoding = false
   }
 
-  /** Whether input and output are on hold until the end of an election. */
+  /** True if this connection's input and output are paused until a leader election has ended. */
   get isHeld(): boolean {
     return this.#held
   }
@@ -249,7 +270,10 @@ export class ServerCnxn implements ClientCnxn {
     this.#held = true
   }
 
-  /** Ends the hold: sends the buffered output and processes the buffered frames. */
+  /**
+   * Ends the pause that `hold` started: sends the buffered output and processes the buffered
+   * requests.
+   */
   release(): void {
     if (!this.#held || this.#phase === 'closed') return
     this.#held = false
@@ -301,7 +325,10 @@ export class ServerCnxn implements ClientCnxn {
     this.#host.onWaiting(this)
   }
 
-  /** Processes the buffered frames, unless the reason for pausing this connection still holds. */
+  /**
+   * Continues to process the buffered requests of a paused connection. Does nothing if the
+   * connection still has to wait.
+   */
   resume(): void {
     if (this.#phase !== 'established' || this.#held || this.#decoding || !this.#mayContinue())
       return
@@ -316,12 +343,18 @@ export class ServerCnxn implements ClientCnxn {
     if (this.#decoder.pendingBytes > 0) this.#decode(EMPTY)
   }
 
-  /** Whether reading is paused, for example for requests in progress or for a slow client. */
+  /**
+   * True if the server has stopped reading from this connection, for example because too many
+   * requests are in progress or because the client reads its replies slowly.
+   */
   get isWaiting(): boolean {
     return this.#waiting && this.#phase !== 'closed'
   }
 
-  /** Whether reading is paused because of the server, and not because the client reads slowly. */
+  /**
+   * True if the server has stopped reading from this connection for a reason of its own, such as
+   * too many requests in progress. False if the reason is that the client reads its replies slowly.
+   */
   get isStalled(): boolean {
     return this.isWaiting && !this.#full
   }
@@ -347,7 +380,8 @@ export class ServerCnxn implements ClientCnxn {
 
   onAnswered(xid: number, type: number, latencyMs: number): void {
     const { statistics } = this
-    // Record only normal xids. Pings, authentication and watch requests have negative ones.
+    // Record the xid only for ordinary requests. Pings, `auth` and `setWatches` use fixed negative
+    // xids.
     if (xid >= 0) statistics.lastCxid = xid
     statistics.lastType = type
     statistics.lastZxid = this.#host.lastZxid()
@@ -458,7 +492,10 @@ export class ServerCnxn implements ClientCnxn {
     else this.#host.onHeld(this)
   }
 
-  /** Sends the buffered replies even if the connection is held, and then closes it. */
+  /**
+   * Sends the buffered replies and closes the connection. Unlike `close`, this method sends the
+   * replies even if the connection is paused for an election.
+   */
   closeAnswered(reason: string): void {
     this.#held = false
     this.close(reason)
@@ -470,7 +507,10 @@ export class ServerCnxn implements ClientCnxn {
     this.close(reason)
   }
 
-  /** Closes the connection. Buffered output is sent first, unless the connection is held. */
+  /**
+   * Sends the buffered output and closes the connection. If the connection is paused for an
+   * election, the output is discarded instead.
+   */
   close(reason: string): void {
     if (this.#phase === 'closed') return
     if (this.#held) this.#output = undefined

@@ -7,7 +7,10 @@ import type { ProcessFacts, Rows } from './process-facts.ts'
 import { quotaFigures, type QuotaFigures } from './quota-figures.ts'
 import type { DataTree } from '../core/tree/data-tree.ts'
 
-/** The date has a default, because some tools report a version line without one as unhealthy. */
+/**
+ * Use a default date if the build has none, because some monitoring tools report a server as
+ * unhealthy if its version line has no build date.
+ */
 const { version, commitDate = '1970-01-01 00:00 UTC' } = BUILD
 /** The version that the server reports. Baton has the protocol and file formats of 3.9.5. */
 export const SERVER_VERSION = `3.9.5-baton-${version}, built on ${commitDate}`
@@ -16,7 +19,10 @@ export const SERVER_VERSION = `3.9.5-baton-${version}, built on ${commitDate}`
 interface ServerFigures {
   /** `standalone`, `leader`, `follower`, `observer` or `read-only`, or `looking` without a role. */
   readonly serverState: string
-  /** False while the server has no role, and for a leader with `leaderServes=no`. */
+  /**
+   * True if the server serves clients. False while it has no role, such as during an election, and
+   * for a leader with `leaderServes=no`.
+   */
   readonly isServing: boolean
   readonly tree: DataTree
   /** The number of sessions in the whole ensemble, as far as this server knows. */

@@ -31,12 +31,15 @@ export interface GateOptions {
   readonly logger: Logger
   readonly config: ServerConfig
   readonly sessions: SessionTracker
-  /** The request pipeline. Its `role` is asked whether a session is still alive. */
+  /** The request pipeline. This class asks `pipeline.role` whether a session is still alive. */
   readonly pipeline: RequestPipeline
   readonly time: () => TurnTime
-  /** Is called after a session has expired. For a global session, closeSession was submitted. */
+  /**
+   * Is called after a session has expired. If the session was global, its closeSession request has
+   * already been submitted.
+   */
   readonly onExpired: () => void
-  /** Is called when this process did not run for `pausedMs`. */
+  /** Is called after this process was paused (stopped, swapped out or blocked) for `pausedMs`. */
   readonly onPaused: (pausedMs: number) => void
   /** Is called when a client tries to resume a session. */
   readonly onReattach: () => void
@@ -48,7 +51,10 @@ const PASSWORD_BYTES = 16
 const CLIENT_IS_AHEAD =
   'the client has seen a newer zxid than this server has. If this server lags behind, the client' +
   ' will try another one. If the service has lost its data, the client must start a new session'
-/** If a timer fires at least this late, the process counts as having been paused. */
+/**
+ * If a timer fires at least this many milliseconds late, the server assumes that its process was
+ * paused, and does not count the delay toward session timeouts.
+ */
 const PAUSE_MS_MIN = 100
 
 export class SessionGate {
@@ -75,7 +81,10 @@ export class SessionGate {
     this.#nextId = initialSessionId(serverId, clock.wallTime())
   }
 
-  /** Returns the time on the session clock, which excludes pauses of this process. */
+  /**
+   * Returns the time by which sessions expire: the monotonic clock, minus the time during which
+   * this process was paused.
+   */
   now(): number {
     return this.#options.clock.now() - this.#pausedMs
   }
@@ -97,7 +106,10 @@ export class SessionGate {
     this.#options.sessions.stopExpiring()
   }
 
-  /** Schedules the next expiry check at the next multiple of `tickTime`, when sessions expire. */
+  /**
+   * Schedules the next check for expired sessions. Sessions expire only at multiples of `tickTime`,
+   * so the check runs at the next such multiple.
+   */
   #arm(): void {
     const { clock, config } = this.#options
     const nowMs = this.now()
@@ -167,7 +179,8 @@ export class SessionGate {
     }
     const { lastProcessedZxid } = this.#options.pipeline.tree
     if (request.lastZxidSeen > lastProcessedZxid) {
-      // The client must not see an older state than it has seen before (single system image).
+      // Reject a client that has seen a newer zxid than this server has applied. The client must
+      // never see an older state than before (ZooKeeper's "single system image" guarantee).
       return cnxn.reject(CLIENT_IS_AHEAD, {
         seenZxid: formatZxid(request.lastZxidSeen),
         lastZxid: formatZxid(lastProcessedZxid),
@@ -189,7 +202,8 @@ export class SessionGate {
       this.#attach(cnxn, this.#local.track(id, timeoutMs, this.now()))
       return this.onSessionCreated(cnxn)
     }
-    // The session becomes part of the history when its createSession txn is applied.
+    // Track the new session in memory now. It becomes durable only when its createSession txn is
+    // committed and applied.
     this.#attach(cnxn, sessions.track(id, timeoutMs, this.now()))
     pipeline.createSession(cnxn, timeoutMs, time())
   }
@@ -241,7 +255,8 @@ export class SessionGate {
     this.#revalidating.delete(sessionId)
     const { cnxn, timeoutMs } = asked
     if (!valid) return this.#refuse(cnxn)
-    // Use `track`, which adds an unknown session: its createSession txn may not have arrived yet.
+    // This server may not know the session yet, because its createSession txn may still be on the
+    // way from the leader. `track` adds the session in that case.
     this.#confirm(cnxn, this.#options.sessions.track(sessionId, timeoutMs, this.now()))
   }
 
@@ -266,14 +281,15 @@ export class SessionGate {
     return frame(writer.finish())
   }
 
-  /** Records that a session is part of the committed history. */
+  /** Records that the createSession txn of a session has been committed. */
   commit(id: bigint, timeoutMs: number): void {
     this.#options.sessions.commit(id, timeoutMs, this.now())
   }
 
   /**
-   * Handles an applied createSession txn. If the session already exists, the txn is a claim: the
-   * client has moved to a new connection on any server, so the old connection is closed.
+   * Handles an applied createSession txn. If the session already exists, the txn means that the
+   * client has resumed the session on a new connection, to this or another server. The session's
+   * old connection is then closed.
    */
   onCreateSession(id: bigint, timeoutMs: number): void {
     const known = this.#options.sessions.get(id)

@@ -51,7 +51,10 @@ export class Sizes {
   }
 }
 
-/** The histogram's buckets are 1/1024 wide for small values, and about 6 % wide above 1/64. */
+/**
+ * The histogram counts values in units of 1/1024. Up to the value 1/64, each bucket is one unit
+ * wide. Above that, the width of a bucket is about 6 % of its value.
+ */
 const UNIT = 1024
 const STEP_BITS = 4
 const STEPS = 1 << STEP_BITS
@@ -92,9 +95,10 @@ export class Distribution extends Summary {
   }
 
   /**
-   * Returns a function that computes quantiles over about the last ten minutes, for Prometheus.
-   * Calls of this method save copies of the buckets, and an old copy is subtracted from the current
-   * buckets. The window is therefore shorter during the first ten minutes of scraping.
+   * Returns a function that computes quantiles over about the last ten minutes, for Prometheus. To
+   * do so, this method periodically saves a copy of the histogram, and subtracts an old copy from
+   * the current histogram. Copies exist only from the first call on, so the window is shorter
+   * during the first ten minutes of scraping.
    */
   recently(nowMs: number): (share: number) => number {
     const last = this.#marks.at(-1)
@@ -103,7 +107,8 @@ export class Distribution extends Summary {
     }
     while ((this.#marks[1]?.atMs ?? nowMs) <= nowMs - RECENT_MS) this.#marks.shift()
     const [first = NO_MARK] = this.#marks
-    // A copy that was saved just now would leave an empty window, so use all values instead.
+    // If the oldest copy of the histogram is very recent, almost no values were added after it.
+    // Compute the quantiles over all values in that case.
     const from = nowMs - first.atMs < MARK_EVERY_MS ? NO_MARK : first
     return share => this.#quantile(share, this.count - from.count, from)
   }
@@ -125,7 +130,7 @@ export class Distribution extends Summary {
     this.#marks.length = 0
   }
 
-  /** Ignores all further values. */
+  /** Turns this distribution off, so that `add` does nothing from now on. */
   mute(): void {
     this.add = () => {}
   }
@@ -153,7 +158,10 @@ export class DistributionSet {
     this.#keysMax = keysMax
   }
 
-  /** Returns the distribution of a key, or undefined if a new key would exceed the limit. */
+  /**
+   * Returns the distribution for `key`, and creates it if the key is new. Returns undefined for a
+   * new key if the set already has its maximum number of keys.
+   */
   of(key: string): Distribution | undefined {
     const known = this.all.get(key)
     if (known !== undefined || this.all.size >= this.#keysMax) return known
@@ -166,7 +174,7 @@ export class DistributionSet {
     this.all.clear()
   }
 
-  /** Ignores all further values. */
+  /** Turns this set of distributions off, so that `of` returns undefined from now on. */
   mute(): void {
     this.of = () => undefined
   }

@@ -5,15 +5,19 @@
  */
 import type { ServerCnxn } from './server-cnxn.ts'
 
-/** The limit for all connections together, as a multiple of the limit for one connection. */
+/**
+ * The limit for the unread output of all connections together, as a multiple of the limit for one
+ * connection.
+ */
 const CNXNS_FACTOR = 8
 
 export class UnreadOutput {
   readonly #bytesMax: number
   readonly #cnxns: () => Iterable<ServerCnxn>
   /**
-   * The sum of `unreadBytes` over all connections. Clients may have read some of it since, so it is
-   * measured again before a connection is closed.
+   * The sum of `unreadBytes` over all connections. The sum may be too high, because clients may
+   * have read some output since it was measured. It is therefore measured again before a connection
+   * is closed for exceeding the limit.
    */
   #bytes = 0
 

@@ -72,7 +72,10 @@ export interface ZooKeeperServerOptions extends OpenedOptions {
   readonly tree: DataTree
   /** The sessions that belong to `tree`: the timeout in milliseconds by session id. */
   readonly sessions: ReadonlyMap<bigint, number>
-  /** Returns the bytes that wait to be synced. Above a limit, the server stops reading requests. */
+  /**
+   * Returns the number of bytes in the txn log that are not yet synced to disk. If the number
+   * exceeds a limit, the server stops reading requests.
+   */
   readonly unsyncedBytes: () => number
   /** Returns the counts of followers and observers, if this server is the leader. */
   readonly learners?: (() => LeaderStatus | undefined) | undefined
@@ -95,7 +98,9 @@ export class ZooKeeperServer implements Deliveries {
   readonly #config: ServerConfig
   readonly #aclRules: AclRules
   readonly #startedMs: number
-  /** Logs misbehaving clients without repeating the same warning too often. */
+  /**
+   * The logger for warnings about misbehaving clients. It limits how often a warning is repeated.
+   */
   readonly #warnings: RepeatedWarnings
   readonly #quotaWarnings: QuotaWarnings
   readonly #connectionThrottle: ConnectionThrottle
@@ -105,7 +110,10 @@ export class ZooKeeperServer implements Deliveries {
   readonly #containers: ContainerManager
   readonly #logins: SaslLogins
   readonly #traffic: NamespaceTraffic
-  /** Keeps client connections open during elections. If undefined, an election closes them. */
+  /**
+   * The component that keeps client connections open during a leader election. If it is undefined,
+   * an election closes all client connections.
+   */
   readonly #held: HeldConnections | undefined
   /** The trace mask, with ZooKeeper's default value. */
   readonly #trace = { mask: 306n }
@@ -192,7 +200,10 @@ export class ZooKeeperServer implements Deliveries {
     this.#warnings.stop()
   }
 
-  /** Starts serving with `role`. All txns from before that role must already be applied. */
+  /**
+   * Starts serving clients in the given role, such as leader or follower. The caller must already
+   * have applied all txns that precede this role.
+   */
   serve(role: ServingRole): void {
     if (this.role !== undefined) this.suspend('the server has changed its role')
     const inDoubt = this.#held?.inDoubt() ?? []
@@ -223,7 +234,8 @@ export class ZooKeeperServer implements Deliveries {
     this.#pipeline.closeThrottled()
     this.#gate.stop()
     this.#containers.stop()
-    // Clients of a read-only server must reconnect, because they were told that it is read-only.
+    // Close all connections if they cannot be kept open until the next role. That includes those of
+    // a read-only server, whose clients were told in the handshake that the server is read-only.
     if (this.#held === undefined || role.name === 'read-only') this.#factory.closeAll(reason)
     if (role.name === 'read-only') this.#gate.forgetLocal()
     if (this.#held === undefined) return
@@ -275,7 +287,8 @@ export class ZooKeeperServer implements Deliveries {
 
   /** Returns the sessions that were active since the last call, for a learner's PING reply. */
   takeTouched(): { readonly sessionId: bigint; readonly timeoutMs: number }[] {
-    // Count a session as active if its connection is not being read, because a ping may be waiting.
+    // Count a session as active if the server has paused reading its connection, because an unread
+    // ping may be waiting there.
     for (const session of this.#factory.stalledSessions()) this.#gate.touch(session)
     return this.sessions.takeTouched()
   }

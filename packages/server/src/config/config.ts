@@ -44,7 +44,10 @@ import {
 
 export { ConfigError } from './config-error.ts'
 
-/** The settings that `ServerConfig` contains only in a processed form. */
+/**
+ * The settings that `ServerConfig` does not contain as written. It has values derived from them
+ * instead, such as `clientAddress`.
+ */
 type Reworked = 'clientPort' | 'clientPortAddress' | 'metricsProvider' | 'fourLetterWords'
 
 /** The values of `SERVER_KEYS`, and the values that are derived from several settings. */
@@ -54,11 +57,20 @@ export interface ServerConfig extends Readonly<Omit<ValuesOf<typeof SERVER_KEYS>
   readonly dataDir: string
   readonly dataLogDir: string
   readonly clientAddress: Address
-  /** Whether the client port also listens on loopback, which it does if no address is set. */
+  /**
+   * True if the client port also listens on loopback. That is the case if zoo.cfg sets no address
+   * for the client port.
+   */
   readonly clientsOnLoopback: boolean
-  /** The addresses of the TLS port and the metrics port, unless these have their own setting. */
+  /**
+   * The hosts on which the TLS port and the metrics port listen if zoo.cfg sets no address for
+   * them.
+   */
   readonly defaultHosts: Hosts
-  /** The size limit for requests that other servers of the ensemble may have accepted. */
+  /**
+   * The maximum size of a client request that arrives through another server of the ensemble. That
+   * server may have a larger `jute.maxbuffer` than this one.
+   */
   readonly peerFrameBytesMax: number
   readonly connectionThrottle: ConnectionThrottleValues
   readonly requestThrottle: RequestThrottleValues
@@ -68,7 +80,10 @@ export interface ServerConfig extends Readonly<Omit<ValuesOf<typeof SERVER_KEYS>
   readonly fourLetterWords: ReadonlySet<string>
   /** The first address of the Prometheus endpoint, or undefined if it is disabled. */
   readonly metricsAddress: Address | undefined
-  /** Whether distributions are measured. With `NullMetricsProvider`, only counters are kept. */
+  /**
+   * True if the server records distributions, such as latencies. False with `NullMetricsProvider`,
+   * where it keeps only counters.
+   */
   readonly measures: boolean
   /** The settings of the ensemble, or undefined for a standalone server. */
   readonly quorum: QuorumConfig | undefined
@@ -113,7 +128,7 @@ export function isKnownKey(key: string): boolean {
   return isNamed || findUnsupported(key) !== undefined
 }
 
-/** A key with its value and its origin. */
+/** One configured key, with its value and the place where it was set. */
 interface Given extends Property {
   /** The origin to show in messages, if the setting does not come from zoo.cfg. */
   readonly from?: string
@@ -216,7 +231,10 @@ function take(draft: Draft, { key: written, value, line, from }: Given): void {
   else takeOther(draft, given)
 }
 
-/** Reads the values of one table of settings, and adds any errors to the draft. */
+/**
+ * Reads the values of one table of settings, and adds a message to `problems` for each invalid
+ * value.
+ */
 function read<Rows extends Settings>(
   { problems, warnings }: Draft,
   settings: Rows,
@@ -272,7 +290,8 @@ function invalidValue({ key, value, line, from = '' }: Given, text: string): Pro
 }
 
 /**
- * Returns a hint if the value includes quotes or a comment, which properties files do not strip.
+ * Returns a hint for the operator if a value contains quotes or a trailing `#` comment. In a
+ * properties file, both become part of the value, which is usually not intended.
  */
 function quotingHint(value = ''): string | undefined {
   if (/\s#/.test(value))
@@ -394,7 +413,10 @@ function metricsAddress({ values, warnings }: Checked, defaultHost: string): Add
   return undefined
 }
 
-/** An operator who restricts the client port may not expect the metrics to be open to everybody. */
+/**
+ * Warns if the client port is restricted to loopback while the metrics port is open on every
+ * interface. An operator who restricts the client port may not expect that.
+ */
 function warnAboutOpenMetrics({ values: { server }, warnings }: Checked): void {
   const isServed = server.metricsProvider?.endsWith('PrometheusMetricsProvider') === true
   if (!isServed || server.metricsHost !== undefined) return
@@ -483,7 +505,10 @@ function versionFromFileName(path: string): number {
   return hex === undefined ? 0 : Number.parseInt(hex, 16)
 }
 
-/** Without a configured address, ZooKeeper binds every interface. Baton binds only loopback. */
+/**
+ * The host of the client port if zoo.cfg sets no address. Baton then binds only loopback, whereas
+ * ZooKeeper binds every interface.
+ */
 const DEFAULT_HOST = 'localhost'
 
 function readQuorum(draft: Checked, lines: ServerLines, version: number): QuorumConfig | undefined {
@@ -510,7 +535,10 @@ function readQuorum(draft: Checked, lines: ServerLines, version: number): Quorum
   return quorum
 }
 
-/** Makes the TLS port the main client port if there is no plain port. Returns whether it did. */
+/**
+ * Makes the TLS port the main client port if no plaintext client port is configured. Returns true
+ * in that case.
+ */
 function takeSecurePort({ values: { server, tls } }: Checked, { servers }: ServerLines): boolean {
   const isNamed = [...servers.values()].some(({ clientAddress }) => clientAddress !== undefined)
   if (server.clientPort !== undefined || isNamed || tls.secureClientPort < 0) return false
@@ -519,7 +547,10 @@ function takeSecurePort({ values: { server, tls } }: Checked, { servers }: Serve
   return true
 }
 
-/** Returns the client address of a standalone server. For a member, `withMyId` replaces it. */
+/**
+ * Returns the client address of a standalone server. For a member of an ensemble, `withMyId`
+ * replaces this address later, when the server's id is known.
+ */
 function clientAddress(
   draft: Checked,
   lines: ServerLines,
@@ -552,7 +583,10 @@ function clientAddress(
   }
 }
 
-/** Returns the bounds of the session timeout. A setting of -1 means 2 ticks and 20 ticks. */
+/**
+ * Returns the minimum and maximum session timeout. A setting of -1 selects the default, which is 2
+ * ticks for the minimum and 20 ticks for the maximum.
+ */
 function sessionTimeouts(
   draft: Checked,
 ): Pick<ServerConfig, 'minSessionTimeoutMs' | 'maxSessionTimeoutMs'> {

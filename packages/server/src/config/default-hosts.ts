@@ -28,8 +28,9 @@ export function memberHosts(clientHost: string, peerHost: string): Hosts {
 
 /**
  * Returns the default hosts of the TLS port and the metrics port for a standalone server, which has
- * no `server.N` address. If the plain client port is restricted to loopback, remote hosts need
- * those two ports, so they listen on every interface, as in ZooKeeper.
+ * no `server.N` address. If the plaintext client port is restricted to loopback, remote hosts can
+ * reach the server only through the TLS and metrics ports. In that case these two ports listen on
+ * every interface, as in ZooKeeper.
  */
 export function standaloneHosts(configuredClientHost: string | undefined): Hosts {
   if (configuredClientHost === undefined) return ['localhost']

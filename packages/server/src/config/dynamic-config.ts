@@ -60,9 +60,9 @@ export class DynamicConfig {
 }
 
 /**
- * Returns the path of a new dynamic file without its suffix. If the path of zoo.cfg is relative,
- * the directory of the current dynamic file is used, because the next start may have another
- * working directory.
+ * Returns the path of a new dynamic configuration file, without its suffix. The file normally goes
+ * beside zoo.cfg. If the path of zoo.cfg is relative, the file goes beside the current dynamic file
+ * instead, because a relative path would be wrong after a restart in another working directory.
  */
 function dynamicFileStem(file: string, dynamicConfigFile: string): string {
   if (file.startsWith('/')) return file

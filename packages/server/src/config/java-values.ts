@@ -9,7 +9,7 @@
 import { flag, whole, type ValueType } from '@baton/runtime/settings'
 
 export interface TolerantType<T> extends ValueType<T> {
-  /** Returns the text to use instead of a text that `read` refuses. */
+  /** Returns what to do with a text that `read` rejects as invalid. */
   fallback(text: string): Fallback
 }
 
@@ -25,7 +25,7 @@ export function isTolerant<T>(type: ValueType<T>): type is TolerantType<T> {
 
 const INT_MAX = 2 ** 31 - 1
 
-/** Uses the default of the key for every text that `type` refuses. */
+/** Returns a variant of `type` that falls back to the setting's default if the value is invalid. */
 export function orDefault<T>(type: ValueType<T>): TolerantType<T> {
   return { ...type, fallback: () => 'default' }
 }
@@ -100,8 +100,9 @@ export const booleanProperty: TolerantType<boolean> = {
 }
 
 /**
- * A boolean setting whose default ZooKeeper changes only if the value is exactly `word`, in lower
- * case. For compatibility with its earlier releases, Baton accepts upper case too, with a warning.
+ * The type of a boolean setting that ZooKeeper compares with the exact lower-case text `word`. Any
+ * other value leaves the default in place. Baton also accepts `word` in upper case, with a warning,
+ * because earlier Baton releases accepted it.
  */
 export function exactFlag(word: 'true' | 'false'): TolerantType<boolean> {
   return {

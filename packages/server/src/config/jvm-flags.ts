@@ -15,7 +15,10 @@ export const DEBIAN_FILE = 'environment'
 /** The shell scripts beside zoo.cfg that may set JVM flags, in the order in which they run. */
 export const FLAG_FILES: readonly string[] = [DEBIAN_FILE, 'zookeeper-env.sh', 'java.env']
 
-/** The JVM reads these variables itself, so they count only if they are exported. */
+/**
+ * The environment variables from which the JVM itself reads flags. A script's assignment to one of
+ * them has an effect only if the variable is exported.
+ */
 const JVM_VARIABLES = ['JAVA_TOOL_OPTIONS', 'JDK_JAVA_OPTIONS', '_JAVA_OPTIONS']
 
 export interface FlagSources {
@@ -33,7 +36,10 @@ export interface FlagSources {
 export interface JvmFlags {
   /** The name and value of each `-D` flag. A later flag overrides an earlier one. */
   readonly properties: readonly (readonly [string, string])[]
-  /** False if a script needs bash and was not run, so that the properties may be wrong. */
+  /**
+   * True if `properties` is certainly correct. False if a script could only be evaluated by bash,
+   * and bash was not run.
+   */
   readonly isExact: boolean
   readonly warnings: readonly string[]
 }
@@ -50,8 +56,8 @@ export async function readJvmFlags(sources: FlagSources): Promise<JvmFlags> {
   for (const [name, text] of scripts) {
     variables['ZOOCFGDIR'] = directory
     if (name === 'java.env') variables['ZOOCFG'] = `${directory}/${configName}`
-    // Setting ZOOCFGDIR can change which java.env is read, so such a script needs bash. Debian's
-    // file is exempt, because it always sets that variable.
+    // A script that sets ZOOCFGDIR can change which java.env is read, so only bash can evaluate it.
+    // This rule does not apply to Debian's file `environment`, which always sets ZOOCFGDIR.
     const special = name === DEBIAN_FILE ? JVM_VARIABLES : [...JVM_VARIABLES, 'ZOOCFGDIR']
     const line = applyAssignments(text, variables, special)
     if (line !== undefined) needsShell ??= { file: `${directory}/${name}`, line }
@@ -78,7 +84,7 @@ export async function readJvmFlags(sources: FlagSources): Promise<JvmFlags> {
 
 /** Adds the variables that `zkEnv.sh` sets before it reads the scripts. */
 function startEnvironment({ directory, environment }: FlagSources): Variables {
-  // In ZooKeeper's archive, `bin` is beside `conf`.
+  // Guess the `bin` directory: in ZooKeeper's release archive, it is beside the `conf` directory.
   const { ZOOBINDIR = `${directory}/../bin` } = environment
   return { ...environment, ZOOCFGDIR: directory, ZOOBINDIR, ZOOKEEPER_PREFIX: `${ZOOBINDIR}/..` }
 }

@@ -11,7 +11,10 @@ import { bindHost, type QuorumConfig } from './quorum-config.ts'
 import type { QuorumServer, QuorumVerifier } from '../core/membership/quorum-verifier.ts'
 
 const MYID_BYTES_MAX = 1024
-/** The top byte of `ephemeralOwner` is normally a server id, but 255 there marks a TTL znode. */
+/**
+ * The server id that conflicts with TTL znodes. The top byte of a znode's `ephemeralOwner` is
+ * normally a server id, but the value 255 in that byte marks a TTL znode.
+ */
 const TTL_BYTE = 255
 
 /**

@@ -10,8 +10,9 @@ import type { QuorumVerifier } from '../core/membership/quorum-verifier.ts'
 import type { PeerAddresses } from '../core/membership/server-line.ts'
 
 /**
- * The configuration of a member of an ensemble. `initLimit` and `syncLimit` are in ticks. Use
- * `observer` instead of `peerType`, because the `server.N` line takes precedence, as in ZooKeeper.
+ * The configuration of a member of an ensemble. `initLimit` and `syncLimit` are in ticks. To find
+ * out whether this server is an observer, read `observer` and not `peerType`: as in ZooKeeper, the
+ * server's `server.N` line overrides `peerType`.
  */
 export interface QuorumConfig extends Omit<QuorumValues, 'initLimit' | 'syncLimit'> {
   readonly initLimit: number
@@ -62,7 +63,7 @@ const SEVERAL_ADDRESSES =
 interface QuorumDraft {
   readonly lines: ServerLines
   readonly values: QuorumValues
-  /** Every key that is set, with its line. */
+  /** Every key that the configuration sets, with the number of the line that sets it. */
   readonly given: ReadonlyMap<string, { readonly line: number }>
   /** The version of the quorum configuration. It is 0 unless it comes from a dynamic file. */
   readonly version: number

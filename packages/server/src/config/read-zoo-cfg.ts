@@ -22,8 +22,9 @@ export interface ReadZooCfgOptions extends Pick<OtherSettings, 'overrides'> {
   /** Runs the scripts beside zoo.cfg if they need a shell. Only the server itself passes this. */
   readonly exec?: Exec
   /**
-   * Whether the file is a copy from another host. Then `myid` and the JAAS file are not read, and
-   * the dynamic configuration file is first looked for beside the copy.
+   * True if this zoo.cfg was copied from another host. In that case `myid` and the JAAS file are
+   * not read, and the dynamic configuration file is searched for in the directory of the copy
+   * first.
    */
   readonly isCopy?: boolean
 }

@@ -20,7 +20,9 @@ export interface FlagFileRun {
   /** The name of Debian's script, which runs first, if it exists. */
   readonly debianFile: string | undefined
   readonly environment: Variables
-  /** The first line that is not a plain assignment. */
+  /**
+   * The position of the first script line that is more than a plain assignment, and so needs bash.
+   */
   readonly needsShell: Position
   /** The names of the variables to return. */
   readonly shellVariables: readonly string[]
@@ -32,7 +34,10 @@ const TIMEOUT_MS = 20_000
 const PROGRAM_NAME = 'zkServer.sh'
 const PROGRAM_MISSING = 127
 
-/** Errors after which bash continues, although some JVM flags are lost. They count as fatal. */
+/**
+ * Matches the errors after which bash continues the script, although some JVM flags may then be
+ * missing. Baton treats these errors as fatal.
+ */
 const FATAL_ERROR = /syntax error|unexpected EOF|No such file or directory$|Permission denied$/
 
 /**
@@ -138,7 +143,7 @@ class Report {
   readonly variables: Record<string, string> = {}
   /** The scripts in which a command has run. */
   readonly files = new Set<string>()
-  /** The last command that has started in a script. */
+  /** The file and line of the last command that bash started in one of the scripts. */
   position: Position | undefined
   /** The script that was skipped because it is in a shared directory and another user owns it. */
   foreignFile: string | undefined

@@ -21,7 +21,10 @@ const MIB = 1024 * 1024
 const PORT = whole(0, 65_535)
 const TICKS = whole(1)
 
-/** `forceSync=no` only causes a warning, because Baton always syncs its writes. */
+/**
+ * The type of the setting `forceSync`. Baton always syncs its writes to disk, so `forceSync=no` has
+ * no effect except a warning.
+ */
 const forceSync: ValueType<boolean> = {
   unit: 'yes, no',
   read: text => !/^(no|false)$/i.test(text),
@@ -61,7 +64,9 @@ export const SERVER_KEYS = {
       maxClientCnxns: row('maxClientCnxns', parsedInt(), 60),
       clientPortListenBacklog: row('clientPortListenBacklog', parsedInt(-1), -1),
       snapRetainCount: row('autopurge.snapRetainCount', parsedInt(), 3),
-      /** With 0, old snapshots and txn logs are never purged. */
+      /**
+       * The interval between purges of old snapshots and txn logs. With 0, they are never purged.
+       */
       purgeIntervalHours: row('autopurge.purgeInterval', parsedInt(), 0),
       reconfigEnabled: row('reconfigEnabled', flag, false),
     },
@@ -72,7 +77,10 @@ export const SERVER_KEYS = {
       /** The file with the `server.N` lines, if they are not in zoo.cfg. */
       dynamicConfigFile: row('dynamicConfigFile', text),
       metricsProvider: row('metricsProvider.className', text),
-      /** The configured host of the metrics port. `metricsAddress` has the effective one. */
+      /**
+       * The host of the metrics port as written in zoo.cfg. The address that the server actually
+       * uses is `ServerConfig.metricsAddress`.
+       */
       metricsHost: row('metricsProvider.httpHost', text),
       metricsPort: row('metricsProvider.httpPort', PORT, 7000),
       /** Whether Prometheus also gets metrics of the process, such as memory and threads. */
@@ -83,20 +91,23 @@ export const SERVER_KEYS = {
   dataDirAutocreate: row('datadir.autocreate', booleanProperty, true, { since: '0.2' }),
   /** The limit of connections from all clients together. 0 means no limit. */
   maxCnxns: row('maxCnxns', intProperty(), 0),
-  /** At this many requests in progress, the server stops reading connections that await a reply. */
+  /**
+   * When this many requests are in progress, the server stops reading from each connection that is
+   * still waiting for a reply.
+   */
   globalOutstandingMax: row('globalOutstandingLimit', intProperty(1), 1000),
   /** The largest size of a request. The upper bound keeps a single buffer reasonably small. */
   frameBytesMax: row('jute.maxbuffer', bytesProperty(1024, 256 * MIB), 0xfffff),
   snapCount: row('snapCount', intProperty(2), 100_000),
   snapSizeBytesMax: row('snapSizeLimitInKb', inBytes(intProperty(-1)), 4_194_304),
   preAllocBytes: row('preAllocSize', inBytes(orDefault(whole())), 65_536),
-  /** A negative value means no limit. */
+  /** The size at which the server starts a new txn log file. A negative value means no limit. */
   txnLogBytesMax: row('txnLogSizeLimitInKb', inBytes(intProperty(-1)), -1),
   fsyncWarningMs: row('fsync.warningthresholdms', msProperty(), 1000),
   sessionlessTimeoutMs: row('nio.sessionlessCnxnTimeout', msProperty(1), 10_000),
   containerCheckIntervalMs: row('znode.container.checkIntervalMs', msProperty(1), 60_000),
   containerDeletesPerMinuteMax: row('znode.container.maxPerMinute', intProperty(1), 10_000),
-  /** With 0, a container that never had a child is never deleted. */
+  /** The time after which a container znode that never had a child is deleted. 0 means never. */
   containerNeverUsedMs: row('znode.container.maxNeverUsedIntervalMs', msProperty(), 0),
   outputQueueBytesMax: row('baton.server.outputQueueBytesMax', bytes(MIB), 64 * MIB),
   fsync: row('forceSync', forceSync, 'yes'),
@@ -107,7 +118,7 @@ export const SERVER_KEYS = {
   /** Whether snapshots contain a digest. ZooKeeper needs the same setting to read them. */
   treeDigestEnabled: row('digest.enabled', booleanProperty, true, { since: '0.2' }),
   auditEnabled: row('audit.enable', booleanProperty, false, { since: '0.2' }),
-  /** If this is empty, audit events go to the server's own log. */
+  /** The file for audit events. If the path is empty, they go to the server's own log. */
   auditLogFile: row('baton.server.auditLogFile', text, '', { since: '0.2', unit: 'path' }),
   /** Whether writes that exceed a hard quota are refused. */
   enforceQuota: row('enforceQuota', booleanProperty, false, { since: '0.2' }),
@@ -170,7 +181,10 @@ export const REQUEST_THROTTLE_KEYS = each(
     requestsMax: row('request_throttle_max_requests', intProperty(), 0),
     /** How long a throttled request may wait. 0 means no limit. */
     waitMsMax: row('throttled_op_wait_time', msProperty(), 0),
-    /** A request above this size counts as large. A value below 1 turns this off. */
+    /**
+     * A request above this size counts toward `largeRequestMaxBytes`. If the value is below 1, no
+     * request counts.
+     */
     largeBytesMin: row('largeRequestThreshold', bytesProperty(-1), -1),
     /** The limit for the total size of all large requests in progress. */
     largeBytesMax: row('largeRequestMaxBytes', orDefault(bytesProperty(1)), 100 * MIB),
@@ -227,8 +241,8 @@ export const AUTH_KEYS = {
       digestEnabled: row('DigestAuthenticationProvider.enabled', booleanProperty, true),
       digestAlgorithm: row('DigestAuthenticationProvider.digestAlg', digestAlgorithm, 'SHA1'),
       allowSaslFailedClients: row('allowSaslFailedClients', booleanProperty, false),
-      // Baton refuses the value `yes` for the next two keys. ZooKeeper reads it as false, and so
-      // admits clients without authentication.
+      // The next two keys accept only `true` and `false`. ZooKeeper reads `yes` as false, and would
+      // silently admit clients without authentication, so Baton reports `yes` as an error.
       requireClientSasl: row('sessionRequireClientSASLAuth', flag, false),
       enforceAuth: row('enforce.auth.enabled', flag, false),
       enforceAuthSchemes: row('enforce.auth.schemes', text, ''),

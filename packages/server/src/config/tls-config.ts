@@ -13,7 +13,7 @@ import type { Hosts } from './default-hosts.ts'
 import type { TlsValues } from './server-settings.ts'
 
 export interface TlsConfig extends TlsValues {
-  /** Whether there is no plain client port. `clientAddress` is then the address of the TLS port. */
+  /** True if there is no plaintext client port. `clientAddress` is then the TLS port's address. */
   readonly isSecureOnly: boolean
   /** The TLS options for clients, or undefined if no client port uses TLS. */
   readonly clients: TlsSettings | undefined
@@ -28,7 +28,10 @@ export function isTlsSetting(key: string): boolean {
   return SETTINGS.has(key)
 }
 
-/** Without a trust store, Node trusts all public certificate authorities, as Java does. */
+/**
+ * The end of the error message for a missing trust store. Without a trust store, Node trusts all
+ * public certificate authorities, as Java does.
+ */
 const ANYBODY = 'any certificate from a public authority would be accepted; set a trust store'
 const TRUST_MISSING: Readonly<Record<TlsPeers, string>> = {
   clients: `ssl.trustStore.location is missing: ${ANYBODY}, or set ssl.clientAuth=none`,

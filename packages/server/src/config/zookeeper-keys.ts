@@ -11,11 +11,11 @@ import { SERVER_SETTINGS } from './server-settings.ts'
 export interface UnsupportedGroup {
   /** The message, which says what is not supported and what to do. */
   readonly text: string
-  /** What the server does besides showing the text. */
+  /** What the server does when one of these keys is set, in addition to showing the message. */
   readonly effect: 'refuse' | 'warn' | 'disableAdminServer'
   /**
-   * For each key, the values in lower case that cause no message. A key that ends in a dot or an
-   * underscore is a prefix.
+   * The keys of this group. Each maps to the values, in lower case, that are harmless and cause no
+   * message. A key that ends in a dot or an underscore stands for all keys with that prefix.
    */
   readonly keys: Readonly<Record<string, readonly string[]>>
 }
@@ -112,7 +112,7 @@ const UNSUPPORTED: readonly UnsupportedGroup[] = [
 /** What the table of unsupported ZooKeeper keys says about one key. */
 export interface Found {
   readonly group: UnsupportedGroup
-  /** The values, in lower case, that cause no message. */
+  /** The values of this unsupported key, in lower case, that are harmless and cause no message. */
   readonly silentValues: readonly string[]
 }
 

@@ -146,8 +146,9 @@ export function encodeRival(address: Address): Uint8Array {
 }
 
 /**
- * Decodes a frame that reports another server with our id. Returns that server's address, '' if the
- * frame has no address, or undefined if the payload is another kind of frame.
+ * Decodes a frame in which a peer reports that another server uses this server's id. Returns that
+ * other server's address, '' if the frame has no address, or undefined if the payload is another
+ * kind of frame.
  */
 export function decodeRival(payload: Uint8Array): string | undefined {
   const { byteLength } = payload
@@ -157,7 +158,10 @@ export function decodeRival(payload: Uint8Array): string | undefined {
   return readText(reader, reader.remaining, 'address').replaceAll(/[^ -~]/g, '?')
 }
 
-/** Reads a long. Servers send only values up to 2^53 and Long.MIN_VALUE, which fit a double. */
+/**
+ * Reads a 64-bit integer as a JavaScript number. That is exact, because servers send only values up
+ * to 2^53 and Long.MIN_VALUE.
+ */
 function readLong(reader: Reader): number {
   const value = reader.long64()
   const number = Number(value)

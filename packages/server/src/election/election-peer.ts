@@ -50,7 +50,10 @@ export interface PeerOptions {
   readonly host: PeerHost
   readonly sid: number
   readonly address: Address
-  /** True if our id is the larger one, so the connections that we open are kept. */
+  /**
+   * True if this server has a larger id than the peer. The two servers keep only the connection
+   * that the server with the larger id opens.
+   */
   readonly weDial: boolean
 }
 
@@ -62,14 +65,21 @@ const RETRY_MS_MAX = 1_000
  */
 const KNOCK_MS_MIN = 10
 const KNOCK_MS_MAX = 5_000
-/** If the peer keeps asking us to connect for this long, our existing connection is dead. */
+/**
+ * If a peer keeps asking this server to connect for this long although a connection exists, that
+ * connection is considered dead.
+ */
 const DOUBT_MS = 500
-/** If more connections are replaced within `RATE_WINDOW_MS`, two servers have the same id. */
+/**
+ * If a peer's connection is replaced more often than this within `RATE_WINDOW_MS`, this server
+ * concludes that two servers use the peer's id.
+ */
 const REPLACED_MAX = 3
 /**
- * If a connected peer asks us to connect more often than this within `RATE_WINDOW_MS`, two servers
- * have the same id. A Baton server asks often at first. A Java server asks 8 times in 30 s, after
- * 0.2, 0.4, 0.8 s and so on.
+ * If a connected peer asks this server to connect back more often than this within
+ * `RATE_WINDOW_MS`, this server concludes that two servers use the same id. For comparison, an
+ * unanswered Java server asks 8 times in 30 s (after 0.2, 0.4, 0.8 s and so on), and a Baton server
+ * asks more often at first.
  */
 const KNOCKS_MAX = 4
 const KNOCKS_APART_MS = 500
@@ -88,7 +98,10 @@ export class ElectionPeer {
   #retry: Cancel | undefined
   #retryMs = 0
   #knockMs = KNOCK_MS_MIN
-  /** True if we dial even without a queued message, to find out whether the peer is running. */
+  /**
+   * True if this server must connect to the peer even though it has no message to send, in order to
+   * find out whether the peer is running.
+   */
   #mustProbe = false
   /** The newest message. `#hasUnsent` says whether it still has to be sent. */
   #newest: Uint8Array | undefined
@@ -132,14 +145,20 @@ export class ElectionPeer {
     this.#full = !this.#link.send((this.#newest as Uint8Array).slice())
   }
 
-  /** Dials until a connection exists or an attempt fails. */
+  /**
+   * Finds out whether the peer is running, by connecting to it even if no message is queued. The
+   * probe ends when a connection exists or a connection attempt fails.
+   */
   probe(): void {
     if (this.#link !== undefined) return
     this.#mustProbe = true
     this.dial()
   }
 
-  /** Dials at once, ignoring the backoff. Does nothing if connected or already dialing. */
+  /**
+   * Connects to the peer at once, ignoring the backoff. Does nothing if a connection exists or an
+   * attempt is in progress.
+   */
   dial(address = this.address): void {
     if (this.#stopped || this.#link !== undefined || this.#dialing !== undefined) return
     this.#cancelRetry()
@@ -153,8 +172,9 @@ export class ElectionPeer {
   }
 
   /**
-   * Dials the peer once at an address other than the configured one. A running attempt at the
-   * configured address is aborted first, because it would usually hang if no host has that address.
+   * Makes one attempt to connect to the peer at an address other than the configured one. An
+   * attempt at the configured address that is still in progress is aborted first. If no host has
+   * the configured address, that attempt would usually hang until its timeout.
    */
   #dialElsewhere(address: Address): void {
     if (this.#dialedAddress === this.address) this.#abortDial()
@@ -177,16 +197,16 @@ export class ElectionPeer {
     if (this.#knockMs === KNOCK_MS_MIN)
       discard(connection, 'the server with the larger id opens the election connection')
     else this.#awaitRival(connection)
-    // Try again unless the peer connects back. It may be exiting, although it accepted this
-    // connection.
+    // This server has only asked the peer to connect back. Ask again later if the peer does not do
+    // so: the peer may have been exiting when it accepted this connection.
     this.#retryIn(this.#knockMs)
     this.#knockMs = Math.min(this.#knockMs * 2, KNOCK_MS_MAX)
     this.#host.onDown(this.sid, false)
   }
 
   /**
-   * Keeps a repeated request to connect back (a "knock") open briefly. The peer may answer on it
-   * that another server has our id.
+   * Briefly keeps open a connection on which this server has asked the peer once more to connect
+   * back (a "knock"). The peer may use the connection to report that another server has our id.
    */
   #awaitRival(knock: Connection): void {
     this.#endKnock()
@@ -208,7 +228,10 @@ export class ElectionPeer {
     }
   }
 
-  /** Handles a frame that reports a server with our id. Returns false for any other payload. */
+  /**
+   * Handles a frame in which the peer reports that another server uses this server's id. Returns
+   * false if the payload is another kind of frame.
+   */
   #onRival(payload: Uint8Array, remote: Address): boolean {
     const rival = decodeRival(payload)
     if (rival !== undefined) this.#host.onRival(this.sid, rival, remote)
@@ -251,14 +274,16 @@ export class ElectionPeer {
     const before = this.#link
     const isRare = before === undefined || this.#replacements.isBelow(this.#host.clock.now())
     if (isRare) {
-      // A connection from the same host is most likely the same server, reconnecting.
+      // If the new connection comes from another host, two servers may have the same id, so tell
+      // the old one. From the same host, it is most likely the same server reconnecting.
       const isElsewhere = before !== undefined && before.remote.host !== connection.remote.host
       if (isElsewhere) before.send(encodeRival(connection.remote))
       return this.adopt(connection)
     }
     this.#reportRival(connection, before)
     discard(connection, 'two servers have one id')
-    // If the peer's machine has forgotten the old connection, sending on it causes a reset.
+    // Test the old connection by sending on it. If the peer's machine no longer knows that
+    // connection, for example after a reboot, it answers with a TCP reset.
     this.#resend()
   }
 
@@ -282,8 +307,9 @@ export class ElectionPeer {
     discard(knock, 'the server with the larger id opens the election connection')
     if (link === undefined) return elsewhere ? this.#dialElsewhere(elsewhere) : this.dial()
     if (this.#knockedAt === undefined || now - this.#knockedAt < DOUBT_MS) {
-      // The peer asks for a connection although we have one. Either its request crossed our dial,
-      // or its machine has forgotten the connection. In the second case, sending causes a reset.
+      // The peer asks for a connection although one exists. Either the peer sent its request while
+      // we were connecting, or its machine no longer knows the connection. Send the last message
+      // again: in the second case, this causes a TCP reset that closes the dead connection.
       this.#knockedAt ??= now
       return this.#resend()
     }
@@ -311,7 +337,8 @@ export class ElectionPeer {
     connection.onDrain = () => this.#onDrain(connection)
     connection.onClose = () => this.#onClose(connection)
     this.#hasUnsent = this.#newest !== undefined
-    // The callback may send a newer message, which then replaces the queued one.
+    // Call `onConnected` before flushing, because it may send a newer message that replaces the
+    // queued one.
     this.#host.onConnected(this.sid)
     this.#flush()
   }
@@ -377,7 +404,10 @@ export class ElectionPeer {
   }
 }
 
-/** Counts up to `max` events in a sliding window. Events within `apartMs` count as one. */
+/**
+ * A rate counter that counts up to `max` events in a sliding time window. Events that are less than
+ * `apartMs` apart count as one event.
+ */
 class Rate {
   readonly #max: number
   readonly #apartMs: number

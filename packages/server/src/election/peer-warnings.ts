@@ -35,8 +35,8 @@ export class PeerWarnings {
   }
 
   /**
-   * Warns once for each server and fault, from whatever address the server connects. With a `key`,
-   * it warns once for all servers.
+   * Logs a warning only once for each combination of server id and fault, even if the server
+   * connects from several addresses. If `key` is given, the warning is logged once per key instead.
    */
   warnOnce(remote: Address, sid: number, fault: string, key = `${sid} ${fault}`): void {
     const isNew = !this.#saidOnce.has(key) && this.#saidOnce.size < KINDS_MAX

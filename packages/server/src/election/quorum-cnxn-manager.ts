@@ -36,11 +36,17 @@ export interface QuorumCnxnManagerOptions {
   readonly sid: number
   /** The address to bind. It is a wildcard with `quorumListenOnAllIPs`. */
   readonly electionAddress: Address
-  /** The addresses in our header, which Java servers dial. The default is `electionAddress`. */
+  /**
+   * The election addresses that this server announces when it opens a connection. Java servers
+   * connect back to them. The default is `electionAddress`.
+   */
   readonly advertisedAddresses?: readonly Address[]
   /** The election addresses by server id, with or without our own. `setPeers` adds more. */
   readonly peers: ReadonlyMap<number, Address>
-  /** True with `reconfigEnabled`, where a peer may rightly be at an address that we do not know. */
+  /**
+   * True if `reconfigEnabled` is set. A peer may then legitimately connect from an address that is
+   * not in this server's configuration, because a `reconfig` may have moved it.
+   */
   readonly peersMayMove?: boolean
   /** The path of the file `myid`, for messages. */
   readonly myIdFile?: string
@@ -53,12 +59,15 @@ export interface QuorumCnxnManagerOptions {
   /** If set, servers authenticate each other after the header. */
   readonly auth?: QuorumAuth | undefined
   readonly onMessage: (from: number, message: Notification) => void
-  /** Called for a new connection. A message sent during the call replaces the queued one. */
+  /**
+   * Is called when a connection to server `sid` is established. If the callback sends a message,
+   * that message replaces the one that was queued for the server.
+   */
   readonly onConnected: (sid: number) => void
   /**
-   * Called when a connection ends or an attempt fails, possibly several times in a row. `refused`
-   * is true if the last attempt was refused. It is false if the peer is silent, unreachable, or
-   * about to call back.
+   * Is called when a connection to server `sid` ends or a connection attempt fails, possibly
+   * several times in a row. `refused` is true if the last attempt got "connection refused". It is
+   * false if the peer is silent or unreachable, or is expected to connect back.
    */
   readonly onDown: (sid: number, refused: boolean) => void
 }
@@ -184,8 +193,9 @@ export class QuorumCnxnManager {
   }
 
   /**
-   * Sends a notification to server `sid`. Without a connection, it replaces the queued notification
-   * and dials. It does nothing if that server is not in our configuration and has disconnected.
+   * Sends a notification to server `sid`. If there is no connection, the notification is queued in
+   * place of any earlier one, and a connection attempt starts. Nothing is sent to a server that has
+   * disconnected and is not in this server's configuration.
    */
   send(sid: number, message: Notification): void {
     this.#peers.get(sid)?.send(encodeNotification(message))
@@ -294,8 +304,9 @@ export class QuorumCnxnManager {
   }
 
   /**
-   * Returns another address to dial if we cannot reach a peer at its configured address, but it has
-   * connected to us from elsewhere. Our configuration or the peer's is then wrong or outdated.
+   * Returns an alternative address for a peer that this server cannot reach at its configured
+   * address, if the peer has connected from another address. In that case the configuration of one
+   * of the two servers is wrong or outdated.
    */
   #findOtherAddress(
     peer: ElectionPeer,
@@ -313,7 +324,10 @@ export class QuorumCnxnManager {
     return { host: remote.host, port: first.port }
   }
 
-  /** Warns that another server has our id. This server cannot tell which of the two is wrong. */
+  /**
+   * Warns that another server uses the same id as this server. This server cannot tell which of the
+   * two has the wrong `myid`.
+   */
   #warnOfRival(peer: number, rival: string, remote: Address): void {
     const where = rival === '' ? '' : ` at ${rival}`
     const fault =
@@ -330,7 +344,10 @@ export class QuorumCnxnManager {
     )
   }
 
-  /** Warns if a peer's configuration differs. Its messages still count, since ours may be wrong. */
+  /**
+   * Warns if a peer's quorum configuration differs from this server's. The peer's votes still
+   * count, because this server's configuration may be the wrong one.
+   */
   #compareConfig(from: number, { config }: Notification, remote: Address): void {
     const ours = this.#options.configText
     if (ours === undefined || !config || config === this.#configs.get(from)) return

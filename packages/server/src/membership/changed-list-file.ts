@@ -87,15 +87,17 @@ export class ChangedMembershipFile {
   get isInForce(): boolean {
     const [before, list, configured] = [this.#before, this.#list, this.#configured]
     if (before === undefined || list === undefined) return false
-    // A version in between is not an operator's edit. This server updated `dynamicConfigFile` for
-    // an earlier `reconfig`, but failed to update it for the latest one.
+    // If the configured version lies between the two stored versions, no operator has edited it.
+    // This server updated `dynamicConfigFile` for an earlier `reconfig`, but failed to update it
+    // for the latest one.
     if (before.version < configured.version && configured.version < list.version) return true
     return configDifference(before.text, configured.text) === undefined
   }
 
   /**
-   * Stores a configuration. With `inForce` it applies until zoo.cfg is edited. With `superseded`,
-   * the current zoo.cfg is already newer. Saves run in order, and each is durable when it resolves.
+   * Stores a quorum configuration. If `as` is `inForce`, the configuration applies until zoo.cfg is
+   * edited. If `as` is `superseded`, it does not apply, because the current zoo.cfg is already
+   * newer. Saves run in order, and the file is durable when the promise resolves.
    */
   save(list: QuorumVerifier, as: 'inForce' | 'superseded'): Promise<void> {
     const before = as === 'inForce' ? this.#configured : list
@@ -105,7 +107,8 @@ export class ChangedMembershipFile {
     const lists = [before, list, this.#previous].filter(one => one !== undefined)
     const text = `${formatMemberships(lists)}\n`
     const write = (): Promise<void> => replaceFile(this.#disk, this.path, Buffer.from(text))
-    // Retry while the disk is full. Until then the `reconfig` txn in the log preserves the change.
+    // Retry while the disk is full. The change cannot be lost meanwhile, because the `reconfig` txn
+    // is in the txn log.
     this.#written = this.#written.then(
       () => this.#fullDisk?.retryWhileFull('data', write) ?? write(),
     )

@@ -43,7 +43,7 @@ export class ServedMembershipsFile {
     this.#lists = lists
   }
 
-  /** Rejects with `DamageError` if the file exists but is invalid. */
+  /** Reads the file `lastServers`. Rejects with `DamageError` if the file exists but is invalid. */
   static async open(disk: Disk, dataDir: string): Promise<ServedMembershipsFile> {
     const path = servedMembershipsPath(dataDir)
     const bytes = await readFile(disk, path, TEXT_BYTES_MAX)
@@ -54,7 +54,10 @@ export class ServedMembershipsFile {
     )
   }
 
-  /** Deletes the file. A standalone server does this, because no quorum confirms its writes. */
+  /**
+   * Deletes the file `lastServers`. A standalone server calls this because it writes txns without a
+   * quorum, so the stored quorum configurations no longer describe its data.
+   */
   static async forget(disk: Disk, dataDir: string): Promise<void> {
     const path = servedMembershipsPath(dataDir)
     if ((await disk.stat(path)) !== undefined) await removeDurably(disk, path)

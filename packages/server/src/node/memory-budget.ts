@@ -5,8 +5,9 @@ import { getHeapStatistics } from 'node:v8'
 import type { MemoryBudget } from '../admin/uploaded-snapshot.ts'
 
 /**
- * An uploaded snapshot may use a third of the free memory. The restarted server needs another third
- * to load it again, and the last third is for garbage and for the clients.
+ * The share of the free memory that an uploaded snapshot may use. After the restore, the restarted
+ * server needs another third to load the data again. The last third is left for uncollected garbage
+ * and for serving clients.
  */
 const SHARE = 1 / 3
 

@@ -14,7 +14,7 @@ export const nodeProcessFacts: ProcessFacts = {
       if (max === undefined) return undefined
       return { openCount: openCount(), maxCount: Number(max) }
     } catch {
-      // The counts come from /proc, which only Linux has.
+      // Report no counts of open files if /proc cannot be read, as on systems other than Linux.
       return undefined
     }
   },
@@ -34,7 +34,7 @@ function bytesIn(directory: string): number {
   let bytes = 0
   for (const entry of listDirectory(directory)) {
     const path = join(directory, entry.name)
-    // A purge may delete a file after it was listed.
+    // Count a missing file as 0 bytes, because a purge may delete a file after it was listed.
     bytes += entry.isDirectory()
       ? bytesIn(path)
       : (statSync(path, { throwIfNoEntry: false })?.size ?? 0)

@@ -16,7 +16,8 @@ const COLLECTORS: Readonly<Record<number, string>> = {
 }
 
 /**
- * Returns a function that reads the metrics. Garbage collections are counted from its first call.
+ * Returns a function that reads the metrics of the process. Garbage collections are counted only
+ * from the first call of that function on.
  */
 export function makeProcessMetrics(): () => readonly Metric[] {
   let collections: Map<string, { count: number; totalMs: number }> | undefined

@@ -36,7 +36,10 @@ interface Options {
 
 /** If the login is optional, a peer that is silent for this long is accepted without one. */
 const SILENCE_MS = 1_000
-/** The delay after a failed login. It prevents a tight loop of attempts that would fail too. */
+/**
+ * The delay after a failed SASL login. Without it, this server would retry in a tight loop,
+ * although the next login would most likely fail too.
+ */
 const RETRY_MS = 1_000
 const UNKNOWN_MAX = 64
 
@@ -137,9 +140,9 @@ export class AuthenticatedNetwork implements Network {
   }
 
   /**
-   * Reads the header that precedes the login on the election port. On the quorum port the result is
-   * empty. Returns undefined if the header is malformed or cut off, which the port's handler
-   * reports.
+   * Reads the header that precedes the SASL login on the election port. The quorum port has no such
+   * header, so the result is empty there. Returns undefined if the header is malformed or
+   * incomplete. The election port's own handler reports that error later.
    */
   async #readGreeting(link: ReadAhead): Promise<Uint8Array | undefined> {
     const { greeting } = this.#options

@@ -36,7 +36,10 @@ interface Options {
  */
 const OF_A_HOST = /^[^/@\\]+\/([^/@\\]+)@[^/@\\]+$/
 
-/** Returns undefined if SASL between servers is off. Rejects with `GssError`. */
+/**
+ * Sets up SASL between servers, or returns undefined if it is turned off. Rejects with `GssError`
+ * if Kerberos cannot be set up.
+ */
 export async function openQuorumAuth(options: Options): Promise<QuorumAuth | undefined> {
   const { config, random } = options
   const { peers, learnerRequireSasl, serverRequireSasl } = config.auth

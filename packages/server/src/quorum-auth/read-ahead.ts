@@ -5,7 +5,10 @@
 import type { CloseCause, Connection } from '@baton/runtime'
 
 const NOTHING = new Uint8Array(0)
-/** Reading pauses at this many buffered bytes. It exceeds the largest login packet. */
+/**
+ * When this many bytes are buffered, reading from the connection pauses. The limit is larger than
+ * the largest SASL login packet, so a whole packet always fits.
+ */
 const BYTES_MAX = 128 * 1024
 
 export class ReadAhead {
@@ -120,7 +123,10 @@ class HandedOn implements Connection {
     queueMicrotask(() => this.#deliver())
   }
 
-  /** Delivers the buffered input in order, and reports the close only after it. */
+  /**
+   * Passes the buffered input to the connection's new owner, in order. If the connection has
+   * closed, the owner is told so only after all input has been delivered.
+   */
   #deliver(): void {
     while (this.#data !== undefined && !this.#isPaused && !this.#isEnded) {
       const bytes = this.#kept.shift()

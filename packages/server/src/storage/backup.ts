@@ -39,14 +39,17 @@ import { PersistenceError } from './persistence-error.ts'
 import { ServedMembershipsFile } from '../membership/served-lists-file.ts'
 import type { SnapshotCompression } from './snapshot-compression.ts'
 
-/** A restore raises the epoch by this much, more than the elections since any backup could. */
+/**
+ * A restore raises the epoch by this much. The step is meant to exceed the number of elections that
+ * can have taken place since the backup was made.
+ */
 const RESTORED_EPOCH_STEP = 1000
 
 /**
- * A restore raises the zxid counter by this much if the server was always standalone. The step
- * exceeds the number of txns in any one log file, of which only the first zxid is known. The epoch
- * stays 0, which tells a later ensemble that no other server has more of this history
- * (`blank-vote.ts`).
+ * A restore raises the zxid counter by this much if the server was always standalone. The restore
+ * knows only the first zxid of each log file, so the step is larger than the number of txns in any
+ * one file. The epoch stays 0. If the server later joins an ensemble, epoch 0 shows that no other
+ * server can have newer txns of this history (`blank-vote.ts`).
  */
 const RESTORED_COUNTER_STEP = 2 ** 24
 
@@ -78,14 +81,17 @@ export async function writeBackup(
   return writeSnapshot(disk, directory, tree, sessions, { compression, beforeInPlace })
 }
 
-/** The directory already has data, and the caller did not allow replacing it. */
+/**
+ * The error for a restore into a directory that already has data, if the caller did not allow
+ * replacing that data.
+ */
 export class DataThereError extends PersistenceError {}
 
 export interface Restored {
   readonly zxid: number
   readonly nodeCount: number
   readonly endedSessionsCount: number
-  /** The directories that now hold the previous files. */
+  /** The directories into which the restore has moved the files that it replaced. */
   readonly kept: readonly string[]
 }
 
@@ -128,7 +134,8 @@ export async function restore(
         `the restore needs epoch ${epoch}, which is above the largest possible epoch`,
       )
     const endedSessionsCount = endSessions(tree, sessions, zxid)
-    // Clear /zookeeper/config, which may be outdated or from another ensemble. Each start sets it.
+    // Clear /zookeeper/config, which may be outdated or come from another ensemble. The server sets
+    // this znode again each time it starts.
     tree.initConfig('', 0, 0)
     tree.lastProcessedZxid = zxid
     const { nodeCount } = await writeSnapshotAside(disk, directories.snapshots, tree, new Map(), {
@@ -159,8 +166,8 @@ function chooseRestoredZxid(lastZxid: number, { ownZxid, accepted, isAlone }: Ow
 }
 
 /**
- * Closes all sessions with the same zxid, so that the restored zxid does not depend on their
- * number.
+ * Closes all sessions of the backup. All closeSession txns use the same zxid, so that the zxid
+ * after the restore does not depend on the number of sessions.
  */
 function endSessions(tree: DataTree, sessions: ReadonlyMap<bigint, number>, zxid: number): number {
   const all = new Set([...sessions.keys(), ...tree.ephemeralSessions()])

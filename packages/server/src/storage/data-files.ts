@@ -63,8 +63,8 @@ export function missingPath(error: unknown): string | undefined {
 }
 
 /**
- * True if the txn `next` can directly follow the txn `zxid`. This is always true across epochs,
- * where a gap cannot be detected.
+ * Returns true if the txn with the zxid `next` can directly follow the txn `zxid`. If the two are
+ * in different epochs, the result is always true, because a gap between epochs cannot be detected.
  */
 export function mayFollow(zxid: number, next: number): boolean {
   return next <= zxid + 1 || epochOf(next) !== epochOf(zxid)
@@ -122,7 +122,10 @@ export async function makeDurableDirectory(disk: Disk, path: string): Promise<vo
   }
 }
 
-/** Syncs a directory. An unreadable one is skipped, because this server cannot have created it. */
+/**
+ * Syncs a directory. If this process may not read the directory, the sync is skipped: this server
+ * cannot have created such a directory, so it need not make it durable.
+ */
 async function syncOwnDirectory(disk: Disk, path: string): Promise<void> {
   try {
     await disk.syncDirectory(path)

@@ -39,11 +39,17 @@ export class DirectoryInUseError extends DiskError {
 
 export interface Locking {
   readonly config: Pick<ServerConfig, 'dataDir' | 'dataLogDir' | 'clientAddress'>
-  /** The process to name in the lock files. If this is undefined, nothing is written. */
+  /**
+   * The process to record in the lock files. If this is undefined, the locks are taken but no text
+   * is written into the files.
+   */
   readonly owner?: ServerProcess | undefined
 }
 
-/** Takes both locks or neither. Rejects with `DirectoryInUseError` if another process holds one. */
+/**
+ * Locks both the data directory and the log directory, or neither. Rejects with
+ * `DirectoryInUseError` if another process holds one of the locks.
+ */
 export async function lockDirectories(disk: Disk, locking: Locking): Promise<DiskLock> {
   const { dataDir, dataLogDir } = locking.config
   const data = await lock(disk, `${dataDir}/${LOCK_FILE}`, locking)
@@ -87,7 +93,10 @@ async function lock(disk: Disk, path: string, locking: Locking): Promise<DiskLoc
   }
 }
 
-/** Writes the holder into the lock file. It is not synced, since a reboot releases the lock. */
+/**
+ * Writes this server's identity into the lock file. The file is not synced, because its content is
+ * useless after a reboot, which releases the lock.
+ */
 async function writeHolder(disk: Disk, path: string, { config, owner }: Locking): Promise<void> {
   if (owner === undefined) return
   const clientAddress = formatAddress(config.clientAddress)

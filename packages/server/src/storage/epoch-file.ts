@@ -75,8 +75,9 @@ export class EpochFiles {
   }
 
   /**
-   * Reads and checks both files in `dataDir/version-2`, which must exist. `lastZxid` is the end of
-   * the history on disk. Rejects with `DamageError` if the epochs contradict it or each other.
+   * Reads and checks the files `acceptedEpoch` and `currentEpoch` in the directory
+   * `dataDir/version-2`, which must exist. `lastZxid` is the last zxid on disk. Rejects with
+   * `DamageError` if the epochs contradict that zxid or each other.
    */
   static async open(
     disk: Disk,
@@ -116,8 +117,8 @@ export class EpochFiles {
     await this.#save(async () => {
       const isNext = epoch > this.#current
       this.#nextIsThere ||= isNext
-      // The two files can be written in any order. A start that finds only `acceptedEpoch` writes
-      // `currentEpoch.next` again.
+      // `acceptedEpoch` and `currentEpoch.next` can be written in any order. If a crash leaves only
+      // `acceptedEpoch`, the next start writes `currentEpoch.next` again.
       const putting = (isNext ? [ACCEPTED, NEXT] : [ACCEPTED]).map(name => this.#put(name, epoch))
       if (isNext) this.#prepare(CURRENT, epoch)
       // Wait for both files before reporting a failure, because the caller may retry the save.
@@ -146,7 +147,10 @@ export class EpochFiles {
     })
   }
 
-  /** Waits for the temporary files that are written in advance. Call it after the last save. */
+  /**
+   * Waits for the background writes that prepare temporary files for the next epoch. Call this
+   * method after the last save.
+   */
   async settle(): Promise<void> {
     await Promise.all([...this.#prepared.values()].map(({ done }) => done))
   }
@@ -210,7 +214,10 @@ export class EpochFiles {
     this.#current = epoch
   }
 
-  /** Reads `currentEpoch.tmp`. A partly written number is harmless, because it is too small. */
+  /**
+   * Reads `currentEpoch.tmp`. If a crash has cut off the number in the file, the result is smaller
+   * than the real epoch, which is harmless.
+   */
   async #readUnfinished(): Promise<number | undefined> {
     try {
       return await this.#read(UNFINISHED)
@@ -230,7 +237,10 @@ export class EpochFiles {
     }
   }
 
-  /** Writes a temporary file in advance. Errors are ignored, since the real save reports them. */
+  /**
+   * Writes the likely next value of an epoch file to a temporary file, so that saving it later is
+   * faster. Errors are ignored here, because the later save reports them.
+   */
   #prepare(name: string, epoch: number): void {
     if (epoch > EPOCH_MAX) return
     const before = this.#prepared.get(name)?.done
@@ -242,7 +252,10 @@ export class EpochFiles {
     this.#prepared.set(name, { epoch, done: write().catch(() => false) })
   }
 
-  /** Renames the new content into place. It is durable once the directory is synced. */
+  /**
+   * Replaces the epoch file `name` by renaming a temporary file. The new epoch is durable once the
+   * caller has synced the directory.
+   */
   async #put(name: string, epoch: number): Promise<void> {
     const prepared = this.#prepared.get(name)
     const isThere = await prepared?.done
@@ -277,7 +290,7 @@ function encodeEpoch(epoch: number): Uint8Array {
   return Buffer.from(String(epoch))
 }
 
-/** Parses the first line, as ZooKeeper does. */
+/** Parses the epoch in the text of an epoch file. As in ZooKeeper, only the first line is read. */
 function parseEpoch(text: string): number {
   const line = text.split(/\r?\n/, 1)[0] ?? ''
   const epoch = Number(line)

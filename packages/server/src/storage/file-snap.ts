@@ -27,7 +27,10 @@ export interface SnapshotInfo {
   readonly path: string
   /** The snapshot contains all txns up to this zxid. */
   readonly zxid: number
-  /** Parts of the snapshot may contain txns up to this zxid. */
+  /**
+   * Some znodes in the snapshot may already include changes up to this zxid, because txns were
+   * applied while the snapshot was being written.
+   */
   readonly endZxid: number
   /** The size before compression. */
   readonly bytes: number
@@ -35,7 +38,10 @@ export interface SnapshotInfo {
 }
 
 export interface SnapshotRules extends SnapshotWriterRules {
-  /** Awaited before the finished snapshot gets its final name. */
+  /**
+   * If set, this function is called and awaited just before the finished snapshot is renamed to its
+   * final name.
+   */
   readonly beforeInPlace?: () => Promise<void>
   /** The compression method of the snapshot file. The default is `none`. */
   readonly compression?: SnapshotCompression | undefined
@@ -87,7 +93,10 @@ export function asidePath(directory: string, zxid: number): string {
   return `${directory}/${ASIDE_PREFIX}${snapshotName(zxid)}`
 }
 
-/** Deletes the temporary file to free space. If that fails, the next start deletes it. */
+/**
+ * Deletes the temporary file of a snapshot to free disk space. If that fails, the server deletes
+ * the file at its next start.
+ */
 export async function discardAside(disk: Disk, directory: string, zxid: number): Promise<void> {
   try {
     await disk.remove(asidePath(directory, zxid))
@@ -102,8 +111,9 @@ export type ReceiveSnapshot = (
 ) => Promise<SnapshotState | undefined>
 
 /**
- * Writes a received snapshot to a temporary file and syncs it. The file is deleted if the transfer
- * is incomplete. It is never compressed, because the learner has to wait for this write.
+ * Writes a snapshot that the leader sends to a temporary file, and syncs the file. The file is
+ * deleted if the transfer is incomplete. The file is never compressed, because compression would
+ * delay the learner, which has to wait for this write.
  */
 export async function receiveAside(
   disk: Disk,

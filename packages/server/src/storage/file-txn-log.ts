@@ -37,12 +37,15 @@ export const END_OF_RECORD = 0x42
 /** The approximate maximum size of one write and its fdatasync. */
 const GROUP_BYTES_MAX = 1024 * 1024
 /**
- * A group is the records that one fdatasync covers. Each starts within this many bytes of the
- * group's start, which allows for a file header.
+ * The largest distance between the start of a group and the start of any record in it. A group is
+ * the records that one fdatasync covers. The limit includes room for a file header.
  */
 export const GROUP_SPAN_BYTES_MAX = GROUP_BYTES_MAX + LOG_HEADER_BYTES
 
-/** The file is extended when less than this remains, as in ZooKeeper. */
+/**
+ * The log file is preallocated by another step when fewer than this many preallocated bytes remain,
+ * as in ZooKeeper.
+ */
 const PREALLOCATE_AHEAD_BYTES = 4096
 /**
  * The size of an arena, the buffer into which txns are encoded. A new one is started when less than
@@ -58,11 +61,17 @@ export interface FileTxnLogOptions {
   readonly preAllocBytes: number
   /** A new file is started once the current one exceeds this size. Undefined means no limit. */
   readonly sizeLimitBytes: number | undefined
-  /** If this is undefined, a full disk is treated like any other disk error. */
+  /**
+   * The handler that makes writes wait while the disk is full. If it is undefined, a full disk
+   * makes the log fail, like any other disk error.
+   */
   readonly fullDisk?: FullDisk | undefined
   /** Called when a new file is durable. */
   readonly onFile: (path: string, firstZxid: number) => void
-  /** Called when a batch of txns is durable. It lies between `from` and `to` in the newest file. */
+  /**
+   * Is called when a batch of txns is durable. The batch lies between the offsets `written.from`
+   * and `written.to` of the newest log file.
+   */
   readonly onWritten: (written: WrittenGroup) => void
 }
 
@@ -79,11 +88,14 @@ export interface WrittenGroup {
 }
 
 interface Group {
-  /** True if this group starts a new file. */
+  /** True if this batch of txns is the first in a new log file. */
   readonly fresh: boolean
   readonly firstZxid: number
   lastZxid: number
-  /** The buffer that holds this group from `start` to `end`. Other groups share it. */
+  /**
+   * The buffer that holds the records of this batch, from offset `start` to `end`. Other batches
+   * use other parts of the same buffer.
+   */
   readonly arena: Writer
   readonly start: number
   end: number
@@ -104,18 +116,21 @@ export class FileTxnLog {
   #file: DiskFile | undefined
   /** The first zxid of the open file. */
   #fileZxid: number | undefined
-  /** True if the write of the last group did not complete. */
+  /** True if the last attempt to write and sync a batch of txns did not complete. */
   #isInDoubt = false
   #fileSize = 0
   #position = 0
   /** The size that the current file will have once the groups in memory are written. */
   #plannedBytes = 0
-  /** Set while a write or an exclusive operation runs. It never rejects. */
+  /**
+   * A promise that is set while a write or an exclusive operation runs, and resolves when that work
+   * ends. It never rejects.
+   */
   #busy: Promise<void> | undefined
   #exclusive = false
   #failure: PersistenceError | undefined
 
-  /** `lastZxid` is the last zxid in the logs and snapshots on disk. */
+  /** Creates the log writer. `lastZxid` is the last zxid in the logs and snapshots on disk. */
   constructor(disk: Disk, directory: string, lastZxid: number, options: FileTxnLogOptions) {
     this.#disk = disk
     this.#directory = directory
@@ -163,7 +178,10 @@ export class FileTxnLog {
     return this.#closeRecord(group, start, zxid)
   }
 
-  /** Fills in the checksum, the length and the end mark of the last record in the arena. */
+  /**
+   * Completes the record that was just encoded into the group's buffer, by filling in its checksum,
+   * its length and its end mark.
+   */
   #closeRecord(group: Group, start: number, zxid: number): number {
     const { buffer, offset } = group.arena
     const from = start + RECORD_HEAD_BYTES
@@ -251,7 +269,10 @@ export class FileTxnLog {
     this.#failure ??= new PersistenceError(this.#directory, 'the txn log was closed')
   }
 
-  /** Marks the idle log as busy, and returns a function that releases it. */
+  /**
+   * Marks the log as busy, and returns a function that marks it as idle again. The log must be idle
+   * when this is called.
+   */
   #take(): () => void {
     let release = (): void => {}
     this.#busy = new Promise(resolve => {
@@ -299,7 +320,10 @@ export class FileTxnLog {
     return group
   }
 
-  /** Writes and syncs one group. It can be called again after the disk was full. */
+  /**
+   * Writes one batch of txns to the log file and syncs it. If the disk is full, the method may be
+   * called again with the same batch.
+   */
   async #writeGroup(group: Group): Promise<void> {
     const { fresh, firstZxid, lastZxid, arena, start, end } = group
     if (fresh && this.#fileZxid !== firstZxid) await this.#startFile(firstZxid)
@@ -322,7 +346,8 @@ export class FileTxnLog {
   }
 
   /**
-   * Reopens the file. After a failed sync, the old descriptor may keep failing or drop the data.
+   * Closes the log file and opens it again. This is needed after a failed sync, because the old
+   * file descriptor may keep failing, or may silently drop the data.
    */
   async #openAgain(): Promise<void> {
     const before = this.#file
@@ -356,7 +381,10 @@ export class FileTxnLog {
     await file.truncate(this.#fileSize)
   }
 
-  /** Cuts off the unused preallocated space and closes the file. This need not be durable. */
+  /**
+   * Cuts off the unused preallocated space and closes the log file. The new size is not synced,
+   * because preallocated zeros that survive a crash are harmless.
+   */
   async #finishFile(): Promise<void> {
     const file = this.#file
     this.#file = undefined

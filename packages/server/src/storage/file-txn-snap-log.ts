@@ -70,7 +70,10 @@ export class FileTxnSnapLog {
   #snapshotCount = 0
   #purging: Promise<readonly string[]> | undefined
   #rewriting = false
-  /** True if deleted files would make a recovery lose txns. The next snapshot resets this. */
+  /**
+   * True if another program has deleted logs or snapshots that a restart would need to recover all
+   * txns. The next snapshot makes those files unnecessary and resets the flag.
+   */
   #lacksFiles = false
 
   /** The constructor is private, because `open` must recover the files first. */
@@ -92,7 +95,8 @@ export class FileTxnSnapLog {
       onFile: (path, firstZxid) => this.#index.begin(path, firstZxid),
       onWritten: written => this.#index.grow(written),
     })
-    // Count replayed txns, or else a server that restarts often would never take a snapshot.
+    // Count the txns that were replayed at startup toward `snapCount`. Otherwise a server that
+    // restarts often would never take a snapshot.
     this.#txnCount = state.replayedCount
     this.#sampleThresholds()
   }
@@ -156,8 +160,9 @@ export class FileTxnSnapLog {
   }
 
   /**
-   * Writes an empty first snapshot, which marks the empty history as valid and not as a lost disk.
-   * Call it before the server completes an epoch without a txn. The first `sync` calls it too.
+   * Writes an empty first snapshot. The snapshot shows a later start that the history is really
+   * empty, and that the disk was not lost. Call this method before the server completes an epoch
+   * that has no txn. The first `sync` calls it automatically.
    */
   initialize(): Promise<void> {
     if (!this.#blank) return RESOLVED
@@ -176,7 +181,10 @@ export class FileTxnSnapLog {
     this.#blank = false
   }
 
-  /** The log has every txn after this zxid, and cannot be truncated below it. */
+  /**
+   * The zxid at which the txn log begins. The log has every txn after this zxid, and cannot be
+   * truncated to a lower one.
+   */
   get baseZxid(): number {
     return this.#index.baseZxid
   }
@@ -185,12 +193,18 @@ export class FileTxnSnapLog {
     return this.#newestSnapshotBytes
   }
 
-  /** Returns the size of the log after `zxid`, rounded up, or undefined if the log starts later. */
+  /**
+   * Returns an upper estimate of the bytes in the txn log after `zxid`. Returns undefined if the
+   * log does not reach back to `zxid`.
+   */
   logBytesSince(zxid: number): number | undefined {
     return this.#index.bytesSince(zxid)
   }
 
-  /** Finds the position of `zxid` in the log. Resolves to undefined if the log starts later. */
+  /**
+   * Finds the position of `zxid` in the txn log. Resolves to undefined if the log does not reach
+   * back to `zxid`.
+   */
   async locate(zxid: number): Promise<LogPosition | undefined> {
     if (zxid > this.syncedZxid) await this.sync()
     try {
@@ -209,9 +223,9 @@ export class FileTxnSnapLog {
   }
 
   /**
-   * Looks for files that another program has deleted. If a restart would lose txns, it makes a
-   * snapshot due and resolves to false. That can happen on a quiet server, where a cleanup by age
-   * also deletes the newest snapshot and the open log.
+   * Checks whether another program has deleted files that a restart would need to recover all txns.
+   * If so, this method makes a snapshot due and resolves to false. That can happen on a server with
+   * few writes, where a cleanup by file age also deletes the newest snapshot and the open log.
    */
   async checkFiles(): Promise<boolean> {
     if (this.#blank || this.#rewriting || this.isSnapshotting) return true
@@ -229,9 +243,10 @@ export class FileTxnSnapLog {
 
   /**
    * Passes the txns of a range to `onTxn` in order, encoded as in PROPOSAL, and awaits each call.
-   * The bytes are never overwritten. Other work, including appends, runs after every 256 KiB.
-   * Rejects with `PersistenceError` if the log lacks a txn, and with `DiskError` if a file was
-   * deleted. After that, `locate` no longer offers the range.
+   * The bytes are never overwritten. Other work, including appends, can run after every 256 KiB.
+   *
+   * Rejects with `PersistenceError` if the log lacks a txn, and with `DiskError` if a log file was
+   * deleted. A deleted file is removed from the index, so `locate` no longer finds its zxids.
    */
   async readTxns(
     range: TxnRange,
@@ -246,7 +261,10 @@ export class FileTxnSnapLog {
     }
   }
 
-  /** True while a snapshot is being written. No other code may call `followDigest` meanwhile. */
+  /**
+   * True while a snapshot is being written. The snapshot then controls the updating of the tree's
+   * digest, so no other code may call `DataTree.followDigest`.
+   */
   get isSnapshotting(): boolean {
     return this.#snapshotting !== undefined
   }
@@ -327,10 +345,11 @@ export class FileTxnSnapLog {
   }
 
   /**
-   * Handles SNAP: durably replaces all snapshots and logs with the snapshot at `zxid` that
-   * `receive` reads. Nothing may be appended until this resolves. If the transfer is incomplete, it
-   * changes nothing and resolves to undefined. `keepsOld` inspects the new state and decides
-   * whether the old files are kept in a separate directory.
+   * Handles SNAP: durably replaces all snapshots and logs with the leader's snapshot at `zxid`,
+   * which the callback `receive` reads. Nothing may be appended until the promise resolves. If the
+   * transfer is incomplete, nothing changes and the result is undefined. The callback `keepsOld`
+   * inspects the received state, and decides whether a copy of the old files is kept in a separate
+   * directory.
    */
   installSnapshot(
     zxid: number,
@@ -436,8 +455,9 @@ export class FileTxnSnapLog {
   }
 
   /**
-   * Picks random thresholds between half the limit and the limit, so that the servers of an
-   * ensemble do not all take a snapshot at once.
+   * Picks the number of txns and the log size at which the next snapshot is due. Each is a random
+   * value between half of its configured limit and the limit, so that the servers of an ensemble do
+   * not all take a snapshot at once.
    */
   #sampleThresholds(): void {
     const { random } = this.#runtime

@@ -23,7 +23,7 @@ export class FoundingFile {
     this.#atMs = atMs
   }
 
-  /** Rejects with `DamageError` if the file exists but is invalid. */
+  /** Reads the file `foundedAt`. Rejects with `DamageError` if the file exists but is invalid. */
   static async open(disk: Disk, dataDir: string): Promise<FoundingFile> {
     const path = `${dataDir}/${VERSION_DIRECTORY}/${NAME}`
     const bytes = await readFile(disk, path, TEXT_BYTES_MAX)
@@ -43,7 +43,10 @@ export class FoundingFile {
     return this.#atMs
   }
 
-  /** Saves the time durably. Undefined deletes the file. */
+  /**
+   * Durably saves the time at which the ensemble was formed. If `atMs` is undefined, deletes the
+   * file instead.
+   */
   async save(atMs: number | undefined): Promise<void> {
     if (atMs === this.#atMs) return
     if (atMs === undefined) await removeDurably(this.#disk, this.#path)

@@ -9,7 +9,10 @@ const FULL: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT'])
 const RETRY_INTERVAL_MS = 1_000
 const LOG_INTERVAL_MS = 60_000
 
-/** The log message for a full disk, for the txn log and for the server's other files. */
+/**
+ * The log messages for a full disk: one for the disk of the txn log, and one for the disk of the
+ * server's other files.
+ */
 const MESSAGES = {
   log: 'the disk of the txn log is full: writes wait until there is room, and reads go on',
   data: 'the disk of dataDir is full: this server can neither follow nor lead until space is freed',
@@ -26,7 +29,10 @@ export function isDiskFull(error: unknown): error is DiskError {
 export class FullDisk {
   readonly #clock: Pick<Clock, 'now' | 'after'>
   readonly #logger: Logger
-  /** Since when each disk is full. The log and the other files may be on different disks. */
+  /**
+   * For each disk that is currently full, the time at which it became full and the time of the last
+   * log message. The txn log and the other files may be on different disks.
+   */
   readonly #shortages = new Map<Written, { readonly sinceMs: number; loggedMs: number }>()
   readonly #stopping = new AbortController()
 
@@ -69,7 +75,10 @@ export class FullDisk {
     return sleep(this.#clock, RETRY_INTERVAL_MS, this.#stopping.signal)
   }
 
-  /** Stops the retries when the server shuts down. The next write to a full disk fails. */
+  /**
+   * Stops retrying writes on a full disk, because the server is shutting down. From now on, a write
+   * to a full disk fails.
+   */
   giveUp(): void {
     this.#stopping.abort()
   }

@@ -19,7 +19,10 @@ import type { LoadedSnapshot } from './snapshot-reader.ts'
 import { timeOfTxn } from './txn-bytes.ts'
 import { readGrowingLog } from './txn-log-reader.ts'
 
-/** The last txn to include: the one with this zxid, or the last one up to this time. */
+/**
+ * The point up to which the history is read. It ends with the txn that has this zxid, or with the
+ * last txn up to this time.
+ */
 export type HistoryPoint = { readonly zxid: number } | { readonly timeMs: number }
 
 const TORN =
@@ -41,9 +44,10 @@ export interface HistoryState {
 }
 
 /**
- * The options for a tree that is read from files. TTL znodes are always enabled, or else they would
- * be read as ephemerals. This is safe: the first 24 bits of `ephemeralOwner` mark a TTL, and no
- * session of a server with an id up to 254 starts with those bits.
+ * The options for a tree that is read from data files. TTL znodes are always enabled, because they
+ * would otherwise be mistaken for ephemeral znodes. Enabling them is safe: a TTL znode is marked by
+ * the first 24 bits of `ephemeralOwner`, and no session id starts with those bits as long as the
+ * server ids are at most 254.
  */
 export const TREE = { extendedTypes: true }
 
@@ -156,7 +160,10 @@ async function newestBefore(
   throw new PersistenceError(snapshots.at(-1)?.path ?? '', why)
 }
 
-/** Returns the highest zxid in the tree. Snapshots before ZooKeeper 3.6 do not record their end. */
+/**
+ * Returns the highest zxid in any znode of the tree. This is needed for snapshots from before
+ * ZooKeeper 3.6, which do not record their last zxid.
+ */
 function newestZxidIn(tree: DataTree): number {
   let newest = 0
   for (const { czxid, mzxid, pzxid } of tree.nodes()) {
@@ -171,7 +178,8 @@ async function lastZxidUntil(
   until: HistoryPoint,
 ): Promise<number> {
   if ('zxid' in until) return until.zxid
-  // Search from the newest log, and stop at the first one that starts early enough.
+  // Search the logs from the newest to the oldest, and stop at the first log that has a txn at or
+  // before the requested point.
   for (const log of logs.toReversed()) {
     let found: number | undefined
     let isOver = false

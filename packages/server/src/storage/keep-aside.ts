@@ -21,7 +21,10 @@ export interface KeepAsideOptions {
   readonly lastZxid: number
 }
 
-/** Creates the copies durably, and resolves to the directories that hold them. */
+/**
+ * Durably copies all data files into the directories `kept.<last zxid>`, and resolves to the paths
+ * of those directories.
+ */
 export async function keepAside(
   disk: Disk,
   { dataDir, dataLogDir, lastZxid }: KeepAsideOptions,
@@ -36,7 +39,7 @@ export async function keepAside(
       if (file.startsWith(ASIDE_PREFIX) || UNFINISHED.test(file)) continue
       const path = `${from}/${file}`
       if (!(await isLinked(disk, path, `${to}/${file}`))) {
-        // Another program may have deleted the file since it was listed.
+        // Skip a missing file, because another program may have deleted it since it was listed.
         await copy(disk, path, `${to}/${file}`).catch(unlessMissing)
       }
     }

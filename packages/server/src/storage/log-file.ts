@@ -11,12 +11,14 @@ const TXN_BYTES_MIN = 32
 const ZEROS = Buffer.alloc(WINDOW_BYTES)
 
 export function isZeros(bytes: Buffer, at: number, length: number): boolean {
-  // Check the first byte before the whole range, because it is almost always nonzero.
+  // Most ranges are not zeros, so testing the first byte usually avoids comparing the whole range.
   if (bytes[at] !== 0 || at + length > bytes.length) return false
   return bytes.compare(ZEROS, 0, length, at, at + length) === 0
 }
 
-/** A window over the file, moved forward as needed. */
+/**
+ * Reads a txn log file through a buffer (the "window") that holds one part of the file at a time.
+ */
 export class LogFile {
   readonly #file: DiskFile
   readonly size: number
@@ -59,7 +61,10 @@ export class LogFile {
     return this.loadedRecordAt(at)
   }
 
-  /** Like `recordAt`, but synchronous. It also returns undefined if the record is not loaded. */
+  /**
+   * A synchronous version of `recordAt`, which does not read from disk. It returns undefined if the
+   * record is invalid or is not in the read buffer.
+   */
   loadedRecordAt(at: number): number | undefined {
     if (!this.#holds(at, RECORD_HEAD_BYTES)) return undefined
     const length = this.lengthAt(at)
@@ -72,13 +77,19 @@ export class LogFile {
     return adler32(ADLER32_START, window, from, to) === checksum ? length : undefined
   }
 
-  /** Returns the length in the loaded record header at `at`, or undefined if it is implausible. */
+  /**
+   * Returns the txn length from the record header at offset `at`, or undefined if the header is
+   * implausible. The header must already be in the read buffer.
+   */
   lengthAt(at: number): number | undefined {
     const length = this.#wordAt(at + 8)
     return this.#wordAt(at) === 0 && length >= TXN_BYTES_MIN ? length : undefined
   }
 
-  /** Reads a loaded integer directly, because creating a view would cost more than the parsing. */
+  /**
+   * Returns the 32-bit integer at file offset `at`, which must be in the read buffer. It creates no
+   * view of the buffer, because that would cost more than the parsing.
+   */
   #wordAt(at: number): number {
     return this.#window.readInt32BE(at - this.#start)
   }
@@ -123,7 +134,8 @@ export class LogFile {
       const window = this.bytesAt(at, length)
       const last = length - RECORD_HEAD_BYTES
       for (let i = 0; i <= last; i++) {
-        // Skip most of a sector of zeros, because a record header can start only near its end.
+        // If a whole sector's worth of zeros follows, skip most of it. A record header has only a
+        // few leading zeros, so it can start only near the end of that range.
         if (isZeros(window, i, SECTOR_BYTES)) i += SECTOR_BYTES - RECORD_HEAD_BYTES
         if (!this.#couldBeHead(window, i, at + i)) continue
         if ((await this.recordAt(at + i)) !== undefined) return at + i

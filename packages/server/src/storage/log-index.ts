@@ -22,7 +22,9 @@ export interface LogExtent {
   lastZxid: number
   /** The offset at which the last complete record ends. */
   bytes: number
-  /** Sorted by zxid. The first mark is the first record of the file. */
+  /**
+   * The indexed records of this file, sorted by zxid. The file's first record is always indexed.
+   */
   readonly marks: LogMark[]
 }
 
@@ -39,7 +41,10 @@ export interface LogStretch {
   readonly end: number
 }
 
-/** The minimum distance between two indexed records of a log. It is rarely much larger. */
+/**
+ * The minimum distance in bytes between two indexed records of a log file. The actual distance is
+ * rarely much larger.
+ */
 export const MARK_BYTES = 256 * 1024
 
 export class LogIndex {
@@ -73,7 +78,10 @@ export class LogIndex {
     extent.bytes = written.to
   }
 
-  /** Returns the size of the log after `zxid`, rounded up, or undefined if the log starts later. */
+  /**
+   * Returns an upper estimate of the bytes in the txn log after `zxid`. Returns undefined if the
+   * log does not reach back to `zxid`.
+   */
   bytesSince(zxid: number): number | undefined {
     if (zxid < this.#baseZxid) return undefined
     const later = this.#extents.filter(({ lastZxid }) => lastZxid > zxid)
@@ -81,8 +89,8 @@ export class LogIndex {
   }
 
   /**
-   * Returns the file ranges that hold the record at `zxid`, if it exists, and all later records.
-   * Returns undefined if the log starts later.
+   * Returns the ranges of the log files that hold the record with `zxid`, if it exists, and all
+   * later records. Returns undefined if the log does not reach back to `zxid`.
    */
   stretchesFrom(zxid: number): readonly LogStretch[] | undefined {
     if (zxid < this.#baseZxid) return undefined
@@ -118,9 +126,9 @@ export class LogIndex {
   }
 
   /**
-   * Records that these files were deleted. The usable log then begins after the newest of them,
-   * because older files are followed by a gap. The last file keeps its entry in any case, since
-   * the server may still be appending to it.
+   * Records that these log files were deleted. The usable log now begins after the newest deleted
+   * file, because a gap separates any older file from the rest. The last log file keeps its index
+   * entry even if it was deleted, since the server may still be appending to it.
    */
   forget(paths: readonly string[]): void {
     const deleted = new Set(paths)

@@ -4,7 +4,10 @@ import { LOG_HEADER_BYTES, RECORD_HEAD_BYTES } from './file-txn-log.ts'
 import { LogFile } from './log-file.ts'
 import { readHeader } from './txn-log-reader.ts'
 
-/** `bytes` is the encoded txn. It is valid until the next record is requested. */
+/**
+ * One item of a txn log: a txn, or a damaged range. For a txn, `bytes` is its encoding, which is
+ * valid only until the next item is requested.
+ */
 export type LogRecord =
   | { readonly kind: 'txn'; readonly offset: number; readonly bytes: Buffer }
   /**
@@ -31,7 +34,7 @@ export async function* logRecords(disk: Disk, path: string): AsyncGenerator<LogR
         offset += RECORD_HEAD_BYTES + length + 1
         continue
       }
-      // Preallocated zeros are not damage.
+      // Stop if only zeros remain. They are preallocated space and not damage.
       if ((await log.nonZeroFrom(offset)) === undefined) return
       const next = await log.findRecord(offset + 1)
       yield { kind: 'bad', offset, end: next ?? log.size, isLast: next === undefined }

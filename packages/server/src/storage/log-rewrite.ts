@@ -170,7 +170,10 @@ async function putInPlace(disk: Disk, directories: DataDirectories, zxid: number
   await removeLatestFirst(disk, directories.logs, logs)
 }
 
-/** Deletes files, newest first. A purge may be deleting some of them at the same time. */
+/**
+ * Deletes the files, newest first. A missing file is not an error, because a purge may be deleting
+ * some of the files at the same time.
+ */
 async function removeLatestFirst(
   disk: Disk,
   directory: string,

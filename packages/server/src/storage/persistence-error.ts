@@ -18,8 +18,9 @@ export class PersistenceError extends Error {
 }
 
 /**
- * Files are damaged or missing. The message has no advice, because the right action depends on
- * whether other servers have the data. `remedy.ts` adds it.
+ * The error for data files that are damaged or missing. Its message has no advice for the operator,
+ * because the right action depends on whether other servers have the data. `withRemedy` in
+ * `remedy.ts` appends the advice.
  */
 export class DamageError extends PersistenceError {}
 

@@ -22,11 +22,17 @@ import { Replay } from './replay.ts'
 
 /** The state after loading a snapshot and replaying the log. */
 export interface Loaded extends SnapshotState {
-  /** If `mayStayBehind` deferred txns, call `replay.catchUp` before using the tree or sessions. */
+  /**
+   * Gives access to the txns that were read but not yet applied because of the option
+   * `mayStayBehind`. Call `replay.catchUp` before using the tree or the sessions.
+   */
   readonly replay: Pick<Replay, 'isBehind' | 'catchUp'>
   readonly lastZxid: number
   readonly replayedCount: number
-  /** The snapshot that was loaded, or undefined while the store is blank. */
+  /**
+   * The path of the snapshot that was loaded, or undefined if the data directory has no snapshot
+   * yet.
+   */
   readonly snapshotPath: string | undefined
   readonly index: LogIndex
 }
@@ -63,9 +69,11 @@ export async function recover(
         })
       : undefined
   const snapshotPath = loaded.snapshotPath ?? written?.path
-  // Delete the file `initialize`, so that it cannot mark a disk as valid that is wiped later.
+  // Delete the file `initialize`, so that it applies only once. If it stayed and the data were lost
+  // later, the server would wrongly trust its empty directory.
   for (const path of trusted) await removeDurably(disk, path)
-  // Sync the directories, because a killed process may have created files without doing so.
+  // Sync the directories, because the previous server process may have been killed after it created
+  // a file and before it synced the directory.
   for (const directory of new Set([directories.snapshots, directories.logs])) {
     await disk.syncDirectory(directory)
   }
@@ -98,7 +106,8 @@ export async function load(
   const extents = await replay.replayAll(runtime.disk, logs, {
     mayBeginAnywhere: path === undefined,
     trusted,
-    // Without a snapshot, the whole log is applied now, because the first snapshot is written next.
+    // If no snapshot was loaded, do not postpone any txns. The first snapshot is written right
+    // after the replay, and must contain all of them.
     mayWait: path !== undefined && options.mayStayBehind === true,
   })
   const { tree, sessions } = snapshot
@@ -131,8 +140,8 @@ async function prepareDirectories(
 }
 
 /**
- * Finds the file `initialize` in dataDir and in dataLogDir. ZooKeeper looks for it in dataLogDir,
- * but its script writes it to dataDir.
+ * Looks for the file `initialize` in both dataDir and dataLogDir. ZooKeeper's server looks for the
+ * file in dataLogDir, but ZooKeeper's initialization script creates it in dataDir.
  */
 async function findInitialize(
   disk: Disk,

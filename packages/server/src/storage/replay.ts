@@ -45,7 +45,10 @@ export interface ReplayRules {
   readonly takes?: ((zxid: number, timeMs: number) => boolean) | undefined
 }
 
-/** The replay may postpone txns. It applies them once they take more memory than this. */
+/**
+ * The maximum total size of the txns that the replay has read but postponed. When they exceed it,
+ * the replay applies them.
+ */
 const WAITING_BYTES_MAX = 32 * 1024 * 1024
 /**
  * The txn types that can be postponed without being decoded. A multi must be decoded first, because
@@ -77,7 +80,10 @@ export class Replay {
   readonly #onReplayed: FileTxnSnapLogOptions['onReplayed']
   #waiting: WaitingTxn[] = []
   #waitingBytes = 0
-  /** The first txn of the current run of digest mismatches. A matching digest clears it. */
+  /**
+   * The first txn in the current unbroken series of txns whose logged digest differs from the
+   * tree's digest. A txn with a matching digest resets this to undefined.
+   */
   #differs: { readonly zxid: number; readonly expected: bigint; readonly found: bigint } | undefined
 
   constructor(
@@ -168,7 +174,8 @@ export class Replay {
     for (const { bytes, path, offset } of this.#waiting) {
       this.#apply(decodeRecord(bytes, path, offset))
     }
-    // Clear the queue only at the end, so that `isBehind` stays true if a txn fails.
+    // Clear the queue of postponed txns only after all are applied, so that `isBehind` stays true
+    // if applying one of them throws.
     this.#waiting = []
     this.#waitingBytes = 0
   }
@@ -193,7 +200,10 @@ export class Replay {
     )
   }
 
-  /** Cuts off a torn tail, and syncs the txns that clients are about to see. */
+  /**
+   * Cuts off an incomplete write at the end of the last log file. Then syncs the file, because
+   * clients will soon see its txns, which must therefore be durable.
+   */
   async #settleTail(
     disk: Disk,
     tail: { readonly log: DataFile; readonly end: LogEnd } | undefined,
@@ -245,9 +255,9 @@ export class Replay {
 }
 
 /**
- * Writes the last batch of records in a log again, in case the previous process exited because a
- * sync failed. The kernel then still caches those pages but considers them written, so no later
- * sync would save them.
+ * Writes the last batch of records in a log file again. The previous process may have exited
+ * because the sync of that batch failed. In that case the kernel still has the pages in its cache,
+ * but considers them written, so a sync alone would never save them.
  */
 async function writeAgain(file: DiskFile, { lastRecordAt, validEnd }: LogEnd): Promise<void> {
   const from = Math.max(0, lastRecordAt - GROUP_SPAN_BYTES_MAX)

@@ -27,7 +27,7 @@ export interface ReplicatedLogOptions {
   readonly recent: CommittedLog
   /** Syncs everything that was appended before the call. */
   readonly sync: () => Promise<void>
-  /** Everything up to `zxid` is durable. */
+  /** Is called when all txns up to `zxid` are durable on this server. */
   readonly onSynced: (zxid: number) => void
   readonly onFailed: (error: Error) => void
 }
@@ -38,7 +38,10 @@ export class ReplicatedLog {
   readonly recent: CommittedLog
   readonly #options: ReplicatedLogOptions
   readonly #tail = new Fifo<LogEntry>()
-  /** True while the sync loop runs. It is cleared without delay, so `kick` never misses a txn. */
+  /**
+   * True while the loop that syncs the log is running. The loop clears the flag in the same step in
+   * which it finds no more txns, so `kick` always restarts it for a later txn.
+   */
   #isRunning = false
   #lastRun: Promise<void> = Promise.resolve()
   #failed = false
@@ -74,7 +77,10 @@ export class ReplicatedLog {
     this.#tail.push({ header, txn, request: undefined })
   }
 
-  /** Removes and returns the oldest undelivered txn, which is now committed. */
+  /**
+   * Removes and returns the oldest txn that is logged but not yet applied. The caller has learned
+   * that this txn is committed.
+   */
   deliver(zxid: number): LogEntry {
     const entry = this.#tail.shift()
     assert(entry?.header.zxid === zxid, 'txns are delivered in the order of the log')

@@ -10,7 +10,10 @@ import type { ServerOptions } from '../server.ts'
 
 export interface ServerStore {
   readonly recovered: Recovered
-  /** Retries writes on a full disk. Call `giveUp` on it before waiting for the log to finish. */
+  /**
+   * The handler that retries writes while the disk is full. At shutdown, call its `giveUp` before
+   * waiting for the log. Otherwise a full disk would block the shutdown.
+   */
   readonly fullDisk: FullDisk
   /** Closes the log and releases the locks. It logs errors and never rejects. */
   close(): Promise<void>
@@ -40,7 +43,8 @@ export async function openServerStore(
     const fullDisk = new FullDisk(runtime)
     const own = { ...storeOptions(config), fullDisk }
     const recovered = await FileTxnSnapLog.open(runtime, { ...own, ...more })
-    // Capture only the store, so that `close` does not keep the recovered tree in memory.
+    // Let `close` refer only to the store and not to `recovered`. Otherwise the closure would keep
+    // the recovered tree in memory after that tree has been replaced.
     const { store } = recovered
     const close = async (): Promise<void> => {
       await store.close().catch((error: Error) => {
@@ -55,7 +59,10 @@ export async function openServerStore(
   }
 }
 
-/** Throws if the directory is missing, since an unmounted disk would look like a new server. */
+/**
+ * Throws if the directory is missing. The cause may be an unmounted disk, and the server must not
+ * start empty as if it were new.
+ */
 async function mustBeThere(disk: Disk, path: string): Promise<void> {
   if ((await disk.stat(path)) !== undefined) return
   const remedy = 'create it, or remove datadir.autocreate=false'

@@ -18,7 +18,10 @@ export interface SnapshotState {
   readonly sessions: Map<bigint, number>
 }
 
-/** `rest` holds the bytes that followed the body. */
+/**
+ * The result of passing bytes to the reader. Once the snapshot is complete, `done` is true and
+ * `rest` holds the bytes that followed the snapshot's body.
+ */
 export type SnapshotBodyResult =
   | { readonly done: false }
   | ({ readonly done: true; readonly rest: Buffer } & SnapshotState)
@@ -55,7 +58,10 @@ export class SnapshotBodyReader {
     this.#tree.clear()
   }
 
-  /** Consumes the next bytes, which the caller may then reuse. Throws `JuteError` if malformed. */
+  /**
+   * Parses the next bytes of the snapshot. The caller may reuse the buffer afterwards. Throws
+   * `JuteError` if the bytes are malformed.
+   */
   push(bytes: Uint8Array): SnapshotBodyResult {
     assert(this.#part !== 'done', 'no bytes are pushed after the end of the snapshot')
     const reader = new Reader(this.#rest.join(bytes))
@@ -132,7 +138,10 @@ export class SnapshotBodyReader {
     return true
   }
 
-  /** True if the next ACL entry is complete: a number and a list of {perms, scheme, id}. */
+  /**
+   * Returns true if the next row of the snapshot's ACL table has arrived completely. A row is a
+   * number and a list of {perms, scheme, id}.
+   */
   #holdsAcl(reader: Reader): boolean {
     let at = reader.offset + ACL_ID_BYTES
     if (at + INT_BYTES > reader.end) return false
@@ -194,7 +203,7 @@ class Remainder {
   #length = 0
   #joined: Buffer = this.#bytes
 
-  /** Returns the kept bytes followed by `more`. */
+  /** Returns the saved bytes of the incomplete record, followed by the new bytes `more`. */
   join(more: Uint8Array): Buffer {
     if (this.#length === 0) {
       this.#joined = Buffer.from(more.buffer, more.byteOffset, more.byteLength)
@@ -211,7 +220,7 @@ class Remainder {
     return this.#joined
   }
 
-  /** Keeps the last result of `join` from offset `from` on. */
+  /** Saves the unparsed end of the buffer that `join` last returned, starting at offset `from`. */
   keep(from: number): void {
     const kept = this.#joined.length - from
     if (kept > this.#bytes.length) this.#bytes = Buffer.allocUnsafe(kept)

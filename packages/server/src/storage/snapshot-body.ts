@@ -18,8 +18,9 @@ export const AclList = nullableVector(ACL)
 /** The path that marks the end of the znodes. The root is written with an empty path. */
 export const END_PATH = '/'
 /**
- * Other work runs after this many bytes, or after `PIECE_NODES_COUNT` znodes. With smaller chunks,
- * a snapshot falls far behind a busy server, and the next start has more of the log to replay.
+ * The size of one chunk of a snapshot. After this many bytes, or after `PIECE_NODES_COUNT` znodes,
+ * the writer lets other work run. With smaller chunks, a snapshot on a busy server would take much
+ * longer, and the next start would have more of the log to replay.
  */
 export const PIECE_BYTES = 256 * 1024
 const PIECE_NODES_COUNT = 2048
@@ -36,7 +37,8 @@ export function* writeBody(
   onNode?: (node: Znode) => void,
 ): Generator<void, number> {
   const zxid = tree.lastProcessedZxid
-  // Copy the sessions and ACLs, because their counts are written first and they may change later.
+  // Copy the sessions and the ACLs. Their counts are written before their entries, so they must not
+  // change while the snapshot is being written.
   const heldSessions = [...sessions]
   const acls = tree.aclCache.rows()
   writer.int(heldSessions.length)

@@ -22,7 +22,8 @@ const SNAPPY_HEADER = Buffer.concat([SNAPPY_MAGIC, Buffer.from([0, 0, 0, 1, 0, 0
 /** The default block size of snappy-java. */
 const SNAPPY_BLOCK_BYTES = 32 * 1024
 /**
- * The largest block that is accepted when reading. snappy-java can write larger blocks than ours.
+ * The largest Snappy block that the reader accepts. It is larger than the blocks that Baton writes,
+ * because snappy-java can write larger ones.
  */
 const SNAPPY_BLOCK_BYTES_MAX = 64 * 1024 * 1024
 const INT_BYTES = 4
@@ -60,7 +61,7 @@ async function writeGzip<T>(
   const stream = createGzip({ chunkSize: PIECE_BYTES })
   let made: Buffer[] = []
   stream.on('data', (piece: Buffer) => made.push(piece))
-  // Errors are reported through the callback of the write that caused them.
+  // Ignore the `error` event, because the callback of the failed write reports the same error.
   stream.on('error', () => {})
   const flush = async (): Promise<void> => {
     const pieces = made

@@ -38,7 +38,10 @@ export class SnapshotKeeper {
     this.#options = options
   }
 
-  /** Starts the timers. The first purge runs at once, since a server may be restarted every day. */
+  /**
+   * Starts the timers for purging and for checking the data files. The first purge runs at once,
+   * because a server that is restarted often might otherwise never purge.
+   */
   start(): void {
     const { config, runtime } = this.#options
     this.#cancelCheck = runtime.clock.every(CHECK_FILES_INTERVAL_MS, () => void this.#checkFiles())
@@ -101,7 +104,8 @@ export class SnapshotKeeper {
       return runtime.logger.error({ error: error.message }, 'the data files could not be listed')
     }
     runtime.logger.warn({ dataDir: config.dataDir }, FILES_DELETED)
-    // Due snapshots are started after `endTurn`. An idle server never calls it, so call it here.
+    // A snapshot that is due is started only at the end of a batch of requests (`endTurn`). An idle
+    // server has no such batches, so call `endTurn` here.
     serving.endTurn()
   }
 

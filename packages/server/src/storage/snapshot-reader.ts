@@ -19,13 +19,19 @@ import { SEAL_MARK, SNAPSHOT_VERSION } from './snapshot-writer.ts'
 export interface LoadedSnapshot extends SnapshotState {
   /** The digest that the tree must have once the log is replayed up to `digest.zxid`. */
   readonly digest: { readonly zxid: number; readonly treeDigest: bigint } | undefined
-  /** Parts of the snapshot may contain txns up to this zxid. Undefined if the file does not say. */
+  /**
+   * Some znodes in the snapshot may already include changes up to this zxid. Undefined if the file
+   * does not record that zxid.
+   */
   readonly endZxid: number | undefined
 }
 
 const HEADER_BYTES = 16
 const READ_BYTES = 4 * 1024 * 1024
-/** The size limit for one record. It is larger than any value of `jute.maxbuffer` allows. */
+/**
+ * The size limit for one record of a snapshot. It is larger than any znode that the largest allowed
+ * `jute.maxbuffer` permits.
+ */
 const RECORD_BYTES_MAX = 512 * 1024 * 1024
 const SEAL_BYTES = 13
 const DIGEST_BYTES = 20

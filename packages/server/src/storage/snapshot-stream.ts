@@ -20,13 +20,19 @@ import type {
 
 const SIGNATURE = 'BenWasHere'
 const SIGNATURE_BYTES = encode(ustring, SIGNATURE)
-/** Extra space for the record that crosses the end of a chunk, unless that record is large. */
+/**
+ * Extra buffer space beyond the chunk size. The last record of a chunk usually ends beyond that
+ * size, and fits into this space unless the record is large.
+ */
 const PIECE_SLACK_BYTES = 16 * 1024
 
 export interface SnapshotStreamRules {
   /** Used to let other work run between chunks. */
   readonly clock: Pick<Clock, 'afterTurn'>
-  /** Sends a chunk and resolves when there is room for more. It may keep the buffer. */
+  /**
+   * Sends a chunk, and resolves when the connection can take more. The callback may keep the
+   * buffer, because the caller does not reuse it.
+   */
   readonly send: (bytes: Buffer) => Promise<void> | void
 }
 
@@ -69,7 +75,10 @@ export class SnapshotStreamReader {
     this.#body = new SnapshotBodyReader(options)
   }
 
-  /** Consumes the next bytes, which the caller may then reuse. Throws `JuteError` if malformed. */
+  /**
+   * Parses the next bytes of the snapshot stream. The caller may reuse the buffer afterwards.
+   * Throws `JuteError` if the bytes are malformed.
+   */
   push(bytes: Uint8Array): SnapshotBodyResult {
     if (this.#state === undefined) {
       const result = this.#body.push(bytes)

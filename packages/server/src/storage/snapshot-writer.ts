@@ -21,7 +21,10 @@ export const SEAL_MARK = '/'
 
 const NO_DIGEST = new DigestSum()
 
-/** The file is synced after this many bytes. Each sync delays other writes by about 10 ms. */
+/**
+ * The snapshot file is synced each time this many bytes have been written. A sync of this size
+ * delays other writes to the disk by about 10 ms.
+ */
 const SYNC_EACH_BYTES = 4 * 1024 * 1024
 /** The most data that may wait in memory for the disk. */
 const WAITING_BYTES_MAX = 4 * 1024 * 1024
@@ -47,10 +50,10 @@ export class SnapshotWriter {
   #waitingBytes = 0
   /** True if the body comes from a local tree whose digest was maintained during the write. */
   #hasDigest = false
-  /** The chain of pending writes from `take`. */
+  /** A promise that resolves when all disk writes that `take` has started are finished. */
   #writing: Promise<void> = Promise.resolve()
 
-  /** `file` must be empty. */
+  /** Creates a writer for a snapshot. `file` must be empty. */
   constructor(file: SnapshotSink, rules: SnapshotWriterRules = {}) {
     this.#file = file
     this.#rules = rules
@@ -70,8 +73,9 @@ export class SnapshotWriter {
   }
 
   /**
-   * Copies the next bytes of the body. If the disk is behind, it returns a promise that the caller
-   * must await before passing more. A disk error is reported through that promise or by `end`.
+   * Appends the next bytes of a leader's snapshot to the file. If too much data is waiting for the
+   * disk, the method returns a promise, which the caller must await before it passes more bytes. A
+   * disk error is reported through that promise or by `end`.
    */
   take(bytes: Uint8Array): Promise<void> | undefined {
     this.#writer.raw(bytes)

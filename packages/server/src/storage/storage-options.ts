@@ -9,26 +9,35 @@ export interface FileTxnSnapLogOptions extends DataTreeOptions {
   /** The directory that contains `version-2`. */
   readonly dataDir: string
   readonly dataLogDir: string
-  /** A snapshot is due after 50 to 100 % of this many txns. The default is 100,000. */
+  /**
+   * The limit for the txns logged since the last snapshot. A new snapshot is due at a random point
+   * between 50 and 100 % of it. The default is 100,000.
+   */
   readonly snapCount?: number
   /**
-   * A snapshot is also due after 50 to 100 % of this much log. The default is 4 GiB; 0 is never.
+   * The limit for the bytes logged since the last snapshot. A new snapshot is due at a random point
+   * between 50 and 100 % of it. The default is 4 GiB, and 0 means no limit.
    */
   readonly snapSizeLimitBytes?: number
   readonly txnLogSizeLimitBytes?: number
-  /** Makes writes wait if the disk is full. Without it, the log fails. */
+  /** If set, writes wait while the disk is full. Otherwise a full disk makes the txn log fail. */
   readonly fullDisk?: FullDisk
   /** The preallocation step of a log file. The default is 64 MiB, and 0 turns it off. */
   readonly preAllocBytes?: number
-  /** Accepts a log that has no snapshot (`zookeeper.snapshot.trust.empty`). */
+  /**
+   * If true, recovery accepts a txn log without any snapshot (`zookeeper.snapshot.trust.empty`).
+   */
   readonly trustEmptySnapshot?: boolean
   /** The compression of new snapshots; the default is `none`. Readers detect the format. */
   readonly snapshotCompression?: SnapshotCompression
   /**
-   * If true, an empty directory stays empty until the store's method `initialize` is called, so
-   * that a later start still knows that the server has no history. Members of an ensemble set this.
-   * Otherwise the first snapshot is written at once. An operator's file `initialize` beside
-   * `version-2` overrides this once, and is deleted (ZooKeeper 3.9 `zookeeper.db.autocreate`).
+   * If true, an empty data directory stays empty until the store's method `initialize` is called. A
+   * later start can then still tell that the server has no history. Members of an ensemble set this
+   * option. If false, an empty first snapshot is written at once.
+   *
+   * If an operator has put a file named `initialize` beside `version-2`, the first snapshot is
+   * written at once in any case, and that file is deleted (ZooKeeper 3.9
+   * `zookeeper.db.autocreate`).
    */
   readonly mayStayBlank?: boolean
   /**

@@ -33,17 +33,24 @@ import { zxidOfTxn } from './txn-bytes.ts'
 
 /** The most txns that ZooKeeper writes per sync, by default (`zookeeper.maxBatchSize`). */
 const JAVA_GROUP_COUNT_MAX = 1000
-/** The size of a Java log is a multiple of 1 KiB. Baton's logs are longer by the header. */
+/**
+ * The size of a preallocated log file that ZooKeeper wrote is a multiple of this. Baton's log files
+ * are longer by the size of the file header, so the size shows which server wrote a file.
+ */
 const JAVA_FILE_STEP_BYTES = 1024
 /** A record header starts with this many zeros, followed by the checksum. */
 const HEAD_ZERO_BYTES = 4
 const CHECKSUM_AT = 4
-/** A nonzero 64-bit number next to an unwritten sector adds at most this many zero bytes to it. */
+/**
+ * The maximum number of zero bytes in a nonzero 64-bit number. If such a number is next to an
+ * unwritten sector, the run of zeros can extend this far beyond the sector.
+ */
 const CHANCE_ZEROS_MAX = 7
 
 /**
- * Examines the bytes from offset `at`, which follow the txn `lastZxid`. Resolves to true for a torn
- * tail, and to false if there are only zeros. Throws `DamageError` for damage.
+ * Examines the bytes of a log from offset `at` on, which follow the last valid txn, `lastZxid`.
+ * Resolves to true if they are an incomplete write (a "torn tail"), and to false if they are all
+ * zeros. Throws `DamageError` if they are damaged records.
  */
 export async function hasTornTail(
   log: LogFile,
@@ -58,7 +65,10 @@ export async function hasTornTail(
   throw new DamageError(path, found, { offset: at })
 }
 
-/** Returns the evidence that the bad record at `at` is damaged, or undefined if it is only torn. */
+/**
+ * Returns a text that explains why the invalid record at offset `at` must be damaged. Returns
+ * undefined if the record is merely an incomplete write.
+ */
 async function damageAt(
   log: LogFile,
   at: number,
@@ -80,8 +90,9 @@ async function damageAt(
 }
 
 /**
- * Returns the offset of the first record from `from` on that ZooKeeper must have written in a later
- * sync than the txn after `lastZxid`, because too many txns lie in between.
+ * Searches from offset `from` on for a record that ZooKeeper cannot have written in the same sync
+ * as the txn after `lastZxid`, and returns its offset. That is the case if more txns lie between
+ * the two than ZooKeeper writes in one sync.
  */
 async function recordOfLaterGroupOfJava(
   log: LogFile,
@@ -103,7 +114,10 @@ async function recordOfLaterGroupOfJava(
   return undefined
 }
 
-/** True if only the record's header is damaged: its checksum matches the rest of the log. */
+/**
+ * Returns true if the record at `at` is complete although its header is damaged. That is the case
+ * if the checksum in the header matches the remaining bytes of the log.
+ */
 async function hasOnlyDamagedHeader(log: LogFile, at: number): Promise<boolean> {
   const end = await log.endOfNonZero(at)
   const length = end - at
@@ -136,7 +150,10 @@ async function isUnwritten(log: LogFile, at: number, limit: number): Promise<boo
   return hasHole(bytes, at)
 }
 
-/** True if the part of the record header in one sector is all zeros, so it was never written. */
+/**
+ * Returns true if the record header at `at` was at least partly never written. That is the case if
+ * all of its bytes that lie in one disk sector are zeros.
+ */
 async function headIsUnwritten(log: LogFile, at: number, limit: number): Promise<boolean> {
   const border = sectorOf(at) + SECTOR_BYTES
   const before = border - at

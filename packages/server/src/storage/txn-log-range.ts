@@ -16,10 +16,16 @@ import { zxidOfTxn } from './txn-bytes.ts'
 /** The size of one read. Other work can run between two reads. */
 const READ_BYTES = 256 * 1024
 
-/** Receives a txn, encoded as in PROPOSAL, and returns false to stop. The bytes stay valid. */
+/**
+ * A callback that receives each txn, encoded as in PROPOSAL. It returns false to stop the reading.
+ * The bytes stay valid after the call.
+ */
 type OnRecord = (zxid: number, bytes: Buffer) => boolean | Promise<boolean>
 
-/** Finds the position of `zxid` in the log. Resolves to undefined if the log starts later. */
+/**
+ * Finds the position of `zxid` in the txn log. Resolves to undefined if the log does not reach back
+ * to `zxid`.
+ */
 export async function locateInLog(
   disk: Disk,
   index: LogIndex,
@@ -58,7 +64,8 @@ export async function readTxnRange(
   if (stretches === undefined) throw missing(index, fromExclusive, toInclusive)
   let last = fromExclusive
   await readStretches(disk, stretches, (zxid, bytes) => {
-    // A zxid may occur twice (see `readTxnLog`).
+    // Skip a txn whose zxid was already seen. ZooKeeper logs the error txn of a malformed write
+    // with the zxid of the previous txn.
     if (zxid <= last) return zxid < toInclusive
     if (zxid > toInclusive) return false
     if (!mayFollow(last, zxid)) throw missing(index, last, zxid)

@@ -29,11 +29,17 @@ export interface LogEnd {
   readonly torn: boolean
   /** The zxid of the last complete record. */
   readonly lastZxid: number | undefined
-  /** Index marks for the complete records, starting with the first record. */
+  /**
+   * The zxids and offsets of some of the complete records, for the log's index. The first record is
+   * always included.
+   */
   readonly marks: LogMark[]
 }
 
-/** The number of header bytes that carry data. The rest of the header is zeros. */
+/**
+ * The number of bytes at the start of a log file's header that carry data (the magic number and the
+ * version). The rest of the header is zeros.
+ */
 const HEADER_WRITTEN_BYTES = 8
 
 /**

@@ -26,7 +26,7 @@ export async function openWholeSnapshot(
   if (endZxid === zxid) return { file: await disk.open(path, 'read'), zxid }
   const directories = dataDirectories(config)
   const { tree, sessions } = await readHistory(disk, directories, { zxid: endZxid })
-  // If a crash leaves this file behind, the next start deletes it.
+  // Use a temporary name, so that the next start deletes the file if a crash leaves it behind.
   const whole = `${directories.snapshots}/${ASIDE_PREFIX}whole.${endZxid.toString(16)}`
   try {
     await withFile(disk, whole, 'write', async file => {
@@ -37,7 +37,7 @@ export async function openWholeSnapshot(
     })
     return { file: await disk.open(whole, 'read'), zxid: endZxid }
   } finally {
-    // The open file stays readable after it is deleted.
+    // Delete the temporary file at once. The caller can still read it through the open descriptor.
     await disk.remove(whole)
   }
 }

@@ -82,7 +82,10 @@ export class Following implements PeerRole {
     leader: ElectedLeader,
     begin: RoleBegin,
     onEnd: (reason: string) => void,
-    /** Called when the leader's port refuses a connection. The leader may be late or dead. */
+    /**
+     * Is called when the leader's quorum port refuses a connection. The leader may not have opened
+     * the port yet, or may be dead.
+     */
     onRefused: () => void,
   ) {
     this.#context = context
@@ -137,7 +140,10 @@ export class Following implements PeerRole {
     return this.#core.state.phase === 'serving'
   }
 
-  /** True if the leader belongs to a foreign ensemble, which this server must not join. */
+  /**
+   * True if the leader belongs to another ensemble, whose history is unrelated to this server's.
+   * This server must not join such a leader.
+   */
   get isOfOtherEnsemble(): boolean {
     return this.#core.state.isOfOtherEnsemble
   }
@@ -153,7 +159,8 @@ export class Following implements PeerRole {
   }
 
   #onWake(): void {
-    // Reset the leader's timeout while our disk is busy, because we do not read its packets then.
+    // Reset the timeout for a silent leader while this server waits for its own disk. It reads no
+    // packets during that time, so the silence is not the leader's fault.
     if (this.#replacing || this.#receiver?.isWaiting === true) this.#run.step({ kind: 'progress' })
     this.#run.step({ kind: 'tick' })
     this.#context.endTurn()
@@ -178,7 +185,10 @@ export class Following implements PeerRole {
 
   // Finding the leader
 
-  /** Connects to the leader. It may still be opening its port, so this retries until initLimit. */
+  /**
+   * Connects to the leader's quorum port. A new leader may not have opened that port yet, so failed
+   * attempts are repeated until `initLimit` has passed.
+   */
   async #connect(): Promise<void> {
     const { runtime, quorum, quorumNetwork } = this.#context
     const timeoutMs = Math.min(CONNECT_TIMEOUT_MS_MAX, quorum.cnxTimeoutMs)
@@ -304,7 +314,10 @@ export class Following implements PeerRole {
     }
   }
 
-  /** Records the latency of a live proposal. Observers receive no proposals, only commits. */
+  /**
+   * Records how long a proposal took to arrive from the leader. Nothing is recorded during
+   * synchronization, or on an observer, which receives only committed txns.
+   */
   #countProposal(madeWallMs: number): void {
     if (!this.isServing || this.name === 'observing') return
     const { runtime, serving } = this.#context
@@ -335,7 +348,8 @@ export class Following implements PeerRole {
   async #saveMemberships(effect: SaveMemberships): Promise<void> {
     this.#cnxn?.pause()
     await this.#disk.saveMemberships(effect)
-    // Resume reading only for a DIFF. After TRUNC or SNAP, it resumes once the history is replaced.
+    // Resume reading from the leader now only if it sent DIFF. After TRUNC or SNAP, reading resumes
+    // later, when the log has been truncated or replaced.
     if (this.#core.state.phase === 'synchronizing') this.#cnxn?.resume()
   }
 
@@ -357,7 +371,8 @@ export class Following implements PeerRole {
       return this.#requestSnapshot(error.message)
     }
     this.#context.lists.onTruncated(zxid)
-    // Txns that were already applied can only be undone by reloading the tree from disk.
+    // If the tree already contains txns that were just truncated, reload it from disk. There is no
+    // other way to undo an applied txn.
     if (serving.tree.lastProcessedZxid > zxid) {
       log.clear()
       const { tree, sessions } = await log.store.reload()
@@ -403,14 +418,21 @@ export class Following implements PeerRole {
     if (state === undefined) return
     this.#context.ownHistory.giveUp()
     log.clear()
-    // The snapshot replaces the log, so any logged `reconfig` that it lacks is discarded.
+    // Forget all logged `reconfig` txns, because the leader's snapshot has replaced the txn log
+    // that contained them.
     this.#context.lists.onTruncated(0)
     this.#replaceState(state.tree, state.sessions)
     this.#run.step({ kind: 'snapshotInstalled', zxid })
     this.#cnxn?.resume()
   }
 
-  /** True if our files must be backed up, as the leader's tree may be unrelated (`founding.ts`). */
+  /**
+   * Returns true if this server must keep a copy of its data files before the leader's snapshot
+   * `next` replaces them. The leader may belong to a new ensemble that was formed after other
+   * servers lost their disks, and these files may then be the last copy of the old data. No copy is
+   * needed if the leader has reported when its ensemble was formed, or if both trees have a znode
+   * in common (see `founding.ts`).
+   */
   async #keepsOldFiles(next: DataTree): Promise<boolean> {
     const { serving, ownHistory, founding } = this.#context
     if (this.#leaderSentFoundingTime || haveCommonZnode(serving.tree, next)) return false

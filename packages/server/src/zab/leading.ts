@@ -37,14 +37,20 @@ import { synchronizeLearner } from './synchronize-learner.ts'
 interface Learner {
   readonly id: number
   readonly cnxn: LearnerCnxn
-  /** The latest ACK that the `Leader` state machine has not seen. It covers earlier proposals. */
+  /**
+   * The learner's latest ACK that has not been passed to the `Leader` state machine yet. Only the
+   * latest is kept, because an ACK also acknowledges all earlier proposals.
+   */
   ack: QuorumPacket | undefined
   /** The number of packets that will be sent together at the end of this event loop iteration. */
   unsentCount: number
 }
 
 const QUEUED_BYTES_MAX = 256 * 1024 * 1024
-/** The limit on connections that have not sent their server id. The oldest is closed first. */
+/**
+ * The maximum number of connections that have not yet sent their server id. If there are more, the
+ * oldest such connection is closed.
+ */
 const UNIDENTIFIED_MAX = 64
 /** For the ACK latency metric, the creation times of this many recent proposals are kept. */
 const TIMED_PROPOSALS_MAX = 4096
@@ -140,7 +146,10 @@ export class Leading implements PeerRole {
     })
   }
 
-  /** Starts the `Leader` state machine, so that a leader that is a quorum alone serves at once. */
+  /**
+   * Runs the first step of the `Leader` state machine. A leader that is the only voter receives no
+   * packet that would trigger a step, and starts serving through this call.
+   */
   begin(): void {
     this.#run.step({ kind: 'tick' })
   }
@@ -194,7 +203,8 @@ export class Leading implements PeerRole {
     const id = ++this.#lastId
     const { config, logger, endTurn } = this.#context
     const cnxn = new LearnerCnxn(connection, {
-      // Leaves room for the txn of the largest request, its header and ZooKeeper's extra allowance.
+      // A packet may be twice as large as the largest request. That leaves room for the request's
+      // txn, the txn header and the extra bytes that ZooKeeper allows.
       dataBytesMax: 2 * config.peerFrameBytesMax,
       queuedBytesMax: QUEUED_BYTES_MAX,
       onPacket: packet => this.#onPacket(learner, packet),
@@ -238,7 +248,10 @@ export class Leading implements PeerRole {
     await this.#disk.settle()
   }
 
-  /** Handles a learner's packet. ACKs that arrive together are merged, to check the quorum once. */
+  /**
+   * Handles a packet from a learner. ACKs that arrive together are merged into one, so that the
+   * leader checks for a quorum only once.
+   */
   #onPacket(learner: Learner, packet: QuorumPacket): void {
     const { ack } = learner
     if (packet.type === PacketType.ack && counterOf(packet.zxid) > 0) {
@@ -343,8 +356,8 @@ export class Leading implements PeerRole {
   get #ensemble(): Ensemble {
     const { lists, quorum } = this.#context
     return {
-      // Prefer the state machine's configuration, because `lists` may not show the last `reconfig`
-      // yet when a request that waited for it runs.
+      // Prefer the `Leader` state machine's configuration. A request that waited for a `reconfig`
+      // can run before `lists` has been updated with the result of that `reconfig`.
       list: () => this.#core.state.list ?? lists.own,
       isChanging: () => this.#core.state.change !== null,
       isInSync: list => list.containsQuorum(new Set([quorum.myId, ...this.#syncedFollowers])),
@@ -373,7 +386,10 @@ export class Leading implements PeerRole {
 
   // Client requests that learners forward
 
-  /** Handles a REQUEST, REVALIDATE or PING. A malformed one closes the learner and never throws. */
+  /**
+   * Handles a learner's REQUEST, REVALIDATE or PING packet. If the packet is malformed, the method
+   * closes the learner's connection instead of throwing.
+   */
   #onLearnerPacket(id: number, packet: QuorumPacket): void {
     const learner = this.#learners.get(id)
     if (learner === undefined || this.#proposer === undefined) return
@@ -408,7 +424,7 @@ export class Leading implements PeerRole {
     this.#context.serving.metrics.revalidateCount++
     this.#proposer?.revalidateRemote(learner, sessionId, how, isValid => {
       const answer = encode(Revalidated, { sessionId, isValid, keeps: keeps || undefined })
-      // The learner may have disconnected by now.
+      // Look the learner up again, because it may have disconnected while the answer was pending.
       this.#learners.get(learner.id)?.cnxn.send(PacketType.revalidate, NO_ZXID, answer)
     })
   }
@@ -424,7 +440,10 @@ export class Leading implements PeerRole {
   }
 }
 
-/** Returns when the ensemble was first formed. For a leader without a history, that is now. */
+/**
+ * Returns the time at which the ensemble was first formed. A leader without any data is forming a
+ * new ensemble, so it returns the current time.
+ */
 function foundedAtMs(
   { founding, runtime }: PeerContext,
   { lastLoggedZxid }: History,

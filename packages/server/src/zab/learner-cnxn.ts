@@ -17,7 +17,7 @@ export interface LearnerCnxnOptions {
   readonly onPacket: (packet: QuorumPacket) => void
   /** Called with a description of malformed input, just before the connection is closed. */
   readonly onGarbage: (fault: string) => void
-  /** Called exactly once with the reason, including after a local `close`. */
+  /** Is called exactly once when the connection has closed, even if this side called `close`. */
   readonly onClosed: (reason: string) => void
   /** Called after all packets of one read have been delivered. */
   readonly onTurnEnd: () => void
@@ -27,7 +27,10 @@ const OUTPUT_BYTES_MIN = 256
 const OUTPUT_BYTES_HINT_MAX = 256 * 1024
 const EMPTY = Buffer.alloc(0)
 
-/** Consumes raw bytes. When it is done, it returns the bytes that follow its data as `rest`. */
+/**
+ * A callback that consumes unframed bytes, such as a snapshot. It returns undefined while it needs
+ * more. At the end of its data, it returns the remaining bytes as `rest`.
+ */
 export type RawReader = (bytes: Buffer) => { readonly rest: Buffer } | undefined
 
 export class LearnerCnxn {
@@ -114,7 +117,8 @@ export class LearnerCnxn {
   }
 
   /**
-   * Sends the bytes after the current packet to `reader`. Call it while paused, then `resumeRaw`.
+   * Passes the bytes after the current packet to `reader` instead of decoding them as packets. Call
+   * this method while the connection is paused, and then call `resumeRaw`.
    */
   readRaw(reader: RawReader): void {
     assert(this.#paused, 'the decoder is paused after the packet that announces the snapshot')

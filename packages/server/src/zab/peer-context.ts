@@ -26,7 +26,7 @@ export interface PeerContext {
   readonly quorumNetwork: Network
   readonly auth: QuorumAuth | undefined
   readonly logger: Logger
-  /** Logs warnings about strangers and faulty peers on the quorum port. */
+  /** The logger for warnings about unknown hosts and faulty peers on the quorum port. */
   readonly warnings: PeerWarnings
   readonly config: ServerConfig
   readonly quorum: QuorumConfig
@@ -53,8 +53,9 @@ export interface PeerContext {
 }
 
 /**
- * The last txns of this server's log, which may not have been applied at startup. Call `catchUp`
- * before using the tree or the sessions. If the leader sends a snapshot, they need not be applied.
+ * The last txns of this server's log, which recovery may have read without applying them. Call
+ * `catchUp` to apply them before using the tree or the sessions. If the leader sends a snapshot,
+ * they never need to be applied.
  */
 export interface OwnHistory {
   catchUp(): void
@@ -69,7 +70,10 @@ export interface RoleBegin {
   readonly historyMemberships: readonly QuorumVerifier[]
   /** True if neither this server nor the quorum that elected the leader has any data. */
   readonly founding: boolean
-  /** The learner asks for a snapshot if the leader still has this epoch (see `founding.ts`). */
+  /**
+   * If the leader still has this epoch, the learner asks it for a snapshot instead of a DIFF or
+   * TRUNC.
+   */
   readonly snapshotRequestEpoch?: number | undefined
   /** The delay before the learner connects, if the leader recently refused it. The default is 0. */
   readonly delayMs?: number
@@ -94,8 +98,8 @@ export function initConfig(
 ): void {
   const data = tree.get(CONFIG_PATH)?.data
   const stored = Buffer.from(data ?? []).toString()
-  // Treat the configuration in the snapshot as logged, because its `reconfig` may be uncommitted.
-  // The initial configuration comes from no `reconfig`, so it is skipped.
+  // Treat the quorum configuration in the snapshot as logged but not committed, because its
+  // `reconfig` may be uncommitted. Skip the initial configuration, which no `reconfig` created.
   if (readQuorumText(stored)?.version !== INITIAL_VERSION) lists.onLogged(data)
   lists.recount({ lastLoggedZxid: lastZxid, currentEpoch: epochs.current })
   const { text, version } = reportedMembership(lists.current, config)

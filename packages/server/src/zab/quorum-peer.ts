@@ -80,16 +80,25 @@ export class QuorumPeer {
   #hasHeardOfHistory = false
   #role: PeerRole | undefined
   #leader: number | undefined
-  /** How many times in a row this server followed the same leader without getting to serve. */
+  /**
+   * How many times in a row this server has tried to follow the same leader without reaching the
+   * point where it serves clients.
+   */
   #attempts: { readonly leader: number; readonly count: number } | undefined
-  /** The leader and epoch in which this server will ask for a snapshot. */
+  /**
+   * The leader that this server will ask for a snapshot at its next connection, and that leader's
+   * epoch.
+   */
   #snapshotRequest: { readonly leader: number; readonly epoch: number } | undefined
   #listener: Listener | undefined
   #cancelMinority: Cancel = () => {}
   #ending: Promise<void> | undefined
   #stopped = false
   #lookingSinceMs = 0
-  /** When this server started looking after it last served. Undefined while it serves. */
+  /**
+   * The time at which this server last stopped serving and started an election. Undefined while it
+   * serves.
+   */
   #unavailableSinceMs: number | undefined
 
   constructor(options: QuorumPeerOptions) {
@@ -155,7 +164,8 @@ export class QuorumPeer {
     const { all: verifier, historyMemberships, own } = this.#lists
     const observer = !verifier.voters.has(this.#context.quorum.myId)
     const lendsVote = this.#lists.lendsVote && !this.#context.epochs.blank
-    // Send only the committed configuration, because other servers adopt the one that they receive.
+    // Put only the committed quorum configuration into notifications, because other servers adopt
+    // the configuration that they receive.
     return { verifier, historyMemberships, observer, lendsVote, configText: own.text }
   }
 
@@ -191,9 +201,13 @@ export class QuorumPeer {
     return this.#manager.absent()
   }
 
-  /** Returns the ids of the connected servers that abstain, including this one. */
+  /**
+   * Returns the ids of the connected servers that cast no vote in the election. The result includes
+   * this server's id if it casts none either.
+   */
   abstaining(): readonly number[] {
-    // Report none during a configuration change, when servers with data can abstain too.
+    // During a membership change, servers with data can abstain too, so abstaining is no sign of
+    // lost data. Report no servers in that case.
     if (this.#lists.isChanging) return []
     const own = this.#election.state.abstaining ? [this.#context.quorum.myId] : []
     return [...own, ...this.#abstaining].sort((a, b) => a - b)
@@ -227,7 +241,8 @@ export class QuorumPeer {
     this.#stopped = true
     this.#run.close()
     this.#cancelMinority()
-    // End the role first, because a failed log cannot accept anything more from a leader.
+    // End the leader or learner role first. If the server stops because its txn log has failed, it
+    // must not receive any more txns.
     this.#endRole('the server stops')
     this.#refuseEarlyLearners('the server stops')
     await this.#listener?.close()
@@ -288,7 +303,8 @@ export class QuorumPeer {
   #stepElection(input: ElectionInput): void {
     this.#run.step(input)
     const role = this.#role
-    // Give up early if the voters chose another leader, instead of waiting until initLimit.
+    // If this server was elected but the voters have since chosen another leader, give up now
+    // instead of waiting for followers until `initLimit`.
     if (!(role instanceof Leading) || role.epoch > 0) return
     if (!this.#election.isOutvoted(this.#lists.all)) return
     this.#metrics.disloyalVoterCount++
@@ -305,7 +321,8 @@ export class QuorumPeer {
     this.#abstaining.delete(sid)
     this.#lists.onDisconnected(sid)
     const role = this.#role instanceof Following && this.#leader === sid ? this.#role : undefined
-    // A peer counts as down only if it refuses connections and we are not on its quorum port.
+    // Treat a peer as down only if its election port refuses connections. If the peer is our leader
+    // and we are still connected to its quorum port, it is not down.
     if (!refused || role?.isLinked === true) return
     this.#stepElection({ kind: 'gone', sid })
     // If that server is our leader, it died before we could connect to it, so stop following it.
@@ -402,7 +419,10 @@ export class QuorumPeer {
     await this.#context.log.settle()
   }
 
-  /** Called when this server starts to serve. From now on, it tells LOOKING peers the leader. */
+  /**
+   * Is called when this server starts to serve clients. From then on, it answers the notifications
+   * of LOOKING peers with the current leader.
+   */
   onRoleServing(): void {
     const role = this.#role
     if (role === undefined || this.#leader === undefined) return
@@ -465,7 +485,10 @@ export class QuorumPeer {
   }
 }
 
-/** Returns this server's election addresses. A removed server keeps the ones from zoo.cfg. */
+/**
+ * Returns this server's election addresses from the quorum configuration `list`. If a `reconfig`
+ * has removed this server from `list`, the addresses come from zoo.cfg.
+ */
 function ownElectionAddresses(
   { myId, verifier }: PeerContext['quorum'],
   list: QuorumVerifier,

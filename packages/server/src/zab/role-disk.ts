@@ -15,7 +15,10 @@ export class RoleDisk {
   readonly #onFull: () => void
   readonly #underWay = new Set<Promise<void>>()
 
-  /** `founding` is true if a majority of servers without data is starting a new ensemble. */
+  /**
+   * Creates the object that runs the disk work of one leader or learner role. `founding` is true if
+   * servers without data have elected the leader, and are starting a new ensemble.
+   */
   constructor(
     context: PeerContext,
     founding: boolean,
@@ -28,7 +31,10 @@ export class RoleDisk {
     this.#onFull = () => onEnd('its disk is full')
   }
 
-  /** Tracks disk work. A failure stops the server, and the returned promise still resolves. */
+  /**
+   * Records a running disk operation, so that `settle` waits for it. If the operation fails, the
+   * server is stopped, and the returned promise resolves instead of rejecting.
+   */
   run(work: Promise<void>): Promise<void> {
     const known = work.catch(this.#context.fail).finally(() => this.#underWay.delete(known))
     this.#underWay.add(known)
@@ -36,8 +42,8 @@ export class RoleDisk {
   }
 
   /**
-   * Like `run`, for disk work that changes nothing if the disk is full. The work is then repeated
-   * after the next election.
+   * Like `run`, but a full disk only ends the current role. Use it for an operation that changes
+   * nothing if it fails on a full disk. The operation is repeated after the next election.
    */
   attempt(work: Promise<void>): Promise<void> {
     return this.run(
@@ -67,7 +73,8 @@ export class RoleDisk {
     const { epochs, log } = this.#context
     return this.#save({ kind: 'epochSaved', which, epoch }, async () => {
       if (this.#founding && epochs.blank) {
-        // From now on, the empty history counts as valid and not as a lost disk.
+        // This server is starting a new ensemble. Record that on disk, so that a later start does
+        // not mistake the empty history for a lost disk.
         await log.store.initialize()
         await epochs.found()
       }

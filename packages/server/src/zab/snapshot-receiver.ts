@@ -22,11 +22,14 @@ export class SnapshotReceiver {
   readonly #options: SnapshotReceiverOptions
   readonly #abandoned: Promise<undefined>
   #reading = false
-  /** Set while the disk is behind. It resolves when more can be written. */
+  /**
+   * A promise that is set while the snapshot arrives faster than the disk can write it. It resolves
+   * when the disk can take more data.
+   */
   #room: Promise<void> | undefined
   #abandon: () => void = () => {}
 
-  /** The connection must be paused just after the SNAP packet. */
+  /** Creates a receiver. The caller must have paused `cnxn` directly after the SNAP packet. */
   constructor(cnxn: LearnerCnxn, options: SnapshotReceiverOptions) {
     this.#cnxn = cnxn
     this.#options = options

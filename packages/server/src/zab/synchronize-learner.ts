@@ -100,7 +100,10 @@ function sendFromMemory(
   }
 }
 
-/** Streams to the learner, and logs an error unless the connection has already closed. */
+/**
+ * Sends a long transfer, such as a snapshot, to the learner. If the transfer fails, logs an error,
+ * unless the learner's connection has already closed.
+ */
 function stream(
   { logger }: PeerContext,
   { cnxn, onPiece }: Synchronized,
@@ -144,9 +147,10 @@ async function throttled(
 }
 
 /**
- * Sends a snapshot of the tree. If a new leader has not applied all of its log, the tree is behind
- * `upToZxid`, and the missing txns follow the snapshot. If commits have continued meanwhile, the
- * tree is ahead. The learner then applies some txns twice, which is harmless.
+ * Sends a snapshot of the tree to a learner that must reach `upToZxid`. The tree is behind that
+ * zxid if a new leader has not yet applied all of its log, and the missing txns are then sent after
+ * the snapshot. The tree is ahead if more txns were committed meanwhile. The learner then applies
+ * some txns twice, which is harmless.
  */
 async function sendTree(
   context: PeerContext,

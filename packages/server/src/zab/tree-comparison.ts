@@ -38,7 +38,8 @@ export interface TreeComparisonOptions {
 interface Kept {
   readonly tree: DataTree
   /**
-   * The number of snapshots so far. Each one stops the digest's updates, which must then restart.
+   * The store's count of snapshots when the digest updates were turned on. Each snapshot turns the
+   * updates off when it ends, so they must be turned on again if the count has changed.
    */
   readonly snapshotCount: number
   isWhole: boolean
@@ -70,7 +71,8 @@ export class TreeComparison {
   compare(data: Uint8Array | null): void {
     const nowMs = this.#options.clock.now()
     if (data !== null) this.#lastDigestMs = nowMs
-    // A Java leader sends no digest in its PINGs. Assume one if no digest has arrived for a while.
+    // If no PING has carried a digest for a while, assume that the leader is a Java server, which
+    // never puts a digest into its PINGs.
     const isSilent = nowMs - this.#lastDigestMs > 2 * EACH_MS
     const tree =
       data !== null || (isSilent && this.#isTime) ? this.#maintain() : this.#stopMaintaining()
@@ -103,7 +105,8 @@ export class TreeComparison {
   #stopMaintaining(): undefined {
     const kept = this.#kept
     this.#kept = undefined
-    // Keep updating the digest while a snapshot runs. The snapshot stops the updates when it ends.
+    // Do not stop the digest updates while a snapshot is being written, because the snapshot needs
+    // them. The snapshot stops them itself when it ends.
     if (kept !== undefined && !this.#options.store.isSnapshotting) kept.tree.followDigest(false)
   }
 

@@ -9,11 +9,17 @@ import type { PersistenceRuntime } from '../../src/storage/file-txn-snap-log.ts'
 import { MemoryDisk } from './memory-disk.ts'
 
 export interface CrashCase {
-  /** Prepares the initial files. */
+  /** The files that exist at the start of the test, by path. */
   readonly files: ReadonlyMap<string, Buffer>
-  /** The code under test. It is interrupted after each disk operation that follows `begin`. */
+  /**
+   * The code under test. It is run repeatedly, and each run crashes at a later disk operation.
+   * Operations are counted from its call of `begin`.
+   */
   readonly act: (runtime: PersistenceRuntime, begin: () => void) => Promise<void>
-  /** Recovers after the crash, as a start does. This is sometimes interrupted too. */
+  /**
+   * Recovers the files after the crash, as a starting server does. In some runs, the recovery
+   * crashes too.
+   */
   readonly recover: (runtime: PersistenceRuntime) => Promise<void>
   /** Opens the files, and throws if their state is not allowed. */
   readonly check: (runtime: PersistenceRuntime, finished: boolean) => Promise<void>
@@ -24,11 +30,14 @@ export interface CrashCase {
 export interface CrashRules {
   readonly how: 'the process is killed' | 'the power goes'
   readonly seedsPerStep: number
-  /** Puts the logs on their own disk, below /log. */
+  /** If true, the txn logs are on a separate simulated disk, below /log. */
   readonly twoDisks?: boolean
 }
 
-/** Returns the number of operations that were interrupted. The last run completes. */
+/**
+ * Runs a test case repeatedly, with a crash at a later disk operation each time, until a run
+ * completes without a crash. Returns the number of operations that were interrupted.
+ */
 export async function crashEverywhere(crashCase: CrashCase, rules: CrashRules): Promise<number> {
   for (let step = 1; ; step++) {
     let interrupted = false

@@ -1,4 +1,4 @@
-/** Opens a store over a disk in memory, and makes logs for it. */
+/** Test helpers that open a `FileTxnSnapLog` on an in-memory disk and fill it with txns. */
 import { silentLogger } from '@baton/runtime'
 import type { Logger } from '@baton/runtime'
 import { FileTxnSnapLog } from '../../src/storage/file-txn-snap-log.ts'
@@ -40,7 +40,10 @@ export class RecordingLogger implements Logger {
   }
 }
 
-/** Appends and syncs txns with their digests, so that the next start compares them. */
+/**
+ * Appends txns to the store and syncs them. Each txn includes the tree's digest, so that the next
+ * recovery verifies the tree.
+ */
 export async function log(store: FileTxnSnapLog, txns: readonly MadeTxn[]): Promise<void> {
   for (const made of txns) store.appendEncoded(made.header.zxid, encodeTxn(made))
   await store.sync()

@@ -5,7 +5,7 @@ import { RawClient, type Asked } from './raw-client.ts'
 
 const LIMIT_MS = 3_600_000
 
-/** The actions of a test as a client of the server at `address`. */
+/** The operations that a test performs as a client of the server at `address`. */
 export class ClientSide {
   readonly sim: Simulation
   readonly client: Runtime

@@ -14,7 +14,10 @@ export async function settled(
   return { client, role }
 }
 
-/** Lists what the client receives within `ms`, as `xid:err`, `event type path` or `closed`. */
+/**
+ * Waits for `ms`, and returns what the client has received as short texts for assertions: `xid:err`
+ * for a reply, `event type path` for a watch event, or `closed`.
+ */
 export async function taken(world: ServingWorld, client: RawClient, ms = 200): Promise<string[]> {
   await world.sleep(ms)
   const words: string[] = []

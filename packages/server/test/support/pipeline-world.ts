@@ -16,7 +16,7 @@ import { SessionTracker, type Session } from '../../src/core/tree/session-tracke
 import type { Txn } from '../../src/core/tree/txn.ts'
 import type { WatchEvent } from '../../src/core/tree/watch-manager.ts'
 
-/** One item that was sent to a connection. */
+/** A reply, a watch event or another action that the server directed at a fake connection. */
 export type Sent =
   | { kind: 'reply'; xid: number; zxid: number; err: number; body: Buffer }
   | { kind: 'event'; type: number; path: string; zxid: number }
@@ -67,7 +67,9 @@ export class FakeCnxn implements SessionCnxn {
     return this.sent.splice(0)
   }
   /**
-   * Like `take`, but as short texts: `3:0` is a reply's xid and err, `event 1 /a` a watch event.
+   * Returns the items that were sent since the last call, as short texts for assertions. For
+   * example, `3:0` is a reply with xid 3 and error code 0, and `event 1 /a` is a watch event of
+   * type 1.
    */
   words(): string[] {
     return this.take().map(sent => {
@@ -164,7 +166,10 @@ export class PipelineWorld {
     }
   }
 
-  /** Returns a connection with a session that is tracked, but has no createSession txn. */
+  /**
+   * Returns a connection whose session is in the session tracker, although no createSession txn was
+   * submitted for it.
+   */
   session(): FakeCnxn {
     const session = this.sessions.track(this.#nextSession++, 10_000, this.nowMs)
     return new FakeCnxn(session, this.pipeline.commit.queueOf(session.id))

@@ -30,7 +30,7 @@ export class RawClient {
   sessionId = 0n
   password: Uint8Array = new Uint8Array(16)
   timeoutMs = 0
-  /** Whether the connect request got a response, even a refusal. */
+  /** True if the server answered the connect request, even if the answer refused the session. */
   wasAnswered = false
   /** Whether the server reported that it is read-only. */
   readOnly = false
@@ -60,7 +60,10 @@ export class RawClient {
     return new RawClient(connection, framed)
   }
 
-  /** Connects and requests a session. If the server just closes, `wasAnswered` stays false. */
+  /**
+   * Connects and requests a session. If the server closes the connection without a response, the
+   * client's `wasAnswered` stays false.
+   */
   static async session(
     runtime: Pick<Runtime, 'network'>,
     address: Address,

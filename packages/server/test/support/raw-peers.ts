@@ -55,7 +55,10 @@ export class RawPeer {
     }
   }
 
-  /** Sends a packet in the form that the Zab cores use. */
+  /**
+   * Sends a packet that is given as a `QuorumPacket` object, as the helpers in `packets.ts` build
+   * it.
+   */
   say({ type, zxid, data }: QuorumPacket): void {
     this.send(type, zxid, data)
   }
@@ -79,7 +82,10 @@ export async function joinAs(runtime: Runtime, leader: number, sid: number): Pro
   return peer
 }
 
-/** Makes the other servers elect this one, and passes each learner's connection to the test. */
+/**
+ * Plays the leader `sid`: makes the real servers elect it, and passes each learner's connection to
+ * the test.
+ */
 export async function leadAs(
   runtime: Runtime,
   sid: number,

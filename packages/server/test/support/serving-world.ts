@@ -42,11 +42,14 @@ const NO_FACTS: ProcessFacts = {
 type Verdict = (sessionId: bigint) => boolean | undefined
 
 export interface FollowOptions {
-  /** Whether every request is committed and answered at once. */
+  /** If true, the fake leader commits and answers every request at once. */
   readonly auto?: boolean
   readonly verdict?: Verdict
   readonly onSubmit?: (request: Request) => void
-  /** Whether the server has missed an epoch, and whether that epoch's leader served clients. */
+  /**
+   * If set, the server has missed one epoch. The value says whether the leader of that epoch served
+   * clients.
+   */
   readonly missed?: 'served' | 'not served'
   /** Whether the leader is a Java server, which logs no txn when a session moves. */
   readonly java?: boolean
@@ -89,7 +92,10 @@ export class ServingWorld extends ClientSide {
     this.lastZxid = server.tree.lastProcessedZxid
   }
 
-  /** Starts following a new leader. Submitted requests wait, unless `auto` is set. */
+  /**
+   * Makes the server follow a new fake leader. Requests then wait until the test commits them,
+   * unless `options.auto` is set.
+   */
   follow(options: FollowOptions = {}): FakeRole {
     const last = Math.floor(this.lastZxid / EPOCH_UNIT)
     const epoch = last + (options.missed === undefined ? 1 : 2)
@@ -105,7 +111,8 @@ export class ServingWorld extends ClientSide {
   }
 
   /**
-   * Starts serving as a leader. The test plays Zab, and commits prepared requests with `commit`.
+   * Makes the server serve as a leader. There is no Zab layer, so the test commits the prepared
+   * requests itself by calling `commit`.
    */
   lead(lastZxid, onPrepared) {
     this.leader = this.server.makeProposer(lastZxid, {

@@ -88,7 +88,7 @@ export class TxnMaker {
 
 export interface CreateOptions {
   readonly acl?: readonly ACL[] | null
-  /** The owner's session, which makes the znode ephemeral. */
+  /** The id of the session that owns the znode. If it is set, the znode is ephemeral. */
   readonly session?: bigint
   readonly parentCVersion?: number
 }

@@ -22,11 +22,14 @@ export interface History {
   readonly mayLead?: boolean
 }
 
-/** Returns an index below `count`. */
+/** A function that chooses one of `count` alternatives, by returning an index below `count`. */
 export type Pick = (count: number) => number
 
 export const FINALIZE_WAIT_MS = 200
-/** More messages than this in one run mean that the servers reply to each other forever. */
+/**
+ * The message limit for one run. If it is exceeded, the test assumes that the servers would reply
+ * to each other forever.
+ */
 const MESSAGES_MAX = 5_000
 export const LIMIT_MS = 30_000
 export const FIRST: Pick = () => 0
@@ -144,7 +147,10 @@ export class ElectionWorld {
     return true
   }
 
-  /** Alternately delivers all messages and advances time, until the limit or until all are done. */
+  /**
+   * Runs the election by alternately delivering all pending messages and advancing the time. Stops
+   * after `limitMs`, or when `isDone` returns true.
+   */
   run(pick: Pick = FIRST, limitMs = LIMIT_MS, isDone = () => this.allElected()): void {
     const until = this.now + limitMs
     for (;;) {

@@ -62,7 +62,10 @@ export function words(effects: readonly (LeaderEffect | FollowerEffect)[]): stri
   })
 }
 
-/** Formats the voters of each configuration, such as `123 and 12345`. */
+/**
+ * Formats the voter ids of each configuration for assertions. For example, `123 and 12345` means
+ * one configuration with the voters 1 to 3 and one with the voters 1 to 5.
+ */
 function formatVoterSets(lists: readonly QuorumVerifier[]): string {
   return lists.map(({ voters }) => [...voters].join('')).join(' and ')
 }

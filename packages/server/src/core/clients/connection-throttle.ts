@@ -6,7 +6,10 @@
 import type { Random } from '@baton/runtime'
 import type { ConnectionThrottleValues } from '../../config/server-settings.ts'
 
-/** The kind of session that a client requests. A global one costs most, because it needs a txn. */
+/**
+ * The kind of session that a client requests. In the connection throttle, a new global session
+ * costs the most tokens, because creating it needs a txn.
+ */
 export type SessionKind = 'global' | 'local' | 'renewed'
 
 const CHANCES = 2 ** 32
@@ -24,7 +27,8 @@ export class ConnectionThrottle {
   constructor(limits: ConnectionThrottleValues, nowMs: number, random: Pick<Random, 'int'>) {
     this.#limits = limits
     this.#random = random
-    // The settings are in units of global sessions, so multiply them by a global session's weight.
+    // The settings count global sessions, but the bucket counts tokens. So multiply the settings by
+    // the number of tokens that one global session costs.
     const weight = limits.throttleWeighs ? this.#weightOf('global') : 1
     this.#tokensMax = limits.throttleTokens * weight
     this.#refill = limits.throttleFillCount * weight

@@ -29,7 +29,8 @@ export function chooseVoteWhenBlank(
     // Abstain if the sender already has a leader, because that ensemble may have newer writes.
     if (ballot.state !== 'looking' && ballot.peerEpoch > 0) return undefined
     if (ballot.zxid === ABSTAINING_ZXID) continue
-    // A vote for this server with a newer history than its own shows that it has lost data.
+    // If another server votes for this server with a newer history than this server has now, then
+    // this server has lost data and must abstain.
     const isLost = ballot.leader === own.leader && isLaterVote(ballot, own)
     if (isLost || ballot.electionEpoch !== round || epochOf(ballot.zxid) > 0) return undefined
     if (isLaterVote(ballot, best)) best = ballot

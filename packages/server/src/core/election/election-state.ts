@@ -6,9 +6,15 @@ import type { Ballot, Notification, PeerState, Vote } from './vote.ts'
 export interface ElectionOptions {
   readonly sid: number
   readonly observer: boolean
-  /** If true, an observer sends the best vote that it has received, although it has none itself. */
+  /**
+   * If true, this server, although it is an observer without a vote of its own, repeats the best
+   * vote that it has received.
+   */
   readonly lendsVote?: boolean
-  /** Requires a quorum in each quorum configuration that applies to this server (`jointly`). */
+  /**
+   * The verifier that decides whether a set of votes is a quorum. During a membership change, it
+   * requires a quorum in each configuration that applies to this server (see `jointly`).
+   */
   readonly verifier: QuorumVerifier
   /**
    * The quorum configurations under which this server's txns were written. A new leader needs a
@@ -61,11 +67,14 @@ export type ElectionEffect =
       /** True if neither this server nor its quorum has data, so that they start a new ensemble. */
       readonly founding: boolean
     }
-  /** No leader was elected by the time `lookAgainAt`. The caller must start a new round. */
+  /**
+   * No leader was elected by the deadline `lookAgainAt`. The caller must start a new election
+   * round.
+   */
   | { readonly kind: 'lookAgain' }
 
 export interface ElectionState {
-  /** False until the first `look`. No notification is sent before that. */
+  /** True once the first `look` input has started an election. No notification is sent earlier. */
   started: boolean
   state: PeerState
   round: number
@@ -88,16 +97,19 @@ export interface ElectionState {
    */
   established: Map<number, Ballot>
   /**
-   * True once this server has heard of an ensemble that has data and whose leader is in none of our
-   * quorum configurations. It is not reset when the reports stop, because the only server that
-   * belongs to both ensembles may just be restarting.
+   * True once this server has heard of another ensemble: one that has data, and whose leader is in
+   * none of this server's quorum configurations. The flag stays true when no more notifications
+   * about that ensemble arrive, because the server that sent them may just be restarting.
    */
   isBesideEnsemble: boolean
   /** The quorum configuration that each server sent in its last notification, as text. */
   lists: Map<number, string>
-  /** LOOKING ballots that voters sent while we were not looking, with their arrival times. */
+  /**
+   * The ballots of LOOKING voters that arrived while this server was not in an election, with their
+   * arrival times.
+   */
   early: Map<number, { readonly ballot: Ballot; readonly at: number }>
-  /** Servers that are probably still looking and have not voted for our leader. */
+  /** The servers that are probably still LOOKING, and have not voted for this server's leader. */
   askers: Set<number>
   gone: Set<number>
   lookAgainAt: number | undefined

@@ -59,7 +59,10 @@ import type { Ballot, Notification, PeerState, Vote } from './vote.ts'
 
 export type { ElectionEffect, ElectionInput, ElectionOptions, ElectionState }
 
-/** No election has this many rounds. A higher number is garbage and would soon lose precision. */
+/**
+ * The highest election round that is accepted. No real election has so many rounds, so a higher
+ * number is corrupt, and would soon exceed the precision of a JavaScript number.
+ */
 const ROUND_MAX = 2 ** 48
 
 /**
@@ -75,7 +78,10 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
   #options: ElectionOptions
   #now = 0
   readonly #effects = new Effects<ElectionEffect>()
-  /** The servers to notify at the end of this step. Each gets only the latest state. */
+  /**
+   * The servers that get a notification at the end of this step. Each gets one notification, with
+   * this server's latest vote and state.
+   */
   #recipients = new Set<number>()
 
   constructor(options: ElectionOptions, state: ElectionState = initialElectionState()) {
@@ -87,7 +93,10 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
     this.state = state
   }
 
-  /** Sets the quorum configurations in which a quorum is needed, from the next round on. */
+  /**
+   * Sets the quorum configurations in which a leader needs a quorum of votes. They apply from the
+   * next election round on.
+   */
   count(
     lists: Pick<
       ElectionOptions,
@@ -247,7 +256,8 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
     if (isNewRound) this.#enterRound(ballot.electionEpoch)
     this.#abstainIfBlank(from, ballot)
     if (ballot.electionEpoch < state.round) {
-      // An observer does not reply. Voters answer it at once, so the exchange would never end.
+      // An observer does not reply to this notification. A voter answers every notification of an
+      // observer at once, so the two servers would exchange messages forever.
       if (!this.#options.observer) this.#recipients.add(from)
       return
     }
@@ -258,8 +268,9 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
   }
 
   /**
-   * Ends the abstention of a server that may not lead itself, if `ballot` names a server that it
-   * can vote for. Returns whether the abstention ended.
+   * A server that may not become the leader abstains until it learns of a candidate. This method
+   * ends the abstention if `ballot` names a candidate that the server can vote for, and returns
+   * true in that case.
    */
   #beginsToVote(ballot: Ballot): boolean {
     const { state } = this
@@ -282,7 +293,8 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
     const before = state.ballots.get(from)
     const isNews = before === undefined || !sameVote(before, ballot)
     state.ballots.set(from, ballot)
-    // Voters do not broadcast to observers, so an observer has to ask again.
+    // Voters do not broadcast their new votes to observers. So an observer that sees an election in
+    // progress must ask again soon to learn the result.
     if (isNews && observer) this.#askAgainSoon()
     if (sameVote(ballot, state.proposal)) return
     if (this.#mayLead(ballot.leader) && isLaterVote(ballot, state.proposal)) {
@@ -290,8 +302,8 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
       this.#propose(ballot)
       this.#announce()
     } else if (isNews && !observer) {
-      // Reply only once to each vote. If two servers have different weights in their
-      // configurations, they could otherwise reply to each other forever.
+      // Reply only once to each vote. Two servers whose configurations have different weights may
+      // each reject the other's vote, and would otherwise reply to each other forever.
       this.#recipients.add(from)
     }
   }
@@ -346,9 +358,10 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
   }
 
   /**
-   * True if a quorum of `ballots` names the same leader as `ballot`. A quorum of the leader's
-   * configuration is always enough. A quorum of our own configuration is enough only if this server
-   * started with data. Otherwise it may have voted for another leader before it lost its disk.
+   * Returns true if a quorum of `ballots` names the same leader as `ballot`. A quorum of the
+   * leader's configuration is always enough. A quorum of this server's own configuration is enough
+   * only if this server started with data, because a server without data may have voted for another
+   * leader before it lost its disk.
    */
   #names(ballots: ReadonlyMap<number, Ballot>, ballot: Ballot): boolean {
     const { verifier, sid } = this.#options
@@ -356,14 +369,16 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
     const sids = selectSids(ballots, one => supports(one, ballot))
     const list = readQuorumText(lists.get(ballot.leader) ?? '')
     if (list === undefined) return verifier.containsQuorum(sids)
-    // This server needs no quorum if it has no data and is no voter in the leader's configuration.
+    // A server that has no data and is not a voter in the leader's configuration may join that
+    // leader without waiting for a quorum to name it.
     if (!hasHistory(own) && !list.voters.has(sid)) return true
     return list.containsQuorum(sids) || (!blank && verifier.containsQuorum(sids))
   }
 
   /**
-   * True if the leader itself confirms that it leads. If the ballot names this server, it must
-   * match the vote that we cast in this round, and not a leadership from before a restart.
+   * Returns true if the leader that `ballot` names has itself confirmed that it leads. If the
+   * ballot names this server, it must instead match this server's vote in the current round. That
+   * excludes ballots that refer to this server's leadership before a restart.
    */
   #mayJoin(ballot: Ballot): boolean {
     const { state } = this
@@ -375,9 +390,9 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
   }
 
   /**
-   * True if a Java leader has named this server as its successor in a `reconfig`, and a quorum
-   * follows us without an election (`QuorumPeer.updateVote`). Those servers ignore votes until they
-   * time out.
+   * Returns true if a Java leader has named this server as its successor in a `reconfig`, and a
+   * quorum already follows this server without an election (`QuorumPeer.updateVote`). Those
+   * followers ignore all votes until they time out, so an election would have to wait for them.
    */
   #isNamedSuccessor(ballot: Ballot): boolean {
     const { sid, verifier } = this.#options
@@ -388,7 +403,10 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
     return verifier.containsQuorum(new Set([sid, ...selectSids(established, follows)]))
   }
 
-  /** Shortens the retry interval, because an election is under way or a leader exists. */
+  /**
+   * Shortens the interval at which this server repeats its notification. The caller has seen that
+   * an election is under way or that a leader exists, so a useful answer is likely.
+   */
   #askAgainSoon(): void {
     const { state } = this
     const { minNotificationIntervalMs } = this.#options
@@ -413,7 +431,8 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
   }
 
   /**
-   * Repeats our state on a new connection, since messages on the previous one may have been lost.
+   * Sends this server's vote and state again when server `sid` has reconnected, because messages on
+   * the previous connection may have been lost.
    */
   #onPresent(sid: number): void {
     const { state } = this
@@ -446,7 +465,8 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
     const { state } = this
     const { verifier, finalizeWaitMs } = this.#options
     const sids = selectSids(state.ballots, ballot => sameVote(ballot, state.proposal))
-    // Never found a new ensemble when another one is known to exist.
+    // Electing a leader without data would start a new, empty ensemble. Never do that if an
+    // ensemble with data is known to exist.
     const founds = !hasHistory(state.proposal)
     const { isBesideEnsemble, established } = state
     const mayNot = founds && (isBesideEnsemble || [...established.values()].some(hasHistory))
@@ -467,8 +487,9 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
   }
 
   /**
-   * Returns a verifier for the quorum that `leader` will need before it can serve, as far as we
-   * know. If a smaller quorum elected that leader, its followers would wait in vain.
+   * Returns a verifier for the quorum that `leader` will need before it can serve, as far as this
+   * server knows. The election must require the same quorum. Otherwise it could elect a leader that
+   * cannot start serving, and the followers would wait for that leader in vain.
    */
   #countedBy(leader: number): QuorumVerifier {
     const { sid, verifier, historyMemberships = [] } = this.#options
@@ -508,7 +529,7 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
     return !this.#options.observer || this.#options.lendsVote === true
   }
 
-  /** Broadcasts a changed vote, unless this server only listens. */
+  /** Broadcasts this server's changed vote, unless this server sends no votes, like an observer. */
   #announce(): void {
     if (this.#sendsVote) this.#broadcast()
   }

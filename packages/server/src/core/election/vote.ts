@@ -37,8 +37,9 @@ export const LONG_MIN = -(2 ** 63)
 export const NO_VOTE: Vote = { leader: LONG_MIN, zxid: LONG_MIN, peerEpoch: LONG_MIN }
 
 /**
- * The zxid that a voter sends when it abstains because it may have lost its history. It names
- * itself as the leader. ZooKeeper 3.6 and later send the same value and ignore such votes.
+ * The zxid in the vote of a voter that abstains because it may have lost its data. Such a vote
+ * names the voter itself as the leader. ZooKeeper 3.6 and later send the same value, and ignore
+ * votes that contain it.
  */
 export const ABSTAINING_ZXID = -1
 
@@ -65,7 +66,10 @@ export function hasHistory(vote: Vote): boolean {
   return vote.zxid > 0 || vote.peerEpoch > 0
 }
 
-/** True if a Java server is still connecting to the successor that its last leader named. */
+/**
+ * Returns true if the ballot comes from a Java server that is still connecting to a new leader
+ * which was not elected, but named by the previous leader in a `reconfig`.
+ */
 export function isAppointed({ electionEpoch, peerEpoch }: Ballot): boolean {
   return electionEpoch === -1 && peerEpoch === -1
 }

@@ -16,7 +16,10 @@ export interface MembershipView {
   readonly others: ReadonlyMap<number, QuorumVerifier>
   /** Servers that have no data and no leader. */
   readonly blank: ReadonlySet<number>
-  /** A leader that is in no configuration of this server, and the server that reported it. */
+  /**
+   * A leader that is in none of this server's quorum configurations. `told` is the id of the server
+   * that reported this leader.
+   */
   readonly unknownLeader: { readonly leader: number; readonly told: number } | undefined
 }
 
@@ -87,12 +90,15 @@ function describeObstacle(
   )
 }
 
-/** Tells the operator when the removed servers may stop. Until then their majority is needed. */
+/**
+ * The part of a log message that tells the operator when removed servers may be stopped. Until that
+ * time, the ensemble still needs a majority of the old quorum configuration.
+ */
 const ONCE_SERVED = ' once a server logs that the new list applies from now on'
 
 /**
- * Describes the restarts and stops that remain until all servers have our quorum configuration. The
- * leader is listed last.
+ * Tells the operator which servers must still be restarted or stopped, so that all servers have the
+ * same quorum configuration as this server. The leader is listed last.
  */
 function describeRemainingSteps({ own, others }: MembershipView, leader = -1): string {
   const old = [...others]

@@ -38,9 +38,9 @@ export function isSamePlace(one: Address, other: Address): boolean {
 }
 
 /**
- * Returns the quorum address from the configuration that the server itself sent. It differs from
- * the address that we know if one of us has missed a `reconfig`. If the server lists itself with a
- * wildcard host, the known host is used.
+ * Returns the quorum address of the peer `known` according to `told`, the configuration that the
+ * peer itself sent. That address differs from the address in `known` if the peer or this server has
+ * missed a `reconfig`. If `told` has a wildcard host, the host from `known` is used.
  */
 export function quorumAddressBy(told: QuorumVerifier, known: QuorumServer): Address {
   const { host, port } = (told.servers.get(known.sid) ?? known).quorumAddress
@@ -74,7 +74,10 @@ function lineDifference(here: MembershipText, there: MembershipText): string | u
   return `has ${lines}: ${judgement}`
 }
 
-/** Compares two lines for the same server. They agree if they have one address in common. */
+/**
+ * Compares the addresses that two configurations have for the same server. The configurations agree
+ * if they have at least one address in common.
+ */
 function compareAddresses(
   ours: readonly PeerAddresses[],
   theirs: readonly PeerAddresses[],

@@ -37,7 +37,10 @@ export function addressesOf(server: QuorumServer): readonly PeerAddresses[] {
 export interface QuorumVerifier {
   readonly servers: ReadonlyMap<number, QuorumServer>
   readonly voters: ReadonlySet<number>
-  /** A server with weight 0 cannot lead. Observers and unknown ids always have weight 0. */
+  /**
+   * Returns a server's voting weight. A server with weight 0 cannot lead. Observers and unknown ids
+   * always have weight 0.
+   */
   weightOf(sid: number): number
   containsQuorum(sids: ReadonlySet<number>): boolean
   /** The zxid of the `reconfig` that created this configuration, or 0 if it comes from zoo.cfg. */

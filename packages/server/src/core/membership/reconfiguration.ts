@@ -10,10 +10,12 @@ import type { QuorumVerifier } from './quorum-verifier.ts'
 import { isServerKey, membershipOf, readServerLines } from './server-lines.ts'
 
 /**
- * The version that clients see until the first `reconfig`: the zxid at which epoch 1 begins.
- * ZooKeeper's first leader gives the configuration this version (3.9 `Leader.lead`), and it is
- * lower than the zxid of any `reconfig`. Between servers the version stays 0. A higher version
- * would win against an edited zoo.cfg, and so undo a change that is made with restarts.
+ * The configuration version that clients see until the first `reconfig`: the zxid at which epoch 1
+ * begins. ZooKeeper's first leader assigns this version (3.9 `Leader.lead`), and it is lower than
+ * the zxid of any `reconfig`.
+ *
+ * In messages between servers, the version stays 0. A configuration with a higher version would
+ * override an edited zoo.cfg, and so undo a membership change made by rolling restarts.
  */
 export const INITIAL_VERSION = zxidOf(1, 0)
 
@@ -53,9 +55,9 @@ export interface MembershipRules {
 }
 
 export interface MembershipChangeRequest {
-  /** `server.N=…` or `N=…`, separated by commas. */
+  /** The servers to add, each as `server.N=…` or `N=…`, separated by commas. */
   readonly joining: string | undefined
-  /** Server ids, separated by commas. */
+  /** The ids of the servers to remove, separated by commas. */
   readonly leaving: string | undefined
   /** A whole configuration, with its lines separated by commas or line breaks. */
   readonly members: string | undefined
@@ -128,7 +130,10 @@ function splitAtCommas(text = ''): readonly string[] {
   return parts.filter(part => part !== '')
 }
 
-/** ZooKeeper reads only the number before the `=` of a joining server, and ignores any prefix. */
+/**
+ * Rewrites the line of a joining server to start with `server.N=`. ZooKeeper reads only the number
+ * before the `=` and ignores any prefix, so Baton accepts any prefix too.
+ */
 function withServerKey(joiner: string): string {
   return joiner.replace(/^(?:[^=]*\.)?(\d+)\s*=/, 'server.$1=')
 }

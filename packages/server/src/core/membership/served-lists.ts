@@ -81,9 +81,10 @@ export interface HistoryEnd {
 export const NO_MEMBERSHIPS: ServedMemberships = { epoch: 0, lists: [] }
 
 /**
- * Returns the stored quorum configurations in which a new leader still needs a quorum. They are
- * stored before each new epoch. If the server's epoch is later than the stored one, its leader was
- * a Java server or Baton 0.1, which store none. The result is then empty.
+ * Returns the stored quorum configurations in which a new leader still needs a quorum. A Baton
+ * leader has its learners store them before each new epoch, but a Java or Baton 0.1 leader does
+ * not. So if this server's epoch is later than the stored epoch, the stored configurations are
+ * outdated, and the result is empty.
  */
 export function membershipsThatCount(
   { epoch, lists }: ServedMemberships,
@@ -94,7 +95,10 @@ export function membershipsThatCount(
   return loggedEpoch === epoch ? lists.slice(-1) : lists
 }
 
-/** Sets the version to 0, so that the text describes only the servers and their quorums. */
+/**
+ * Returns a copy of a quorum configuration with version 0, so that its text describes only the
+ * servers and their quorums.
+ */
 export function withoutVersion(list: QuorumVerifier): QuorumVerifier {
   return withVersion(list, 0)
 }
@@ -111,8 +115,9 @@ export function jointMemberships(
 }
 
 /**
- * Finds a configuration that is replacing `own`: all of its connected members already have it, and
- * server `sid` is not one of them. `others` has the configuration of each connected server.
+ * Finds a new quorum configuration that is replacing `own` and leaves out server `sid`. A
+ * configuration qualifies if all of its connected members already use it. `others` has the
+ * configuration of each connected server.
  */
 export function findSuccessor(
   { sid, own }: { readonly sid: number; readonly own: QuorumVerifier },

@@ -16,7 +16,7 @@ export interface PeerAddresses {
 }
 
 export interface ServerLine {
-  /** A server has more than one entry only with `multiAddress.enabled`. */
+  /** The server's addresses. There is more than one entry only with `multiAddress.enabled`. */
   readonly addresses: readonly [PeerAddresses, ...(readonly PeerAddresses[])]
   readonly observer: boolean
   /** The address of the client port. If the line names only a port, the host is 0.0.0.0. */
@@ -34,7 +34,8 @@ const KIND = /^(.*:\d+:\d+):(\w+)$/
 /** Parses the text after `server.N=`. Throws `RangeError` if it is invalid. */
 export function readServerLine(value: string): ServerLine {
   const [where = '', client = '', ...more] = value.split(';').map(part => part.trim())
-  // Each of several addresses may be followed by the role.
+  // A line may list several addresses, separated by `|`. Each may end in `:participant` or
+  // `:observer`.
   const parts = where.split('|').map(part => KIND.exec(part) ?? [part, part])
   const [first, ...others] = parts.map(([, place = '']) => readPeerAddresses(place))
   if (first === undefined) throw new RangeError(`expected ${FORM}`)

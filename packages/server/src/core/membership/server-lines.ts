@@ -19,9 +19,15 @@ export type Report = (line: number, text: string) => void
 export interface ServerLines {
   /** The servers, by id. */
   readonly servers: ReadonlyMap<number, QuorumServer>
-  /** Undefined if there is no `group` or `weight` line, which means majority quorums. */
+  /**
+   * The `group.N` and `weight.N` settings. Undefined if there are none, in which case a quorum is a
+   * simple majority.
+   */
   readonly groups: QuorumGroups | undefined
-  /** Ids of servers whose line has a client port without a host. Java binds all interfaces then. */
+  /**
+   * The ids of the servers whose `server.N` line has a client port but no client host. ZooKeeper
+   * binds such a port on all interfaces.
+   */
   readonly anyClientHost: ReadonlySet<number>
   readonly lines: ReadonlyMap<number, number>
 }

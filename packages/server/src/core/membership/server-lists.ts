@@ -61,8 +61,9 @@ export interface MembershipTrackerOptions {
     readonly isInForce: boolean
   }
   /**
-   * Stores a committed configuration; `changed` shows it at once. `superseded` means that the
-   * current zoo.cfg is newer than this configuration.
+   * Stores a committed quorum configuration on disk. `changed.list` returns it at once, before the
+   * write has finished. `as` is `superseded` if the current zoo.cfg is newer than this
+   * configuration, and otherwise `inForce`.
    */
   readonly keep: (list: QuorumVerifier, as: 'inForce' | 'superseded') => void
   readonly random: Random
@@ -86,14 +87,23 @@ export class MembershipTracker {
   /** Servers that have no data and are looking for a leader. */
   readonly #blank = new Set<number>()
   #unknownLeader: MembershipView['unknownLeader']
-  /** Leaders of foreign ensembles, which do not share our history, with their last known epoch. */
+  /**
+   * The leaders of other ensembles, whose history is unrelated to this server's. The map has the
+   * last known epoch of each, by server id.
+   */
   readonly #otherEnsembles = new Map<number, number>()
   /** The committed configuration of this server. */
   #own: QuorumVerifier
-  /** The leader's newest known configuration. It differs from `#own` while a server joins. */
+  /**
+   * The newest known quorum configuration of the leader. It differs from `#own` while this server
+   * is joining the ensemble.
+   */
   #leaderMembership: QuorumVerifier | undefined
   #loggedMemberships: readonly QuorumVerifier[] = []
-  /** The newest logged configuration that no later leader has discarded. */
+  /**
+   * The newest quorum configuration in this server's txn log that is not yet committed and that no
+   * later leader has discarded.
+   */
   #pendingMembership: QuorumVerifier | undefined
   /**
    * True if zoo.cfg has a quorum configuration that no leader has used yet. That configuration then
@@ -140,7 +150,10 @@ export class MembershipTracker {
     return !reconfigEnabled || this.#observesIn(this.#leaderMembership ?? this.#own)
   }
 
-  /** True if this server repeats the best vote that it hears when it has no vote of its own. */
+  /**
+   * True if this server, when it has no vote of its own in an election, repeats the best vote that
+   * it has received.
+   */
   get lendsVote(): boolean {
     return this.#options.reconfigEnabled || !this.isObserver
   }
@@ -162,8 +175,8 @@ export class MembershipTracker {
   onNotification(sid: number, message: Heard): void {
     this.#connected.add(sid)
     this.#membershipTexts.set(sid, message.config ?? '')
-    // Stop treating the sender as a member of a foreign ensemble once it reports a later epoch. It
-    // may have been wiped and have joined our ensemble.
+    // If the sender was recorded as the leader of an unrelated ensemble and now reports a later
+    // epoch, drop that record. Its data may have been deleted, and it may have joined our ensemble.
     const isLater = !message.isLooking && message.peerEpoch > (this.#otherEnsembles.get(sid) ?? 0)
     if (isLater) this.#otherEnsembles.delete(sid)
     if (message.isLooking && !message.hasHistory) this.#blank.add(sid)
@@ -182,13 +195,17 @@ export class MembershipTracker {
     if (leader !== undefined) this.#otherEnsembles.set(leader, epoch)
   }
 
-  /** True if the sender, or the server that it votes for, is in a foreign ensemble. */
+  /**
+   * Returns true if the sender of a notification, or the server that it votes for, belongs to
+   * another ensemble whose history is unrelated to this server's.
+   */
   isOfOtherEnsemble(sid: number, { leader }: Pick<Heard, 'leader'>): boolean {
     return this.#otherEnsembles.has(sid) || this.#otherEnsembles.has(leader)
   }
 
   /**
-   * Returns the configuration of another server, or ours if it sends none (before ZooKeeper 3.5).
+   * Returns the quorum configuration that server `sid` last sent. If it sent none, as ZooKeeper
+   * before 3.5 does, returns this server's own configuration.
    */
   membershipOf(sid: number): QuorumVerifier {
     return readQuorumText(this.#membershipTexts.get(sid) ?? '') ?? this.#own
@@ -253,7 +270,8 @@ export class MembershipTracker {
       ({ version }) => version > list.version,
     )
     if (this.#isNewlyConfigured && !list.servers.has(quorum.myId)) {
-      // This server is joining, so it keeps the configuration of its zoo.cfg.
+      // This server is still joining the ensemble. So it stores the committed configuration, but
+      // continues to use the one from its zoo.cfg.
       keep(list, 'superseded')
       return false
     }
@@ -264,8 +282,9 @@ export class MembershipTracker {
   }
 
   /**
-   * Goes back to the configuration of zoo.cfg if the leader uses it. This happens when the other
-   * servers were restarted with that configuration after this server had adopted an older one.
+   * Switches back to the quorum configuration in zoo.cfg if the leader uses that configuration
+   * (`led`). This is needed when this server has adopted an older configuration from the other
+   * servers, and those were then restarted with the configuration in zoo.cfg.
    */
   #returnToConfigured(led: QuorumVerifier): boolean {
     const { changed, keep, quorum } = this.#options
@@ -285,9 +304,9 @@ export class MembershipTracker {
   }
 
   /**
-   * Adopts the configuration in a notification from a server that has a leader. The sender must be
-   * a known member at its known address, so that a foreign ensemble that reaches us by mistake
-   * changes nothing.
+   * Adopts the quorum configuration in a notification from a server that has a leader. The sender
+   * must be a known member at its known address. Otherwise a server of another ensemble that
+   * connects by mistake could change this server's configuration.
    */
   adoptFrom(sid: number, text: string | undefined): boolean {
     const list = readQuorumText(text ?? '')
@@ -313,13 +332,16 @@ export class MembershipTracker {
     const isNewest = last !== undefined && list !== undefined && isLater(list)
     const established = isNewest ? [list] : membershipsThatCount(served.lists, history)
     const votesIn = (one: QuorumVerifier): boolean => one.weightOf(quorum.myId) > 0
-    // A server that became a voter in this epoch is in no configuration that the epoch began with.
+    // Find the configurations in which this server may have voted earlier. If a `reconfig` made it
+    // a voter during this epoch, the configurations stored at the start of the epoch do not list
+    // it, so use `previous` instead.
     const votedInPrevious = previous !== undefined && isLater(previous) && votesIn(previous)
     const former = votedInPrevious ? [previous] : lists
     const isOut = established.length > 0 && !established.some(votesIn) && former.some(votesIn)
     const before = isOut ? [...former, ...(isNewest ? [list] : [])] : established
-    // Keep a logged change of an earlier epoch only if the last leader adopted it. Keep no change
-    // at all if the operator has removed the file `lastServers`.
+    // Keep a logged `reconfig` of an earlier epoch only if the last leader adopted its
+    // configuration. Keep no logged `reconfig` at all if the operator has removed the file
+    // `lastServers`.
     const logged = this.#loggedMemberships.filter(
       one => last !== undefined && (isLater(one) || sameQuorums(one, last)),
     )
@@ -341,7 +363,10 @@ export class MembershipTracker {
     this.#serves = false
   }
 
-  /** True if this server is a candidate now. Otherwise it only votes for other servers. */
+  /**
+   * Returns true if this server may be elected leader at present. Otherwise it only votes for other
+   * servers.
+   */
   mayLead(nowMs: number): boolean {
     const { quorum, random } = this.#options
     // An observer may lead only if it has logged its promotion to a voter, because it may then have
@@ -356,7 +381,10 @@ export class MembershipTracker {
     return isFirst === (period === 0)
   }
 
-  /** Returns the time at which `mayLead` may change, or undefined if it cannot. */
+  /**
+   * Returns the next time at which the result of `mayLead` may change. Returns undefined if no
+   * membership change is in progress, because the result is then constant.
+   */
   lookAgainAt(nowMs: number): number | undefined {
     if (!this.isChanging) return undefined
     return this.#unservedSinceMs + (this.#periodAt(nowMs) + 1) * CANDIDATES_MS
@@ -367,17 +395,19 @@ export class MembershipTracker {
   }
 
   /**
-   * True while the quorum configuration is changing: an older one still needs a quorum, or a newer
-   * one is replacing ours. Different groups of servers are then candidates at different times.
+   * True while the quorum configuration is changing: either an older configuration still needs a
+   * quorum, or a newer one is replacing this server's. During a change, groups of servers take
+   * turns as the candidates for leader.
    */
   get isChanging(): boolean {
     return this.#olderMemberships.length > 0 || this.successor !== undefined
   }
 
   /**
-   * Decides whether this leader should step down for a server of the new configuration, given the
-   * learners that are in sync. If it is elected again afterwards, no other server was able to lead,
-   * so it doubles the time until it steps down again.
+   * Returns true if this leader should step down so that a server of the new quorum configuration
+   * can lead. `synced` has the ids of the learners that are in sync. If this server is elected
+   * again after stepping down, no other server was able to lead, so it waits twice as long before
+   * it steps down again.
    */
   shouldStepDown(synced: ReadonlySet<number>, nowMs: number): boolean {
     const isVoter = this.#own.weightOf(this.#options.quorum.myId) > 0

@@ -18,7 +18,7 @@ import type { Request } from './request.ts'
 
 type Result = 'success' | 'failure' | 'invoked'
 
-/** The fields of one line, in the order in which they are written. */
+/** The fields of one line of the audit log, in the order in which they are written. */
 interface AuditEvent {
   readonly session?: string | undefined
   readonly user?: string | undefined
@@ -42,7 +42,7 @@ function write(log: AuditLog, event: AuditEvent): void {
   log([...fields, `result=${result}`].join('\t'), result)
 }
 
-/** The logged fields of a write request, or of one operation in a multi. */
+/** The fields of a write request, or of one operation in a multi, that go into the audit log. */
 interface Asked {
   readonly path?: string
   readonly flags?: number
@@ -53,7 +53,7 @@ export class Auditor {
   readonly #log: AuditLog
   readonly #serverUser: string
 
-  /** `serverUser` is the operating system user that runs this server. */
+  /** Creates an auditor. `serverUser` is the operating system user that runs this server. */
   constructor(log: AuditLog, serverUser: string) {
     this.#log = log
     this.#serverUser = serverUser

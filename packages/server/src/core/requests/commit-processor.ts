@@ -24,7 +24,10 @@ export class CommitProcessor {
   #outstandingCount = 0
   #largeBytes = 0
 
-  /** A request of more than `largeBytesMin` bytes counts as large. */
+  /**
+   * Creates the commit stage. Requests of more than `largeBytesMin` bytes count toward
+   * `largeBytes`.
+   */
   constructor(final: FinalRequestProcessor, largeBytesMin: number) {
     this.#final = final
     this.#largeBytesMin = largeBytesMin
@@ -92,7 +95,10 @@ export class CommitProcessor {
     return head
   }
 
-  /** Drops the queue of a closed session as soon as that queue is empty. */
+  /**
+   * Drops the request queue of a closed session. If the queue still has requests, it is dropped
+   * when the last one has been answered.
+   */
   forget(sessionId: bigint): void {
     const queue = this.#queues.get(sessionId)
     if (queue === undefined) return
@@ -105,9 +111,9 @@ export class CommitProcessor {
   }
 
   /**
-   * Answers a sync after every write proposed before it has been applied. Returns false if an
-   * earlier request of the same session is still waiting, which means that the leader broke the
-   * order.
+   * Answers a `sync` request. The caller has applied every write that was proposed before it.
+   * Returns false if an earlier request of the same session is still unanswered, which means that
+   * the leader has sent its answers in the wrong order.
    */
   deliverSync(request: Request): boolean {
     const queue = this.#queues.get(request.sessionId)
@@ -118,7 +124,10 @@ export class CommitProcessor {
     return true
   }
 
-  /** Empties every queue without replying. The caller closes the affected connections. */
+  /**
+   * Empties the request queue of every session without replying. The caller must close the
+   * connections that had queued requests.
+   */
   forgetSubmitted(): void {
     for (const [sessionId, queue] of this.#queues) {
       queue.clear()
@@ -152,10 +161,13 @@ export class CommitProcessor {
 }
 
 /**
- * Whether the txn belongs to this request. Session id and cxid are not enough: a session that moved
- * here may have writes in flight through another server, and a client may restart its cxids at 1.
- * Such writes were ordered before the session was confirmed here, so their zxid is at most
- * `afterZxid`. A request that this server ordered itself, as the leader, already has its zxid.
+ * Returns true if the txn is the result of the request `head`. If this server ordered the request
+ * as the leader, the request already has a zxid, and the zxids are compared.
+ *
+ * Otherwise the session id and the cxid must match, but that is not enough. A session that moved to
+ * this server may still have writes in flight through its old server, and its client may have
+ * restarted its cxids at 1. Those old writes have a zxid of at most `afterZxid`, so the txn's zxid
+ * must be higher.
  */
 function matchesTxn(head: Request, header: TxnHeader): boolean {
   if (head.header !== undefined) return head.header.zxid === header.zxid

@@ -20,7 +20,9 @@ import { writeResult } from './results.ts'
 /** Callbacks for applied session txns. They are called for the sessions of all servers. */
 export interface Applied {
   onSessionCreated(sessionId: bigint, timeoutMs: number): void
-  /** The callback must close the session's connection, if it has one. */
+  /**
+   * Is called when a closeSession txn is applied. It must close the session's connection, if any.
+   */
   onSessionClosed(sessionId: bigint): void
 }
 
@@ -57,7 +59,8 @@ export class FinalRequestProcessor {
   answer(cnxn: ClientCnxn, xid: number, operation: AnsweredOperation, payload: Uint8Array): void {
     const reader = bodyReader(payload)
     const { type, rights, catchUp } = operation
-    // Missed watch events must be in the output before the reply is begun.
+    // After a reconnect, `setWatches` reports the watch events that the client has missed. Queue
+    // those events first, because they must precede the reply.
     const catchUpCode =
       catchUp === undefined ? ErrorCode.ok : guarded(() => catchUp(this, cnxn, reader))
     // The reply to a ping always has the special ping xid, whatever the request had.
@@ -96,7 +99,8 @@ export class FinalRequestProcessor {
 
   /** Applies the next txn in zxid order. `request` is set if it was submitted on this server. */
   apply(header: TxnHeader, txn: Txn, request: Request | undefined): void {
-    // Only the order is checked here. The txn log and Zab detect gaps, since they know the epochs.
+    // Check only that the zxid grows. Missing txns are detected by the txn log and by Zab, which
+    // know where each epoch begins.
     assert(header.zxid > this.tree.lastProcessedZxid, 'txns are applied in zxid order, once')
     if (txn.type === OpCode.closeSession) {
       this.#audit?.onSessionClosing(header.clientId, txn.body?.paths2Delete ?? [], this.tree)
@@ -127,7 +131,8 @@ export class FinalRequestProcessor {
   #reply(cnxn: ClientCnxn, request: Request, result: TxnResult): void {
     const error = outerError(request, result)
     if (error === ErrorCode.sessionMoved) {
-      // Close without a reply, which would let the client keep this connection (ZOOKEEPER-710).
+      // The session has moved, so close this connection without a reply. After a reply, the client
+      // might keep using the connection (ZOOKEEPER-710).
       return cnxn.close('the session moved to another connection')
     }
     const writer = cnxn.beginReply(request.xid, this.tree.lastProcessedZxid)
@@ -136,7 +141,10 @@ export class FinalRequestProcessor {
   }
 }
 
-/** Returns the code for the reply header. A failed multi has 0 there; its parts have the errors. */
+/**
+ * Returns the error code for the reply header. For a failed multi this is 0, because the errors are
+ * reported in the results of its operations.
+ */
 function outerError(request: Request, result: TxnResult): number {
   const { txn } = request
   if (txn?.type === OpCode.error) return txn.body.err

@@ -28,7 +28,10 @@ export interface LearnerProposerOptions {
   readonly lastLoggedZxid: () => number
   readonly sendRequest: (request: ForwardedRequest) => void
   readonly sendRevalidate: (sessionId: bigint, timeoutMs: number, keeps: boolean) => void
-  /** Set if the leader logs a txn whenever a session moves to a new connection (`KeptClaims`). */
+  /**
+   * Set if the leader logs a txn whenever a session moves to a new connection. Undefined for a Java
+   * leader, which does not.
+   */
   readonly claims?: KeptClaims | undefined
 }
 
@@ -56,14 +59,15 @@ export class LearnerProposer implements ServingRole {
   }
 
   /**
-   * Answers the oldest sync when a SYNC packet arrives. Returns false if the packet is unexpected.
+   * Handles the leader's SYNC packet by answering the oldest pending `sync` request. Returns false
+   * if the packet is unexpected.
    */
   onSync(): boolean {
     const request = this.#syncs.shift()
     return request !== undefined && this.#options.deliveries.deliverSync(request)
   }
 
-  /** Passes on the leader's answer to a revalidation. */
+  /** Passes on the leader's answer to whether a session that a client wants to resume is valid. */
   onRevalidated(sessionId: bigint, valid: boolean, keeps: boolean): void {
     this.#options.deliveries.onRevalidated(sessionId, valid, keeps)
   }

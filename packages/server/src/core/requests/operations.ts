@@ -40,7 +40,10 @@ export interface AnsweredOperation extends Facts {
 
 /** An operation that is prepared into a txn, which is then proposed, logged and applied. */
 interface WriteOperation extends Facts {
-  /** The kind `part` is allowed only inside a multi. Only servers send the kind `session`. */
+  /**
+   * An operation of the kind `part` is allowed only inside a multi. An operation of the kind
+   * `session` is sent only by servers, never by clients.
+   */
   readonly kind: 'write' | 'part' | 'session'
   /** The type of the request body, which is decoded before ordering. Undefined if it has none. */
   readonly body: AnyType | undefined

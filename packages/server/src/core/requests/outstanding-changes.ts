@@ -37,9 +37,10 @@ interface Entry {
 }
 
 /**
- * The map of change records is copied into a new Map after this many records, to save memory. In
- * V8, each hash table that a Map has outgrown points to its successor. Once one of them is in the
- * old generation, all later tables and their records stay alive until a full garbage collection.
+ * After this many change records, the Map that holds them is replaced by a fresh copy, to save
+ * memory. The reason is that in V8, each internal hash table that a Map has outgrown points to its
+ * successor. Once one such table is in the old generation, it keeps all later tables and their
+ * records alive until a full garbage collection.
  */
 const RENEW_AFTER_COUNT = 1024
 
@@ -108,8 +109,9 @@ export class OutstandingChanges {
   }
 
   /**
-   * Returns the ephemeral znodes that the session will own after all outstanding txns. A path may
-   * belong to another session by then, if it is deleted and created again.
+   * Returns the paths of the ephemeral znodes that the session will own after all outstanding txns
+   * are applied. A path is left out if those txns delete it, even if another session then creates
+   * it again.
    */
   ephemerals(session: bigint): readonly string[] {
     const willOwn = (path: string): boolean => {

@@ -50,7 +50,10 @@ export interface PrepRules {
   readonly frameBytesMax: number
 }
 
-/** What a write is checked against: the tree after all proposed txns, and the server's settings. */
+/**
+ * The state against which a write request is validated: the tree as it will be after all proposed
+ * txns, and the server's settings.
+ */
 export interface PrepState {
   readonly changes: OutstandingChanges
   readonly quotas: QuotaCheck
@@ -107,7 +110,7 @@ export function isTtlFlag(flags: number): boolean | undefined {
   return mode === undefined ? undefined : mode.kind === 'ttl'
 }
 
-/** A TTL is stored in 40 bits. */
+/** The largest TTL of a znode. It is limited because `ephemeralOwner` stores the TTL in 40 bits. */
 const TTL_MS_MAX = 2 ** 40 - 1
 
 /**
@@ -119,7 +122,7 @@ function parentOf(path: string): string | undefined {
   return slash < 0 || path.includes('\0') ? undefined : path.slice(0, slash) || '/'
 }
 
-/** Adds 1 and overflows like Java's `int`, so the result can be -1. */
+/** Increments a znode's version. The result overflows like Java's `int`, so it can become -1. */
 function increment(version: number): number {
   return (version + 1) | 0
 }
@@ -129,8 +132,9 @@ function versionRefused(expected: number, current: number): boolean {
 }
 
 /**
- * Checks that the TTL fits the create mode. ZooKeeper accepts a negative TTL here but then fails to
- * apply it, so Baton refuses it.
+ * Returns an error code if a create request's TTL is not valid for its create mode, and otherwise
+ * `ok`. Baton refuses a negative TTL, which ZooKeeper accepts at this stage but later fails to
+ * apply.
  */
 function modeProblem(prep: PrepState, mode: Mode, type: number, ttl: number): number {
   if (mode.kind !== 'ttl') return type === OpCode.createTTL ? ErrorCode.badArguments : ErrorCode.ok
@@ -190,7 +194,10 @@ export function create(
   return { type: type === OpCode.create ? type : OpCode.create2, body }
 }
 
-/** Returns the kind of the new znode. The flag only chooses between ephemeral and persistent. */
+/**
+ * Returns the kind of the znode that a create request makes. The opcode decides for container and
+ * TTL znodes. Otherwise the create mode chooses between ephemeral and persistent.
+ */
 function nodeKind(mode: Mode, type: number): Kind {
   if (type === OpCode.createContainer) return 'container'
   if (type === OpCode.createTTL) return 'ttl'
@@ -362,7 +369,10 @@ export function reconfig(
   return { type: OpCode.reconfig, body: { path: CONFIG_PATH, data, version: -1 } }
 }
 
-/** Prepares the txn that makes a session durable. The session is already being tracked. */
+/**
+ * Prepares a createSession txn. No check is needed, because the caller has already added the
+ * session to the session tracker.
+ */
 export function createSession(_prep: PrepState, record: CreateSessionTxn): Outcome {
   return { type: OpCode.createSession, body: record }
 }

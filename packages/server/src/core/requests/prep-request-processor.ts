@@ -86,7 +86,8 @@ export class PrepRequestProcessor implements PrepState {
     // A learner should forward only writes, but ZooKeeper before 3.9.3 also forwards a `check` that
     // is not part of a multi.
     if (operation?.kind !== 'write' && operation?.kind !== 'session') return ErrorCode.unimplemented
-    // A learner forwarded a body that cannot be decoded. Its client still needs a reply.
+    // A learner has forwarded a request whose body cannot be decoded. Produce an error txn, because
+    // the learner's client still needs a reply.
     if (record === undefined && operation.body !== undefined) return ErrorCode.marshallingError
     const context: PrepContext = {
       zxid,

@@ -34,14 +34,18 @@ import type { LogEntry } from '../../storage/replicated-log.ts'
 /** A client's request that a learner has forwarded. */
 export interface RemoteRequest extends ForwardedRequest {
   /**
-   * Identifies the learner as a session owner. It stays the same while the learner is connected.
+   * An object that identifies the learner when it is recorded as the owner of a session. The same
+   * object is used for as long as the learner stays connected.
    */
   readonly learner: object
 }
 
 export interface ProposerOptions {
   readonly name: 'standalone' | 'leader'
-  /** A new prepare stage for this term. For a leader, it starts at counter 0 of the new epoch. */
+  /**
+   * The stage that turns write requests into txns. Each `Proposer` gets a new one. On a leader, its
+   * zxids start at counter 0 of the new epoch.
+   */
   readonly prep: PrepRequestProcessor
   /**
    * Set for a leader, which logs a txn (a "claim") whenever a session moves to a new connection. A
@@ -50,14 +54,20 @@ export interface ProposerOptions {
   readonly claims: KeptClaims | undefined
   readonly sessions: SessionTracker
   readonly deliveries: Deliveries
-  /** Must log and propose the request. It is called in zxid order, with `header` and `txn` set. */
+  /**
+   * Is called for each prepared request in zxid order, with the request's `header` and `txn` set.
+   * The callback must log and propose the txn.
+   */
   readonly onPrepared: (request: Request) => void
   /** Is called once when the epoch has no zxid left, so that a new election is needed. */
   readonly onZxidsUsedUp: () => void
   /** Returns the time by which sessions expire: the monotonic clock, minus process pauses. */
   readonly now: () => number
   readonly wallTime: () => number
-  /** Is called when a session has moved to a learner. Must close its connection to this server. */
+  /**
+   * Is called when a session's client has reconnected to a learner. The callback must close the
+   * session's old connection to this server.
+   */
   readonly onMoved: (session: Session) => void
 }
 
@@ -77,7 +87,8 @@ export class Proposer implements ServingRole {
     this.name = name
     this.claims = claims
     this.#appliedZxid = prep.lastZxid
-    // The zxids of a standalone server overflow into the next epoch, as in ZooKeeper.
+    // A leader must stop when the 32-bit zxid counter of its epoch is used up. A standalone server
+    // has no such limit: as in ZooKeeper, its counter overflows into the next epoch.
     const isLed = claims !== undefined
     this.#epochEndsAt = isLed ? zxidOf(epochOf(prep.lastZxid), COUNTER_MAX) : Infinity
   }
@@ -150,7 +161,10 @@ export class Proposer implements ServingRole {
     }
   }
 
-  /** Calls `run` after all txns proposed so far are applied, and after earlier waiting actions. */
+  /**
+   * Calls `run` when all txns that were proposed so far have been applied. Callbacks run in the
+   * order in which they were passed to this method.
+   */
   whenApplied(run: () => void): void {
     const { lastZxid } = this.#options.prep
     if (this.#appliedZxid === lastZxid && this.#waiting.length === 0) run()
@@ -197,9 +211,10 @@ export class Proposer implements ServingRole {
   }
 
   /**
-   * Transfers a session to `claimant`, refuses requests of the previous owner from now on, and logs
-   * the transfer as a txn. If `claimant` already owns the session, no txn is logged. `confirm`
-   * still waits for the outstanding txns, because the original transfer may be one of them.
+   * Makes `claimant` the owner of a session, and logs the transfer as a txn. Requests from the
+   * previous owner are refused from now on. `confirm` is called when all outstanding txns are
+   * applied. If `claimant` already owns the session, no txn is logged, but `confirm` waits all the
+   * same, because the txn of the original transfer may still be outstanding.
    */
   #claim(session: Session, timeoutMs: number, claimant: object, confirm: () => void): void {
     this.touch(session.id, timeoutMs)

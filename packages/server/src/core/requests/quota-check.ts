@@ -7,7 +7,10 @@ import type { DataTree } from '../tree/data-tree.ts'
 import { grow, type Limit, type Quota, type Usage } from '../tree/quotas.ts'
 
 export interface QuotaRules {
-  /** Whether a hard limit refuses writes. Otherwise it only causes a warning, like a soft limit. */
+  /**
+   * If true, a write that exceeds a hard quota is refused. If false, it only causes a warning, as
+   * for a soft quota.
+   */
   readonly enforceQuota: boolean
   readonly onQuotaExceeded: (excess: QuotaExcess) => void
 }
@@ -85,7 +88,10 @@ export class QuotaCheck {
     while (this.#growths.at(-1)?.zxid === zxid) this.#forget(this.#growths.pop())
   }
 
-  /** Forgets the usage of the txns up to `zxid`, because the tree now counts it. */
+  /**
+   * Forgets the planned quota usage of the txns up to `zxid`. These txns are now applied, so the
+   * tree's own usage figures include them.
+   */
   applied(zxid: number): void {
     while ((this.#growths[0]?.zxid ?? Infinity) <= zxid) this.#forget(this.#growths.shift())
   }

@@ -26,7 +26,10 @@ export type Answer = (
   rights: number,
 ) => number
 
-/** Queues the watch events that must be sent before the reply. */
+/**
+ * A function that queues the watch events that a reconnected client has missed. It runs before the
+ * reply to `setWatches` is written.
+ */
 export type CatchUp = (context: ReadContext, cnxn: ClientCnxn, reader: Reader) => number
 
 function allows(context: ReadContext, node: Znode, rights: number, cnxn: ClientCnxn): boolean {
@@ -53,7 +56,10 @@ export const sync: Answer = (_context, _cnxn, reader, writer) => {
   return ErrorCode.ok
 }
 
-/** Answers `exists`. A watch is set even on a missing znode, and fires when it is created. */
+/**
+ * Answers `exists`. A watch is set even if the znode is missing. The watch then fires when the
+ * znode is created.
+ */
 export const exists: Answer = (context, cnxn, reader, writer, rights) => {
   const path = ustring.read(reader)
   const watch = reader.boolean()
@@ -156,7 +162,10 @@ export const listIdentities: Answer = (_context, cnxn, _reader, writer) => {
   return ErrorCode.ok
 }
 
-/** Answers several reads. Each has its own result code, and its watch flag is ignored. */
+/**
+ * Answers a multiRead request. Each read in it gets its own result code. The watch flags of the
+ * reads are ignored.
+ */
 export const multiRead: Answer = (context, cnxn, reader, writer, rights) => {
   for (const part of MultiRequest.read(reader)) {
     if (part.type !== OpCode.getData && part.type !== OpCode.getChildren) {

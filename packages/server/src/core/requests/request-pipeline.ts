@@ -28,7 +28,10 @@ import type { ClientCnxn, SessionQueue } from './request.ts'
 import type { ServingRole } from './serving-role.ts'
 
 export interface PipelineOptions extends FinalOptions {
-  /** At this many requests in progress, sessions that await a reply may send no more. */
+  /**
+   * When this many requests are in progress, the server stops reading from each session that is
+   * still waiting for a reply.
+   */
   readonly outstandingMax: number
   readonly requestThrottle: RequestThrottleValues
   /**
@@ -45,7 +48,9 @@ export interface TurnTime {
   readonly wallTimeMs: number
 }
 
-/** A request frame from a client, or an equivalent that the server has made. */
+/**
+ * A request frame that a client has sent, or that the server has built for a request of its own.
+ */
 interface Frame {
   readonly xid: number
   readonly type: number
@@ -64,7 +69,10 @@ export interface SessionCnxn extends ClientCnxn {
 
 /** The server stops reading a connection when this many of its reads wait behind a write. */
 const QUEUED_READS_MAX = 128
-/** To bound its memory, the server pauses busy connections when this many bytes await a sync. */
+/**
+ * When more than this many bytes of txns are not yet synced to disk, the server stops reading from
+ * connections with requests in progress. This limits its memory use.
+ */
 const UNSYNCED_BYTES_MAX = 64 * 1024 * 1024
 
 export class RequestPipeline {
@@ -141,12 +149,15 @@ export class RequestPipeline {
     })
   }
 
-  /** Whether the connection's last request is throttled. No further frame is read meanwhile. */
+  /**
+   * Returns true if the throttler is delaying the connection's last request. The server reads no
+   * further request from the connection during that time.
+   */
   isThrottled(cnxn: SessionCnxn): boolean {
     return this.#throttler?.has(cnxn) === true
   }
 
-  /** Starts the throttled requests for which there is room now. */
+  /** Starts as many of the requests that the throttler has delayed as its limits now allow. */
   resumeThrottled(nowMs: number): void {
     this.#throttler?.resume(nowMs)
   }
@@ -196,14 +207,20 @@ export class RequestPipeline {
     else this.#final.answerWithCode(cnxn, frame.xid, frame.type, verdict)
   }
 
-  /** Submits createSession for a new connection. Its commit calls `finishSessionInit`. */
+  /**
+   * Submits a createSession request for a new connection. When the txn is applied, the connection's
+   * `finishSessionInit` is called, which sends the connect response.
+   */
   createSession(cnxn: ClientCnxn, timeoutMs: number, time: TurnTime): void {
     const queue = this.commit.queueOf(cnxn.sessionId)
     const frame = { xid: 0, type: OpCode.createSession, payload: NO_PAYLOAD, queue, time }
     this.#order(queue, createRequest(cnxn, frame, { timeOut: timeoutMs }, undefined))
   }
 
-  /** Submits createSession for a local session. Only that session's later requests wait for it. */
+  /**
+   * Submits the createSession request that upgrades a local session to a global one. Only later
+   * requests of the same session wait for its commit.
+   */
   upgradeSession(cnxn: ClientCnxn, timeoutMs: number, time: TurnTime): void {
     const record = { timeOut: timeoutMs }
     this.#submitOwn(cnxn.sessionId, OpCode.createSession, record, time, cnxn)
@@ -244,7 +261,10 @@ export class RequestPipeline {
   }
 }
 
-/** Creates a `Request`. It lists each field, because a spread would be too slow for every write. */
+/**
+ * Creates a `Request` from a frame. The fields are copied one by one, because this runs for every
+ * write and an object spread would be too slow.
+ */
 function createRequest(
   cnxn: ClientCnxn,
   { xid, type, payload, time }: Frame,

@@ -38,13 +38,19 @@ export class RequestThrottler<Cnxn extends { readonly isClosed: boolean }> {
     return this.#waiting.has(cnxn)
   }
 
-  /** Starts the write now if there is room, and otherwise queues it. */
+  /**
+   * Starts the write at once if the limits allow it and no other write is waiting. Otherwise queues
+   * the write.
+   */
   submit(cnxn: Cnxn, request: Waiting): void {
     if (this.#waiting.size === 0 && this.#hasRoom(request.bytes)) request.begin()
     else this.#waiting.set(cnxn, request)
   }
 
-  /** Starts the waiting writes that now fit, and refuses those that have waited too long. */
+  /**
+   * Starts the queued writes that the limits now allow, and refuses the writes that have waited
+   * longer than `waitMsMax`.
+   */
   resume(nowMs: number): void {
     const { waitMsMax } = this.#limits
     for (const [cnxn, request] of this.#waiting) {

@@ -45,7 +45,8 @@ export class Request {
   /** The client's connection, or undefined for a request of a learner or of the server itself. */
   readonly cnxn: ClientCnxn | undefined
   /**
-   * The connection or learner that must own the session. Undefined for the server's own requests.
+   * The connection or learner that sent the request. The request is refused unless this is still
+   * the owner of the session. Undefined for the server's own requests.
    */
   readonly owner: object | undefined
   /** The identities that the client has authenticated. */
@@ -56,7 +57,10 @@ export class Request {
   /** The decoded body of a write, or undefined if there is none or it is malformed. */
   readonly record: unknown
   readonly payload: Uint8Array
-  /** If set, the request is not executed, and is answered in order with this `ErrorCode`. */
+  /**
+   * If set, the request is not executed. It is answered with this `ErrorCode` after the earlier
+   * requests of its session.
+   */
   readonly verdict: number | undefined
   /** The time of arrival, on the monotonic clock. */
   readonly receivedMs: number
@@ -64,7 +68,10 @@ export class Request {
   /** The prepare stage sets `header` and `txn`. */
   header: TxnHeader | undefined
   txn: Txn | undefined
-  /** The learner's last logged zxid when it forwarded the request. The txn gets a higher zxid. */
+  /**
+   * If this server is a learner, its last logged zxid at the time when it forwarded the request to
+   * the leader. The request's txn is sure to get a higher zxid.
+   */
   afterZxid = 0
   /** The session queue in which a submitted request waits, or undefined if it is in none. */
   queue: SessionQueue | undefined

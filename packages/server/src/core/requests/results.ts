@@ -58,7 +58,10 @@ export function writeMultiEnd(writer: Writer): void {
   writer.int(-1)
 }
 
-/** Writes a failed part. Its error code appears in the header and again as the body. */
+/**
+ * Writes the result of a failed operation in a multi reply. The error code appears twice: in the
+ * operation's header and as its body.
+ */
 export function writeMultiError(writer: Writer, err: number): void {
   writeMultiHeader(writer, OpCode.error, err)
   writer.int(err)

@@ -19,16 +19,19 @@ export interface KeptClaims {
   /** The leader's epoch. */
   readonly epoch: number
   /**
-   * The epoch of the leader's history at the time of its election. No leader served clients in an
-   * epoch between this one and `epoch`. Otherwise a quorum would have adopted that epoch, and one
-   * of its members would have won the election.
+   * The epoch of the leader's history at the time of its election. No leader has served clients in
+   * any epoch between `historyEpoch` and `epoch`. If one had, a quorum would have adopted that
+   * newer epoch, and a member of that quorum would have won the election instead.
    */
   readonly historyEpoch: number
 }
 
 export interface ServingRole {
   readonly name: 'standalone' | 'leader' | 'follower' | 'observer' | 'read-only'
-  /** Absent if the leader logs no txn when a session moves. A Java leader never logs one. */
+  /**
+   * Set if the leader logs a txn whenever a session moves to a new connection. Undefined for a Java
+   * leader, which does not.
+   */
   readonly claims?: KeptClaims | undefined
   /** Submits a write, or a sync. A sync is ordered like a write but produces no txn. */
   submit(request: Request): void
@@ -65,6 +68,9 @@ export interface Deliveries {
   deliver(header: TxnHeader, txn: Txn, request?: Request): void
   /** Answers a sync. Returns false if an earlier write of its session has not been delivered. */
   deliverSync(request: Request): boolean
-  /** Delivers the answer of the leader or the standalone server to a revalidation. */
+  /**
+   * Delivers the answer to `ServingRole.revalidate`, which says whether a session that a client
+   * wants to resume is still valid.
+   */
   onRevalidated(sessionId: bigint, valid: boolean, keeps?: boolean): void
 }

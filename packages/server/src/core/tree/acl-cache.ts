@@ -10,7 +10,10 @@ import { assert } from '@baton/runtime'
 export interface AclEntry {
   readonly id: number
   readonly list: readonly ACL[]
-  /** The permissions of `world:anyone`, which decide most checks. An empty ACL grants all. */
+  /**
+   * The permissions that this ACL grants to `world:anyone`. They are precomputed because they
+   * decide most permission checks. An empty ACL grants all permissions.
+   */
   readonly worldPerms: number
   uses: number
 }
@@ -53,7 +56,10 @@ export class AclCache {
     return found
   }
 
-  /** Returns the entry of an ACL, creating it if necessary, and counts one use. null means open. */
+  /**
+   * Returns the cache entry of an ACL, and increments its reference count. The entry is created if
+   * it does not exist. `null` stands for the open ACL.
+   */
   acquire(list: readonly ACL[] | null): AclEntry {
     const found = list === null ? this.open : this.#intern(list)
     found.uses++
@@ -72,9 +78,10 @@ export class AclCache {
   }
 
   /**
-   * Returns the entry that a snapshot refers to by number, and counts one use. A fuzzy snapshot may
-   * refer to an ACL that was created after its ACL table was written. A placeholder then denies all
-   * access until the replay of the txn log sets the real ACL.
+   * Returns the cache entry for an ACL number in a snapshot, and increments its reference count. A
+   * fuzzy snapshot may refer to an ACL that was created after the snapshot's ACL table was written.
+   * A placeholder entry is returned in that case. It denies all access until the replay of the txn
+   * log sets the real ACL.
    */
   acquireById(id: number): AclEntry {
     let found = id === OPEN_ACL_ID ? this.open : this.#byId.get(id)

@@ -16,7 +16,10 @@ interface Scheme {
   isValid(id: string): boolean
   /** Whether a connection's id matches the id of an ACL entry. */
   matches(own: string, named: string): boolean
-  /** Whether the id identifies a user, so that the scheme `auth` in an ACL expands to it. */
+  /**
+   * True if an id of this scheme identifies a user. When a client sets an ACL with the scheme
+   * `auth`, that entry is replaced by the client's ids of such schemes.
+   */
   readonly isIdentity: boolean
 }
 

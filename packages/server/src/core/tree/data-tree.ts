@@ -84,7 +84,10 @@ export class DataTree {
   get digest(): DigestSum {
     return this.#digest.sum
   }
-  /** Sets whether `digest` will be read soon. If so, the digest is kept up to date. */
+  /**
+   * Turns eager updating of the tree's digest on or off. Turn it on if `digest` will be read soon,
+   * so that reading it takes little time.
+   */
   followDigest(isFollowed: boolean): void {
     this.#digest.follow(isFollowed)
   }
@@ -119,7 +122,10 @@ export class DataTree {
     this.#replaceData(path, node, { data, version }, { zxid, time })
   }
 
-  /** Whether a connection with these ids has at least one of the bits in `perm` on the znode. */
+  /**
+   * Returns true if the znode's ACL grants a client with the identities `ids` at least one of the
+   * permission bits in `perm`.
+   */
   allows(node: Znode, perm: number, ids: readonly Id[], rules: AclRules): boolean {
     if (rules.skipAcl || (node.acl.worldPerms & perm) !== 0) return true
     return permits(node.acl.list, perm, ids, rules.aclSchemes)
@@ -134,7 +140,10 @@ export class DataTree {
     return this.#nodes
   }
 
-  /** The number of znodes. The root counts twice, so a new tree has 5. */
+  /**
+   * The number of znodes. As in ZooKeeper, the root is counted twice (as '' and as '/'), so the
+   * count of a new tree is 5.
+   */
   get nodeCount(): number {
     return this.#nodes.size + 1
   }
@@ -187,13 +196,15 @@ export class DataTree {
     return this.#watches.size
   }
   /**
-   * Adds a persistent watch without checking existence or ACL. Returns false for an unknown mode.
+   * Adds a persistent or recursive watch. It checks neither that the znode exists nor its ACL.
+   * Returns false if `mode` is unknown.
    */
   addWatch(path: string, mode: number, watcher: Watcher): boolean {
     return this.#watches.add(path, mode, watcher)
   }
   /**
-   * Removes watches. Returns noWatcher if there is none, or marshallingError for an unknown type.
+   * Removes a watcher's watches of the given type on `path`. Returns the code `ok`, `noWatcher` if
+   * there is no such watch, or `marshallingError` if the type is unknown.
    */
   removeWatches(path: string, type: number, watcher: Watcher): number {
     return this.#watches.remove(path, type, watcher)
@@ -206,7 +217,10 @@ export class DataTree {
   setWatches(request: SetWatches | SetWatches2, watcher: Watcher): void {
     this.#watches.rearm(request, watcher)
   }
-  /** Takes over the watches of the tree `old`. Returns the watchers that must be disconnected. */
+  /**
+   * Moves the watches of the tree `old` to this tree, which replaces it. Returns the clients with
+   * persistent watches, which may have missed events and must be disconnected.
+   */
   adoptWatches(old: DataTree): ReadonlySet<Watcher> {
     return this.#watches.adopt(old.#watches, old.lastProcessedZxid)
   }
@@ -218,9 +232,10 @@ export class DataTree {
   /** Applies one txn and fires its watches. */
   processTxn(header: TxnHeader, txn: Txn): TxnResult {
     assert(header.type === txn.type, 'the header names the type of its txn')
-    // The quotas must exist before the first change, so that they can track every change.
+    // Compute the quotas before the first txn is applied, so that their usage follows every change.
     this.#quotas ??= this.quotas
-    // Compact the memory before the txn. Afterwards it could move a znode that the reply needs.
+    // Compact the znodes' memory before the txn and not after it. Compaction moves znodes, which
+    // would invalidate the znode that the result refers to.
     this.#nodes.tidyUp()
     const result = this.#apply(header, txn)
     if (header.zxid > this.lastProcessedZxid) this.lastProcessedZxid = header.zxid
@@ -312,8 +327,9 @@ export class DataTree {
   }
 
   /**
-   * Removes the descendants of a deleted znode. They exist only if a fuzzy snapshot included znodes
-   * that were created later, and the replay will create those again.
+   * Removes the descendants of a deleted znode. A deleted znode can have descendants only during
+   * recovery, if a fuzzy snapshot included znodes that were created after the deletion. Later txns
+   * in the log create those znodes again.
    */
   #forgetBelow(node: Znode): void {
     for (const child of node.children()) {
@@ -423,7 +439,8 @@ export class DataTree {
   restore(reader: Reader): boolean {
     const node = this.#nodes.restore(reader)
     if (node === undefined) return false
-    // Decode the path only for non-persistent znodes, because that doubles the time per znode.
+    // Only ephemeral, container and TTL znodes go into the index `#owned`. Do not decode the path
+    // of any other znode, because decoding doubles the time to load a znode.
     if (node.kind !== 'persistent') this.#owned.add(node.path, node)
     this.#dataSizeBytes += sizeOf(node)
     this.#changed(node)

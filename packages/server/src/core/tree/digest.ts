@@ -18,15 +18,18 @@ export const DIGEST_VERSION = 2
 const UNCOUNTED = Buffer.from('/zookeeper/')
 
 /**
- * The fields of a znode up to this size are copied into one shared buffer to compute their CRC. A
- * view of each length is cached, because the CRC library needs a typed array, and creating one
- * costs as much as the CRC of a small znode.
+ * If the fields of a znode have at most this size, they are copied into one shared buffer to
+ * compute their CRC. The CRC library needs a typed array of the exact length, and creating one
+ * costs as much as the CRC of a small znode. So one view of the buffer is cached for each length.
  */
 const GATHERED_BYTES_MAX = 512
 const gathered = new Slab(GATHERED_BYTES_MAX)
 const gatheredUpTo = Array.from<Buffer | undefined>({ length: GATHERED_BYTES_MAX + 1 })
 
-/** A 64-bit sum in two 32-bit halves. A double would lose bits, and a BigInt would allocate. */
+/**
+ * A 64-bit sum, stored as two 32-bit halves. A JavaScript number cannot hold 64 bits exactly, and a
+ * BigInt would allocate memory for each addition.
+ */
 export class DigestSum {
   high = 0
   low = 0
@@ -52,7 +55,10 @@ export class DigestSum {
   }
 }
 
-/** Returns the signed CRC-32 of the znode record at `at`, or 0 for a znode that does not count. */
+/**
+ * Returns the signed CRC-32 of the znode record at offset `at`. Returns 0 for the znodes below
+ * /zookeeper, which are not part of the digest.
+ */
 export function computeRecordCrc(record: Bytes, at: number): number {
   const path = at + LENGTH_BYTES
   const data = dataAt(record.view, at)

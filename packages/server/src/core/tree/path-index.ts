@@ -46,7 +46,10 @@ export class PathIndex {
     this.#size--
   }
 
-  /** Returns the bucket of a hash. If that bucket does not exist yet, the top bit is dropped. */
+  /**
+   * Returns the bucket for a hash, which is given by the hash's low bits. If the table has not yet
+   * grown to include that bucket, the highest of these bits is dropped.
+   */
   #bucketOf(hash: number): number {
     const all = this.#buckets.length - 1
     const bucket = hash & all

@@ -36,7 +36,7 @@ export function pathProblem(path: string): string | undefined {
   if (path.endsWith('/')) return 'ends with "/"'
   for (let i = 1; i < path.length; i++) {
     const unit = path.charCodeAt(i)
-    // Printable ASCII is always allowed, so skip the table.
+    // Printable ASCII characters are always allowed, so there is no need to search `REFUSED_UNITS`.
     if (unit >= 0x20 && unit < 0x7f) continue
     if (REFUSED_UNITS.some(([first, last]) => unit >= first && unit <= last)) {
       return `contains the invalid character U+${unit.toString(16).padStart(4, '0')} at ${i}`

@@ -42,7 +42,8 @@ export class Quotas {
   readonly #get: Lookup
   readonly #byPath = new Map<string, Quota>()
   /**
-   * The distinct lengths of the quota paths, ascending. Only prefixes of these lengths can match.
+   * The distinct lengths of the paths that have a quota, in ascending order. To find the quotas
+   * above a path, only its prefixes of these lengths have to be looked up.
    */
   #lengths: readonly number[] = []
 
@@ -118,7 +119,10 @@ export function grow(usage: Usage, count: number, bytes: number): void {
   usage.bytes += bytes
 }
 
-/** Returns the path that a quota znode refers to, or undefined. The root cannot have a quota. */
+/**
+ * Returns the path whose quota is stored in the znode `quotaPath`. Returns undefined if `quotaPath`
+ * does not end in `end`, or if it refers to the root, which cannot have a quota.
+ */
 function limitedBy(quotaPath: string, end: string): string | undefined {
   if (!quotaPath.endsWith(end)) return undefined
   return quotaPath.slice(ROOT.length, -end.length) || undefined

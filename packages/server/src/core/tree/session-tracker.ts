@@ -28,7 +28,10 @@ export const HERE: object = Object.freeze({ name: 'this server' })
 export interface Session {
   readonly id: bigint
   timeoutMs: number
-  /** The only source of writes for the session: a client connection, a learner, or `HERE`. */
+  /**
+   * The client connection or learner from which writes of this session are accepted. It is `HERE`
+   * if the session belongs to this server but currently has no connection.
+   */
   owner: object | undefined
   /** The session's connection to this server, if any. */
   cnxn: object | undefined
@@ -38,7 +41,10 @@ export interface Session {
   isLocal: boolean
   /** Whether the session's createSession txn has been applied. */
   committed: boolean
-  /** Whether the session is in the list that `takeTouched` returns next. */
+  /**
+   * True if the session was active since the last call of `takeTouched`, so that the next call
+   * returns it.
+   */
   touched: boolean
   /** The expiry time on the monotonic clock, in milliseconds, rounded up to a whole tick. */
   deadline: number
@@ -59,9 +65,9 @@ const LCG_INCREMENT = 0xbn
 const LCG_BITS = 48
 
 /**
- * Returns a session's password, `java.util.Random(id ^
- * 0xB3415C00).nextBytes(16)` (ZooKeeper 3.9 `ZooKeeperServer.generatePasswd`). Every server must be
- * able to compute it from the session id, so it is not a real secret.
+ * Returns a session's password, computed as in ZooKeeper 3.9 (`ZooKeeperServer.generatePasswd`): 16
+ * bytes from a `java.util.Random` with the seed `id ^ 0xB3415C00`. Every server must be able to
+ * compute the password from the session id, so it is not a real secret.
  */
 export function sessionPassword(id: bigint): Buffer {
   const password = Buffer.alloc(PASSWORD_BYTES)
@@ -88,7 +94,7 @@ export class SessionTracker {
   #expiring = true
   #touched: Session[] | undefined
 
-  /** With `isLocal`, this tracker holds local sessions. */
+  /** Creates a tracker for global sessions, or for local sessions if `isLocal` is true. */
   constructor(tickMs: number, isLocal = false) {
     assert(Number.isSafeInteger(tickMs) && tickMs > 0, 'a tick is a whole number of ms')
     this.tickMs = tickMs
@@ -149,7 +155,10 @@ export class SessionTracker {
     return true
   }
 
-  /** Stops expiring sessions, and starts collecting the touched ones for the leader. */
+  /**
+   * Stops expiring sessions, because this server is a learner. It collects the active sessions
+   * instead, to report them to the leader.
+   */
   stopExpiring(): void {
     this.#expiring = false
     this.#buckets.clear()
@@ -171,7 +180,8 @@ export class SessionTracker {
   }
 
   /**
-   * Returns the sessions touched since the last call. They are collected only while expiry is off.
+   * Returns the sessions that were active since the last call. Active sessions are collected only
+   * after `stopExpiring`, which is the case on a learner.
    */
   takeTouched(): { readonly sessionId: bigint; readonly timeoutMs: number }[] {
     const touched = this.#touched ?? []
@@ -186,8 +196,9 @@ export class SessionTracker {
   }
 
   /**
-   * Discards uncommitted state when the leader changes: the owners, the proposed closes, and the
-   * sessions whose createSession txn was never committed. Returns those sessions.
+   * Discards the uncommitted session state when the leader changes: each session's owner, the
+   * `closing` mark of a proposed closeSession, and the sessions whose createSession txn was never
+   * committed. Returns the discarded sessions.
    */
   forgetProposed(): readonly Session[] {
     const dropped: Session[] = []

@@ -25,7 +25,7 @@ export class Slab {
 }
 
 export class Slabs {
-  /** The slabs by number. The number 0 is never used. */
+  /** The slabs (blocks of memory), indexed by slab number. The number 0 is never used. */
   readonly #slabs: (Slab | undefined)[] = [undefined]
   readonly #freeNumbers: number[] = []
   readonly #sparse: number[] = []
@@ -57,8 +57,9 @@ export class Slabs {
   }
 
   /**
-   * Returns the number of a slab that is more than half gaps, if any. The caller must move its
-   * records to other slabs and then call `remove`.
+   * Returns the number of a slab (block of memory) in which more than half of the bytes belong to
+   * freed records, if there is one. The caller must move the slab's live records to other slabs and
+   * then call `remove`.
    */
   takeSparse(): number | undefined {
     return this.#sparse.pop()

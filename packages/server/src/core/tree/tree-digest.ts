@@ -12,7 +12,10 @@ import type { ZnodeTable } from './znode-table.ts'
 import type { Znode } from './znode.ts'
 
 const LISTED_COUNT_MAX = 1024
-/** The most changed znode data that may await its CRC, since computing CRCs blocks the server. */
+/**
+ * The maximum total size of the changed znodes whose new CRC has not been computed yet. It is
+ * limited because the server is blocked while it computes those CRCs.
+ */
 const LISTED_BYTES_MAX = 2 * 1024 * 1024
 
 export class TreeDigest {
@@ -33,12 +36,12 @@ export class TreeDigest {
   get sum(): DigestSum {
     this.#settleListed()
     if (this.#missingCount > 0) for (const node of this.#nodes) this.settle(node)
-    // Keep the sum up to date from now on, because the caller will probably read it again.
+    // Keep the digest up to date from now on, because the caller will probably read it again.
     this.#isFollowed = true
     return this.#sum
   }
 
-  /** Sets whether the sum will be read soon, and should therefore be kept up to date. */
+  /** Turns eager updating of the digest on or off. Turn it on if `sum` will be read soon. */
   follow(isFollowed: boolean): void {
     this.#isFollowed = isFollowed
     if (!isFollowed) this.#forgetListed()
@@ -73,8 +76,8 @@ export class TreeDigest {
 
   #settleListed(): void {
     for (const id of this.#listed) {
-      // The id may now belong to a new znode. That is harmless, since `settle` adds a CRC only
-      // once.
+      // The changed znode may have been deleted, and a new znode may have its id. That is harmless,
+      // because `settle` adds a znode's CRC only if it is missing from the sum.
       const node = this.#nodes.at(id)
       if (node !== undefined) this.settle(node)
     }

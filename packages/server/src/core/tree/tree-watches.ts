@@ -119,10 +119,10 @@ export class TreeWatches {
   }
 
   /**
-   * Takes over the watches of an older tree, whose last zxid was `since`. Watches that have missed
-   * a change fire, as in `rearm`. Returns the watchers with a persistent watch. The caller must
-   * close their connections, because they expect an event for each change, and the changes are
-   * unknown.
+   * Takes over the watches of an older tree, whose last zxid was `since`. A standard watch fires if
+   * its znode has changed since then, as in `rearm`. Returns the watchers that have a persistent
+   * watch. The caller must close their connections: these clients expect one event for each change,
+   * but the individual changes between the two trees are unknown.
    */
   adopt(old: TreeWatches, since: number): ReadonlySet<Watcher> {
     const lost = new Set<Watcher>()
@@ -135,7 +135,8 @@ export class TreeWatches {
       if (modes !== WatchMode.standard) lost.add(watcher)
       const before = old.#get(path)
       const node = this.#get(path)
-      // As for a live deletion, a watcher with both kinds of watch gets only one event.
+      // If the znode was deleted, a client that had both a data watch and a child watch on it gets
+      // only one event, as it does for a normal deletion.
       if (node === undefined && before !== undefined && old.data.has(path, watcher)) continue
       this.#rearmOn(this.child, path, watcher, after => childMissed(after, since))
     }

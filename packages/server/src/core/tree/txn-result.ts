@@ -10,8 +10,8 @@ export interface TxnResult {
   /** The znode whose stat goes into the reply. It is valid only until the next txn is applied. */
   readonly node: Znode | undefined
   /**
-   * For a part of a multi, the encoded stat (68 bytes) right after that part. A later part may
-   * change the znode again.
+   * For an operation in a multi, the znode's encoded stat (68 bytes) right after that operation. It
+   * is a copy, because a later operation of the multi may change the znode again.
    */
   readonly stat: Buffer | undefined
   /** For a multi, the result of each operation. */

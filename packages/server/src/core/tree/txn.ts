@@ -58,7 +58,10 @@ function isPart(type: number): boolean {
 
 const TXN_INITIAL_BYTES = 256
 const TXN_DIGEST_BYTES = 12
-/** Old versions wrote `CreateTxn` without `parentCVersion`. The value -1 means "increment by 1". */
+/**
+ * The `parentCVersion` that is assumed for a `CreateTxn` from an old ZooKeeper version, which did
+ * not write that field. It means that the parent's cversion is incremented by 1.
+ */
 const PARENT_CVERSION_UNKNOWN = -1
 
 /** Writes a txn with its header. `header.type` must equal `txn.type`. */

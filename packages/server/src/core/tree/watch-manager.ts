@@ -15,7 +15,7 @@ export interface Watcher {
   process(event: WatchEvent): void
 }
 
-/** A watch event. All its watchers share the same object. */
+/** A watch event. The same object is passed to every watcher that receives the event. */
 export interface WatchEvent {
   readonly type: EventType
   /** The path of the znode that changed, even for a recursive watch on an ancestor. */

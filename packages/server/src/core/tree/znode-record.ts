@@ -29,7 +29,7 @@ const TWO_32 = 0x1_0000_0000
 const WORD_BYTES = 4
 /** 2^32 divided by the golden ratio, the usual factor for multiplicative hashing. */
 const HASH_FACTOR = 0x9e37_79b1 | 0
-/** Up to this size, a loop is faster than a native copy. */
+/** Up to this many bytes, copying in a JavaScript loop is faster than calling `Buffer.copy`. */
 export const LOOPED_BYTES_MAX = 256
 
 /** A `Buffer` and a `DataView` of the same memory. */
@@ -61,7 +61,10 @@ export function endOf(view: DataView, at: number): number {
   return statAt(view, at) + STAT_PERSISTED_BYTES
 }
 
-/** Writes a record with a stat of zeros. The path is the first `pathBytes` bytes of `path`. */
+/**
+ * Writes a znode record whose stat fields are all zero. The znode's path is the first `pathBytes`
+ * bytes of `path`.
+ */
 export function writeRecord(
   to: Bytes,
   at: number,
@@ -100,7 +103,10 @@ export function setLong(view: DataView, at: number, value: number): void {
   view.setUint32(at + 4, value >>> 0)
 }
 
-/** Copies a range of bytes. Short ranges are copied in 32-bit words, twice as fast as in bytes. */
+/**
+ * Copies a range of bytes. A short range is copied in a loop, 32 bits at a time, which is twice as
+ * fast as one byte at a time.
+ */
 export function copy(from: Bytes, start: number, end: number, to: Bytes, at: number): void {
   if (end - start > LOOPED_BYTES_MAX) {
     from.buffer.copy(to.buffer, at, start, end)
@@ -116,7 +122,10 @@ export function copy(from: Bytes, start: number, end: number, to: Bytes, at: num
   for (; i < end; i++) target.setUint8(i + shift, view.getUint8(i))
 }
 
-/** Whether the bytes from `start` to `end` equal those of the other buffer from `at` on. */
+/**
+ * Returns true if the bytes from `start` to `end` in the first buffer equal the bytes that begin at
+ * offset `at` in the second buffer.
+ */
 export function isSame(
   { view }: Bytes,
   start: number,
@@ -149,7 +158,8 @@ export function hashOf({ view }: Bytes, start: number, end: number): number {
 }
 
 /**
- * Mixes a 32-bit word into the hash. Multiplying spreads its bits upward, and shifting downward.
+ * Mixes a 32-bit word into the hash. The multiplication lets low bits affect high bits, and the
+ * shift lets high bits affect low bits.
  */
 function mix(hash: number, word: number): number {
   const product = Math.imul(hash ^ word, HASH_FACTOR)

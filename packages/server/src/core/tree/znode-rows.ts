@@ -11,12 +11,18 @@ export const Column = {
   hash: 0,
   nextInBucket: 1,
   parent: 2,
-  /** The children form a circular list, in which the first child's `previous` is the last child. */
+  /**
+   * The znode's first child. The children form a circular linked list, so the first child's
+   * `previous` is the last child.
+   */
   firstChild: 3,
   next: 4,
   previous: 5,
   childCount: 6,
-  /** The slab and the offset of the znode's record. Slab 0 means that the row is free. */
+  /**
+   * The number of the slab (block of memory) that holds the znode's record, or 0 if this row is
+   * free. `offset` is the record's position in that slab.
+   */
   slab: 7,
   offset: 8,
   digest: 9,

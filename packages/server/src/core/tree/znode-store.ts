@@ -33,8 +33,9 @@ export class ZnodeStore {
   }
 
   /**
-   * Allocates a znode and copies its record from a snapshot. The following records will be stored
-   * right after it, so they are copied too: one large copy is much faster than many small ones.
+   * Allocates a znode and copies its record from snapshot data. The snapshot's next records will be
+   * stored directly after this one, so they are copied in advance: one large copy is much faster
+   * than many small ones.
    */
   addCopy(from: Reader, at: number, length: number): number {
     const id = this.add(length)
@@ -80,7 +81,8 @@ export class ZnodeStore {
   }
 
   /**
-   * Moves the live records out of sparse slabs. `idAt` finds the znode that has a record's path.
+   * Compacts memory by moving the live znode records out of slabs (blocks of memory) that are
+   * mostly unused. `idAt` returns the id of the znode that has the path of a given record.
    */
   tidyUp(idAt: (from: Slab, at: number) => number): void {
     this.#copiedAhead = undefined

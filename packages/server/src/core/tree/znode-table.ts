@@ -23,7 +23,10 @@ export class ZnodeTable {
   readonly #index: PathIndex
   /** A reusable buffer for the bytes of the path that is being looked up. */
   #key: Bytes = new Slab(KEY_BYTES)
-  /** The parent of the last restored znode. In a snapshot, most znodes follow a sibling. */
+  /**
+   * The parent of the last znode that was loaded from a snapshot. It is cached because the next
+   * znode in a snapshot usually has the same parent.
+   */
   #lastParent = NONE
 
   constructor(acls: AclCache, extendedTypes: boolean) {
@@ -54,10 +57,12 @@ export class ZnodeTable {
    */
   *[Symbol.iterator](): Generator<Znode, void> {
     const { rows } = this.#store
-    // Rows are reused, so a parent can have a higher id than its child. Such a parent is yielded
-    // early, and this set keeps it from being yielded twice.
+    // The loop visits znodes by id. Ids are reused, so a parent can have a higher id than its
+    // child, and must then be yielded out of order. This set records such parents, so that they are
+    // not yielded again when the loop reaches their id.
     const yielded = new Set<number>()
-    // Stop at the current last row. Later rows hold only new znodes, and there can be very many.
+    // Stop at the row that is the last one now. Later rows can hold only znodes that were created
+    // during the iteration, and there can be very many of those.
     const { end } = rows
     for (let id = NONE + 1; id < end; id++) {
       if (yielded.delete(id)) continue

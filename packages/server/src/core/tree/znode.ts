@@ -113,7 +113,10 @@ export class Znode {
   get ephemeralOwner(): bigint {
     return this.#slab.view.getBigInt64(this.#stat + StatOffset.ephemeralOwner)
   }
-  /** The kind of the znode. Without extended types, a TTL znode counts as ephemeral, as in Java. */
+  /**
+   * The kind of the znode. If `extendedTypesEnabled` is off, a TTL znode counts as ephemeral, as in
+   * ZooKeeper.
+   */
   get kind(): ZnodeKind {
     const high = this.#int(StatOffset.ephemeralOwner)
     const low = this.#int(StatOffset.ephemeralOwner + 4)
@@ -137,7 +140,10 @@ export class Znode {
   get childCount(): number {
     return this.#store.rows.get(this.id, Column.childCount)
   }
-  /** The znode's signed CRC-32, or undefined while `TreeDigest` has not added it to the sum. */
+  /**
+   * The znode's signed CRC-32, or undefined if `TreeDigest` has not computed it since the znode
+   * last changed.
+   */
   get digest(): number | undefined {
     const { rows } = this.#store
     return rows.get(this.id, Column.isChanged) === 1 ? undefined : rows.get(this.id, Column.digest)
@@ -211,7 +217,7 @@ export class Znode {
     const out = writer.buffer
     const from = this.#slab.buffer
     const at = this.#stat
-    // At these sizes, a loop is faster than a native copy.
+    // For so few bytes, copying in a loop is faster than calling `Buffer.copy`.
     for (let i = 0; i < WIRE_DATA_LENGTH; i++) out[to + i] = from[at + i] as number
     for (let i = 0; i < 8; i++) {
       out[to + WIRE_PZXID + i] = from[at + StatOffset.pzxid + i] as number

@@ -64,7 +64,10 @@ export class CommittedLog implements RecentTxns {
     return after === this.#count ? undefined : this.#zxidAt(after)
   }
 
-  /** Returns the txns in order. Later appends do not change the result. */
+  /**
+   * Returns the txns in the given range of zxids, in order. The result is a new array, so later
+   * appends do not change it.
+   */
   range(fromExclusive: number, toInclusive: number): readonly CommittedTxn[] {
     const found: CommittedTxn[] = []
     const end = this.#indexAfter(toInclusive)

@@ -4,7 +4,10 @@ import type { History } from './inputs-and-effects.ts'
 import { sameQuorums } from '../membership/quorum-verifier.ts'
 import type { QuorumVerifier } from '../membership/quorum-verifier.ts'
 
-/** Identifies the ensemble that this server's data belongs to (see `founding.ts`). */
+/**
+ * Identifies the ensemble that this server's data belongs to. `atMs` is the time at which that
+ * ensemble was first formed, if known (see `founding.ts`).
+ */
 export interface Founding {
   readonly atMs: number | undefined
   /** True if the data has a znode that was created before `atMs`. */
@@ -14,23 +17,35 @@ export interface Founding {
 export interface FollowerOptions {
   readonly sid: number
   readonly observer: boolean
-  /** How long the leader may be silent until this server serves. Later, `syncLimitMs` applies. */
+  /**
+   * How long the leader may be silent while this learner is still synchronizing. Once the learner
+   * serves clients, `syncLimitMs` applies instead.
+   */
   readonly initLimitMs: number
   readonly syncLimitMs: number
-  /** True if this server has a valid history but has not completed any epoch (see `EpochFiles`). */
+  /**
+   * True if this server has not completed any epoch, but its history is valid and not the result of
+   * a lost disk. That is the case in a new ensemble (see `EpochFiles`).
+   */
   readonly isFounded: boolean
   /** The lowest zxid that the log can be truncated to (see `AckEpoch`). */
   readonly baseZxid: number
   /** The quorum configurations under which this server's txns were written (`served-lists.ts`). */
   readonly historyMemberships: readonly QuorumVerifier[]
   /**
-   * When this server's ensemble was first formed. If absent, it is not compared with the leader's.
+   * When this server's ensemble was first formed. The learner compares this with the leader's time,
+   * to detect a leader of another ensemble. If it is undefined, that check is skipped.
    */
   readonly founding?: Founding
-  /** Ask for a snapshot if the leader has this epoch (see `RoleBegin`). */
+  /**
+   * If the leader has this epoch, the learner asks it for a snapshot instead of a DIFF or TRUNC.
+   */
   readonly snapshotRequestEpoch?: number | undefined
   readonly leader: number
-  /** The leader's quorum configuration, for a Java leader, which sends none with its history. */
+  /**
+   * The leader's quorum configuration. It is needed for a Java leader, which does not send its
+   * configuration at the start of synchronization.
+   */
   readonly leaderMembership?: QuorumVerifier | undefined
 }
 
@@ -72,7 +87,10 @@ export interface FollowerState {
   acceptedEpoch: number
   currentEpoch: number
   newEpoch: number
-  /** The leader's `currentEpoch` before the new one. No leader served between the two epochs. */
+  /**
+   * The leader's `currentEpoch` before it started the new epoch. No leader has served clients in
+   * any epoch between these two.
+   */
   leaderHistoryEpoch: number
   /** When the leader's ensemble was first formed, if the leader sent that (see `founding.ts`). */
   leaderFoundedAtMs: number | undefined
@@ -85,11 +103,16 @@ export interface FollowerState {
   hasRequestedSnapshot: boolean
   /** Txns up to this zxid are ignored if a Java leader sends them again. */
   repeatedZxid: number
-  /** The DIFF, TRUNC or SNAP packet, held while the configurations in it are saved. */
+  /**
+   * The leader's DIFF, TRUNC or SNAP packet. It is kept here, unprocessed, until the quorum
+   * configurations that it carries are saved to disk.
+   */
   syncPacket: { readonly type: number; readonly zxid: number } | undefined
   /** The log must be synced up to this zxid before NEWLEADER is acknowledged. */
   newLeaderZxid: number
-  /** True if the leader's ensemble does not share our history (see `hasForeignHistory`). */
+  /**
+   * True if the leader belongs to another ensemble, whose history is unrelated to this server's.
+   */
   isOfOtherEnsemble: boolean
   /** This leader's proposals that still need an ACK, in order. Some may be committed already. */
   unacked: number[]
@@ -121,7 +144,10 @@ export function initialFollowerState(
   }
 }
 
-/** The message for a leader that would delete the writes of a former standalone server. */
+/**
+ * The error message of a former standalone server that refuses to follow a leader, because
+ * following would delete the server's data.
+ */
 export const OWN_WRITES_STAY =
   'the ensemble was formed without the data of this former standalone server, and joining ' +
   'would delete that data. To keep the data: stop the other servers, empty their data ' +
@@ -129,10 +155,12 @@ export const OWN_WRITES_STAY =
   'server only'
 
 /**
- * True if TRUNC or SNAP would drop txns of epoch 0. Only a standalone server writes such txns, and
- * it has acknowledged each of them. There are two exceptions. If this server has completed an
- * epoch, a later snapshot may contain those txns, so it is accepted. And a server that started
- * without data loses nothing, because it only copied the txns from a leader.
+ * Returns true if the leader's TRUNC or SNAP would drop txns of epoch 0. Only a standalone server
+ * writes such txns, and it has acknowledged each of them to a client, so they must not be lost.
+ *
+ * There are two exceptions. If this server has completed an epoch, it accepts a later snapshot,
+ * because the snapshot may contain those txns. And a server that started without data loses
+ * nothing, because it only copied those txns from a leader.
  */
 export function losesOwnWrites(
   { lastLoggedZxid, currentEpoch }: FollowerState,
@@ -162,8 +190,8 @@ export function hasForeignHistory(
   if (epoch !== newEpoch) return epoch > leaderHistoryEpoch
   const [before, now] = [historyMemberships.at(-1), lists.at(-1)]
   if (before === undefined || now === undefined) return false
-  // The configurations may rightly differ if this epoch has a `reconfig`. It may be uncommitted, or
-  // may not have reached this server yet.
+  // Different quorum configurations prove nothing if a `reconfig` was made in this epoch. That
+  // `reconfig` may be uncommitted, or may not have reached this server yet.
   const isChange = [before, now].some(({ version }) => epochOf(version) === newEpoch)
   return !isChange && !sameQuorums(before, now)
 }

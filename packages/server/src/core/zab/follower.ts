@@ -133,7 +133,8 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
       serverId: BigInt(sid),
       protocolVersion: ZAB_PROTOCOL_VERSION,
       configVersion: 0,
-      // This flag lets a Baton leader count this server towards its quorum although it has no data.
+      // This flag tells a Baton leader that this server has no data because the ensemble is new,
+      // and not because it lost its disk. The leader may then count the server towards its quorum.
       isFounded: isFounded || undefined,
     })
     const type = observer ? PacketType.observerInfo : PacketType.followerInfo
@@ -199,8 +200,8 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
     this.#enter('agreed')
     const { baseZxid, snapshotRequestEpoch } = this.#options
     const data = encode(AckEpoch, { currentEpoch, baseZxid })
-    // To force a snapshot, report a zxid that the leader does not know. That is safe only if this
-    // ACKEPOCH does not count towards the leader's quorum.
+    // To make the leader send a snapshot, report a zxid that is not in the leader's log. Reporting
+    // a false zxid is safe only if this ACKEPOCH does not count towards the leader's quorum.
     const { state } = this
     state.hasRequestedSnapshot =
       currentEpoch === PROMISED_BEFORE && snapshotRequestEpoch === this.epoch
@@ -236,8 +237,9 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
     if (type !== PacketType.diff && losesOwnWrites(state, this.#options, { zxid, isTrunc })) {
       return this.#end(OWN_WRITES_STAY)
     }
-    // A Java leader sends no quorum configurations, so use the one from its notifications. Keep
-    // the earlier configurations too, because they apply until the new epoch has a txn.
+    // A Java leader sends no quorum configurations in this packet, so use the configuration from
+    // its election notifications. Keep the earlier configurations too, because a new leader needs a
+    // quorum in them until the new epoch has a txn.
     const lists =
       data === null
         ? leaderMembership && jointMemberships(leaderMembership, historyMemberships)
@@ -317,7 +319,8 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
     if (state.phase !== 'ready') return this.#end('UPTODATE out of order')
     this.#enter('serving')
     this.#send(PacketType.ack, zxidOf(state.newEpoch, 0), null)
-    // The zxid in DIFF may be higher than the last txn that the leader sent.
+    // Apply no more txns than were logged. The committed zxid in a DIFF packet may be higher than
+    // the last txn that the leader actually sent.
     const committedZxid = Math.min(state.committedZxid, state.lastLoggedZxid)
     this.#effects.emit({ kind: 'serve', committedZxid })
   }
@@ -327,7 +330,8 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
   #onProposal({ zxid, data }: QuorumPacket): void {
     const { state } = this
     if (this.#isRepeated(zxid)) {
-      // Acknowledge the proposal again, because a Java leader counts only ACKs of its repetition.
+      // A Java leader has sent this proposal a second time. Acknowledge it again, because that
+      // leader counts only the ACKs for the second copy.
       if (zxid > state.newLeaderZxid) state.unacked.push(zxid)
       return this.#ackProposals()
     }
@@ -344,8 +348,8 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
   }
 
   /**
-   * Handles the COMMIT or INFORM of a `reconfig`. If it names another leader, the old leader
-   * commits nothing more and waits for its followers to disconnect.
+   * Handles the COMMIT or INFORM packet of a `reconfig`. If the packet names another server as the
+   * next leader, the current leader commits nothing more and waits for its followers to disconnect.
    */
   #onReconfigured({ type, zxid, data }: QuorumPacket): void {
     const said = decodeIfValid(ConfigActivation, data)
@@ -359,9 +363,10 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
   }
 
   /**
-   * True if a Java leader has already sent this zxid, which happens in two cases. It proposes and
-   * commits txns again that are in the snapshot that it is sending. And it gives the error txn of a
-   * malformed write the zxid of the previous txn. The learner keeps the first txn with each zxid.
+   * Returns true if a Java leader has already sent a txn with this zxid. A Java leader repeats a
+   * zxid in two cases. After a snapshot, it proposes and commits txns that the snapshot already
+   * contains. And it gives the error txn of a malformed write the zxid of the previous txn. The
+   * learner keeps only the first txn with each zxid.
    */
   #isRepeated(zxid: number): boolean {
     const { state } = this
@@ -419,7 +424,8 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
   #onService(packet: QuorumPacket): void {
     switch (packet.type) {
       case PacketType.ping:
-        // Ignore PING until serving, because a Java leader expects the ACK of NEWLEADER first.
+        // Do not answer a PING before this learner serves clients, because a Java leader expects
+        // the ACK of NEWLEADER as the next packet.
         if (this.state.phase !== 'serving') return
         this.#effects.emit({ kind: 'pong', zxid: packet.zxid })
         return

@@ -26,8 +26,9 @@ import { epochOf } from '../tree/zxid.ts'
 import type { FollowerOptions, FollowerState } from './follower-state.ts'
 
 /**
- * True if our data belongs to an ensemble that was formed at another time than the leader's.
- * `losesOwnWrites` handles data of epoch 0.
+ * Returns true if this server's data belongs to an ensemble that was formed at another time than
+ * the leader's ensemble. Data that a standalone server wrote (epoch 0) is not checked here, but by
+ * `losesOwnWrites`.
  */
 export function hasForeignFounding(
   { lastLoggedZxid, leaderFoundedAtMs }: FollowerState,
@@ -39,8 +40,8 @@ export function hasForeignFounding(
 }
 
 /**
- * Returns the time of the ensemble's formation that this server should store. It is the time that
- * the leader sent, or else our own if we have data.
+ * Returns the time of the ensemble's formation that this server should store. That is the time that
+ * the leader sent. If the leader sent none, a server with data keeps its stored time.
  */
 export function foundingToKeep(
   { lastLoggedZxid, leaderFoundedAtMs }: FollowerState,

@@ -38,7 +38,10 @@ export type LeaderInput =
   | { readonly kind: 'connected'; readonly learner: number }
   | { readonly kind: 'packet'; readonly learner: number; readonly packet: QuorumPacket }
   | { readonly kind: 'closed'; readonly learner: number }
-  /** The learner accepted a chunk of the history, so it is alive although it sends nothing. */
+  /**
+   * The learner's connection has accepted another chunk of a snapshot or DIFF. This shows that the
+   * learner is alive, although it sends nothing during the transfer.
+   */
   | { readonly kind: 'progress'; readonly learner: number }
   /**
    * A txn was prepared and appended to the leader's log. `data` is the payload of PROPOSAL. For a
@@ -67,14 +70,18 @@ export type LeaderEffect =
       /** The learner cannot truncate below this zxid. */
       readonly peerBaseZxid: number
       /**
-       * Present if the learner must get SNAP, because it would acknowledge a DIFF before saving it.
+       * Set if the learner must get SNAP instead of DIFF. This applies to a learner that would
+       * acknowledge the txns of a DIFF before it has saved them to disk.
        */
       readonly needsSnapshot?: true
       readonly upToZxid: number
       /** The quorum configurations to send in the first packet. Java learners ignore them. */
       readonly lists: readonly QuorumVerifier[]
     }
-  /** A quorum has the history. Apply the remaining txns, then serve clients in `epoch`. */
+  /**
+   * A quorum has the leader's history. The driver must apply the remaining txns, and then serve
+   * clients in `epoch`.
+   */
   | { readonly kind: 'serve'; readonly epoch: number }
   /** Apply this committed txn. Its COMMIT has already been sent to every synchronized learner. */
   | { readonly kind: 'deliver'; readonly zxid: number }
@@ -95,8 +102,8 @@ export type FollowerInput =
   | { readonly kind: 'packet'; readonly packet: QuorumPacket }
   | { readonly kind: 'closed'; readonly reason: string }
   /**
-   * A chunk of the snapshot arrived, or this server is busy with its own disk. In both cases the
-   * leader does not count as silent.
+   * Resets the learner's timeout for a silent leader. The driver sends this input when a chunk of
+   * the snapshot arrives, and while this server is busy with its own disk.
    */
   | { readonly kind: 'progress' }
   /** The log was durably truncated to `zxid`. */
@@ -106,14 +113,23 @@ export type FollowerInput =
   | { readonly kind: 'tick' }
 
 export type FollowerEffect =
-  /** Save the quorum configurations. The caller must pass in no packet until `membershipsSaved`. */
+  /**
+   * Save the quorum configurations to disk. The driver must not pass any packet to the follower
+   * core until it has reported `membershipsSaved`.
+   */
   | SaveMemberships
   | SaveEpoch
   | { readonly kind: 'send'; readonly packet: OutgoingPacket }
   | { readonly kind: 'append'; readonly zxid: number; readonly data: Uint8Array }
-  /** Truncate the log to `zxid`. The caller must pass in no packet until `logTruncated`. */
+  /**
+   * Truncate the txn log to `zxid`. The driver must not pass any packet to the follower core until
+   * it has reported `logTruncated`.
+   */
   | { readonly kind: 'truncate'; readonly zxid: number }
-  /** A snapshot follows on the connection. Pass in no packet until `snapshotInstalled`. */
+  /**
+   * Receive the snapshot that follows on the connection. The driver must not pass any packet to the
+   * follower core until it has reported `snapshotInstalled`.
+   */
   | { readonly kind: 'receiveSnapshot'; readonly zxid: number }
   /** The learner is in sync. Apply all txns up to `committedZxid`, then serve clients. */
   | { readonly kind: 'serve'; readonly committedZxid: number }

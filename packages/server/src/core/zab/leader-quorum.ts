@@ -35,8 +35,9 @@ export function mayCount(
 }
 
 /**
- * Returns the configurations in which the leader needs a quorum. Its own is the last, and the only
- * one once it serves.
+ * Returns the quorum configurations in which the leader needs a quorum. The leader's own
+ * configuration is the last element. Once the leader serves clients, the older configurations no
+ * longer matter, and its own configuration is the only element.
  */
 export function countedMemberships(
   options: LeaderOptions,
@@ -47,8 +48,8 @@ export function countedMemberships(
 }
 
 /**
- * True if server `sid` was a voter, so that its ACKs may have committed txns. If it was not, the
- * leader can ignore a newer history on that server.
+ * Returns true if server `sid` is or was a voter, so that its ACKs may have helped to commit txns.
+ * If it never was a voter, the leader can ignore that the server has a newer history.
  */
 export function mayHaveCommitted(
   { verifier, historyMemberships }: LeaderOptions,
@@ -59,11 +60,12 @@ export function mayHaveCommitted(
 }
 
 /**
- * True if the learner must get SNAP instead of DIFF, because it is a Java observer that missed its
- * promotion to a voter. Such an observer saves the new epoch while the txns of a DIFF are only in
- * memory, and drops them when it becomes a follower (3.9 `Learner.syncWithLeader`). With that epoch
- * it could win an election and lose committed txns. A snapshot is safe, because it is saved before
- * the epoch. A learner that is ahead of the leader gets TRUNC as usual.
+ * Returns true if the learner must get SNAP instead of DIFF. That is the case for a Java observer
+ * that does not know yet that a `reconfig` has made it a voter. Such an observer saves the new
+ * epoch while the txns of a DIFF are only in memory, and drops these txns when it becomes a
+ * follower (3.9 `Learner.syncWithLeader`). With the new epoch but without the txns, it could win an
+ * election and lose committed txns. A snapshot is safe, because the observer saves it before the
+ * epoch. A learner that is ahead of the leader gets TRUNC as usual.
  */
 export function needsSnapshot(
   options: LeaderOptions,
@@ -80,8 +82,10 @@ export function isQuorum(options: LeaderOptions, state: LeaderState, when: Condi
 }
 
 /**
- * Like `isQuorum`, but without learners that may have lost their disks, unless all voters are
- * present. `orPromised` includes learners that already accepted this epoch from another leader.
+ * Returns true if the leader and the learners that satisfy `when` are a quorum for discovery.
+ * Learners that may have lost their disks are not counted, unless all voters are connected.
+ * Learners that had already accepted this epoch from another leader are counted only if
+ * `orPromised` is true.
  */
 export function isCountedQuorum(
   options: LeaderOptions,
@@ -112,7 +116,8 @@ function isEnoughForEach(
   const countsObservers = options.reconfigEnabled === true && state.phase !== 'broadcast'
   const followers = collectSids(learners.filter(({ observer }) => countsObservers || !observer))
   const all = collectSids(learners)
-  // A proposed configuration needs a quorum too, or nothing more can be committed.
+  // While a `reconfig` is pending, the leader also needs a quorum of the proposed configuration,
+  // because it can commit nothing without one.
   return [...lists, ...(next === undefined ? [] : [next])].every(list =>
     isEnough(list, list === own || list === next ? followers : all),
   )

@@ -10,7 +10,10 @@ export interface LeaderOptions {
   readonly historyMemberships: readonly QuorumVerifier[]
   /** The time at which the leader's ensemble was first formed, if known (see `founding.ts`). */
   readonly foundedAtMs?: number | undefined
-  /** True if observers that the leader lists as voters reconnect as followers. */
+  /**
+   * The setting `reconfigEnabled`. If true, an observer that the leader's configuration lists as a
+   * voter reconnects as a follower.
+   */
   readonly reconfigEnabled?: boolean
   readonly tickMs: number
   /** The time limit for each phase before broadcast, and for each step of a joining learner. */
@@ -39,9 +42,9 @@ export type LeaderPhase = keyof typeof LEADER_PHASES
 
 /**
  * The phases of a learner, as its leader sees them. `history` says whether the learner still has
- * its `own` history, is receiving the leader's (`incoming`), or has received it (`ours`). It is
- * sent proposals and commits once the transfer begins, and acknowledges them once the transfer
- * ends.
+ * its `own` history, is receiving the leader's history (`incoming`), or has received it (`ours`).
+ * The leader sends new proposals and commits to a learner from the start of that transfer. The
+ * learner acknowledges them after the transfer has ended.
  */
 export const LEARNER_PHASES = {
   unidentified: { history: 'own', next: ['waitingForEpoch'] },
@@ -70,13 +73,16 @@ export interface LearnerState {
   observer: boolean
   phase: LearnerPhase
   /**
-   * Whether the learner counts towards the quorum in discovery. It does not if it may have lost its
-   * disk (`leader-quorum.ts`), or if it had already accepted this epoch.
+   * True if the learner counts towards the leader's quorum in discovery. False if the learner may
+   * have lost its disk, or if it had accepted this epoch before it connected to this leader.
    */
   counts: boolean
   /** True if the learner had already accepted this epoch, perhaps from another leader. */
   promised: boolean
-  /** True if the learner's history is empty because the ensemble is new, not because of a loss. */
+  /**
+   * True if the learner's history is empty because the ensemble is new, and not because the learner
+   * has lost its disk.
+   */
   isFounded: boolean
   lastZxid: number
   /** The lowest zxid that the learner can truncate to (see `AckEpoch`). */
@@ -98,7 +104,10 @@ export interface LeaderState {
   phase: LeaderPhase
   acceptedEpoch: number
   newEpoch: number
-  /** The end of the initial history, and later the zxid of the last proposal. */
+  /**
+   * The zxid of the leader's last proposal. Before the first proposal, it is the last zxid of the
+   * history that the leader started with.
+   */
   lastLoggedZxid: number
   syncedZxid: number
   committedZxid: number
@@ -108,7 +117,7 @@ export interface LeaderState {
   nextPingAt: number
   nextQuorumCheckAt: number
   learners: Map<number, LearnerState>
-  /** The learners that receive PROPOSAL and COMMIT. Those in `observers` receive INFORM. */
+  /** The followers that receive PROPOSAL and COMMIT. The learners in `observers` receive INFORM. */
   followers: readonly number[]
   observers: readonly number[]
   proposals: Proposal[]
@@ -138,12 +147,15 @@ const EMPTY: readonly number[] = []
 const NO_SID = -1
 const DEADLINE_CHECK_MS_MIN = 10
 
-/** The leader pings twice per tick, as in ZooKeeper, and at least three times per syncLimit. */
+/**
+ * Returns the interval between the leader's pings. The leader pings twice per tick, as in
+ * ZooKeeper, and at least three times per `syncLimit`.
+ */
 export function pingIntervalMs({ tickMs, syncLimitMs }: LeaderOptions): number {
   return Math.min(tickMs / 2, syncLimitMs / 3)
 }
 
-/** How often the deadlines of the learners are checked. */
+/** Returns the interval at which the leader checks whether any learner has timed out. */
 export function deadlineCheckIntervalMs({ tickMs, syncLimitMs }: LeaderOptions): number {
   return Math.max(DEADLINE_CHECK_MS_MIN, Math.floor(Math.min(tickMs / 20, syncLimitMs / 10)))
 }

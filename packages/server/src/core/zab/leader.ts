@@ -71,7 +71,10 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
   readonly #proposals: OutstandingProposals
   readonly #effects = new Effects<LeaderEffect>()
   #now = 0
-  /** When the learners' timeouts were last checked. They differ, so they are checked often. */
+  /**
+   * When the leader last checked its learners for timeouts. Each learner has its own deadline, so
+   * the leader checks at short intervals.
+   */
   #deadlinesCheckedAt = Number.NEGATIVE_INFINITY
 
   constructor(options: LeaderOptions, state: LeaderState) {
@@ -139,7 +142,8 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
 
   #onPacket(id: number, packet: QuorumPacket): void {
     const learner = this.state.learners.get(id)
-    // Ignore the packet if the leader has already closed this learner because of an earlier one.
+    // Ignore the packet if the leader has already closed this learner's connection because of an
+    // earlier packet.
     if (learner === undefined) return
     learner.heardAt = this.#now
     if (learner.phase === 'unidentified') return this.#onLearnerInfo(id, learner, packet)
@@ -167,7 +171,8 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
     const learner = learners.get(id)
     if (learner === undefined) return
     learner.heardAt = this.#now
-    // A snapshot may take longer than initLimit, as long as each chunk arrives within it.
+    // Restart the `initLimit` timeout of the synchronization phase. Sending a snapshot may then
+    // take longer than `initLimit` in total, as long as no single chunk does.
     if (phase === 'synchronization' && !learner.observer) this.state.phaseSince = this.#now
   }
 
@@ -184,8 +189,9 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
     const sid = Number(info.serverId)
     const refusal = findRefusalReason({ sid, zxid }, this.#options, this.state, this.#now)
     if (refusal !== undefined) {
-      // Send our epoch before closing, so that a learner with a higher one looks for another
-      // leader.
+      // If the learner has accepted a higher epoch than the leader's, send the leader's epoch
+      // before closing. The learner then sees that this leader is outdated, and looks for another
+      // one.
       if (this.#isEstablished() && epochOf(zxid) > this.state.newEpoch) this.#sendEpoch(id)
       return this.#close(id, refusal)
     }
@@ -233,11 +239,13 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
     const epoch = said.currentEpoch
     const { historyEpoch, committedZxid } = this.state
     const newer = epoch > historyEpoch || (epoch === historyEpoch && zxid > committedZxid)
-    // A learner's newer history matters only until a quorum has accepted our epoch. After that, its
-    // extra txns cannot have been committed.
+    // A learner with a newer history than the leader matters only until a quorum has accepted the
+    // new epoch. Once a quorum has accepted it, the learner's extra txns are known to be
+    // uncommitted.
     if (newer && !this.#isEstablished()) {
       const fault = `server ${learner.sid} has a newer history: epoch ${epoch}, ${formatZxid(zxid)}`
-      // Give up only if that server was a voter. Otherwise its extra txns are truncated later.
+      // Give up the leadership only if that server was a voter, because only then can its extra
+      // txns be committed. Otherwise they are truncated during synchronization.
       if (mayHaveCommitted(this.#options, learner.sid)) return this.#end(fault)
     }
     enterPhase(LEARNER_PHASES, learner, 'agreed')
@@ -351,8 +359,9 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
   }
 
   /**
-   * True if there would be a quorum with the learners that already accepted this epoch from another
-   * leader. Waiting does not help then, but a new election leads to an unused epoch.
+   * Returns true if the leader would have a quorum if it also counted the learners that had already
+   * accepted this epoch from another leader. Those learners can never count in this epoch, so
+   * waiting does not help. A new election helps, because it leads to an unused epoch.
    */
   #hasQuorumForNextEpoch(): boolean {
     return this.#hasQuorum(({ phase }) => phase === 'agreed', true)
@@ -423,8 +432,9 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
     if (this.#now - learner.heardAt > limitMs) {
       return this.#close(id, describeSilence(learner, limitMs))
     }
-    // Blame a learner only for proposals that the leader itself has synced. Otherwise all learners
-    // would be disconnected when every disk is full.
+    // Time out a learner for a missing ACK only if the leader has synced that proposal to its own
+    // disk. Otherwise the leader would disconnect all learners when the disks of all servers are
+    // full.
     const { syncedZxid, proposals } = this.state
     const oldest = proposals.find(({ zxid }) => zxid > learner.ackedZxid && zxid <= syncedZxid)
     if (!inSync || learner.observer || oldest === undefined) return

@@ -61,14 +61,18 @@ export interface SyncView {
   /** The txns that the leader has in memory. Uncommitted ones, after `upToZxid`, are ignored. */
   readonly recent: RecentTxns
   /**
-   * Where the learner's zxid is in the log. Unset unless `needsLog` is true and the log covers it.
+   * The position of the learner's last zxid in the leader's txn log. Undefined if `needsLog`
+   * returned false, or if the log does not reach back to that zxid.
    */
   readonly log: LogPosition | undefined
   /** The size of the log after the learner's zxid. */
   readonly logBytes: number | undefined
   /** The size of the newest snapshot. */
   readonly snapshotBytes: number
-  /** A DIFF from the log files may be this fraction of the snapshot's size. Negative forbids it. */
+  /**
+   * The maximum size of a DIFF that is read from the log files, as a fraction of the snapshot's
+   * size. A negative value means that a DIFF is never read from the log files.
+   */
   readonly snapshotSizeFactor: number
   readonly forceSnapshotSync: boolean
 }
@@ -85,7 +89,10 @@ export type SyncPlan =
   | { readonly kind: 'trunc+diff-from-log'; readonly packetZxid: number; readonly fromZxid: number }
   | { readonly kind: 'snap'; readonly reason: string }
 
-/** True if the txns that the learner lacks are not all in memory, so the plan needs the log. */
+/**
+ * Returns true if some txns that the learner lacks are no longer in the leader's memory, so that
+ * the leader must consult its txn log to choose between DIFF, TRUNC and SNAP.
+ */
 export function needsLog(
   peerZxid: number,
   view: Pick<SyncView, 'upToZxid' | 'recent' | 'forceSnapshotSync' | 'snapshotSizeFactor'>,

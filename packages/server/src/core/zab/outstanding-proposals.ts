@@ -40,7 +40,8 @@ export class OutstandingProposals {
   }
 
   /**
-   * Commits, oldest first, the proposals that a quorum has logged. Call it after an ACK or a sync.
+   * Commits the proposals that a quorum has logged, oldest first. Call this method after an ACK has
+   * arrived, and after the leader has synced its own log.
    */
   commit(): void {
     const state = this.#state
@@ -54,7 +55,8 @@ export class OutstandingProposals {
       count++
       state.committedZxid = proposal.zxid
       this.#sendCommit(proposal)
-      // Deliver last, so that any reply to a learner that waited for this txn follows the COMMIT.
+      // Apply the txn only after sending its COMMIT. Applying it may trigger a reply to a learner,
+      // such as SYNC, and the learner must receive the COMMIT before that reply.
       this.#effects.emit({ kind: 'deliver', zxid: proposal.zxid })
       if (proposal.zxid === state.change?.zxid) break
     }
@@ -82,7 +84,8 @@ export class OutstandingProposals {
   }
 
   /**
-   * Sends COMMIT to the followers, which have the txn, and INFORM with the txn to the observers.
+   * Announces a committed txn. The followers already have the txn and get COMMIT. The observers get
+   * INFORM, which contains the txn.
    */
   #sendCommit({ zxid, data }: Proposal): void {
     const { followers, observers, change } = this.#state
@@ -103,8 +106,9 @@ export class OutstandingProposals {
   }
 
   /**
-   * Picks the leader for the new configuration. This server stays if it still votes and keeps its
-   * quorum address. Otherwise it picks the voter that has acknowledged the most proposals.
+   * Picks the leader for the new configuration after a `reconfig`. This server stays the leader if
+   * it is still a voter and keeps its quorum address. Otherwise the voter that has acknowledged the
+   * most proposals is picked.
    */
   #chooseNextLeader({ list }: MembershipChange): number {
     const { sid } = this.#options
