@@ -53,7 +53,7 @@ test.each(Array.from({ length: 4 }, (_, at) => at + 1))(
   },
 )
 
-test('a write sent through another server is not mistaken for a local one with the same cxid', () =>
+test('a server does not mistake the txn of a write that went through another server for its own pending write with the same cxid', () =>
   withServing(async world => {
     const deliveries = world.server
     world.server.serve(

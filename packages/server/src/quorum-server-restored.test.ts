@@ -70,7 +70,7 @@ test('after a backup is restored on one server, the other servers adopt its tree
   })
 })
 
-test('a majority that kept serving while one server was restored from a backup keeps its own data', async () => {
+test('if one server is restored from a backup while the majority keeps serving, the majority keeps its own data', async () => {
   await withEnsemble(async world => {
     await create(world, await world.leader(), '/before')
     const old = await on(world, 1, disk => readHistory(disk, dataDirectories(PLACE)))

@@ -115,7 +115,7 @@ async function allServe(world: EnsembleWorld): Promise<void> {
   })
 }
 
-test('a follower that restarts before the leader notices its absence reconnects with pauses between attempts', async () => {
+test('a follower that restarts while the leader still has its old connection pauses between its attempts to reconnect', async () => {
   await withEnsemble(
     async world => {
       await allServe(world)

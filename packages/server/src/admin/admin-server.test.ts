@@ -32,7 +32,7 @@ function adminOf(world, { settings = '', restore = async () => 11 } = {}) {
   }
 }
 
-test('a command is answered under each of its names, and an unknown command gets an error', () =>
+test('the AdminServer answers a command under each of its names, and returns an error for an unknown command', () =>
   withServing(async world => {
     const ask = adminOf(world)
     const refusal = 'This ZooKeeper instance is not currently serving requests'
@@ -91,7 +91,7 @@ test('the snapshot command streams the file only if the parameter streaming is a
     expect(streamed).toEqual(['', 'streaming=TRUE'])
   }))
 
-test('a second restore is refused while an upload is in progress', () =>
+test('the AdminServer refuses a second restore while the upload of the first one is in progress', () =>
   withServing(async world => {
     world.follow({ auto: true })
     const restore = () => world.sleep(1000).then(() => 11)

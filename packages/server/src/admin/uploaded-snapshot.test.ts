@@ -32,7 +32,7 @@ test('an upload with extra bytes after the snapshot is refused before all of the
   await expect(read(endless(SNAPSHOT, Buffer.alloc(100)))).rejects.toThrow('more bytes follow')
 })
 
-test('an upload that expands beyond the memory budget is refused', async () => {
+test('an uploaded snapshot is refused if decoding it needs more memory than the budget allows', async () => {
   const manySessions = Buffer.concat([HEADER, Buffer.from('7fffffff', 'hex')])
   const bomb = endless(gzipSync(manySessions), gzipSync(Buffer.alloc(MIB)))
   await expect(read(bomb, { bytesMax: MIB })).rejects.toThrow('server can spare (1 MiB)')

@@ -59,7 +59,7 @@ test('a read-only server reports its mode in srvr, isro and mntr', () =>
     expect(mntr).not.toContain('zk_peer_state')
   }))
 
-test('a leader reports its proposal sizes and its learners', () =>
+test('a leader reports its proposal sizes and its number of learners in the answers to four-letter words', () =>
   withServing(async world => {
     const leader = world.lead(2 ** 32, request => {
       world.server.metrics.onProposal(48)
@@ -108,7 +108,7 @@ test('a leader with leaderServes=no refuses clients and reports that it is not s
     { config: 'leaderServes=no' },
   ))
 
-test('conf ends with the settings and the membership of the ensemble', () =>
+test('the answer to the four-letter word conf ends with the settings and the membership of the ensemble', () =>
   withServing(async world => {
     world.follow()
     const conf = await world.word('conf')
@@ -198,7 +198,7 @@ test('mntr counts local and global sessions separately', () =>
     { config: 'localSessionsEnabled=true' },
   ))
 
-test('mntr counts a read that waited behind a write only if it succeeds', () =>
+test('a read that had to wait for an earlier write is counted in mntr only if the read succeeds', () =>
   withServing(async world => {
     const role = world.follow()
     const connecting = world.session()

@@ -21,7 +21,7 @@ test('the server warns if the SASL provider is enabled but no client can log in'
   ])
 })
 
-test('the server names the missing authProvider line if SASL logins cannot match any ACL', async () => {
+test('if SASL logins cannot match any ACL because zoo.cfg lacks an authProvider line, the server logs which line to add', async () => {
   const told: string[] = []
   const logger = { ...silentLogger, warn: (_: object, text: string) => void told.push(text) }
   const open = async (more: string) => {

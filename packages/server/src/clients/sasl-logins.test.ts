@@ -27,7 +27,7 @@ async function logIn(client, username, password) {
   return answer
 }
 
-test('an ACL with the scheme auth admits the SASL user and refuses other clients', () =>
+test('a znode that a SASL user protects with the ACL scheme auth is accessible to that user, but not to other clients', () =>
   withServer(
     async world => {
       const bob = await world.session()

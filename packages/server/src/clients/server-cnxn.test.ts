@@ -186,7 +186,7 @@ test('a reply with an error has no body', () => {
   expect(ReplyHeader.read(new Reader(payload ?? Buffer.alloc(0), 4))).toMatchObject({ err: -101 })
 })
 
-test('reading pauses while the client does not read its replies, and resumes afterwards', () => {
+test('the server stops reading requests from a client that does not read its replies, and continues once the client reads them', () => {
   const made = established()
   const [large, next] = [frame(Buffer.alloc(2000, 'x')), frame(Buffer.from('next'))]
   made.link.onData(Buffer.concat([large, next.subarray(0, 5)]))
@@ -198,7 +198,7 @@ test('reading pauses while the client does not read its replies, and resumes aft
   expect(made.frames.at(-1)?.toString()).toBe('next')
 })
 
-test('a connection processes no further request while too many are in progress, until it is resumed', () => {
+test('a connection pauses while the server has reached its limit of requests in progress, and continues when the server resumes it', () => {
   const made = established()
   made.wait = true
   made.link.onData(Buffer.concat([frame(Buffer.from('a')), frame(Buffer.from('b'))]))

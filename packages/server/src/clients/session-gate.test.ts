@@ -56,7 +56,7 @@ test.each([500, 2_500, 4_000])(
   },
 )
 
-test('a session whose creation was never committed is removed, and its connection closed', () => {
+test('if the createSession txn of a session is never committed, the server removes the session and closes its connection', () => {
   const ended: bigint[] = []
   const closed: string[] = []
   const sessions = new SessionTracker(TICK_MS)

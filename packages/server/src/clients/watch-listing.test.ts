@@ -6,7 +6,7 @@ import { listingText, pathsBySession, sessionsByPath } from './watch-listing.ts'
 test.each([
   ['wchp', tree => listingText(sessionsByPath(tree), String, String)],
   ['wchc', tree => listingText(pathsBySession(tree), String, String)],
-])('the watch listing %s pauses after at most a thousand watches', (_, listing) => {
+])('the watch listing %s lets other work run after at most a thousand watches', (_, listing) => {
   const tree = new DataTree()
   const watchers = [1n, 2n].map(sessionId => ({ sessionId, process: () => {} }))
   for (let n = 0; n < 10_000; n++) tree.addWatch(`/${n}`, 0, watchers[n % 2])

@@ -43,7 +43,7 @@ test('the server limits the bytes of writes that wait for a slow disk, and still
     for (let xid = 1; xid <= 80; xid++) expect(await client.reply()).toMatchObject({ xid, err: 0 })
   }))
 
-test('large reads that waited for a write are all answered, even above the output limit', () =>
+test('reads that waited for a write are all answered, even if their replies together exceed the output limit of the connection', () =>
   withServer(
     async world => {
       const client = await world.session()
@@ -150,7 +150,7 @@ test('a refused connection is logged with its reason, once per host', () =>
     expect(said[3]).toContain('frame of 5000000 bytes; at most 1048575 are allowed')
   }))
 
-test('if all clients together have too much unread output, those with the most are disconnected first', () =>
+test('if the unread output of all clients together exceeds its limit, the clients with the most unread output are disconnected first', () =>
   withServer(
     async world => {
       const writer = await world.session()

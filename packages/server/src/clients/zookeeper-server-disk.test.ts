@@ -70,7 +70,7 @@ test('no data is lost if the server is killed at any moment of its first start a
   expect(count).toBeGreaterThan(10)
 })
 
-test('the server stops even if it cannot release its directory lock', () =>
+test('a server completes its shutdown even if releasing its directory lock fails', () =>
   withServer(async world => {
     world.sim.host('server').disk.fail({ code: 'EIO', pathPart: '.lock' })
     await world.zk?.stop()
@@ -164,7 +164,7 @@ async function shownThenPowerLost(killAt: number): Promise<{ killed: boolean; sh
   return { killed, shown }
 }
 
-test('data that clients have read from a restarted server survives a power loss, even if it was unsynced before the restart', async () => {
+test('a restarted server syncs the txns that it recovers, so data that clients then read survives a power loss', async () => {
   const shown = new Set<number>()
   for (let killAt = 1; ; killAt++) {
     const outcome = await shownThenPowerLost(killAt)

@@ -133,7 +133,7 @@ describe('a client that may have moved to another server', () => {
       expect([next.submitted, next.revalidated]).toEqual([[], []])
     }))
 
-  test('a session that moved to another connection gets the timeout from the txn of its latest move', () =>
+  test('a session that has moved to another connection gets the session timeout that was logged with its latest move', () =>
     withServing(async world => {
       const { client } = await settled(world)
       world.elsewhere(OpCode.createSession, { timeOut: 12_345 }, client.sessionId, 0)
@@ -161,7 +161,7 @@ describe('a client that may have moved to another server', () => {
       }),
   )
 
-  test('a client stays connected if its server missed only an epoch in which no leader served', () =>
+  test('a client stays connected if its server missed an epoch, provided that no leader served clients in that epoch', () =>
     withServing(async world => {
       const { client } = await settled(world)
       world.server.suspend('the leader is gone')
@@ -171,7 +171,7 @@ describe('a client that may have moved to another server', () => {
       expect(await taken(world, client)).toEqual(['8:-101'])
     }))
 
-  test('a client is disconnected after an election if the previous leader did not log session moves', () =>
+  test('a client is disconnected after an election if the previous leader did not log a txn when a session moved to another connection', () =>
     withServing(async world => {
       await settled(world)
       world.follow({ auto: true, java: true })
@@ -274,7 +274,7 @@ describe('a request that is in progress when the leader is lost', () => {
 })
 
 describe('limits for connections that stay open during an election', () => {
-  test('a client waits for a new leader for one second, or a third of its session timeout if that is less', () =>
+  test('during an election, the server keeps a waiting client connected for one second, or for a third of its session timeout if that is less', () =>
     withServing(async world => {
       const { client } = await settled(world, 10_000)
       world.follow({ auto: true })
@@ -292,14 +292,14 @@ describe('limits for connections that stay open during an election', () => {
       expect(client.closed).toBe(true)
     }))
 
-  test('a client that connects during an election is disconnected if no leader is elected in time', () =>
+  test('a client that connects during an election is disconnected if the election takes longer than the server lets clients wait', () =>
     withServing(async world => {
       const asking = world.session()
       await world.sleep(900)
       expect((await asking).closed).toBe(true)
     }))
 
-  test('for a client with a pending write, the time limit for the election starts when the leader is lost', () =>
+  test('if a client has a pending write when the leader is lost, its time limit for waiting for a new leader starts at that moment', () =>
     withServing(async world => {
       const { client } = await settled(world)
       client.send(OpCode.create, createBody('/a'), 8)

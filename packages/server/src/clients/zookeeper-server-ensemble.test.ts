@@ -77,7 +77,7 @@ test('after a session moves to another server, its old connection can no longer 
     expect(await back.call(OpCode.exists, readBody('/old'))).toMatchObject({ err: -101 })
   }))
 
-test('the leader expires a silent session on a follower, but not an active one', () =>
+test('the leader expires the session of a silent client of a follower, but not the session of an active client', () =>
   withEnsemble(async world => {
     const { follower } = await aFollower(world)
     const silent = await world.session(follower, { timeoutMs: 4000 })
@@ -91,7 +91,7 @@ test('the leader expires a silent session on a follower, but not an active one',
     expect(await client.call(OpCode.exists, readBody('/silent'))).toMatchObject({ err: -101 })
   }))
 
-test('a server serves only read-only clients while it has no quorum, and all clients once it has a quorum', () =>
+test('a server without a quorum serves only read-only clients, and serves all clients again once it has a quorum', () =>
   withEnsemble(
     async world => {
       const { leader, follower } = await aFollower(world)

@@ -29,7 +29,7 @@ describe('a local session', () => {
       { config: LOCAL },
     ))
 
-  test('a local session cannot create an ephemeral znode, even in a multi, and the error keeps its place among the replies', () =>
+  test('a request of a local session to create an ephemeral znode is refused, even in a multi, and the error is sent in request order', () =>
     withServing(
       async world => {
         const role = world.follow()
@@ -110,7 +110,7 @@ describe('a local session', () => {
       { config: LOCAL },
     ))
 
-  test('the leader accepts writes from a local session of another server, but no ephemeral znodes', () =>
+  test('the leader accepts writes from a local session of another server, but refuses to create ephemeral znodes for that session', () =>
     withServing(
       async world => {
         const leader = world.lead(2 ** 32, request => world.commit(request))

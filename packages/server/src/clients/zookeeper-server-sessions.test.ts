@@ -43,7 +43,7 @@ test('a follower adds and removes the sessions of other servers when it applies 
     expect(world.server.tree.get('/e')).toBeUndefined()
   }))
 
-test('a write is matched with its txn by session and cxid, and answered in session order', () =>
+test('a follower matches a forwarded write with its txn by session id and cxid, and answers the requests of a session in order', () =>
   withServing(async world => {
     const role = world.follow({ auto: true })
     const client = await world.session()

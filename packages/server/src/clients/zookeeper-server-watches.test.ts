@@ -10,7 +10,7 @@ import {
   type ServingWorld,
 } from '../../test/support/serving-world.ts'
 
-test('a restored watch reports a missed change even if the znode is no longer readable', () =>
+test('a watch that a client restores after reconnecting reports a missed change, even if the client may no longer read the znode', () =>
   withServing(async world => {
     const { client } = await settled(world)
     const since = world.server.tree.lastProcessedZxid

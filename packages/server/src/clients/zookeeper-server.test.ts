@@ -206,7 +206,7 @@ describe('a connection', () => {
       expect(await exists(await world.session(), '/')).toBe(ErrorCode.ok)
     }))
 
-  test('the server pauses a connection while too many requests are outstanding, and loses no request', () =>
+  test('the server pauses a connection when the limit of outstanding requests is reached, and loses no request', () =>
     withServer(
       async world => {
         const client = await world.session()
@@ -319,7 +319,7 @@ describe('containers', () => {
     ))
 })
 
-test('a container that never had a child is deleted after maxNeverUsedIntervalMs without a write', () =>
+test('a container znode that never had a child is deleted once it has not been modified for maxNeverUsedIntervalMs', () =>
   withServer(
     async world => {
       const client = await world.session({ timeoutMs: 20_000 })
@@ -352,7 +352,7 @@ test('a TTL znode is kept if the server restarts without extendedTypesEnabled', 
     { config: 'znode.container.checkIntervalMs=1000\nextendedTypesEnabled=true' },
   ))
 
-test('old snapshots are purged at startup, not only after the first interval', () =>
+test('the server purges old snapshots at startup, without waiting for the first purge interval', () =>
   withServer(async world => {
     const removed: unknown[] = []
     world.sim.onLog = ({ message, fields }) => {

@@ -115,7 +115,7 @@ test('only the exact value yes turns skipACL on, as in ZooKeeper', () => {
   }
 })
 
-test('a yes/no setting accepts other spellings, such as true or false, if they mean its default', () => {
+test('a yes/no setting also accepts true or false, provided that the value equals the default of the setting', () => {
   const ensemble = 'initLimit=5\nsyncLimit=2\nserver.1=a:1:2\nserver.2=b:1:2'
   const { skipAcl, quorum } = parse(`skipACL=No\nleaderServes=TRUE\n${ensemble}`)
   expect([skipAcl, quorum?.leaderServes]).toEqual([false, true])
@@ -180,7 +180,7 @@ describe('an unsupported setting', () => {
 describe('authentication', () => {
   const SASL = 'authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider'
 
-  test('the schemes, the super users and the required schemes are read from zoo.cfg', () => {
+  test('the ACL schemes, the super users and the required authentication schemes are read from zoo.cfg', () => {
     const supers = ['superUser=nn', 'superUser.1=zk/h@R', 'superUser.2=']
     const lines = [SASL, ...supers, 'sessionRequireClientSASLAuth=true']
     const { auth } = parse(lines.join('\n'))
@@ -273,7 +273,7 @@ describe('settings from outside zoo.cfg', () => {
     })
   })
 
-  test('the error for an invalid value says where outside zoo.cfg the value was set', () => {
+  test('if an invalid value was set outside zoo.cfg, the error message says where it was set', () => {
     const others = {
       jvmFlags: [['baton.server.holdMs', '4s']],
       overrides: [['tickTime', 'x']],

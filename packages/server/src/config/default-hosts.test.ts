@@ -31,7 +31,7 @@ test('a server warns if its metrics are open to other hosts while its client por
   expect(warnings(lines)).toEqual([])
 })
 
-test('only localhost and loopback addresses count as loopback', () => {
+test('isLoopback accepts localhost and loopback IP addresses, and no other host', () => {
   const loopback = ['localhost', '127.0.1.1', '::1', '0:0:0:0:0:0:0:1']
   expect([...loopback, '127.example.com', '128.0.0.1', '::'].filter(isLoopback)).toEqual(loopback)
 })

@@ -9,7 +9,7 @@ const parse = (lines: string) => parseZooCfg(ENSEMBLE + lines, 'zoo.cfg')
 /** A wrong value of these keys would let everybody in, or stops ZooKeeper too. */
 const STRICT = /^(baton\.|enforce\.auth\.en|sessionRequire|security\.auth_to_local|.*digestAlg$)/
 
-test('the server starts whatever value a ZooKeeper system property has', () => {
+test('an invalid value of a ZooKeeper system property does not keep the server from starting', () => {
   const properties = SERVER_SETTINGS.filter(({ key, fileOnly }) => !fileOnly && !STRICT.test(key))
   expect(properties.length).toBeGreaterThan(60)
   for (const value of ['', 'no', 'gzip', '0', '-7', '99999999999']) {

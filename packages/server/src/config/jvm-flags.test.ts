@@ -103,14 +103,14 @@ test.each([
   expect(message).not.toContain('secret')
 })
 
-test('if bash is missing, a flag script that needs it is refused, and the error names the line', async () => {
+test('if a script that sets JVM flags needs bash and bash is missing, the error names the line of the script', async () => {
   const options = { exec, environment: { PATH: directory } }
   await expect(read({ 'java.env': 'A=1\ntrue' }, options)).rejects.toThrow(
     /line 2: .* not installed/,
   )
 })
 
-test('a failing command in a flag script, or a JVM options file that is not read, causes a warning that shows no secret', async () => {
+test('a failing command in a script that sets JVM flags causes a warning, and so does an ignored JVM options file; neither warning shows a secret', async () => {
   const { warnings } = await read({ 'java.env': 'JVMFLAGS=@more\nA=1 -Dpassword=secret' })
   expect(warnings).toEqual([
     expect.stringContaining('java.env line 2: the script wrote to standard error'),

@@ -41,7 +41,7 @@ test('a member waits until its own host name resolves, and warns once a minute',
   expect(await saidWith([...minutes, ['10.0.0.1']])).toEqual([waiting, waiting])
 })
 
-test('a host name that resolves only to loopback causes a warning', async () => {
+test('a server logs a warning if its own host name resolves only to a loopback address', async () => {
   expect(await saidWith([['127.0.1.1']])).toEqual([
     expect.stringMatching(
       /^the host name of this server resolves only to loopback, which its peers cannot reach: check \/etc\/hosts/,

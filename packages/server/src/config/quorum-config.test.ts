@@ -87,7 +87,7 @@ describe('the ensemble settings in zoo.cfg', () => {
     expect(warnings).toEqual([])
   })
 
-  test('a single voter means a standalone server, unless standaloneEnabled=false', () => {
+  test('a zoo.cfg with a single voter configures a standalone server, unless standaloneEnabled=false', () => {
     const one = THREE.slice(0, 1)
     expect(parse(one).quorum).toBeUndefined()
     const ensemble = parse([...one, 'standaloneEnabled=false']).quorum
@@ -176,7 +176,7 @@ test.each(REFUSED)('a zoo.cfg with %s is refused', (lines, ticks, expected) => {
   }
 })
 
-test('ensemble keys are accepted if their values need no unsupported feature', () => {
+test('a ZooKeeper key for an unsupported ensemble feature is accepted if its value does not turn that feature on', () => {
   const keys = ['sslQuorum=false', 'electionAlg=3', 'observerMasterPort=0', 'reconfigEnabled=false']
   expect(() => parse([...THREE, ...keys])).not.toThrow()
 })

@@ -90,7 +90,7 @@ test.each([
   expect([dataDir, clientAddress.port]).toEqual(['/d\u00e4ta', 2181])
 })
 
-test('a command that cannot run java.env still reads a zoo.cfg that needs JVM flags from that script', async () => {
+test('an inspection command, which does not run java.env, can still read a zoo.cfg that depends on JVM flags from that script', async () => {
   await write('zoo.cfg', 'dataDir=/data\nclientPort=2181\nsecureClientPort=2281\n')
   await write('java.env', '. "$ZOOCFGDIR/key-stores.sh"\n')
   const { dataDir, warnings } = await readZooCfg(disk, join(directory, 'zoo.cfg'))
@@ -98,7 +98,7 @@ test('a command that cannot run java.env still reads a zoo.cfg that needs JVM fl
   expect(warnings[0]).toContain('java.env line 1 is not a plain assignment')
 })
 
-test("flags in Debian's /etc/default/zookeeper are not dropped silently", async () => {
+test("JVM flags in Debian's /etc/default/zookeeper cause a warning, because the server does not read that file", async () => {
   const memory = Object.assign(new MemoryDisk(), { realPath: async (path: string) => path })
   const warningsWith = async (defaults: string) => {
     memory.files.set('/etc/default/zookeeper', Buffer.from(defaults))

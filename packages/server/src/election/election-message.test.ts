@@ -84,7 +84,7 @@ describe('a notification', () => {
     )
   })
 
-  test('a notification is refused if a server id in it is too large for a double', () => {
+  test('a notification is refused if a server id in it cannot be represented exactly as a JavaScript number', () => {
     const bytes = Buffer.from(whole)
     for (const value of [2n ** 53n, -(2n ** 63n) + 1n, 2n ** 63n - 1n]) {
       bytes.writeBigInt64BE(value, 4)

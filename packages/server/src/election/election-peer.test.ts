@@ -226,7 +226,7 @@ describe('connection attempts', () => {
     expect(new Set(one.events)).toEqual(new Set(['down 2 refused']))
   })
 
-  test('a probe finds out whether the peer refuses connections, without sending a message', async () => {
+  test("probing a peer's election port shows whether the peer refuses connections, and sends no notification", async () => {
     const world = new Ports()
     const one = await world.start(1)
     one.manager.probe(2)
@@ -278,7 +278,7 @@ describe('connection attempts', () => {
   })
 })
 
-test('the server with the smaller id closes the election connection that it opened right after sending its header', async () => {
+test('a server that connects to the election port of a peer with a larger id sends only its header and then closes the connection', async () => {
   const world = new Ports()
   const heard: Buffer[] = []
   let ends = 0

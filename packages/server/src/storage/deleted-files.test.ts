@@ -34,7 +34,7 @@ test('after a log file is deleted, the store no longer finds its zxids, but stil
   expect(await store.locate(6)).toMatchObject({ known: true })
 })
 
-test('after a read finds a log file missing, the store no longer offers the zxids before that file', async () => {
+test('after a read finds that a log file is missing, the store no longer finds the zxids that precede that file', async () => {
   const { store, remove } = await storeWithThreeLogs()
   remove('log.5')
   const range = { fromExclusive: 2, toInclusive: 12 }
@@ -55,7 +55,7 @@ test.each([
   },
 )
 
-test('a backup starts again from a newer snapshot if its log is deleted', async () => {
+test('if a log file is deleted while a backup reads it, the backup starts again from a newer snapshot', async () => {
   const { disk, removeBefore } = await storeWithThreeLogs()
   const newest = `${DIRECTORY}/snapshot.8`
   const bytes = disk.get(newest)
@@ -83,7 +83,7 @@ test('a truncation is refused if the remaining files could not rebuild the tree'
   expect(store.syncedZxid).toBe(12)
 })
 
-test('the store still copies its remaining files aside if another program deletes one during the copy', async () => {
+test('if another program deletes a data file while the store makes a safety copy of its files, the remaining files are still copied', async () => {
   const { disk, removeBefore } = await storeWithThreeLogs()
   removeBefore('open', 'log.1')
   const [kept] = await keepAside(disk, { dataDir: '/data', dataLogDir: '/data', lastZxid: 12 })

@@ -112,20 +112,20 @@ describe('opening the epoch files', () => {
     },
   )
 
-  test('an epoch file that is much too large is refused', async () => {
+  test('an epoch file that is far larger than an epoch number needs is refused', async () => {
     const disk = diskWith({ acceptedEpoch: '1'.repeat(100), currentEpoch: '1' })
     await expect(open(disk, 1)).rejects.toThrow(/larger than expected/)
   })
 })
 
 describe('a log with a newer epoch than currentEpoch', () => {
-  test('a log that is ahead of currentEpoch is accepted if ZooKeeper left its epoch in currentEpoch.tmp', async () => {
+  test('a log with a newer epoch than currentEpoch is accepted if ZooKeeper left that epoch in currentEpoch.tmp', async () => {
     const disk = diskWith({ acceptedEpoch: '9', currentEpoch: '6', 'currentEpoch.tmp': '9' })
     const { accepted, current } = await open(disk, 8 * EPOCH + 1)
     expect([accepted, current, text(disk, 'currentEpoch')]).toEqual([9, 9, '9'])
   })
 
-  test('a log that is ahead of currentEpoch is accepted after an interrupted synchronization, and currentEpoch is updated', async () => {
+  test('a log with a newer epoch than currentEpoch is accepted after an interrupted synchronization, and currentEpoch is updated', async () => {
     const disk = diskWith({ acceptedEpoch: '6', currentEpoch: '6' })
     const logger = new RecordingLogger()
     await (await open(disk, 6 * EPOCH + 1)).saveAccepted(9)
@@ -134,13 +134,13 @@ describe('a log with a newer epoch than currentEpoch', () => {
     expect((await open(disk, 9 * EPOCH + 1)).current).toBe(9)
   })
 
-  test('a log that is ahead of currentEpoch is also accepted if it was ZooKeeper that wrote acceptedEpoch', async () => {
+  test('a log with a newer epoch than currentEpoch is accepted even if ZooKeeper, and not Baton, wrote acceptedEpoch', async () => {
     const disk = diskWith({ acceptedEpoch: '9', currentEpoch: '6' })
     await open(disk, 6 * EPOCH + 1)
     expect((await open(disk, 9 * EPOCH + 1)).current).toBe(9)
   })
 
-  test('a log that is ahead of currentEpoch is refused as damage if the synchronization had been completed', async () => {
+  test('a log with a newer epoch than currentEpoch is refused as damaged if the synchronization with the leader had been completed', async () => {
     const disk = diskWith({ acceptedEpoch: '6', currentEpoch: '6' })
     const epochs = await open(disk, 6 * EPOCH + 1)
     await epochs.saveAccepted(9)
@@ -198,7 +198,7 @@ describe('the next value of an epoch file', () => {
   })
 })
 
-test('the epoch files refuse a lower epoch, and a save while another save is running', async () => {
+test('saving an epoch fails if it is lower than the stored epoch, or if another save is still running', async () => {
   const epochs = await open(diskWith({ acceptedEpoch: '7', currentEpoch: '6' }), 1)
   await expect(epochs.saveAccepted(6)).rejects.toThrow('acceptedEpoch never decreases')
   await expect(epochs.saveCurrent(5)).rejects.toThrow('never falls')

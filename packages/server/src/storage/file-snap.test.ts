@@ -121,7 +121,7 @@ describe('a fuzzy snapshot', () => {
 })
 
 describe('damaged snapshots', () => {
-  test('if the newest snapshot is damaged, an older one is used if the log reaches back to it', async () => {
+  test('if the newest snapshot is damaged, recovery uses an older snapshot and replays the log from there', async () => {
     const disk = new MemoryDisk()
     const { store, tree, sessions } = await open(disk)
     const maker = new TxnMaker(tree)

@@ -33,7 +33,7 @@ function recordEnds(file: Buffer): number[] {
 }
 
 describe('group commit', () => {
-  test('the next sync covers all txns that were appended during the previous one', async () => {
+  test('txns that are appended while the log is being synced are all written by the next sync', async () => {
     const disk = new MemoryDisk()
     const { store } = await open(disk)
     const maker = new TxnMaker()

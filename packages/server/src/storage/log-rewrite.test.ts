@@ -161,7 +161,7 @@ describe('truncating the log', () => {
     expect(dump((await open(disk)).tree)).toBe(history.dumpAt(20))
   })
 
-  test('txns that are still in memory are written before the truncation', async () => {
+  test('appended txns that are not yet on disk are written to the log before it is truncated', async () => {
     const { store, history } = await written()
     const { maker } = history
     fill(maker, 2)
@@ -285,7 +285,7 @@ describe('installing a snapshot from the leader', () => {
 })
 
 describe('a disk error while the history is truncated or replaced', () => {
-  test('after a disk error the store fails, and the next start finishes the operation or finds the old history', async () => {
+  test('a disk error during a truncation or snapshot installation makes the store fail, and the next start either finishes the operation or finds the old history', async () => {
     const ends = new Set<number>()
     for (let failAt = 1; ; failAt++) {
       const { disk, store, history } = await written()

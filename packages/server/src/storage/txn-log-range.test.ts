@@ -52,7 +52,7 @@ describe('appending', () => {
     for (const { made, view } of views) expect(view.equals(withoutDigest(made))).toBe(true)
   })
 
-  test('a sync that is requested during another one waits until its own txns are durable', async () => {
+  test('a log sync that is requested while another sync runs resolves only when all txns appended before the request are durable', async () => {
     const maker = new TxnMaker()
     const { store } = await open(new MemoryDisk())
     fill(maker, 9)
@@ -213,7 +213,7 @@ describe('locating a zxid', () => {
   })
 })
 
-test('replayed txns are reported with the bytes that were appended', async () => {
+test('recovery passes each replayed txn to onReplayed with the same bytes that were appended', async () => {
   const disk = new MemoryDisk()
   const maker = new TxnMaker()
   fill(maker, 25)
@@ -278,7 +278,7 @@ describe('an empty directory of a member of an ensemble', () => {
   })
 })
 
-test('any history can be truncated at any zxid and then continued', async () => {
+test('a txn log can be truncated at any of its zxids, and new txns can be appended afterwards', async () => {
   await fc.assert(
     fc.asyncProperty(
       fc.array(fc.tuple(fc.nat(3), fc.nat(100)), { minLength: 1, maxLength: 25 }),

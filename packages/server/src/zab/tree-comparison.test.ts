@@ -29,7 +29,7 @@ function tamper(world: EnsembleWorld, sid: number): Promise<void> {
   })
 }
 
-test('a server with a different tree logs one error, and servers with equal trees log none', async () => {
+test("a server whose tree differs from the leader's logs one error, and servers with the same tree log none", async () => {
   await withEnsemble(async world => {
     const told: string[] = []
     world.sim.onLog = ({ process, message }) => {

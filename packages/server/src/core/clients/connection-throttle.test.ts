@@ -25,7 +25,7 @@ test('the connection throttle admits one connection per token, and refills its t
   expect(countOf(() => limited.admits('global', 100_000))).toBe(10)
 })
 
-test('with session weights, a new global session costs more throttle tokens than a local one', () => {
+test('if the connection throttle weighs sessions, a new global session costs more tokens than a local session', () => {
   const weighed = () =>
     throttle('connection_throttle_tokens=10\nconnection_throttle_weight_enabled=true')
   const [global, renewed, local] = [weighed(), weighed(), weighed()]

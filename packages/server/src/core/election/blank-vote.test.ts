@@ -8,7 +8,7 @@ const WIPED = { blank: true }
 const HISTORY = { peerEpoch: 2, zxid: zxidOf(2, 7) }
 
 describe('a server that starts without data', () => {
-  test('servers without data vote in a new ensemble, so any majority of them can elect a leader', () => {
+  test('if no server has data, all servers vote, so any majority can elect the leader of the new ensemble', () => {
     for (let seed = 0; seed < 50; seed++) {
       const world = new ElectionWorld(THREE)
       for (const sid of [1, 2]) world.start(sid, WIPED)
@@ -66,7 +66,7 @@ describe('a server that starts without data', () => {
     }
   })
 
-  test('a server that lost its data does not lead servers that still follow it because of an old vote', () => {
+  test('a server that has lost its data does not become the leader, even if other servers still follow it because of an earlier election', () => {
     const world = new ElectionWorld(THREE)
     world.start(3, WIPED)
     const history = {
@@ -147,7 +147,7 @@ describe('a former standalone server among servers without data', () => {
     }
   })
 
-  test('servers without data do not vote for a server whose data has a txn that an ensemble wrote', () => {
+  test('servers without data do not vote for a server whose history has a txn that was written in an ensemble', () => {
     const world = new ElectionWorld(THREE)
     world.start(1, HISTORY)
     for (const sid of [2, 3]) world.start(sid, WIPED)

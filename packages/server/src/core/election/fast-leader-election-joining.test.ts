@@ -32,7 +32,7 @@ function elected(effects: readonly ElectionEffect[]): ElectionEffect | undefined
 }
 
 describe('joining an existing leader', () => {
-  test('a late server joins the leader even if its own history is newer', () => {
+  test('a server that starts after the election joins the existing leader, even if its own history is newer', () => {
     for (let seed = 0; seed < 50; seed++) {
       const pick = picker(seed)
       const world = new ElectionWorld(THREE)
@@ -44,7 +44,7 @@ describe('joining an existing leader', () => {
     }
   })
 
-  test('a late server joins the leader whatever its own election round is, and adopts the round of the ensemble', () => {
+  test('a server that starts after the election joins the existing leader and adopts its election round, whatever round the server was in', () => {
     const world = new ElectionWorld(THREE)
     for (const sid of [1, 2]) world.start(sid)
     world.run()
@@ -55,7 +55,7 @@ describe('joining an existing leader', () => {
     expect(world.core(3).state.round).toBe(world.core(2).state.round)
   })
 
-  test('a late server joins while the other servers are still switching to the new epoch', () => {
+  test('a server that starts after the election joins the leader even while the other servers are still switching to the new epoch', () => {
     for (let seed = 0; seed < 50; seed++) {
       const pick = picker(seed)
       const world = new ElectionWorld(FIVE)
@@ -84,7 +84,7 @@ describe('joining an existing leader', () => {
     }
   })
 
-  test('an observer that asked before there was a leader is told of the first leader', () => {
+  test('an observer that asked for the leader before one was elected is notified when the election ends', () => {
     const world = new ElectionWorld(ensemble([1, 2, 3], [4]))
     world.start(4)
     world.start(1)
@@ -181,7 +181,7 @@ describe('known ZooKeeper bugs', () => {
     }
   })
 
-  test('a server leads if the other servers follow it because of the vote that it cast in this round', () => {
+  test('a server becomes the leader if the other servers already follow it because of its vote in the current round', () => {
     const { core, hear } = looking(3)
     const now = {
       state: 'following',
@@ -192,7 +192,7 @@ describe('known ZooKeeper bugs', () => {
     expect(elected(hear(1, now))).toMatchObject({ state: 'leading', vote: { leader: 3 } })
   })
 
-  test('a successor that a Java leader named in a reconfig leads without an election', () => {
+  test('a server that a Java leader named as its successor in a reconfig becomes the leader without an election', () => {
     const { core, hear } = looking(1, FIVE)
     const appointed = { state: 'following', leader: 1, electionEpoch: -1, peerEpoch: -1 } as const
     const { round } = core.state
@@ -201,7 +201,7 @@ describe('known ZooKeeper bugs', () => {
     expect(core.state.round).toBe(round)
   })
 
-  test('a successor that a Java leader named does not lead if it knows a better vote, or if its followers already have an epoch', () => {
+  test('a server that a Java leader named as its successor does not lead if it knows a better vote, or if its followers already have an epoch', () => {
     const { hear } = looking(1)
     const appointed = { state: 'following', leader: 1, electionEpoch: -1, peerEpoch: -1 } as const
     expect(elected(hear(2, { ...appointed, peerEpoch: 1 }))).toBeUndefined()

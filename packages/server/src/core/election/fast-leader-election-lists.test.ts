@@ -33,7 +33,7 @@ test('a new server finds the leader before most servers of the new configuration
   expect(world.leader()).toBe(3)
 })
 
-test('newly added servers that may vote do not start a second ensemble beside the existing one', () => {
+test('newly added voters do not form a second ensemble while the existing ensemble is running', () => {
   const world = threeServe()
   for (const sid of [4, 5]) world.startWith(ensemble([3, 4, 5]), sid, {})
   world.run()
@@ -62,7 +62,7 @@ test('an election needs a majority of both the old and the new configuration', (
   expect(world.elected.size).toBe(4)
 })
 
-test('a server that was no voter in the old configuration votes for others, even with a longer log', () => {
+test('a server that was not a voter in the old configuration votes for another server, even if its own log is longer', () => {
   const world = new ChangingWorld(NEW)
   const longer = { zxid: 9, peerEpoch: 1, mayLead: false }
   for (const sid of [1, 2]) world.startWith(jointly(NEW, [OLD]), sid)
@@ -71,7 +71,7 @@ test('a server that was no voter in the old configuration votes for others, even
   expect(world.leader()).toBe(2)
 })
 
-test('once the time lookAgainAt has passed, the election asks to be restarted instead of electing a leader', () => {
+test('an election that passes its deadline lookAgainAt asks its caller to start a new round, and elects no leader', () => {
   const core = newCore(1, OLD)
   core.step({ kind: 'look', ...LED, blank: false, mayLead: true, lookAgainAt: 100 }, 0)
   const message = { leader: 1, ...LED, state: 'looking', electionEpoch: 1, version: 2, config: '' }

@@ -29,7 +29,7 @@ function vote(leader: number, electionEpoch: number, zxid = 5): Notification {
 }
 
 describe('rounds', () => {
-  test('a server adopts a higher round, counts its votes afresh and notifies all voters', () => {
+  test('a server that hears of a higher election round switches to it, discards the votes it has counted, and notifies all voters', () => {
     const core = newCore(2, THREE)
     core.step(LOOK, 0)
     core.step({ kind: 'notification', from: 3, message: vote(3, 1) }, 0)
@@ -161,7 +161,7 @@ describe('a server whose port refuses connections', () => {
 })
 
 describe('replies to notifications', () => {
-  test('a looking server is told the current leader', () => {
+  test('a server that has a leader answers a LOOKING peer with the id of that leader', () => {
     const core = newCore(2, THREE)
     core.step(LOOK, 0)
     const decided = { leader: 3, zxid: 5, peerEpoch: 1 }
@@ -172,7 +172,7 @@ describe('replies to notifications', () => {
     expect(told(effects)).toMatchObject([[1, { ...expected, config: THREE.text }]])
   })
 
-  test('a looking server is told the leader again when the new epoch is established, unless it has stopped looking', () => {
+  test('when the new epoch is established, a server notifies its peers of the leader again, but only those that are still LOOKING', () => {
     const core = newCore(2, THREE)
     const decided = { leader: 2, zxid: 5, peerEpoch: 1 }
     core.step({ kind: 'settled', state: 'leading', vote: decided }, 0)
@@ -202,7 +202,7 @@ describe('replies to notifications', () => {
     expect(core.state.ballots.has(4)).toBe(false)
   })
 
-  test('an observer in a higher round is not answered until there is a leader', () => {
+  test('a voter does not answer an observer that is in a higher election round until a leader is elected', () => {
     const core = newCore(2, ensemble([1, 2, 3], [4]))
     core.step(LOOK, 0)
     const message: Notification = { ...vote(0, 2), ...NO_VOTE }
@@ -234,7 +234,7 @@ describe('replies to notifications', () => {
     expect(told(core.step({ kind: 'present', sid: 1 }, 0))).toMatchObject([[1, state]])
   })
 
-  test('a worse vote in the current round is answered only once', () => {
+  test('a server that repeatedly receives the same worse vote in the current round replies to it only once', () => {
     const core = newCore(3, THREE)
     core.step(LOOK, 0)
     const worse: ElectionInput = { kind: 'notification', from: 1, message: vote(1, 1) }
@@ -242,7 +242,7 @@ describe('replies to notifications', () => {
     expect(core.step(worse, 0)).toEqual([])
   })
 
-  test('recent votes that arrived before the election began are counted', () => {
+  test('a server counts the votes that arrived shortly before it began its own election', () => {
     for (const [age, leader] of [
       [900, 3],
       [1_100, 2],

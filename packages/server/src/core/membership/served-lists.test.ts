@@ -25,7 +25,7 @@ test('stored quorum configurations are ignored once the server has a later epoch
   expect(membershipsThatCount(kept, { lastLoggedZxid: zxidOf(4, 1), currentEpoch: 5 })).toEqual([])
 })
 
-test('among the configurations in which a leader needs a quorum, its own appears only once and comes last', () => {
+test("the list of configurations in which a leader needs a quorum has the leader's own configuration exactly once, as its last element", () => {
   expect(jointMemberships(FIVE, [])).toEqual([FIVE])
   expect(jointMemberships(FIVE, [FIVE])).toEqual([FIVE])
   expect(jointMemberships(FIVE, [FIVE, THREE])).toEqual([THREE, FIVE])

@@ -28,7 +28,7 @@ async function listsOf(voters, { disk = new MemoryDisk(), epoch = 4, led = 3 } =
 
 const listVoters = list => [...list.voters]
 
-test('a server also needs a quorum of the previous configuration until it knows that a reconfig is committed', async () => {
+test('until a server knows that a reconfig is committed, it requires a quorum in both the previous and the new configuration', async () => {
   const lists = await listsOf(3)
   lists.onLogged(changed(5))
   lists.recount({ lastLoggedZxid: CHANGED_AT, currentEpoch: 4 })
@@ -113,7 +113,7 @@ test('a server adopts the configuration in a notification only from a known memb
   expect(listVoters(lists.own)).toEqual([1, 2, 3, 4])
 })
 
-test('a logged reconfig applies if the last leader used its configuration, even before changedServers is written', async () => {
+test('a server uses the configuration of a logged reconfig if the last leader used it, even if the file changedServers was not written yet', async () => {
   const lists = await listsOf(3, { epoch: 6, led: 5 })
   lists.onLogged(changed(5))
   lists.recount({ lastLoggedZxid: zxidOf(6, 1), currentEpoch: 6 })

@@ -71,7 +71,7 @@ describe('create', () => {
     expect(world.create(a, '/e/x')).toBe(ErrorCode.noChildrenForEphemerals)
   })
 
-  test('create reports an invalid ACL before a missing parent, and a missing permission before an invalid name', () => {
+  test('if a create request has several faults, an invalid ACL takes precedence over a missing parent, and a missing permission over an invalid name', () => {
     const world = new PipelineWorld()
     const a = world.cnxn()
     expect(world.create(a, '/none/x', 0, [])).toBe(ErrorCode.invalidACL)
@@ -171,7 +171,7 @@ describe('a multi is parsed as in ZooKeeper', () => {
     expect(world.tree.get('/m')?.kind).toBe('container')
   })
 
-  test('a createTTL without a TTL mode is a plain create in a multi, but is refused alone', () => {
+  test('a createTTL whose create mode has no TTL is treated as a plain create inside a multi, but is refused outside a multi', () => {
     const world = new PipelineWorld({ extendedTypes: true })
     const a = world.cnxn()
     const body = { path: '/m', data: null, acl: open, flags: 0, ttl: 5 }

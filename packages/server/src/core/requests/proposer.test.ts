@@ -140,7 +140,7 @@ test('the leader confirms the move of a session once its txn is committed, after
   expect(leading.commit()).toEqual([])
 })
 
-test('a new leader logs a txn for the first move of a session, whichever server owned the session before', () => {
+test('a new leader logs a txn the first time that a client resumes a session, whichever server owned the session before', () => {
   const leading = new Leadership()
   leading.session(9n)
   leading.world.sessions.forgetProposed()
@@ -161,7 +161,7 @@ test('a session does not expire while the txn for its move to another server is 
   expect(sessions.expire(endsMs)).toEqual([])
 })
 
-test('a connection that stayed open during an election keeps its session without a txn, if the session has not moved', () => {
+test('if a session has not moved during an election, the leader lets its existing connection continue and logs no txn for that', () => {
   const leading = new Leadership()
   leading.session(9n)
   leading.world.sessions.forgetProposed()
@@ -235,7 +235,7 @@ test('the leader answers a sync once all earlier proposals are applied', () => {
   expect(proposer.waitingCount).toBe(0)
 })
 
-test('actions that wait for the same txn run in the order in which they were added', () => {
+test('callbacks that wait for the same txn to be applied run in the order in which they were added', () => {
   const leading = new Leadership()
   const { proposer } = leading
   const told = []

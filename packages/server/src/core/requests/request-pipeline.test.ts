@@ -94,7 +94,7 @@ describe('order', () => {
 })
 
 describe('watches', () => {
-  test("the event of a client's own write arrives before its reply", () => {
+  test('a client that triggers its own watch with a write receives the watch event before the reply to the write', () => {
     const world = new PipelineWorld()
     const a = world.cnxn()
     world.call(a, OpCode.exists, read('/w', true))
@@ -203,7 +203,7 @@ describe('multi', () => {
     expect(world.create(a, '/a')).toBe('/a')
   })
 
-  test('multiRead returns a separate result for each part', () => {
+  test('multiRead returns a separate result for each read in the request', () => {
     const world = new PipelineWorld()
     const a = world.cnxn()
     const body = multi(

@@ -28,7 +28,7 @@ test('writes above the limit of requests in progress wait, and start in their or
   expect(cnxns.map(cnxn => cnxn.words())).toEqual([['0:0'], ['1:0'], ['2:0'], ['3:0'], ['4:0']])
 })
 
-test('a write that waits too long gets throttledOp and is not applied; its session survives', () => {
+test('a write that the throttler delays beyond throttled_op_wait_time fails with throttledOp and is not applied, and its session stays alive', () => {
   const world = new PipelineWorld({ requestThrottle: { requestsMax: 1, waitMsMax: 100 } })
   const [first, second] = storm(world, 2)
   world.nowMs += 101

@@ -137,7 +137,7 @@ test('masking an ACL hides the hashes of digest ids and nothing else', () => {
   ])
 })
 
-test('authentication returns the digest id, plus super if it equals superDigest', () => {
+test('digest authentication gives the client its digest id, and also the id super if the digest equals superDigest', () => {
   expect(authenticate('digest', Buffer.from('bob:secret'))).toEqual([bob])
   expect(authenticate('digest', Buffer.from('bob:secret'), { superDigest: bob.id })).toEqual([
     SUPER_ID,

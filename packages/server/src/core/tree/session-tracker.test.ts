@@ -102,7 +102,7 @@ test('session passwords equal the output of java.util.Random for the session id'
   expect(sessionPassword(-2n).toString('hex')).toBe('0dd532b5c441e3927c04b55e50fd9421')
 })
 
-test('session ids start with the server id, and session timeouts are kept within their bounds', () => {
+test('a session id has the server id in its top byte, and a requested session timeout is clamped to the minimum and maximum', () => {
   const id = initialSessionId(1, 1_700_000_000_000)
   expect(id >> 56n).toBe(1n)
   expect(BigInt.asIntN(64, initialSessionId(255, 1_700_000_000_000)) >> 56n).toBe(-1n)

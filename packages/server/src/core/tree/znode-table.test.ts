@@ -80,7 +80,7 @@ test('under random changes, the znode table gives the same results as a plain Ma
   )
 })
 
-test('iteration yields each surviving znode once, after its parent, despite concurrent changes', () => {
+test('iterating over the znode table yields each znode that is not deleted exactly once and after its parent, even if the table changes meanwhile', () => {
   let early = 0
   fc.assert(
     fc.property(

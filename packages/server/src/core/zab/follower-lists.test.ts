@@ -91,7 +91,7 @@ test.each([
   },
 )
 
-test('a learner takes a leader with the same epoch but another configuration for a foreign ensemble, unless a reconfig explains it', () => {
+test('a learner concludes that a leader with the same epoch but another configuration belongs to another ensemble, unless a reconfig explains the difference', () => {
   const history = { lastLoggedZxid: E4, newEpoch: 4, leaderHistoryEpoch: 3 }
   const isBeside = (before: typeof THREE, now: typeof THREE): boolean =>
     hasForeignHistory(

@@ -77,7 +77,7 @@ test('ACKEPOCH is sent with the last zxid, and only after the accepted epoch is 
   expect(world.saved('accepted')).toEqual(['send ackEpoch 4:7'])
 })
 
-test('a learner refuses an epoch below its accepted epoch, and acknowledges an equal one with an ACKEPOCH that is not counted', () => {
+test('a learner refuses a leader whose epoch is below its accepted epoch; for an equal epoch, it sends an ACKEPOCH that does not count towards the quorum', () => {
   const below = new FollowerWorld(6)
   below.in({ kind: 'connected' })
   expect(below.leaderInfo(5)[0]).toMatch(/^end the leader's epoch 5 is below 6/)

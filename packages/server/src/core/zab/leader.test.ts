@@ -129,7 +129,7 @@ test('the ACKs of two followers commit a proposal before the leader has synced i
   expect(world.from(3, ack(zxidOf(5, 1)))).toEqual(['send 2,3 commit 5:1', 'deliver 5:1'])
 })
 
-test('a late learner gets the committed txns first, and then the outstanding proposals', () => {
+test('a learner that joins a serving leader gets the committed txns first, and then the outstanding proposals', () => {
   const world = new LeaderWorld(3).untilBroadcast()
   world.propose(1)
   world.from(2, ack(zxidOf(5, 1)))
@@ -202,7 +202,7 @@ test.each([
   },
 )
 
-test('a server without data does not count towards the quorum in discovery, but its ACK of NEWLEADER counts', () => {
+test('a server without data does not count towards the quorum that accepts the new epoch, but does count once it has acknowledged NEWLEADER', () => {
   const world = new LeaderWorld(5)
   world.connect(2, hello(2, 0))
   expect(world.connect(3, hello(3, 4))).toEqual([])
@@ -304,7 +304,7 @@ test('a leader that has lost its quorum of followers steps down at its next peri
   expect(world.in({ kind: 'tick' })).toEqual(['end it lost its quorum'])
 })
 
-test('a follower that sends nothing or logs nothing within syncLimit is disconnected', () => {
+test('the leader disconnects a follower that is silent for syncLimit, or that does not acknowledge a proposal within syncLimit', () => {
   const silent = new LeaderWorld(3).untilBroadcast()
   silent.now = 5 * TICK_MS + 1
   expect(silent.in({ kind: 'tick' })[0]).toMatch(/^close 2 server 2 said nothing for 500 ms/)

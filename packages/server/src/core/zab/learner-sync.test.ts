@@ -85,7 +85,7 @@ describe('the basic cases of synchronization', () => {
     expect(plan({ window: HISTORY, peer })).toBe(expected)
   })
 
-  test('a learner with an unknown zxid within an epoch gets TRUNC', () => {
+  test('a learner gets TRUNC if the leader lacks its last zxid but has later txns of the same epoch', () => {
     const window = ['1:1', '1:2', '1:5']
     expect(plan({ window, peer: '1:3' })).toBe('TRUNC 1:2, txns after 1:2')
     expect(plan({ window: ['1:6'], log: window, peer: '1:3', last: '1:6' })).toBe(
@@ -93,7 +93,7 @@ describe('the basic cases of synchronization', () => {
     )
   })
 
-  test('a learner that cannot truncate below its snapshot gets a new snapshot', () => {
+  test('a learner gets SNAP instead of TRUNC if the truncation would go below the zxid of its own snapshot', () => {
     const unknown = { window: ['1:1', '1:2', '1:5'], peer: '1:3' }
     const older = { window: ['1:6'], log: ['1:1', '1:2', '1:5'], peer: '1:3', last: '1:6' }
     for (const one of [{ window: ['1:1', '1:2'], peer: '1:3' }, unknown, older]) {
