@@ -1,7 +1,8 @@
 /**
- * Hand-written readers and writers for the records that every write request uses. They are several
- * times faster than the generic code that `record()` derives from a field list, because V8 sees
- * only one object shape at each call site. A test checks that they match the record definitions.
+ * Hand-written readers and writers for the jute records that every write request uses. The generic
+ * code in `record()` handles all record types at the same call sites, which V8 optimizes poorly.
+ * Each function here sees only one record type and is several times faster. A test checks that
+ * these functions agree with the generic code.
  */
 import { ustring } from './types.ts'
 import type { Fields, RecordOf, RecordType, Type } from './types.ts'

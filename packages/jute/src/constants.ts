@@ -1,6 +1,9 @@
 /** The numeric constants of ZooKeeper's protocol (3.9 `ZooDefs`, `Watcher`). */
 
-/** Reserved xids for special packets. Ordinary requests are numbered by the client. */
+/**
+ * The reserved xids that mark special packets, such as watch notifications and pings. For an
+ * ordinary request, the client chooses the xid.
+ */
 export const Xid = {
   notification: -1,
   ping: -2,
@@ -8,7 +11,7 @@ export const Xid = {
   setWatches: -8,
 } as const
 
-/** `CreateMode` flags on the wire. */
+/** The values of the `flags` field in a create request (ZooKeeper's `CreateMode`). */
 export const CreateMode = {
   persistent: 0,
   ephemeral: 1,

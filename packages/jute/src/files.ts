@@ -1,5 +1,6 @@
 /**
- * The header of log and snapshot files, and the stat in snapshots (`FileHeader`, `StatPersisted`).
+ * Defines two records of ZooKeeper's data files: `FileHeader`, which starts every transaction log
+ * and snapshot, and `StatPersisted`, the form in which a snapshot stores a znode's stat.
  */
 import { int, long, long64, record } from './types.ts'
 import type { TypeOf } from './types.ts'

@@ -1,6 +1,7 @@
 /**
- * Converts between a 64-bit BigInt and its two 32-bit halves. `Buffer`'s own BigInt methods create
- * several temporary BigInts, which is too slow for the session ID in every txn.
+ * Converts between a 64-bit BigInt and its two 32-bit halves. This code runs for the session ID of
+ * every txn. `Buffer`'s own BigInt methods are too slow for that, because each call creates several
+ * temporary BigInts.
  */
 const view = new DataView(new ArrayBuffer(8))
 

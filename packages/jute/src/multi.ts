@@ -36,7 +36,10 @@ export type MultiResult =
 
 const NOTHING: Type<undefined> = { name: 'nothing', read: () => undefined, write() {} }
 
-/** Returns the request record of an operation, or undefined if a multi may not contain it. */
+/**
+ * Returns the record type of the request body for the op code `type`, or undefined if that
+ * operation is not allowed inside a multi request.
+ */
 function requestRecord(type: number): AnyType | undefined {
   const row = wireOperations[type]
   return row?.listedAs === undefined ? undefined : row.request

@@ -60,8 +60,8 @@ export interface WireOperation {
   /** The record that the transaction log stores for this operation. */
   readonly txn?: AnyType
   /**
-   * The op code of this operation's result in a multi response. Absent if a multi may not contain
-   * it.
+   * The op code that marks this operation's result in a multi response. The field is absent if the
+   * operation is not allowed inside a multi request.
    */
   readonly listedAs?: OpCode
 }

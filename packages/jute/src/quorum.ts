@@ -67,9 +67,9 @@ export interface QuorumPacket {
 export const ZAB_PROTOCOL_VERSION = 0x10000
 
 /**
- * The records below describe the `data` field of quorum packets. Fields marked `trailing` are
- * optional. All of them except `configVersion` are Baton's extensions, which Java servers never
- * send and ignore when they receive them.
+ * The records below describe the `data` field of quorum packets. A field marked `trailing` is
+ * optional and comes at the end of its record. Except for `configVersion`, the optional fields are
+ * Baton's extensions. ZooKeeper's Java servers never send these extensions and ignore them.
  */
 
 /**
@@ -82,8 +82,9 @@ export const LearnerInfo = record('LearnerInfo', {
   /** The version of the learner's quorum configuration. ZooKeeper sends it since 3.5. */
   configVersion: trailing(long),
   /**
-   * True if the learner's txn history is valid even if it is empty, as in a newly created ensemble.
-   * Otherwise an empty history could mean that the learner has lost its data.
+   * True if the learner knows that its txn history is valid. The flag matters if the history is
+   * empty. That is normal in a newly created ensemble, but without this flag it could also mean
+   * that the learner has lost its data.
    */
   isFounded: trailing(boolean),
 })
@@ -92,8 +93,8 @@ export const LearnerInfo = record('LearnerInfo', {
 export const LeaderInfo = record('LeaderInfo', {
   protocolVersion: int,
   /**
-   * Sent only by a Baton leader. It tells the learner that no leader has served clients in an epoch
-   * between `historyEpoch` and the new epoch.
+   * An extension that only a Baton leader sends. With it, the leader assures the learner that no
+   * leader has served clients in any epoch between `historyEpoch` and the new epoch.
    */
   ours: trailing(record('OurLeaderInfo', { isOurs: boolean, historyEpoch: int })),
   /**
@@ -111,17 +112,24 @@ export const PROMISED_BEFORE = -1
 /** The data of ACKEPOCH. The packet's zxid is the last zxid in the learner's log. */
 export const AckEpoch = record('AckEpoch', {
   currentEpoch: int,
-  /** The zxid of the learner's oldest snapshot. TRUNC cannot remove txns up to this zxid. */
+  /**
+   * The zxid of the learner's oldest snapshot. The learner cannot undo txns that this snapshot
+   * contains, so the leader must not send a TRUNC to an earlier zxid.
+   */
   baseZxid: trailing(long),
 })
 
 /**
- * The data of COMMITANDACTIVATE and INFORMANDACTIVATE, which commit a reconfiguration. `leader` is
- * the designated leader. Only INFORMANDACTIVATE has a `txn`, in the same format as INFORM.
+ * The data of the packets COMMITANDACTIVATE and INFORMANDACTIVATE, which commit a reconfiguration.
+ * `leader` is the ID of the server that is designated to lead the new configuration. Only
+ * INFORMANDACTIVATE has a `txn`, in the same format as in an INFORM packet.
  */
 export const ConfigActivation = record('ConfigActivation', { leader: long64, txn: rest })
 
-/** The data of REQUEST. The packet's authinfo carries the identities of the client. */
+/**
+ * The data of a REQUEST packet, with which a learner forwards a client's request to the leader. The
+ * packet's `authinfo` field carries the client's authenticated identities.
+ */
 export const ForwardedRequest = record('ForwardedRequest', {
   sessionId: long64,
   cxid: int,
@@ -130,8 +138,9 @@ export const ForwardedRequest = record('ForwardedRequest', {
 })
 
 /**
- * The data of a REVALIDATE from a learner to the leader. `keeps` is true if the learner asks about
- * the session of a client that is still connected, and false if the client has just reconnected.
+ * The data of a REVALIDATE packet, with which a learner asks the leader whether a session is still
+ * valid. `keeps` is true if the session's client has stayed connected to the learner, and false if
+ * the client has just reconnected.
  */
 export const Revalidate = record('Revalidate', {
   sessionId: long64,
@@ -159,8 +168,8 @@ const ZXID_AT = 4
 const DATA_LENGTH_AT = 12
 const INT_BYTES = 4
 /**
- * The size limit for a packet's authinfo. It is large because Java learners forward any number of
- * identities that a client has added.
+ * The size limit for a packet's `authinfo` field. The limit is high because a client can add any
+ * number of identities to its connection, and a Java learner forwards all of them to the leader.
  */
 const AUTHINFO_BYTES_MAX = 16 * 1024 * 1024
 
@@ -178,7 +187,11 @@ export function writeQuorumPacket(
   else AuthInfo.write(writer, authinfo)
 }
 
-/** Splits a stream into packets. To read a snapshot between packets, stop and call `takeRest`. */
+/**
+ * Splits the byte stream between a leader and a learner into quorum packets. A snapshot in that
+ * stream is not a packet. To read it, stop the decoding and get the undecoded bytes with
+ * `takeRest`.
+ */
 export class QuorumPacketDecoder extends StreamDecoder<QuorumPacket> {
   readonly #dataBytesMax: number
 
@@ -245,8 +258,9 @@ export class QuorumPacketDecoder extends StreamDecoder<QuorumPacket> {
 }
 
 /**
- * Reads a zxid. A value beyond 2^53 does not fit into a number, so `UNREADABLE_ZXID` is returned
- * for it, and the caller decides how to react.
+ * Reads a 64-bit zxid as a number. A JavaScript number cannot represent a value beyond 2^53
+ * exactly. For such a zxid the function returns `UNREADABLE_ZXID`, and the caller decides how to
+ * react.
  */
 function readZxid(buffer: Buffer, at: number): number {
   const value = buffer.readInt32BE(at) * 0x1_0000_0000 + buffer.readUInt32BE(at + 4)

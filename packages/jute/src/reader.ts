@@ -1,6 +1,9 @@
 import { joinToBigInt } from './long64.ts'
 
-/** The bytes are not a valid encoding of the expected type. The message names the type. */
+/**
+ * This error is thrown if bytes are not a valid jute encoding of the expected type. The error
+ * message names that type.
+ */
 export class JuteError extends Error {
   override readonly name = 'JuteError'
 }

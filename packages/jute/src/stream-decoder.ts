@@ -1,11 +1,14 @@
 import { asBuffer } from './reader.ts'
 
 /**
- * Splits a byte stream into units, such as frames or packets. It buffers at most one incomplete
- * unit in addition to the bytes of the last push.
+ * The base class of the decoders that split a byte stream into frames or packets. The buffer holds
+ * at most one incomplete frame or packet, plus the bytes from the latest call of `push`.
  */
 export abstract class StreamDecoder<Unit> {
-  /** The buffered chunks. They are concatenated only when enough bytes have arrived. */
+  /**
+   * The received chunks that have not been decoded yet. To avoid repeated copying, they are
+   * concatenated only when at least `neededBytes` bytes have arrived.
+   */
   protected pending: Buffer[] = []
   /**
    * The minimum size of the next frame or packet. Decoding is not attempted until this many bytes

@@ -1,5 +1,6 @@
 /**
- * The records in the transaction log and in proposals (`zookeeper.jute`, `txn` and `persistence`).
+ * Defines the records that ZooKeeper stores in its transaction log and sends in proposals (the
+ * modules `txn` and `persistence` of `zookeeper.jute`).
  */
 import { coded, setDataCode, txnHeaderCode } from './coded.ts'
 import { ACL } from './records.ts'

@@ -39,7 +39,10 @@ export const boolean: Type<boolean> = {
   write: (writer, value) => writer.boolean(value),
 }
 
-/** A byte array or null, which differs from an empty array. Reading does not copy the bytes. */
+/**
+ * The jute type `buffer`: a byte array or null. Null and an empty array are encoded differently.
+ * The reader returns a view of its input instead of a copy.
+ */
 export const buffer: Type<Uint8Array | null> = {
   name: 'buffer',
   read: reader => reader.bytes(),
@@ -58,7 +61,8 @@ export const ustring: Type<string> = {
 }
 
 /**
- * A string for which null is read as empty, because the kazoo client writes empty strings as null.
+ * A string type that reads null as an empty string. It is needed because kazoo, the Python client
+ * for ZooKeeper, encodes an empty string as null.
  */
 export const emptiable: Type<string> = {
   name: 'ustring',
@@ -100,7 +104,8 @@ export function nullableVector<T>(element: Type<T>): VectorType<T, readonly T[] 
     read(reader) {
       const count = reader.int()
       if (count === -1) return null
-      // Every element takes at least one byte, so a count above the remaining bytes is invalid.
+      // Every element takes at least one byte. The vector therefore cannot have more elements than
+      // there are bytes left in the input.
       if (count < 0 || count > reader.remaining)
         throw new JuteError(`${name}: invalid element count ${count}`)
       const values: T[] = []
@@ -158,7 +163,10 @@ export function trailing<T>(type: Type<T>): TrailingType<T> {
   }
 }
 
-/** A list that has no count and extends to the end of the input. */
+/**
+ * Defines a list that is encoded without an element count. The reader reads elements until the
+ * input ends.
+ */
 export function toTheEnd<T>(type: Type<T>): VectorType<T, readonly T[]> {
   return {
     name: `${type.name}...`,
@@ -175,7 +183,9 @@ export function toTheEnd<T>(type: Type<T>): VectorType<T, readonly T[]> {
   }
 }
 
-/** All remaining bytes of the input. Reading does not copy them. */
+/**
+ * A field type that consists of all remaining bytes of the input. The reader does not copy them.
+ */
 export const rest: Type<Uint8Array> = {
   name: 'rest',
   read: reader => reader.buffer.subarray(reader.take(reader.remaining, 'rest'), reader.end),

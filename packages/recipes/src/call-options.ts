@@ -9,17 +9,19 @@ export interface Subject {
   readonly operation: string
   readonly path: string
   /**
-   * True if the call writes. If such a call times out, its error can have `mayHaveHappened` set,
-   * which means that the server may have applied the write.
+   * True if the call writes to ZooKeeper. If such a call times out, the server may still have
+   * applied the write. The error reports this possibility in its `mayHaveHappened` property.
    */
   readonly isWrite?: boolean
 }
 
 /**
- * Runs `work` with a signal that aborts when the caller's signal aborts or the timeout expires. The
- * call then rejects with an `AbortError` or with a `ZooKeeperError` of code `requestTimeout`. If
- * `work` both reads and writes, it must wrap its reads in `orAbort`. Otherwise an unanswered read
- * would be reported as a write that the server may have applied.
+ * Runs `work` and passes it a signal that aborts when the caller's signal aborts or the timeout
+ * expires. The returned promise then rejects with an `AbortError` or with a `ZooKeeperError` of
+ * code `requestTimeout`, respectively.
+ *
+ * If `work` both reads and writes, it must wrap its reads in `orAbort`. Otherwise a timeout during
+ * a read would be reported as if a write had been sent and might have been applied.
  */
 export async function withCallOptions<T>(
   zk: ZooKeeper,
@@ -92,7 +94,8 @@ export function untilAnyAborts(...signals: readonly AbortSignal[]): Promise<void
       resolve()
     }
     for (const signal of signals) forget.push(onAbort(signal, end))
-    // If a signal was already aborted, `end` ran before all listeners were added. Remove them now.
+    // If a signal was already aborted, `end` has run during the setup above and has missed the
+    // listeners that were added after it. Run `end` again to remove those listeners.
     if (signals.some(signal => signal.aborted)) end()
   })
 }

@@ -9,14 +9,18 @@ export interface Waiting<T> {
   readonly signal: AbortSignal
   read(options: ReadOptions): Promise<T>
   isDone(value: T): boolean
-  /** Returns true if the watch event alone ends the wait, without reading the znode again. */
+  /**
+   * Returns true if this watch event proves that the awaited condition was met. The wait then ends
+   * without another read of the znode.
+   */
   isDoneBy?(event: WatchedEvent): boolean
 }
 
 /**
- * Reads a znode and sets a watch on it. Returns true at once if `isDone` accepts the value.
- * Otherwise it waits until the watch fires or the session is lost. It then returns false, so that
- * the caller reads again, unless `isDoneBy` accepts the watch event.
+ * Waits once for a znode to meet a condition. The function reads the znode with a watch, and
+ * returns true immediately if `isDone` returns true for the result. Otherwise it waits until the
+ * watch fires or the session is lost. It then returns true if `isDoneBy` returns true for the watch
+ * event. In all other cases it returns false, and the caller should call it again.
  */
 export async function waitForChange<T>(zk: ZooKeeper, waiting: Waiting<T>): Promise<boolean> {
   const { path, signal, read, isDone } = waiting

@@ -1,8 +1,9 @@
 /**
  * A 64-bit counter that several programs share (Curator `DistributedAtomicLong`).
  *
- * If a call resolves, its change was applied exactly once. If the connection breaks and the outcome
- * cannot be determined, the call rejects with `mayHaveHappened`.
+ * If a call resolves, its change was applied exactly once. If the connection breaks and the client
+ * cannot find out whether the change was applied, the call rejects with an error whose
+ * `mayHaveHappened` property is true.
  */
 import { CreateMode, isCode } from '@baton/client'
 import type { CallOptions, ZooKeeper } from '@baton/client'
@@ -17,7 +18,10 @@ export interface Counted {
 
 interface Present {
   readonly value: bigint
-  /** The znode's version, or undefined if the znode does not exist. A missing znode counts as 0. */
+  /**
+   * The version of the counter's znode. It is undefined if the znode does not exist, in which case
+   * the counter's value is 0.
+   */
   readonly version: number | undefined
 }
 
@@ -70,7 +74,8 @@ export class DistributedAtomicLong {
     const found = await orAbort(signal, read)
     if (found === undefined) return { value: 0n, version: undefined }
     const data = Buffer.from(found.data ?? [])
-    // As in Curator, an empty znode counts as 0. It may have been created by hand or as a parent.
+    // As in Curator, a znode without data represents the value 0. Such a znode exists if an
+    // operator created it by hand, or if it was created as the parent of another znode.
     if (data.length === 0) return { value: 0n, version: found.stat.version }
     if (data.length !== 8) {
       throw new TypeError(`${this.#path} holds ${data.length} bytes, but a counter must have 8`)
@@ -114,7 +119,8 @@ export class DistributedAtomicLong {
       }
       return true
     } catch (error) {
-      // Another client created, changed or deleted the znode since it was read.
+      // These errors mean that another client created, changed or deleted the znode after this
+      // client read it. The write was not applied, so the caller can retry.
       const isOvertaken =
         version === undefined ? isCode(error, 'nodeExists') : isCode(error, 'badVersion', 'noNode')
       if (isOvertaken) return false
@@ -128,8 +134,9 @@ export class DistributedAtomicLong {
   }
 
   /**
-   * True if the znode still has `version` after a sync. This proves that a write whose reply was
-   * lost has not been applied, and never will be.
+   * True if the znode still has `version` after a sync with the leader. The caller uses this check
+   * after the reply to a write was lost: an unchanged version proves that the write has not been
+   * applied and never will be.
    */
   async #isStillAt(version: number | undefined, signal: AbortSignal): Promise<boolean> {
     await keepTrying(this.#zk, () => this.#zk.sync(this.#path, { signal }))

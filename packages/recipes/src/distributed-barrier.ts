@@ -34,7 +34,7 @@ export class DistributedBarrier {
     })
   }
 
-  /** Resolves as soon as the barrier is not set. */
+  /** Waits until the barrier is removed. Resolves immediately if the barrier is not set. */
   waitOnBarrier(options: CallOptions = {}): Promise<void> {
     const subject = { operation: 'waitOnBarrier', path: this.#path }
     return withCallOptions(this.#zk, subject, options, async signal => {

@@ -2,8 +2,8 @@
  * Lets a fixed number of members start and finish a task together (Curator
  * `DistributedDoubleBarrier`).
  *
- * No member passes `enter` before all have arrived, and no member passes `leave` before all have
- * left or died.
+ * Each member calls `enter` before the task and `leave` after it. `enter` resolves only when all
+ * members have called it. `leave` resolves only when all members have called it or have died.
  */
 import { CreateMode, EventType } from '@baton/client'
 import type { CallOptions, ReadOptions, WatchedEvent, ZooKeeper } from '@baton/client'
@@ -28,12 +28,13 @@ export class DistributedDoubleBarrier {
     this.#own = join(path, uuid(zk))
   }
 
-  /** Resolves when all members have arrived. */
+  /** Enters the barrier, and resolves when the required number of members have entered it. */
   async enter(options: CallOptions = {}): Promise<void> {
     const zk = this.#zk
     const ready = join(this.#path, READY)
-    // Use a new znode name for each call. The znode of an aborted call is deleted in the
-    // background, and that deletion must not remove the znode of this call.
+    // Use a new znode name for each call of `enter`. If an earlier call was aborted, its znode is
+    // being deleted in the background. With the same name, that deletion could remove the new
+    // znode.
     const own = join(this.#path, uuid(zk))
     this.#own = own
     const subject = { operation: 'enter', path: this.#path }
@@ -44,14 +45,15 @@ export class DistributedDoubleBarrier {
           signal,
           read: (watched: ReadOptions) => zk.exists(ready, watched),
           isDone: (stat: unknown) => stat !== undefined,
-          // The creation event is enough to pass the barrier. Reading the `ready` znode again could
-          // miss it, because fast members may already have left and deleted it.
+          // The event that reports the creation of the `ready` znode proves that all members have
+          // arrived. Do not read the znode again to confirm it, because faster members may already
+          // have left the barrier and deleted the znode.
           isDoneBy: (event: WatchedEvent) => event.type === EventType.nodeCreated,
         }
         do {
-          // Create our znode on each attempt, because it disappears with a lost session and the
-          // other members must count us. The name is unique, so a znode that already exists is our
-          // own.
+          // Create this member's ephemeral znode on each attempt. The znode disappears if the
+          // session is lost, and the other members would then not count this member. The name is
+          // unique, so if the znode already exists, an earlier attempt of this call created it.
           await createIfAbsent(zk, own, null, CreateMode.ephemeral, { signal })
           if ((await this.#members(signal)).length >= this.#memberCount) {
             await createIfAbsent(zk, ready, null, CreateMode.persistent, { signal })

@@ -27,9 +27,13 @@ export class GroupMember {
   readonly #cache: PathChildrenCache
   readonly #listeners: Listeners<[Members]>
 
-  /** `id` is the member's name in the group. Throws `RangeError` if it contains a slash. */
+  /**
+   * Creates a member of the group at `path`. `id` is the member's name in the group. Throws
+   * `RangeError` if `id` contains a slash.
+   */
   constructor(zk: ZooKeeper, path: string, id: string, options: GroupMemberOptions = {}) {
-    // With a slash, the znode would not be a direct child, and no member would see it.
+    // The ID becomes the name of the member's znode. With a slash in it, the znode would not be a
+    // direct child of the group's znode, and the other members would not see it.
     if (id.includes('/'))
       throw new RangeError(`the id "${id}" of a group member must not contain a slash`)
     checkOptions(`GroupMember ${path}`, options, { data: true, onChange: true })
@@ -51,7 +55,10 @@ export class GroupMember {
     return new Map([...this.#cache.children].map(([id, { data }]) => [id, data]))
   }
 
-  /** Calls `listener` after each later change. Returns a function that removes the listener. */
+  /**
+   * Registers a listener that is called whenever the members or their data change. Returns a
+   * function that removes the listener.
+   */
   onChange(listener: Listener<[Members]>): () => void {
     return this.#listeners.add(listener)
   }

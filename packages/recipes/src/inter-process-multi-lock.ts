@@ -14,7 +14,10 @@ export class InterProcessMultiLock {
   readonly #zk: ZooKeeper
   readonly #locks: readonly InterProcessLock[]
 
-  /** Each string in `locks` is the path of an `InterProcessMutex`. */
+  /**
+   * Combines several locks. Each entry in `locks` is either a lock object or a znode path, for
+   * which an `InterProcessMutex` is created.
+   */
   constructor(zk: ZooKeeper, locks: readonly (string | InterProcessLock)[]) {
     this.#zk = zk
     this.#locks = locks.map(lock => {

@@ -4,7 +4,8 @@
  *
  * The lock is granted in request order, and a release wakes only one waiter. If the holder dies,
  * the lock is released when its session expires. A holder that pauses for longer than its session
- * timeout may write before it notices the loss. Use `Lease.fencingToken` to reject such writes.
+ * timeout loses the lock, and might write to shared storage before it notices. To guard against
+ * this, send `Lease.fencingToken` with each write, and let the storage reject outdated tokens.
  */
 import type { ZooKeeper } from '@baton/client'
 import { dataOf, QueueLock } from './lock.ts'

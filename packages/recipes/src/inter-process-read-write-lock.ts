@@ -2,9 +2,9 @@
  * A lock for many readers or one writer (Curator `InterProcessReadWriteLock`).
  *
  * It has the guarantees of `InterProcessMutex`, and later readers do not overtake a waiting writer.
- * Inside `writeLock.run`, the read lock is granted immediately and can be kept after the write lock
- * is released. A reader that requests the write lock would wait for itself forever, so it must
- * release the read lock first.
+ * Code that runs inside `writeLock.run` gets the read lock immediately, and can keep it after the
+ * write lock is released. The reverse does not work: a reader must release the read lock before it
+ * requests the write lock, or it waits forever for its own read lock.
  */
 import type { CallOptions, ZooKeeper } from '@baton/client'
 import { CreateMode } from '@baton/client'
@@ -60,8 +60,8 @@ class ReadLock extends QueueLock {
     const queue = { ...this.queue, name: READ + number, mode: CreateMode.ephemeral }
     const lease = await this.enqueue({ ...queue, predecessor: () => undefined }, options)
     try {
-      // Check the write lock again. If its session expired while the reader's znode was being
-      // created, another writer may now hold the lock.
+      // Check that the caller still holds the write lock. If the session expired while the reader's
+      // znode was being created, another writer may now hold the lock.
       writer.assertHeld()
       return lease
     } catch (error) {

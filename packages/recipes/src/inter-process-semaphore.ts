@@ -23,7 +23,8 @@ export class InterProcessSemaphoreV2 implements InterProcessLock {
   readonly #leasesMax: number
   readonly #data: Data
   /**
-   * Only the holder of this mutex waits for the next free lease. Other programs wait for the mutex.
+   * The mutex that puts the waiting programs in order. Only the program that holds the mutex waits
+   * for a lease of the semaphore to become free. All other programs wait for the mutex.
    */
   readonly #mutex: InterProcessMutex
 
@@ -54,9 +55,10 @@ export class InterProcessSemaphoreV2 implements InterProcessLock {
   }
 
   /**
-   * Waits for a free lease while holding the mutex. Returns undefined if the session expired,
-   * because the mutex is then lost too. Without the mutex, two waiters could count each other as
-   * holders and wait forever.
+   * Creates a lease znode and waits until the semaphore has room for it. The caller must hold the
+   * semaphore's mutex. Otherwise two waiters could each count the other's znode as a holder, and
+   * both would wait forever. Returns undefined if the session expired, because the caller has then
+   * lost the mutex too.
    */
   async #take(first: Lease, signal: AbortSignal): Promise<Lease | undefined> {
     const zk = this.#zk
@@ -77,7 +79,10 @@ export class InterProcessSemaphoreV2 implements InterProcessLock {
     }
   }
 
-  /** Waits until a lease is free. Returns false if our znode was lost with its session. */
+  /**
+   * Waits until the semaphore has room for this client's lease znode (`own`), and then returns
+   * true. Returns false if that znode has disappeared because the session was lost.
+   */
   async #waitForRoom(directory: string, own: OwnZnode, signal: AbortSignal): Promise<boolean> {
     for (;;) {
       let isGone = false

@@ -11,7 +11,10 @@ export function isOutage(zk: ZooKeeper, error: unknown): error is ZooKeeperError
   return isCode(error, 'connectionLoss', 'operationTimeout', 'sessionMoved', 'sessionExpired')
 }
 
-/** Retries `ask` through outages. Use it only for reads and for writes that are safe to repeat. */
+/**
+ * Calls `ask`, and calls it again whenever it fails because the connection or session was lost. Use
+ * this function only for reads and for writes that are safe to repeat.
+ */
 export async function keepTrying<T>(zk: ZooKeeper, ask: () => Promise<T>): Promise<T> {
   for (;;) {
     try {
@@ -29,7 +32,10 @@ export function ifThere<T>(zk: ZooKeeper, ask: () => Promise<T>): Promise<T | un
   return keepTrying(zk, () => orAbsent(ask()))
 }
 
-/** Lists a znode's children, retrying through outages. A missing znode has no children. */
+/**
+ * Lists a znode's children, and retries after a lost connection or session. Returns an empty list
+ * if the znode does not exist.
+ */
 export async function childrenOf(
   zk: ZooKeeper,
   path: string,
@@ -38,7 +44,10 @@ export async function childrenOf(
   return (await ifThere(zk, () => zk.getChildren(path, options)))?.children ?? []
 }
 
-/** Deletes a znode, retrying through outages. It succeeds if the znode does not exist. */
+/**
+ * Deletes a znode, and retries after a lost connection or session. It is not an error if the znode
+ * does not exist.
+ */
 export async function remove(
   zk: ZooKeeper,
   path: string,

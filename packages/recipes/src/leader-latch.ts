@@ -2,10 +2,11 @@
  * Elects a leader, which leads until it closes the latch or loses its session (Curator
  * `LeaderLatch`).
  *
- * Among the participants that are not paused, at most one is the leader. The longest-waiting
- * participant leads next, and a participant that loses its session rejoins automatically. A leader
- * that pauses for longer than its session timeout may act before it notices the loss. Use the
- * fencing token of its lease to reject such actions.
+ * The participant that has waited longest leads next, and a participant that loses its session
+ * rejoins automatically. At most one participant acts as the leader, with one exception. A leader
+ * that pauses for longer than its session timeout is replaced, and might act again before it
+ * notices. To guard against this, send the lease's `fencingToken` with each write, and let the
+ * storage reject outdated tokens.
  */
 import { checkOptions } from '@baton/client'
 import type { CallOptions, ZooKeeper } from '@baton/client'

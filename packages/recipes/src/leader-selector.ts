@@ -27,7 +27,8 @@ export interface LeaderSelectorOptions {
 }
 
 /**
- * The delay before rejoining after the leader's function threw, so that another program can lead.
+ * If the leader's function throws, the selector waits this long before it rejoins the election. The
+ * delay gives another program the chance to become the leader.
  */
 const PAUSE_MS = 1_000
 

@@ -1,11 +1,13 @@
 /**
- * A lease represents holding a lock, a semaphore slot or a leadership.
+ * A lease is the object that a program receives when it acquires a lock or a semaphore slot, or
+ * becomes the leader.
  *
- * **A lease can be lost.** A process that pauses for longer than its session timeout resumes
- * believing that it holds the lock, while another process holds it. `signal` and `isHeld` report
- * the loss as early as this process can know, which may be after a write. To be safe, send
- * `fencingToken` with each write to external storage. The token grows with every holder, so the
- * storage must reject a token that is lower than the highest it has seen.
+ * **A lease can be lost.** If a process pauses for longer than its session timeout, another process
+ * can acquire the lock. When the first process resumes, it still believes that it holds the lock.
+ * `signal` and `isHeld` report the loss as soon as the process can know of it, but the process may
+ * have written by then. To be safe, send `fencingToken` with each write to external storage. Each
+ * new holder has a higher token, so the storage must reject a token that is lower than the highest
+ * it has seen.
  */
 import { EventType } from '@baton/client'
 import type { WatchedEvent, ZooKeeper } from '@baton/client'
@@ -31,23 +33,25 @@ export class Lease {
   }
 
   /**
-   * A signal that aborts as soon as this lease may be lost, so another process may hold the lock.
+   * A signal that aborts as soon as this lease might have been lost. From that moment, another
+   * process might hold the lock.
    */
   get signal(): AbortSignal {
     return this.#hold.lost.signal
   }
 
   /**
-   * False if the lease was released or its session may have expired. The holder must then stop
-   * writing.
+   * True while this process is known to hold the lease. It is false if the lease was released or
+   * its session might have expired, and the holder must then stop writing.
    */
   get isHeld(): boolean {
     return !this.#isReleased && this.#hold.isHeld
   }
 
   /**
-   * Releases the lease. During an outage, it resolves after the session timeout at the latest, and
-   * the znode is deleted when a server is reachable again. Calling it again has no effect.
+   * Releases the lease by deleting its znode. If no server is reachable, the promise resolves after
+   * the session timeout at the latest, and the deletion continues in the background. A second call
+   * has no effect.
    */
   async release(): Promise<void> {
     if (this.#isReleased) return
@@ -84,9 +88,10 @@ export class Lease {
 }
 
 /**
- * The lock znode that one or more leases share. It is watched from the moment the lock is acquired,
- * because an operator can delete it, which passes the lock to the next waiter. Setting the watch
- * costs one read, which `acquire` does not wait for.
+ * Represents the znode of an acquired lock, which one or more leases share. An operator can delete
+ * this znode by hand, and the next waiter then gets the lock. To notice that loss, this object
+ * watches the znode from the moment the lock is acquired. Setting the watch takes one read request,
+ * which `acquire` does not wait for.
  */
 export class Hold {
   readonly own: OwnZnode
@@ -140,8 +145,9 @@ export class Hold {
 }
 
 /**
- * Deletes one of our ephemeral znodes. It waits for at most the session timeout and then continues
- * in the background, so that a program can exit while all servers are down.
+ * Deletes an ephemeral znode that this client created. If the deletion takes longer than the
+ * session timeout, the promise resolves anyway and the deletion continues in the background. A
+ * program can therefore exit while all servers are down.
  */
 export function removeOwn(zk: ZooKeeper, path: string): Promise<void> {
   return new Promise((resolve, reject) => {
@@ -152,7 +158,8 @@ export function removeOwn(zk: ZooKeeper, path: string): Promise<void> {
     }
     const cancel = zk.runtime.clock.after(zk.negotiatedTimeoutMs, onLate)
     const onFailure = (error: unknown): void => {
-      // The session has ended, so the servers delete the znode themselves.
+      // The client has ended for good, and so has its session. The servers delete the session's
+      // ephemeral znodes, so the failed deletion is not an error.
       if (zk.isOver) resolve()
       else if (isLate) report(zk, `deleting ${path}`, error)
       else reject(error as Error)

@@ -1,8 +1,9 @@
 /**
- * A shared JSON configuration whose changes reach all programs without a restart.
+ * A JSON configuration that is stored in a znode. Changes reach all programs without a restart.
  *
- * `value` is always valid. Data that does not parse is reported, and the last valid value is kept.
- * `initial` is used until a valid value has been read, and while the znode does not exist.
+ * The `value` property is always valid. If the znode's data cannot be parsed, the error is reported
+ * and the last valid value is kept. The property has the value of the `initial` option until a
+ * valid value has been read, and while the znode does not exist.
  */
 import { checkOptions, CreateMode } from '@baton/client'
 import type { CallOptions, Data, ZooKeeper } from '@baton/client'
@@ -45,7 +46,10 @@ export class LiveConfiguration<T> {
     this.#cache = new NodeCache(zk, path, node => this.#read(node?.data))
   }
 
-  /** Resolves when the znode has been read, or is known to be absent. */
+  /**
+   * Starts watching the configuration's znode. Resolves when the znode has been read for the first
+   * time, or has been found not to exist.
+   */
   start(options?: CallOptions): Promise<void> {
     return this.#cache.start(options)
   }
@@ -54,12 +58,18 @@ export class LiveConfiguration<T> {
     return this.#value
   }
 
-  /** Calls `listener` with each later valid value. Returns a function that removes the listener. */
+  /**
+   * Registers a listener that is called with each new valid value of the configuration. Returns a
+   * function that removes the listener.
+   */
   onChange(listener: Listener<[T]>): () => void {
     return this.#listeners.add(listener)
   }
 
-  /** Writes a new value as JSON. If `parse` rejects it, throws that error and writes nothing. */
+  /**
+   * Writes a new value to the znode as JSON. The value is first validated with the `parse` option.
+   * If `parse` throws, this method rejects with that error and writes nothing.
+   */
   async set(value: T, options: CallOptions = {}): Promise<void> {
     const data = Buffer.from(`${JSON.stringify(value, undefined, 2)}\n`)
     this.#parse(JSON.parse(String(data)))

@@ -23,7 +23,8 @@ export function dataOf(subject: string, options: LockOptions | undefined): Data 
 
 export interface InterProcessLock {
   /**
-   * Waits for the lock. Rejects with code `requestTimeout` on a timeout or when the signal aborts.
+   * Waits for the lock and returns its lease. If the timeout expires or the signal aborts, the call
+   * rejects with an error whose code is `requestTimeout`. After an abort, it is an `AbortError`.
    */
   acquire(options?: CallOptions): Promise<Lease>
 }
@@ -41,16 +42,20 @@ export class QueueLock implements InterProcessLock {
     this.queue = queue
   }
 
-  /** @internal The lease of the enclosing `run` call, unless it has been released. */
+  /**
+   * @internal If the current code runs inside this lock's `run` method, returns the lease of that
+   * `run` call. Returns undefined outside `run`, or if that lease has been released.
+   */
   get outer(): Lease | undefined {
     const lease = this.#inside.getStore()
     return lease?.isReleased === false ? lease : undefined
   }
 
   /**
-   * Waits for the lock. The lock is re-entrant: code that is called from this object's `run` method
-   * gets it immediately. If the lease of that `run` call has been lost, this method rejects instead
-   * of queueing, because it could wait forever behind the znode of the lost lease.
+   * Waits for the lock. The lock is re-entrant: code that runs inside this object's `run` method
+   * gets it immediately. If the lease of that `run` call might have been lost, this method rejects.
+   * It does not join the queue of waiters, because the znode of that lease might still be ahead in
+   * the queue, and the call would then wait forever.
    */
   async acquire(options: CallOptions = {}): Promise<Lease> {
     const { outer } = this

@@ -18,7 +18,7 @@ export class NodeCache {
     if (onChange !== undefined) this.onChange(onChange)
   }
 
-  /** Resolves when the znode has been read, or is known to be absent. */
+  /** Starts the cache. Resolves when the znode has been read, or has been found not to exist. */
   start(options?: CallOptions): Promise<void> {
     return this.#tree.start(options)
   }
@@ -32,7 +32,10 @@ export class NodeCache {
     return this.#tree.get(this.#path)
   }
 
-  /** Calls `listener` after each later change. Returns a function that removes the listener. */
+  /**
+   * Registers a listener that is called whenever the znode is created, changed or deleted. Returns
+   * a function that removes the listener.
+   */
   onChange(listener: Listener<[ChildData | undefined]>): () => void {
     checkListener(listener)
     return this.#tree.onChange(({ type, node }) => listener(type === 'deleted' ? undefined : node))

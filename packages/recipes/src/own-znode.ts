@@ -1,18 +1,19 @@
 /**
- * Creates znodes that are not orphaned when a reply is lost (Curator's `withProtection`).
+ * Creates sequential znodes in such a way that the client can find them again if the server's reply
+ * is lost (Curator's `withProtection`).
  *
- * If the reply to a sequential create is lost, the client knows neither whether the znode exists
- * nor its name. Each name therefore starts with a random ID, `_c_<uuid>-`, by which the client can
- * find the znode again.
+ * Without the reply, the client does not know whether the znode was created, or which sequence
+ * number it got. Each name therefore starts with a random ID, `_c_<uuid>-`, which the client can
+ * search for among the parent's children.
  */
 import { CreateMode, isCode, wasCreated } from '@baton/client'
 import type { CallOptions, CreateOptions, Data, Stat, ZooKeeper } from '@baton/client'
 import { isOutage, keepTrying } from './keep-trying.ts'
 
 /**
- * The data of a znode for which the caller gave no data. It must be empty instead of null, because
- * Curator's queue treats null as no item, and null makes Curator's `GroupMember` and `SharedValue`
- * fail in every Java program that uses the same path.
+ * The data that a recipe stores in a znode if the caller gave no data. It is an empty array instead
+ * of null, for compatibility with Java programs that use the same path. Curator's queue treats null
+ * data as no item, and Curator's `GroupMember` and `SharedValue` fail on it.
  */
 export const NO_DATA: Uint8Array = new Uint8Array()
 
@@ -20,7 +21,7 @@ type ModeOption = NonNullable<CreateOptions['mode']>
 
 export interface OwnZnode {
   readonly path: string
-  /** The last part of the path. */
+  /** The znode's name, which is the last component of its path. */
   readonly name: string
   readonly stat: Stat
 }
@@ -30,7 +31,7 @@ export interface OwnZnodeRequest {
   /** The part of the name after the random ID, such as `lock-`. */
   readonly name: string
   readonly data: Data
-  /** Default: ephemeral and sequential. */
+  /** The create mode of the znode. By default, the znode is ephemeral and sequential. */
   readonly mode?: ModeOption
 }
 
@@ -51,9 +52,9 @@ export async function createOwn(zk: ZooKeeper, request: OwnZnodeRequest): Promis
 }
 
 /**
- * Looks for the znode of a create request whose reply was lost. If the znode is missing after a
- * sync, it will never appear, because the servers ignore requests from the old connection once the
- * session has moved to a new connection.
+ * Finds out whether a create request succeeded after its reply was lost, by syncing and then
+ * searching the parent's children. If the znode is not there, it cannot appear later: once a
+ * session has moved to a new connection, the servers ignore requests from its old connection.
  */
 async function findOwn(
   zk: ZooKeeper,
@@ -72,9 +73,9 @@ async function findOwn(
 }
 
 /**
- * Creates a znode and its missing parents. The parents are containers, which the servers delete
- * when they become empty. Existing ancestors are not created again, because the program may lack
- * the permission to create znodes at their level.
+ * Creates a znode and its missing parents. The parents are container znodes, which the servers
+ * delete when they become empty. The function sends no create request for an ancestor that already
+ * exists, because the program might lack the permission for that request.
  */
 export async function createWithParents(
   zk: ZooKeeper,
@@ -87,8 +88,8 @@ export async function createWithParents(
     try {
       return await zk.create2(path, data ?? NO_DATA, { ...options, mode })
     } catch (error) {
-      // Do not try to create the root. If it is missing, the client's chroot path does not exist,
-      // and the user has to create it.
+      // Do not try to create `/` as a parent. If `/` does not exist, the client uses a chroot path
+      // that is missing on the servers, and the user has to create that path.
       if (!isCode(error, 'noNode') || parentOf(path) === '/') throw error
     }
     await createIfAbsent(zk, parentOf(path), null, CreateMode.container, options)

@@ -18,7 +18,7 @@ export class PathChildrenCache {
     if (onChange !== undefined) this.onChange(onChange)
   }
 
-  /** Resolves when all children have been read once. */
+  /** Starts the cache. Resolves when all children have been read for the first time. */
   start(options?: CallOptions): Promise<void> {
     return this.#tree.start(options)
   }
@@ -33,8 +33,8 @@ export class PathChildrenCache {
   }
 
   /**
-   * Calls `listener` after each later change of a child. Returns a function that removes the
-   * listener.
+   * Registers a listener that is called whenever a child is created, changed or deleted. Returns a
+   * function that removes the listener.
    */
   onChange(listener: Listener<[CacheEvent]>): () => void {
     checkListener(listener)
@@ -44,8 +44,8 @@ export class PathChildrenCache {
   }
 
   /**
-   * Calls `listener` once after each batch of changes. Returns a function that removes the
-   * listener.
+   * Registers a listener that is called once after a series of changes, when the cache has no more
+   * znodes to read. Returns a function that removes the listener.
    */
   onSettled(listener: Listener<[]>): () => void {
     return this.#tree.onSettled(listener)

@@ -1,6 +1,6 @@
 /**
- * Keeps a znode in existence until it is closed (Curator `PersistentNode`). The znode is recreated
- * with the latest data after a session loss or a deletion.
+ * Makes sure that a znode exists until `close` is called (Curator `PersistentNode`). If the znode
+ * is deleted or disappears with a lost session, it is recreated with the latest data.
  *
  * The znode can be absent for a moment before it is recreated. If another program uses the same
  * path, both programs share one znode.
@@ -16,7 +16,9 @@ import { Task } from './task.ts'
 import { deleteInBackground } from './wait-queue.ts'
 
 export interface PersistentNodeOptions {
-  /** Default: ephemeral, so that the znode disappears when this program ends. */
+  /**
+   * The create mode. The default is ephemeral, so that the znode disappears when this program ends.
+   */
   readonly mode?:
     | typeof CreateMode.ephemeral
     | typeof CreateMode.persistent
@@ -42,7 +44,10 @@ export class PersistentNode {
     this.#task = new Task(zk, `PersistentNode ${path}`)
   }
 
-  /** Resolves when the znode exists for the first time. Rejects if it cannot be created. */
+  /**
+   * Starts maintaining the znode. Resolves once the znode exists, and rejects if it cannot be
+   * created.
+   */
   start(options: CallOptions = {}): Promise<void> {
     this.#task.start(signal => this.#keep(signal))
     return this.untilThere(options)
@@ -72,7 +77,7 @@ export class PersistentNode {
     })
   }
 
-  /** Deletes the znode. */
+  /** Stops recreating the znode, and deletes it. */
   async close(): Promise<void> {
     await this.#task.close()
     if (!this.#isThere) return
@@ -90,8 +95,8 @@ export class PersistentNode {
   }
 
   /**
-   * Creates the znode. If it already exists, perhaps from our previous session, this updates its
-   * data. The caller then watches the znode and recreates it when it is deleted.
+   * Creates the znode. If the znode already exists, for example from this client's previous
+   * session, this method updates its data instead.
    */
   async #make(): Promise<void> {
     const zk = this.#zk

@@ -10,7 +10,10 @@ export class Listeners<T extends readonly unknown[]> {
   readonly #name: string
   readonly #all = new Set<{ readonly run: Listener<T> }>()
 
-  /** `name` identifies the recipe in error messages, such as `TreeCache /app`. */
+  /**
+   * Creates a set of listeners. `name` identifies the recipe in error messages, as in `TreeCache
+   * /app`.
+   */
   constructor(zk: ZooKeeper, name: string, ...first: readonly (Listener<T> | undefined)[]) {
     this.#zk = zk
     this.#name = name
@@ -27,7 +30,8 @@ export class Listeners<T extends readonly unknown[]> {
 
   tell(...args: T): void {
     for (const { run } of [...this.#all]) {
-      // This also catches the rejection of a promise that the listener returns.
+      // Call the listener inside a promise, so that one `catch` handles both an exception that it
+      // throws and the rejection of a promise that it returns.
       new Promise(resolve => resolve(run(...args))).catch((error: unknown) => {
         report(this.#zk, `a listener of ${this.#name}`, error)
       })
@@ -39,18 +43,27 @@ export class Listeners<T extends readonly unknown[]> {
   }
 }
 
-/** Throws `RangeError` unless `run` is a function, for example if options were passed instead. */
+/**
+ * Throws `RangeError` if `run` is not a function. This catches a caller that passes an options
+ * object where a listener is expected.
+ */
 export function checkListener(run: unknown): void {
   if (typeof run === 'function') return
   throw new RangeError(`a listener is of type ${typeof run}; expected a function`)
 }
 
-/** Logs an error to the client's logger. Without a logger, it becomes a Node process warning. */
+/**
+ * Logs an error with the client's logger. If the client was created without a logger, the error is
+ * emitted as a Node process warning.
+ */
 export function report(zk: ZooKeeper, what: string, error: unknown): void {
   zk.runtime.logger.error({ error }, `${what} failed: ${describe(error)}`)
 }
 
-/** True if the program has closed the client, so that later failures need not be reported. */
+/**
+ * True if the program itself has closed the client. Errors that occur after that are expected, so
+ * the recipes do not report them.
+ */
 export function wasClosed(zk: ZooKeeper): boolean {
   return zk.isOver && zk.state !== 'expired' && zk.state !== 'authFailed'
 }

@@ -22,13 +22,16 @@ export interface ServiceInstance<T = unknown> {
   readonly address?: string | null
   readonly port?: number | null
   readonly sslPort?: number | null
-  /** Any JSON value. Java reads an object as a Map, or as the class that its `'@class'` names. */
+  /**
+   * Application data for the instance, which can be any JSON value. A Java program reads a JSON
+   * object as a Map, or as the class that the object's `'@class'` property names.
+   */
   readonly payload?: T | null
 }
 
 export interface FoundInstance<T = unknown> extends ServiceInstance<T> {
   readonly id: string
-  /** Milliseconds since 1970. */
+  /** The time at which the instance was registered, in milliseconds since 1970. */
   readonly registrationTimeUTC?: number
   /** False if a Java program has registered the instance but disabled it for now. */
   readonly enabled?: boolean
@@ -84,7 +87,8 @@ export class ServiceDiscovery<T = unknown> {
     try {
       await node.start(options)
     } catch (error) {
-      // Forget the failed registration, so that a later call starts again.
+      // Remove the failed registration from this object, so that the next `register` call for the
+      // same instance starts from the beginning.
       this.#own.delete(path)
       await node.close()
       throw error
@@ -104,7 +108,8 @@ export class ServiceDiscovery<T = unknown> {
   }
 
   /**
-   * Returns a cache of a service's instances that stays up to date. Resolves after the first read.
+   * Returns a cache that keeps the list of a service's instances up to date. The promise resolves
+   * when the instances have been read for the first time.
    */
   async find(
     name: string,
@@ -172,7 +177,8 @@ export class ServiceCache<T = unknown> {
   }
 
   /**
-   * Parses one instance. An invalid znode is logged and skipped, without affecting other instances.
+   * Parses the JSON data in the znode of one service instance. If the data is invalid, the method
+   * logs the error and returns undefined, so that the other instances can still be listed.
    */
   #read(path: string, data: Data): FoundInstance<T> | undefined {
     try {
@@ -186,8 +192,9 @@ export class ServiceCache<T = unknown> {
 }
 
 /**
- * Adds a Java class name to an array payload, as Curator's JSON format requires. Without it, Java
- * programs fail to parse the instance and cannot look up the service at all.
+ * If the payload of a service instance is an array, wraps it together with a Java class name, as
+ * Curator's JSON format requires. Without the class name, a Java program fails to parse this
+ * instance, and its whole lookup of the service fails.
  */
 function typed(payload: unknown): unknown {
   return Array.isArray(payload) ? ['java.util.ArrayList', payload] : payload

@@ -1,7 +1,8 @@
 /**
- * Detects when the session, and with it every lease, may have expired. A disconnected client cannot
- * be notified of the expiry, so it must use its own clock. The servers keep a session for at least
- * its timeout after the last request that they answered.
+ * Detects when the client's session might have expired, in which case all its locks are lost. The
+ * servers cannot notify a disconnected client of the expiry, so the client must use its own clock.
+ * The servers keep a session for at least the session timeout after the last request that they
+ * answered. After that time, a disconnected client must assume that the session has expired.
  */
 import type { SessionState, ZooKeeper } from '@baton/client'
 import type { Cancel } from '@baton/runtime'
@@ -13,8 +14,8 @@ export class SessionGuard {
   #cancel: Cancel = () => {}
 
   /**
-   * Returns the one `SessionGuard` of this client, so that all of the client's leases share a
-   * timer.
+   * Returns the `SessionGuard` of a client, and creates it on the first call. Each client has only
+   * one guard, so that all of its locks share one expiry timer.
    */
   static of(zk: ZooKeeper): SessionGuard {
     const known = SessionGuard.#guards.get(zk)
@@ -29,7 +30,10 @@ export class SessionGuard {
     zk.onState(state => this.#onState(state))
   }
 
-  /** False if the session may have expired, so that other clients may already hold its locks. */
+  /**
+   * True if the session cannot have expired yet. If false, other clients might already hold the
+   * locks that this session acquired.
+   */
   get isAlive(): boolean {
     return !this.#zk.isOver && this.#zk.runtime.clock.now() < this.#aliveUntil
   }

@@ -1,4 +1,7 @@
-/** A 32-bit integer that several programs share (Curator `SharedCount`). See `SharedValue`. */
+/**
+ * A 32-bit integer that several programs share (Curator `SharedCount`). It is stored in a
+ * `SharedValue` and has the same guarantees.
+ */
 import type { CallOptions, Data, ZooKeeper } from '@baton/client'
 import { checkListener } from './report.ts'
 import type { Listener } from './report.ts'
@@ -21,7 +24,7 @@ export class SharedCount {
     return this.versioned.value
   }
 
-  /** The count together with its version, to pass to `trySetCount`. */
+  /** The count together with the version of its znode. Pass this object to `trySetCount`. */
   get versioned(): VersionedValue<number> {
     const { value, version } = this.#value.versioned
     return { value: decodeCount(value), version }
@@ -43,7 +46,10 @@ export class SharedCount {
     return this.#value.trySetValue(seen, encodeCount(count), options)
   }
 
-  /** Calls `listener` with each later count. Returns a function that removes the listener. */
+  /**
+   * Registers a listener that is called with the new count after each change. Returns a function
+   * that removes the listener.
+   */
   onChange(listener: Listener<[number]>): () => void {
     checkListener(listener)
     return this.#value.onChange(value => listener(decodeCount(value)))

@@ -1,8 +1,8 @@
 /**
  * A value that several programs share and that any of them can change (Curator `SharedValue`).
  *
- * Every program sees the latest value shortly after it was set. `trySetValue` overwrites only the
- * version that the caller has seen.
+ * Every program sees the latest value shortly after it was set. `trySetValue` is a compare-and-set:
+ * it writes only if the value has not changed since the caller read it.
  */
 import { CreateMode, isCode } from '@baton/client'
 import type { CallOptions, Data, ZooKeeper } from '@baton/client'
@@ -17,7 +17,7 @@ export interface VersionedValue<T> {
   readonly version: number
 }
 
-/** The version that stands for a znode that does not exist. */
+/** The version number that this class reports while its znode does not exist. */
 const ABSENT = -1
 
 export class SharedValue {
@@ -48,7 +48,7 @@ export class SharedValue {
     return this.versioned.value
   }
 
-  /** The value together with its version, to pass to `trySetValue`. */
+  /** The value together with the version of its znode. Pass this object to `trySetValue`. */
   get versioned(): VersionedValue<Data> {
     const { node } = this.#cache
     return {
@@ -72,8 +72,8 @@ export class SharedValue {
   ): Promise<boolean> {
     const [zk, path, { version }] = [this.#zk, this.#path, seen]
     try {
-      // The caller saw no znode, so create it. Passing the version `ABSENT` (-1) to `setData` would
-      // be wrong, because the servers take -1 to mean any version.
+      // The znode did not exist when the caller read the value, so create it. Do not call `setData`
+      // with the version `ABSENT`: its value is -1, which ZooKeeper takes to mean any version.
       if (version === ABSENT) {
         await createWithParents(zk, path, value, CreateMode.persistent, options)
       } else await zk.setData(path, value ?? NO_DATA, { ...options, version })
@@ -84,7 +84,10 @@ export class SharedValue {
     }
   }
 
-  /** Calls `listener` with each later value. Returns a function that removes the listener. */
+  /**
+   * Registers a listener that is called with the new value after each change. Returns a function
+   * that removes the listener.
+   */
   onChange(listener: Listener<[Data]>): () => void {
     checkListener(listener)
     return this.#cache.onChange(() => listener(this.value))

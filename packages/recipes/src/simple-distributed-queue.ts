@@ -2,9 +2,10 @@
  * A first-in, first-out queue that several programs share (Curator `SimpleDistributedQueue`).
  *
  * A consumer gets the oldest item, and no item is lost as long as the consumer keeps running. If a
- * connection breaks during a take, two consumers may get the same item. If it breaks during an
- * offer, the call rejects with `mayHaveHappened`. Every consumer lists all items, so keep the queue
- * to a few thousand items.
+ * connection breaks during `take`, two consumers might get the same item. If it breaks during
+ * `offer`, the item might have been added, and the call rejects with an error whose
+ * `mayHaveHappened` property is true. To find the oldest item, a consumer lists all items, so the
+ * queue should hold at most a few thousand.
  */
 import { CreateMode, orAbsent } from '@baton/client'
 import type { CallOptions, Data, ReadOptions, ZooKeeper } from '@baton/client'
@@ -90,10 +91,11 @@ export class SimpleDistributedQueue {
   }
 
   /**
-   * Claims an item by deleting its znode. If the reply is lost and a retry finds the znode gone,
-   * this client may have deleted it. The claim then counts as successful, because delivering an
-   * item twice is better than losing it. The claim cannot be aborted, because that could lose the
-   * item too.
+   * Claims a queue item for this consumer by deleting its znode, and returns true on success. If
+   * the reply to the delete is lost and a retry finds no znode, either this consumer or another one
+   * has deleted it. The method then returns true, because delivering an item twice is better than
+   * losing it. The method takes no abort signal, because an abort after the delete would lose the
+   * item.
    */
   async #claim(path: string): Promise<boolean> {
     let mayBeOurs = false

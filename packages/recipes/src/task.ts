@@ -24,7 +24,8 @@ export class Task {
   }
 
   /**
-   * Starts the task; call it only once. Errors after the task or client is closed are not logged.
+   * Runs `work` in the background. Call this method only once. If `work` fails, the error is
+   * logged, unless the task or the client has already been closed.
    */
   start(work: (signal: AbortSignal) => Promise<void>): void {
     if (this.#work !== undefined) throw new Error(`${this.#name} was already started`)

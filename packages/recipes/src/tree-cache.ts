@@ -42,7 +42,10 @@ interface Entry {
   readonly children: Set<string>
 }
 
-/** The limit on concurrent reads, so that a large tree does not fill the client's request queue. */
+/**
+ * The maximum number of znodes that the cache reads at the same time. Without a limit, a large tree
+ * would fill the client's request queue.
+ */
 const READS_MAX = 256
 
 export class TreeCache {
@@ -63,7 +66,8 @@ export class TreeCache {
    */
   #failure: unknown
   /**
-   * The read error for each znode that could not be read. The znode's next change causes a retry.
+   * Maps the path of each znode that could not be read to the error. The cache tries to read such a
+   * znode again when it next changes.
    */
   readonly #unread = new Map<string, unknown>()
   #hasStarted = false
@@ -84,8 +88,9 @@ export class TreeCache {
 
   /**
    * Starts the cache. Resolves when the whole tree has been read and reported to the listeners.
-   * Rejects if a znode cannot be read, for example if its child list exceeds `responseBytesMax`.
-   * `signal` and `timeoutMs` end only the wait: the cache keeps reading until it is closed.
+   * Rejects if a znode cannot be read, for example if its child list exceeds the client's
+   * `responseBytesMax`. If the `signal` option aborts or `timeoutMs` expires, the promise rejects,
+   * but the cache keeps reading until it is closed.
    */
   start(options?: CallOptions): Promise<void> {
     if (this.#hasStarted) throw new Error(`${this.#name} was already started`)
@@ -127,14 +132,17 @@ export class TreeCache {
     return new Map([...this.#entries].map(([path, { node }]) => [path, node]))
   }
 
-  /** Calls `listener` after each later change. Returns a function that removes the listener. */
+  /**
+   * Registers a listener that is called whenever a cached znode is created, changed or deleted.
+   * Returns a function that removes the listener.
+   */
   onChange(listener: Listener<[CacheEvent]>): () => void {
     return this.#listeners.add(listener)
   }
 
   /**
-   * Calls `listener` once after each batch of changes. Returns a function that removes the
-   * listener.
+   * Registers a listener that is called once after a series of changes, when the cache has no more
+   * znodes to read. Returns a function that removes the listener.
    */
   onSettled(listener: Listener<[]>): () => void {
     return this.#settledListeners.add(listener)
@@ -199,8 +207,8 @@ export class TreeCache {
   }
 
   /**
-   * Handles a failed read. A znode that the client may not read is left out of the cache. If the
-   * client has ended and will not reconnect, the cache stops.
+   * Handles an error from reading a znode. If the znode's ACL denies the read, the znode is left
+   * out of the cache. If the client has ended and will not reconnect, the cache stops.
    */
   #onFailure(path: string, error: unknown): void {
     if (this.#ends.signal.aborted) return
@@ -236,9 +244,9 @@ export class TreeCache {
   }
 
   /**
-   * Handles a znode that does not exist. Its parent is read again, because the cached child list
-   * may be outdated. If the missing znode is the root of the cache, a watch is set for its
-   * creation.
+   * Handles a read that found no znode at `path`. The cached child list of the parent might be
+   * outdated, so the parent is read again. If `path` is the root of the cache, the method instead
+   * sets a watch that fires when the root is created.
    */
   async #onAbsent(path: string): Promise<void> {
     this.#drop(path)

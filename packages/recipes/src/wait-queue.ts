@@ -1,7 +1,7 @@
 /**
- * The queue in which locks and elections wait (Curator's `LockInternals`). Each waiter has an
- * ephemeral sequential znode and watches only one other znode, so that a release does not wake all
- * waiters.
+ * The queue of clients that wait for a lock or for the leadership (Curator's `LockInternals`). Each
+ * waiter has an ephemeral sequential znode and watches only one other znode, so that a release does
+ * not wake all waiters.
  */
 import { orAbsent } from '@baton/client'
 import type { CreateMode, Data, ZooKeeper } from '@baton/client'
@@ -52,7 +52,10 @@ export function sortByNumber(names: readonly string[], children: readonly string
     .map(([, child]) => child)
 }
 
-/** Resolves when the lock is acquired. If the signal aborts, deletes our znode and rejects. */
+/**
+ * Adds a znode for this client to the queue, and resolves when the client has the lock. If the
+ * signal aborts first, the function deletes that znode and rejects.
+ */
 export async function acquireInQueue(
   zk: ZooKeeper,
   queue: WaitQueue,
@@ -76,8 +79,9 @@ export async function acquireInQueue(
 }
 
 /**
- * Waits until our znode has the lock. Returns false if the znode was deleted or its session
- * expired; the caller must then queue again with a new znode.
+ * Waits until this client's znode has reached the position in the queue that holds the lock.
+ * Returns false if the znode was deleted or its session expired. The caller must then join the
+ * queue again with a new znode.
  */
 async function waitForPredecessors(
   zk: ZooKeeper,
@@ -95,8 +99,9 @@ async function waitForPredecessors(
     const at = names.indexOf(own.name)
     const predecessor = queue.predecessor(names, at)
     if (predecessor === undefined) return true
-    // When the predecessor is gone, list the queue again instead of assuming that we have the lock.
-    // Our own znode may have been deleted in the meantime, and then the next waiter has the lock.
+    // Wait for the preceding znode to disappear, and then list the queue again. Its deletion does
+    // not prove that this client has the lock: this client's own znode might have been deleted too,
+    // and the next waiter would then have the lock.
     await waitForChange(zk, {
       ...{ path: join(directory, predecessor), signal },
       read: options => orAbsent(zk.getData(join(directory, predecessor), options)),
@@ -106,7 +111,10 @@ async function waitForPredecessors(
   return false
 }
 
-/** True if the current session owns the znode. An expired session's znode can still be visible. */
+/**
+ * True if the client's current session owns the ephemeral znode. Checking that the znode exists is
+ * not enough, because the znode of an expired session can remain visible for a while.
+ */
 export function isOfThisSession(zk: ZooKeeper, { stat }: OwnZnode): boolean {
   return stat.ephemeralOwner === zk.session?.id
 }
@@ -116,7 +124,10 @@ export function deleteInBackground(zk: ZooKeeper, { path }: { readonly path: str
   removeOwn(zk, path).catch((error: unknown) => report(zk, `deleting ${path}`, error))
 }
 
-/** Releases an unused lease in the background, because a release can take long during an outage. */
+/**
+ * Releases a lease that is no longer needed, without waiting for the result. While no server is
+ * reachable, a release can take as long as the session timeout.
+ */
 export function releaseInBackground(zk: ZooKeeper, lease: Lease): void {
   lease.release().catch((error: unknown) => report(zk, `deleting ${lease.path}`, error))
 }

@@ -42,7 +42,10 @@ async function readTree(zk, path, depthMax) {
   if ((await zk.exists(path)) !== undefined) await visit(path, 0)
   return found
 }
-/** Returns a listener that rebuilds the tree in `believed` from the cache's events alone. */
+/**
+ * Returns a cache listener that applies each event to the map `believed`. The map then shows the
+ * tree as a program would know it from the events alone.
+ */
 function heard(believed) {
   return ({ type, node, previous }) => {
     expect(believed.has(node.path)).toBe(type !== 'created')
@@ -66,7 +69,10 @@ export const OUTAGES = {
   'a server that restarts': world => world.sim.schedule(300, () => world.restartServer(2_000)),
 }
 
-/** Changes a tree during an outage, and checks that a cache of it ends up equal to the tree. */
+/**
+ * Makes random changes to a tree of znodes while a `TreeCache` suffers the given outage. Then
+ * checks that the cache has the same content as the server.
+ */
 export async function cacheThrough(outage, { depthMax, seed }) {
   const world = new World(seed)
   const random = world.sim.random.fork('tree')

@@ -10,8 +10,8 @@ import {
 const alone = kinds => kinds.length <= 1
 
 /**
- * For each lock type: which holders may coexist, how to create the lock, and which znodes are
- * expected to remain after a test.
+ * Describes each lock type for the contention tests: which holders may have the lock at the same
+ * time, how to create the lock, and which znodes should remain after a test.
  */
 export const LOCKS = {
   InterProcessMutex: {

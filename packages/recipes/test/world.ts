@@ -1,4 +1,7 @@
-/** A simulated cluster with one or three real servers, and test programs on separate hosts. */
+/**
+ * A simulated cluster for the recipe tests. It runs one or three Baton servers, and each test
+ * program on a host of its own.
+ */
 import { ZooKeeper } from '@baton/client'
 import { Simulation } from '@baton/simulation'
 import { parseZooCfg, resolveQuorum, startServer } from '@baton/server'
@@ -121,8 +124,9 @@ export class World {
 }
 
 /**
- * Breaks the connection at the client's `nth` request, counted across reconnects. With `before`,
- * the server never gets the request. With `after`, the server executes it but the reply is lost.
+ * Returns a network wrapper that breaks the client's connection at its `nth` request. Requests are
+ * counted across reconnects. If `when` is 'before', the server never gets that request. If it is
+ * 'after', the server executes the request but the reply is lost.
  */
 export function cutting(nth, when) {
   let count = 0

@@ -9,7 +9,10 @@ import { Namespace } from './core/namespace.ts'
 
 /** The read options for a standby, while another NameNode may be writing. */
 const BEHIND_A_WRITER: ReadOptions = { inProgressOk: true, onlyDurable: true }
-/** Reads only finalized segments. After a recovery, all segments are finalized. */
+/**
+ * The options for reading only finalized segments. A NameNode that has just recovered the journal
+ * gets all edits in this way, because the recovery finalizes the last segment.
+ */
 const FINALIZED: ReadOptions = { inProgressOk: false, onlyDurable: false }
 
 export class EditLogTailer {
@@ -40,8 +43,8 @@ export class EditLogTailer {
   }
 
   /**
-   * Makes the next read from the journal start after `lastTxid`. The NameNode has already applied
-   * the edits up to that txid while it was active.
+   * Tells the tailer that all edits up to `lastTxid` are already in the namespace, because this
+   * NameNode wrote them while it was active. The next read from the journal starts after that txid.
    */
   resumeAfter(lastTxid: number): void {
     this.#lastTxid = lastTxid

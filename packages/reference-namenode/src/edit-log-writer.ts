@@ -19,18 +19,22 @@ import { encodeEditLogOp, LAYOUT_VERSION, type EditLogOp } from './core/edit-log
 
 export interface EditLogWriterOptions {
   /**
-   * The journal client, on which segment recovery has completed. The writer takes ownership of it.
+   * The client for the JournalNodes. The caller must already have recovered the previous writer's
+   * segment with it. From then on, the writer is responsible for closing this client.
    */
   readonly journal: QuorumJournal
   readonly logger: Logger
   /** A segment is rolled when it reaches this number of txns. */
   readonly segmentTxnsMax: number
   /**
-   * The size limit for queued edits. New edits are refused at this limit, because the whole queue
-   * is sent to the JournalNodes as one batch.
+   * The size limit for one batch of edits that is sent to the JournalNodes. All queued edits are
+   * sent in one batch, so the writer refuses new edits when its queue has reached this size.
    */
   readonly batchBytesMax: number
-  /** Called once, on the first failure. No edit is acknowledged afterwards. */
+  /**
+   * Called once, when a write to the journal first fails. The writer acknowledges no edits after
+   * that.
+   */
   readonly onFailure: (error: Error) => void
 }
 
@@ -44,13 +48,19 @@ interface Waiting {
   readonly reject: (error: Error) => void
 }
 
-/** A queued request to end the segment at `endTxid`. A `roll` then starts the next segment. */
+/**
+ * A queued request to finalize the current segment at `endTxid`. If `kind` is 'roll', the writer
+ * then starts a new segment.
+ */
 interface SegmentEnd {
   readonly kind: 'roll' | 'close'
   readonly endTxid: number
 }
 
-/** A logged edit. `safe` resolves when a majority of the JournalNodes has it. */
+/**
+ * The result of queuing an edit for the journal. The promise `safe` resolves when a majority of the
+ * JournalNodes has stored the edit.
+ */
 export interface Logged {
   /** The txid of the edit's last op. */
   readonly txid: number
@@ -114,8 +124,9 @@ export class EditLogWriter {
   }
 
   /**
-   * Assigns txids to `ops` and queues them for the JournalNodes, in the order of the calls. If
-   * `ops` is empty, it returns the result of the previous edit.
+   * Assigns txids to `ops` and queues them for the JournalNodes, behind the ops of earlier calls.
+   * If `ops` is empty, the method returns the txid and promise of the previous edit, so that the
+   * caller still waits until all earlier edits are stored.
    */
   log(ops: readonly EditLogOp[]): Logged {
     if (this.#failure !== undefined) {
@@ -146,7 +157,10 @@ export class EditLogWriter {
     this.#add({ kind: 'roll', endTxid })
   }
 
-  /** Waits for all logged edits and finalizes the segment. Rejects if either fails. */
+  /**
+   * Waits until all queued edits are stored on the JournalNodes, and then finalizes the segment.
+   * Rejects if one of these steps fails.
+   */
   async close(): Promise<void> {
     assert(!this.#isClosing, 'a writer closes once')
     this.#isClosing = true
@@ -160,7 +174,10 @@ export class EditLogWriter {
     if (this.#failure !== undefined) throw this.#failure
   }
 
-  /** Stops immediately and fails the pending edits. The next writer recovers the open segment. */
+  /**
+   * Stops the writer immediately and fails the pending edits. The segment stays in progress until
+   * the next active NameNode recovers it.
+   */
   abandon(): void {
     this.#isClosing = true
     this.#failure ??= new Error('the NameNode has ended')
@@ -190,7 +207,10 @@ export class EditLogWriter {
     this.#round = undefined
   }
 
-  /** Removes and returns the queued edits up to the next segment end. */
+  /**
+   * Removes and returns the edits at the front of the queue. It stops at a queued request to end
+   * the segment, because later edits belong to the next segment.
+   */
   #takeEdits(): readonly Waiting[] {
     const end = this.#queue.findIndex(({ kind }) => kind !== 'edit')
     const count = end === -1 ? this.#queue.length : end

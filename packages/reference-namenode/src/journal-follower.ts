@@ -1,7 +1,7 @@
 /**
- * Keeps a standby or observer up to date by polling the journal (Java `EditLogTailer`). It runs
- * independently of health checks and transitions, which must not wait for an unresponsive
- * JournalNode.
+ * Keeps a standby or observer NameNode up to date by polling the journal (Java `EditLogTailer`). A
+ * poll can hang on an unresponsive JournalNode. Polling therefore runs in the background, so that
+ * it does not delay health checks and state transitions.
  */
 import { QuorumError, type QuorumJournal } from '@baton/journal'
 import type { Clock, Logger } from '@baton/runtime'
@@ -35,8 +35,8 @@ export class JournalFollower {
     const { shared, tailer } = this.#options
     const reader = shared.open()
     try {
-      // Read the finalized segments first, even if the JournalNodes' edit cache could supply all
-      // edits, because this read also checks that the journal is formatted.
+      // `catchUp` alone might get all edits from the JournalNodes' edit cache. Read the finalized
+      // segments first anyway, because that read also checks that the journal is formatted.
       await tailer.readFinalized(reader)
       await tailer.catchUp(reader)
     } finally {

@@ -12,8 +12,9 @@ export interface NameNodeInfo {
 const BEAN = 'Hadoop:service=NameNode,name=NameNodeInfo'
 
 /**
- * Answers a GET request for `/jmx`, which has a single bean. It supports `qry=BEAN`, and
- * `get=BEAN::ATTRIBUTE` for one attribute. `target` is the path and query of the request.
+ * Answers a GET request for `/jmx`. The only JMX bean is `NameNodeInfo`. The query `qry=BEAN`
+ * returns the whole bean, and `get=BEAN::ATTRIBUTE` returns one attribute. `target` is the path and
+ * query of the request.
  */
 export function answerWeb(info: NameNodeInfo, target: string): HttpAnswer {
   const base = 'http://namenode'

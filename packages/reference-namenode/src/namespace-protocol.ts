@@ -37,7 +37,10 @@ export interface ReadResponse {
 
 const NAME = 'org.baton.reference.NamespaceProtocol'
 
-/** Acknowledges an edit. A majority of the JournalNodes has all edits up to `txid`. */
+/**
+ * The response to `mkdir`. It confirms that a majority of the JournalNodes has stored all edits up
+ * to `txid`.
+ */
 export interface MkdirResponse {
   readonly txid: number
 }
@@ -47,7 +50,10 @@ export interface AppendResponse extends MkdirResponse {
   readonly entryCount: number
 }
 
-/** This protocol is Baton's own and does not exist in Hadoop. */
+/**
+ * The RPC methods with which clients read and write the namespace of the reference NameNode. This
+ * protocol is Baton's own and does not exist in Hadoop.
+ */
 export const NamespaceProtocol = {
   name: NAME,
   /** Creates a directory and its missing parents. It succeeds if the directory already exists. */

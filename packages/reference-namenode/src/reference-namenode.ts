@@ -71,14 +71,15 @@ export interface ReferenceNameNodeOptions {
   readonly superuser?: string
   /** If true, the NameNode starts in safe mode. Call `setSafeMode` to leave it. */
   readonly safeMode?: boolean
-  /** How often a standby or observer reads new edits. Default 500. */
+  /** How often a standby or observer NameNode polls the journal for new edits. Default: 500 ms. */
   readonly tailIntervalMs?: number
   /** A journal segment is rolled when it reaches this number of txns. Default 20,000. */
   readonly segmentTxnsMax?: number
   /**
-   * Whether to send the committed txid to the JournalNodes immediately. Otherwise a standby that
-   * reads over HTTP sees each edit only after the next edit. A standby that reads from the
-   * JournalNodes' edit cache is not affected. Default true.
+   * If true (the default), the active NameNode sends the new committed txid to the JournalNodes as
+   * soon as an edit is acknowledged. If false, they learn it only with the next edit. A standby
+   * that reads segments over HTTP reads only up to the committed txid, so it would then lag by one
+   * edit. A standby that reads from the JournalNodes' edit cache is not affected.
    */
   readonly updateCommittedTxid?: boolean
   /**
@@ -97,7 +98,8 @@ export interface Ended {
 const TAIL_INTERVAL_MS = 500
 const SEGMENT_TXNS_MAX = 20_000
 /**
- * The time limit for a clean shutdown. Hadoop's scripts wait this long before they kill a daemon.
+ * The time limit for a clean shutdown. It equals the time that Hadoop's stop scripts give a daemon
+ * before they kill it.
  */
 const STOP_MS_MAX = 5_000
 const USER = 'hdfs'
@@ -128,9 +130,10 @@ export class ReferenceNameNode {
   readonly #oneByOne = oneByOne()
 
   /**
-   * Starts a NameNode as standby. Rejects with `ConfigurationError`, with `QuorumError` if the
-   * journal cannot be read, with `DamagedEditsError` if the journal has invalid or foreign edits,
-   * and with `NetworkError` if it cannot listen on an address.
+   * Starts a NameNode in the standby state. Rejects with `ConfigurationError` if a setting is
+   * invalid, with `QuorumError` if the journal cannot be read, and with `NetworkError` if the
+   * NameNode cannot listen on an address. Rejects with `DamagedEditsError` if the journal is
+   * corrupt or contains ops that a reference NameNode never writes.
    */
   static async start(options: ReferenceNameNodeOptions): Promise<ReferenceNameNode> {
     const node = new ReferenceNameNode(options)
@@ -140,8 +143,9 @@ export class ReferenceNameNode {
   }
 
   /**
-   * Formats the journal on the JournalNodes, which is needed once per nameservice. Returns false
-   * and changes nothing if a JournalNode has data and `force` is false. Rejects like `start`.
+   * Formats the journal on the JournalNodes, which is needed once per nameservice. If a JournalNode
+   * already has data and `force` is false, the method changes nothing and returns false. Rejects
+   * with `ConfigurationError` or `QuorumError`.
    */
   static format(options: ReferenceNameNodeOptions, force = false): Promise<boolean> {
     const { superuser: user = USER } = options
@@ -301,8 +305,9 @@ export class ReferenceNameNode {
   }
 
   /**
-   * Logs an edit and applies it in memory immediately, as HDFS does. The caller must not
-   * acknowledge the edit to the client before the returned `safe` promise has resolved.
+   * Queues an edit for the journal and applies it to the in-memory namespace immediately, as HDFS
+   * does. The edit is not durable yet. The caller must wait for the `safe` promise in the result
+   * before it acknowledges the edit to the client.
    */
   #log(operation: EditOperation): Logged {
     throwIf(refuseNamespaceCall(this.#facts, 'WRITE'))
@@ -321,8 +326,8 @@ export class ReferenceNameNode {
   }
 
   /**
-   * Changes the state. A failure aborts the NameNode, which must not serve after a partial
-   * transition.
+   * Changes the NameNode's HA state to `target`. If the transition fails, the NameNode aborts,
+   * because it must not serve clients in a half-changed state.
    */
   async #become(target: RoleState, source: RequestSource): Promise<void> {
     const from = this.#state
@@ -392,8 +397,8 @@ export class ReferenceNameNode {
       this.#web = await startHttp(address, async target => answerWeb(this.#info, target))
     } catch (error) {
       if (!(error instanceof NetworkError)) throw error
-      // Only warn, because the web server is optional and another NameNode on this host may already
-      // be using the port.
+      // Log a warning instead of failing the startup. The NameNode works without its web server,
+      // and the port might simply be in use by another NameNode on this host.
       const why = conf.describe(key, `the web server was not started: ${error.message}`)
       this.#logger.warn({ code: error.code }, why)
     }

@@ -1,7 +1,8 @@
 /**
- * The journal that all NameNodes of a nameservice share. Its location comes from Hadoop's keys.
- * This NameNode has no fsimage in which to store the namespace ID and the cluster ID, so it derives
- * them from the nameservice ID.
+ * Gives access to the journal that all NameNodes of a nameservice share. The JournalNodes'
+ * addresses come from `dfs.namenode.shared.edits.dir`. A real NameNode stores the namespace ID and
+ * the cluster ID with its fsimage. The reference NameNode has no fsimage, so it derives both IDs
+ * from the nameservice ID.
  */
 import { httpFetch, parseQuorumUri, qjournalOptions, QuorumJournal } from '@baton/journal'
 import type { QuorumJournalOptions } from '@baton/journal'
@@ -21,7 +22,10 @@ export interface SharedJournalOptions extends Identity {
   readonly conf: Configuration
   /** The user as whom to call the JournalNodes. */
   readonly user: string
-  /** Whether the writer sends the committed txid to the JournalNodes immediately. Default: true. */
+  /**
+   * If true (the default), the writer sends the committed txid to the JournalNodes as soon as an
+   * edit is acknowledged, instead of with the next edit.
+   */
   readonly updateCommittedTxid?: boolean | undefined
 }
 
@@ -33,7 +37,8 @@ export class SharedJournal {
   readonly namespace: NamespaceInfo
 
   /**
-   * Throws a `ConfigurationError` that names the key if the journal is not configured correctly.
+   * Reads the journal's settings. If one is invalid, throws a `ConfigurationError` that names its
+   * key.
    */
   constructor(options: SharedJournalOptions) {
     const { runtime, conf, user, nameserviceId, namenodeId, updateCommittedTxid = true } = options
@@ -95,7 +100,8 @@ function readQuorumUri(conf: Configuration): ReturnType<typeof parseQuorumUri> {
 }
 
 /**
- * Derives the namespace's IDs from the nameservice ID, so that all NameNodes always agree on them.
+ * Derives the namespace ID and the cluster ID from the nameservice ID. All NameNodes of the
+ * nameservice therefore compute the same IDs without having to store them.
  */
 function deriveNamespaceInfo(nameserviceId: string): NamespaceInfo {
   const namespceID = hashToPositiveInt(nameserviceId)

@@ -11,21 +11,28 @@ import type { SharedJournal } from './shared-journal.ts'
 
 export interface TakeOverOptions {
   readonly shared: SharedJournal
-  /** The tailer with which the takeover reads and applies the remaining edits in the journal. */
+  /**
+   * The object that reads the previous writer's remaining edits from the journal and applies them
+   * to the namespace.
+   */
   readonly tailer: EditLogTailer
   readonly logger: Logger
   readonly segmentTxnsMax: number
   readonly onFailure: (error: Error) => void
 }
 
-/** One takeover attempt. It can wait a long time for JournalNodes, so `abandon` can cancel it. */
+/**
+ * One attempt to become the journal's writer. The attempt can wait a long time for JournalNodes
+ * that do not respond. Call `abandon` to cancel it.
+ */
 export class TakeOver {
   readonly #options: TakeOverOptions
   readonly #journal: QuorumJournal
   #writer: EditLogWriter | undefined
   /**
-   * True if a JournalNode came back before the writer was ready. The writer must then roll the
-   * segment, because that JournalNode can rejoin only in a new segment.
+   * True if an unavailable JournalNode became reachable again before the `EditLogWriter` was ready.
+   * That JournalNode can rejoin only at the start of a segment, so the segment must be rolled as
+   * soon as the writer is ready.
    */
   #isRollDue = false
 

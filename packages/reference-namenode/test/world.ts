@@ -80,9 +80,9 @@ export class World {
   }
 
   /**
-   * Starts a NameNode and waits until it serves, or rejects with its startup error. With `lingers`,
-   * the process stays alive after the NameNode stops, so that tests can detect leaked timers and
-   * connections.
+   * Starts a NameNode and waits until it serves, or rejects with its startup error. If `lingers` is
+   * true, the simulated process stays alive after the NameNode stops, so that tests can detect
+   * leaked timers and connections.
    */
   async start(
     name: string,

@@ -36,14 +36,17 @@ export class AuthToLocal {
   readonly #rules: readonly Rule[]
   readonly #isStrict: boolean
 
-  /** Throws a `RangeError` or a `SyntaxError` if a rule is invalid. */
+  /**
+   * Parses the `auth_to_local` rules. Throws a `RangeError` or a `SyntaxError` if one is invalid.
+   */
   constructor({ rules, defaultRealm, isStrict }: AuthToLocalOptions) {
     this.#rules = parseRules(rules, defaultRealm)
     this.#isStrict = isStrict
   }
 
   /**
-   * Returns the short name. Throws a `RangeError` with Java's error text if no rule yields a name.
+   * Returns the short user name for a Kerberos principal. If no rule yields a name, throws a
+   * `RangeError` with the same text as Java's error.
    */
   shortName(principal: string): string {
     const [, first, host, realm] = PRINCIPAL.exec(principal) ?? []

@@ -14,8 +14,8 @@ export interface DigestIdentity {
 
 export interface DigestOptions {
   /**
-   * `service` and `server` form the digest URI, such as `zookeeper/zk-sasl-md5`. `server` is also
-   * the realm.
+   * The service name in the digest URI, which has the form `<service>/<server>`, as in
+   * `zookeeper/zk-sasl-md5`. The `server` field is also used as the realm.
    */
   readonly service: string
   readonly server: string
@@ -39,7 +39,8 @@ export class DigestMd5Login implements SaslLogin {
   }
 
   async evaluate(challenge?: Uint8Array): Promise<Uint8Array | undefined> {
-    // DIGEST-MD5 has no initial response. An empty token makes the server send its challenge.
+    // In DIGEST-MD5 the server speaks first, so the client has nothing to send yet. It sends an
+    // empty token, to which the server replies with its challenge.
     if (challenge === undefined) return new Uint8Array(0)
     if (challenge.length === 0) throw saslNotConfigured()
     const given = readDirectives(challenge)
@@ -153,13 +154,16 @@ interface DigestFields {
   readonly cnonce: string
   readonly uri: string
   /**
-   * The SASL authorization ID. It only enters the digest; the client is always logged in as
-   * `username`.
+   * The SASL authorization ID, with which a client can ask to act as another user. Baton uses it
+   * only to compute the digest, and always logs the client in as `username`.
    */
   readonly authzid: string | undefined
 }
 
-/** Computes a response digest. `method` is AUTHENTICATE for the client and empty for the server. */
+/**
+ * Computes the digest with which one side proves that it knows the password. `method` is
+ * 'AUTHENTICATE' for the client's digest, and an empty string for the server's digest.
+ */
 export function computeResponseDigest(
   fields: DigestFields,
   password: string,

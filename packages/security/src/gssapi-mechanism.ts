@@ -3,7 +3,8 @@ import type { SecurityContext } from './gssapi.ts'
 import { saslFailure } from './sasl-error.ts'
 
 /**
- * The protection of the traffic after the login. These are the values of `hadoop.rpc.protection`.
+ * How the traffic is protected after the login: not at all (`authentication`), by signing
+ * (`integrity`) or by encryption (`privacy`). These are the values of `hadoop.rpc.protection`.
  */
 export type Protection = 'authentication' | 'integrity' | 'privacy'
 
@@ -18,8 +19,9 @@ const LAYER: Readonly<Record<Protection, number>> = {
 }
 const OFFER_BYTES = 4
 /**
- * The maximum message size that we advertise, in three bytes: 65,536, as in Java. A client that
- * chooses no security layer sends 0 instead.
+ * The maximum message size that Baton announces to the peer during the login: 65,536 bytes as in
+ * Java, encoded as a three-byte number. A client that chooses neither signing nor encryption
+ * announces 0 instead.
  */
 const MESSAGE_SIZE_MAX = [0x01, 0x00, 0x00]
 const SIGNED = { encrypted: false }
@@ -29,7 +31,9 @@ export class GssapiMechanism {
   readonly #accepted: readonly Protection[]
   #protection: Protection | undefined
 
-  /** `accepted` lists the acceptable protections in order of preference. */
+  /**
+   * `accepted` lists the protection levels that the client accepts, with the preferred one first.
+   */
   constructor(context: SecurityContext, accepted: readonly Protection[]) {
     this.#context = context
     this.#accepted = accepted
@@ -67,8 +71,9 @@ export class GssapiAcceptor {
   #protection: Protection | undefined
 
   /**
-   * If `refusesOtherNames` is true, a client whose authorization ID differs from its principal is
-   * rejected. Otherwise the authorization ID is ignored.
+   * Creates the server's side of a login. In SASL, a client can send an authorization ID to ask to
+   * act as another user. If `refusesOtherNames` is true, the server rejects a client whose
+   * authorization ID differs from its principal. Otherwise it ignores the authorization ID.
    */
   constructor(
     context: SecurityContext,
@@ -101,8 +106,8 @@ export class GssapiAcceptor {
   }
 
   /**
-   * Handles the client's choice: a security layer, a maximum size, and an optional authorization
-   * ID.
+   * Handles the client's last message of the login. It contains the protection level that the
+   * client chose, the client's maximum message size, and an optional authorization ID.
    */
   #onChoice(choice: Uint8Array): Uint8Array {
     const chosen = this.#offered.find(protection => LAYER[protection] === choice[0])

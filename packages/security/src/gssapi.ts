@@ -1,6 +1,7 @@
 /**
- * The subset of GSSAPI with Kerberos (RFC 2743, RFC 4121) that Baton uses. It is separate from the
- * native library so that tests can substitute a fake.
+ * Declares the interface to the parts of GSSAPI with Kerberos (RFC 2743, RFC 4121) that Baton uses.
+ * The interface is separate from the code that calls the native library, so that tests can
+ * substitute a fake.
  */
 
 /** A login from a keytab. Its tickets are cached in memory and shared by the whole process. */
@@ -9,11 +10,15 @@ export interface KeytabCredential {
   readonly principal: string
 }
 
-/** The token formats that a server accepts. `spnego` also accepts SPNEGO, which browsers send. */
+/**
+ * The token formats that a server accepts. With `kerberos`, it accepts only plain Kerberos tokens.
+ * With `spnego`, it also accepts tokens that are wrapped in SPNEGO, as browsers send them.
+ */
 export type TicketForm = 'kerberos' | 'spnego'
 
 /**
- * The source of a client's tickets. `ticketCache` is the cache named by KRB5CCNAME or krb5.conf.
+ * The source of a client's Kerberos tickets: a keytab, or the user's existing ticket cache
+ * (`ticketCache`), whose location comes from KRB5CCNAME or krb5.conf.
  */
 export type InitiatorCredential = 'ticketCache' | KeytabCredential
 
@@ -26,7 +31,10 @@ export interface Gssapi {
    * Only Kerberos 5 is accepted, even if the host has other mechanisms.
    */
   accept(keytab?: string, principal?: string, form?: TicketForm): SecurityContext
-  /** Rejects with a `GssError` if the keytab lacks the key that `accept` would need. */
+  /**
+   * Checks that the keytab has the key with which a server can accept tickets for `principal`.
+   * Rejects with a `GssError` if it does not.
+   */
   checkKeytab(keytab?: string, principal?: string): Promise<void>
   /**
    * Fetches new tickets for `services` and for all services that were requested earlier. The new
@@ -39,7 +47,7 @@ export interface Gssapi {
 }
 
 export interface RenewedTickets {
-  /** The time until the first of the tickets expires. */
+  /** The remaining lifetime of the ticket that expires first, in milliseconds. */
   readonly lifeMs: number
   /** The services for which the KDC refused a ticket, with the reason for each. */
   readonly refused: ReadonlyMap<string, string>
@@ -53,18 +61,26 @@ export interface SecurityContext {
    * with `GssError`.
    */
   step(token?: Uint8Array): Promise<Uint8Array>
-  /** True once both sides are authenticated. `initiator`, `wrap` and `unwrap` require this. */
+  /**
+   * True once both sides are authenticated. Do not use `initiator`, `wrap` or `unwrap` before that.
+   */
   readonly isEstablished: boolean
   /** The client's full principal. */
   readonly initiator: string
   wrap(bytes: Uint8Array, options: { readonly encrypted: boolean }): Uint8Array
-  /** Throws `GssError` if the token was modified, replayed or received out of order. */
+  /**
+   * Verifies or decrypts a token from the peer and returns its content. Throws `GssError` if the
+   * token was modified, replayed or received out of order.
+   */
   unwrap(token: Uint8Array): { readonly bytes: Uint8Array; readonly encrypted: boolean }
   /** Frees the keys. The context must not be used afterwards. */
   release(): void
 }
 
-/** An error from GSSAPI. The library's message can name principals and files, but never a key. */
+/**
+ * An error from the GSSAPI library. Its message can contain principals and file names, but never a
+ * secret key.
+ */
 export class GssError extends Error {
   override readonly name = 'GssError'
   /** True if there is neither a valid ticket nor a key with which to get a ticket. */

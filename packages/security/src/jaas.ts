@@ -23,7 +23,10 @@ export type ClientIdentity =
 
 /** The credentials with which a server authenticates its clients. */
 export type ServerIdentity =
-  /** `keytab` defaults to the system keytab, and `principal` to any principal in the keytab. */
+  /**
+   * The server uses Kerberos. If `keytab` is undefined, it uses the system keytab. If `principal`
+   * is undefined, it accepts tickets for any principal in the keytab.
+   */
   | {
       readonly kind: 'kerberos'
       readonly keytab: string | undefined
@@ -39,8 +42,8 @@ interface Module {
 const USER_PREFIX = 'user_'
 
 /**
- * Matches, in order: white space, a comment, a quoted string, punctuation, a word, or a stray
- * quote.
+ * Matches the next token of a JAAS file. The alternatives are, in order: white space, a comment, a
+ * quoted string, punctuation, a word, and a quote that is never closed.
  */
 const TOKEN =
   /\s+|\/\/.*|\/\*[^]*?\*\/|#.*|"((?:[^"\\\n]|\\[^])*)"|'((?:[^'\\\n]|\\[^])*)'|([{}=;])|((?:(?!\/\/|\/\*)[^\s{}=;"'])+)|([^])/gy
@@ -96,7 +99,8 @@ export class JaasFile {
         while (!isNext(';')) {
           const option = next('an option, or the ; after the last option,')
           next('=', '=')
-          // Of Java's `${name}` expansions, only the path separator `${/}` is supported.
+          // Java replaces `${name}` in an option's value with a system property. Baton replaces
+          // only `${/}`, which stands for the path separator.
           options.set(option, next(`the value of ${option}`).replaceAll('${/}', '/'))
         }
         next(';', ';')
@@ -153,7 +157,8 @@ export class JaasFile {
   }
 
   /**
-   * Selects a section's login module. As in ZooKeeper, Kerberos takes precedence over DIGEST-MD5.
+   * Returns the login module to use from a section of the JAAS file. If the section has both a
+   * Kerberos module and a DIGEST-MD5 module, the Kerberos module is used, as in ZooKeeper.
    */
   #module(section: string): Module & { readonly isKerberos: boolean } {
     const modules = this.#sections.get(section)

@@ -1,8 +1,8 @@
 /**
- * Fetches the tickets of one principal with its keytab, and keeps them in an in-memory cache. The
- * automatic renewal of MIT Kerberos is not used, because it contacts the KDC during a login and
- * empties the cache before refilling it. Instead, this class fills a new cache and switches to it
- * when it is complete.
+ * Fetches the Kerberos tickets of one principal with its keytab, and keeps them in an in-memory
+ * cache. This class does not use the automatic renewal of MIT Kerberos, which would make a login
+ * wait for the KDC, and which empties the cache before it has new tickets. Instead, the class fills
+ * a new cache and switches to it when it is complete.
  */
 import { GssError } from './gssapi.ts'
 import type { KeytabCredential, RenewedTickets } from './gssapi.ts'
@@ -28,8 +28,8 @@ export class KeytabTickets {
   readonly #wanted = new Set<string>()
   #cache: Cache | undefined
   /**
-   * The previous cache. It is kept because a login that started before the renewal may still use
-   * it.
+   * The ticket cache from before the latest renewal. It is not destroyed yet, because a login that
+   * started before the renewal might still be using it.
    */
   #former: Cache | undefined
   #renewing: Promise<RenewedTickets> | undefined
@@ -52,15 +52,17 @@ export class KeytabTickets {
   }
 
   /**
-   * Acquires a credential from the newest cache. The caller must release it. After getting a ticket
-   * for a service, the caller adds the service to `services`, so that later renewals include it.
+   * Acquires a GSSAPI credential from the newest ticket cache. The caller must release the
+   * credential. When the caller gets a ticket for a service with it, the caller must add that
+   * service to the returned `services` set, so that later renewals fetch its ticket too.
    */
   async credential(
     calls: Calls,
   ): Promise<{ readonly credential: Pointer; readonly services: Set<string> }> {
     if (this.#cache === undefined) await this.renew()
     const { name: ccache = '', services = new Set<string>() } = this.#cache ?? {}
-    // An empty client keytab prevents the library from renewing the tickets by itself.
+    // Name an empty keytab as the client keytab. With a real keytab, the Kerberos library would
+    // renew the tickets by itself, but this class must control when they are renewed.
     const store = { ccache, client_keytab: 'MEMORY:none' }
     const found = await this.#calls.withName(this.#from.principal, name =>
       acquireCredential(calls, name, USAGE_INITIATE, store),
@@ -72,8 +74,8 @@ export class KeytabTickets {
     const { keytab, principal } = this.#from
     this.#count += 1
     for (const service of this.#cache?.services ?? []) this.#wanted.add(service)
-    // Include the keytab in the cache name. Cache names are global to the process, which may use
-    // two keytabs for the same principal.
+    // The names of in-memory ticket caches must be unique within the process. The process might use
+    // two keytabs for the same principal, so the name includes the keytab's path.
     const name = `MEMORY:baton-${this.#count}-${principal}-${keytab}`
     const cache = { name, services: new Set<string>() }
     try {
@@ -86,7 +88,8 @@ export class KeytabTickets {
     } catch (error) {
       this.#calls.native.destroyCache(cache.name)
       if (!(error instanceof GssError)) throw error
-      // The library only reports that there is no ticket, so inspect the keytab to find the cause.
+      // If the keytab is unusable, the library's error says only that there is no ticket. Inspect
+      // the keytab to give the operator the real cause.
       const cause = error.lacksCredential ? await keytabProblem(keytab, principal) : undefined
       const what = `cannot log in as ${principal} with ${keytab}: ${cause ?? error.message}`
       throw new GssError(what, error.lacksCredential, error.isKdcSilent)
@@ -101,7 +104,8 @@ export class KeytabTickets {
     const lives = [lifeMs]
     const refused = new Map<string, string>()
     try {
-      // This loop also visits services that are added while it runs.
+      // Other code can add services to the set while this loop waits for a ticket. A `for...of`
+      // loop over a Set visits those services too.
       for (const service of this.#wanted) {
         try {
           lives.push(await this.#fetch(service, credential))
@@ -119,8 +123,9 @@ export class KeytabTickets {
   }
 
   /**
-   * Gets a service ticket into the cache by starting a context and discarding it. Returns the
-   * ticket's lifetime in milliseconds.
+   * Fetches the ticket for `service` into the cache, and returns its lifetime in milliseconds.
+   * GSSAPI fetches a ticket as a side effect of starting a security context, so the method starts a
+   * context and then discards it.
    */
   async #fetch(service: string, credential: Pointer): Promise<number> {
     const calls = this.#calls

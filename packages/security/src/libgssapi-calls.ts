@@ -17,7 +17,10 @@ const KRB5_AND_SPNEGO = { count: 2, elements: [KRB5_MECHANISM, SPNEGO_MECHANISM]
 
 export const OTHER_MECHANISM = 'the login uses a mechanism other than Kerberos 5'
 
-/** Requests mutual authentication, replay detection, sequencing, confidentiality and integrity. */
+/**
+ * The GSSAPI flags with which a client starts a security context. They request mutual
+ * authentication, replay detection, sequencing, confidentiality and integrity.
+ */
 const INITIATOR_FLAGS = 0x02 | 0x04 | 0x08 | 0x10 | 0x20
 export const USAGE_INITIATE = 1
 export const USAGE_ACCEPT = 2
@@ -25,14 +28,20 @@ const LIFE_DEFAULT = 0
 
 export const COMPLETE = 0
 const CONTINUE_NEEDED = 1
-/** The error bits of a major status. The lower 16 bits report duplicate and out-of-order tokens. */
+/**
+ * The bits of a GSSAPI major status code that indicate an error. The lower 16 bits carry extra
+ * information, for example that a token was a duplicate or arrived out of order.
+ */
 const ERROR_MASK = 0xffff_0000
 const ROUTINE_ERROR_MASK = 0x00ff_0000
 const NO_CREDENTIAL = 0x0007_0000
 const CREDENTIALS_EXPIRED = 0x000b_0000
-/** The minor status KRB5KRB_AP_ERR_TKT_EXPIRED. The major status that accompanies it is generic. */
+/**
+ * The GSSAPI minor status code for an expired ticket (KRB5KRB_AP_ERR_TKT_EXPIRED). The major status
+ * code does not identify this error, so the minor code has to be checked.
+ */
 const TICKET_EXPIRED = -1_765_328_352 >>> 0
-/** Minor status KRB5_KDC_UNREACH. */
+/** The GSSAPI minor status code for an unreachable KDC (KRB5_KDC_UNREACH). */
 const KDC_UNREACHABLE = -1_765_328_228 >>> 0
 const GSSAPI_STATUS = 1
 const MECHANISM_STATUS = 2
@@ -44,8 +53,9 @@ export class Calls {
   readonly #threads: Semaphore
   #callCount = 0
   /**
-   * The latest "KDC unreachable" error, and the number of the last call that was queued when it
-   * occurred. Queued calls up to that number fail with this error without contacting the KDC.
+   * The latest "KDC unreachable" error. Library calls are numbered in the order in which they are
+   * queued, and `callCount` is the highest number at the time of the error. A queued call with a
+   * number up to `callCount` fails with the same error, without contacting the KDC.
    */
   #kdcFailure: { readonly error: GssError; readonly callCount: number } | undefined
 
@@ -137,8 +147,9 @@ export class Calls {
   /** Returns the Kerberos error text for a status, or the generic GSSAPI text if there is none. */
   #statusText(major: number, minor: number): string {
     if ((major & ERROR_MASK) === 0) return 'a message is missing, replayed or out of order'
-    // When Kerberos itself lacks a key, it sets a minor status. "No credential" without a minor
-    // status therefore means that the peer used a mechanism other than Kerberos.
+    // If Kerberos lacks a key, the library reports "no credential" together with a Kerberos error
+    // in the minor status. If the minor status is 0, the error did not come from Kerberos, which
+    // means that the peer tried to use another mechanism.
     if ((major & ROUTINE_ERROR_MASK) === NO_CREDENTIAL && minor === 0) return OTHER_MECHANISM
     const said = this.#display(minor, MECHANISM_STATUS)
     return said === 'Success' ? this.#display(major, GSSAPI_STATUS) : said
@@ -157,9 +168,9 @@ export interface Acquired {
 }
 
 /**
- * Acquires a credential for `name`, or for any principal in the keytab or ticket cache if `name` is
- * null. The mechanisms are listed explicitly, because the library would otherwise enable every
- * mechanism that is installed on the host, including NTLM.
+ * Acquires a GSSAPI credential for `name`, or for any principal in the keytab or ticket cache if
+ * `name` is null. The call lists the allowed authentication mechanisms, because the library would
+ * otherwise enable every mechanism that is installed on the host, including NTLM.
  */
 export async function acquireCredential(
   calls: Calls,

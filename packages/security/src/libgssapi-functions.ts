@@ -1,4 +1,7 @@
-/** FFI bindings for `libgssapi_krb5`, and for destroying a ticket cache with `libkrb5`. */
+/**
+ * Declares the C functions that Baton calls through its foreign function interface (FFI). They come
+ * from `libgssapi_krb5`, except for those that destroy a ticket cache, which come from `libkrb5`.
+ */
 import type koffi from 'koffi'
 import type { LibraryHandle } from 'koffi'
 import { GssError } from './gssapi.ts'
@@ -18,7 +21,10 @@ const OBJECT_ID = { length: 'uint32_t', elements: 'void *' }
 /** An address in the library's memory. */
 export type Pointer = bigint | null
 
-/** The C struct `gss_buffer_desc`. It holds either our input bytes or the library's output. */
+/**
+ * The C struct `gss_buffer_desc`, which passes bytes to the GSSAPI library or receives them from
+ * it.
+ */
 export interface GssBuffer {
   length?: number | bigint
   value?: Pointer | Uint8Array
@@ -40,11 +46,17 @@ export type Functions = Readonly<Record<FunctionName, NativeFunction>> & {
   copy(from: Exclude<GssBuffer['value'], undefined>, length: number): Uint8Array
   /** Returns the bytes of the object identifier at this address. */
   objectId(at: Pointer): Uint8Array
-  /** Destroys an in-memory ticket cache. Releasing its credentials does not free the cache. */
+  /**
+   * Destroys an in-memory ticket cache. This call is needed because the library keeps such a cache
+   * even after all credentials that use it have been released.
+   */
   destroyCache(name: string): void
 }
 
-/** Loads the native library. Rejects with a `GssError` that says which package to install. */
+/**
+ * Loads the system's GSSAPI library. If that fails, rejects with a `GssError` that says which
+ * package to install.
+ */
 export async function loadLibrary(): Promise<Functions> {
   const { default: ffi } = await import('koffi').catch((cause: unknown) => {
     const why = cause instanceof Error ? cause.message : String(cause)
@@ -99,7 +111,10 @@ function openLibrary(ffi: typeof koffi): LibraryHandle {
   }
 }
 
-/** Returns the parameter types of each function, except for the first one, the minor status. */
+/**
+ * Returns the C parameter types of each GSSAPI function. The lists omit the first parameter, which
+ * is always a pointer to the minor status code.
+ */
 function declareSignatures(ffi: typeof koffi) {
   const anything = 'void *'
   const number = 'uint32_t'

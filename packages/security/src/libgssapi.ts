@@ -30,10 +30,11 @@ import type { Functions, GssBuffer, Pointer } from './libgssapi-functions.ts'
 import { keytabProblem } from './node/keytab-problem.ts'
 
 /**
- * The number of threads for calls that may contact a KDC. Such a call occupies a thread of Node's
- * pool for 25 s if the KDC accepts the connection but does not respond. File I/O and DNS lookups
- * share that pool of four threads, so only two are used for these calls. A third thread runs the
- * calls that need no KDC: accepting clients, and logins with a cached ticket.
+ * The maximum number of threads that run library calls that might contact a KDC. If the KDC accepts
+ * the connection but does not respond, such a call blocks a thread of Node's pool for 25 s. The
+ * pool has four threads and also runs file I/O and DNS lookups, so these calls may use only two. A
+ * third thread runs the library calls that need no KDC, which accept a client or log in with a
+ * cached ticket.
  */
 const THREADS_MAX = 2
 
@@ -48,7 +49,10 @@ export class LibGssapi implements Gssapi {
     this.#localCalls = new Calls(native, new Semaphore(1))
   }
 
-  /** Returns the process-wide instance. Rejects with a `GssError` that says what to install. */
+  /**
+   * Loads the GSSAPI library on the first call, and returns the instance that the whole process
+   * shares. If loading fails, rejects with a `GssError` that says which package to install.
+   */
   static load(): Promise<LibGssapi> {
     this.#loaded ??= loadLibrary().then(native => new LibGssapi(native))
     return this.#loaded
@@ -110,7 +114,10 @@ export class LibGssapi implements Gssapi {
 
 /** The handshake steps that differ between the client (initiator) and the server (acceptor). */
 interface Side {
-  /** Returns whether the handshake is complete, and the next token for the peer. */
+  /**
+   * Runs one handshake step. Returns a pair: true if the handshake is complete, and the next token
+   * for the peer.
+   */
   step(context: [Pointer], token: Uint8Array | undefined): Promise<readonly [boolean, Uint8Array]>
   initiator(context: Pointer): string
   release(): void
@@ -207,7 +214,10 @@ class LibContext implements SecurityContext {
 class Initiating implements Side {
   readonly #calls: Calls
   readonly #service: string
-  /** The keytab's tickets, or undefined to use the default ticket cache. */
+  /**
+   * The tickets that were fetched with the client's keytab. If this field is undefined, the client
+   * uses the default ticket cache instead.
+   */
   readonly #tickets: KeytabTickets | undefined
   #target: Pointer = null
   #credential: Pointer = null

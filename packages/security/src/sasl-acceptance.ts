@@ -16,9 +16,9 @@ export interface SaslAcceptance {
 }
 
 /**
- * Accepts a Kerberos login without signing or encryption of later traffic. ZooKeeper's C client may
- * send an authorization ID. As in ZooKeeper, it is ignored, and the client acts as its own
- * principal.
+ * The server's side of a Kerberos login, after which traffic is neither signed nor encrypted.
+ * ZooKeeper's C client can send a SASL authorization ID, which asks to act as another user. Like
+ * ZooKeeper, this class ignores that ID and logs the client in as its own principal.
  */
 export class KerberosAcceptance implements SaslAcceptance {
   readonly #context: SecurityContext

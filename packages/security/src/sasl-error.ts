@@ -20,8 +20,8 @@ export function saslFailure(message: string): SaslError {
 }
 
 /**
- * The error for an empty challenge, which a ZooKeeper server sends if it has no JAAS file or its
- * JAAS file has no server section.
+ * Creates the error that a client reports if the server's SASL challenge is empty. A ZooKeeper
+ * server sends an empty challenge if it has no JAAS file, or if that file has no server section.
  */
 export function saslNotConfigured(): SaslError {
   return saslFailure(

@@ -13,7 +13,7 @@ export interface SaslLogin {
   release(): void
 }
 
-/** A Kerberos login without signing or encryption of later traffic. */
+/** The client's side of a Kerberos login, after which traffic is neither signed nor encrypted. */
 export class GssapiLogin implements SaslLogin {
   readonly #context: SecurityContext
   readonly #mechanism: GssapiMechanism
@@ -24,8 +24,9 @@ export class GssapiLogin implements SaslLogin {
   }
 
   async evaluate(challenge?: Uint8Array): Promise<Uint8Array | undefined> {
-    // The client's choice of protection is its last token. If that has been sent, the login is
-    // complete, and the server's reply contains no challenge.
+    // The client's last token tells the server which protection level it has chosen. If
+    // `protection` is set, that token has been sent and the login is complete, so there is nothing
+    // more to send.
     if (this.#mechanism.protection !== undefined) return undefined
     if (challenge?.length === 0) throw saslNotConfigured()
     return this.#mechanism.evaluate(challenge)

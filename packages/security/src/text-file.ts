@@ -5,8 +5,9 @@ const MARKS: readonly (readonly [first: number, second: number, encoding: string
 const NOT_UTF8 = 'the file is not valid UTF-8: save it as UTF-8'
 
 /**
- * Decodes a hand-edited text file as UTF-8, or as UTF-16 if it has a byte-order mark. Throws a
- * `RangeError` for invalid bytes, because a garbled password would cause a confusing error later.
+ * Decodes a hand-edited text file, such as a password file, as UTF-8, or as UTF-16 if it has a
+ * byte-order mark. Throws a `RangeError` if the bytes are invalid. Replacing invalid bytes would
+ * silently change a password and cause a confusing error later.
  */
 export function textOfFile(bytes: Uint8Array): string {
   const marked = MARKS.find(([first, second]) => bytes[0] === first && bytes[1] === second)
@@ -19,8 +20,9 @@ export function textOfFile(bytes: Uint8Array): string {
 }
 
 /**
- * Checks text that was decoded elsewhere, and returns it unchanged. Throws `RangeError` if it
- * contains NUL or U+FFFD, which indicate that the file was not in UTF-8.
+ * Checks the content of a file that the caller has already decoded as UTF-8, and returns it
+ * unchanged. Throws `RangeError` if the text contains NUL or the replacement character U+FFFD,
+ * because that indicates that the file had another encoding.
  */
 export function plainText(text: string): string {
   if (/[\0\ufffd]/.test(text)) throw new RangeError(NOT_UTF8)

@@ -37,9 +37,10 @@ export class TicketKeeper {
   }
 
   /**
-   * Fetches the first tickets for `services`. If no KDC responds and `isPatient` is true, it
-   * resolves without tickets and keeps retrying; clients can still log in to this process
-   * meanwhile. Other failures reject with a `GssError` that names the principal and the keytab.
+   * Fetches the first Kerberos tickets for `services`. If no KDC responds and `isPatient` is true,
+   * the method resolves without tickets and keeps retrying in the background. Clients can log in to
+   * this process in the meantime, because accepting a login needs only the keytab. On any other
+   * failure, the method rejects with a `GssError` that names the principal and the keytab.
    */
   async start(services: readonly string[], isPatient = true): Promise<void> {
     try {
@@ -96,9 +97,9 @@ export class TicketKeeper {
   }
 
   /**
-   * Waits until the next renewal is due, in short intervals, and checks the wall clock after each
-   * interval. A single timer could fire too late, because timers stop while the host is suspended,
-   * but tickets expire by the wall clock.
+   * Waits until the next ticket renewal is due. Tickets expire by the wall clock, but timers stop
+   * while the host is suspended, so a single long timer could fire after the tickets have expired.
+   * The method therefore waits in short intervals and checks the wall clock after each of them.
    */
   #wait(leftMs: number, dueMs: number): void {
     const { clock } = this.#options

@@ -20,7 +20,8 @@ export function token(begin: string, length: number): Uint8Array {
 }
 
 /**
- * A fake Kerberos with one user. `wrap` only prepends a byte that means "signed" or "encrypted".
+ * A fake Kerberos implementation with one user. Its `wrap` method does not really sign or encrypt.
+ * It only prepends a byte that stands for "signed" or "encrypted".
  */
 export class PlayedGssapi implements Gssapi {
   /** The services for which a ticket was requested. */

@@ -1,6 +1,7 @@
 /**
- * Resolves when the microtask queue is empty, however long the chain of promises is. This works
- * because Node runs a `nextTick` callback only after draining that queue.
+ * Resolves when the microtask queue is empty, so that all pending promise callbacks have run, even
+ * those at the end of a long chain. The function waits for a `process.nextTick` callback, which
+ * Node runs only after it has emptied the microtask queue.
  */
 export function microtasksEnd(): Promise<void> {
   return new Promise(atNextTick)

@@ -50,7 +50,10 @@ export class EventQueue {
     return first
   }
 
-  /** Removes the cancelled events. Sorting the remaining events restores the heap order. */
+  /**
+   * Removes the cancelled events from the heap. The remaining events are then sorted, because a
+   * sorted array is also a valid binary heap.
+   */
   #compact(): void {
     this.#heap = this.#heap.filter(event => event.run !== undefined)
     this.#heap.sort((a, b) => (before(a, b) ? -1 : 1))

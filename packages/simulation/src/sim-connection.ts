@@ -92,7 +92,10 @@ export class SimConnection implements Connection, LinkEnd {
     return this.#state === 'dead'
   }
 
-  /** True if this end's host has lost power. Its lost segments are then not retransmitted. */
+  /**
+   * True if the host at this end of the connection has lost power. TCP segments that it had sent
+   * and that did not arrive are then never retransmitted.
+   */
   get isPowerless(): boolean {
     return this.#powerless
   }
@@ -168,7 +171,8 @@ export class SimConnection implements Connection, LinkEnd {
   }
 
   /**
-   * Closes the socket of a terminated process with RST, with FIN, or silently after a power loss.
+   * Closes the socket of a process that has ended. `how` selects what the peer receives: a RST
+   * ('reset'), a FIN ('end'), or nothing, as after a power loss ('silent').
    */
   abandon(how: 'reset' | 'end' | 'silent'): void {
     if (this.#state === 'dead') return
@@ -229,8 +233,9 @@ export class SimConnection implements Connection, LinkEnd {
   #wake(): void {
     if (this.#turnDue || !this.#hasWork()) return
     this.#turnDue = true
-    // Deliver the data in a later pass of the process's event loop, so that a handler that calls
-    // `resume` or sets `onData` is not re-entered.
+    // Deliver the data in a later pass of the process's event loop. This code can be reached from
+    // inside a data handler that calls `resume` or sets `onData`, and delivering the data
+    // immediately would call that handler again before it has returned.
     this.process.sim.event(0, () => {
       this.process.turn('data', () => {
         this.#turnDue = false
@@ -326,7 +331,8 @@ class SimFlow {
     const { sim } = this.#network
     const delayMs = this.#network.sampleDelayMs(this.#from.process.host, this.#to().process.host)
     if (delayMs === undefined) {
-      // The segment was lost too often, so time out as TCP does after its last retransmission.
+      // This TCP segment was lost on every retransmission. Break the connection with a timeout, as
+      // TCP does.
       sim.event(0, () => this.#from.breakLink('ETIMEDOUT'))
       return
     }
@@ -351,7 +357,10 @@ class SimFlow {
     this.#givingUp = undefined
   }
 
-  /** Retransmits the segments that a network cut held back, if the link works again. */
+  /**
+   * Retransmits the TCP segments that were held back while the link between the two hosts was cut.
+   * Does nothing if the link is still cut.
+   */
   kick(): void {
     const head = this.#queue[0]
     if (head === undefined || this.#pumping !== undefined || this.#isBlocked()) return
@@ -401,8 +410,9 @@ class SimFlow {
   }
 
   /**
-   * Holds segments back while the link is cut, until the TCP timeout expires. A RST is dropped
-   * instead, because TCP never retransmits it. So are the segments of a host that has lost power.
+   * Handles TCP segments that cannot be delivered because the link is cut. They stay queued until
+   * the link is healed or the TCP timeout expires. In two cases nothing would retransmit them, so
+   * they are dropped: if the next segment is a RST, and if the sending host has lost power.
    */
   #hold(): void {
     if (this.#from.isPowerless || this.#queue[0]?.kind === 'reset') return this.drop()

@@ -1,4 +1,7 @@
-/** A simulated directory, with the entries that programs see and the entries that are durable. */
+/**
+ * A simulated directory. It keeps two sets of entries: those that programs currently see, and those
+ * that have been synced and would survive a power loss.
+ */
 import type { SimInode } from './sim-inode.ts'
 import type { Machine } from './world.ts'
 

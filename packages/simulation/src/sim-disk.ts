@@ -2,9 +2,10 @@
  * A simulated disk, which tracks both what programs see and what would survive a power loss.
  *
  * Each directory has visible entries and durable entries. Changes to entries are appended to one
- * log per disk. `syncDirectory` makes the changes to that directory durable. A power loss keeps a
- * random prefix of the remaining changes, like a journaling file system. `SimInode` handles file
- * content. Tests inject faults through fields, `fail` or `onOperation`.
+ * log per disk, and `syncDirectory` makes the changes to one directory durable. After a power loss,
+ * a random number of the oldest unsynced changes survive, as in a journaling file system.
+ * `SimInode` simulates the content of files. A test can inject faults by setting this object's
+ * fields, by calling `fail`, or with the `onOperation` hook.
  */
 import { DiskError, type OpenMode } from '@baton/runtime'
 import { applyTo, makeDurable, SimDirectory } from './sim-directory.ts'
@@ -54,7 +55,9 @@ export interface DiskFault {
   readonly kinds?: readonly DiskOperationKind[]
   /** Only paths that contain this text fail. If absent, all paths fail. */
   readonly pathPart?: string
-  /** How many operations fail. If absent, there is no limit. */
+  /**
+   * The number of matching operations that fail before the fault ends. If absent, they all fail.
+   */
   readonly times?: number
 }
 
@@ -82,7 +85,8 @@ export class SimDisk {
   capacityBytes = Number.POSITIVE_INFINITY
   readOnly = false
   /**
-   * Called before each operation takes effect. If it returns an error code, the operation fails.
+   * A hook that is called before each disk operation takes effect. If the hook returns an error
+   * code, the operation fails with that code.
    */
   onOperation: ((operation: DiskOperation) => string | undefined) | undefined
   operationCount = 0
@@ -181,7 +185,7 @@ export class SimDisk {
     return fault.code
   }
 
-  /** Returns how many of `bytes` additional bytes fit on the disk. */
+  /** Returns how much of a write of `bytes` bytes fits into the disk's free space. */
   room(bytes: number): number {
     if (this.capacityBytes === Number.POSITIVE_INFINITY) return bytes
     let used = 0
@@ -358,8 +362,9 @@ export class SimDisk {
   }
 
   /**
-   * Returns every file and directory that is still referred to: by a directory entry that programs
-   * see, by a durable entry, or by an unsynced change to an entry.
+   * Returns every file and directory that is still in use on this disk. That includes those that
+   * programs can see, those that a durable directory entry refers to, and those that an unsynced
+   * change to a directory refers to.
    */
   #nodes(): ReadonlySet<SimNode> {
     const found = new Set<SimNode>([this.#root])
@@ -369,7 +374,8 @@ export class SimDisk {
         if (node !== undefined) found.add(node)
       }
     }
-    // Iterating over a Set also visits the elements that are added during the iteration.
+    // This loop walks the whole tree: it adds the children of each directory to `found`, and a loop
+    // over a Set also visits the elements that are added while it runs.
     for (const node of found) {
       if (node instanceof SimInode) continue
       for (const child of node.entries.values()) found.add(child)

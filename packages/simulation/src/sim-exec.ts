@@ -29,7 +29,10 @@ const START_MS_MIN = 1
 const START_MS_MAX = 3
 const KILLED_EXIT_CODE = 137
 
-/** Runs simulated programs. As on a real host, they keep running if the calling process dies. */
+/**
+ * Simulates starting external programs, such as fencing scripts. As on a real host, a started
+ * program keeps running if the process that started it dies.
+ */
 export class SimExec implements Exec {
   readonly #process: Owner
   readonly #program: () => Program | undefined

@@ -3,9 +3,10 @@
  * that accesses the outside world only through its `Runtime`.
  *
  * All code of a process runs in turns. A turn is one pass of its event loop, and handles one event.
- * A paused process takes no turns. Its events wait in an inbox, as timers and readable sockets do
- * in a real stopped process. A dead process never runs again, and calls from its leftover promises
- * have no effect, because every runtime method checks `alive`.
+ * A paused process takes no turns. Its events wait in a queue until it resumes, as timers and
+ * socket data do for a real process after SIGSTOP. A dead process never runs again. Promise
+ * callbacks that it left behind can still call its `Runtime`, but those calls have no effect,
+ * because every runtime method first checks that the process is alive.
  */
 import type { Cancel, Clock, ExecOptions, ExecResult, Logger, Runtime } from '@baton/runtime'
 import { SimDisk } from './sim-disk.ts'
@@ -43,7 +44,7 @@ export type ExecHandler = (
 ) => ExecResult | Promise<ExecResult>
 
 export interface LagOptions {
-  /** The probability that a process handles an event late. */
+  /** The probability that a process on this host handles an event only after a random delay. */
   readonly chance: number
   readonly maxMs: number
 }
@@ -122,8 +123,8 @@ export class SimHost implements Machine {
   }
 
   /**
-   * Cuts the power. Processes end at once, unsynced data is lost or torn, and peers get no FIN or
-   * RST.
+   * Simulates a power loss of this host. Its processes end at once, and their peers get no FIN or
+   * RST. Data that was not synced to disk can be lost completely or in part.
    */
   crash(): void {
     if (!this.up) return
@@ -133,7 +134,7 @@ export class SimHost implements Machine {
     for (const { disk } of this.#mounts) disk.losePower(this)
   }
 
-  /** Restores the power, without starting any process. */
+  /** Powers the host on again after a power loss. This does not start any process. */
   restart(): void {
     if (this.up) return
     this.sim.note(this.name, 'power back')
@@ -143,14 +144,15 @@ export class SimHost implements Machine {
     this.sim.network.kick()
   }
 
-  /** Steps the wall clock; the monotonic clock does not move. */
+  /** Makes the host's wall clock jump by `deltaMs`. The monotonic clock is not affected. */
   stepWallClock(deltaMs: number): void {
     this.wallOffsetMs += deltaMs
     this.sim.note(this.name, 'wall clock stepped', deltaMs)
   }
 
   /**
-   * From now on, makes the processes of this host handle some events late, as on a busy machine.
+   * Simulates a busy machine. From this call on, the processes of this host handle some of their
+   * events only after a random delay.
    */
   lag(options: LagOptions): void {
     this.#lag = options
@@ -175,7 +177,10 @@ export interface SpawnOptions {
   readonly mayCrash?: boolean
 }
 
-/** `sockets` selects whether the peers of a killed process receive RST (`reset`) or FIN (`end`). */
+/**
+ * The options for killing a simulated process. `sockets` selects whether its peers receive a RST
+ * (`reset`) or a FIN (`end`).
+ */
 export interface KillOptions {
   readonly sockets?: 'reset' | 'end'
 }
@@ -317,8 +322,9 @@ export class SimProcess implements Owner {
   }
 
   /**
-   * Simulates a SIGSTOP that a simulated program sends, such as a fencing command. Only `thaw` lets
-   * the process continue; `resume`, which ends a pause injected by the test, does not.
+   * Simulates a SIGSTOP that comes from a simulated program, such as a fencing command. The process
+   * stays stopped until `thaw` is called. This state is separate from a pause that the test injects
+   * with `pause`, so that the test's `resume` call cannot undo the fencing.
    */
   freeze(): void {
     if (!this.alive || this.#frozen) return
@@ -341,8 +347,8 @@ export class SimProcess implements Owner {
   }
 
   /**
-   * Calls `run` as one pass (a turn) of the process's event loop. If the process is paused or has
-   * earlier events waiting, `run` is queued instead.
+   * Calls `run` as one pass of the process's event loop, which the simulation calls a turn. If the
+   * process is paused, or if earlier events are still waiting, `run` is queued and called later.
    */
   turn(kind: TurnKind, run: () => void, cancelled = NEVER_CANCELLED): void {
     if (!this.alive) return

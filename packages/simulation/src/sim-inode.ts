@@ -1,14 +1,20 @@
 import type { SimRandom } from './sim-random.ts'
 import type { Machine } from './world.ts'
 
-/** An unsynced write or truncation, with the data to undo it. A truncation has no `bytes`. */
+/**
+ * A write or truncation of a file that has not been synced yet. It keeps the old data, so that a
+ * simulated power loss can undo the change. For a truncation, `bytes` is undefined.
+ */
 interface Pending {
   readonly by: Machine
   readonly at: number
   readonly bytes: Uint8Array | undefined
   sizeBefore: number
   overwritten: Uint8Array
-  /** True if a sync of this change failed. No later sync makes the change durable. */
+  /**
+   * True if a sync failed while this change was pending. As in Linux, a later successful sync does
+   * not make the change durable.
+   */
   isSyncFailed: boolean
 }
 
@@ -64,9 +70,9 @@ export class SimInode {
   }
 
   /**
-   * Makes all changes durable, except for changes whose earlier sync failed. A later power loss can
-   * still revert the bytes of such a change to their old content, unless they have been overwritten
-   * since. It does not revert the file size.
+   * Simulates fsync, which makes the file's pending changes durable. The exception is a change for
+   * which an earlier sync failed. A later power loss can still restore the bytes that such a change
+   * overwrote, unless they have been written again since. It does not restore the old file size.
    */
   sync(): void {
     const changes = this.#pending
@@ -84,17 +90,18 @@ export class SimInode {
   }
 
   /**
-   * Records a failed sync. As in Linux, the unsynced changes then no longer count as dirty, so a
-   * later sync does not write them.
+   * Records that a sync of this file failed. After a failed fsync, Linux marks the unwritten pages
+   * as clean, so a later sync does not write them. The simulation treats the pending changes in the
+   * same way.
    */
   syncFailed(): void {
     for (const change of this.#pending) change.isSyncFailed = true
   }
 
   /**
-   * Simulates a power loss of one host. A random number of that host's oldest unsynced changes
-   * survive. The change after those may be torn: cut short, or padded with zeros. The changes of
-   * other hosts are kept.
+   * Simulates how a power loss of `host` affects this file. A random number of the host's oldest
+   * unsynced changes survive. The next change can survive in part, either cut short or padded with
+   * zeros, and the host's later changes are lost. Changes that other hosts made are kept.
    */
   losePower(host: Machine, random: SimRandom): void {
     const changes = this.#pending
@@ -123,7 +130,8 @@ export class SimInode {
   #undo(change: Pending): void {
     this.#resize(change.sizeBefore)
     const kept = change.overwritten.subarray(0, Math.max(0, this.#size - change.at))
-    // The change may start beyond the old end of the file, and then there is nothing to restore.
+    // Restore the bytes that the change overwrote. There are none if the change started beyond the
+    // old end of the file.
     if (kept.length > 0) this.#put(change.at, kept)
   }
 
@@ -155,8 +163,9 @@ export class SimInode {
 }
 
 /**
- * Copies `bytes` into `under` where the two overlap in the file. `bytes` starts at file offset
- * `at`, and `under` at file offset `underAt`.
+ * Both arrays hold a range of the same file: `under` starts at the file offset `underAt`, and
+ * `bytes` at the file offset `at`. The function copies the overlapping part from `bytes` to
+ * `under`.
  */
 function overlay(under: Uint8Array, underAt: number, bytes: Uint8Array, at: number): void {
   const from = Math.max(at, underAt)

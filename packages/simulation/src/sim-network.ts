@@ -1,10 +1,11 @@
 /**
- * The simulated network between hosts. It simulates delay, packet loss and cuts (links that pass no
- * packets) as a program sees them over TCP.
+ * The simulated network between hosts. It simulates delay, packet loss and cut links (links that
+ * pass no packets), as a program experiences them over TCP.
  *
- * An open connection never loses bytes. Packet loss appears as a delay, or at worst as a reset. A
- * cut holds back the data in flight. After `heal`, that data arrives late, like retransmitted data,
- * unless the sender has timed out (`tcpTimeoutMs`). Order is preserved only within each direction.
+ * An open connection never loses bytes. Packet loss appears as a delay, or at worst as a connection
+ * reset. While a link is cut, the data in flight is held back. When the test restores the link with
+ * `heal`, that data arrives late, unless the sender has timed out (`tcpTimeoutMs`). Each direction
+ * of a connection delivers its data in order, but independently of the other direction.
  */
 import type { Address, Connection } from '@baton/runtime'
 import type { SimRandom } from './sim-random.ts'
@@ -21,7 +22,10 @@ export interface LinkOptions {
 }
 
 export interface CutOptions {
-  /** If true, only the direction from the first host to the second is cut. */
+  /**
+   * If true, only packets from the first host to the second are blocked. Otherwise both directions
+   * are blocked.
+   */
   readonly oneWay?: boolean
 }
 
@@ -76,7 +80,10 @@ export class SimNetwork {
     this.random = sim.random.fork('network')
   }
 
-  /** Sets the delay and loss for all pairs of hosts that have no options from `setLink`. */
+  /**
+   * Sets the default delay and packet loss of all links. `setLink` overrides them for one pair of
+   * hosts.
+   */
   setDefault(options: Partial<LinkOptions>): void {
     this.#defaultLink = { ...this.#defaultLink, ...options }
   }
@@ -91,8 +98,9 @@ export class SimNetwork {
   }
 
   /**
-   * Gives this host's links their own random generator, so that its traffic does not change the
-   * random delays on other links.
+   * Gives the links of this host a separate random generator for their delays. The host's traffic
+   * then takes no numbers from the shared generator, so it does not change the delays on other
+   * links.
    */
   setApart(host: Machine | string): void {
     const found = this.#host(host)
@@ -112,7 +120,7 @@ export class SimNetwork {
     this.sim.note('network', options.oneWay === true ? 'cut one way' : 'cut', pair(from, to))
   }
 
-  /** Removes the cuts in both directions between two hosts. */
+  /** Restores the link between two hosts after it was cut, in both directions. */
   heal(a: Machine | string, b: Machine | string): void {
     for (const [from, to] of bothWays(this.#host(a), this.#host(b))) from.cutTo.delete(to)
     this.sim.note('network', 'healed', pair(this.#host(a), this.#host(b)))
@@ -178,7 +186,8 @@ export class SimNetwork {
   }
 
   /**
-   * Picks a segment's delay. Returns undefined if it is lost so often that the connection breaks.
+   * Picks a random delay for one TCP segment, including the time for retransmissions. Returns
+   * undefined if the segment is lost so many times that the connection breaks.
    */
   sampleDelayMs(from: Machine, to: Machine): number | undefined {
     const link = this.link(from, to)
@@ -192,12 +201,18 @@ export class SimNetwork {
     return delayMs
   }
 
-  /** Picks a random delay after which the data that a cut held back is retransmitted. */
+  /**
+   * Picks a random delay between the moment a cut link is restored and the retransmission of the
+   * data that was held back.
+   */
   sampleRetransmitMs(): number {
     return this.random.between(1, RETRANSMIT_MS_MIN)
   }
 
-  /** Resumes delivery of held data after a cut has healed or a host has restarted. */
+  /**
+   * Makes every connection try again to deliver the data that it has held back. It is called after
+   * a cut link has been restored or a host has restarted.
+   */
   kick(): void {
     for (const connection of this.connections) connection.out.kick()
   }

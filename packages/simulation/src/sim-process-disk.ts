@@ -38,7 +38,10 @@ interface OperationOptions {
   readonly onError?: (error: DiskError) => void
 }
 
-/** The disks of the host as one process sees them. */
+/**
+ * Implements the runtime's `Disk` for one simulated process, on the disks that its host has
+ * mounted.
+ */
 export class SimProcessDisk implements Disk {
   readonly process: Owner
   /** The virtual time at which the most recently submitted operation takes effect. */
@@ -46,7 +49,11 @@ export class SimProcessDisk implements Disk {
   readonly #mounts: () => readonly Mount[]
   readonly #inFlight = new Set<InFlight>()
 
-  /** `mounts` returns the host's mounts, longest path first, so that the last is the root. */
+  /**
+   * `mounts` returns the host's mounted disks, sorted so that the longest mount path comes first
+   * and the root comes last. The first mount that matches a path is therefore the most specific
+   * one.
+   */
   constructor(owner: Owner, mounts: () => readonly Mount[]) {
     this.process = owner
     this.#mounts = mounts
@@ -119,7 +126,10 @@ export class SimProcessDisk implements Disk {
     return this.#mustExist(path).then(() => path)
   }
 
-  /** Only checks that both files exist, because simulated disks have no modes or owners. */
+  /**
+   * Checks that both files exist, and does nothing else. On a real disk, this method copies a
+   * file's mode and owner, but simulated files have neither.
+   */
   async copyAccess(from: string, to: string): Promise<void> {
     await this.#mustExist(from)
     await this.#mustExist(to)
@@ -143,7 +153,8 @@ export class SimProcessDisk implements Disk {
   }
 
   /**
-   * Runs one operation. It takes effect after its latency, and then the process gets the result.
+   * Simulates one disk operation. The operation takes effect after the disk's latency has passed,
+   * and the process then receives the result.
    */
   operate<T>(
     kind: DiskOperationKind,
@@ -179,8 +190,9 @@ export class SimProcessDisk implements Disk {
   }
 
   /**
-   * Called when the process ends. A random number of its oldest operations in flight take effect,
-   * and the operation after those may take effect in part. The rest are lost.
+   * Decides what happens to the disk operations that are in flight when the process ends. A random
+   * number of the oldest operations take effect, the next one can take effect in part, and the rest
+   * are lost.
    */
   end(): void {
     const operations = [...this.#inFlight]
@@ -299,7 +311,8 @@ class SimDiskFile implements DiskFile {
   }
 
   /**
-   * Writes the bytes. Like a real `write`, a full disk stores the part that fits and then fails.
+   * Writes `bytes` to the file at offset `at`. If the disk becomes full, the method stores the part
+   * that fits and then fails, like a real `write`.
    */
   #put(at: number, bytes: Uint8Array): void {
     this.#mustBeWritable()

@@ -20,7 +20,7 @@ const LOOKUP_MS = 0.5
 const EPHEMERAL_PORT_MIN = 32_768
 const PORT_MAX = 65_535
 
-/** The network as one process sees it. */
+/** Implements the runtime's `Network` for one simulated process. */
 export class SimProcessNetwork implements Network {
   readonly process: Owner
   readonly #network: SimNetwork
@@ -187,7 +187,10 @@ function sendSyn(attempt: Attempt, target: Machine, tries: number): void {
   })
 }
 
-/** Sends a single handshake packet, which either arrives after a delay or is lost. */
+/**
+ * Sends one packet of the TCP handshake. Calls `arrive` after the link's delay, unless the packet
+ * is lost.
+ */
 function crossWire({ network }: Attempt, from: Machine, to: Machine, arrive: () => void): void {
   const link = network.link(from, to)
   if (network.blocked(from, to) || network.random.chance(link.loss)) return
@@ -235,8 +238,10 @@ function isLocal(network: SimNetwork, host: Machine, name: string): boolean {
 type Match = (bound: string, wanted: string) => boolean
 
 /**
- * Whether a listener on `bound` accepts a connection to `wanted`. A wildcard listener accepts all
- * connections. Otherwise, either both addresses or neither of them must be loopback.
+ * True if a listener that is bound to the address `bound` accepts a connection to the address
+ * `wanted` on the same host. A listener on a wildcard address accepts all connections. A listener
+ * on loopback accepts only connections to loopback, and any other listener accepts only connections
+ * that are not to loopback.
  */
 const accepts: Match = (bound, wanted) =>
   WILDCARDS.has(bound) || isLoopback(bound) === isLoopback(wanted)

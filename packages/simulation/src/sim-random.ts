@@ -1,9 +1,10 @@
 import type { Random } from '@baton/runtime'
 
 /**
- * A seeded random generator (sfc32, 128 bits of state). `fork` derives a child from the seed and a
- * name, not from the current state. Adding a consumer or drawing more numbers therefore does not
- * change the numbers that other consumers get.
+ * A seeded random generator (sfc32, 128 bits of state). Each component of the simulation gets its
+ * own generator from `fork`. That method derives the new generator from the seed and a name, not
+ * from the current state. Adding a component, or drawing more numbers in one, therefore does not
+ * change the numbers that the other components get.
  */
 export class SimRandom implements Random {
   readonly #seed: string

@@ -1,11 +1,11 @@
 /**
  * A deterministic simulation of a cluster in a single thread.
  *
- * All events are in one queue, ordered by virtual time. The microtask queue is drained between
- * events (see `microtasksEnd`), so a promise in a simulated process settles at the virtual time of
- * its cause. All randomness comes from generators that are forked from the seed, and nothing reads
- * the real clock. The same seed therefore repeats a run exactly, provided that the code under test
- * accesses the outside world only through its `Runtime`.
+ * All events are in one queue, ordered by virtual time. After an event, all pending promise
+ * callbacks run before the next event starts, so they see the same virtual time as the event that
+ * triggered them. All randomness comes from generators that are derived from the seed, and nothing
+ * reads the real clock. The same seed therefore repeats a run exactly, provided that the code under
+ * test accesses the outside world only through its `Runtime`.
  */
 import { yieldToEventLoop, microtasksEnd, watchRejections } from './event-loop.ts'
 import { EventQueue, type SimEvent } from './event-queue.ts'
@@ -22,16 +22,19 @@ export interface SimulationOptions {
   readonly wallTimeAtStartMs?: number
   /** How many recent events are kept for the failure report. */
   readonly traceMax?: number
-  /** Whether an uncaught exception in a process fails the run. Default: true. */
+  /** If true (the default), an uncaught exception in a simulated process fails the simulation. */
   readonly failOnCrash?: boolean
 }
 
 export interface RunOptions {
-  /** The maximum virtual time that this call may take. */
+  /** The limit on the virtual time that `runUntil` may spend on reaching its goal. */
   readonly limitMs?: number
 }
 
-/** A failed run. The message includes the seed and the most recent events. */
+/**
+ * This error is thrown when a simulation fails. Its message includes the seed and the latest
+ * events.
+ */
 export class SimulationFailure extends Error {
   override readonly name = 'SimulationFailure'
 }
@@ -54,9 +57,9 @@ export class Simulation implements HostWorld {
   readonly network: SimNetwork
   readonly wallTimeAtStartMs: number
   /**
-   * Called before each turn (one pass of the event loop) of each process. If this callback pauses
-   * the process, the turn is postponed; if it kills the process, the turn is dropped. `index`
-   * counts that process's turns from 0.
+   * A hook that is called before each pass of a process's event loop, which the simulation calls a
+   * turn. If the hook pauses the process, the turn is postponed. If it kills the process, the turn
+   * is dropped. `index` is the number of the turn within that process, starting at 0.
    */
   beforeTurn: ((process: SimProcess, kind: TurnKind, index: number) => void) | undefined
   onLog: ((line: LogLine) => void) | undefined
@@ -123,7 +126,8 @@ export class Simulation implements HostWorld {
   }
 
   /**
-   * Waits in virtual time. It is for tests and simulated programs; processes use their own clock.
+   * Resolves after `delayMs` of virtual time. This method is for test code and for simulated
+   * external programs. Code in a simulated process must use the clock of its `Runtime` instead.
    */
   sleep(delayMs: number): Promise<void> {
     return new Promise(resolve => {
@@ -138,8 +142,9 @@ export class Simulation implements HostWorld {
   async runUntil(goal: number | (() => boolean), options: RunOptions = {}): Promise<void> {
     if (this.#running) throw new SimulationFailure('runUntil is already under way')
     this.#running = true
-    // In production, an unhandled rejection ends the process; here it fails the run. Node reports
-    // it only when the real event loop runs, which can be after the event that caused it.
+    // In production, an unhandled promise rejection ends the process. Here it fails the simulation.
+    // Node reports a rejection only when the real event loop runs, so the failure can appear later
+    // than the simulated event that caused it.
     const unwatch = watchRejections(error => this.fail('an async handler', error))
     try {
       if (typeof goal === 'number') await this.#runToTime(goal)
@@ -220,7 +225,8 @@ export class Simulation implements HostWorld {
   }
 
   /**
-   * Records that process code has run, so that its microtasks are drained before the next event.
+   * Records that code of a simulated process has run. That code might have queued promise
+   * callbacks, so the simulation lets them run before it starts the next event.
    */
   noteCodeRan(): void {
     this.#codeRan = true
@@ -241,7 +247,10 @@ export class Simulation implements HostWorld {
     this.#failure ??= this.failure(`${crashed.label} crashed: ${text}`, error)
   }
 
-  /** Fails the run because of an error outside the simulated processes, such as in a checker. */
+  /**
+   * Fails the simulation because of an error outside the simulated processes, for example in the
+   * test code that checks invariants.
+   */
   fail(what: string, error: unknown): void {
     const text = error instanceof Error ? (error.stack ?? error.message) : String(error)
     this.#failure ??= this.failure(`${what} failed: ${text}`, error)

@@ -1,5 +1,6 @@
 /**
- * The interfaces through which the simulation's components use each other without circular imports.
+ * Declares the interfaces through which the simulation's hosts, disks and network use each other.
+ * Importing the classes directly would create circular imports.
  */
 import type { Runtime } from '@baton/runtime'
 import type { SimEvent } from './event-queue.ts'
@@ -13,17 +14,21 @@ export interface World {
   event(delayMs: number, run: () => void): SimEvent
   cancel(event: SimEvent): void
   /**
-   * Records that process code has run, so that its microtasks are drained before the next event.
+   * Records that code of a simulated process has run. That code might have queued promise
+   * callbacks, so the simulation lets them run before it starts the next event.
    */
   noteCodeRan(): void
   note(who: string, what: string, detail?: unknown): void
   /** Creates an error that includes the seed, the virtual time and the most recent events. */
   failure(message: string, cause?: unknown): Error
-  /** Fails the run because of an error outside the simulated processes, such as in a checker. */
+  /**
+   * Fails the simulation because of an error outside the simulated processes, for example in the
+   * test code that checks invariants.
+   */
   fail(what: string, error: unknown): void
 }
 
-/** A host, as the simulated disks and network see it. */
+/** The properties of a simulated host that the simulated disks and the simulated network need. */
 export interface Machine {
   readonly name: string
   readonly ip: string

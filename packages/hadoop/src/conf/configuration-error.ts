@@ -12,8 +12,9 @@ export class ConfigurationError extends Error {
 }
 
 /**
- * Collects the problems of several reads, so that an operator sees every mistake in one run. `read`
- * returns the value, or `fallback` if the read failed. Call `throwIfAny` at the end.
+ * Collects the errors that occur while several settings are read, so that an operator sees every
+ * mistake in one run. The `read` method returns a setting's value, or `fallback` if the setting is
+ * invalid. Call `throwIfAny` after the last setting.
  */
 export class ProblemCollector {
   readonly #problems: string[] = []

@@ -37,8 +37,8 @@ export class Configuration {
   readonly #surroundings: ConfigurationSurroundings
 
   /**
-   * Gives `read` and `readAll` access to this configuration's values. A blank value counts as not
-   * set.
+   * The adapter through which the `read` and `readAll` methods look up this configuration's values.
+   * It reports a key with a blank value as not set.
    */
   readonly #source: SettingSource = {
     getTrimmed: key => this.getTrimmed(key) || undefined,
@@ -63,7 +63,8 @@ export class Configuration {
   }
 
   /**
-   * Creates a configuration from Hadoop's defaults, overridden by `entries`. For tests and tools.
+   * Creates a configuration from Hadoop's defaults, overridden by `entries`, without reading any
+   * file. Tests and tools use this method.
    */
   static fromEntries(entries: Iterable<readonly [string, string]>): Configuration {
     const found = new Map<string, ConfigurationEntry>()
@@ -98,8 +99,9 @@ export class Configuration {
   }
 
   /**
-   * Reads every setting in `rows`, and returns each value under the property name of its setting.
-   * If `problems` is given, errors are collected there instead of being thrown.
+   * Reads every setting in the table `rows`. Returns an object that has the same property names as
+   * `rows` and holds the parsed values. If `problems` is given, errors are collected there instead
+   * of being thrown.
    */
   readAll<Rows extends Settings>(rows: Rows, problems?: ProblemCollector): ValuesOf<Rows> {
     return readSettings(rows, this.#source, problems && (error => problems.take(error)))

@@ -66,9 +66,9 @@ async function findInProvider(
 }
 
 /**
- * Returns the password that opens the credential stores. A relative path to the password file is
- * resolved against the directory of the site files, because Java finds that file on its class path,
- * which begins with that directory.
+ * Returns the password that opens the credential stores. If the password is in a file with a
+ * relative path, Java searches its class path for the file. Hadoop's class path begins with the
+ * directory of the site files, so Baton resolves a relative path against that directory.
  */
 async function storePassword(conf: Configuration, disk: Disk): Promise<string> {
   const given = conf.environment(PASSWORD_VARIABLE)

@@ -19,7 +19,9 @@ export interface HaTarget extends Identity {
   readonly conf: Configuration
 }
 
-/** Looks up the addresses of a NameNode. Throws `ConfigurationError`. */
+/**
+ * Looks up the addresses of a NameNode. Throws `ConfigurationError` if one is missing or invalid.
+ */
 export function readHaTarget(
   conf: Configuration,
   { nameserviceId, namenodeId }: Identity,

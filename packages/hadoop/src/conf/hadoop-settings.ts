@@ -30,8 +30,8 @@ const duration: ValueType<number> = {
 }
 
 /**
- * Bytes per second, parsed like Java's `getLongBytes` (`100m` is 100 MiB). 0 or less means no
- * limit.
+ * The type of a setting that limits a transfer rate, in bytes per second. The value is parsed like
+ * Java's `getLongBytes` (`100m` is 100 MiB). A value of 0 or less means no limit.
  */
 const byteRate: ValueType<number | undefined> = {
   unit: 'bytes a second',
@@ -53,7 +53,7 @@ const permissions: ValueType<number> = {
 
 const MIB = 1024 * 1024
 const largeBytes = whole(1, Number.MAX_SAFE_INTEGER, 'bytes')
-/** A size that is configured in MiB and returned in bytes. */
+/** The type of a size setting. The operator writes the size in MiB, and the code receives bytes. */
 const mib: ValueType<number> = { unit: 'MiB', read: value => whole(1).read(value) * MIB }
 
 function address(defaultPort: number): ValueType<Address> {
@@ -84,7 +84,7 @@ export const COMMON_KEYS = {
    * The controller's RPC port. The key can end in `.<nameservice>` or `.<nameservice>.<namenode>`.
    */
   zkfcPort: hadoop('dfs.ha.zkfc.port', whole(0, 65_535)),
-  /** Whether automatic failover is enabled. The key can end in `.<nameservice>`. */
+  /** True if automatic failover is enabled. The key can have the suffix `.<nameservice>`. */
   isAutomatic: hadoop('dfs.ha.automatic-failover.enabled', lenientFlag),
   /** If true, each host name in a list of JournalNodes is expanded to all hosts it resolves to. */
   resolvesJournalNodes: hadoop(
@@ -153,15 +153,16 @@ export const JOURNALNODE_KEYS = {
   /** The permissions with which new journal directories are created (HDFS-2470). */
   directoryMode: hadoop('dfs.journalnode.edits.dir.perm', permissions, '0.2'),
   /**
-   * The size of the JournalNode's edit cache. Java's default is half of its heap, several hundred
-   * MB. Baton's default is smaller: a standby that tails in-progress edits polls several times a
-   * second, so caching a minute of edits is enough.
+   * The size of the JournalNode's cache of recent edits. Java's default is half of its heap,
+   * several hundred MB. Baton's default is smaller. A standby NameNode that tails in-progress edits
+   * polls several times a second, so it asks only for recent edits, and a cache that holds about a
+   * minute of edits is enough.
    */
   cacheBytes: row('dfs.journalnode.edit-cache-size.bytes', largeBytes, 32 * MIB),
   isSynced: hadoop('dfs.journalnode.enable.sync', lenientFlag),
   /**
-   * Whether an unformatted JournalNode formats itself from its peers. Java's default is false
-   * (HDFS-16690).
+   * If true, an unformatted JournalNode formats itself with the storage information of the other
+   * JournalNodes. Baton's default is true, and Java's is false (HDFS-16690).
    */
   isRestored: row('dfs.journalnode.enable.sync.format', lenientFlag, true, { since: '0.2' }),
   /**
@@ -175,8 +176,9 @@ export const JOURNALNODE_KEYS = {
 }
 
 /**
- * Keys that other modules read by their string name, with or without a nameservice and NameNode
- * suffix. Each has Hadoop's default.
+ * Hadoop keys that have no typed setting, because the code reads them by name, as in
+ * `conf.get(key)`. The code may append a nameservice and NameNode suffix to the name. Each of these
+ * keys has the same default as in Hadoop.
  */
 const NAMED = [
   'dfs.ha.nn.not-become-active-in-safemode',
@@ -190,7 +192,10 @@ const NAMED = [
   'hadoop.tmp.dir',
 ].map(key => hadoop(key, text))
 
-/** Keys that other modules read by their string name, and for which Baton applies no default. */
+/**
+ * Hadoop keys that the code reads by name, as in `conf.get(key)`, and that have no default value in
+ * Baton.
+ */
 const WITHOUT_DEFAULT = [
   'dfs.cluster.administrators',
   'ha.zookeeper.auth',
@@ -255,9 +260,10 @@ const GROUPS: readonly Settings[] = [
 export const HADOOP_SETTINGS = [...GROUPS.flatMap(rows => Object.values(rows)), ...NAMED_SETTINGS]
 
 /**
- * Selects the defaults with which a configuration starts. Core and HDFS defaults stay separate
- * because the load order is core-default, core-site, hdfs-default, hdfs-site. A `dfs.*` default
- * therefore overrides a value in `core-site.xml`.
+ * Selects from one of Hadoop's tables of defaults the entries that Baton uses. The core table and
+ * the HDFS table are not merged, because they are loaded at different points: core-default,
+ * core-site, hdfs-default, hdfs-site. As in Hadoop, a `dfs.*` default therefore overrides a value
+ * in `core-site.xml`.
  */
 const selectUsedDefaults = (
   table: Readonly<Record<string, string>>,

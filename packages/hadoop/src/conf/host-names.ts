@@ -1,12 +1,13 @@
 /**
- * Resolves and formats host names and addresses like Java's `InetSocketAddress`. They must match
- * Java's in three places: the host name in the election znodes (controllers compare those bytes),
- * the environment of fencing commands, and the output of haadmin.
+ * Resolves and formats host names and addresses like Java's `InetSocketAddress`. The results must
+ * match Java's in three places: the host name in the election znodes (failover controllers compare
+ * the content of these znodes byte by byte), the environment variables of fencing commands, and the
+ * output of haadmin.
  */
 import { preferredIp, type Address, type Network } from '@baton/runtime'
 import type { Configuration } from './configuration.ts'
 
-/** True for a dotted IPv4 or any IPv6 literal. */
+/** True if `host` is an IPv4 address in dotted notation or an IPv6 address, rather than a name. */
 export function isIpLiteral(host: string): boolean {
   return isIpv4(host) || (host.includes(':') && /^[0-9a-fA-F:.]+$/.test(host))
 }
@@ -35,7 +36,8 @@ export async function configuredHostName(
 }
 
 /**
- * Like `configuredHostName`, but for a NameNode. Java keeps a NameNode's IP literal unchanged if
+ * Returns the host name that Java reports for a NameNode's address. An IP literal is replaced by
+ * its reverse DNS name, as in `configuredHostName`. The exception is that Java keeps the literal if
  * `hadoop.security.token.service.use_ip` is false.
  */
 export async function nameNodeHostName(

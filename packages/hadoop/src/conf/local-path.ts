@@ -21,8 +21,9 @@ export function localPath(value: string): string {
   try {
     return decodeURIComponent(path)
   } catch (error) {
-    // The path is not valid percent-encoding; `file:///100%/a` is an example. Use the path without
-    // decoding it, because Baton 0.1.0 did so and may have stored data in that directory.
+    // The path in the URI is not valid percent-encoding, as in `file:///100%/a`. Baton 0.1.0 used
+    // such a path without decoding it and may have stored data in that directory. Use the undecoded
+    // path too, so that this data is still found.
     if (error instanceof URIError) return path
     throw error
   }

@@ -61,7 +61,10 @@ export function suffixed(key: string, ...parts: readonly (string | undefined)[])
   return [key, ...parts.filter(part => part !== undefined && part !== '')].join('.')
 }
 
-/** Returns the most specific variant of `key` that is set for this NameNode, or `key` itself. */
+/**
+ * Returns the name of the key that applies to a NameNode: `key.<nameservice>.<namenode>` if that
+ * key is set, otherwise `key.<nameservice>` if that key is set, otherwise `key` itself.
+ */
 export function effectiveKey(
   conf: Configuration,
   key: string,

@@ -13,8 +13,9 @@ import { hadoopDefault } from './defaults.ts'
 import { httpPolicy } from './web-tls.ts'
 
 /**
- * Something that a program does and that security settings apply to, such as serving RPC or HTTP.
- * Each program passes its own list to `requireOffered`, which checks the matching settings.
+ * An activity of a program, such as serving RPC or serving HTTP, to which some security settings
+ * apply. At startup, each program passes its activities to `requireOffered`, which checks that
+ * Baton supports the configured values of those settings.
  */
 export type Surface =
   /** The program makes or serves Hadoop RPC calls. */
@@ -27,7 +28,10 @@ export type Surface =
   | 'rpcServer'
   | 'webServer'
 
-/** The result of checking one setting. It is undefined if Baton supports the value. */
+/**
+ * The result of checking one security setting: a reason to refuse to start, a warning, or undefined
+ * if Baton supports the configured value.
+ */
 type Verdict = { readonly refuse: string } | { readonly warn: string } | undefined
 
 interface Switch {
@@ -162,9 +166,10 @@ export function isNamedBy(row: string, key: string): boolean {
 }
 
 /**
- * Checks the security settings that apply to `surfaces`. Throws one `ConfigurationError` that lists
- * every unsupported protection with its key, value, file and remedy. Harmless differences from
- * Hadoop are logged as warnings, one for each row of `SWITCHES`.
+ * Checks the security settings that apply to the program's activities (`surfaces`), such as serving
+ * RPC. If the settings ask for protections that Baton does not support, the function throws one
+ * `ConfigurationError` that lists each of them with its key, value, file and remedy. A harmless
+ * difference from Hadoop only causes a warning, at most one for each entry in `SWITCHES`.
  */
 export function requireOffered(conf: Configuration, surfaces: readonly Surface[]): void {
   const problems: string[] = []

@@ -1,8 +1,9 @@
 /**
- * Identifies the keys whose values must not be displayed or passed to a fencing command. These are
- * the keys in Hadoop's default for `hadoop.security.sensitive-config-keys`, a few secret keys that
- * this default lacks, and the keys that the operator adds to that setting. Paths of key files are
- * not secrets.
+ * Identifies the configuration keys with secret values, which must not be displayed or passed to a
+ * fencing command. A key is secret if it matches Hadoop's default for
+ * `hadoop.security.sensitive-config-keys`, a pattern that the operator adds to that setting, or one
+ * of a few patterns that Baton adds. The path of a file that contains a secret is not itself
+ * secret.
  */
 import { splitTrimmed } from './value-parsers.ts'
 

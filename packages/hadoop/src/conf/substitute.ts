@@ -12,7 +12,10 @@
  * - At most 19 replacements succeed. Java scans 20 times, and the last scan must find no variable.
  */
 export const SUBSTITUTION_ROUNDS_MAX = 20
-/** Limits the length of the result, which values such as `${a}${a}` could otherwise make huge. */
+/**
+ * The maximum length of a value after its variables are substituted. Without a limit, nested values
+ * such as `${a}${a}` could double the length at each level.
+ */
 export const SUBSTITUTED_LENGTH_MAX = 1_048_576
 
 export interface SubstitutionSource {

@@ -110,8 +110,9 @@ async function readStoreSettings(
 }
 
 /**
- * Returns the enabled TLS versions, or undefined for all supported versions. As in Hadoop, the
- * default value excludes no version, and any other value enables only the versions that it lists.
+ * Returns the TLS versions that the configuration enables. If the setting is empty or has Hadoop's
+ * default value, the result is undefined, which means that all supported versions are enabled. Any
+ * other value enables only the versions that it lists. Hadoop behaves in the same way.
  */
 function readTlsVersions(conf: Configuration): readonly TlsVersion[] | undefined {
   const asked = conf.getTrimmedStrings(PROTOCOLS)

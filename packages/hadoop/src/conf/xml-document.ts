@@ -38,7 +38,8 @@ interface OpenElement extends XmlElement {
 
 /** Parses a document and returns its root element. Throws an `XmlError` with the line number. */
 export function parseXml(text: string): XmlElement {
-  // Namespace prefixes are dropped instead of resolved, so a missing xmlns:xi is not an error.
+  // The parser does not resolve XML namespaces, and Baton simply drops the prefix of each element
+  // name. A file can therefore use `xi:include` without declaring `xmlns:xi`.
   const parser = new SaxesParser()
   const open: OpenElement[] = []
   let root: XmlElement | undefined

@@ -15,9 +15,9 @@ const DECLARATION_BYTES_MAX = 200
 const DECLARED = /^\s*<\?xml\s[^>]*?\sencoding\s*=\s*["']([^"']+)["']/
 
 /**
- * Decodes an XML file. If the bytes are invalid in the declared encoding, UTF-8 is tried, because
- * declarations are often copied from other files and Java accepts such files too. Throws `XmlError`
- * if both attempts fail.
+ * Decodes the bytes of an XML file into text. If the bytes are invalid in the encoding that the XML
+ * declaration names, the function tries UTF-8. A declaration is often wrong because it was copied
+ * from another file, and Java accepts such files too. Throws `XmlError` if both attempts fail.
  */
 export function decodeXml(bytes: Uint8Array): string {
   const marked = MARKS.find(([mark]) => mark.every((byte, at) => bytes[at] === byte))?.[1]
@@ -44,7 +44,10 @@ function decode(bytes: Uint8Array, encoding: string): string | undefined {
   }
 }
 
-/** The characters 0x80 to 0x9f of windows-1252, which Node 20 wrongly decodes as ISO-8859-1. */
+/**
+ * The characters that the bytes 0x80 to 0x9f stand for in windows-1252. Baton needs its own table
+ * because Node 20 wrongly decodes windows-1252 as ISO-8859-1, which differs in this range.
+ */
 const WINDOWS_1252 = '€\x81‚ƒ„…†‡ˆ‰Š‹Œ\x8dŽ\x8f\x90‘’“”•–—˜™š›œ\x9džŸ'
 
 function fromLatin1(text: string): string {

@@ -31,8 +31,8 @@ export interface Call {
   readonly request: Uint8Array | undefined
   readonly context: CallContext
   /**
-   * The monotonic time at which the connection last received data. Metrics use it as the time at
-   * which this call arrived.
+   * The time, on the monotonic clock, at which the call's connection last received data. The RPC
+   * metrics use this value as the arrival time of the call.
    */
   readonly heardMs: number
 }
@@ -47,19 +47,21 @@ export interface IpcServerOptions {
   /** Creates the authenticator for a connection. If absent, callers are not authenticated. */
   readonly logIn?: () => ServerLogIn
   /**
-   * Called before the first call of each protocol on a connection. To deny access, it rejects with
-   * a `ServiceException`, which closes the connection.
+   * The server calls this function to authorize a caller, before the first call of each protocol on
+   * a connection. To deny access, the function rejects with a `ServiceException`, and the server
+   * then closes the connection.
    */
   readonly authorize?: (protocol: string, caller: CallContext) => Promise<void>
   /** The largest request accepted. Default: 4 MiB (Java's `ipc.maximum.data.length` is 128 MiB). */
   readonly requestBytesMax?: number
   /**
-   * Connections idle for this long are closed if there are more than `idleThresholdCount`
-   * connections. Default: 20,000, as in Java.
+   * The server closes a connection that has been idle for this long, but only while it has more
+   * than `idleThresholdCount` connections. Default: 20,000 ms, as in Java.
    */
   readonly maxIdleMs?: number
   /**
-   * Idle connections are closed only above this count. Default: 4,000 (`ipc.client.idlethreshold`).
+   * The server closes idle connections only while it has more than this number of connections.
+   * Default: 4,000, like `ipc.client.idlethreshold`.
    */
   readonly idleThresholdCount?: number
   /** A connection that has not completed its handshake in this time is closed. Default: 20,000. */

@@ -65,11 +65,17 @@ export interface ClientConnectionOptions {
   readonly clock: Clock
   readonly clientId: Uint8Array
   readonly user: string
-  /** True if a SASL login has already sent the connection header. The first call then omits it. */
+  /**
+   * True if the connection header was already sent during a SASL login. If false, the header is
+   * sent together with the first call.
+   */
   readonly isLoggedIn: boolean
   readonly protocol: string
   readonly callerContext: string | undefined
-  /** While a call is pending, a ping is sent after this long without data. 0 disables pings. */
+  /**
+   * While a call is pending, the client sends a ping if it has received no data for this long. The
+   * value 0 disables pings.
+   */
   readonly pingIntervalMs: number
   readonly responseBytesMax: number
   /**
@@ -96,7 +102,8 @@ export class ClientConnection implements IpcConnection {
   /** The IDs of calls that timed out or were aborted. Their responses are dropped. */
   readonly #abandoned = new Set<number>()
   /**
-   * Tells the `IpcClient` that owns this connection that it has closed. It runs before `onClose`.
+   * A callback for the `IpcClient` that owns this connection. It is called when the connection has
+   * closed, before the `onClose` callback.
    */
   onEnded: () => void = () => {}
   #greeted = false
@@ -280,7 +287,10 @@ export class ClientConnection implements IpcConnection {
     return this.#error('protocol', `the server does not speak Hadoop RPC version 9: ${reason}`)
   }
 
-  /** Handles one response frame. Throws unless it is a well-formed response to one of our calls. */
+  /**
+   * Handles one frame from the server. Throws if the frame is malformed, or if it does not answer a
+   * call that was made on this connection.
+   */
   #onFrame(frame: Uint8Array): void {
     const reader = new DelimitedReader(frame)
     const header = decodeResponseHeader(reader.next('response header'))

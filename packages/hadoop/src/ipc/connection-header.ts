@@ -31,10 +31,13 @@ export type HeaderVerdict =
   | { readonly kind: 'fatal'; readonly error: ErrorAnswer }
 
 const HTTP_GET = new Uint8Array([0x47, 0x45, 0x54, 0x20])
-/** Since this IPC version, a FATAL response is a protobuf response header. */
+/** The first IPC version in which a FATAL response is encoded as a protobuf response header. */
 const PROTOBUF_ANSWERS_SINCE = 9
 const FRAMED_ANSWERS_SINCE = 3
-/** The oldest IPC version that gets an error response. It is the version of Hadoop 0.18. */
+/**
+ * The oldest IPC version, that of Hadoop 0.18, for which the server can encode a version mismatch
+ * error. An older client is disconnected without a response.
+ */
 const OLDEST_ANSWERED = 2
 
 const text = new TextEncoder()

@@ -35,7 +35,8 @@ export class FrameCutter {
   }
 
   /**
-   * Appends received bytes. They may be kept without copying, so the caller must not modify them.
+   * Appends received bytes to the buffer. This object may keep a reference to `bytes` instead of a
+   * copy, so the caller must not modify the array afterwards.
    */
   push(bytes: Uint8Array): void {
     if (this.#start === this.#end) {
@@ -54,7 +55,8 @@ export class FrameCutter {
     if (this.heldBytes < count) return undefined
     const taken = this.#buffer.subarray(this.#start, this.#start + count)
     this.#start += count
-    // Release the buffer, or an idle connection would keep its last frame in memory.
+    // Release the buffer once all of it has been read. Otherwise an idle connection would keep its
+    // last frame in memory.
     if (this.#start === this.#end) this.#buffer = NOTHING
     return taken
   }

@@ -23,15 +23,21 @@ export interface IpcClientOptions {
   readonly logIn?: LogIn
   /** The caller context for calls that do not set their own. `haadmin` uses "CLI". */
   readonly callerContext?: string
-  /** Default: 20,000, like `ipc.client.connect.timeout`. */
+  /** The timeout of a connection attempt. Default: 20,000 ms, like `ipc.client.connect.timeout`. */
   readonly connectTimeoutMs?: number
-  /** Default: 60,000, like `ipc.ping.interval`. 0 disables pings, like `ipc.client.ping=false`. */
+  /**
+   * While a call is pending, the client sends a ping if it has received no data for this long.
+   * Default: 60,000 ms, like `ipc.ping.interval`. 0 disables pings, like `ipc.client.ping=false`.
+   */
   readonly pingIntervalMs?: number
-  /** Default: 10,000, like `ipc.client.connection.maxidletime`. */
+  /**
+   * A pooled connection is closed after it has been idle for this long. Default: 10,000 ms, like
+   * `ipc.client.connection.maxidletime`.
+   */
   readonly maxIdleMs?: number
-  /** Default: 128 MiB, like `ipc.maximum.response.length`. */
+  /** The size limit for a response. Default: 128 MiB, like `ipc.maximum.response.length`. */
   readonly responseBytesMax?: number
-  /** Default: 128 MiB, like `ipc.maximum.data.length`. */
+  /** The size limit for a request. Default: 128 MiB, like `ipc.maximum.data.length`. */
   readonly requestBytesMax?: number
 }
 
@@ -58,7 +64,10 @@ const CONNECT_TIMEOUT_MS = 20_000
 const PING_INTERVAL_MS = 60_000
 const MAX_IDLE_MS = 10_000
 const FRAME_BYTES_MAX = 128 * 1024 * 1024
-/** The default of Hadoop's `ipc.client.connect.retry.interval`. */
+/**
+ * The delay between connection attempts. It equals Hadoop's default for
+ * `ipc.client.connect.retry.interval`.
+ */
 const RETRY_INTERVAL_MS = 1_000
 const CLIENT_ID_BYTES = 16
 const CALL_ID_MASK = 0x7fff_ffff
@@ -70,7 +79,10 @@ export class IpcClient {
   readonly #pool = new Map<string, Pooled>()
   readonly #opening = new Map<string, Opening>()
   readonly #dedicated = new Set<ClientConnection>()
-  /** The connection attempts in progress, including their retry delays. `close` aborts them. */
+  /**
+   * One `AbortController` for each connection attempt that is running or waiting to retry. The
+   * `close` method aborts them all.
+   */
   readonly #running = new Set<AbortController>()
   #callCount = 0
   #closed = false
@@ -126,7 +138,8 @@ export class IpcClient {
   }
 
   /**
-   * Closes all connections. Pending calls fail with `closed`, connection attempts with `aborted`.
+   * Closes all connections. Pending calls fail with the error code `closed`, and connection
+   * attempts in progress fail with the error code `aborted`.
    */
   close(): void {
     this.#closed = true
@@ -167,8 +180,9 @@ export class IpcClient {
       pooled.cancelIdle?.()
       if (this.#pool.get(key) === pooled) this.#pool.delete(key)
     }
-    // Start the idle timer now. The call that needed this connection may have been aborted while
-    // connecting, and nothing else would then close the connection.
+    // Start the new connection's idle timer now. Normally the timer starts when a call ends. But if
+    // the call was aborted during the connection attempt, no call uses the connection, and it would
+    // stay open forever.
     this.#closeWhenIdle(key, pooled)
     return pooled
   }
@@ -259,8 +273,9 @@ export class IpcClient {
   }
 
   /**
-   * Returns a signal that aborts when `from` aborts or this client closes. Calling `release`
-   * disconnects the signal from both causes.
+   * Returns an abort signal that fires when the signal `from` fires or when this client is closed.
+   * Call the returned `release` function when the operation has ended, to stop watching for both
+   * events.
    */
   #track(from: AbortSignal | undefined): { signal: AbortSignal; release: () => void } {
     const controller = new AbortController()

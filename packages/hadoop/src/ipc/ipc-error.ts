@@ -81,7 +81,10 @@ export function remoteException(header: AnswerHeader): RemoteException {
   })
 }
 
-/** A handler throws this error to send the caller a specific Java class name and message. */
+/**
+ * An RPC handler throws this error to choose the Java exception class and the message that the
+ * server sends to the caller.
+ */
 export class ServiceException extends Error {
   override readonly name = 'ServiceException'
   readonly className: string

@@ -69,7 +69,10 @@ export class IpcServer {
   readonly #authorize: IpcServerOptions['authorize']
   readonly #protocols = new Map<string, ReadonlyMap<string, Handler>>()
   readonly #connections = new Set<ServerConnection>()
-  /** Connections that stopped reading because too many calls were being handled. */
+  /**
+   * The connections whose reading is paused because the server is already handling its maximum
+   * number of calls.
+   */
   readonly #held = new Set<ServerConnection>()
   readonly metrics: RpcMetrics
   #listener: Listener | undefined
@@ -159,8 +162,8 @@ export class IpcServer {
   }
 
   /**
-   * Starts handling a call. The promise is deliberately left unhandled, so that a failed assertion
-   * crashes the process instead of failing only this call.
+   * Starts handling a call. The handler's promise deliberately has no `catch`. If an assertion
+   * fails, the unhandled rejection crashes the process, instead of failing only this call.
    */
   #start(call: Call, connection: ServerConnection): void {
     this.#callsInFlight += 1
@@ -177,9 +180,10 @@ export class IpcServer {
   }
 
   /**
-   * Resumes the connections that were paused because too many calls were running, until that limit
-   * is reached again. Resuming only the first connection is not enough, because it may have no call
-   * to start.
+   * Resumes the connections that were paused because the server was handling its maximum number of
+   * calls. A resumed connection may have no call waiting, which would leave the free capacity
+   * unused. The loop therefore resumes one connection after another until the maximum is reached
+   * again.
    */
   #wakeHeld(): void {
     for (const waiting of [...this.#held]) {

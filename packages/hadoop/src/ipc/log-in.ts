@@ -3,8 +3,9 @@ import type { RpcSasl } from '../protocol/gen/rpc_pb.ts'
 import type { SaslMessage } from './rpc-messages.ts'
 
 /**
- * Authenticates the client on a new connection, which nothing else may use until the login has
- * finished. On failure, it closes the connection and rejects with `IpcError` or `RemoteException`.
+ * A function that authenticates the client on a new connection. No other code may use the
+ * connection until the login has finished. If the login fails, the function closes the connection
+ * and rejects with `IpcError` or `RemoteException`.
  */
 export type LogIn = (link: Connection, options: LogInOptions) => Promise<LoggedIn>
 
@@ -17,7 +18,10 @@ export interface LogInOptions {
 }
 
 export interface LoggedIn {
-  /** The connection to use from now on. It wraps the original if traffic is signed or encrypted. */
+  /**
+   * The connection to use after the login. If the login negotiated signing or encryption, this is a
+   * wrapper around the original connection.
+   */
   readonly link: Connection
   /** The user as whom the client has authenticated. */
   readonly user: string
@@ -48,7 +52,8 @@ export interface Caller {
   /** The short name of the principal. */
   readonly user: string
   /**
-   * Wraps the connection to sign or encrypt all further traffic. Absent if neither was negotiated.
+   * Wraps the connection so that all further traffic is signed or encrypted. This function is
+   * absent if the login negotiated neither signing nor encryption.
    */
   readonly protect?: (link: Connection, options: { readonly frameBytesMax: number }) => Connection
 }

@@ -3,7 +3,8 @@ import type { RequestHeader } from '../protocol/gen/rpc_pb.ts'
 import { decodeMethodHeader } from './rpc-messages.ts'
 
 /**
- * The size limit for caching a method header. The headers of all existing RPC methods are smaller.
+ * A method header (the part of a request that names the protocol and the method) is cached only up
+ * to this size. The headers of all existing RPC methods are smaller.
  */
 const KEPT_BYTES_MAX = 512
 

@@ -59,7 +59,7 @@ export const SASL_STATE_NAMES = [
   'WRAP',
 ] as const
 
-/** Every protocol Baton speaks is at version 1. */
+/** The version number of every Hadoop RPC protocol that Baton implements. */
 export const PROTOCOL_VERSION = 1
 
 export const CLASS_RPC_SERVER = 'org.apache.hadoop.ipc.RpcServerException'

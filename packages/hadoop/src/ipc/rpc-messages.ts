@@ -54,8 +54,8 @@ interface RequestParts extends CallIdentity {
 }
 
 /**
- * The header of a call. Use `Object.hasOwn` to tell whether the client sent a field, because a
- * field that was not sent is not an own property.
+ * The header of an RPC call. An optional protobuf field can have a default value even if the client
+ * did not send it. Use `Object.hasOwn` to test whether the client sent a field.
  */
 export type CallHeader = Pick<
   RpcRequestHeader,
@@ -131,7 +131,10 @@ export function encodeCall(
   return encodeFrame(requestHeader(parts), methodHeader(parts), parts.request)
 }
 
-/** Caches encoded headers by protocol and method. There are only a few dozen methods. */
+/**
+ * A cache of the encoded header that names the protocol and method of a call. The cache needs no
+ * size limit, because there are only a few dozen methods.
+ */
 const METHOD_HEADERS = new Map<string, Uint8Array>()
 
 function methodHeader(of: { readonly protocol: string; readonly methodName: string }): Uint8Array {
@@ -188,7 +191,7 @@ const RETRY_COUNT = tagOf(FIELD.retryCount, WireType.Varint)
 export function encodeSuccess(identity: CallIdentity, response: Uint8Array): Uint8Array {
   const { clientId } = identity
   const callId = identity.callId >>> 0
-  // A `sint32` uses ZigZag encoding.
+  // The retry count has the protobuf type `sint32`, which is written in ZigZag encoding.
   const retryCount = ((identity.retryCount << 1) ^ (identity.retryCount >> 31)) >>> 0
   const numbersBytes = varintBytes(callId) + varintBytes(clientId.length) + varintBytes(retryCount)
   const headerBytes = 7 + numbersBytes + clientId.length
@@ -252,8 +255,9 @@ export function decodeSaslRequest(frame: Uint8Array): RpcSasl | undefined {
 
 export function decodeRequestHeader(bytes: Uint8Array): CallHeader {
   const found = requestHeaders.decode(bytes)
-  // The fast decoder does not fill in defaults. If it failed or `retryCount` is absent, decode the
-  // header again with the protobuf library.
+  // Baton's fast protobuf decoder does not fill in default values. If the client omitted
+  // `retryCount`, or if the fast decoder failed, decode the header with the protobuf library
+  // instead.
   return found?.retryCount === undefined ? decodeMessage(RpcRequestHeaderSchema, bytes) : found
 }
 
@@ -273,8 +277,8 @@ const answerHeaders = quickCodec<AnswerHeader>(RpcResponseHeaderSchema)
 
 export function decodeResponseHeader(bytes: Uint8Array): AnswerHeader {
   const found = answerHeaders.decode(bytes)
-  // The fast decoder does not fill in defaults. Decode an error response, or a header without a
-  // client ID, again with the protobuf library.
+  // Baton's fast protobuf decoder does not fill in default values, so its result is used only for a
+  // successful response that has a client ID. The protobuf library decodes all other headers.
   const isPlain = found?.status === STATUS_SUCCESS && found.clientId !== undefined
   return isPlain ? found : decodeMessage(RpcResponseHeaderSchema, bytes)
 }

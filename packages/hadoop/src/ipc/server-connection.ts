@@ -70,8 +70,8 @@ export interface ServerConnectionOptions {
   readonly metrics: Pick<RpcMetrics, 'receivedBytes' | 'sentBytes'>
   readonly start: (call: Call) => void
   /**
-   * Returns false if the server is already handling its maximum number of calls. The server then
-   * calls this connection's `proceed` method as soon as another call can start.
+   * Returns true if the server has capacity for another call. If the function returns false, the
+   * server calls this connection's `proceed` method later, as soon as another call can start.
    */
   readonly mayStart: () => boolean
   /**
@@ -112,7 +112,10 @@ export class ServerConnection {
   readonly openedMs: number
   #phase: 'header' | 'negotiating' | 'context' | 'calls' | 'closed' = 'header'
   #caller: Caller | undefined
-  /** The context for this connection's calls. A call can add its own `callerContext`. */
+  /**
+   * The caller's identity, which all calls on this connection share. Only the `callerContext` field
+   * can differ from call to call.
+   */
   #context: CallContext
   /** The protocols for which the caller has already been authorized. */
   readonly #allowed = new Set<string>()
@@ -222,8 +225,9 @@ export class ServerConnection {
   }
 
   /**
-   * True if the connection has closed. An inline comparison would not compile, because TypeScript
-   * assumes that the phase cannot change while a handler is called.
+   * True if the connection has closed. The check is a method because TypeScript assumes that
+   * `#phase` does not change during a function call. It would therefore reject a second inline
+   * comparison with 'closed' as always false.
    */
   #isClosed(): boolean {
     return this.#phase === 'closed'
@@ -244,9 +248,10 @@ export class ServerConnection {
   }
 
   /**
-   * Closes the connection because of an invalid frame length. Java closes it without a response,
-   * which looks like an outage to the caller. Baton reports the limit to a caller that has
-   * completed the handshake, and discards any further input.
+   * Closes the connection because the client announced an invalid frame length. Java closes such a
+   * connection without a response, so the client cannot tell the error from a server outage. If the
+   * client has completed the handshake, Baton first sends an error that states the size limit. Any
+   * further input is discarded.
    */
   #refuseLength({ length, message }: FrameLengthError): void {
     if (this.#phase === 'calls' && length > 0) {
@@ -358,7 +363,8 @@ export class ServerConnection {
   }
 
   /**
-   * Calls `goOn` once the caller is authorized for the protocol. Otherwise closes the connection.
+   * Checks that the caller is authorized to use `protocol`. Calls `goOn` if so, and closes the
+   * connection if not.
    */
   #allow(protocol: string, identity: CallIdentity, goOn: () => void): void {
     const { authorize } = this.#options
@@ -390,8 +396,8 @@ export class ServerConnection {
   }
 
   /**
-   * Runs one step of the SASL login. The returned promise is deliberately left unhandled, so that a
-   * failed assertion crashes the process.
+   * Runs one step of the SASL login. Callers deliberately do not catch a rejection of the returned
+   * promise, so that a failed assertion crashes the process.
    */
   async #logIn(logIn: ServerLogIn, message: RpcSasl): Promise<void> {
     const answer = logIn.answer(message)
@@ -416,7 +422,8 @@ export class ServerConnection {
   }
 
   /**
-   * Handles a SASL frame. After SUCCESS has ended the negotiation, further SASL frames are errors.
+   * Handles a SASL frame from the client. Such a frame is valid only during the SASL negotiation,
+   * which ends when the server sends SUCCESS.
    */
   #onSasl(reader: DelimitedReader): void {
     if (this.#phase !== 'negotiating') throw invalidHeader('SASL protocol not requested by client')
@@ -475,7 +482,8 @@ function invalidHeader(message: string): FatalRefusal {
  * Validates the header in the same order as Java, so that a bad header gets the same error text.
  */
 function checkRequestHeader(header: CallHeader): void {
-  // Java's parser drops unknown enum values, so such fields count as absent.
+  // Java's protobuf parser drops an enum field whose value it does not know. To report the same
+  // error as Java, treat an unknown `rpcOp` or `rpcKind` as absent.
   const op = Object.hasOwn(header, 'rpcOp') ? RPC_OP_NAMES[header.rpcOp] : undefined
   const kind = Object.hasOwn(header, 'rpcKind') ? RPC_KIND_NAMES[header.rpcKind] : undefined
   if (op === undefined) throw invalidHeader(' IPC Server: No rpc op in rpcRequestHeader')

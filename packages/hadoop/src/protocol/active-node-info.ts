@@ -14,11 +14,17 @@ export interface ActiveNodeInfo {
   /** The service RPC port if it is configured, otherwise the RPC port. */
   readonly port: number
   readonly zkfcPort: number
-  /** Other NameNodes that may still be active. Only Baton uses this field; Java ignores it. */
+  /**
+   * Previously active NameNodes that have not been fenced and may therefore still be active. Only
+   * Baton uses this field, and Hadoop's ZKFC ignores it.
+   */
   readonly unfenced?: readonly ActiveNodeInfo[]
 }
 
-/** Encodes the znode content. Without `unfenced`, the bytes are identical to Java's. */
+/**
+ * Encodes the content of the lock znode or the breadcrumb znode. Unless `info` has Baton's
+ * additional field `unfenced`, the bytes are identical to those that Hadoop's ZKFC writes.
+ */
 export function encodeActiveNodeInfo(info: ActiveNodeInfo): Uint8Array {
   return encodeMessage(ActiveNodeInfoSchema, toMessage(info))
 }

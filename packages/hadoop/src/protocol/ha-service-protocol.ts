@@ -1,4 +1,7 @@
-/** HAServiceProtocol, version 1: health and state of one NameNode. */
+/**
+ * Defines version 1 of Hadoop's HAServiceProtocol, which checks the health of a NameNode and reads
+ * or changes its HA state.
+ */
 import { defineMethod, emptyShape, messageShape } from './method.ts'
 import { ProtocolError } from './message-codec.ts'
 import {
@@ -10,11 +13,16 @@ import {
   TransitionResponseSchema,
 } from './gen/ha_pb.ts'
 
-/** Java `HAServiceState`; the index is the number on the wire. */
+/**
+ * The values of Java's `HAServiceState`. The array index of a state is its protobuf enum number.
+ */
 export const SERVICE_STATES = ['initializing', 'active', 'standby', 'observer'] as const
 export type ServiceState = (typeof SERVICE_STATES)[number]
 
-/** Java `HAServiceProtocol.RequestSource`; the index is the number on the wire. */
+/**
+ * The values of Java's `HAServiceProtocol.RequestSource`. The array index of a value is its
+ * protobuf enum number.
+ */
 export const REQUEST_SOURCES = ['user', 'userForced', 'zkfc'] as const
 export type RequestSource = (typeof REQUEST_SOURCES)[number]
 
@@ -38,7 +46,8 @@ const transition = messageShape(
   }),
   ({ reqInfo }) => {
     const source = REQUEST_SOURCES[reqInfo?.reqSource ?? -1]
-    // Java's parser drops an unknown enum value and then reports the required field as missing.
+    // Java's protobuf parser drops an unknown enum value and then reports the required field as
+    // missing. Report an unknown request source with the same message.
     if (source === undefined) {
       throw new ProtocolError('Message missing required fields: reqInfo.reqSource')
     }

@@ -1,15 +1,15 @@
 /**
- * RPC methods between Baton's own programs. The request and the response are each a JSON text in
- * one protobuf field (`google.protobuf.StringValue`), so that an older release can ignore fields
- * that a newer release adds.
+ * Defines RPC methods that only Baton's programs use among themselves. The request and the response
+ * are each a JSON text in one protobuf field (`google.protobuf.StringValue`). A newer release can
+ * add JSON fields, and an older release simply ignores them.
  */
 import { StringValueSchema } from '@bufbuild/protobuf/wkt'
 import { ProtocolError } from './message-codec.ts'
 import { defineMethod, messageShape, type Method, type Shape } from './method.ts'
 
 /**
- * Defines a JSON method. Decoding only checks that the value is an object, so the receiver must
- * validate the fields that it relies on.
+ * Defines an RPC method whose request and response are JSON objects. The decoder checks only that a
+ * message is an object, so the receiver must validate the fields that it relies on.
  */
 export function defineJsonMethod<Request extends object, Response extends object>(
   protocol: string,
@@ -37,5 +37,8 @@ function parseObject(text: string): object {
   throw new ProtocolError('expected a JSON object')
 }
 
-/** Baton's own controller protocol. It uses the same port and the same ACL as ZKFCProtocol. */
+/**
+ * The name of the RPC protocol with which Baton extends the failover controller. The controller
+ * serves it on the same port and with the same ACL as Hadoop's ZKFCProtocol.
+ */
 export const CONTROL_PROTOCOL = 'org.baton.zkfc.ControlProtocol'

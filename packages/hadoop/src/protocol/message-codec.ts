@@ -15,13 +15,18 @@ import {
 } from '@bufbuild/protobuf/wire'
 import { FeatureSet_FieldPresence } from '@bufbuild/protobuf/wkt'
 
-/** Data from a peer or from a znode is not a valid message of the expected type. */
+/**
+ * This error is thrown if data from a peer or a znode is not a valid message of the expected type.
+ */
 export class ProtocolError extends Error {
   override readonly name: string = 'ProtocolError'
 }
 
 const DECODER = new TextDecoder('utf-8', { ignoreBOM: true })
-/** Keep a leading U+FEFF in strings, as Java does. The library's default decoder removes it. */
+/**
+ * Makes the protobuf library keep a byte-order mark (U+FEFF) at the start of a string, as Java
+ * does. The library's default decoder removes that character.
+ */
 configureTextEncoding({ ...getTextEncoding(), decodeUtf8: bytes => DECODER.decode(bytes) })
 
 const READ_OPTIONS = { readUnknownFields: false }
@@ -55,9 +60,9 @@ export function decodeMessage<Desc extends DescMessage>(
 }
 
 /**
- * Checks the wire types and lengths of all fields in a message. The protobuf library ignores the
- * wire type in a tag and reads past the end of a nested message. Without this check, it would
- * decode garbage as numbers.
+ * Checks the wire type and the length of every field in an encoded message. The protobuf library
+ * does not check wire types, and it can read past the end of a nested message. Without this
+ * function, it would return wrong values for a corrupt message instead of failing.
  */
 function checkFields({ name, fields }: DescMessage, reader: BinaryReader, end: number): void {
   while (reader.pos < end) {
@@ -81,7 +86,10 @@ function wireTypeOf({ message, scalar }: DescField): WireType {
   return isText || message !== undefined ? WireType.LengthDelimited : WireType.Varint
 }
 
-/** Returns Java's names of the missing required fields. Nested fields are joined with dots. */
+/**
+ * Returns the names of the required fields that `message` lacks, spelled as in Java's error text. A
+ * field of a nested message is named by its path, such as `reqInfo.reqSource`.
+ */
 function missingFields(schema: DescMessage, message: MessageShape<DescMessage>): readonly string[] {
   return schema.fields.flatMap(field => {
     const name = field.localName

@@ -6,17 +6,17 @@ export interface Method<Request, Response> {
   readonly protocol: string
   readonly name: string
   encodeRequest(request: Request): Uint8Array
-  /** Throws `ProtocolError` if the request is malformed. */
+  /** Decodes the method's request. Throws `ProtocolError` if the request is malformed. */
   decodeRequest(bytes: Uint8Array): Request
   encodeResponse(response: Response): Uint8Array
-  /** Throws `ProtocolError` if the response is malformed. */
+  /** Decodes the method's response. Throws `ProtocolError` if the response is malformed. */
   decodeResponse(bytes: Uint8Array): Response
 }
 
 /** A codec that converts between a value and its encoded protobuf message. */
 export interface Shape<Value> {
   readonly encode: (value: Value) => Uint8Array
-  /** Throws `ProtocolError` if the message is malformed. */
+  /** Decodes a protobuf message. Throws `ProtocolError` if the message is malformed. */
   readonly decode: (bytes: Uint8Array) => Value
 }
 

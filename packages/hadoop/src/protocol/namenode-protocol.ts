@@ -11,7 +11,10 @@ const NAME = 'org.apache.hadoop.hdfs.server.protocol.NamenodeProtocol'
 /** The methods of `org.apache.hadoop.hdfs.server.protocol.NamenodeProtocol` that Baton calls. */
 export const NamenodeProtocol = {
   name: NAME,
-  /** Returns the NameNode's namespace information, even on a standby. It requires the superuser. */
+  /**
+   * Returns the NameNode's namespace information. A standby NameNode answers this call too. The
+   * caller must be the HDFS superuser.
+   */
   versionRequest: defineMethod(
     NAME,
     'versionRequest',

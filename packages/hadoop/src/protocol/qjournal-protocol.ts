@@ -1,7 +1,8 @@
 /**
- * QJournalProtocol, version 1, which NameNodes use to call JournalNodes, and InterQJournalProtocol,
- * which JournalNodes use among themselves. Fields have Java's names. See `java-values.ts` for their
- * types.
+ * Defines version 1 of QJournalProtocol, which NameNodes use to call JournalNodes, and
+ * InterQJournalProtocol, which JournalNodes use among themselves. The messages are plain objects
+ * with the same field names as in Java. Integer fields are signed numbers, and a field that is not
+ * set is absent (see `java-values.ts`).
  */
 import type { DescMessage } from '@bufbuild/protobuf'
 import { assert } from '@baton/runtime'
@@ -21,7 +22,7 @@ export interface JournalId {
 export interface RequestInfo {
   readonly journalId: JournalId
   readonly epoch: number
-  /** Increases with every call from this writer to this JournalNode. */
+  /** A counter that the writing NameNode increases with every call to this JournalNode. */
   readonly ipcSerialNumber: number
   /**
    * The highest txid that the writer knows to be committed. If the writer knows of no committed
@@ -34,7 +35,7 @@ export interface RequestInfo {
 export interface StorageInfo {
   /** The layout version. It is negative and decreases with newer layouts; Hadoop 3.4 has -67. */
   readonly layoutVersion: number
-  /** The misspelling is part of Hadoop's protocol. */
+  /** The namespace ID. The field's name is misspelled in the same way in Hadoop's protocol. */
   readonly namespceID: number
   readonly clusterID: string
   readonly cTime: number
@@ -82,7 +83,10 @@ interface JournalRequestBase {
 
 export interface JournalRequest extends WriterRequestBase {
   readonly firstTxnId: number
-  /** The number of transactions. A request with 0 only updates the committed txid. */
+  /**
+   * The number of transactions in `records`. If it is 0, the request writes no edits and only tells
+   * the JournalNode the committed txid.
+   */
   readonly numTxns: number
   /** The serialized edit log operations, concatenated. */
   readonly records: Uint8Array
@@ -103,7 +107,10 @@ export interface PrepareRecoveryRequest extends WriterRequestBase {
   readonly segmentTxId: number
 }
 export interface PrepareRecoveryResponse {
-  /** Absent if the JournalNode has no segment that starts at the requested txid. */
+  /**
+   * The state of the segment that starts at the requested txid. The field is absent if the
+   * JournalNode has no such segment.
+   */
   readonly segmentState?: SegmentState
   readonly acceptedInEpoch?: number
   readonly lastWriterEpoch: number
@@ -125,7 +132,7 @@ export interface GetJournalStateResponse {
 }
 export interface FormatRequest extends JournalRequestBase {
   readonly nsInfo: NamespaceInfo
-  /** If false, formatting is refused when the directory already contains files. */
+  /** If true, the JournalNode formats the journal even if its directory already contains files. */
   readonly force?: boolean
 }
 export interface NewEpochRequest extends JournalRequestBase {
@@ -178,7 +185,10 @@ export interface DiscardSegmentsRequest extends JournalRequestBase {
 const NAME = 'org.apache.hadoop.hdfs.qjournal.protocol.QJournalProtocol'
 const INTER_NAME = 'org.apache.hadoop.hdfs.qjournal.protocol.InterQJournalProtocol'
 
-/** Finds a method's request or response schema, which Hadoop names after the method. */
+/**
+ * Finds the protobuf schema of a method's request or response. Hadoop names each schema after its
+ * method, so the schema's name can be computed from the method's name.
+ */
 function findSchema(method: string, side: 'Request' | 'Response'): DescMessage {
   const name = `${method.charAt(0).toUpperCase()}${method.slice(1)}${side}`
   const schema = pb.file_qjournal.messages.find(message => message.name === name)
@@ -261,8 +271,9 @@ export const InterQJournalProtocol = {
 } as const
 
 /**
- * Encodes and decodes the accepted recovery that a JournalNode stores in its `paxos/` directory.
- * The length prefix of the file is not included. `decodePaxosData` throws `ProtocolError`.
+ * These functions encode and decode the record of an accepted recovery, which a JournalNode stores
+ * in a file in its `paxos/` directory. They do not handle the length prefix at the start of that
+ * file. `decodePaxosData` throws `ProtocolError` if the record is malformed.
  */
 export const { encode: encodePaxosData, decode: decodePaxosData } =
   javaShape<PersistedRecoveryPaxosData>(pb.PersistedRecoveryPaxosDataSchema)

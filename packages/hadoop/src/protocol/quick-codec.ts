@@ -59,7 +59,7 @@ const SCALARS: Readonly<Partial<Record<ScalarType, Kind>>> = {
     read: reader => reader.varint() | 0,
     write: (writer, value: number) => writer.varint(value >>> 0),
   },
-  /** ZigZag encoding: the lowest bit is the sign. */
+  /** A `sint32` uses ZigZag encoding, in which the lowest bit holds the sign. */
   [ScalarType.SINT32]: {
     wireType: Varint,
     read: reader => {
@@ -92,8 +92,8 @@ interface FieldPlan extends Kind {
   readonly isList: boolean
   readonly isRequired: boolean
   /**
-   * True if the decoded object must have this property. That includes `repeated` fields, which need
-   * an array even if they have no elements.
+   * True if the decoded object must have a property for this field. This is the case for a required
+   * field, and also for a `repeated` field, which needs an array even if it has no elements.
    */
   readonly isNeeded: boolean
 }

@@ -5,8 +5,8 @@
 import { getTextEncoding } from '@bufbuild/protobuf/wire'
 
 /**
- * `WireReader` reads varints of up to 7 bytes (49 bits). Negative numbers take 10 bytes and are
- * left to the protobuf library.
+ * The length of the longest varint that `WireReader` reads: 7 bytes, which hold 49 bits. A negative
+ * number takes 10 bytes, so a message that contains one is decoded by the protobuf library instead.
  */
 const READ_BYTES_MAX = 7
 const WRITTEN_BYTES_MAX = 10
@@ -71,7 +71,8 @@ export class WireWriter {
 
   varint(value: number): void {
     this.#reserve(WRITTEN_BYTES_MAX)
-    // Negative and large numbers take the slow path, where BigInt also rejects fractions.
+    // A value that is not an unsigned 32-bit integer is converted to a BigInt and written by slower
+    // code. The conversion throws if the value is not an integer.
     if (value >>> 0 !== value) return this.#long(BigInt.asUintN(64, BigInt(value)))
     this.#end = putVarint(this.#bytes, this.#end, value)
   }

@@ -1,4 +1,7 @@
-/** ZKFCProtocol, version 1, which `haadmin` and other controllers use to call a controller. */
+/**
+ * Defines version 1 of Hadoop's ZKFCProtocol. A failover controller serves this protocol, and
+ * `haadmin` and the other failover controllers call it.
+ */
 import { javaShape } from './java-values.ts'
 import { defineMethod, emptyShape } from './method.ts'
 import {
@@ -10,8 +13,8 @@ import {
 
 export interface CedeActiveRequest {
   /**
-   * How long the controller must stay out of the election. With a value of 0 or less, a controller
-   * that was told to stay out may rejoin immediately.
+   * How long the failover controller must stay out of the election, in milliseconds. A value of 0
+   * or less cancels an earlier `cedeActive` request, so that the controller can rejoin immediately.
    */
   readonly millisToCede: number
 }

@@ -4,7 +4,9 @@ const GROUPS_TIMEOUT_MS = 5000
 
 export interface GroupSource {
   readonly exec: Pick<Exec, 'run'>
-  /** The environment. Its `PATH` is used to find the `id` program. */
+  /**
+   * The environment variables. `PATH` is used to find `id`, the program that lists a user's groups.
+   */
   readonly env: Readonly<Record<string, string | undefined>>
 }
 
@@ -30,7 +32,10 @@ export class AccessList {
     this.#source = source
   }
 
-  /** True if the user with this short name is on the list. An empty name matches only `*`. */
+  /**
+   * True if the list includes the user, by short name or through a group. An empty user name is
+   * accepted only if the list is the wildcard `*`.
+   */
   async has(user: string): Promise<boolean> {
     if (this.#isForAll) return true
     return user !== '' && (this.#users.has(user) || (await this.#isInGroup(user)))

@@ -5,7 +5,10 @@ import type { Configuration } from '../conf/index.ts'
 const RULES = 'hadoop.security.auth_to_local'
 const MECHANISM = 'hadoop.security.auth_to_local.mechanism'
 
-/** Creates the mapping from the configuration. Throws `ConfigurationError` for invalid rules. */
+/**
+ * Creates the mapping from Kerberos principals to short user names that
+ * `hadoop.security.auth_to_local` defines. Throws `ConfigurationError` if a rule is invalid.
+ */
 export function authToLocal(
   conf: Configuration,
   gssapi: { principal(name: string): string },

@@ -48,7 +48,9 @@ export async function openKerberosLogIn(
   return kerberosLogIn({ ...options, gssapi: await LibGssapi.load() })
 }
 
-/** Returns the source of SPNEGO tokens for HTTP requests, or undefined if Kerberos is off. */
+/**
+ * Returns a function that creates SPNEGO tokens for HTTP requests, or undefined if Kerberos is off.
+ */
 export async function openWebTickets(
   options: Omit<KerberosOptions, 'gssapi'>,
 ): Promise<GetWebTicket | undefined> {
@@ -58,8 +60,9 @@ export async function openWebTickets(
 }
 
 /**
- * Prepares access to the cluster's web ports. Requests use HTTPS if HTTP is disabled, and SPNEGO if
- * Kerberos is on. Rejects with a `ConfigurationError` if a key store cannot be used.
+ * Returns the settings with which an HTTP client can reach the web ports of the cluster's daemons.
+ * The client uses HTTPS if plain HTTP is disabled, and SPNEGO if Kerberos is on. Rejects with a
+ * `ConfigurationError` if a key store cannot be used.
  */
 export async function openWebAccess({
   conf,
@@ -232,8 +235,9 @@ class KerberosLogIn {
   }
 
   /**
-   * If the server rejected our Kerberos ticket, adds advice on what to check to the error, because
-   * the server does not tell the client the reason.
+   * A Hadoop server that rejects a Kerberos ticket does not tell the client why. For such an error,
+   * this method returns a copy that advises the operator what to check. It returns any other error
+   * unchanged.
    */
   #explainServerError(refusal: RemoteException): RemoteException {
     const { className, shortMessage, errorDetail, fatal } = refusal

@@ -35,7 +35,10 @@ interface Options {
   readonly logger: Logger
 }
 
-/** Returns a factory that creates a login for each connection. Throws `ConfigurationError`. */
+/**
+ * Returns a function that the RPC server calls for each new connection, to create the object that
+ * authenticates the client with Kerberos. Throws `ConfigurationError` if a setting is invalid.
+ */
 export function kerberosServerLogIn(options: Options): () => ServerLogIn {
   const { conf, gssapi, identity } = options
   const names = authToLocal(conf, gssapi)
@@ -113,7 +116,8 @@ class KerberosServerLogIn implements ServerLogIn {
     const token = await mechanism.evaluate(message.token).catch((error: unknown) => {
       if (error instanceof SaslError) throw refusal(error.className, error.message)
       if (!(error instanceof GssError)) throw error
-      // The caller is not authenticated, so log the details and send only Java's generic error.
+      // An unauthenticated caller should not learn why its login failed. Write the reason to the
+      // log, and send the caller only the generic error that a Java server sends.
       const text = `a login with Kerberos was refused: ${error.message}`
       this.#options.logger.warn({ error: error.message }, text)
       throw refusal(CLASS_SASL, GSS_REFUSED)

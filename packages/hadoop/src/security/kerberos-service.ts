@@ -20,8 +20,9 @@ export interface KerberosServiceOptions extends OwnIdentity {
   /** The servers that the daemon may call. Service tickets for them are fetched in advance. */
   readonly peers: readonly { readonly protocol: string; readonly address: Address }[]
   /**
-   * Whether the daemon starts and keeps retrying if no KDC responds. Default: true. Command-line
-   * tools pass false and fail instead, because they cannot do anything without tickets.
+   * If true (the default), the daemon starts even if no KDC responds, and keeps trying to log in.
+   * If false, the login fails instead. Command-line tools pass false, because they cannot do
+   * anything without tickets.
    */
   readonly isPatient?: boolean
 }
@@ -36,7 +37,9 @@ export interface KerberosService {
   readonly webTicket: GetWebTicket
   /** Creates the authenticator for an incoming RPC connection. */
   readonly serverLogIn: () => ServerLogIn
-  /** Adds service principals for which tickets are fetched in advance. */
+  /**
+   * Names more services that the daemon will call, so that their tickets are fetched in advance.
+   */
   expect(services: readonly string[]): void
   /**
    * Returns the reason why the daemon can no longer authenticate, or undefined if it has tickets.

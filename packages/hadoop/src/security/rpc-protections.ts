@@ -4,7 +4,10 @@ import type { Protection } from '@baton/security'
 const PROTECTION = 'hadoop.rpc.protection'
 const PROTECTIONS: readonly Protection[] = ['authentication', 'integrity', 'privacy']
 
-/** Reads `hadoop.rpc.protection`, in order of preference. Throws `ConfigurationError`. */
+/**
+ * Returns the protection levels that `hadoop.rpc.protection` lists, with the preferred level first.
+ * Throws `ConfigurationError` if a level is unknown.
+ */
 export function rpcProtections(conf: Configuration): readonly Protection[] {
   const found = conf.getTrimmedStrings(PROTECTION).map(text => {
     const known = PROTECTIONS.find(protection => protection === text.toLowerCase())

@@ -1,7 +1,8 @@
 /**
- * Wraps a connection after a login with `integrity` or `privacy`. Each `send`, which consists of
- * whole RPC frames including their lengths, becomes one signed or encrypted token. Received tokens
- * are verified and unwrapped.
+ * Wraps an RPC connection whose SASL login negotiated signing (`integrity`) or encryption
+ * (`privacy`). The caller passes whole RPC frames, including their length prefixes, to `send`. The
+ * data of each `send` call becomes one signed or encrypted SASL token. Received tokens are verified
+ * or decrypted.
  */
 import { messageOf } from '@baton/runtime'
 import type { Address, CloseCause, Connection } from '@baton/runtime'

@@ -11,9 +11,10 @@ import { CLASS_ARGUMENT, SaslError } from '@baton/security'
 const NAMENODE = {
   principal: 'dfs.namenode.kerberos.principal',
   /**
-   * The key for a pattern of acceptable principals. Hadoop's haadmin and ZKFC copy the NameNode's
-   * principal to `hadoop.security.service.user.name.key`, and so they look for the pattern under
-   * that key with the suffix `.pattern`. Baton reads the same key.
+   * The configuration key for a glob pattern that the NameNode's principal must match. Hadoop looks
+   * for such a pattern under the principal's key plus `.pattern`. Its haadmin and ZKFC first copy
+   * the NameNode's principal to `hadoop.security.service.user.name.key`, so for them the pattern's
+   * key is derived from that key. Baton reads the same key.
    */
   pattern: 'hadoop.security.service.user.name.key.pattern',
 }
@@ -64,7 +65,8 @@ export function serverPrincipal(conf: Configuration, protocol: string, names: Se
     const what = 'Kerberos principal name does NOT have the expected hostname part'
     throw new SaslError(CLASS_ARGUMENT, `${what}: ${expected}`)
   }
-  // The server does not advertise its realm, so the realm comes from the configuration.
+  // The server advertises its principal without a realm. If that name matches the configured
+  // principal, use the configured principal, which includes the realm.
   if (expected.startsWith(`${names.advertised}@`)) return expected
   throw invalid(`${names.withRealm}, expecting: ${expected}`)
 }
@@ -94,9 +96,9 @@ export interface OwnIdentity {
 const NAMENODE_ADDRESS = 'dfs.namenode.rpc-address'
 
 /**
- * Returns the Kerberos identity of a NameNode, which its controller also uses. The host comes from
- * the RPC address, even if a service RPC address is set. `conf` must be the configuration for this
- * NameNode, as `promoteKeys` returns it.
+ * Returns the Kerberos identity of a NameNode, which its failover controller also uses. The host
+ * name that replaces `_HOST` comes from the RPC address, even if a service RPC address is set. In
+ * `conf`, this NameNode's suffixed keys must already be copied to the plain keys (`promoteKeys`).
  */
 export function nameNodeIdentity(conf: Configuration): OwnIdentity {
   const address = addressOf(conf, NAMENODE_ADDRESS)

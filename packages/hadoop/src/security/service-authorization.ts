@@ -44,7 +44,10 @@ const POLICIES: Readonly<Record<string, Policy>> = {
 }
 const DEFAULT = 'security.service.authorization.default'
 const EVERYBODY = '*'
-/** Hadoop's logger name for these audit messages. Operators often route it to a separate file. */
+/**
+ * The name of the logger to which Hadoop writes the result of each authorization check. Baton uses
+ * the same name, because operators often send that logger's output to a separate audit file.
+ */
 const AUDIT = 'SecurityLogger.org.apache.hadoop.security.authorize.ServiceAuthorizationManager'
 
 interface Rule {
@@ -64,8 +67,8 @@ interface Options extends GroupSource {
 }
 
 /**
- * Returns the authorization check, or undefined if authorization is off. Throws
- * `ConfigurationError`.
+ * Returns a function that checks whether a caller may use an RPC protocol, or undefined if
+ * `hadoop.security.authorization` is off. Throws `ConfigurationError` if a setting is invalid.
  */
 export function serviceAuthorization(options: Options): Authorize | undefined {
   const { conf, runtime } = options
@@ -146,7 +149,8 @@ async function checkCaller(
 }
 
 /**
- * Replaces `_HOST` with the caller's host name. The DNS lookup is skipped if there is no `_HOST`.
+ * Replaces `_HOST` in a configured principal with the host name of the caller's IP address. The DNS
+ * lookup is skipped if the principal does not contain `_HOST`.
  */
 async function principalFrom(
   configured: string,

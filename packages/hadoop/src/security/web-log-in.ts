@@ -46,13 +46,14 @@ export interface WebLogInOptions {
   /** The host name that replaces `_HOST`. */
   readonly hostName: string
   /**
-   * The kind of daemon. Its own keytab and principal settings apply if none are configured for the
-   * web ports in general.
+   * The kind of daemon that serves the web port. If no keytab or principal is configured for web
+   * ports, the server uses the keytab and principal of this kind of daemon.
    */
   readonly part: 'namenode' | 'journalnode'
   /**
-   * The name of a setting that, if true, makes the server trust `?user.name=`, as Hadoop does on a
-   * port without SPNEGO. If `trustKey` is absent, `?user.name=` is never trusted.
+   * The configuration key of a boolean setting. If that setting is true, the server accepts the
+   * user name in the query parameter `user.name` without authentication, as Hadoop does on a port
+   * without SPNEGO. If `trustKey` is absent, the server never trusts that parameter.
    */
   readonly trustKey?: string
 }
@@ -193,7 +194,8 @@ export class WebLogIn {
       return { caller, headers: { 'WWW-Authenticate': `Negotiate${proof}`, ...cookie } }
     } catch (error) {
       if (!(error instanceof GssError) && !(error instanceof RangeError)) throw error
-      // The client is not authenticated, so log the details and send only a generic error.
+      // An unauthenticated client should not learn why its login failed. Write the reason to the
+      // log, and send the client only a generic error.
       runtime.logger.warn(
         { error: error.message },
         `a login with Kerberos at the web port was refused: ${error.message}`,
@@ -220,9 +222,9 @@ export class WebLogIn {
   }
 
   /**
-   * Creates a cookie in Hadoop's format, so that one login works for all daemons that share the
-   * secret. A caller whose name is not valid in a cookie gets no cookie and authenticates on each
-   * request.
+   * Creates the signed authentication cookie. It has Hadoop's format, so every daemon that has the
+   * same signature secret accepts it. If the caller's name contains a character that is not allowed
+   * in a cookie, no cookie is created, and the caller must authenticate on each request.
    */
   #cookie(
     { user, principal }: HttpCaller,
@@ -240,9 +242,9 @@ export class WebLogIn {
   #fromCookie(header: string): HttpCaller | undefined {
     const [, text = '', signature = ''] =
       /(?:^|;\s*)hadoop\.auth="?([^";]*)&s=([^";&]+)"?/.exec(header) ?? []
-    // Compare HMACs of the received and the expected signature instead of the signatures
-    // themselves, so that the duration of the comparison reveals nothing about the expected
-    // signature.
+    // A string comparison stops at the first difference, so its duration could reveal the expected
+    // signature to an attacker. To prevent that, compare the HMACs of the two signatures instead of
+    // the signatures themselves.
     if (text === '' || this.#sign(signature) !== this.#sign(this.#sign(text))) return undefined
     const fields = new Map(text.split('&').map(field => [field[0], field.slice(2)]))
     const { runtime, trustsUserName } = this.#options

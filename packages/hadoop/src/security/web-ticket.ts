@@ -10,7 +10,8 @@ interface Options {
 }
 
 /**
- * Returns a function that creates a SPNEGO header for a host, without waiting for a 401 challenge.
+ * Returns a function that creates the SPNEGO `Authorization` header for a host. A client sends this
+ * header with its first request, without waiting for a 401 response that asks for it.
  */
 export function webTickets({ gssapi, credential, network }: Options): GetWebTicket {
   const named = credential === 'ticketCache' ? {} : { userName: credential.principal }

@@ -1,6 +1,6 @@
 import { DiskError, type Disk, type DiskFile } from '@baton/runtime'
 
-/** A read-only disk with the given files. Any operation other than reading throws. */
+/** Creates a fake disk that contains the given files. Every operation except reading throws. */
 export function filesDisk(files: Readonly<Record<string, string | Uint8Array | DiskError>>): Disk {
   const refuse = (): never => {
     throw new Error('this disk is for reading only')

@@ -10,7 +10,10 @@ export class FakeLink implements Connection {
   onClose: (cause: CloseCause) => void = () => {}
   paused = false
   closed: CloseCause | undefined
-  /** The return value of `send`. Tests set it and `queuedBytes` to simulate a slow reader. */
+  /**
+   * The value that `send` returns. To simulate a peer that reads slowly, a test sets this field to
+   * false and increases `queuedBytes`.
+   */
   accepts = true
   queuedBytes = 0
 

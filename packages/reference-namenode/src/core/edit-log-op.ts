@@ -28,7 +28,7 @@ export type EditLogOp =
       readonly path: string
       readonly timeMs: number
     }
-  /** `count` is the number of entries in the file, including the new entry. */
+  /** Appends an entry to a file. `count` is the file's number of entries, including this one. */
   | {
       readonly kind: 'addEntry'
       readonly path: string
@@ -36,7 +36,10 @@ export type EditLogOp =
       readonly entry: string
     }
 
-/** The journal is corrupt, or contains an op that a reference NameNode never writes. */
+/**
+ * This error is thrown if the journal is corrupt, or if it contains an op that the reference
+ * NameNode never writes.
+ */
 export class DamagedEditsError extends Error {
   override readonly name = 'DamagedEditsError'
 }
@@ -45,7 +48,7 @@ type Kind = EditLogOp['kind']
 type InodeOp = Extract<EditLogOp, { inodeId: number }>
 type EntryOp = Extract<EditLogOp, { kind: 'addEntry' }>
 
-/** Java `FSEditLogOpCodes`. */
+/** The opcode of each kind of edit log op, as defined in Hadoop's `FSEditLogOpCodes`. */
 const OPCODES: Readonly<Record<Kind, number>> = {
   add: 0,
   mkdir: 3,
@@ -64,10 +67,13 @@ const REPLICATION = 3
 const BLOCK_BYTES = 128 * 1024 * 1024
 const CALL_ID_NONE = -2
 const USER_NAMESPACE = 0
-/** `ignoreBOM` keeps a leading U+FEFF, which is part of the text here and not a byte-order mark. */
+/**
+ * The decoder for strings in ops. A U+FEFF at the start of such a string is part of the text. The
+ * option `ignoreBOM` stops the decoder from removing it as a byte-order mark.
+ */
 const TEXT = new TextDecoder('utf-8', { ignoreBOM: true })
 const ENTRY_NAME = /^entry\.([1-9]\d{0,14})$/
-/** An op starts with its opcode, length and txid. The checksum follows the body. */
+/** The size of an op's header, which consists of the opcode, the length and the txid. */
 const HEAD_BYTES = 13
 const CHECKSUM_BYTES = 4
 /**
@@ -101,26 +107,36 @@ function encodeBody(op: EditLogOp): Uint8Array {
   }
 }
 
-/** Encodes the body like Java's `MkdirOp.writeFields`, without ACLs or extended attributes. */
+/**
+ * Encodes the body of OP_MKDIR like Java's `MkdirOp.writeFields`, without ACLs or extended
+ * attributes.
+ */
 function mkdirBody({ inodeId, path, timeMs }: InodeOp): Uint8Array {
   const fields = new FieldWriter().long(inodeId).string(path).long(timeMs).long(timeMs)
   fields.shortText(OWNER).shortText(GROUP).short(DIRECTORY_MODE)
   return fields.int(0).byte(0).finish()
 }
 
-/** Encodes the body like Java's `AddCloseOp.writeFields`, without blocks, ACLs or attributes. */
+/**
+ * Encodes the body of OP_ADD or OP_CLOSE like Java's `AddCloseOp.writeFields`, without blocks, ACLs
+ * or extended attributes.
+ */
 function fileBody({ kind, inodeId, path, timeMs }: InodeOp): Uint8Array {
   const fields = new FieldWriter().long(inodeId).string(path).short(REPLICATION)
   fields.long(timeMs).long(timeMs).long(BLOCK_BYTES).int(0)
   fields.shortText(OWNER).shortText(GROUP).short(FILE_MODE)
   if (kind === 'close') return fields.finish()
   fields.int(0).byte(0)
-  // Client name and machine, overwrite, storage policy, erasure coding policy.
+  // Write empty or zero values for the client name, the client machine, the overwrite flag, the
+  // storage policy and the erasure coding policy.
   fields.string('').string('').byte(0).byte(0).byte(0)
   return withoutRpcIds(fields).finish()
 }
 
-/** Encodes the body like Java's `SetXAttrOp.writeFields`: a length-prefixed `XAttrEditLogProto`. */
+/**
+ * Encodes the body of OP_SET_XATTR like Java's `SetXAttrOp.writeFields`. The body is a
+ * length-prefixed `XAttrEditLogProto`.
+ */
 function entryBody({ path, count, entry }: EntryOp): Uint8Array {
   const attribute = new BinaryWriter().tag(1, 0).int32(USER_NAMESPACE)
   attribute.tag(2, 2).string(`entry.${count}`)

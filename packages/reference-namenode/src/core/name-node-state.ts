@@ -29,8 +29,9 @@ const SAFE_MODE_TIP =
   'It was turned on manually. Use "hdfs dfsadmin -safemode leave" to turn safe mode off.'
 
 /**
- * Returns the exception to send if transitions from `source` (a user or the ZKFC) are not allowed,
- * otherwise undefined. Its message can include the caller's `remoteHost`.
+ * Checks whether `source` (a user or the ZKFC) may request a state transition. Returns undefined if
+ * so, and otherwise the exception to send to the caller. `remoteHost` is used only in the
+ * exception's message.
  */
 export function refuseSource(
   facts: StateFacts,
@@ -58,7 +59,10 @@ export function refuseUser(user: string, operation: string): ServiceException {
   return new ServiceException(ACCESS_CONTROL, message)
 }
 
-/** Returns the error if the NameNode may not go to the state `target`, otherwise undefined. */
+/**
+ * Checks whether the NameNode may change from its current HA state to `target`. Returns undefined
+ * if so, and otherwise the exception to send to the caller.
+ */
 export function refuseTransition(
   facts: StateFacts,
   target: RoleState,

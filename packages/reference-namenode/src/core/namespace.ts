@@ -29,7 +29,7 @@ export const ENTRY_CHARS_MAX = 4_096
  * The limit on the total number of directories, files and entries, which are all kept in memory.
  */
 const OBJECTS_MAX = 2_000_000
-/** Java `INodeId.ROOT_INODE_ID`. */
+/** The inode ID of the root directory, as in Hadoop's `INodeId.ROOT_INODE_ID`. */
 const ROOT_INODE_ID = 16_385
 export const READ_COUNT_MAX = 10_000
 
@@ -39,9 +39,10 @@ export class Namespace {
   #lastInodeId = ROOT_INODE_ID
 
   /**
-   * Returns the ops that carry out `operation`, or no ops if there is nothing to do. It does not
-   * change the namespace, so apply the ops before planning the next operation. `timeMs` is the
-   * current wall time. Throws `ServiceException` if the operation is not allowed.
+   * Converts a client's `operation` into the edit log ops that carry it out. The result is empty if
+   * there is nothing to do. This method does not change the namespace, so the caller must pass the
+   * ops to `apply` before it plans the next operation. `timeMs` is the current wall-clock time.
+   * Throws `ServiceException` if the operation is not allowed.
    */
   plan(operation: EditOperation, timeMs: number): readonly EditLogOp[] {
     const { path } = operation
@@ -119,7 +120,7 @@ export class Namespace {
     return node.entries
   }
 
-  /** Plans one op for each missing directory in the path, as HDFS does. */
+  /** Returns one OP_MKDIR for each directory in the path that does not exist yet, as HDFS does. */
   #planMkdir(names: readonly string[], path: string, timeMs: number): readonly EditLogOp[] {
     const ops: EditLogOp[] = []
     for (let depth = 1; depth <= names.length; depth += 1) {

@@ -3,7 +3,7 @@
  * `FSImageSerialization`, `WritableUtils`): big-endian numbers, and strings with a two-byte length.
  */
 
-/** A field of an op is malformed or too long. */
+/** This error is thrown if a field of an edit log op is malformed or too long. */
 export class FieldError extends Error {
   override readonly name = 'FieldError'
 }
@@ -11,8 +11,9 @@ export class FieldError extends Error {
 const UINT32 = 0x1_0000_0000
 const UTF8_BYTES_MAX = 0xffff
 /**
- * The first code units that take two and three bytes. Hadoop's `UTF8` class encodes each UTF-16
- * code unit separately, and also uses two bytes for U+0000.
+ * Hadoop's `UTF8` class encodes each UTF-16 code unit of a string separately, in one to three
+ * bytes. These constants are the lowest code units that need two and three bytes. As an exception,
+ * U+0000 takes two bytes.
  */
 const TWO_BYTES_FROM = 0x80
 const THREE_BYTES_FROM = 0x800
@@ -63,8 +64,8 @@ export class FieldWriter {
   }
 
   /**
-   * Writes a string like `Text.writeString`. It supports at most 127 bytes, so the length is one
-   * byte.
+   * Writes a string like Hadoop's `Text.writeString`. This method supports only strings of up to
+   * 127 bytes, for which Hadoop's variable-length size prefix is a single byte.
    */
   shortText(text: string): this {
     const bytes = new TextEncoder().encode(text)

@@ -4,7 +4,8 @@ export interface KeyStore {
   readonly trusted: readonly string[]
   /**
    * Maps the alias of each secret to a function that decrypts it. Aliases are in lowercase, as Java
-   * stores them. Each decryption takes about a third of a second.
+   * stores them. Secrets are decrypted only on demand, because each takes about a third of a
+   * second.
    */
   readonly secrets: ReadonlyMap<string, () => Buffer>
 }
@@ -15,7 +16,10 @@ export interface KeyEntry {
   readonly chain: readonly string[]
 }
 
-/** A key store cannot be read. The caller puts the file name in front of the message. */
+/**
+ * This error is thrown if a key store cannot be read. Its message does not name the file, so the
+ * code that catches it must add the file name.
+ */
 export class KeyStoreError extends Error {
   override readonly name = 'KeyStoreError'
 }

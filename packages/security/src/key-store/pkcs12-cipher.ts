@@ -62,8 +62,9 @@ export async function decrypt(
 
 function decryptPbes2(algorithm: Buffer, ciphertext: Buffer, password: string): Buffer {
   const [salt, count, ...rest] = derValues(derAt(algorithm, 1, 0, 1).content)
-  // Find the PBKDF2 hash function (PRF) by its SEQUENCE tag, because an optional keyLength can
-  // precede it. If it is absent, SHA-1 is used.
+  // The PBKDF2 parameters end with two optional fields: the key length and the hash function (PRF).
+  // The position of the hash function therefore varies, so find it by its SEQUENCE tag (0x30). If
+  // it is absent, SHA-1 is used.
   const digest = rest.findLast(({ tag }) => tag === 0x30)
   const digestName =
     digest === undefined ? 'sha1' : PRF_DIGESTS[objectIdentifier(derAt(digest.whole, 0))]
@@ -79,7 +80,10 @@ function decryptPbes2(algorithm: Buffer, ciphertext: Buffer, password: string): 
   return Buffer.concat([decipher.update(ciphertext), decipher.final()])
 }
 
-/** Decrypts RC2 with node-forge, because OpenSSL has RC2 only if its legacy provider is loaded. */
+/**
+ * Decrypts RC2 with the package node-forge. Node's `crypto` module supports RC2 only if OpenSSL's
+ * legacy provider is loaded, which it is not by default.
+ */
 async function decryptRc2(key: Buffer, iv: Buffer, ciphertext: Buffer): Promise<Buffer> {
   const { default: forge } = await import('node-forge')
   const text = (bytes: Buffer): string => bytes.toString('latin1')
@@ -93,7 +97,8 @@ async function decryptRc2(key: Buffer, iv: Buffer, ciphertext: Buffer): Promise<
 export interface Derivation {
   readonly digest: string
   /**
-   * The ID byte of RFC 7292, appendix B.3: 1 for an encryption key, 2 for an IV, 3 for a MAC key.
+   * Selects what to derive from the password: 1 for an encryption key, 2 for an IV, or 3 for a MAC
+   * key. This is the ID byte of RFC 7292, appendix B.3.
    */
   readonly id: number
   readonly password: string
@@ -120,7 +125,10 @@ export function deriveBytes({ digest, id, password, salt, count, size }: Derivat
   return Buffer.concat(made).subarray(0, size)
 }
 
-/** Adds `added` + 1 to the big-endian integer at offset `from` of `input` (step 6C of B.2). */
+/**
+ * Adds the big-endian integer `added`, plus 1, to the integer of the same length at offset `from`
+ * in `input`. This is step 6C of the key derivation in RFC 7292, appendix B.2.
+ */
 function addOnePlus(input: Buffer, from: number, added: Buffer): void {
   let carry = 1
   for (let at = added.length - 1; at >= 0; at--) {

@@ -25,7 +25,8 @@ export async function readKeyStore(content: Uint8Array, passwords: Passwords): P
 }
 
 /**
- * Selects the key whose certificate expires last. A store can have several keys after a renewal.
+ * Returns the private key to use from a key store. After a certificate renewal, a store can contain
+ * both the old and the new key, so the function selects the key whose certificate expires last.
  */
 export function bestKey({ keys }: KeyStore): KeyEntry | undefined {
   const end = ({ chain: [own] }: KeyEntry): number =>

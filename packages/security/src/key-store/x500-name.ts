@@ -1,7 +1,7 @@
 /**
  * Formats a certificate's subject like Java's `X500Principal.getName()` (RFC 2253). ZooKeeper's
- * x509 scheme uses this text as the ID. The RDNs appear in the reverse of their order in the
- * certificate.
+ * `x509` authentication scheme uses this text as the client's ID. The components of the name, such
+ * as `CN=host`, appear in the reverse of their order in the certificate.
  */
 import { derAt, derValues, objectIdentifier, type DerValue } from './der.ts'
 
@@ -25,11 +25,11 @@ const GENERAL = 0x1b
 const BMP = 0x1e
 const CONTEXT_0 = 0xa0
 
-/** Returns the subject's distinguished name of a DER-encoded certificate. */
+/** Returns the distinguished name of the subject of a DER-encoded certificate. */
 export function subjectOf(certificate: Uint8Array): string {
   const [, ...fields] = derValues(derAt(Buffer.from(certificate), 0).content)
-  // A TBSCertificate has an optional version, then serialNumber, signature, issuer, validity and
-  // subject.
+  // The certificate's fields (TBSCertificate) are: an optional version, serialNumber, signature,
+  // issuer, validity and subject. The subject's index depends on whether the version is present.
   const isVersioned = derAt(Buffer.from(certificate), 0, 0).tag === CONTEXT_0
   const subject = fields[isVersioned ? 4 : 3]
   if (subject === undefined) return ''

@@ -33,7 +33,7 @@ function listPrincipals(bytes: Buffer): ReadonlySet<string> | undefined {
     for (let at = 2; at + 4 <= bytes.length;) {
       const size = bytes.readInt32BE(at)
       at += 4
-      // A negative size marks the gap that a deleted entry has left.
+      // A negative size marks the unused space of a deleted keytab entry, which is skipped.
       if (size > 0) found.add(principalAt(bytes, at))
       if (size === 0) break
       at += Math.abs(size)
@@ -45,7 +45,10 @@ function listPrincipals(bytes: Buffer): ReadonlySet<string> | undefined {
   return found
 }
 
-/** Reads a principal: the component count, then the realm and the components as counted strings. */
+/**
+ * Reads the principal of a keytab entry. It is stored as the number of components, followed by the
+ * realm and the components, each as a string with a length prefix.
+ */
 function principalAt(bytes: Buffer, start: number): string {
   let at = start + 2
   const text = (): string => {

@@ -12,7 +12,8 @@ export function repeatedDigest(
 ): Buffer {
   const { hash } = crypto
   const once = (bytes: Uint8Array): string =>
-    // `crypto.hash` is several times faster, but exists only since Node 20.12.
+    // Use `crypto.hash` if it is available (Node 20.12 or later), because it is several times
+    // faster than `createHash`.
     hash === undefined
       ? crypto
           .createHash(algorithm)

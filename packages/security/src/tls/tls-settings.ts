@@ -5,7 +5,10 @@ import { bestKey, readKeyStore, trustedCertificates } from '../key-store/read-ke
 
 export interface TlsSettings {
   readonly keyStore?: StoreSettings | undefined
-  /** If absent, Node's built-in certificate authorities are trusted. */
+  /**
+   * The store with the trusted certificates. If it is absent, Node's built-in certificate
+   * authorities are trusted.
+   */
   readonly trustStore?: StoreSettings | undefined
   readonly versions?: readonly TlsVersion[] | undefined
   /** The allowed cipher suites, by their OpenSSL names. */
@@ -48,7 +51,10 @@ export interface TlsMaterial extends Pick<
 /** Reads a file. Returns undefined if the file does not exist. */
 export type ReadFile = (path: string) => Promise<Uint8Array | undefined>
 
-/** Loads the stores. Throws a `KeyStoreError` that names the configuration key and the file. */
+/**
+ * Loads the key store and the trust store that `settings` names. If one cannot be read, throws a
+ * `KeyStoreError` that names the configuration key and the file.
+ */
 export async function loadTls(settings: TlsSettings, read: ReadFile): Promise<TlsMaterial> {
   const { keyStore, trustStore, versions, ciphers, ...asked } = settings
   const own = keyStore && (await openStore(keyStore, read))

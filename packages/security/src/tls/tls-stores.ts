@@ -24,8 +24,8 @@ export interface TlsWorld {
 const CHECK_INTERVAL_MIN_MS = 5_000
 /**
  * The longest time between two checks for changed key store files. The check also runs while there
- * are no connections, so that the first client after a long idle time does not get an expired
- * certificate.
+ * are no connections. Otherwise a server that was idle for a long time would miss a renewal, and
+ * would present its old, expired certificate to the next client.
  */
 const CHECK_INTERVAL_MAX_MS = 60_000
 const DAY_MS = 86_400_000
@@ -41,8 +41,8 @@ export class TlsStores {
   #loggedMs = 0
 
   /**
-   * Loads the stores and starts watching them. Rejects with a `KeyStoreError` if one cannot be
-   * read.
+   * Loads the key store and the trust store, and starts checking their files for changes. Rejects
+   * with a `KeyStoreError` if a store cannot be read.
    */
   static async open(settings: TlsSettings, world: TlsWorld): Promise<TlsStores> {
     const { material, seen } = await load(settings, world)
@@ -66,7 +66,10 @@ export class TlsStores {
     })
   }
 
-  /** Returns the TLS material for a new connection. It is the same object until a file changes. */
+  /**
+   * Returns the keys, certificates and TLS options to use for a new connection. The function
+   * returns the same object on every call until a changed store has been reloaded.
+   */
   readonly current = (): TlsMaterial => {
     if (this.#world.clock.now() - this.#checkedMs >= CHECK_INTERVAL_MIN_MS)
       void this.reloadIfChanged()
@@ -102,9 +105,11 @@ export class TlsStores {
     let found = false
     for (const [path, before] of this.#seen) {
       const now = await this.#world.read(path)
-      // A missing file may be in the middle of being replaced. The next check finds the new file.
+      // Skip a file that is unchanged or missing. A file can be missing for a moment while it is
+      // being replaced, and the next check then finds the new file.
       if (now === undefined || (before && Buffer.compare(before, now) === 0)) continue
-      // Remember the new content now, so that an unusable store is reported only once.
+      // Record the new content before the store is loaded. If the store turns out to be unusable,
+      // later checks see no change and do not repeat the warning.
       this.#seen.set(path, now)
       found = true
     }

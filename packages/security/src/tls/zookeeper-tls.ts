@@ -78,7 +78,8 @@ function storeRows(kind: 'keyStore' | 'trustStore'): Record<string, Reader> {
     [`${kind}.location`]: put('file'),
     [`${kind}.password`]: put('password'),
     [`${kind}.passwordPath`]: put('passwordFile'),
-    // The format is detected from the file's content, so only the unsupported BCFKS is rejected.
+    // Baton detects a store's format from the file's content and does not need the `type` setting.
+    // The setting is checked only to reject BCFKS, a format that Baton cannot read.
     [`${kind}.type`]: (_draft, value) =>
       /^bcfks$/i.test(value) ? 'expected JKS, PKCS12 or PEM' : undefined,
   }
@@ -127,7 +128,10 @@ export interface ZooKeeperTls {
   readonly warnings: ReadonlyMap<string, string>
 }
 
-/** Reads the TLS settings from `values`, whose keys do not have the prefix `zookeeper.`. */
+/**
+ * Reads ZooKeeper's TLS settings from the map `values`. The keys in that map must not have the
+ * prefix `zookeeper.` that the corresponding Java system properties have.
+ */
 export function readZooKeeperTls(
   peers: TlsPeers,
   values: ReadonlyMap<string, string>,
@@ -142,7 +146,8 @@ export function readZooKeeperTls(
     if (typeof problem === 'string') problems.set(key, problem)
   }
   const isFips = values.get('fips-mode')?.toLowerCase() !== 'false'
-  // In its default FIPS mode, ZooKeeper never verifies host names between servers.
+  // ZooKeeper runs in FIPS mode by default, and in that mode it does not verify host names on
+  // connections between servers. Unless the operator has configured the check, Baton does the same.
   const checksServerName = draft.hostNames ?? (peers === 'clients' || !isFips)
   const byDefault = peers === 'servers' && !isFips
   return {
@@ -153,8 +158,9 @@ export function readZooKeeperTls(
       trustStore: buildStoreSettings(draft, 'trustStore', prefix),
       checksServerName,
       checksClientName: draft.hostNames !== false && (draft.clientHostNames ?? byDefault),
-      // The certificates of servers contain host names, but an incoming connection has only an IP
-      // address. Between servers, the address is therefore looked up in reverse DNS by default.
+      // A server's certificate contains its host name, but an incoming connection reveals only the
+      // peer's IP address. To compare the two on connections between servers, Baton by default
+      // looks up the host name of that address in reverse DNS.
       asksClientName: draft.rest.asksClientName ?? peers === 'servers',
     },
     problems,

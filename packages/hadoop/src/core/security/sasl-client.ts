@@ -22,11 +22,12 @@ export type SaslInput =
   | { readonly kind: 'begin' }
   | { readonly kind: 'received'; readonly message: RpcSasl }
   /**
-   * The driver has carried out an `initiate` or `evaluate` effect, which produced `token`.
-   * `isComplete` is true if the SASL mechanism has finished.
+   * Reports the SASL token that the driver (the code that does the I/O for this state machine)
+   * computed for an `initiate` or `evaluate` effect. `isComplete` is true if the SASL mechanism has
+   * finished.
    */
   | { readonly kind: 'evaluated'; readonly token: Uint8Array; readonly isComplete: boolean }
-  /** The driver could not carry out an `initiate` or `evaluate` effect. */
+  /** Reports that the SASL token for an `initiate` or `evaluate` effect could not be computed. */
   | { readonly kind: 'failed'; readonly error: Error }
   | { readonly kind: 'wake' }
 
@@ -52,7 +53,10 @@ export class SaslClient implements Core<SaslInput, SaslEffect> {
   readonly #effects = new Effects<SaslEffect>()
   readonly #timeoutMs: number
   readonly #adviceWithoutTicket: string
-  /** Whether the next input must come from the server or from the local SASL mechanism. */
+  /**
+   * The source of the next expected input: the server, the local SASL mechanism, or nobody if no
+   * login is in progress.
+   */
   #waitsFor: 'nobody' | 'server' | 'mechanism' = 'nobody'
   #auth: ServerAuth | undefined
   #offered: readonly RpcSaslAuth[] = []
@@ -141,7 +145,8 @@ export class SaslClient implements Core<SaslInput, SaslEffect> {
   }
 
   #onEvaluated(token: Uint8Array, isComplete: boolean): void {
-    // Ignore a token that is computed after the login has ended.
+    // The token is computed asynchronously, so it can arrive after the login has ended. Ignore it
+    // in that case.
     if (this.#waitsFor !== 'mechanism' || this.#auth === undefined) return
     this.#isComplete = isComplete
     if (this.#isInitiated) return this.#send({ state: SASL_RESPONSE, token })
