@@ -13,7 +13,7 @@ function cut(pieces: readonly Uint8Array[], decoder = new FrameDecoder()): strin
 
 const expected = payloads.map(payload => payload.toString())
 
-test('FrameDecoder returns the same frames wherever the stream is split', () => {
+test('FrameDecoder returns the same frames regardless of where the byte stream is split into chunks', () => {
   for (let at = 0; at <= stream.length; at++) {
     expect(cut([stream.subarray(0, at), stream.subarray(at)])).toEqual(expected)
   }

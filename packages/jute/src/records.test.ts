@@ -62,7 +62,7 @@ describe.each(allRecords.map(type => [type.name, type] as const))('%s', (_name, 
 })
 
 describe('multi', () => {
-  test('requests and results of every kind are read back as they were written', () => {
+  test('multi requests and responses with every kind of operation are unchanged after encoding and decoding', () => {
     const check = (type: AnyType) => (ops: unknown) => {
       expect(decode(type, encode(type, ops))).toEqual(ops)
     }
@@ -70,16 +70,16 @@ describe('multi', () => {
     fc.assert(fc.property(multiResponses, check(MultiResponse)))
   })
 
-  test('an empty multi request consists of only the closing header', () => {
+  test('a multi request without operations is encoded as only the header that marks the end of the list', () => {
     expect(encode(MultiRequest, []).toString('hex')).toBe('ffffffff01ffffffff')
   })
 
-  test('a failed operation has its error code in both the header and the body', () => {
+  test('a multi response has the error code of a failed operation in both the header and the body of its result', () => {
     const bytes = encode(MultiResponse, [{ type: OpCode.error, body: { err: -103 } }])
     expect(bytes.toString('hex')).toBe('ffffffff00ffffff99ffffff99ffffffff01ffffffff')
   })
 
-  test('the codec rejects an operation type that a multi may not contain', () => {
+  test('the multi codec rejects an operation type that is not allowed inside a multi request', () => {
     const bytes = Buffer.from('0000000b00ffffffff', 'hex')
     expect(() => decode(MultiRequest, bytes)).toThrow(
       'MultiRequest: operation type 11 is not allowed in a multi',
@@ -126,7 +126,7 @@ test('errorName formats an unknown error code as a number', () => {
   expect(errorName(-999)).toBe('error -999')
 })
 
-test('an ACL Id whose id field is null on the wire is decoded with an empty string', () => {
+test("a null in the id field of an ACL's Id record is decoded as an empty string", () => {
   const auth = { scheme: 'auth', id: '' }
   const bytes = encode(Id, auth)
   bytes.writeInt32BE(-1, bytes.length - 4)

@@ -59,7 +59,7 @@ test("an error in a cache's listener is logged and does not affect its other lis
   ])
 })
 
-test('a cache fails to start if a child list exceeds responseBytesMax, and recovers when it shrinks', async () => {
+test('a cache fails to start if a list of children exceeds responseBytesMax, and recovers when the list shrinks', async () => {
   const world = new World()
   const program = async (zk, wait) => {
     const names = Array.from({ length: 20 }, (_, n) => `/p/${String(n).padStart(50, 'n')}`)

@@ -49,7 +49,7 @@ test('closing the client and the recipes leaves no timer and no unhandled reject
   await server.stop()
 })
 
-test("a recipe's waiting calls reject if the client may not create znodes or the recipe is closed", async () => {
+test('a call that waits on a recipe rejects if an ACL forbids creating the znode, or if the recipe is closed', async () => {
   const world = new World()
   world.run('a', async zk => {
     await zk.setACL('/', [{ perms: Perms.read, id: { scheme: 'world', id: 'anyone' } }])

@@ -45,7 +45,7 @@ test('a mutex can be acquired again inside run(), and is held until all of its l
   await world.end()
 })
 
-test('a re-entrant acquire rejects instead of waiting if the lock may have been lost', async () => {
+test('acquiring a mutex again inside run() rejects instead of waiting if the lock might have been lost', async () => {
   const world = new World()
   world.run('a', async (zk, wait) => {
     const mutex = new InterProcessMutex(zk, '/l')
@@ -102,7 +102,7 @@ test("a waiter whose znode is deleted joins the lock's queue again", async () =>
   expect([holders.problems, holders.leaseCount]).toEqual([[], 3])
 })
 
-test('a holder that was paused notices that it lost the lock, and storage rejects its old fencing token', async () => {
+test('a lock holder that resumes after a long pause notices that it lost the lock, and storage rejects its old fencing token', async () => {
   const world = new World()
   const store = new FencedStore()
   const holder = world.run('a', async (zk, wait) => {

@@ -88,7 +88,7 @@ test('holders of an InterProcessMutex never conflict when the leader of the ense
       ),
   }))
 
-test('a writer that downgrades to the read lock admits readers but blocks writers', async () => {
+test('after a writer downgrades to the read lock, other readers get the lock but other writers must wait', async () => {
   const world = new World()
   const log = []
   const lockOf = zk => new InterProcessReadWriteLock(zk, '/l')
@@ -145,25 +145,28 @@ test('a writer that has lost its session cannot get the read lock while another 
 test.each([
   ['a semaphore', zk => new InterProcessSemaphoreV2(zk, '/l', 1), '/l/locks'],
   ['several locks', zk => new InterProcessMultiLock(zk, ['/free', '/taken']), '/free'],
-])('acquiring %s respects timeoutMs, even during an outage', async (_, make, behind) => {
-  const world = new World()
-  world.run('a', async (zk, wait) => {
-    const lock = make(zk)
-    const taken = await new InterProcessMutex(zk, '/taken').acquire()
-    const full = behind === '/free' ? taken : await lock.acquire()
-    const beganMs = world.sim.now
-    const waiting = lock.acquire({ timeoutMs: 500 }).catch(error => error)
-    await wait(300)
-    world.sim.network.cut('a', 'zk')
-    expect((await waiting).codeName).toBe('requestTimeout')
-    expect(world.sim.now - beganMs).toBeLessThan(600)
-    world.sim.network.healAll()
-    await wait(SESSION_TIMEOUT_MS)
-    expect((await zk.getChildren(behind)).children).toEqual([])
-    await full.release()
-  })
-  await world.end()
-})
+])(
+  'an attempt to acquire %s ends after timeoutMs, even while no server is reachable',
+  async (_, make, behind) => {
+    const world = new World()
+    world.run('a', async (zk, wait) => {
+      const lock = make(zk)
+      const taken = await new InterProcessMutex(zk, '/taken').acquire()
+      const full = behind === '/free' ? taken : await lock.acquire()
+      const beganMs = world.sim.now
+      const waiting = lock.acquire({ timeoutMs: 500 }).catch(error => error)
+      await wait(300)
+      world.sim.network.cut('a', 'zk')
+      expect((await waiting).codeName).toBe('requestTimeout')
+      expect(world.sim.now - beganMs).toBeLessThan(600)
+      world.sim.network.healAll()
+      await wait(SESSION_TIMEOUT_MS)
+      expect((await zk.getChildren(behind)).children).toEqual([])
+      await full.release()
+    })
+    await world.end()
+  },
+)
 
 test('a semaphore waiter that loses its session rejoins at the end of the queue', async () => {
   const world = new World()

@@ -21,7 +21,7 @@ test('a recipe creates missing parent znodes even if it may not create znodes at
   await world.end()
 })
 
-test('a missing chroot is reported as noNode instead of being retried forever', async () => {
+test("if the client's chroot path does not exist, a recipe fails with noNode instead of retrying forever", async () => {
   const world = new World()
   const count = async zk => {
     const counter = new DistributedAtomicLong(zk, '/count')

@@ -33,7 +33,7 @@ test('after the server loses its data, all group members rejoin and exactly one 
   await world.end()
 })
 
-test('a PersistentNode is recreated with its latest data after a deletion, expiry or disconnect', async () => {
+test('a PersistentNode has its znode with the latest data again after a deletion, a session expiry or a disconnect', async () => {
   for (const nth of [1, 2, 3, 4]) {
     const world = new World(nth)
     const keep = async (zk, wait) => {
@@ -65,7 +65,7 @@ test('a PersistentNode is recreated with its latest data after a deletion, expir
   }
 })
 
-test('a PersistentNode stores data that was set while its parents were being created', async () => {
+test('if setData is called while a PersistentNode is creating its parent znodes, the znode gets the new data', async () => {
   const world = new World()
   world.run('a', async zk => {
     const node = new PersistentNode(zk, '/not/yet/there', Buffer.from('1'))
@@ -78,7 +78,7 @@ test('a PersistentNode stores data that was set while its parents were being cre
   await world.end()
 })
 
-test('a restarted program recreates its znode when its previous session expires', async () => {
+test("after a program restarts, its PersistentNode recreates the znode when the program's previous session expires", async () => {
   const world = new World()
   const keep = async (zk, wait) => {
     const node = new PersistentNode(zk, '/me', null)

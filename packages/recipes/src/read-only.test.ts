@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { World } from '../test/world.ts'
 import { InterProcessMutex } from './index.ts'
 
-test('without a quorum, read-only clients can read, writes fail, and a lock is lost', async () => {
+test('when the ensemble loses its quorum, read-only clients can still read, writes fail, and a held lock is lost', async () => {
   const world = new World(1, ['zk1', 'zk2', 'zk3'])
   world.run('a', async (zk, wait) => {
     const { runtime } = zk

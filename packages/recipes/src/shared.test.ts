@@ -50,7 +50,7 @@ test.each(['before', 'after'])(
   },
 )
 
-test('a counter in a znode without data starts at 0', async () => {
+test('a shared counter starts at 0 if its znode exists but has no data', async () => {
   const world = new World()
   world.run('a', async zk => {
     await zk.create('/made', null)
@@ -88,7 +88,7 @@ test('a SharedCount is visible to all programs, and trySetCount fails on a stale
   expect(seen).toEqual([7, 8, 9])
 })
 
-test('trySetCount fails if the znode was created or deleted since it was read', async () => {
+test("trySetCount returns false if the count's znode was created or deleted after the caller read the count", async () => {
   const world = new World()
   world.run('a', async (zk, wait) => {
     const count = new SharedCount(zk, '/count', 7)
@@ -177,7 +177,7 @@ test('a member that loses its session while waiting at a double barrier rejoins,
   expect(passed.toSorted()).toEqual(['late', 'lost'])
 })
 
-test('if a write to a counter or queue times out, the error says that it may have been applied', async () => {
+test('if a write to a counter or queue times out, the error says that the write might have been applied', async () => {
   const world = new World()
   world.run('a', async (zk, wait) => {
     const counter = new DistributedAtomicLong(zk, '/counter')
@@ -209,7 +209,7 @@ test('if a write to a counter or queue times out, the error says that it may hav
   await world.end()
 })
 
-test('entering a double barrier respects timeoutMs while no server is reachable', async () => {
+test('an attempt to enter a double barrier fails after timeoutMs if no server is reachable', async () => {
   const world = new World()
   world.run('a', async (zk, wait) => {
     const barrier = new DistributedDoubleBarrier(zk, '/double', 2)

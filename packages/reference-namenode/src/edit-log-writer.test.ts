@@ -33,7 +33,7 @@ async function opened(onFailure: (error: Error) => void = () => {}): Promise<Edi
   return EditLogWriter.open({ journal, logger: silentLogger, ...limits, onFailure }, 1)
 }
 
-test('abandoning the edit log writer fails the edits that were logged immediately before', async () => {
+test('an edit fails if the edit log writer is abandoned immediately after the edit was queued', async () => {
   const writer = await opened()
   const first = writer.log([OP])
   const second = writer.log([OP])

@@ -140,7 +140,7 @@ describe("state rules with Hadoop's error messages", () => {
     }
   })
 
-  test('safe mode fails health checks and blocks activation only with not-become-active-in-safemode', async () => {
+  test('safe mode makes a NameNode unhealthy and prevents its activation only if not-become-active-in-safemode is set', async () => {
     const world = await World.create(8)
     const strict = conf([['dfs.ha.nn.not-become-active-in-safemode', 'true']])
     await world.start('nn1', { safeMode: true, conf: strict })

@@ -5,7 +5,7 @@ import { World } from '../test/world.ts'
 const FINALIZED = /^edits_\d+-\d+$/
 
 describe('the journal of a reference NameNode', () => {
-  test('formatting a journal that has data requires force', async () => {
+  test('a journal that already has data is formatted only if the force option is set', async () => {
     const world = await World.create(1)
     expect(await world.format()).toBe(false)
     await world.start('nn1')
@@ -23,7 +23,7 @@ describe('the journal of a reference NameNode', () => {
     await expect(world.start('nn1')).rejects.toThrow(/JournalNotFormattedException/)
   })
 
-  test('an active NameNode finalizes its segment on a majority when it becomes standby or shuts down', async () => {
+  test('an active NameNode finalizes its segment on a majority of JournalNodes when it becomes standby or shuts down', async () => {
     const world = await World.create(3)
     await world.start('nn1')
     await world.settle(world.transition('nn1', 'Active'))
@@ -38,7 +38,7 @@ describe('the journal of a reference NameNode', () => {
     expect(whole.length).toBeGreaterThanOrEqual(2)
   })
 
-  test('a long segment is rolled while edits continue', async () => {
+  test('the NameNode rolls a segment that reaches the maximum number of txns, and keeps accepting edits', async () => {
     const world = await World.create(4)
     await world.start('nn1', { segmentTxnsMax: 10 })
     await world.settle(world.transition('nn1', 'Active'))
@@ -79,7 +79,7 @@ describe('the journal of a reference NameNode', () => {
     }
   })
 
-  test('writes continue while one JournalNode is down, and it rejoins when it returns', async () => {
+  test('the NameNode keeps writing while one JournalNode is down, and writes to that JournalNode again after it returns', async () => {
     const world = await World.create(7)
     await world.start('nn1')
     await world.settle(world.transition('nn1', 'Active'))
@@ -94,7 +94,7 @@ describe('the journal of a reference NameNode', () => {
     expect((await world.settle(world.ls('nn2', '/'))).entries).toHaveLength(2)
   })
 
-  test('without a majority of JournalNodes, the NameNode stays active until a write makes it exit', async () => {
+  test('if a majority of JournalNodes is down, an idle NameNode stays active, and exits when its next write fails', async () => {
     const world = await World.create(8)
     await world.start('nn1')
     await world.settle(world.transition('nn1', 'Active'))
@@ -105,7 +105,7 @@ describe('the journal of a reference NameNode', () => {
     await world.sim.runUntil(() => world.processes.get('nn1')?.alive === false)
   })
 
-  test('mkdir of an existing directory logs no edit and returns the txid of the earlier edit', async () => {
+  test('mkdir of an existing directory writes no new edit, and returns the txid of the previous edit', async () => {
     const world = await World.create(9)
     await world.start('nn1')
     await world.settle(world.transition('nn1', 'Active'))

@@ -37,13 +37,13 @@ async function expectNothingLeft(world: World): Promise<void> {
 }
 
 describe('a NameNode that is shut down while it is becoming active', () => {
-  test('the stopped NameNode writes nothing and leaks no timer or connection when the JournalNodes return', async () => {
+  test('a NameNode that was stopped while waiting for JournalNodes writes nothing when they return, and leaks no timer or connection', async () => {
     const world = await waiting(31)
     await stop(world)
     await expectNothingLeft(world)
   })
 
-  test('the stopped NameNode does not carry out queued transitions', async () => {
+  test('a NameNode that is stopped while becoming active does not carry out the state transitions that were queued', async () => {
     const world = await waiting(32)
     for (const target of ['Standby', 'Active'] as const) {
       world.transition('nn2', target).catch(() => {}) // the NameNode stops before it responds
@@ -81,7 +81,7 @@ function stopAtFirstOp(world: World, names: readonly string[]): () => boolean {
   return () => names.every(name => world.journalNodes.get(name)?.paused === true)
 }
 
-test('a JournalNode that comes back while a new active NameNode starts its segment joins the next one', async () => {
+test('if a JournalNode comes back while a new active NameNode is starting a segment, it takes part in the next segment', async () => {
   const world = await World.create(34)
   await world.start('nn1')
   world.journalNodes.get('j3')?.kill()

@@ -51,7 +51,7 @@ test.each([
   await expect(logIn(username, password)).rejects.toThrow(/Mismatched response/)
 })
 
-test('the client reports an empty challenge as a sign that the server has no SASL configuration', async () => {
+test("if the server sends an empty challenge, the client's error says that the server has no SASL configuration", async () => {
   const login = new DigestMd5Login({ username: 'bob', password: 'hunter2' }, options)
   await login.evaluate()
   await expect(login.evaluate(new Uint8Array(0))).rejects.toThrow('does not accept SASL logins')

@@ -5,7 +5,7 @@ import { Calls } from './libgssapi-calls.ts'
 const FAILURE = 0x000d_0000
 const KDC_UNREACHABLE = -1_765_328_228 >>> 0
 
-test('all queued GSSAPI calls fail when one finds the KDC unreachable, but later calls try the KDC again', async () => {
+test('if one GSSAPI call finds the KDC unreachable, the calls already queued fail too, but new calls try the KDC again', async () => {
   const native = { display_status: () => 0, release_buffer: () => 0 }
   const calls = new Calls(native, new Semaphore(1))
   let askedCount = 0

@@ -68,7 +68,7 @@ test('TicketKeeper renews expired tickets within a minute after a suspended host
   expect(keeper.whyLockedOut()).toBeUndefined()
 })
 
-test('while no KDC responds, TicketKeeper warns once before the tickets expire and logs one error after', async () => {
+test('while no KDC responds, TicketKeeper logs one warning before the tickets expire and one error after they expire', async () => {
   const { keeper, kdc, said, passTo } = await kept()
   said.length = 0
   kdc.isThere = false

@@ -43,7 +43,7 @@ async function contents(
   return seen
 }
 
-test('a synced append to a durable file survives a power loss', async () => {
+test('data that was appended to a file and synced survives a power loss', async () => {
   const seen = await contents(async ({ disk }) => {
     const file = await disk.open('/d/state', 'write')
     await file.append(Uint8Array.of(33))
@@ -52,7 +52,7 @@ test('a synced append to a durable file survives a power loss', async () => {
   expect([...seen]).toEqual(['the old content!'])
 })
 
-test('after a power loss, an unsynced append is complete, lost or torn', async () => {
+test('after a power loss, data that was appended but not synced is complete, missing or partly written', async () => {
   const seen = await contents(async ({ disk }) => {
     const file = await disk.open('/d/state', 'write')
     await file.append(NEW)
@@ -67,7 +67,7 @@ test('after a power loss, an unsynced append is complete, lost or torn', async (
   }
 })
 
-test('of several unsynced writes, a power loss keeps only the earliest ones, without a gap', async () => {
+test('if an unsynced write survives a power loss, all earlier writes survive too', async () => {
   const seen = await contents(async ({ disk }) => {
     const file = await disk.open('/d/state', 'write')
     for (const digit of '0123') await file.append(new TextEncoder().encode(digit))
@@ -101,14 +101,14 @@ test('a new file is guaranteed to survive a power loss only if its directory was
   expect([...(await contents(make(true), '/d/new'))]).toEqual(['a new and longer content'])
 })
 
-test('an unsynced rename and remove may be undone by power loss', async () => {
+test('a power loss can undo a rename or a file removal if the directory was not synced', async () => {
   const rename = await contents(({ disk }) => disk.rename('/d/state', '/d/moved'), '/d/state')
   expect(rename).toEqual(new Set(['the old content', undefined]))
   const remove = await contents(({ disk }) => disk.remove('/d/state'), '/d/state')
   expect(remove).toEqual(new Set(['the old content', undefined]))
 })
 
-test('replaceFile leaves either the old or the new content, whenever the power fails', async () => {
+test('after a power loss at any step of replaceFile, the file has either its old or its new content', async () => {
   const seen = new Set<string | undefined>()
   const main = ({ disk }: Runtime): Promise<void> => replaceFile(disk, '/d/state', NEW)
   for (let seed = 0; seed < 20; seed++) {
@@ -120,7 +120,7 @@ test('replaceFile leaves either the old or the new content, whenever the power f
   expect(seen).toEqual(new Set(['the old content', 'a new and longer content']))
 })
 
-test('when a process is killed, only the earliest of its writes in flight take effect, without a gap', async () => {
+test('if a pending write of a killed process takes effect, all of its earlier writes take effect too', async () => {
   const seen = new Set<string | undefined>()
   for (let seed = 0; seed < 60; seed++) {
     const sim = new Simulation({ seed })
@@ -140,7 +140,7 @@ test('when a process is killed, only the earliest of its writes in flight take e
   expect(seen.size).toBeGreaterThan(4)
 })
 
-test('killing a process loses no completed write, even without a sync', async () => {
+test('a completed write survives when its process is killed, even if the write was not synced', async () => {
   const sim = new Simulation({ seed: 1 })
   const process = sim.host('a').spawn('p', async ({ disk }) => {
     await (await disk.open('/f', 'write')).append(NEW)
@@ -184,7 +184,7 @@ async function codes(
   return found
 }
 
-test('a full disk stores the bytes that fit, and then rejects appends until a truncate', async () => {
+test('a full disk stores the part of a write that fits, and then rejects appends until a file is truncated', async () => {
   const found = await codes(
     sim => (sim.host('a').disk.capacityBytes = OLD.length + 10),
     async ({ disk }, note) => {
@@ -215,7 +215,7 @@ test('a read-only disk rejects every change but allows reads', async () => {
   expect(found).toEqual(['EROFS', 'EROFS', 'EROFS', 'EROFS', 'resolved'])
 })
 
-test('a later sync does not make the bytes of a failed sync durable', async () => {
+test('after a sync has failed, a later successful sync does not make the affected bytes durable', async () => {
   const sim = new Simulation({ seed: 3 })
   const { disk } = sim.host('a')
   disk.put('/f', OLD)
@@ -236,7 +236,7 @@ test('a later sync does not make the bytes of a failed sync durable', async () =
   expect(new TextDecoder().decode(left)).not.toContain('longer content')
 })
 
-test('bytes of a failed sync become durable when they are rewritten and synced', async () => {
+test('bytes whose sync failed become durable if they are written again and then synced', async () => {
   const sim = new Simulation({ seed: 3 })
   const { disk } = sim.host('a')
   disk.put('/f', OLD)

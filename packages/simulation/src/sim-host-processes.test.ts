@@ -38,7 +38,7 @@ function connectFrom(sim: Simulation, timeoutMs: number): Promise<string> {
   })
 }
 
-test('killing a process resets its connections, and its port refuses new ones', async () => {
+test('killing a process resets its connections, and new connections to its port are refused', async () => {
   const { sim, server, link } = await linked(1)
   server.kill()
   await sim.runFor(10)
@@ -91,7 +91,7 @@ test('runtime calls from a dead process have no effect', async () => {
   expect(sim.host('a').disk.peek('/f')).toEqual(Uint8Array.of(0))
 })
 
-test('a process has no effects after calling exit, even from its remaining microtasks', async () => {
+test('after a process calls exit, its remaining promise callbacks have no effect', async () => {
   const sim = new Simulation({ seed: 4 })
   const process = sim.host('a').spawn('p', async (runtime, self) => {
     await elapse(runtime, 1)
@@ -142,7 +142,7 @@ test('connections and data for a paused process are accepted, and delivered when
   expect(atServer.map(end => end.bytes)).toEqual([[1], [2]])
 })
 
-test("a paused process's timers fire when it resumes, and a missed interval fires only once", async () => {
+test("a paused process's overdue timers fire when it resumes, and a repeating timer fires only once for the missed periods", async () => {
   const sim = new Simulation({ seed: 7 })
   const ran: string[] = []
   const process = sim.host('a').spawn('p', ({ clock }) => {
@@ -201,7 +201,7 @@ test('the beforeTurn hook can pause a process before any pass of its event loop'
   }
 })
 
-test('the processes of a host with lag handle their events late', async () => {
+test('after lag() is called on a host, its processes handle events with a delay', async () => {
   const sim = new Simulation({ seed: 10 })
   sim.host('a').lag({ chance: 1, maxMs: 100 })
   const lateMs: number[] = []

@@ -37,7 +37,7 @@ async function connect(sim: Simulation, timeoutMs: number): Promise<string> {
   return code as unknown as string
 }
 
-test('a cut link holds back data in both directions, and delivers it in order when it is healed', async () => {
+test('a cut link holds back data in both directions, and delivers the data in order when the link is restored', async () => {
   const { sim, atA, atB } = await link(1)
   sim.network.cut('a', 'b')
   for (let byte = 0; byte < 20; byte++) atA.connection.send(Uint8Array.of(byte))
@@ -64,7 +64,7 @@ test('a link that is cut in one direction still delivers data in the other direc
   expect(await connect(sim, 500)).toBe('ETIMEDOUT')
 })
 
-test('a connection attempt over a cut link succeeds if the link is healed before the attempt times out', async () => {
+test('a connection attempt over a cut link succeeds if the link is restored before the attempt times out', async () => {
   const { sim } = await link(3)
   sim.network.isolate('b')
   sim.schedule(sim.now + 2_000, () => sim.network.healAll())
@@ -80,7 +80,7 @@ test('after a partition, only hosts in the same group can communicate', async ()
   expect(sim.network.blocked(sim.host('c'), sim.host('a'))).toBe(true)
 })
 
-test("if a link stays cut for longer than the TCP timeout, only the sender's end is reset", async () => {
+test('if a link stays cut for longer than the TCP timeout, a connection is reset only at the end that sent data', async () => {
   const { sim, atA, atB } = await link(5)
   sim.network.tcpTimeoutMs = 20_000
   sim.network.cut('a', 'b')
@@ -116,7 +116,7 @@ test('packet loss delays data, but never reorders or drops bytes of an open conn
   expect(slowest).toBeGreaterThan(200)
 })
 
-test('a host without power is silent, so new connections time out and existing ones hang', async () => {
+test('a host without power sends no packets, so new connections to it time out and existing connections hang', async () => {
   const { sim, atA } = await link(7)
   sim.host('b').crash()
   atA.connection.send(Uint8Array.of(1))
@@ -125,7 +125,7 @@ test('a host without power is silent, so new connections time out and existing o
   expect(await connect(sim, 500)).toBe('ETIMEDOUT')
 })
 
-test('a restarted host resets old connections and refuses new ones', async () => {
+test('a host that has restarted resets connections from before the restart, and refuses new connections', async () => {
   const { sim, atA } = await link(8)
   sim.host('b').crash()
   atA.connection.send(Uint8Array.of(1))
@@ -136,7 +136,7 @@ test('a restarted host resets old connections and refuses new ones', async () =>
   expect(await connect(sim, 500)).toBe('ECONNREFUSED')
 })
 
-test('if a peer is killed while the link is cut, the first send after the link is healed detects it', async () => {
+test('if a peer is killed while the link is cut, the other process notices when it first sends over the restored link', async () => {
   const { sim, atA } = await link(9)
   sim.network.cut('a', 'b')
   sim.host('b').processes[0]?.kill()
@@ -224,7 +224,7 @@ async function storm(seed: number): Promise<{ readonly whole: boolean; readonly 
   return { whole, reset }
 }
 
-test('random cuts, pauses, stalls and packet loss never leave a gap in a stream', async () => {
+test('random link cuts, process pauses and packet loss never cause a connection to skip bytes', async () => {
   let wholeCount = 0
   for (let seed = 1_000; seed < 1_060; seed++) {
     if ((await storm(seed)).whole) wholeCount++

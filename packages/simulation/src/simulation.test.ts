@@ -86,7 +86,7 @@ test('two simulations with the same seed produce the same trace even if their ex
   expect(one?.trace.hash).toBe(two?.trace.hash)
 })
 
-test('a new consumer of random numbers does not change the numbers of other consumers', () => {
+test('forking another random generator does not change the numbers that the existing generators return', () => {
   const plain = new Simulation({ seed: 5 })
   const busy = new Simulation({ seed: 5 })
   busy.random.fork('newcomer').int(10)
@@ -98,7 +98,7 @@ test('a new consumer of random numbers does not change the numbers of other cons
   expect(sample(busy)).toEqual(sample(plain))
 })
 
-test('the microtasks of an event finish before the next event at the same time', async () => {
+test('the microtasks of an event finish before the next event starts, even if both events have the same virtual time', async () => {
   const sim = new Simulation({ seed: 1 })
   const order: string[] = []
   sim.host('a').spawn('p', ({ clock }) => {
@@ -184,7 +184,7 @@ test('an exception in an async handler fails the simulation', async () => {
   }
 })
 
-test('the traffic of a host marked with setApart does not change the delays of other hosts', async () => {
+test('traffic of a host that has its own random generator (setApart) does not change the network delays of other hosts', async () => {
   const heard = async (otherSends: number): Promise<readonly number[]> => {
     const sim = new Simulation({ seed: 17 })
     const at: number[] = []

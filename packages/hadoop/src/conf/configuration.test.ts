@@ -64,7 +64,7 @@ describe('the order in which configuration files are loaded', () => {
     expect(conf.sourceOf('absent')).toBe('not set')
   })
 
-  test('an HDFS default overrides core-site.xml, and a warning says where to set the key', async () => {
+  test('the default of an HDFS key overrides a value in core-site.xml, and a warning says where to set the key', async () => {
     const { conf, warnings } = await load({ core: property('dfs.ha.zkfc.port', '9000') })
     expect(conf.getInt('dfs.ha.zkfc.port', 1)).toBe(8019)
     expect(warnings.join()).toMatch(/dfs\.ha\.zkfc\.port = "9000".*set it in hdfs-site\.xml/)
@@ -89,7 +89,7 @@ describe('the order in which configuration files are loaded', () => {
     await expect(missing).rejects.toThrow('/y.xml: no such file')
   })
 
-  test('without a configuration directory, only the defaults and -D apply', async () => {
+  test('without a configuration directory, the configuration has only the defaults and the -D options', async () => {
     const conf = await Configuration.load({ disk: filesDisk({}), env: {}, overrides: [['a', '']] })
     expect(conf.get('a')).toBe('')
     expect(conf.get('ha.zookeeper.parent-znode')).toBe('/hadoop-ha')
@@ -111,7 +111,7 @@ describe('keys that a site file marks as final', () => {
     expect((await load(files)).warnings).toEqual([])
   })
 
-  test('-D overrides a final key', async () => {
+  test('a -D option overrides a key that a site file marks as final', async () => {
     const { conf } = await load({ core: property('a', '1', FINAL), overrides: [['a', 'cli']] })
     expect(conf.get('a')).toBe('cli')
   })
@@ -123,7 +123,7 @@ describe('keys that a site file marks as final', () => {
     }
   })
 
-  test('a final key with an empty value stays unset', async () => {
+  test('a key that is marked final with an empty value stays unset, even if a later property sets it', async () => {
     const core = `<property><name>a</name><value/>${FINAL}</property>${property('a', '2')}`
     expect((await load({ core })).conf.get('a')).toBeUndefined()
   })
@@ -143,7 +143,7 @@ describe('<property> elements in a site file', () => {
     expect(conf.get('b')).toBeUndefined()
   })
 
-  test('a value that contains only a space is kept', async () => {
+  test('a property value that consists of one space is kept instead of being treated as empty', async () => {
     expect((await load({ core: property('a', ' ') })).conf.get('a')).toBe(' ')
   })
 
@@ -187,7 +187,7 @@ describe('deprecated key names', () => {
     },
   )
 
-  test('a deprecated name also works as a -D override', async () => {
+  test('a value passed to fromEntries under a deprecated key name can be read under the current name', async () => {
     const conf = Configuration.fromEntries([['dfs.federation.nameservice.id', 'x']])
     expect(conf.get('dfs.nameservice.id')).toBe('x')
     expect(conf.has('dfs.federation.nameservice.id')).toBe(true)
@@ -250,7 +250,7 @@ describe('XInclude in site files', () => {
   const fallback = `<xi:fallback>${property('a', 'fallback')}</xi:fallback>`
   const inc = configurationXml(property('a', 'included') + property('i', '1'))
 
-  test('an include is expanded in place, so later properties override it', async () => {
+  test('an included file is read at the position of its include element, so later properties override it', async () => {
     const core = property('a', 'before') + include('inc.xml') + property('i', 'after')
     const { conf } = await load({ core, other: { '/c/inc.xml': inc } })
     expect([conf.get('a'), conf.get('i')]).toEqual(['included', 'after'])
@@ -270,7 +270,7 @@ describe('XInclude in site files', () => {
     expect((await load({ core: include('one.xml'), other })).conf.get('a')).toBe('one')
   })
 
-  test('an include works without the xi prefix or inside a property, and is ignored without href', async () => {
+  test('an include element may lack the xi prefix or be inside a property, and is ignored if it has no href', async () => {
     const inside = '<xi:include href="two.xml"/><name>b</name><value>b</value>'
     const core = `<include href="inc.xml"/><property>${inside}</property><xi:include/>`
     const two = configurationXml(property('t', '2'))
@@ -314,7 +314,7 @@ describe('XInclude in site files', () => {
     expect((await problemsOf(self)).join()).toMatch(/include each other/)
   })
 
-  test('loading stops at the limit on includes if files include each other repeatedly', async () => {
+  test('loading fails when files that include each other repeatedly exceed the maximum number of includes', async () => {
     const twice = configurationXml(include('core-site.xml').repeat(2))
     expect((await problemsOf({ other: { '/c/core-site.xml': twice } })).join()).toMatch(
       /256 included files/,
@@ -396,7 +396,7 @@ test('a variable named like an Object.prototype member is not substituted', () =
   expect(conf.get('a')).toBe('${env.constructor}${toString}')
 })
 
-test('arbitrary keys and values are read back unchanged from a file', async () => {
+test('arbitrary keys and values that are written to a site file are loaded unchanged', async () => {
   const escape = (text: string): string =>
     text.replace(/[<>&\r]/g, found => `&#${found.charCodeAt(0)};`)
   const name = fc.stringMatching(/^[a-z][a-z0-9.-]{0,12}$/)

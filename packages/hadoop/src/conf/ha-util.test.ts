@@ -51,14 +51,14 @@ const NAMES: Readonly<Record<string, string>> = {
 const network = { resolve, reverse: async (ip: string) => NAMES[ip] ?? ip }
 
 describe('nameservices and NameNodes', () => {
-  test('configured lists of IDs are trimmed, and duplicate IDs are removed', () => {
+  test('the configured lists of nameservice IDs and NameNode IDs are trimmed, and duplicates are removed', () => {
     const found = conf({ 'dfs.nameservices': ' a ,b,,a' })
     expect(getNameServiceIds(found)).toEqual(['a', 'b'])
     expect(getNameNodeIds(conf(), 'c1')).toEqual(['nn1', 'nn2'])
     expect(getNameNodeIds(conf(), 'other')).toEqual([])
   })
 
-  test('a single nameservice is selected automatically, and several cause an error that asks for -ns', () => {
+  test('the nameservice is selected automatically if there is only one, and otherwise an error asks for -ns', () => {
     expect(onlyNameServiceId(conf())).toBe('c1')
     const two = conf({ 'dfs.nameservices': 'c1,c2' })
     expect(() => onlyNameServiceId(two)).toThrow(
@@ -129,7 +129,7 @@ describe('the addresses of NameNodes and controllers', () => {
     expect(() => zkfcAddress(conf({ [port]: '-1' }), 'c1', 'nn1')).toThrow(/from 0 to 65535/)
   })
 
-  test("a controller binds to the service RPC bind host, the RPC bind host or the NameNode's host", () => {
+  test('a controller binds to the first host that is set: service RPC bind host, RPC bind host, NameNode host', () => {
     expect(zkfcBindAddress(conf(), 'c1', 'nn1')).toEqual({ host: 'host1', port: 8019 })
     const rpc = { 'dfs.namenode.rpc-bind-host.c1.nn1': '10.0.0.9' }
     expect(zkfcBindAddress(conf(rpc), 'c1', 'nn1').host).toBe('10.0.0.9')
@@ -206,7 +206,7 @@ describe('identifying the local NameNode', () => {
     'dfs.namenode.rpc-address.c2.nn1': 'host2:1',
     'dfs.namenode.rpc-address.c2.nn3': 'host2:2',
   }
-  test('with two nameservices, the local NameNode is found by address, by ID and address, or by both IDs', async () => {
+  test('with two nameservices, the local NameNode is identified whether no ID, its NameNode ID or both IDs are set', async () => {
     expect(await identity(two, ['10.0.0.1'])).toEqual({ nameserviceId: 'c1', namenodeId: 'nn1' })
     const byId = { ...two, 'dfs.ha.namenode.id': 'nn3' }
     expect(await identity(byId, ['10.0.0.2'])).toEqual({ nameserviceId: 'c2', namenodeId: 'nn3' })
@@ -246,7 +246,7 @@ describe('identifying the local NameNode', () => {
     )
   })
 
-  test('the lookup fails if no address is local, an ID is unknown, HA is off or no nameservice is set', async () => {
+  test('identifying the local NameNode fails if no address is local, an ID is unknown, HA is off or no nameservice is set', async () => {
     await expect(identity({}, ['10.9.9.9'])).rejects.toThrow(
       /You may run zkfc on the node other than namenode/,
     )

@@ -58,7 +58,7 @@ describe('substitution as Hadoop does it', () => {
     expect(() => substitute('${a}'.repeat(20), one)).toThrow(/too deep/)
   })
 
-  test('two variables that refer to each other exceed the depth limit', () => {
+  test('substitution fails with an error if two variables refer to each other', () => {
     expect(() => substitute('${a}', source({ a: '${b}', b: '${a}' }))).toThrow(/too deep/)
   })
 
@@ -68,7 +68,7 @@ describe('substitution as Hadoop does it', () => {
   })
 })
 
-test('a text without "${" is never changed', () => {
+test('variable substitution never changes a text that does not contain "${"', () => {
   fc.assert(
     fc.property(fc.string(), text => {
       fc.pre(!text.includes('${'))

@@ -72,7 +72,7 @@ describe('numbers and durations', () => {
 })
 
 describe('booleans and lists', () => {
-  test('true and false are case-insensitive, and any other value yields the default', () => {
+  test('a boolean setting accepts true and false in any letter case, and has its default for any other value', () => {
     const read = (text: string): readonly boolean[] => {
       const conf = Configuration.fromEntries([['k', text]])
       return [conf.getBoolean('k', true), conf.getBoolean('k', false)]

@@ -30,7 +30,7 @@ describe('the text of an element', () => {
   ]
   test.each(rows)('%s', (_, xml, expected) => expect(textOf(xml)).toBe(expected))
 
-  test('attribute values are decoded, and names lose their namespace prefix', () => {
+  test('the XML parser decodes attribute values and removes the namespace prefix from names', () => {
     const root = parseXml('<xi:include xmlns:xi="u" href="a&amp;b"/>')
     expect(root.name).toBe('include')
     expect(root.attributes.get('href')).toBe('a&b')
@@ -68,14 +68,14 @@ describe('malformed XML documents', () => {
     expect(error.line).toBe(line)
   })
 
-  test('exponential entity expansion stops at the size limit', () => {
+  test('the XML parser rejects a document whose nested entities expand beyond the size limit', () => {
     const names = [...'bcdefgh']
     const grow = names.map((name, at) => `<!ENTITY ${name} "${`&${'abcdefg'[at]};`.repeat(10)}">`)
     const xml = `<!DOCTYPE c [<!ENTITY a "aaaaaaaaaa">${grow.join('')}]><c>&h;</c>`
     expect(errorOf(() => parseXml(xml)).message).toMatch(/expanded entities are longer than/)
   })
 
-  test('the XML parser rejects elements that are nested too deeply', () => {
+  test('the XML parser rejects a document whose elements are nested beyond the depth limit', () => {
     const xml = `${'<a>'.repeat(500)}${'</a>'.repeat(500)}`
     expect(() => parseXml(xml)).toThrow(XmlError)
   })
@@ -121,7 +121,7 @@ test('parsing any input either returns an element or throws an XmlError', () => 
   )
 })
 
-test('any text is read back unchanged from its escaped form and from CDATA', () => {
+test('the XML parser returns any text unchanged, whether it was written with escapes or as CDATA', () => {
   const character = fc.constantFrom(
     ...'ab <>&"\'\n\t]é€'.split(''),
     '\u{1f600}',

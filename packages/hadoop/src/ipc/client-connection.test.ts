@@ -184,17 +184,20 @@ describe('how an RPC client handles responses', () => {
     ['with a length of zero', fromHex('00000000'), 'protocol'],
     ['larger than the limit', fromHex('000f4241'), 'tooLarge'],
     ['in HTTP', new TextEncoder().encode('HTTP/1.1 400 Bad Request\r\n\r\n'), 'tooLarge'],
-  ])('a response %s closes the connection', async (_, frame, code) => {
-    const { link, connection } = connect()
-    const call = connection.call(STATUS, {}, NONE)
-    call.catch(() => {})
-    await settled()
-    link.onData(frame)
-    await expect(call).rejects.toMatchObject({ code })
-    expect(link.closed).toBeDefined()
-  })
+  ])(
+    'the client fails the call and closes the connection if it receives a response %s',
+    async (_, frame, code) => {
+      const { link, connection } = connect()
+      const call = connection.call(STATUS, {}, NONE)
+      call.catch(() => {})
+      await settled()
+      link.onData(frame)
+      await expect(call).rejects.toMatchObject({ code })
+      expect(link.closed).toBeDefined()
+    },
+  )
 
-  test('the error for an oversized response names the limit', async () => {
+  test("if a response exceeds the size limit, the client's error states that limit", async () => {
     const { link, connection } = connect({ responseBytesMax: 1_000 })
     const call = connection.call(STATUS, {}, NONE)
     call.catch(() => {})
@@ -205,7 +208,7 @@ describe('how an RPC client handles responses', () => {
     )
   })
 
-  test('an oversized request fails without being sent, and the connection stays usable', async () => {
+  test('a request above the size limit fails without being sent, and the connection stays usable', async () => {
     const { link, connection } = connect({ requestBytesMax: 100 })
     const call = connection.call(STATUS, {}, { ...NONE, callerContext: 'x'.repeat(100) })
     await expect(call).rejects.toMatchObject({
@@ -251,7 +254,7 @@ describe('how an RPC client handles responses', () => {
 })
 
 describe('timeouts and disconnects', () => {
-  test('a call that times out does not affect other calls, and its late response is dropped', async () => {
+  test('a call that times out does not affect other calls, and a response that arrives after the timeout is dropped', async () => {
     const { link, clock, connection } = connect()
     const slow = connection.call(STATUS, {}, { rpcTimeoutMs: 500 })
     slow.catch(() => {})
@@ -285,7 +288,7 @@ describe('timeouts and disconnects', () => {
     },
   )
 
-  test('an onClose handler that is set after the disconnect runs immediately', () => {
+  test('an onClose handler that is set after the connection has closed is called immediately', () => {
     const { link, connection } = connect()
     link.end({ kind: 'reset' })
     const seen: string[] = []
@@ -293,7 +296,7 @@ describe('timeouts and disconnects', () => {
     expect(seen).toEqual(['reset'])
   })
 
-  test('an aborted call fails immediately, and is not sent if it was aborted beforehand', async () => {
+  test('a call fails as soon as its signal aborts, and is not sent at all if the signal was already aborted', async () => {
     const { link, connection } = connect()
     const controller = new AbortController()
     const call = connection.call(STATUS, {}, { ...NONE, signal: controller.signal })

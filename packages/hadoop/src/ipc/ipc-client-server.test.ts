@@ -32,7 +32,7 @@ function client(): IpcClient {
 }
 
 describe('client and server of Hadoop RPC over real sockets', () => {
-  test('a call returns its response, and an error keeps its Java class name', async () => {
+  test("the client receives a handler's response, or the Java class name of the error that the handler threw", async () => {
     const address = await server()
     const caller = client()
     const options = { rpcTimeoutMs: 60_000 }
@@ -65,7 +65,7 @@ describe('client and server of Hadoop RPC over real sockets', () => {
     })
   })
 
-  test('a disconnect is noticed immediately and fails the pending call', async () => {
+  test('the client notices immediately when the server disconnects, and fails the pending call', async () => {
     const links: Connection[] = []
     const listener = await runtime.network.listen({ host: '127.0.0.1', port: 0 }, link => {
       link.onData = () => {}

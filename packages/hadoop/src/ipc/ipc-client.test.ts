@@ -86,14 +86,14 @@ describe('how an RPC client connects', () => {
     expect(connects.map(({ timeoutMs }) => timeoutMs)).toEqual([77, 77, 77, 77, 77])
   })
 
-  test('the client does not retry if the host is unknown', async () => {
+  test("the client does not retry a connection attempt if the server's host name does not resolve", async () => {
     const { client, connects } = world(['ENOTFOUND'])
     const options = { rpcTimeoutMs: 0, connectRetriesOnTimeouts: 5 }
     expect(await client.call(ADDRESS, STATUS, {}, options).catch(code)).toBe('unknownHost')
     expect(connects.length).toBe(1)
   })
 
-  test('concurrent calls share one connection attempt, which ends when the last call is aborted', async () => {
+  test('concurrent calls share one connection attempt, which is cancelled only when all of them have been aborted', async () => {
     const { client, connects } = world(['never'])
     const aborts = [new AbortController(), new AbortController()]
     const calls = aborts.map(({ signal }) =>
@@ -110,7 +110,7 @@ describe('how an RPC client connects', () => {
     expect(connects[0]?.signal?.aborted).toBe(true)
   })
 
-  test('aborting a call cancels the delay before the next retry', async () => {
+  test('aborting a call while the client waits to retry the connection ends that wait immediately', async () => {
     const { client, clock, connects } = world(['ETIMEDOUT'])
     const { signal, abort } = abortable()
     const options = { rpcTimeoutMs: 0, connectRetriesOnTimeouts: 9, signal }
@@ -130,7 +130,7 @@ function abortable() {
 }
 
 describe('the connection pool of an RPC client', () => {
-  test('calls reuse one connection until it has been idle for too long', async () => {
+  test('calls reuse one pooled connection until it has been idle for longer than the idle timeout', async () => {
     const { client, clock, links } = world([], { maxIdleMs: 1_000 })
     for (let callId = 0; callId < 3; callId += 1) {
       const call = client.call(ADDRESS, STATUS, {}, { rpcTimeoutMs: 5_000 })
@@ -158,7 +158,7 @@ describe('the connection pool of an RPC client', () => {
     expect((await call).state).toBe('standby')
   })
 
-  test('a closed connection is replaced on the next call', async () => {
+  test('after a pooled connection has closed, the next call opens a new connection', async () => {
     const { client, links } = world([])
     const first = client.call(ADDRESS, STATUS, {}, { rpcTimeoutMs: 0 }).catch(code)
     await settled()
@@ -170,7 +170,7 @@ describe('the connection pool of an RPC client', () => {
     expect((await second).state).toBe('standby')
   })
 
-  test('after a timeout, new calls use a new connection while older calls can still complete', async () => {
+  test('after one call times out, new calls use a new connection, and calls on the old connection can still complete', async () => {
     const { client, clock, links } = world([])
     const patient = client.call(ADDRESS, STATUS, {}, { rpcTimeoutMs: 60_000 })
     const hasty = client.call(ADDRESS, STATUS, {}, { rpcTimeoutMs: 100 }).catch(code)
@@ -188,7 +188,7 @@ describe('the connection pool of an RPC client', () => {
     expect(links[1]?.closed).toBeUndefined()
   })
 
-  test('a connection from open() is never closed for being idle, and reports a disconnect', async () => {
+  test('a dedicated connection from open() is never closed for being idle, and reports when the server disconnects', async () => {
     const { client, clock, links } = world([], { maxIdleMs: 10 })
     const connection = await client.open(ADDRESS, HAServiceProtocol.name, {
       connectTimeoutMs: 1_000,

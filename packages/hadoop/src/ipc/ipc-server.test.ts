@@ -136,7 +136,7 @@ describe('a server returns the same errors as Java', () => {
     },
   )
 
-  test('clients of IPC versions 2 to 8 get an error in their own format, and older clients get nothing', async () => {
+  test('the server sends a version mismatch error to clients of IPC versions 2 to 8 in their own format, and nothing to older clients', async () => {
     const heads = new Map<number, string>()
     for (const version of [8, 3, 2, 1, 0, 0x80]) {
       const { link: connect } = await serve()
@@ -170,7 +170,7 @@ describe('a server enforces its limits', () => {
       request: new Uint8Array(0),
     })
 
-  test('the server rejects an oversized request based on its length prefix, and closes the connection', async () => {
+  test('the server closes the connection as soon as the length prefix of a request exceeds the size limit', async () => {
     const { link: connect } = await serve({ requestBytesMax: 100 })
     const link = connect()
     link.onData(opening)
@@ -206,7 +206,7 @@ describe('a server enforces its limits', () => {
     expect(links.map(link => link.paused)).toEqual([false, false])
   })
 
-  test('metrics count the calls and their queue and processing times', async () => {
+  test("the server's metrics record the number of calls, their time in the queue and their processing time", async () => {
     const ends: (() => void)[] = []
     const { server, clock, link: connect } = await serve({ callsInFlightMax: 1 })
     server.register(HAServiceProtocol.name, {
@@ -268,7 +268,7 @@ describe('a server enforces its limits', () => {
     expect(ids).toEqual([8, 7])
   })
 
-  test('if a client does not read its responses, the server stops reading from it and finally resets it', async () => {
+  test('if a client does not read its responses, the server stops reading its requests and finally resets the connection', async () => {
     const { server, link: connect } = await serve({ answerBytesMax: 1_000 })
     registerRecorded(server, BOTH)
     const link = connect()
@@ -286,7 +286,7 @@ describe('a server enforces its limits', () => {
     expect(link.closed?.reason).toContain('does not read')
   })
 
-  test('the server closes connections whose handshake times out, and idle ones only if it has too many', async () => {
+  test('the server closes a connection whose handshake times out, and closes idle connections only above a connection count threshold', async () => {
     const options = { maxIdleMs: 20_000, idleThresholdCount: 1, handshakeTimeoutMs: 5_000 }
     const { server, clock, link: connect } = await serve(options)
     const mute = connect()
@@ -308,7 +308,7 @@ describe('a server enforces its limits', () => {
 })
 
 describe('garbage never crashes a server', () => {
-  test('the server survives arbitrary bytes after any prefix of a valid conversation', async () => {
+  test('the server does not crash if a client sends the start of a valid conversation and then arbitrary bytes', async () => {
     const honest = dialogue('a ping, then a call')
     const { server, link: connect } = await serve({ requestBytesMax: 64 * 1024 })
     registerRecorded(server, BOTH)
@@ -327,7 +327,7 @@ describe('garbage never crashes a server', () => {
     expect(server.connectionCount).toBe(0)
   })
 
-  test('the server survives a valid conversation with any one byte changed', async () => {
+  test("the server does not crash if any one byte of a client's valid conversation is changed", async () => {
     const honest = dialogue('a ping, then a call')
     for (let at = 0; at < honest.length; at += 1) {
       const { server, link: connect } = await serve()

@@ -10,14 +10,14 @@ function header(methodName: string): Uint8Array {
 }
 
 describe('the cache of decoded RPC method headers', () => {
-  test('identical headers are decoded only once', () => {
+  test('the cache decodes a method header only once if consecutive calls have the same header', () => {
     const headers = new MethodHeaders()
     const first = headers.decode(header('journal'))
     expect(first.methodName).toBe('journal')
     expect(headers.decode(header('journal'))).toBe(first)
   })
 
-  test('different headers of the same length are not confused', () => {
+  test('the cache tells apart two different method headers that have the same length', () => {
     const headers = new MethodHeaders()
     const names = ['journal', 'journey', 'journal', 'heartbeat', 'journal']
     expect(names.map(name => headers.decode(header(name)).methodName)).toEqual(names)
@@ -39,7 +39,7 @@ describe('the cache of decoded RPC method headers', () => {
     expect(headers.decode(header('journal')).methodName).toBe('journal')
   })
 
-  test('an unusually long header is decoded but not cached', () => {
+  test("a method header above the cache's size limit is decoded but not cached", () => {
     const headers = new MethodHeaders()
     const long = header('x'.repeat(10_000))
     expect(headers.decode(long)).not.toBe(headers.decode(long))

@@ -15,7 +15,7 @@ const anyIdentity = fc.record({
 })
 
 describe('the response header', () => {
-  test('the hand-written encoder produces the same bytes as the protobuf library', () => {
+  test('the hand-written encoder for response headers produces the same bytes as the protobuf library', () => {
     fc.assert(
       fc.property(anyIdentity, identity => {
         const frame = encodeSuccess(identity, new Uint8Array(0))

@@ -52,7 +52,7 @@ describe('ActiveNodeInfo', () => {
     expect(hex(encodeActiveNodeInfo(info))).toBe('0a0012001a0020002800')
   })
 
-  test('the decoder ignores unknown fields', () => {
+  test('decoding an ActiveNodeInfo ignores unknown protobuf fields', () => {
     for (const { content, info } of ZNODES) {
       expect(decodeActiveNodeInfo(bytes(`${content}3203616263`))).toEqual(info)
     }
@@ -72,7 +72,7 @@ describe('ActiveNodeInfo', () => {
     )
   })
 
-  test('arbitrary values survive encoding and decoding', () => {
+  test('any ActiveNodeInfo is unchanged after it is encoded and decoded', () => {
     const port = fc.integer({ min: -(2 ** 31), max: 2 ** 31 - 1 })
     const text = fc.string({ unit: 'grapheme' })
     const infos = fc.record({
@@ -94,7 +94,7 @@ describe('ActiveNodeInfo', () => {
     expect(decodeActiveNodeInfo(encodeActiveNodeInfo(info))).toEqual(info)
   })
 
-  test('decoding arbitrary bytes yields a value or a ProtocolError', () => {
+  test('decoding arbitrary bytes as an ActiveNodeInfo either succeeds or throws a ProtocolError', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), garbage => {
         try {
@@ -145,7 +145,7 @@ describe('HAServiceProtocol', () => {
     )
   })
 
-  test('the service status survives encoding and decoding, including the reason for not being ready', () => {
+  test("a NameNode's status, including its reason for not being ready, is unchanged after it is encoded and decoded", () => {
     const { encodeResponse, decodeResponse } = HAServiceProtocol.getServiceStatus
     expect(decodeResponse(bytes('08021001'))).toEqual({
       state: 'standby',

@@ -46,7 +46,7 @@ describe('calls recorded between Hadoop NameNodes and JournalNodes', () => {
     )
   })
 
-  test('the recordings cover every method except discardSegments and getStorageInfo', () => {
+  test('there is a recorded call for every JournalNode RPC method except discardSegments and getStorageInfo', () => {
     const recorded = new Set(CAPTURED_CALLS.map(({ method }) => method))
     const missing = [...METHODS.keys()].filter(name => !recorded.has(name))
     expect(missing).toEqual(['discardSegments', 'getStorageInfo', 'getStorageInfoFromJournal'])
@@ -67,7 +67,7 @@ describe('fields have the same values as in Java', () => {
     expect(QJournalProtocol.heartbeat.decodeRequest(request).reqInfo.committedTxId).toBe(-12345)
   })
 
-  test('a negative layout version survives encoding as uint32 and as sint32', () => {
+  test('a negative layout version is decoded correctly from both uint32 and sint32 fields', () => {
     const storage = { layoutVersion: -67, namespceID: 7, clusterID: 'c', cTime: 0 }
     const { getStorageInfoFromJournal } = InterQJournalProtocol
     const response = getStorageInfoFromJournal.encodeResponse(storage)
@@ -92,13 +92,13 @@ describe('fields have the same values as in Java', () => {
     expect(read).toThrow(/epoch is 9223372036854775807/)
   })
 
-  test("a missing field is reported with Java's error text", () => {
+  test('the decoder reports a missing required field with the same error text as Java', () => {
     const read = (): unknown => QJournalProtocol.heartbeat.decodeRequest(bytes('0a021005'))
     const text = 'reqInfo.journalId, reqInfo.ipcSerialNumber'
     expect(read).toThrow(new ProtocolError(`Message missing required fields: ${text}`))
   })
 
-  test('a missing field inside a list is reported with its index', () => {
+  test('if a list element lacks a required field, the decoding error includes the index of that element', () => {
     const { decodeResponse } = QJournalProtocol.getEditLogManifest
     const read = (): unknown => decodeResponse(bytes('0a0a0a0408011002' + '0a020803' + '1005'))
     const text = 'Message missing required fields: manifest.logs[1].endTxId'
@@ -122,7 +122,7 @@ describe('fields have the same values as in Java', () => {
   })
 })
 
-test('the stored Paxos data of a recovery survives encoding and decoding', () => {
+test('the Paxos record of an accepted recovery is unchanged after it is encoded and decoded', () => {
   const segmentState = { startTxId: 4, endTxId: 9, isInProgress: true }
   const data = { segmentState, acceptedInEpoch: 3 }
   expect(hex(encodePaxosData(data))).toBe('0a06080410091801' + '1003')

@@ -80,7 +80,7 @@ function challenge(given: Uint8Array): Uint8Array {
 const offer = (mask: number): Uint8Array => challenge(new Uint8Array([0x73, mask, 1, 0, 0]))
 
 describe('the recorded login of haadmin at a controller', () => {
-  test('the client sends exactly the recorded bytes', async () => {
+  test("during a Kerberos login, the client sends the same bytes as were recorded from Hadoop's haadmin", async () => {
     const { link, result, say, gssapi } = logIn({ callerContext: 'CLI' })
     expect(link.sentHex).toBe(
       '687270630900df' + '00000015' + '11080210001841220028013a050a03434c49021001',
@@ -136,7 +136,7 @@ describe('signing and encryption of RPC (hadoop.rpc.protection)', () => {
     expect(link.closed).toBeDefined()
   })
 
-  test('with privacy, frames are encrypted in both directions and unencrypted data is rejected', async () => {
+  test('with the protection level privacy, frames are encrypted in both directions and unencrypted data is rejected', async () => {
     const run = await upToLayers(0x04, { conf: { 'hadoop.rpc.protection': 'privacy' } })
     await run.say(frame(SUCCESS))
     const { link } = await run.result
@@ -156,7 +156,7 @@ describe('signing and encryption of RPC (hadoop.rpc.protection)', () => {
     expect([heard.length, run.gssapi.contexts[0]?.isReleased]).toEqual([2, true])
   })
 
-  test('the client closes a protected connection if a response is neither signed nor encrypted', async () => {
+  test('after negotiating protection, the client closes the connection if a response is neither signed nor encrypted', async () => {
     const run = await upToLayers(0x02, { conf: { 'hadoop.rpc.protection': 'integrity' } })
     await run.say(frame(SUCCESS))
     const { link } = await run.result
@@ -242,7 +242,7 @@ describe('failed Kerberos logins', () => {
       `${ANSWER}0410031a00`,
       /Server sent unsolicited challenge/,
     ],
-  ])('the login fails with a server %s', async (_name, hex, expected) => {
+  ])('the client cannot log in to a server %s', async (_name, hex, expected) => {
     const { say, failure } = logIn()
     await say(frame(hex))
     expect(await failure).toMatch(expected)

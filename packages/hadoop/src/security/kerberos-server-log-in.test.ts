@@ -121,7 +121,7 @@ test.each([
   expect(callers).toEqual([])
 })
 
-test('before the login, the server rejects frames larger than 128 KiB', async () => {
+test('the server rejects a frame larger than 128 KiB from a client that has not logged in yet', async () => {
   const { link } = await kerberized()
   const near = link()
   near.onData(fromHex(`${HEADER}00020001`))

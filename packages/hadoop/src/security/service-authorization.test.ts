@@ -87,7 +87,7 @@ describe('service authorization by ACL, with simple authentication', () => {
     else expect(told).toMatch(message)
   })
 
-  test('an invalid CIDR range is reported at startup', async () => {
+  test('an invalid CIDR range in a list of hosts causes a configuration error at startup', async () => {
     const wrong = { 'security.zkfc.protocol.hosts': '10.0.0.0/33' }
     await expect(ask(wrong, ZKFC, { user: 'a' })).rejects.toThrow(
       /hosts = "10.0.0.0\/33".*not a CIDR range/,

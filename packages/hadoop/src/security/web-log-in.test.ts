@@ -40,7 +40,7 @@ async function guarded(entries: Readonly<Record<string, string>> = {}): Promise<
   }
 }
 
-test('a client gets a 401 challenge, sends its ticket, and then uses the signed cookie', async () => {
+test('a web client gets a 401 response, authenticates with its Kerberos ticket, and then uses the signed cookie', async () => {
   const ask = await guarded()
   const asked = await ask('OPTIONS')
   expect([asked.status, asked.headers['WWW-Authenticate']]).toEqual([401, 'Negotiate'])
@@ -54,7 +54,7 @@ test('a client gets a 401 challenge, sends its ticket, and then uses the signed 
   expect(await ask('GET', { cookie: forged })).toMatchObject({ status: 401 })
 })
 
-test('?user.name= is accepted only if the server is configured to trust it', async () => {
+test('the web server accepts the user.name query parameter as a login only if it is configured to trust it', async () => {
   const target = `/jmx?user.name=${encodeURIComponent(NN)}`
   expect((await (await guarded())('GET', {}, target)).status).toBe(401)
   const trusting = await guarded({ [TRUST]: 'true' })

@@ -41,7 +41,7 @@ function decoded(bytes: Uint8Array) {
 }
 
 describe('ops of the edit log', () => {
-  test('OP_MKDIR is encoded with the same bytes as in Hadoop, and decoded again', () => {
+  test('OP_MKDIR is encoded into the same bytes as in Hadoop, and those bytes decode to the same op', () => {
     const timeMs = 0x1a2_03f4_7a08
     const made = { kind: 'mkdir', inodeId: 16_386, path: '/a', timeMs } as const
     const bytes = encodeEditLogOp(made, 2)
@@ -49,7 +49,7 @@ describe('ops of the edit log', () => {
     expect(decoded(Buffer.from(JAVA_MKDIR, 'hex'))).toEqual([{ txid: 2, op: made }])
   })
 
-  test('arbitrary ops survive encoding and decoding', () => {
+  test('any edit log op is unchanged after it is encoded and decoded', () => {
     const check = (ops: readonly EditLogOp[]): void => {
       const bytes = Buffer.concat(ops.map((one, at) => encodeEditLogOp(one, at + 7)))
       expect(decoded(bytes)).toEqual(ops.map((one, at) => ({ txid: at + 7, op: one })))
