@@ -11,7 +11,9 @@ interface Pair {
   readonly server: Connection
 }
 
-/** Opens a connection over loopback. Neither end has handlers yet. */
+/**
+ * Opens a loopback connection and returns both of its ends. No event handlers are set on them yet.
+ */
 async function makePair(runtime: Runtime): Promise<Pair> {
   let accepted: (connection: Connection) => void
   const server = new Promise<Connection>(resolve => {
@@ -27,9 +29,9 @@ function numbers(count: number): Uint8Array {
 }
 
 /**
- * Defines the tests that every implementation of the network must pass. `resets` lists the close
- * causes that count as a reset, because right after a TLS handshake a reset can look like a normal
- * close.
+ * Defines the tests that every implementation of the runtime's network interface must pass.
+ * `resets` lists the close causes that the tests accept after a connection was reset. There can be
+ * several, because right after a TLS handshake a reset can look like a normal close.
  */
 export function networkAcceptance(make: MakeWorld, resets: readonly string[] = ['reset']): void {
   dataAcceptance(make)

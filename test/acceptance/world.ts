@@ -5,7 +5,7 @@
 import type { CloseCause, Connection, Runtime } from '@baton/runtime'
 
 export interface World {
-  /** Runs `body` as a process of this world. Rejects if `body` throws. */
+  /** Runs `body` as a process in this real or simulated environment. Rejects if `body` throws. */
   run(body: (runtime: Runtime) => Promise<void>): Promise<void>
   /** An empty directory for this test. */
   readonly directory: string
@@ -14,7 +14,7 @@ export interface World {
 
 export type MakeWorld = () => Promise<World>
 
-/** Creates a world, runs `body` in it, and disposes of the world. */
+/** Creates a test environment (real or simulated), runs `body` in it, and then cleans it up. */
 export async function inWorld(
   make: MakeWorld,
   body: (runtime: Runtime, world: World) => Promise<void>,

@@ -9,7 +9,9 @@ import type { EnsembleRig } from './ensemble-rig.ts'
 import { median } from './statistics.ts'
 
 const ZNODES = 1_000_000
-/** The number of outstanding creates on each connection. */
+/**
+ * The number of create requests that may be in flight on each connection while the tree is filled.
+ */
 const FILLING_MAX = 256
 const READ_EVERY_MS = 1
 const SESSIONS = 10_000
@@ -58,7 +60,10 @@ async function million(rig: EnsembleRig): Promise<readonly number[]> {
   return [memoryMb, waitMs, await newSessionMs(server.client, 300_000)]
 }
 
-/** Sends one read at a time, with a short pause in between, to find the longest wait. */
+/**
+ * A client that measures the longest time that a read has to wait for its answer. It sends one read
+ * at a time, with a short pause in between.
+ */
 class Reader {
   readonly #link: RawConnection
   #sentAt = 0
@@ -123,8 +128,8 @@ async function watches(rig: EnsembleRig): Promise<readonly number[]> {
 }
 
 /**
- * Sets a watch in every session, writes the znode, and returns the time until the last event
- * arrives.
+ * Sets a watch on one znode in every session, and then writes that znode. Returns the time until
+ * the last session has received its watch event.
  */
 async function notifyAllMs(rig: EnsembleRig, links: readonly RawConnection[]): Promise<number> {
   let [armed, told] = [0, 0]

@@ -18,10 +18,12 @@ interface Figure {
   readonly name: string
   readonly unit: Measured['unit']
   readonly goal: string
-  /** The arguments for `client-speed.mjs`: the kind of work, and its count. */
+  /**
+   * The arguments for the benchmark program `client-speed.mjs`: the kind of workload and its size.
+   */
   readonly work: readonly [kind: string, count: number]
   readonly beside: 'java' | 'other' | undefined
-  /** Whether to report the processor time per operation instead of the throughput. */
+  /** If true, the benchmark reports the processor time per operation instead of the throughput. */
   readonly isCost?: boolean
 }
 

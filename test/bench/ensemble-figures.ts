@@ -19,20 +19,23 @@ export interface Row {
 export interface Figure {
   readonly rows: readonly Row[]
   /**
-   * Where the benchmark runs. `shared` is a running ensemble of three that earlier benchmarks have
-   * used. `fresh` is a new ensemble that has not been started, and `alone` is a new standalone
-   * server.
+   * The servers on which the benchmark runs. `shared` is a running ensemble of three servers that
+   * earlier benchmarks have used. `fresh` is a new ensemble that has not been started, and `alone`
+   * is a new standalone server.
    */
   readonly on: 'shared' | 'fresh' | 'alone'
   /** The number of samples in each run. */
   readonly perRun?: number
-  /** Whether the measured feature exists only in Baton. */
+  /** True if the measured feature exists only in Baton, and not in Apache ZooKeeper. */
   readonly batonOnly?: boolean
-  /** More lines for the zoo.cfg of Baton's servers. */
+  /** Additional lines for the zoo.cfg of Baton's servers in this benchmark. */
   readonly batonLines?: readonly string[]
   /** JVM flags, for benchmarks that need more than 1 GB of heap. */
   readonly java?: readonly string[]
-  /** Returns one value for each row. */
+  /**
+   * Runs the benchmark once, and returns one measured value for each of its rows in the result
+   * table.
+   */
   readonly measure: (rig: EnsembleRig) => Promise<readonly number[]>
 }
 
@@ -200,8 +203,9 @@ async function pauseAfter(
 }
 
 /**
- * Waits until each client has received more than two new answers. A single new answer would prove
- * nothing, because the server may have sent it before the fault.
+ * Waits until each client has received more than two new answers since the fault. A single new
+ * answer would not prove that writes work again, because the server may have sent it before the
+ * fault.
  */
 async function allWriteAgain(
   clients: readonly PauseClient[],
@@ -214,8 +218,8 @@ async function allWriteAgain(
 async function followerBack(rig: EnsembleRig): Promise<readonly number[]> {
   const { ensemble } = rig
   await startAll(rig)
-  // Baton and Apache ZooKeeper get the same amount of data, because the follower's start time
-  // includes loading that data.
+  // The measured start time of the follower includes loading its data. To keep the comparison fair,
+  // Baton and Apache ZooKeeper are filled with the same amount of data.
   await rig.fill(KNOWN_WRITES, 100)
   const leader = await ensemble.leader()
   const follower = ensemble.others(leader.sid)[0]
@@ -240,8 +244,8 @@ async function snapWhileWriting(rig: EnsembleRig): Promise<readonly number[]> {
   const leader = await ensemble.leader()
   const clients = await rig.pauseClients(`snap-${rig.word}`, leader.sid, 40_000)
   await leader.kill()
-  // The directory is renamed, because deleting so much data would stall the clients in this
-  // process.
+  // Simulate the loss of the server's data by renaming its directory. Deleting so much data would
+  // stall the benchmark's clients, which run in this process.
   await rename(join(leader.dataDirectory, 'version-2'), join(leader.directory, 'lost'))
   const from = performance.now()
   leader.start()

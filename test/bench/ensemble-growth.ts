@@ -2,14 +2,14 @@ import type { CoordinationKind } from '../harness/zookeeper.ts'
 import { EnsembleRig } from './ensemble-rig.ts'
 import { median } from './statistics.ts'
 
-/** The throughput and resource use of an ensemble of one size. */
+/** The measured throughput and resource use of an ensemble with a given number of servers. */
 interface Sample {
   readonly write: number
   readonly read: number
   readonly single: number
   /**
-   * The processor cores that the leader, each other server and the load generator use under the
-   * write load.
+   * The number of processor cores that the leader keeps busy under the write load. The next two
+   * fields give the same number for each other server and for the load generator.
    */
   readonly leaderCores: number
   readonly otherCores: number
@@ -31,7 +31,10 @@ const HEAD: readonly string[] = [
 const MANY = { connections: 9, inFlight: 32, forMs: 4_000, warmMs: 2_000 }
 const ONE = { connections: 1, inFlight: 1, forMs: 2_000, warmMs: 500 }
 
-/** Measures ensembles of growing size. The use of processor cores shows what limits each size. */
+/**
+ * Benchmarks ensembles with more and more servers. It also reports the processor use of the servers
+ * and of the load generator, which shows where the bottleneck is.
+ */
 export async function benchGrowth(options: {
   readonly runs: number
   readonly kinds: readonly CoordinationKind[]

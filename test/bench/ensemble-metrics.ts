@@ -13,7 +13,7 @@ const KINDS = ['read', 'write', 'mixed'] as const
 
 interface Sample {
   readonly perSecond: number
-  /** The processor time of all servers for 1,000 requests. */
+  /** The processor time that all servers together use per 1,000 requests. */
   readonly cpuMs: number
 }
 
@@ -35,8 +35,8 @@ export async function benchMetrics(options: {
     }
     for (let run = 0; run < options.runs; run++) {
       for (const kind of KINDS) {
-        // The two configurations take turns in running first, because the first run benefits from a
-        // cooler machine.
+        // Alternate which of the two server configurations is measured first. The first measurement
+        // runs on a cooler machine, so a fixed order would favor one configuration.
         const both = run % 2 === 0 ? [...rigs] : [...rigs].toReversed()
         for (const [side, rig] of both) {
           const found = await sample(rig, kind)
@@ -60,7 +60,7 @@ export async function benchMetrics(options: {
   return [head, '| --- | --- | --- | --- |', ...rows].join('\n')
 }
 
-/** Gives each znode that the load writes a generous quota. */
+/** Sets a generous quota on each znode that the load generator writes. */
 async function limit(rig: EnsembleRig): Promise<void> {
   const { connectString } = rig.ensemble
   const zk = new ZooKeeper({ runtime: createNodeRuntime(), connectString })

@@ -19,7 +19,10 @@ const WORDS: readonly string[] = ['bbj', 'jjb']
 const KINDS: readonly CoordinationKind[] = ['baton', 'apache']
 const FIGURES = [KILL, PAUSE]
 
-/** Measures the cost of a leader's death in an ensemble of both Baton and Apache ZooKeeper. */
+/**
+ * Measures how the death of the leader affects an ensemble that mixes Baton and Apache ZooKeeper
+ * servers.
+ */
 export async function benchMixed(options: {
   readonly runs: number
   readonly batonLines: readonly string[]

@@ -43,7 +43,7 @@ export class EnsembleRig {
     this.#teardown = teardown
   }
 
-  /** Writes the configuration, but starts no server. */
+  /** Creates the ensemble's directories and configuration files, but does not start any server. */
   static async create(word: string, options: RigOptions): Promise<EnsembleRig> {
     const teardown = new Teardown()
     const directory = temporaryDirectory(`bench-ensemble-${word}`)
@@ -79,8 +79,9 @@ export class EnsembleRig {
   }
 
   /**
-   * Runs the load generator against the ensemble. If the load has only one connection, it goes to a
-   * follower, so that requests take the same path with Baton and with Apache ZooKeeper.
+   * Runs the load generator against the ensemble. If the load uses only one connection, that
+   * connection is made to a follower. Requests then take the same path with Baton and with Apache
+   * ZooKeeper, whichever server is the leader.
    */
   async load(
     kind: LoadKind,
@@ -93,7 +94,7 @@ export class EnsembleRig {
     return checked(await runLoad({ servers, kind, ...shape }))
   }
 
-  /** Runs a load on the TLS ports. */
+  /** Runs the load generator against the TLS client ports of the servers. */
   async secureLoad(
     kind: LoadKind,
     shape: { connections: number; inFlight: number; forMs: number; warmMs?: number },
@@ -112,8 +113,9 @@ export class EnsembleRig {
   }
 
   /**
-   * Starts clients that write through every server except `avoid`. On each server, one client
-   * writes continuously, and the other clients wait between their writes.
+   * Starts clients that keep writing in order to measure pauses of the service. They connect to
+   * every server except the server with the id `avoid`. On each server, one client writes
+   * continuously, and the other clients wait between their writes.
    */
   async pauseClients(
     name: string,
@@ -151,7 +153,7 @@ export class EnsembleRig {
     return this.ensemble.servers.map(server => server.child.residentBytes() / 1_000_000)
   }
 
-  /** Processor seconds that each server has used so far. */
+  /** Returns the processor time that each server has used so far, in seconds. */
   cpuSeconds(): readonly number[] {
     return this.ensemble.servers.map(server => cpuSecondsOf(server.child.pid))
   }

@@ -11,7 +11,7 @@ import type { Measured } from './statistics.ts'
 
 export interface EnsembleBenchOptions {
   readonly runs: number
-  /** The benchmarks to run. An empty list means all. */
+  /** The names of the benchmarks to run. If the list is empty, all benchmarks run. */
   readonly only: readonly string[]
   readonly kinds: readonly CoordinationKind[]
   /** Lines for the zoo.cfg of Baton's servers. */

@@ -18,7 +18,8 @@ export { otherThan }
 const POLL_EVERY_MS = 50
 
 /**
- * A real Hadoop cluster with one Apache ZooKeeper. Only the controllers are replaced between runs.
+ * A real Hadoop cluster with one Apache ZooKeeper server, for the failover benchmarks. Only the
+ * failover controllers are replaced between runs.
  */
 export class FailoverRig {
   readonly cluster: HadoopCluster
@@ -35,7 +36,10 @@ export class FailoverRig {
   static async start(
     teardown: Teardown,
     core: Readonly<Record<string, string | undefined>>,
-    /** If a realm is given, every port uses Kerberos with privacy. */
+    /**
+     * The Kerberos realm. If it is given, all ports use Kerberos with the protection level
+     * `privacy`.
+     */
     realm?: Realm,
   ): Promise<FailoverRig> {
     const options = { teardown, core, coordination: 'apache', javaFlags: [] } as const
@@ -52,7 +56,10 @@ export class FailoverRig {
     return rig
   }
 
-  /** Replaces both controllers with new ones of this kind, and returns the active NameNode. */
+  /**
+   * Replaces both failover controllers with new ones of the given kind (Baton's or Hadoop's), and
+   * returns the id of the active NameNode.
+   */
   async controllers(kind: ControllerKind): Promise<NameNodeId> {
     for (const id of IDS) await this.cluster.controllers.get(id)?.kill()
     await until('the old lock is gone', async () => (await this.lock.read()) === undefined)
@@ -73,7 +80,7 @@ export class FailoverRig {
     await until(`${id} active`, async () => (await this.probe.active()).join() === id)
   }
 
-  /** Waits until the controller of the standby watches the lock. */
+  /** Waits until the controller of the standby NameNode `id` watches the election's lock znode. */
   async standbyJoined(id: NameNodeId): Promise<void> {
     await until(
       `the controller of ${id} watches the lock`,
@@ -89,8 +96,8 @@ export class FailoverRig {
   }
 
   /**
-   * Asks the controller of `to` for a graceful failover, like `haadmin -failover` without its
-   * checks.
+   * Asks the controller of NameNode `to` for a graceful failover. `haadmin -failover` sends the
+   * same request, but runs some checks first.
    */
   async gracefulFailover(to: NameNodeId): Promise<void> {
     const address = { host: '127.0.0.1', port: this.cluster.ports[to].zkfc }
@@ -105,8 +112,9 @@ export class FailoverRig {
   }
 
   /**
-   * Causes the fault, waits until `to` is active, and returns the longest time between two `active`
-   * answers. Both NameNodes are polled every 50 ms.
+   * Runs `fault` and waits until NameNode `to` is active. Returns how long the cluster had no
+   * active NameNode, measured as the longest time between two `active` answers. Both NameNodes are
+   * polled every 50 ms.
    */
   async noActiveMs(to: NameNodeId, fault: () => Promise<void> | void): Promise<number> {
     const watch = new ActiveWatch(this.probe)
@@ -118,8 +126,8 @@ export class FailoverRig {
   }
 
   /**
-   * Causes the fault, and returns the longest time without an `active` answer during the next
-   * `forMs`.
+   * Runs `fault`, and then polls the NameNodes for `forMs`. Returns the longest time in which no
+   * NameNode answered that it was active.
    */
   async longestGapMs(forMs: number, fault: () => Promise<void> | void): Promise<number> {
     const watch = new ActiveWatch(this.probe)

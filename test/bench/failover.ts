@@ -7,7 +7,9 @@ import { FailoverRig, otherThan } from './failover-rig.ts'
 import { formatMeasured } from './statistics.ts'
 import type { Measured } from './statistics.ts'
 
-/** One benchmark: how to measure it once, and its goal. */
+/**
+ * The definition of one failover benchmark: a function that measures it once, and its target value.
+ */
 interface Figure {
   readonly name: string
   readonly unit: 'ms' | 'MB'
@@ -164,8 +166,8 @@ export interface FailoverBenchOptions {
   readonly runs: number
   readonly only: readonly string[]
   /**
-   * Whether to shorten the timeouts of health checks to 5,000 ms and of graceful fencing to 1,000
-   * ms.
+   * If true, the timeout of health checks is shortened to 5,000 ms, and the timeout of graceful
+   * fencing to 1,000 ms.
    */
   readonly short: boolean
   /** The Kerberos realm. By default the cluster does not use Kerberos. */
@@ -207,14 +209,17 @@ export async function measureFailovers(
   }
 }
 
-/** Removes the timeouts that Baton's sample site files set, so that Hadoop's defaults apply. */
+/**
+ * Configuration overrides that remove the timeouts of Baton's sample site files, so that Hadoop's
+ * default timeouts apply.
+ */
 const DEFAULT_TIMES = {
   'ha.health-monitor.rpc-timeout.ms': undefined,
   'ha.failover-controller.graceful-fence.rpc-timeout.ms': undefined,
   'ha.zookeeper.session-timeout.ms': undefined,
 }
 
-/** Makes each NameNode active once, so that no measurement includes a cold JVM. */
+/** Makes each NameNode active once before the measurements, so that its JVM is warmed up. */
 async function warm(rig: FailoverRig): Promise<void> {
   const active = await rig.controllers('baton')
   const to = otherThan(active)

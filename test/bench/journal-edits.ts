@@ -1,4 +1,7 @@
-/** Builds the edits for the benchmarks. The operations have valid frames and meaningless bodies. */
+/**
+ * Builds edit log operations for the benchmarks. Each operation has a valid header and checksum,
+ * but its body is meaningless.
+ */
 import { crc32 } from 'node:zlib'
 import { httpFetch, QuorumJournal } from '@baton/journal'
 import { silentLogger } from '@baton/runtime'
@@ -20,8 +23,8 @@ const OP_START_LOG_SEGMENT = 24
 const FRAME_BYTES = 17
 const OPS_PER_BATCH = 5_000
 /**
- * The limit of the writer's queue for each JournalNode. It is so large that the writer never gives
- * up on a slow JournalNode.
+ * The most bytes that the writer may queue for one JournalNode. The limit is very large, so that
+ * the writer never drops a slow JournalNode during a benchmark.
  */
 const QUEUED_BYTES_MAX = 1024 ** 3
 
@@ -47,7 +50,10 @@ export async function beginSegment(journal: QuorumJournal, firstTxid: number): P
   await journal.journal(firstTxid, 1, bytes)
 }
 
-/** Writes about `bytes` of operations, and returns the last txid once all are acknowledged. */
+/**
+ * Writes about `bytes` bytes of edit log operations to a segment. Returns the last txid once all
+ * operations are acknowledged.
+ */
 export async function fillSegment(
   journal: QuorumJournal,
   firstTxid: number,

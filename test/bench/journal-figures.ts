@@ -19,7 +19,10 @@ export type JournalFigure =
 /** One row of the table of benchmark results. */
 export type JournalRow = Omit<Measured, 'java' | 'baton'>
 
-/** The results of each benchmark, with one value for each of its rows. */
+/**
+ * The results by benchmark name. A benchmark has one value for each of its rows in the result
+ * table.
+ */
 export type JournalValues = Readonly<Partial<Record<JournalFigure, readonly number[]>>>
 
 export interface MeasureOptions {
@@ -27,7 +30,7 @@ export interface MeasureOptions {
   readonly segmentMb: number
 }
 
-/** Benchmarks that are measured together. Each run starts new processes. */
+/** A group of benchmarks that are measured together. Each run of the group starts new processes. */
 export interface JournalGroup {
   readonly figures: readonly JournalFigure[]
   readonly measure: (kind: JournalNodeKind, options: MeasureOptions) => Promise<JournalValues>
@@ -99,8 +102,9 @@ export const GROUPS: readonly JournalGroup[] = [
 ]
 
 /**
- * Runs the benchmarks that need only one JournalNode. Memory is measured after the load benchmarks,
- * so selecting `memory` runs those too.
+ * Runs the benchmarks that need only one JournalNode. The benchmark `memory` measures the
+ * JournalNode after it has been under load. Selecting `memory` therefore also runs the load
+ * benchmarks.
  */
 async function measureOne(kind: JournalNodeKind, { only }: MeasureOptions): Promise<JournalValues> {
   const rig = await JournalRig.start(kind)

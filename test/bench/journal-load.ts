@@ -13,7 +13,10 @@ export interface RawLoad {
   readonly medianMs: number
 }
 
-/** Runs several writers, each with its own journal and one call in flight. */
+/**
+ * Runs several writers against one JournalNode, and measures their throughput and latency. Each
+ * writer has its own journal and one call in flight.
+ */
 export async function runRawLoad(
   address: Address,
   shape: {

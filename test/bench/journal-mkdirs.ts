@@ -33,9 +33,12 @@ log4j.appender.c.layout.ConversionPattern=%d{ISO8601} %p %c{2} %m%n
 
 export interface MkdirsLoad {
   readonly perSecond: number
-  /** The processor cores that a JournalNode used, averaged over the three. */
+  /**
+   * The number of processor cores that a JournalNode kept busy, averaged over the three
+   * JournalNodes.
+   */
   readonly cores: number
-  /** The memory of a JournalNode after the load, averaged over the three. */
+  /** The memory use of a JournalNode after the load, averaged over the three JournalNodes. */
   readonly memoryMB: number
 }
 

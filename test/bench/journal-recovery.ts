@@ -7,15 +7,17 @@ import { beginSegment, openJournal } from './journal-edits.ts'
 import { JournalRig, stopAll } from './journal-rig.ts'
 import type { WriterOrder } from './journal-writer.ts'
 
-/** The share of the segment that the lagging JournalNode misses. */
+/** The fraction of the edit log segment that the lagging JournalNode does not receive. */
 const PART_MISSED = 1 / 4
 
 /**
- * Returns the milliseconds from the `kill -9` of a writer until a majority has the next writer's
- * first edit. One of the three JournalNodes has missed the end of the segment.
+ * Measures the recovery of a journal. Returns the milliseconds from the `kill -9` of a writer until
+ * a majority of the JournalNodes has the next writer's first edit. One of the three JournalNodes
+ * lags: it has missed the end of the segment.
  *
- * With `oneDown`, an up-to-date JournalNode dies with the writer. The lagging one must then fetch
- * the whole segment before anything can be written.
+ * If `oneDown` is true, an up-to-date JournalNode is killed together with the writer. The lagging
+ * JournalNode is then needed for the majority, and must fetch the whole segment before anything can
+ * be written.
  */
 export async function recoveryMs(
   kind: JournalNodeKind,

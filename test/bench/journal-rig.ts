@@ -29,7 +29,7 @@ export class JournalRig {
   readonly directory: string
   readonly #teardown = new Teardown()
   #child: Child | undefined
-  /** How long the last start took until the JournalNode listened. */
+  /** The time from the JournalNode's most recent start until it listened on its port. */
   startMs = Number.NaN
   /** The login for writers, if Kerberos is used. */
   readonly logIn: LogIn | undefined
@@ -54,8 +54,8 @@ export class JournalRig {
         'dfs.journalnode.edits.dir': join(directory.path, 'edits'),
         'dfs.journalnode.rpc-address': `${HOST}:${port}`,
         'dfs.journalnode.http-address': `${HOST}:${httpPort}`,
-        // By default Java limits transfers to 50 MB/s, but the benchmark measures the possible
-        // speed.
+        // By default, Java's JournalNode limits transfers to 50 MB/s. Turn that limit off, because
+        // the benchmark measures the highest possible speed.
         'dfs.image.transfer.bandwidthPerSec': '0',
       },
     })

@@ -15,8 +15,8 @@ export interface Transfer {
 }
 
 /**
- * Fetches a finalized segment twice over HTTP from a freshly started JournalNode. The speed is that
- * of the second transfer.
+ * Fetches a finalized segment twice over HTTP from a freshly started JournalNode. Only the second
+ * transfer is used to compute the speed.
  */
 export async function measureTransfer(
   kind: JournalNodeKind,
@@ -57,7 +57,10 @@ async function writeSegment(rig: JournalRig, bytes: number): Promise<void> {
   }
 }
 
-/** Returns the number of bytes received. Throws if there are fewer than `bytesMin`. */
+/**
+ * Downloads the first segment from a JournalNode, and returns the number of bytes received. Throws
+ * if that number is below `bytesMin`.
+ */
 async function fetchSegment(httpUrl: string, bytesMin: number): Promise<number> {
   const url = `${httpUrl}/getJournal?jid=${JOURNAL_ID}&segmentTxId=1`
   const response = await new Promise<IncomingMessage>((resolve, reject) => {

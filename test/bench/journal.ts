@@ -6,7 +6,7 @@ import type { Measured } from './statistics.ts'
 
 export interface JournalBenchOptions {
   readonly runs: number
-  /** The benchmarks to run. An empty list means all. */
+  /** The names of the benchmarks to run. If the list is empty, all benchmarks run. */
   readonly only: readonly string[]
   /** The size of the segment that is recovered or fetched. */
   readonly segmentMb: number

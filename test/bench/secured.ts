@@ -1,5 +1,6 @@
 /**
- * Measures the cost of security: each benchmark runs with and without it, for Baton and for Java.
+ * Measures how much the security features slow Baton and the Java programs down. Each benchmark
+ * runs once with security and once without.
  */
 import { kerberosLogin, ZooKeeper } from '@baton/client'
 import type { SessionOptions } from '@baton/client'
@@ -49,7 +50,7 @@ export const SECURED_FIGURES: readonly string[] = [...Object.keys(ENSEMBLES), 'j
 
 export async function benchSecured(options: {
   readonly runs: number
-  /** The benchmarks to run. An empty list means all. */
+  /** The names of the benchmarks to run. If the list is empty, all benchmarks run. */
   readonly only: readonly string[]
 }): Promise<string> {
   const { runs } = options
@@ -93,7 +94,10 @@ function throughput(kind: LoadKind): Figure {
   }
 }
 
-/** Returns the median time to open a session. The first half of the sessions is a warm-up. */
+/**
+ * Opens many ZooKeeper sessions, and returns the median time to open one. The first half of the
+ * sessions is only a warm-up, and is not counted.
+ */
 async function sessionMs(servers: readonly Address[], options: SessionOptions): Promise<number> {
   const runtime = createNodeRuntime()
   const connectString = servers.map(({ port }) => `localhost:${port}`).join()

@@ -8,7 +8,7 @@ export function median(values: readonly number[]): number {
 
 export interface Measured {
   readonly name: string
-  /** The unit is '' for a plain number. */
+  /** The unit of the measured values. It is the empty string for a plain number. */
   readonly unit: 'ms' | 'MB' | '/s' | '%' | ''
   readonly java: readonly number[]
   readonly baton: readonly number[]
@@ -17,8 +17,9 @@ export interface Measured {
 }
 
 /**
- * Formats a table of medians, ranges, and the ratio of Baton's median to Java's. For rates, a ratio
- * above 1 is better than Java; for everything else, a ratio below 1 is.
+ * Formats the results as a table with medians, ranges, and the ratio of Baton's median to Java's.
+ * For a rate, a ratio above 1 means that Baton is better. For all other units, a ratio below 1
+ * means that Baton is better.
  */
 export function formatMeasured(rows: readonly Measured[]): string {
   const cells = [

@@ -5,8 +5,9 @@ import { median } from './statistics.ts'
 const FILE_BYTES = 1024 * 1024
 
 /**
- * Returns the median time of a 200-byte write with its sync, as a baseline of the disk's current
- * speed. The file is preallocated, as the logs are.
+ * Returns the median time to write 200 bytes and sync them to disk. This shows how fast the disk is
+ * at the moment, for comparison with the benchmark results. The file is preallocated, like a txn
+ * log or an edit log.
  */
 export function syncedWriteMs(directory: string): number {
   const path = join(directory, 'bare-sync')

@@ -11,9 +11,9 @@ const FULL = '**/*.full.test.ts'
 const ALL = ['packages/*/src/**/*.test.ts', 'test/**/*.test.ts']
 
 /**
- * Each of these files takes a second or more: it repeats a case for many seeds or crash points,
- * moves much data, derives keys, or waits for real processes. CI runs them all. `npm test` runs
- * them only if its arguments select files, as in `npm test -- packages/server`.
+ * The slow test files. Each takes a second or more, because it repeats a case for many seeds or
+ * crash points, moves much data, derives keys, or waits for real processes. CI runs them all.
+ * `npm test` runs them only if its arguments select files, as in `npm test -- packages/server`.
  */
 const SLOW = [
   'packages/**/*-{crash,fuzz}.test.ts',
@@ -41,7 +41,10 @@ const SUITES: Readonly<Record<string, { include: string[]; exclude: string[] }>>
   'peers-all': { include: [`${PEERS}/*.test.ts`], exclude: [] },
 }
 
-/** Prints the name of a file when it starts, because its first result may take a minute. */
+/**
+ * A reporter that prints the name of each test file when the file starts. Otherwise there might be
+ * no output for a minute, until the file's first test has finished.
+ */
 const PRINT_FILE_NAME: Reporter = {
   onTestModuleStart: file => void process.stdout.write(`${file.relativeModuleId}\n`),
 }
@@ -54,14 +57,16 @@ export default defineConfig(({ mode }) => ({
     setupFiles: ['test/config/setup.ts'],
     root: new URL('../..', import.meta.url).pathname,
     globalSetup: 'test/harness/clean-up.ts',
-    // These limits only end a test that hangs. A test on a busy machine must not reach them.
+    // These timeouts exist only to end a test that hangs. They are long, so that a slow test on a
+    // busy machine does not reach them.
     testTimeout: 600_000,
     hookTimeout: 600_000,
     expect: { poll: { timeout: 60_000 } },
     // Only the tests with Hadoop and ZooKeeper get a new process for each file. For most other
     // files, starting a process would take longer than running the tests.
     isolate: mode.startsWith('peers'),
-    // One more worker than processors, because many tests wait for processes and disks.
+    // Use one more worker than there are processors, because many tests spend their time waiting
+    // for child processes and disks.
     maxWorkers: availableParallelism() + 1,
     reporters: mode.startsWith('peers') ? [PRINT_FILE_NAME, 'verbose'] : ['default'],
     // Hadoop and ZooKeeper need much memory and processor time, so their files run one at a time.

@@ -2,8 +2,9 @@ import { afterAll, beforeAll, expect } from 'vitest'
 import { Rig } from './rig.ts'
 
 /**
- * Runs a test case, and checks that it changes neither the roles, the lock nor the breadcrumb, and
- * fences nothing.
+ * A function that runs a test case, and checks that the case did not disturb the cluster. The HA
+ * states of the NameNodes, the lock znode and the breadcrumb znode must be unchanged, and no
+ * NameNode may have been fenced.
  */
 export type Undisturbed = <T>(run: (rig: Rig) => Promise<T>) => Promise<T>
 

@@ -31,7 +31,8 @@ const number = fc.oneof(
   },
 )
 /**
- * Generates a txid. It is usually 2, which is the txid after the first operation of the segment.
+ * Generates a txid for a fuzzed call. The value is usually 2, because the test's segment contains
+ * only txid 1, and so the JournalNode expects 2 next.
  */
 const next = fc.oneof({ weight: 3, arbitrary: fc.constant(2) }, { weight: 1, arbitrary: number })
 const identifier = fc.oneof(
@@ -152,7 +153,7 @@ export function fuzzedCall(): fc.Arbitrary<FuzzedCall> {
   )
 }
 
-/** Gives a writer's call the next serial number, unless it already has one. */
+/** Adds the next `ipcSerialNumber` to a writer's request, unless the request already has one. */
 export function withSerial(request: object, next: () => number): object {
   if (!('reqInfo' in request)) return request
   const reqInfo = { ipcSerialNumber: next(), ...(request.reqInfo as object) }

@@ -1,13 +1,13 @@
 import { readFileSync } from 'node:fs'
 import { mustRun, PATH, unpackDebian } from './package-root.ts'
 
-/** Docker's names for processor architectures, by Node's names. */
+/** Maps Node's name of a processor architecture to Docker's name for it. */
 const ARCHITECTURES: Readonly<Record<string, string>> = { x64: 'amd64', arm64: 'arm64' }
 
 /**
- * Builds an image from a Dockerfile without Docker, by running its steps in a root from
- * debootstrap. It supports only the instructions that the shipped Dockerfile uses, and throws for
- * others.
+ * Builds an image from a Dockerfile without Docker, by running its steps in a Debian root file
+ * system that debootstrap has created. It supports only the instructions that the shipped
+ * Dockerfile uses, and throws for others.
  */
 export class Image {
   readonly root: string
@@ -32,7 +32,8 @@ export class Image {
     const [first, ...rest] = steps
     if (first?.join(' ') !== 'FROM debian:bookworm-slim') throw new Error(`FROM ${first?.[1]}?`)
     await unpackDebian(root)
-    // Variables of the builder come last, so they override the Dockerfile's defaults.
+    // The variables that Docker itself would set come last in this list, so that they override the
+    // defaults of the Dockerfile's ARG lines.
     const variables = [`TARGETARCH=${ARCHITECTURES[process.arch]}`]
     for (const [name, text] of rest) {
       if (name === 'ARG') variables.unshift(text.includes('=') ? text : `${text}=`)
@@ -62,7 +63,9 @@ interface Builder {
   readonly variables: readonly string[]
 }
 
-/** Runs a RUN step with this machine's network, as a builder does. */
+/**
+ * Runs a RUN step of the Dockerfile. As in `docker build`, the step can use this machine's network.
+ */
 async function runStep(step: string, { context, root, variables }: Builder): Promise<void> {
   const [, target = ''] = MOUNT.exec(step) ?? []
   if (target === '') throw new Error(`RUN ${step}?`)

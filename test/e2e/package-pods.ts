@@ -10,8 +10,8 @@ import type { Image } from './package-image.ts'
 import { PATH } from './package-root.ts'
 
 /**
- * Returns the command to run instead of a container whose image is not Baton's, or undefined to
- * skip that container.
+ * A function that replaces a container whose image is not Baton's. It returns the command to run
+ * instead of that container, or undefined if the container should be skipped.
  */
 export type StandIn = (pod: string, container: Container) => readonly string[] | undefined
 
@@ -140,7 +140,7 @@ class Pod {
     return this.set.spec.template.spec
   }
 
-  /** The long-running containers, including sidecars. */
+  /** The pod's long-running containers: its ordinary containers and its sidecars. */
   get #lasting(): readonly Container[] {
     const { initContainers = [], containers } = this.#spec
     return [...initContainers.filter(({ restartPolicy }) => restartPolicy), ...containers]
@@ -195,7 +195,7 @@ class Pod {
     return run(this.#inside(found, command))
   }
 
-  /** Sends SIGTERM to the containers, and then to the sidecars. */
+  /** Stops the pod. Sends SIGTERM first to its ordinary containers, and then to its sidecars. */
   async stop(): Promise<void> {
     this.#isStopping = true
     const sidecars = new Set((this.#spec.initContainers ?? []).map(({ name }) => name))
@@ -217,7 +217,10 @@ class Pod {
     return (await Promise.all(asked)).flat()
   }
 
-  /** Runs a probe from the node, as the kubelet does. */
+  /**
+   * Runs a container's probe from the Kubernetes node, as the kubelet does. Returns true if it
+   * passes.
+   */
   async #passesProbe({ ports = [] }: Container, { httpGet, tcpSocket }: Probe): Promise<boolean> {
     const wanted = httpGet?.port ?? tcpSocket?.port
     const port = ports.find(({ name }) => name === wanted)?.containerPort
@@ -239,7 +242,10 @@ class Pod {
     return this.#inside(container, [...command, ...args])
   }
 
-  /** Wraps a command so that it has the volumes, account and environment of the manifest. */
+  /**
+   * Wraps a command so that it runs with the volumes, account and environment that the Kubernetes
+   * manifest gives the container.
+   */
   #inside(container: Container, command: readonly string[]): readonly string[] {
     const { root } = this.#surroundings.image
     const { runAsUser, runAsGroup } = this.#spec.securityContext
@@ -286,8 +292,8 @@ class Pod {
   }
 
   /**
-   * Returns the folder of a volume. Like a persistent volume, it stays for the next pod with this
-   * name.
+   * Returns the folder that holds one of the pod's volumes. Like a persistent volume, the folder is
+   * kept for the next pod with the same name.
    */
   #volume(name: string): string {
     const path = join(this.#surroundings.folder, this.name, name)

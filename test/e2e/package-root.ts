@@ -6,7 +6,10 @@ import { Namespace } from '../harness/namespace.ts'
 import type { NamespaceKind } from '../harness/namespace.ts'
 import { ROOT } from '../harness/paths.ts'
 
-/** An archive of a fresh Debian. It is created once by debootstrap, and then reused. */
+/**
+ * The path of a tar archive with a minimal Debian system. debootstrap creates it once, and later
+ * test runs reuse it.
+ */
 const DEBIAN = join(ROOT, 'packages/cli/dist/debian-root.tar')
 
 export async function mustRun(command: readonly string[]): Promise<string> {
@@ -32,10 +35,16 @@ export async function unpackDebian(path: string): Promise<void> {
   await mustRun(['tar', '-C', path, '-xf', DEBIAN])
 }
 
-/** Each Debian root gets its own network and mount namespaces, so all ports are free in it. */
+/**
+ * Each test Debian system gets its own network and mount namespaces. Its daemons can therefore use
+ * their default ports without conflicts.
+ */
 const KIND: NamespaceKind = { make: ['-nm'], enter: ['-n', '-m'] }
 
-/** A fresh Debian without Node, in a folder that commands see as `/`. */
+/**
+ * A freshly installed Debian system without Node.js. It lives in a folder that its commands see as
+ * `/`.
+ */
 export class DebianRoot {
   readonly path: string
   readonly #namespace: Namespace
@@ -51,7 +60,7 @@ export class DebianRoot {
     return new DebianRoot(path, await Namespace.create(KIND, `ip link set lo up; ${mounts}`))
   }
 
-  /** Wraps a command so that it runs in this root. */
+  /** Wraps a command so that it runs inside this Debian system, as the account `user`. */
   inside(
     command: readonly string[],
     { user = 'root', env = [] }: { user?: string; env?: readonly string[] } = {},

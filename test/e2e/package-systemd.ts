@@ -12,8 +12,8 @@ import { Child } from '../harness/child.ts'
 import type { DebianRoot } from './package-root.ts'
 
 /**
- * A stand-in for systemctl. It writes its arguments to a file for `StandInSystemd`, and waits for
- * the answer.
+ * A shell script that replaces `systemctl` in the tests. It writes its arguments to a file, and
+ * waits until `StandInSystemd`, the tests' imitation of systemd, has answered.
  */
 const SYSTEMCTL = `#!/bin/sh
 request=/run/systemd/system/$$
@@ -27,7 +27,7 @@ const PLACES = ['/etc/systemd/system', '/usr/lib/systemd/system']
 
 interface Service {
   child: Child
-  /** Whether the next exit was requested, and so must not cause a restart. */
+  /** True if the service has been asked to stop. Its next exit must then not cause a restart. */
   isStopping: boolean
 }
 

@@ -4,7 +4,7 @@ import { ROOT } from '../harness/paths.ts'
 
 /** Packs this checkout with npm, and installs the tarball into `folder` without a network. */
 export async function installPacked(folder: string): Promise<{ files: string[]; bytes: number }> {
-  // The program is already built, and must not be rebuilt while other tests run it.
+  // Skip npm's scripts, because they would rebuild the program while other tests are running it.
   const pack = ['npm', 'pack', '--ignore-scripts', '--json', '--pack-destination', folder]
   const { files, filename, size } = firstOf(await npm(pack, ROOT))
   await npm(['npm', 'install', '--offline', '--prefix', folder, join(folder, filename)], folder)

@@ -88,7 +88,7 @@ export class Rig {
     return rig
   }
 
-  /** Starts all daemons, and waits until nn1 is active and nn2's controller watches the lock. */
+  /** Starts all daemons. Waits until nn1 is active and nn2's controller watches the lock znode. */
   static async start(name: string, options: RigOptions = {}): Promise<Rig> {
     const rig = await Rig.create(name, options)
     for (const id of IDS) rig.startNameNode(id)
@@ -146,8 +146,9 @@ export class Rig {
   }
 
   /**
-   * Returns the command with which the systemd unit starts a controller. Both controllers run on
-   * one host here, so the command also names the NameNode's id.
+   * Returns the command with which the systemd unit starts a controller. In this test cluster both
+   * controllers run on one host, so a controller cannot find its NameNode by the host name. The
+   * command therefore also sets the NameNode's id.
    */
   controllerCommand(id: NameNodeId, extra: readonly string[] = []): readonly string[] {
     const command = serviceCommand('baton-zkfc.service', { '%S': this.stateDirectory(id) })
@@ -210,8 +211,9 @@ export class Rig {
   }
 
   /**
-   * Waits until one NameNode is active and one is standby, and the active one's controller holds
-   * the lock and has finished the activation.
+   * Waits until the cluster is stable, and returns the id of the active NameNode. Stable means that
+   * one NameNode is active and the other is standby. In addition, the active NameNode's controller
+   * must hold the lock znode and must have finished the activation.
    */
   async untilSettled(): Promise<NameNodeId> {
     return until('one active, one standby', () => this.#settled(), {
@@ -231,7 +233,9 @@ export class Rig {
     return holder === active && isDone ? active : undefined
   }
 
-  /** The NameNodes that the fencing method was run for, in order. */
+  /**
+   * The ids of the NameNodes against which the fencing script has run so far, the oldest run first.
+   */
   get fenced(): readonly string[] {
     const marks = readFileSync(join(this.directory, 'fenced'), 'utf8')
     return marks.split('\n').filter(line => line !== '')
@@ -246,7 +250,10 @@ export class Rig {
     return { states, lock, breadcrumb, fenced: this.fenced }
   }
 
-  /** Runs a `baton` command with the rig's configuration. `input` is its standard input. */
+  /**
+   * Runs a `baton` command with this test cluster's configuration. `input` is the command's
+   * standard input.
+   */
   async baton(args: readonly string[], input = ''): Promise<Ended> {
     return run([...BATON, ...args], { env: { HADOOP_CONF_DIR: this.conf }, input })
   }
@@ -282,7 +289,8 @@ export class Rig {
       'hadoop.tmp.dir': join(this.directory, 'tmp'),
       'ha.zookeeper.quorum': this.connectString,
       'ha.zookeeper.session-timeout.ms': String(SESSION_TIMEOUT_MS),
-      // On a busy machine the kernel may take longer than the default to end a killed process.
+      // Give the controller more time to see that a killed NameNode process is gone. On a busy
+      // machine, the kernel may need longer than the default limit to end the process.
       'baton.zkfc.process-evidence.limit.ms': '5000',
       ...options.core,
     }
@@ -334,7 +342,9 @@ function serviceCommand(unit: string, places: Readonly<Record<string, string>>):
   return [...BATON, ...placed]
 }
 
-/** Returns the sample zoo.cfg with the given values replacing its own. */
+/**
+ * Returns the text of the sample `deploy/zoo.cfg`, in which the keys in `values` have new values.
+ */
 export function sampleZooCfg(values: Readonly<Record<string, string>>): string {
   const lines = readFileSync(join(ROOT, 'deploy/zoo.cfg'), 'utf8').split('\n')
   const replaced = lines.map(line => {

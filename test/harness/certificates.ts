@@ -12,13 +12,19 @@ import {
 export const PASSWORD = 'storepass'
 const OWNERS = { own, other, expired, foreign }
 
-/** Returns the owner's key and certificate chain as PEM, which also works as a key store file. */
+/**
+ * Returns the private key and certificate chain of a test identity in PEM format. The text can also
+ * be used as a key store file.
+ */
 export function pemOf(owner: keyof typeof OWNERS): string {
   const { key, certificates: chain } = OWNERS[owner]
   return `${key}\n${chain}\n`
 }
 
-/** The `node:tls` options for a client of a server that uses the stores of `writeStores`. */
+/**
+ * The `node:tls` options with which a client connects to a test server. The server must use the key
+ * store and trust store that `writeStores` writes.
+ */
 export const CLIENT_TLS = {
   ca: authority,
   key: own.key,
@@ -74,8 +80,8 @@ export function sslSite(
 }
 
 /**
- * Returns the lines for zoo.cfg, or system properties, that name the stores. `prefix` is `ssl` or
- * `ssl.quorum`.
+ * Returns the `key=value` lines that configure the TLS key store and trust store. They work in
+ * zoo.cfg and as system properties. `prefix` is `ssl` or `ssl.quorum`.
  */
 export function storeLines(prefix: string, { keyStore, trustStore }: StoreFiles): string[] {
   return [

@@ -53,7 +53,10 @@ export interface ChildOptions {
   readonly logFile: string
   readonly env?: Readonly<Record<string, string>>
   readonly cwd?: string
-  /** Set this to write to the process with `Child.type`. By default it has no standard input. */
+  /**
+   * If this is `pipe`, a test can write to the process's standard input with `Child.type`. By
+   * default the process has no standard input.
+   */
   readonly stdin?: 'pipe'
 }
 
@@ -79,7 +82,8 @@ export class Child {
       stdio: [stdin, log, log],
       buffer: false,
       reject: false,
-      // Ctrl-C must reach only the test runner, so that the tests decide how the process exits.
+      // Put the process into its own process group, so that Ctrl-C reaches only the test runner.
+      // The tests then decide how the process is stopped.
       detached: true,
       cleanup: false,
       forceKillAfterDelay: false,
@@ -140,10 +144,13 @@ export class Child {
 const PATIENCE_MS = 300_000
 
 export interface UntilOptions {
-  /** Set this only if the time limit itself is what the test checks. */
+  /** The time limit of the wait. Set it only in a test that checks how long something takes. */
   readonly withinMs?: number
   readonly everyMs?: number
-  /** The wait fails if one of these processes exits. Every failure shows their logs. */
+  /**
+   * Processes that must keep running. The wait fails if one of them exits. Whenever the wait fails,
+   * the error message includes their logs.
+   */
   readonly watch?: readonly Child[]
 }
 
@@ -210,7 +217,7 @@ export class Teardown {
     return child
   }
 
-  /** Runs all steps, even if one of them fails. */
+  /** Runs all clean-up steps in reverse order. If one step fails, the remaining steps still run. */
   async run(): Promise<void> {
     const step = this.#steps.pop()
     if (step === undefined) return

@@ -6,7 +6,10 @@ import type { TestProject } from 'vitest/node'
 import { fetchPeers } from './java.ts'
 import { ROOT } from './paths.ts'
 
-/** Vitest's global setup. Vitest's own temporary folder is removed at the end too. */
+/**
+ * Vitest's global setup. It arranges for the tests' temporary files, including Vitest's own, to be
+ * removed at the end of the run.
+ */
 export default function setup(project: TestProject): void {
   cleanUpAfterUs(project.tmpDir)
   if (project.vite.config.mode.startsWith('peers')) fetchPeers()

@@ -6,7 +6,10 @@ const OP_START_LOG_SEGMENT = 24
 /** The size of an operation without its body: opcode, length, txid and checksum. */
 const FRAME_BYTES = 17
 
-/** Encodes one operation with a valid frame. A NameNode could not parse the default body. */
+/**
+ * Encodes one edit log operation with a valid header and checksum. The default body is only filler,
+ * which a real NameNode could not parse.
+ */
 export function editOp(
   txid: number,
   body: Uint8Array = new Uint8Array(3),

@@ -52,7 +52,10 @@ export class EditWriter {
     return performance.now() - this.#startedAt
   }
 
-  /** The longest pause between two acknowledged edits since the last call, in milliseconds. */
+  /**
+   * Returns the longest time between two acknowledged requests since this method was last called,
+   * in milliseconds. The wait for the current request counts too.
+   */
   takeLongestGapMs(): number {
     const longest = Math.max(this.#longestGapMs, performance.now() - this.#lastAt)
     this.#longestGapMs = 0
@@ -69,7 +72,11 @@ export class EditWriter {
     return performance.now() - this.#lastAt
   }
 
-  /** Runs `action` while no edit is under way. The threads read instead, so pauses still count. */
+  /**
+   * Suspends all edits while `action` runs. Meanwhile the writer threads send read requests instead
+   * of edits. An outage of the NameNodes during that time is therefore still measured as a gap
+   * between two answers.
+   */
   async whileReading(action: () => Promise<unknown>): Promise<void> {
     this.#isReadOnly = true
     try {

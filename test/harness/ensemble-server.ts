@@ -25,7 +25,7 @@ export interface JavaOptions {
   /** The release of ZooKeeper. The default is the newest. */
   readonly jars?: JavaPeer
   readonly flags?: readonly string[]
-  /** Whether ZooKeeper writes a log. The benchmarks turn it off. */
+  /** If true, the Apache ZooKeeper server writes log messages. The benchmarks turn logging off. */
   readonly logged?: boolean
 }
 
@@ -36,7 +36,8 @@ log4j.appender.c.layout.ConversionPattern=%d{ISO8601} %p %c{1} %m%n
 `
 
 /**
- * One member of an ensemble. Its files stay when it is restarted, also as the other kind of server.
+ * One server of a test ensemble. It keeps its files across restarts, even if it is restarted as
+ * Baton instead of Apache ZooKeeper or the reverse.
  */
 export class EnsembleServer {
   readonly sid: number
@@ -78,7 +79,7 @@ export class EnsembleServer {
     return `${this.client.host}:${this.client.port}`
   }
 
-  /** The running process, or the one that ran last. */
+  /** The server's process. If the server is stopped, this is the process of its last run. */
   get child(): Child {
     if (this.#child === undefined) throw new Error(`server ${this.sid} was never started`)
     return this.#child
@@ -110,7 +111,7 @@ export class EnsembleServer {
     writeFileSync(this.configurationFile, lines.filter(line => !isLeftOut(line)).join('\n'))
   }
 
-  /** Starts the process and returns at once. */
+  /** Starts the server's process, and returns without waiting for the server to become ready. */
   start(kind: CoordinationKind = this.kind): Child {
     if (this.isRunning) throw new Error(`server ${this.sid} runs already`)
     this.kind = kind

@@ -14,8 +14,8 @@ export interface ServerSpec {
 }
 
 /**
- * Parses a word with one letter for each server: `b` is Baton and `j` is Apache ZooKeeper. A
- * capital letter is an observer.
+ * Converts a string such as `bbj` into a list of servers. Each letter is one server: `b` is Baton
+ * and `j` is Apache ZooKeeper. A capital letter makes the server an observer.
  */
 export function serversOf(word: string, ours: CoordinationKind = 'baton'): readonly ServerSpec[] {
   return [...word].map(letter => ({
@@ -24,14 +24,17 @@ export function serversOf(word: string, ours: CoordinationKind = 'baton'): reado
   }))
 }
 
-/** The peer address of a server, as it appears in a zoo.cfg. */
+/** The host and ports at which other servers reach a server, as in a `server.N` line of zoo.cfg. */
 export interface PeerAddress {
   readonly host: string
   readonly quorumPort: number
   readonly electionPort: number
 }
 
-/** Describes the network of the servers. Server ids start at 1. */
+/**
+ * The network in which test servers run: their addresses, and how to run a command on a server's
+ * host. Server ids start at 1.
+ */
 export interface Fabric {
   clientAddress(sid: number): Address
   /** Returns the address that server `viewer` has in its zoo.cfg for server `sid`. */
@@ -44,10 +47,12 @@ export interface EnsembleOptions {
   readonly directory: string
   readonly servers: readonly ServerSpec[]
   readonly teardown: Teardown
-  /** By default all servers run on 127.0.0.1. */
+  /** The network in which the servers run. By default all servers run on 127.0.0.1. */
   readonly fabric?: Fabric
   readonly java?: JavaOptions
-  /** Additional lines for every zoo.cfg. They override the lines of the harness. */
+  /**
+   * Additional lines for every server's zoo.cfg. They override the default lines for the same keys.
+   */
   readonly extra?: readonly string[]
 }
 
@@ -142,7 +147,10 @@ export class Ensemble {
     )
   }
 
-  /** Restarts a server as `kind` on the same data directory, and waits until it serves. */
+  /**
+   * Restarts a server as Baton or as Apache ZooKeeper (`kind`) on the same data directory, and
+   * waits until it serves clients.
+   */
   async replace(sid: number, kind: CoordinationKind): Promise<Mode> {
     const server = this.server(sid)
     if (server.isRunning) await server.stop()

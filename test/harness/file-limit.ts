@@ -1,8 +1,9 @@
 import { run } from './child.ts'
 
 /**
- * Limits the size of a process's files, which imitates a full disk without the right to mount one.
- * Writes fail with EFBIG, because Node and Java ignore the signal SIGXFSZ.
+ * Imitates a full disk by limiting the size of the files that a process may write. Unlike mounting
+ * a small disk, this needs no privileges. The kernel sends SIGXFSZ for a write beyond the limit.
+ * Node and Java ignore that signal, so the write fails with EFBIG instead.
  */
 export class FileLimit {
   readonly #pid: () => number

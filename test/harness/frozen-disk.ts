@@ -3,8 +3,9 @@ import { join } from 'node:path'
 import { run } from './child.ts'
 
 /**
- * A file system on a loop device that a test can freeze. While it is frozen, every writer blocks in
- * the kernel, where no signal interrupts it.
+ * A file system on a loop device that a test can freeze, to imitate a disk that hangs. While it is
+ * frozen, every process that writes to it blocks in the kernel, and no signal can interrupt that
+ * write.
  */
 export class FrozenDisk {
   readonly path: string
@@ -14,7 +15,10 @@ export class FrozenDisk {
     this.path = path
   }
 
-  /** Returns undefined if mounting is not allowed, because it needs root. */
+  /**
+   * Creates and mounts the file system. Mounting needs root, so this returns undefined if the
+   * process is not allowed to mount.
+   */
   static async create(directory: string): Promise<FrozenDisk | undefined> {
     const [image, path] = [join(directory, 'disk.img'), join(directory, 'disk')]
     mkdirSync(path)

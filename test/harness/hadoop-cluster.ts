@@ -27,12 +27,16 @@ const MAIN = {
   dfsadmin: 'org.apache.hadoop.hdfs.tools.DFSAdmin',
   oev: 'org.apache.hadoop.hdfs.tools.offlineEditsViewer.OfflineEditsViewer',
 } as const
-/** These tools do not get the heap limit and the NameNode id that the daemons get. */
+/**
+ * Hadoop's command-line tools. Unlike the daemons, they are started without a heap limit and
+ * without a NameNode id.
+ */
 const TOOLS: ReadonlySet<keyof typeof MAIN> = new Set(['haadmin', 'dfsadmin', 'oev'])
 
 /**
- * Short `dfs.qjournal` timeouts, which only the JournalNodes get. A JournalNode with an empty disk
- * waits for the longest of these timeouts before it rejoins the quorum.
+ * Short `dfs.qjournal` timeouts, which are set only on the JournalNodes. A JournalNode with an
+ * empty disk waits for the longest of these timeouts before it rejoins the quorum. Short values
+ * therefore make the tests of a lost disk faster.
  */
 const SHORT_WRITE_TIMEOUTS = Object.fromEntries(
   [
@@ -63,11 +67,15 @@ export interface ClusterOptions {
   readonly hdfs?: Readonly<Record<string, string | undefined>>
   /** Additional files for the configuration directory, by file name. */
   readonly files?: Readonly<Record<string, string>>
-  /** JVM flags for NameNodes and controllers. Benchmarks pass none, to measure Java's defaults. */
+  /**
+   * JVM flags for the NameNodes and Java's controllers. Benchmarks pass an empty list, so that they
+   * measure Java with its default settings.
+   */
   readonly javaFlags?: readonly string[]
   /**
-   * Runs the cluster on three hosts, each with a JournalNode. nn1 and its controller run on the
-   * first host, and nn2 and its controller on the second. By default everything runs on loopback.
+   * A network of three hosts on which the cluster runs. Each host has a JournalNode. nn1 and its
+   * controller run on the first host, and nn2 and its controller on the second. By default
+   * everything runs on loopback.
    */
   readonly fabric?: Fabric
   /** The hosts of the three JournalNodes. By default they run on the hosts of `fabric`. */
@@ -77,15 +85,18 @@ export interface ClusterOptions {
    * this folder, which is faster than formatting.
    */
   readonly template?: string
-  /** Returns words to put before the command of a NameNode or controller, such as `setpriv …`. */
+  /**
+   * Returns a wrapper command, such as `setpriv …`, with which a NameNode or controller is started.
+   */
   readonly launcher?: (name: DaemonName, cluster: HadoopCluster) => readonly string[]
   /** Additional folders for the Java class path. */
   readonly classPath?: readonly string[]
   /** A Java class or source file whose `main` runs a NameNode. The default is Hadoop's NameNode. */
   readonly nameNodeProgram?: string
   /**
-   * The kinds of the three JournalNodes; the default is Java. An empty list starts none, and `hdfs`
-   * must then name a shared edits directory.
+   * The implementation (Baton or Java) of each of the three JournalNodes. The default is Java. If
+   * the list is empty, no JournalNode is started, and the option `hdfs` must name a shared edits
+   * directory.
    */
   readonly journalNodes?: readonly JournalNodeKind[]
 }
@@ -100,7 +111,10 @@ interface NodePorts {
 const IDS: readonly NameNodeId[] = ['nn1', 'nn2']
 export const otherThan = (id: NameNodeId): NameNodeId => (id === 'nn1' ? 'nn2' : 'nn1')
 
-/** Matches the log line of a standby's controller once it watches the lock. */
+/**
+ * Matches the line that the standby's controller logs when it has found the lock znode taken and
+ * begins to watch it.
+ */
 const WATCHES = /should become standby|lockHeldByOther/
 
 /** Returns the NameNode's Kerberos login for this configuration, or undefined without Kerberos. */
@@ -256,7 +270,10 @@ export class HadoopCluster {
     await until(`${id} is standby`, isStandby, { watch: this.#running })
   }
 
-  /** Waits until the controller of the standby `id` has seen that the other one holds the lock. */
+  /**
+   * Waits until the controller of the standby NameNode `id` has seen that the other controller
+   * holds the lock znode.
+   */
   async untilWatches(id: NameNodeId): Promise<void> {
     const controller = this.controllers.get(id)
     if (controller === undefined) throw new Error(`no controller beside ${id}`)
@@ -359,7 +376,10 @@ export class HadoopCluster {
     return child
   }
 
-  /** Starts a controller and returns at once. */
+  /**
+   * Starts the failover controller of NameNode `id`, and returns without waiting for it to be
+   * ready.
+   */
   startController(kind: ControllerKind, id: NameNodeId, extra: readonly string[] = []): Child {
     const command =
       kind === 'baton'
@@ -371,8 +391,8 @@ export class HadoopCluster {
   }
 
   /**
-   * Deletes a controller's state directory, so that its next start does not reattach to its
-   * session.
+   * Deletes a controller's state directory. At its next start, the controller then opens a new
+   * ZooKeeper session instead of resuming its old one.
    */
   clearControllerState(id: NameNodeId): void {
     rmSync(join(this.directory, 'state', id), { recursive: true, force: true })
@@ -442,7 +462,8 @@ export class HadoopCluster {
     index: number,
     kind: JournalNodeKind = this.#options.journalNodes?.[index] ?? 'java',
   ): Promise<Child> {
-    // The JournalNodes have no HTTPS address in this harness.
+    // Do not pass the cluster's `dfs.http.policy` on to the JournalNodes, because they have no
+    // HTTPS address in this test cluster.
     const plain = { 'dfs.http.policy': undefined }
     const hdfs = { ...SHORT_WRITE_TIMEOUTS, ...this.#options.hdfs, ...plain, ...this.#sharedEdits }
     return this.#journalNode(index).start({ kind, hdfs, core: this.#options.core ?? {} })

@@ -30,7 +30,10 @@ export interface HostClusterOptions extends Pick<
   ClusterOptions,
   'hdfs' | 'core' | 'files' | 'nameNodeProgram' | 'classPath' | 'template' | 'launcher'
 > {
-  /** Puts the coordination servers and JournalNodes on hosts 3 to 5, away from the NameNodes. */
+  /**
+   * If true, the coordination servers and JournalNodes run on hosts 3 to 5 instead of sharing hosts
+   * with the NameNodes.
+   */
   readonly hasServerHosts?: boolean
 }
 
@@ -123,7 +126,7 @@ export class HostCluster {
     await hadoop.untilWatches('nn2')
   }
 
-  /** Whether each NameNode has a coordination server and a JournalNode on its host. */
+  /** True if the host of each NameNode also runs a coordination server and a JournalNode. */
   get #sharesHosts(): boolean {
     return this.hosts.length === this.ensemble.servers.length
   }
@@ -133,8 +136,9 @@ export class HostCluster {
   }
 
   /**
-   * Waits until Baton's controller of the active NameNode offers a lease. The lease guarantees that
-   * this NameNode stops answering if its host is cut off. Returns at once for Hadoop's controllers.
+   * Waits until the controller of the active NameNode offers a lease. The lease is the controller's
+   * guarantee that this NameNode stops answering if its host is cut off from the network. Hadoop's
+   * controllers have no lease, so with them this method returns at once.
    */
   async untilReady(active: NameNodeId): Promise<void> {
     const controller = this.hadoop.controllers.get(active)
@@ -149,8 +153,9 @@ export class HostCluster {
   }
 
   /**
-   * Imitates a power loss of the NameNode's host. The host is cut off before its processes are
-   * killed, so other hosts do not see any connection close.
+   * Imitates a power loss of the NameNode's host. The host is cut off from the network before its
+   * processes are killed. As in a real power loss, the other hosts then do not see its TCP
+   * connections close.
    */
   async powerOff(id: NameNodeId): Promise<void> {
     const host = HOST[id]
@@ -166,7 +171,10 @@ export class HostCluster {
     ])
   }
 
-  /** Heals the network, and starts all processes of the NameNode's host, as a boot would. */
+  /**
+   * Imitates a boot of the NameNode's host: repairs the network, and starts all processes of that
+   * host.
+   */
   async powerOn(id: NameNodeId): Promise<void> {
     const host = HOST[id]
     this.fabric.heal()
@@ -218,7 +226,8 @@ export class HostCluster {
 
   /**
    * Waits until NameNode `to` is active, and returns the timing of the failover. `faultAt` is the
-   * wall time of the fault. Returns undefined if `to` is not active within `withinMs` of the fault.
+   * wall-clock time of the fault. Returns undefined if `to` is not active within `withinMs` after
+   * the fault.
    */
   async takeover(
     to: NameNodeId,
@@ -269,7 +278,7 @@ function withNames(fabric: NamespaceFabric, hosts: readonly number[], directory:
   }
 }
 
-/** Returns a view of `fabric` in which server n is on host n + `offset`. */
+/** Wraps the test network `fabric` so that server number n runs on host number n + `offset`. */
 function shifted(fabric: Fabric, offset: number): Fabric {
   return {
     clientAddress: sid => fabric.clientAddress(sid + offset),

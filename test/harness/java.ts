@@ -29,7 +29,10 @@ export type JavaPeer =
   | 'zookeeper-admin'
   | 'zookeeper-releases'
 
-/** JVM flags that make a start cheaper, for daemons whose speed the test does not measure. */
+/**
+ * JVM flags that make Java start faster. Use them for daemons whose speed the test does not
+ * measure.
+ */
 export const QUICK_JAVA: readonly string[] = ['-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1']
 
 export interface JavaOptions {
@@ -46,7 +49,8 @@ export function javaCommand(
   { flags = QUICK_JAVA, classPath = [] }: JavaOptions = {},
 ): string[] {
   const jars = [peers].flat().map(peer => `${jarsOf(peer)}/*`)
-  // The JVM ignores TMPDIR, and would leave its performance counters in /tmp.
+  // Keep the JVM's files out of /tmp. The JVM ignores TMPDIR, so it is given the temporary
+  // directory explicitly, and its file of performance counters is turned off.
   const places = ['-XX:-UsePerfData', `-Djava.io.tmpdir=${tmpdir()}`]
   const network = '-Djava.net.preferIPv4Stack=true'
   return ['java', ...flags, ...places, network, '-cp', [...classPath, ...jars].join(':'), main]

@@ -37,7 +37,7 @@ export interface JournalNodeProcessOptions {
   readonly edits?: string
   readonly core?: Readonly<Record<string, string | undefined>>
   readonly hdfs?: Readonly<Record<string, string | undefined>>
-  /** The default is 127.0.0.1. */
+  /** The address on which the JournalNode listens. The default is 127.0.0.1. */
   readonly host?: string
   /** Wraps the JournalNode's command, for example with `SmallDisk.command`. */
   readonly wrap?: (command: readonly string[]) => readonly string[]
@@ -62,7 +62,7 @@ export class JournalNodeProcess {
     this.#options = options
   }
 
-  /** Chooses the ports, but does not start the process. */
+  /** Creates a JournalNode with two free ports, but does not start its process. */
   static async create(options: JournalNodeProcessOptions): Promise<JournalNodeProcess> {
     return new JournalNodeProcess(options, await freePorts(2))
   }
@@ -146,15 +146,19 @@ function filesUnder(root: string): ReadonlyMap<string, string> {
   return new Map([...found].sort(([a], [b]) => (a < b ? -1 : 1)))
 }
 
-/** Returns short contents in hexadecimal, and long contents as their length and hash. */
+/**
+ * Returns a fingerprint of a file's content: the bytes in hexadecimal for a short file, and the
+ * length and a hash for a long file.
+ */
 function contentOf(bytes: Buffer): string {
   if (bytes.length <= 64) return bytes.toString('hex')
   return `${bytes.length} bytes ${createHash('sha256').update(bytes).digest('hex')}`
 }
 
 /**
- * Checks that finalized segments with the same name have the same bytes on all JournalNodes.
- * Padding is ignored: as in Hadoop, it stays in a segment that was finalized by recovery.
+ * Checks that finalized segments with the same name have the same bytes on all JournalNodes. The
+ * comparison ignores the padding at the end of a file. As in Hadoop, a segment that was finalized
+ * during a recovery keeps its padding.
  */
 export function expectFinalizedAlike(
   nodes: readonly JournalNodeProcess[],

@@ -9,7 +9,10 @@ export const REALM = 'EXAMPLE.TEST'
 /** Debian installs the KDC and `kadmin.local` here, which may not be on the PATH. */
 const SBIN = '/usr/sbin'
 
-/** Returns whether a KDC is installed. If not, it prints why the Kerberos tests are skipped. */
+/**
+ * Returns true if a Kerberos KDC is installed. Otherwise it prints why the Kerberos tests are
+ * skipped, and returns false.
+ */
 export function hasKdc(): boolean {
   const found = existsSync(join(SBIN, 'krb5kdc'))
   if (!found)
@@ -18,8 +21,8 @@ export function hasKdc(): boolean {
 }
 
 /**
- * A real MIT KDC on loopback. Once it has started, this process and its children use only its
- * realm, and a private ticket cache.
+ * A real MIT Kerberos KDC on loopback. Once it has started, the test process and its children use
+ * only this KDC's realm, and have their own ticket cache.
  */
 export class Kdc {
   readonly configuration: string
@@ -93,8 +96,9 @@ export class Kdc {
   /** Puts a ticket of `principal` into the file `cache`, and waits until it has expired. */
   async letExpire(principal: string, keytab: string, cache: string): Promise<void> {
     await run(['kinit', '-l', '1s', '-c', cache, '-k', '-t', keytab, principal])
-    // klist reports a ticket as expired during its last second, when the ticket still works. So
-    // klist runs with a clock that is two seconds behind.
+    // `klist` already reports a ticket as expired during its last second, although the ticket still
+    // works then. To be sure that the ticket no longer works, run `klist` with a clock that is two
+    // seconds behind.
     const klist = ['faketime', '-f', '-2s', 'klist', '-s', cache]
     const isOver = async (): Promise<boolean> => (await run(klist)).exitCode !== 0
     await until('the ticket is over', isOver)

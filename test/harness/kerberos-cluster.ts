@@ -28,8 +28,8 @@ export interface KerberosCluster extends Realm {
 }
 
 /**
- * Starts a KDC. From then on this process has the NameNodes' ticket, and Java programs log in to
- * ZooKeeper.
+ * Starts a Kerberos KDC. From then on, the test process has a ticket for the NameNodes' principal,
+ * and the Java programs that it starts log in to ZooKeeper with Kerberos.
  */
 export async function startRealm(teardown: Teardown): Promise<Realm> {
   const { path: directory, remove } = temporaryDirectory('kerberos')
@@ -72,7 +72,8 @@ export function kerberosSite(
       'hadoop.security.authentication': 'kerberos',
       'hadoop.security.authorization': 'true',
       'hadoop.rpc.protection': protection,
-      // A JournalNode serves edits only to a NameNode that maps to the same user.
+      // Map the principals of NameNodes and JournalNodes to the same user, `hdfs`. A JournalNode
+      // serves edits only to a NameNode whose principal maps to the JournalNode's own user.
       'hadoop.security.auth_to_local': `RULE:[2:$1@$0]([jn]n@${REALM})s/.*/hdfs/ DEFAULT`,
       'hadoop.http.authentication.type': 'kerberos',
       'hadoop.http.authentication.kerberos.principal': '*',
@@ -112,7 +113,7 @@ export async function startKerberosCluster(
   return { ...realm, cluster }
 }
 
-/** Fails over from nn1, which has Baton's controller, to nn2, which has Hadoop's, and back. */
+/** Fails over from nn1 to nn2 and back. nn1 has Baton's controller, and nn2 has Hadoop's. */
 export async function failOverAndBack(cluster: HadoopCluster): Promise<void> {
   await cluster.failOver('java', 'nn2')
   await cluster.untilWatches('nn1')

@@ -24,7 +24,9 @@ export class LockWatch {
     })
   }
 
-  /** Returns the state of the lock, or undefined if no controller holds it. */
+  /**
+   * Returns the state of the election's lock znode, or undefined if no controller holds the lock.
+   */
   async read(): Promise<LockState | undefined> {
     const found = await this.#get('ActiveStandbyElectorLock')
     if (found === undefined) return undefined

@@ -7,7 +7,8 @@ import { userInfo } from 'node:os'
 const CLIENT_PROTOCOL = 'org.apache.hadoop.hdfs.protocol.ClientProtocol'
 
 /**
- * MkdirsRequestProto {src = 1, masked = 2 {perm = 1}, createParent = 3}. The reply is a boolean.
+ * The NameNode call `mkdirs`. Its request is MkdirsRequestProto {src = 1, masked = 2 {perm = 1},
+ * createParent = 3}, where the numbers are protobuf field numbers. The reply is a boolean.
  */
 const mkdirs = clientCall<{ readonly path: string }>('mkdirs', ({ path }) => [
   field(1, Buffer.from(path)),
@@ -16,8 +17,9 @@ const mkdirs = clientCall<{ readonly path: string }>('mkdirs', ({ path }) => [
 ])
 
 /**
- * CreateRequestProto {src = 1, masked = 2, clientName = 3, createFlag = 4 (1: CREATE), createParent
- * = 5, replication = 6, blockSize = 7}. The block size is 128 MiB.
+ * The NameNode call `create`. Its request is CreateRequestProto {src = 1, masked = 2, clientName =
+ * 3, createFlag = 4, createParent = 5, replication = 6, blockSize = 7}, where the numbers are
+ * protobuf field numbers. The call sends the flag CREATE (1) and a block size of 128 MiB.
  */
 const create = clientCall<ClientPath>('create', ({ path, clientName }) => [
   field(1, Buffer.from(path)),
@@ -30,26 +32,35 @@ const create = clientCall<ClientPath>('create', ({ path, clientName }) => [
 ])
 
 /**
- * CompleteRequestProto {src = 1, clientName = 2}, for a file without blocks. The reply is a
- * boolean.
+ * The NameNode call `complete`, for a file without blocks. Its request is CompleteRequestProto with
+ * the protobuf fields {src = 1, clientName = 2}. The reply is a boolean.
  */
 const complete = clientCall<ClientPath>('complete', ({ path, clientName }) => [
   field(1, Buffer.from(path)),
   field(2, Buffer.from(clientName)),
 ])
 
-/** RenameRequestProto {src = 1, dst = 2}. The reply is a boolean. */
+/**
+ * The NameNode call `rename`. Its request is RenameRequestProto with the protobuf fields {src = 1,
+ * dst = 2}. The reply is a boolean.
+ */
 const rename = clientCall<{ readonly from: string; readonly to: string }>(
   'rename',
   ({ from, to }) => [field(1, Buffer.from(from)), field(2, Buffer.from(to))],
 )
 
-/** GetFileInfoRequestProto {src = 1}. The reply has field 1 if the path exists. */
+/**
+ * The NameNode call `getFileInfo`. Its request is GetFileInfoRequestProto with the protobuf field
+ * {src = 1}. The reply has field 1 only if the path exists.
+ */
 const getFileInfo = clientCall<{ readonly path: string }>('getFileInfo', ({ path }) => [
   field(1, Buffer.from(path)),
 ])
 
-/** SetSafeModeRequestProto {action = 1}, where 1 leaves safe mode and 2 enters it. */
+/**
+ * The NameNode call `setSafeMode`. Its request is SetSafeModeRequestProto, whose field 1 is the
+ * action: the value 1 leaves safe mode, and 2 enters it.
+ */
 const setSafeMode = clientCall<'enter' | 'leave'>('setSafeMode', action => [
   Buffer.from([1 << 3, action === 'enter' ? 2 : 1]),
 ])
@@ -65,7 +76,10 @@ interface ClientPath {
   readonly clientName: string
 }
 
-/** Defines a method of ClientProtocol. The tests only call it, so it cannot decode requests. */
+/**
+ * Defines a method of HDFS's ClientProtocol. The tests act only as a client, so the definition has
+ * no decoder for requests.
+ */
 function clientCall<Request>(
   name: string,
   encode: (request: Request) => readonly Uint8Array[],
@@ -198,7 +212,7 @@ export class NameNodeProbe {
   }
 }
 
-/** Decodes a reply of the form {result = 1}. */
+/** Returns the value of a protobuf reply whose only field is the boolean `result` (field 1). */
 function isTrue(reply: Uint8Array): boolean {
   return reply[1] === 1
 }

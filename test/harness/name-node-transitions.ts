@@ -21,7 +21,7 @@ const LOG_LINES = /(Starting|Stopping) services (required|started) for (active|s
 export interface Transitions {
   /** The number of calls of each transition RPC. */
   readonly calls: Readonly<Record<string, number>>
-  /** The log lines that report the start or end of a state, the oldest first. */
+  /** The NameNode's log lines that report entering or leaving an HA state, the oldest first. */
   readonly logged: readonly string[]
 }
 

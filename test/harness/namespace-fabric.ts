@@ -154,7 +154,10 @@ export class NamespaceFabric implements CuttableFabric {
     await ip(`route add 10.213.${this.#net}.0/24 dev ${link} src ${here}`)
   }
 
-  /** Picks a network that no other fabric uses, and returns the name of the tests' link to it. */
+  /**
+   * Picks a subnet that no other test network on this machine uses. Returns the name of the network
+   * interface that connects the test process to that subnet.
+   */
   async #claimNetwork(): Promise<string> {
     for (;;) {
       this.#net = 1 + randomInt(250)
@@ -163,7 +166,8 @@ export class NamespaceFabric implements CuttableFabric {
         await this.#link(TESTS, link)
         return link
       } catch (error) {
-        // The kernel refuses a second link with the same name.
+        // "File exists" means that another test network already uses this subnet, because the
+        // interface name contains the subnet's number. In that case, try another subnet.
         if (!String(error).includes('File exists')) throw error
       }
     }

@@ -1,7 +1,8 @@
 import { Command, InvalidArgumentError } from 'commander'
 
 /**
- * Creates the parser of an npm script. Wrong arguments exit with 2, because 1 means a failed check.
+ * Creates the command-line parser of an npm script. On wrong arguments the script exits with code
+ * 2, because code 1 means that a check has failed.
  */
 export function program(name) {
   return new Command(`npm run ${name} --`)

@@ -55,7 +55,7 @@ export class Prometheus {
     return [...new Set(alerts.map(({ labels }) => labels.alertname))].sort()
   }
 
-  /** Returns whether the query has any result. */
+  /** Returns true if Prometheus has at least one result for the PromQL query. */
   async answers(query: string): Promise<boolean> {
     const { result } = await this.#get(`query?query=${encodeURIComponent(query)}`)
     return result.length > 0

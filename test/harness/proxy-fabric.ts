@@ -37,11 +37,12 @@ class Path {
 }
 
 /**
- * Runs all servers on loopback, with a proxy for each ordered pair of servers. Each zoo.cfg names
- * the proxies instead of the other servers, so a proxy knows both ends of its connections.
+ * A test network in which all servers run on loopback, with a TCP proxy for each ordered pair of
+ * servers. Each zoo.cfg names the proxies instead of the other servers, so a proxy knows which two
+ * servers each of its connections links.
  *
- * During a cut, data and closes wait until the network heals, as with TCP retransmissions. A new
- * connection is accepted, but stays silent.
+ * While a link is cut, its proxy holds back data and close events until the link is repaired. That
+ * imitates TCP retransmissions. The proxy still accepts new connections, but forwards nothing.
  */
 export class ProxyFabric implements CuttableFabric {
   readonly name = 'proxy'
@@ -86,7 +87,10 @@ export class ProxyFabric implements CuttableFabric {
     for (const [from, to] of this.#pairs()) this.#road(from, to).lossShare = share
   }
 
-  /** Delays all data between servers. Network namespaces cannot do that on every kernel. */
+  /**
+   * Delays all data between servers by `ms`. Only the proxy network offers this, because not every
+   * kernel can delay packets between network namespaces.
+   */
   delay(ms: number): void {
     for (const [from, to] of this.#pairs()) this.#road(from, to).delayMs = ms
   }

@@ -19,9 +19,9 @@ log4j.appender.c.layout.ConversionPattern=%d{ISO8601} %p %c{2} %m%n
 `
 
 /**
- * Writes the sample core-site.xml and hdfs-site.xml into `directory`, with the given values
- * replacing theirs. The value undefined removes a property. Also makes Java daemons log to standard
- * error.
+ * Writes the sample core-site.xml and hdfs-site.xml into `directory`. The properties in `replaced`
+ * override those of the samples, and the value undefined removes a property. It also configures
+ * Java daemons to log to standard error.
  */
 export function writeSite(
   directory: string,

@@ -3,7 +3,10 @@ import { Namespace } from './namespace.ts'
 import type { NamespaceKind } from './namespace.ts'
 
 const AS_ROOT: NamespaceKind = { make: ['-m'], enter: ['-m'] }
-/** Creates the mount inside a user namespace, which needs no root if the kernel allows it. */
+/**
+ * The options for mounting inside a user namespace. If the kernel allows user namespaces, such a
+ * mount does not need root.
+ */
 const AS_USER: NamespaceKind = { make: ['-rm'], enter: ['-U', '--preserve-credentials', '-m'] }
 const FILL = 'cat /dev/zero >"$0/ballast" 2>/dev/null; truncate -s "-$1" "$0/ballast"'
 

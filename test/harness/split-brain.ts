@@ -11,7 +11,7 @@ import { expect } from 'vitest'
 import { editOp, startOp } from './edit-ops.ts'
 import { journalWriter, LAYOUT_VERSION } from './journal-node-process.ts'
 
-/** An edit that a majority acknowledged. */
+/** An edit that a majority of the JournalNodes acknowledged. */
 interface Acknowledged {
   readonly txid: number
   readonly epoch: number
@@ -39,7 +39,7 @@ export class SplitBrain {
   readonly #journalId: string
   readonly acknowledged: Acknowledged[] = []
   readonly refusals: Refusal[] = []
-  /** For each epoch, the time when its writer had taken over the journal. */
+  /** Maps each writer epoch to the time at which that writer finished taking over the journal. */
   readonly taken = new Map<number, number>()
   #endMs = 0
   #takeoversCount = 0
@@ -50,7 +50,8 @@ export class SplitBrain {
   }
 
   /**
-   * Runs for at least `forMs`, and until there have been enough takeovers and acknowledged edits.
+   * Lets the two writers compete for the journal. The run lasts at least `forMs`, and continues
+   * until there have been `takeoversCount` takeovers and enough acknowledged edits to check.
    */
   async run(forMs: number, takeoversCount: number): Promise<void> {
     this.#takeoversCount = takeoversCount
@@ -125,7 +126,10 @@ export class SplitBrain {
     }
   }
 
-  /** Checks that no edit was acknowledged if it was sent after a newer writer had taken over. */
+  /**
+   * Checks that only one writer at a time could write. Once a newer writer has taken over the
+   * journal, no edit that an older writer sends afterwards may be acknowledged.
+   */
   expectOneAtATime(): void {
     const epochs = [...this.taken].sort(([a], [b]) => a - b)
     for (const { txid, epoch, askedMs } of this.acknowledged) {
@@ -134,7 +138,8 @@ export class SplitBrain {
     }
     const byEpoch = this.acknowledged.toSorted((a, b) => a.epoch - b.epoch || a.txid - b.txid)
     for (const [at, { txid }] of byEpoch.slice(1).entries()) {
-      // Txids may be skipped, because recovery can keep edits that were never acknowledged.
+      // The txids of acknowledged edits must increase, but they may have gaps. A recovery can keep
+      // edits that were never acknowledged, and those edits use up txids.
       expect(txid, 'an epoch goes on behind the one before').toBeGreaterThan(byEpoch[at]?.txid ?? 0)
     }
   }

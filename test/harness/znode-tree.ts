@@ -1,7 +1,7 @@
 import { ZooKeeper } from '@baton/client'
 import { createNodeRuntime } from '@baton/runtime/node'
 
-/** The properties of a znode that are the same in every run. */
+/** The properties of a znode that tests can compare, because they do not change from run to run. */
 export interface SeenZnode {
   readonly data: string
   readonly acl: readonly string[]

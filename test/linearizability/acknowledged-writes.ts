@@ -63,7 +63,7 @@ function zxidsAgainstTime(history: ClientHistory): readonly string[] {
   return problems
 }
 
-/** Every client and server must see the same data for one znode at one zxid. */
+/** Finds znodes for which two clients or servers saw different data at the same zxid. */
 function conflictingValues(
   history: ClientHistory,
   finals: readonly FinalTree[],
@@ -125,7 +125,10 @@ function lostOn({ server, znodes }: FinalTree, history: ClientHistory): readonly
   })
 }
 
-/** Returns the paths that may be gone: ephemerals, and znodes that a client may have deleted. */
+/**
+ * Returns the paths that are allowed to be missing at the end of a run: ephemeral znodes, and
+ * znodes that a client may have deleted.
+ */
 function deletable(history: ClientHistory): ReadonlySet<string> {
   const may = callsOf(history).filter(({ request, answer }) => {
     if (request.kind === 'create') return request.ephemeral

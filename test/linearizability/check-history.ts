@@ -13,7 +13,10 @@ import { znodeCalls } from './znode-calls.ts'
 export interface Judgement {
   /** A description of each violated guarantee. */
   readonly problems: readonly string[]
-  /** The znodes that could not be checked within the budget. They do not count as passed. */
+  /**
+   * The znodes for which the linearizability search reached its limit of steps or time. They do not
+   * count as passed.
+   */
   readonly unknown: readonly string[]
   readonly znodeCount: number
 }

@@ -27,7 +27,7 @@ export type Request =
       readonly version: number
     }
   | { readonly kind: 'delete' | 'check'; readonly path: string; readonly version: number }
-  /** With `watch`, a successful read sets a one-shot watch. */
+  /** A read request. If `watch` is true and the read succeeds, it sets a one-shot watch. */
   | { readonly kind: ReadKind; readonly path: string; readonly watch: boolean }
   | { readonly kind: 'sync'; readonly path: string }
   | { readonly kind: 'close'; readonly path: '' }
@@ -42,9 +42,12 @@ export type Answer =
       readonly value?: string
       readonly children?: readonly string[]
     }
-  /** `why` is the name of the error code. */
+  /** The server refused the request. `why` is the name of the error code. */
   | { readonly kind: 'refused'; readonly why: string }
-  /** The operation may or may not have happened, or may still happen. */
+  /**
+   * The client got no answer. The operation may have taken effect, may do so later, or may never do
+   * so.
+   */
   | { readonly kind: 'unknown' }
   /** The request never left the client. */
   | { readonly kind: 'notSent' }
@@ -79,7 +82,10 @@ export interface SessionChange {
   readonly client: string
   readonly session: string
   readonly at: number
-  /** `lost` means that the client itself is gone, so the fate of its session is not recorded. */
+  /**
+   * The new state of the session. `lost` means that the client's process has died, so the history
+   * does not show what happened to the session afterwards.
+   */
   readonly state: 'connected' | 'disconnected' | 'expired' | 'closed' | 'lost'
 }
 
@@ -88,7 +94,7 @@ export interface SessionChange {
  */
 export type ClientHistory = readonly (Call | Told | SessionChange)[]
 
-/** The tree as one server shows it at the end, once nothing changes any more. */
+/** The znodes that one server has at the end of a run, after all writes have stopped. */
 export interface FinalTree {
   readonly server: string
   readonly at: number

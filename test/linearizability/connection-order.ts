@@ -1,10 +1,12 @@
 /*
- * Checks that a session's requests keep the order of its connections. A request on an older
- * connection takes effect before any request that is answered on a newer one, or never. So the
- * first answer on the next connection is the deadline for a write whose outcome is unknown.
+ * Checks the order of requests when a session moves to a new connection. A request that was sent on
+ * an older connection must take effect before any request that is answered on a newer connection,
+ * or not at all. So a write whose outcome is unknown cannot take effect after the first answer on
+ * the next connection.
  *
- * The position of a call among the session's state changes shows which connection carried it:
- * outstanding calls fail when their connection ends, and no call is sent twice.
+ * The history does not name connections. The checker finds the connection of a call from its
+ * position between the session's state changes. That works because pending calls fail when their
+ * connection ends, and no call is sent twice.
  */
 import { callInWords, callsOf, hex, isWrite, zxidOf } from './client-history.ts'
 import type { Call, ClientHistory, FinalTree } from './client-history.ts'
@@ -20,7 +22,10 @@ import type { Call, ClientHistory, FinalTree } from './client-history.ts'
  */
 export type OrderedAnswers = 'ordered' | 'all'
 
-/** A write of unknown outcome, and the first answer over a newer connection of its session. */
+/**
+ * A pair of calls from one session. `write` is a write whose outcome the client never learned, and
+ * `by` is the first call that was answered on a newer connection.
+ */
 export interface Overtaken {
   readonly write: Call
   readonly by: Call
@@ -63,7 +68,10 @@ class OpenWrites {
   }
 }
 
-/** Returns whether a server answered the call. An error from the client library does not count. */
+/**
+ * Returns true if a server answered the call. An error that the client library generated itself
+ * does not count as an answer.
+ */
 function isAnswered({ answer }: Call): boolean {
   return answer.kind === 'ok' || (answer.kind === 'refused' && ANSWERS.has(answer.why))
 }
@@ -100,9 +108,10 @@ export function connectionOrderProblems(
   return problems
 }
 
-/** Returns whether a call was answered from a state older than `zxid`. */
+/** Returns true if the server answered `call` before it had applied the txn with this `zxid`. */
 function precedes(call: Call, zxid: number, closers: OrderedAnswers): boolean {
-  // A client can learn that its session is closed without an answer, and so without a zxid.
+  // Do not use the zxid of a `close` call. A client can learn that its session is closed without
+  // any answer from the server, so that zxid says nothing about the server's state.
   const isView = closers === 'all' && call.request.kind !== 'close'
   const seenZxid = isView ? call.seenZxid : undefined
   return (seenZxid ?? zxid) < zxid

@@ -21,7 +21,10 @@ export function ephemeralProblems(
   ]
 }
 
-/** One incarnation of a path: the znode that one create made. */
+/**
+ * A znode from its creation to its deletion. If the same path is created again later, that is a new
+ * incarnation.
+ */
 interface Incarnation {
   readonly czxid: number
   readonly owner: string
@@ -50,8 +53,8 @@ function differentOwners(history: ClientHistory): readonly string[] {
 }
 
 /**
- * Finds ephemeral znodes that a second session created although the session of the first owner was
- * still alive.
+ * Finds ephemeral znodes that a second session was able to create while the session that first
+ * owned the same path was still alive.
  */
 function takenFromLiveSessions(
   history: ClientHistory,

@@ -17,8 +17,8 @@ export function stat(some: Partial<StatSeen>): StatSeen {
 }
 
 /**
- * Builds a client history for a test. Each added entry is later than the previous one, unless
- * `times` sets its times.
+ * Builds a client history for a test. By default, each new entry gets a later time than the
+ * previous entry. A test can set the times itself with `times`.
  */
 export class HistoryBuilder {
   readonly #entries: ClientHistory[number][] = []

@@ -24,9 +24,15 @@ export type ZnodeOp =
   | { readonly kind: 'delete'; readonly version: number }
   /** The `check` of a multi, which compares the version on the leader and changes nothing. */
   | { readonly kind: 'check'; readonly version: number }
-  /** A read that the caller knows to be linearizable. Plain ZooKeeper reads are not. */
+  /**
+   * A read that is known to return the latest state. An ordinary ZooKeeper read may be stale, so it
+   * must not be recorded as this kind.
+   */
   | { readonly kind: 'read' }
-  /** The session that owns the ephemeral is closed, or expires at an unknown time. */
+  /**
+   * The end of the session that owns the ephemeral znode. The session is closed, or expires at an
+   * unknown time.
+   */
   | { readonly kind: 'sessionEnd'; readonly owner: string }
 
 /** The state of an existing znode. Every write in a history has a unique value. */

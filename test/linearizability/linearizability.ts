@@ -24,7 +24,10 @@ export const BUDGET: Budget = { stepsMax: 5_000_000, timeMsMax: 20_000 }
 
 export type Verdict =
   | { readonly kind: 'ok'; readonly stepCount: number }
-  /** `calls` is a small set of calls that shows the violation, and `text` describes them. */
+  /**
+   * The calls are not linearizable. `calls` is a small subset that shows the violation, and `text`
+   * describes that subset.
+   */
   | {
       readonly kind: 'violation'
       readonly initial: ZnodeState
@@ -60,7 +63,10 @@ interface Spent {
   readonly startedMs: number
 }
 
-/** Sorts the calls by their start, and drops reads and checks with an unknown outcome. */
+/**
+ * Sorts the calls by their start time. Reads and version checks with an unknown outcome are
+ * dropped, because they changed nothing and returned nothing.
+ */
 function relevant(calls: readonly ZnodeCall[]): readonly ZnodeCall[] {
   const silent = (call: ZnodeCall): boolean =>
     call.outcome.kind === 'unknown' && (call.op.kind === 'read' || call.op.kind === 'check')
@@ -154,10 +160,10 @@ function nextChoice(
 class DoneSet {
   readonly #calls: readonly ZnodeCall[]
   readonly #done: Uint8Array
-  /** The number of calls with a known outcome that are not done yet. */
+  /** The number of calls with a known outcome that are not placed in the linear order yet. */
   leftCount: number
   first = 0
-  /** The index of the last call that is done, or -1. */
+  /** The highest index of a call that is placed in the linear order, or -1 if no call is placed. */
   #last = -1
 
   constructor(calls: readonly ZnodeCall[]) {
@@ -220,9 +226,10 @@ function isKnown(call: ZnodeCall): boolean {
 }
 
 /**
- * Shrinks a history that is not linearizable, so that the report is short. Only two reductions
- * cannot create a false violation. One drops calls that change nothing. The other cuts the history
- * off at some time, and gives the calls that were then in progress an unknown outcome.
+ * Shrinks a history that is not linearizable, so that the report is short. It uses two reductions,
+ * neither of which can turn a correct history into a wrong one. The first drops calls that change
+ * nothing. The second cuts the history off at some time, and gives the calls that were then in
+ * progress an unknown outcome.
  */
 function minimal(
   calls: readonly ZnodeCall[],

@@ -4,18 +4,18 @@ import type { ClientHistory } from './client-history.ts'
 export interface SessionLife {
   readonly client: string
   /**
-   * When the last answered request was sent. A server considered the session alive at or after that
-   * time.
+   * The time at which the client sent the last request that was answered. The answer proves that
+   * the session was still alive at that time.
    */
   lastAliveCalled: number
-  /** When the client last received an answer for the live session. */
+  /** The time at which the client last received an answer while the session was alive. */
   lastAliveHeard: number
-  /** When the client asked to close the session, or Infinity. */
+  /** The time at which the client asked to close the session, or Infinity if it never did. */
   closeCalled: number
   /** When the client learned that the session is gone, or Infinity if it never did. */
   goneTold: number
   /**
-   * Whether the client still had the session at the end of the history, and had not asked to close
+   * True if the client still had the session at the end of the history, and had not asked to close
    * it.
    */
   alive: boolean

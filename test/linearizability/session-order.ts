@@ -18,7 +18,7 @@ export function sessionOrderProblems(history: ClientHistory): readonly string[] 
   ])
 }
 
-/** Groups the entries by session, and keeps their order. */
+/** Groups the entries of the history by session. The entries of each session keep their order. */
 function bySession(history: ClientHistory): ReadonlyMap<string, ClientHistory> {
   const sessions = new Map<string, ClientHistory[number][]>()
   for (const entry of history) {
@@ -81,7 +81,10 @@ function greatest({ czxid, mzxid, pzxid }: StatSeen): number {
   return Math.max(czxid, mzxid, pzxid)
 }
 
-/** All changes of each znode that some answer has revealed. */
+/**
+ * An index of the changes of each znode, built from the zxids that appear in the answers to
+ * clients.
+ */
 class KnownChanges {
   readonly #changes = new Map<string, { mzxids: Set<number>; pzxids: Set<number> }>()
   /** Paths that a client may have deleted, or whose owner's session may have ended. */

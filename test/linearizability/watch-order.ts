@@ -50,7 +50,8 @@ class ClientWatches {
     if (request.kind === 'getData' || request.kind === 'exists') {
       return this.#onRead(call, this.#data, 'mzxid')
     }
-    // The answer to the client's own write also reveals a change.
+    // The answer to the client's own write also shows the client a change. If the client watches
+    // that znode, the watch event must have arrived before this answer.
     const isOwn = request.kind === 'set' || request.kind === 'create'
     if (!isOwn || answer.kind !== 'ok' || !answer.stat) return []
     return seenTooEarly(this.#data.get(request.path), call, answer.stat.mzxid)
@@ -69,8 +70,8 @@ class ClientWatches {
 }
 
 /**
- * Returns the zxid of the last change that a read shows: 0 for a missing znode, and undefined if it
- * shows nothing.
+ * Returns the zxid of the znode's last change, according to the answer to a read. Returns 0 if the
+ * znode does not exist, and undefined if the answer has no information about the znode.
  */
 function shownBy({ answer }: Call, zxid: keyof StatSeen): number | undefined {
   if (answer.kind === 'refused' && answer.why === 'noNode') return 0

@@ -10,9 +10,10 @@ import type { SessionLife } from './session-lives.ts'
 const REFUSALS: ReadonlySet<string> = new Set(['noNode', 'nodeExists', 'badVersion'])
 
 /**
- * Returns the linearizable calls on each znode: writes, `check`s, the ends of sessions that may own
- * it, and each server's final tree as a read. Plain reads are left out, because ZooKeeper
- * guarantees for them only what `session-order.ts` checks.
+ * Returns, for each znode, the calls that must be linearizable. These are the writes, the version
+ * checks, the ends of the sessions that may own the znode, and one read for each server's final
+ * state. Ordinary reads are left out, because ZooKeeper allows them to be stale. `session-order.ts`
+ * checks their weaker guarantees.
  */
 export function znodeCalls(
   history: ClientHistory,
@@ -82,7 +83,8 @@ function toOutcome(request: Call['request'], answer: Call['answer']): Outcome {
 }
 
 /**
- * Returns a `sessionEnd` call for each possible owner of the znode whose session may have ended.
+ * The end of a session deletes its ephemeral znodes, so it counts as a write. This function returns
+ * a `sessionEnd` call for each session that may own the znode and may have ended.
  */
 function sessionEnds(
   calls: readonly ZnodeCall[],

@@ -49,7 +49,10 @@ function refused(state: ZnodeState, why: 'noNode' | 'nodeExists' | 'badVersion')
   return { outcome: { kind: 'refused', why }, next: state }
 }
 
-/** Whether the client's answer agrees with what the specification answers. */
+/**
+ * Returns true if the outcome that the client saw is consistent with the outcome that the
+ * specification requires.
+ */
 export function agrees(seen: Outcome, specified: Outcome): boolean {
   if (seen.kind === 'unknown') return true
   if (seen.kind === 'refused') return specified.kind === 'refused' && specified.why === seen.why
@@ -72,8 +75,8 @@ export function keyOf(state: ZnodeState): string {
 }
 
 /**
- * Returns whether a call never changes the state. Dropping such a call cannot introduce a
- * violation.
+ * Returns true if the call cannot have changed the znode. Such a call can be dropped from a correct
+ * history without making the history wrong.
  */
 export function isObservation({ op, outcome }: { op: ZnodeOp; outcome: Outcome }): boolean {
   return op.kind === 'read' || op.kind === 'check' || outcome.kind === 'refused'

@@ -25,7 +25,10 @@ import { allHistories } from './zab/zab-histories.ts'
 import { ZabModel } from './zab/zab-model.ts'
 import { FRESH, LIST_STARTS, LISTS, SERVED_LISTS, SERVED_STARTS, STARTS } from './zab/zab-starts.ts'
 
-/** The most initial histories in one search. A trace cannot distinguish many more than this. */
+/**
+ * The most initial states in one search. The format of a stored trace cannot distinguish many more,
+ * so a longer list is split into several searches.
+ */
 const TOGETHER_MAX = 250
 
 /**
@@ -51,10 +54,10 @@ const STARTS_OF = {
 const LISTS_OF = { lists: LISTS, reconfig: SERVED_LISTS }
 
 /**
- * The default bounds of a model check. The first four limit each kind of fault, and `faults` limits
- * their sum. `txns` limits proposals, `changes` limits reconfigs, and `wipes` limits the disks that
- * are lost while their server is down. `recent` is the number of txns in the leader's memory; a
- * learner that is further behind gets a snapshot.
+ * The default bounds of a model check. The first four fields limit each kind of fault, and `faults`
+ * limits their sum. `txns` limits the proposals, and `changes` the reconfigs. `wipes` limits how
+ * many disks are lost while their server is down. `recent` is the number of txns that the leader
+ * keeps in memory; a learner that is further behind gets a snapshot.
  */
 export const NO_FAULTS = {
   crashes: 0,

@@ -7,14 +7,17 @@ import { applyPatch } from './known-bugs.ts'
 
 const ROOT = resolve(fileURLToPath(import.meta.url), '../../..')
 const CACHE = resolve(ROOT, 'node_modules/.cache/baton-simulation')
-/** Only the real runtime loads these packages, and a simulated run never uses it. */
+/**
+ * The npm packages that are left out of the bundle. Only the real Node.js runtime loads them, and a
+ * simulation never uses that runtime.
+ */
 const EXTERNAL = ['execa', 'fs-native-extensions', 'pino', 'pino-pretty']
 
 /**
- * Bundles a test program with all its imports into one file, which a thread loads quickly.
- * `patches` insert known bugs, so that the shipped code needs no switches for them. Each patch is a
- * path below the repository's root, a text that occurs exactly once in that file, and its
- * replacement.
+ * Bundles a test program with all its imports into one file, which a worker thread can load
+ * quickly. `patches` change the sources while they are bundled. Tests use them to insert known
+ * bugs, so that the shipped code needs no switches for that. Each patch has three parts: a path
+ * below the repository's root, a text that occurs exactly once in that file, and its replacement.
  */
 export async function bundle(entry, patches = []) {
   await mkdir(CACHE, { recursive: true })

@@ -15,13 +15,13 @@ import { DiskError, NetworkError } from '@baton/runtime'
 export const HOWS = ['error', 'never', 'lost']
 
 export class FaultPoints {
-  /** A label for each operation so far, in order. */
+  /** A description of each I/O operation that has been counted so far, in order. */
   labels = []
-  /** Operations are counted, and can be made to fail, only while this is true. */
+  /** While this is true, I/O operations are counted and can be made to fail. */
   armed = false
   #points
   hit = []
-  /** Ends all injected hangs. */
+  /** Unblocks all operations that an injected fault has made hang. */
   heal = () => {}
   healed = new Promise(resolve => {
     this.heal = resolve
@@ -31,7 +31,10 @@ export class FaultPoints {
     this.#points = new Map(points.map(({ index, how }) => [index, how]))
   }
 
-  /** Counts one operation. Returns how it must fail, or undefined if it may succeed. */
+  /**
+   * Counts one I/O operation. If a fault is planned for this operation, returns the kind of that
+   * fault. Otherwise returns undefined.
+   */
   pass(label) {
     if (!this.armed) return undefined
     const index = this.labels.length
@@ -51,7 +54,10 @@ export class FaultPoints {
   }
 }
 
-/** The name under which a fencing program runs if it must hang. */
+/**
+ * The name of a simulated program that never exits. It runs in place of the fencing command when a
+ * fault makes that command hang.
+ */
 export const HANGING_PROGRAM = 'hang'
 const REASON = 'a fault was injected'
 
@@ -75,7 +81,7 @@ export function faultyNetwork({ network, clock }, points, who) {
 }
 
 /**
- * Wraps a connection's `send` and its handlers, to inject faults. All other data passes through.
+ * Wraps a connection so that chosen calls of `send` fail. All other data passes through unchanged.
  */
 function faultyLink(link, points, who) {
   let silent = false
@@ -117,7 +123,7 @@ function faultyLink(link, points, who) {
       }
       if (key === 'onClose') {
         onClose = value
-        // The owner of a connection sees an injected fault as a reset by the peer.
+        // Report an injected fault to the connection's user as a reset by the peer.
         target.onClose = cause =>
           onClose(cause.reason === REASON ? { ...cause, kind: 'reset' } : cause)
         return true

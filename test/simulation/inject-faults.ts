@@ -1,7 +1,7 @@
 /**
- * Injects one fault after another. Each seed uses only some kinds of faults, because faults of one
- * kind can hide those of another. Returns a function that undoes all lasting faults and stops
- * injecting.
+ * Injects random faults into a simulation, one after another. Each run uses only some kinds of
+ * faults, because one kind of fault can hide the bugs that another kind would expose. Returns a
+ * function that stops the injection and undoes all faults that are still in effect.
  */
 export function injectFaults({ world, faults, kinds, meanPauseMs, count }) {
   const { sim } = world

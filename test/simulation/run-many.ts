@@ -4,9 +4,9 @@ import { execaSync } from 'execa'
 import { bundle } from './bundle.ts'
 
 /**
- * Runs tasks of run-task.ts in worker threads. The result of a task does not depend on its thread.
- * `patches` are applied to the sources first (see bundle.ts). Stops early if `onResult` returns
- * true.
+ * Runs simulations and model checks (the tasks of run-task.ts) in worker threads. A task has the
+ * same result in every thread. `patches` are source changes that insert known bugs; they are
+ * applied first. The run stops early if `onResult` returns true.
  */
 export async function runMany(tasks, options = {}) {
   const { patches, onResult = () => false } = options
@@ -43,8 +43,8 @@ export async function runMany(tasks, options = {}) {
 }
 
 /**
- * Describes a failure with the sampled parameters, the last events, and the command that repeats
- * it.
+ * Formats the report of a failed task. It has the task's random parameters, its last events, and
+ * the command that repeats the task.
  */
 export function report({ task, sampled, failure }) {
   const { world, ...what } = task

@@ -19,8 +19,9 @@ import { journal } from './journal/world.ts'
 export const WORLDS = { controllers, ensemble, journal }
 
 /**
- * Runs a seed, a story with faults at chosen steps, or a model check. The result has a `failure`
- * only if a check failed.
+ * Runs one task. A task is a simulation with random faults from a seed, a fixed sequence of events
+ * (a story) with faults at chosen steps, or a model check. The result has the field `failure` only
+ * if a check failed.
  */
 export function runTask(task) {
   if (task.model !== undefined) {

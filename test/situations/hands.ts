@@ -16,7 +16,8 @@ export interface Action {
 type Run = (host: Host, words: readonly string[]) => Promise<unknown> | unknown
 
 /**
- * The commands that the operator can run. All other advice says to inspect something or to wait.
+ * The commands that the simulated operator recognizes in Baton's advice and can run. Any other
+ * advice only says to inspect something or to wait, so it needs no action.
  */
 const COMMANDS: readonly (readonly [RegExp, Run])[] = [
   [/systemctl start ([\w-]+)/, (host, [daemon]) => host.start(host.daemon(daemon))],
@@ -37,7 +38,8 @@ const ANY = new RegExp(COMMANDS.map(([{ source }]) => source).join('|'), 'g')
 const KEY = /\b(?:dfs|ha|baton)(?:\.[\w-]+)+/g
 const HOST = /127\.0\.0\.\d/g
 /**
- * Matches advice that does not apply here: for Hadoop's own daemons, or for an intended setting.
+ * Matches the parts of Baton's advice that the simulated operator skips. They apply only to
+ * Hadoop's own daemons, or to a setting that was changed on purpose.
  */
 const FOR_OTHERS = / \(Hadoop's own: [^)]*\)| If it is intended: .*/g
 
@@ -67,7 +69,10 @@ function commandsIn(text: string, hosts: Hosts, operatorHost: Host): readonly Ac
   })
 }
 
-/** Returns an action for each wrong key that the advice names. */
+/**
+ * Finds the configuration keys that Baton's advice names. For each key that has a wrong value, it
+ * returns an action that restores the right value.
+ */
 function correctionsIn(text: string, hosts: Hosts, operatorHost: Host): readonly Action[] {
   const places = text.includes('of this host') ? [operatorHost] : hosts.all
   return [...new Set(text.match(KEY))].flatMap(key =>

@@ -23,7 +23,9 @@ export type Daemon = (typeof DAEMONS)[number]
 const USUAL_PORTS = [2181, 2888, 3888, 8485, 8480, 8020, 9870, 8019] as const
 type UsualPort = (typeof USUAL_PORTS)[number]
 
-/** The daemons that must be listening before others start, and their ports. */
+/**
+ * The daemons that must be listening before the other daemons start, each with its default port.
+ */
 const LISTENS_AT: Readonly<Partial<Record<Daemon, UsualPort>>> = {
   'baton-server': 2181,
   'baton-journalnode': 8485,
@@ -42,7 +44,8 @@ const EVERY_HOST = {
     'dfs.ha.fencing.ssh.private-key-files': undefined,
     'baton.fencing.ssh.rehearsal': undefined,
     'baton.zkfc.fencing-rehearsal.interval.ms': '1000',
-    // On a busy machine the kernel may take longer than the default to end a killed process.
+    // Give the controller more time to see that a killed NameNode process is gone. On a busy
+    // machine, the kernel may need longer than the default limit to end the process.
     'baton.zkfc.process-evidence.limit.ms': '5000',
   },
 }
@@ -139,10 +142,14 @@ export class Host {
   readonly #ports: ReadonlyMap<UsualPort, number>
   readonly #daemons = new Map<Daemon, Child>()
   /**
-   * Additional configuration keys that the current test situation sets, and that are not mistakes.
+   * Additional configuration keys that the current test case sets on purpose. Unlike the wrong
+   * values below, the simulated operator does not correct them.
    */
   usual: ReadonlyMap<string, string> = new Map()
-  /** The wrong values that a situation has put into this host's files. */
+  /**
+   * The wrong configuration values that the current test case has written to this host's files, by
+   * key.
+   */
   readonly #wrong = new Map<string, string>()
 
   constructor(hosts: Hosts, number: number, ports: ReadonlyMap<UsualPort, number>) {
@@ -187,8 +194,8 @@ export class Host {
   }
 
   /**
-   * Starts the NameNode and waits until its controller has noticed, so that the first NameNode to
-   * start wins the election.
+   * Starts the NameNode, and waits until its controller has noticed that it runs. Because of this
+   * wait, the NameNode that a test starts first wins the election.
    */
   async startNameNode(): Promise<void> {
     await this.start('namenode')
@@ -200,7 +207,10 @@ export class Host {
     await until(`the controller on ${this.name} notices its NameNode`, hasNoticed)
   }
 
-  /** Starts a daemon's process. The third host has no NameNode and no controller. */
+  /**
+   * Starts a daemon's process. On the third host it does nothing for the NameNode and the
+   * controller, because that host has neither.
+   */
   #run(daemon: Daemon): void {
     const isHere = this.#number < 3 || daemon === 'baton-server' || daemon === 'baton-journalnode'
     const running = this.#daemons.get(daemon)
@@ -252,7 +262,10 @@ export class Host {
     return child
   }
 
-  /** Runs `baton` on this host. A shell splits `args`. */
+  /**
+   * Runs the `baton` command on this host. `args` is one string, which a shell splits into
+   * arguments.
+   */
   async baton(args: string, input = ''): Promise<Ended> {
     const command = ['sh', '-c', `exec ${BATON.join(' ')} ${args}`]
     return run(command, { env: this.environment, input })

@@ -1,17 +1,23 @@
 import { readFileSync } from 'node:fs'
 
-/** One entry of `situations.txt`, which explains the format. `…` matches any text. */
+/**
+ * One test case from `situations.txt`: a fault, and the output that Baton must show for it. That
+ * file explains the format. In the expected output, `…` matches any text.
+ */
 export interface Situation {
   readonly title: string
-  /** Whether `test:peers` runs the situation. `test:peers:all` runs all of them. */
+  /**
+   * If true, `npm run test:peers` runs this test case. `npm run test:peers:all` runs every test
+   * case.
+   */
   readonly isAlways: boolean
-  /** Keys that are set on all hosts beforehand. */
+  /** Configuration settings that are applied to all hosts before the test case starts. */
   readonly given: readonly string[]
   readonly do: readonly string[]
   readonly says: Says
 }
 
-/** The output that the operator sees. */
+/** The output of Baton's commands that the operator sees in one test case. */
 export interface Says {
   readonly status: readonly string[]
   readonly advice: readonly string[]

@@ -6,8 +6,8 @@ import type { Host } from './hosts.ts'
 import { isAsExpected, type Says, type Situation } from './read-table.ts'
 
 /*
- * Runs the situations one after the other on one cluster. It causes each situation, records what
- * `baton status` says, and then follows the advice.
+ * Runs the test cases of `situations.txt` one after the other on one cluster. For each case it
+ * causes the fault, records what `baton status` says, and then follows the advice in that output.
  */
 
 const POLL_EVERY_MS = 400
@@ -16,23 +16,32 @@ const WHOLE_HISTORY = 'history --limit 1000'
 export interface Shown {
   readonly exitCode: number
   readonly text: string
-  /** The advice of each finding, the most severe first. */
+  /** The advice for each finding of `baton status`, starting with the most severe finding. */
   readonly advice: readonly string[]
   readonly isHealthy: boolean
 }
 
-/** The output during a situation, and the actions that resolved it. */
+/**
+ * The result of one test case: what Baton printed during the fault, and the operator's actions that
+ * repaired the cluster.
+ */
 export interface Played {
   readonly says: Says
   readonly actions: readonly string[]
-  /** The status after those actions. */
+  /** The output of `baton status` after the operator's actions. */
   readonly last: Shown
 }
 
 export interface StageOptions {
-  /** How long to wait for a situation to appear in the status. It may take twice as long to end. */
+  /**
+   * How long to wait until `baton status` reports the fault. The wait for the cluster to become
+   * healthy again may take twice as long.
+   */
   readonly patienceMs: number
-  /** Runs additional checks while the situation lasts. */
+  /**
+   * A callback for additional checks. It runs after `baton status` has reported the fault, and
+   * before the cluster is repaired.
+   */
   readonly onShown?: (shown: Shown) => Promise<void>
 }
 
@@ -50,7 +59,7 @@ export class Stage {
     return new Stage(await Hosts.start(teardown), options)
   }
 
-  /** The host on which the operator runs commands: that of nn2. */
+  /** The host on which the simulated operator runs commands. It is the host of the NameNode nn2. */
   get operatorHost(): Host {
     return this.hosts.host('host2')
   }
@@ -137,9 +146,9 @@ export class Stage {
   }
 
   /**
-   * Waits until `baton history` shows that nn1 became active, and returns its number of entries.
-   * That number later separates old entries from new ones. Their times cannot do that, because they
-   * are rounded to seconds.
+   * Waits until `baton history` shows that nn1 became active, and returns the number of entries in
+   * the history. The test later uses that number to tell new entries from old ones. It cannot use
+   * their timestamps, because those are rounded to seconds.
    */
   async #countChanges(): Promise<number> {
     const count = async (): Promise<number | false> => {
@@ -152,8 +161,9 @@ export class Stage {
   }
 
   /**
-   * Returns the changes after the first `oldCount`, the oldest first. A controller records a change
-   * after it has made it, so this waits for the expected rows.
+   * Returns the entries of `baton history` that follow the first `oldCount` entries, the oldest
+   * first. A controller records a change only after it has made it. So this method waits until the
+   * expected entries have appeared.
    */
   async #newChanges(oldCount: number, expected: Says): Promise<readonly string[]> {
     const endAt = Date.now() + this.#options.patienceMs
@@ -174,7 +184,8 @@ export class Stage {
   }
 
   /**
-   * Runs a `do` line of the table: either `HOST: …`, or a `baton` command on the operator's host.
+   * Runs one `do` line of `situations.txt`. A line of the form `HOST: …` is an action on that host.
+   * Any other line is a `baton` command, which runs on the operator's host.
    */
   async #do(step: string): Promise<void> {
     const [, where, what = ''] = /^(host\d|each host): (.*)$/.exec(step) ?? []

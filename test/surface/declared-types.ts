@@ -4,8 +4,9 @@ import { LIBRARIES } from '../../packages/cli/bundle/doors.mjs'
 import { ROOT } from '../harness/paths.ts'
 
 /*
- * Reads the library's exports and the fields of Baton's JSON from the types of the sources. A run
- * of the program would show an optional field only in the rare situation that sets it.
+ * Finds the library's exports and the fields of Baton's JSON output in the TypeScript types of the
+ * sources. Running the program would not find them all, because an optional field appears only in
+ * the rare situation that sets it.
  */
 
 /**
@@ -30,7 +31,10 @@ const JSON_SOURCES = {
   notification: 'console/src/notify/',
 }
 
-/** The folders whose rules produce findings, by the command that prints them. */
+/**
+ * For each command that prints findings, the source folder with the rules that produce those
+ * findings.
+ */
 const RULE_SOURCES = {
   check: 'cli/src/core/check/',
   status: 'console/src/core/status/',
@@ -135,7 +139,10 @@ export class DeclaredTypes {
     })
   }
 
-  /** Leaves out private and `@internal` members, and those that JavaScript or Node declares. */
+  /**
+   * Returns the public properties of a type. It leaves out private and `@internal` members, and the
+   * members that JavaScript or Node.js declares.
+   */
   #publicProperties(type) {
     const hidden = ts.ModifierFlags.Private | ts.ModifierFlags.Protected
     const isPublic = declaration =>
@@ -149,7 +156,10 @@ export class DeclaredTypes {
   }
 }
 
-/** Returns the expression that `node` prints as JSON, if it does. */
+/**
+ * If the syntax node `node` prints a value as JSON, returns the expression for that value.
+ * Otherwise returns undefined.
+ */
 function printedValue(node) {
   // A command of zkcli returns `{ text, data }`, and its shell prints `data`.
   if (ts.isObjectLiteralExpression(node) && node.getSourceFile().fileName.includes('/zkcli/')) {
@@ -159,8 +169,8 @@ function printedValue(node) {
   if (!ts.isCallExpression(node)) return undefined
   const callee = node.expression.getText()
   if (callee === 'printJson') return node.arguments[1]
-  // Code that prints JSON appends a newline first. So a `JSON.stringify` whose result is returned
-  // directly is used only for a comparison, and is not output.
+  // Skip a `JSON.stringify` whose result is returned directly. Code that prints JSON always appends
+  // a newline first, so such a result is used only for comparing values.
   const [value] = node.arguments
   const isOutput = callee === 'JSON.stringify' && !ts.isReturnStatement(node.parent)
   return isOutput ? value : undefined

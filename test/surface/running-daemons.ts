@@ -29,8 +29,8 @@ export async function serverSurface(teardown) {
     server.start()
   }
   await ensemble.serving()
-  // A metric with one value for each key appears only after the server has seen a key, so these
-  // metrics are taken from the table `METRICS`.
+  // Some metrics have one value per key, such as per namespace. A server exports them only after it
+  // has seen such a key. So take their names from the table `METRICS` instead of asking the server.
   const keyed = METRICS.filter(({ kind }) => ['summaries', 'counters', 'gauges'].includes(kind))
   const entries = keyed.map(({ name }) => `metric server ${name}`)
   for (const [server, { adminPort, metricsPort }] of ports) {
@@ -63,7 +63,8 @@ export async function hdfsSurface(teardown) {
     env: { HADOOP_CONF_DIR: rig.conf },
   })
   await untilListens(consolePort, consoleProcess)
-  // Some metrics exist only after a rehearsal of fencing, after a failover, or with a finding.
+  // Wait for a fencing rehearsal first. Some metrics are exported only after such a rehearsal,
+  // after a failover, or while the cluster has a problem.
   await until('nn2 has rehearsed fencing', async () =>
     (await metrics('zkfc', controllerPort)).some(name => name.includes('fencing_last_success')),
   )
@@ -108,7 +109,8 @@ async function adminCommands(port) {
   const entries = []
   for (const path of index.match(/(?<=href=")[^"]+/g)) {
     const answer = await (await get(port, path)).json()
-    // The fields of `monitor` are skipped, because they are the metric names of `mntr`.
+    // Skip the fields of the route `monitor`. They are the metric names of `mntr`, which are listed
+    // as metrics.
     const fields = path.endsWith('/monitor') ? [] : fieldPaths(answer)
     entries.push(`route admin ${path}`, ...fields.map(field => `field admin ${path} ${field}`))
   }
@@ -116,8 +118,8 @@ async function adminCommands(port) {
 }
 
 /**
- * Returns the paths of the fields in a JSON value. It leaves out arrays and keys such as session
- * ids, because they differ from run to run.
+ * Returns the paths of the fields in a JSON value. It leaves out the contents of arrays, and keys
+ * that are data, such as session ids. Both differ from run to run.
  */
 function fieldPaths(value) {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return []

@@ -17,7 +17,7 @@ import {
  */
 
 export const XID_AT = 4
-/** Every reply starts with the length, the xid, the zxid and the error code. */
+/** The size of the start of every reply frame: the length, the xid, the zxid and the error code. */
 export const REPLY_HEADER_BYTES = 20
 
 export interface Credentials {

@@ -32,7 +32,7 @@ export interface LoadOptions {
   readonly forMs: number
   readonly warmMs?: number
   readonly valueBytes?: number
-  /** Stops early after this many replies. */
+  /** If set, the load stops after this many replies, even if `forMs` has not passed. */
   readonly operationsMax?: number
   /** TLS options. By default the connections are plain. */
   readonly tls?: ConnectionOptions | undefined
@@ -52,7 +52,7 @@ export interface LoadResult {
 
 const SESSION_TIMEOUT_MS = 30_000
 const STAT_BYTES = 68
-/** In a mixed load, one of this many requests is a write. */
+/** In the mixed load, every tenth request is a write and the others are reads. */
 const MIXED_WRITE_EVERY = 10
 
 /** Runs the load and returns its statistics. Fails if a connection is refused or lost. */
@@ -102,7 +102,8 @@ class Meter {
   }
 
   begin(): void {
-    // A run with a fixed number of operations has no warm-up, so every reply counts.
+    // Discard the measurements of the warm-up. A run with a fixed number of operations has no
+    // warm-up, so it keeps all its measurements.
     if (this.#operationsMax !== Number.POSITIVE_INFINITY) return
     this.#histogram = new Histogram()
     this.#failed = 0
@@ -131,7 +132,7 @@ class Meter {
   }
 }
 
-/** The endless stream of requests of one connection. */
+/** One connection of the load generator. It keeps sending requests until it is told to finish. */
 class LoadStream {
   readonly lost: Promise<never>
   readonly #link: RawConnection
@@ -144,8 +145,8 @@ class LoadStream {
   #sent = 0
   #received = 0
   /**
-   * The number of replies in the current read from the socket. The next write sends the same number
-   * of new requests.
+   * The number of replies that arrived in the current read from the socket. The next write to the
+   * socket sends one new request for each of these replies.
    */
   #due = 0
   #scheduled = false
@@ -257,7 +258,9 @@ function xidOf(nth: number): number {
   return nth & 0x3fff_ffff
 }
 
-/** Returns the requests that a connection sends in rotation. */
+/**
+ * Returns the requests for this kind of load. A connection sends them in order, again and again.
+ */
 function requestsOf(kind: LoadKind, path: string, data: Buffer): readonly Request[] {
   const stat = REPLY_HEADER_BYTES + STAT_BYTES
   const write = { frame: setDataFrame(path, data), replyBytes: stat }

@@ -1,7 +1,8 @@
 /*
- * A client that keeps writing one znode through one server, to measure pauses. After a lost
- * connection it reattaches its session, syncs, and reads whether the unanswered write was applied.
- * The znode's version counts the writes, so it reveals lost, duplicated and foreign writes.
+ * A client that keeps writing one znode through one server, to measure pauses of the service. After
+ * a lost connection it resumes its session, syncs, and reads the znode to learn whether the
+ * unanswered write was applied. Each write increments the znode's version. So the version reveals
+ * writes that were lost, applied twice, or made by another client.
  */
 import type { Address } from '@baton/runtime'
 import { createFrame, getDataFrame, REPLY_HEADER_BYTES, setDataFrame, syncFrame } from './frames.ts'
@@ -50,7 +51,7 @@ export class PauseClient {
     this.#link = this.#connect()
   }
 
-  /** Resolves with the first acknowledged write. */
+  /** Waits until the server has acknowledged this client's first write. */
   async ready(): Promise<void> {
     if (this.written > 0) return
     await new Promise<void>(resolve => (this.#onFirst = resolve))
@@ -156,9 +157,9 @@ export class PauseClient {
   }
 
   /**
-   * Checks the znode's version against the number of writes that this client has counted. The
-   * version may be one higher, because of an unanswered write. If `least` is 1, it must be one
-   * higher.
+   * Checks the znode's version against the number of writes that this client has counted. `least`
+   * is the smallest allowed difference. The largest allowed difference is 1, because one unanswered
+   * write may have been applied.
    */
   #seen(version: number, least: 0 | 1): void {
     const more = version - this.written

@@ -6,7 +6,10 @@ import type { Address } from '@baton/runtime'
 import { connectFrame, REPLY_HEADER_BYTES } from './frames.ts'
 import type { Credentials } from './frames.ts'
 
-/** All connections share this buffer, because each read is processed before the next one. */
+/**
+ * The buffer into which all connections read. Sharing it is safe, because the data of each socket
+ * read is processed before the next read begins.
+ */
 const READ_BUFFER = Buffer.allocUnsafeSlow(65_536)
 
 /**
@@ -50,7 +53,8 @@ export class RawConnection {
       this.#onGranted = resolve
       this.#onRefused = reject
     })
-    // A caller that does not await `granted` learns of the failure through `onClose`.
+    // Avoid an unhandled rejection. A caller that does not await `granted` still learns of the
+    // failure through `onClose`.
     this.granted.catch(() => {})
     const onread = {
       buffer: READ_BUFFER,
@@ -75,7 +79,10 @@ export class RawConnection {
     return this.#closed
   }
 
-  /** Whether all earlier writes have been sent, so that their buffers may be reused. */
+  /**
+   * True if the socket has sent all data of earlier writes. The buffers of those writes may then be
+   * reused.
+   */
   get isFlushed(): boolean {
     return this.#socket.writableLength === 0
   }

@@ -1,7 +1,7 @@
 /*
- * Maps values to small numbers. The state of a whole ensemble is then a short row of numbers. The
- * code under test runs only once for each pair of server state and input, and not once for each
- * global state.
+ * Gives each distinct value a small number as its id. The state of a whole ensemble can then be
+ * stored as a short array of ids, and results can be cached by id. So the code under test runs only
+ * once for each pair of a server state and an input, and not once for each state of the ensemble.
  */
 import { Codec } from '../engine/codec.ts'
 
@@ -27,12 +27,14 @@ export class Interner<T> {
     return id
   }
 
-  /** Returns a fresh copy that the caller may modify. */
+  /** Returns a new copy of the value with this id. The caller may modify the copy. */
   copyOf(id: number): T {
     return this.#codec.decode(this.#find(id)) as T
   }
 
-  /** Returns a shared copy that must not be modified. */
+  /**
+   * Returns the value with this id. All callers get the same object, so they must not modify it.
+   */
   valueOf(id: number): Readonly<T> {
     return (this.#shared[id] ??= this.copyOf(id))
   }
@@ -45,7 +47,8 @@ export class Interner<T> {
 }
 
 /**
- * Maps each list of numbers, such as the packets in a queue, to one number. 0 is the empty list.
+ * Gives each distinct list of numbers, such as the packets in a queue, a number as its id. The
+ * empty list has the id 0.
  */
 export class Sequences {
   readonly #lists: (readonly number[])[] = [[]]
@@ -101,7 +104,8 @@ const MIX = 0x9e3779b1
 /** A hash table from pairs of non-negative integers to integers. Entries are never removed. */
 export class Pairs {
   /**
-   * Each slot has three numbers: the first key plus one (0 means empty), the second key, the value.
+   * The slots of the hash table. Each slot consists of three numbers: the first key plus one, the
+   * second key, and the value. A 0 in the first position marks an empty slot.
    */
   #table = new Int32Array(3 * PAIRS_AT_START)
   #size = 0
@@ -145,7 +149,7 @@ export class Pairs {
   }
 }
 
-/** Caches `work`, so that it runs once for each pair of numbers. */
+/** Wraps the function `work` in a cache, so that it runs only once for each pair of arguments. */
 export function memoised<T>(work: (a: number, b: number) => T): (a: number, b: number) => T {
   const places = new Pairs()
   const values: T[] = []

@@ -1,13 +1,16 @@
 /*
- * The model of leader election. It runs the real election core.
+ * The model of leader election for the model checker. It runs the server's real election state
+ * machine.
  *
- * A state is a row of numbers: each server's state, the message in transit between each pair, the
- * links that are up, and the number of faults of each kind. A connection holds one message in each
- * direction, and a newer message replaces it. When a connection breaks, that message is lost, and
- * both sides are told when it is up again.
+ * A state is an array of numbers, called a row. It holds each server's state, the message in
+ * transit between each pair of servers, the links that are up, and the number of faults of each
+ * kind. A connection holds one message in each direction, and a newer message replaces an older
+ * one. When a connection breaks, its messages are lost. Both servers are notified when it is up
+ * again.
  *
- * Discovery and synchronization are one abstract step here: a leader that a quorum follows gives
- * its epoch and history to its followers. `zab-model.ts` covers those phases in detail.
+ * Zab's discovery and synchronization phases are one abstract step here: a leader that a quorum
+ * follows gives its epoch and history to its followers. `zab-model.ts` covers those phases in
+ * detail.
  */
 import { Interner, memoised } from '../actors/interner.ts'
 import { hasLeft, spend } from '../engine/model.ts'
@@ -24,7 +27,10 @@ interface Work {
   readonly letters: readonly { readonly to: number; readonly message: number }[]
 }
 
-/** The highest election round that the model allows. No run within the fault bounds needs it. */
+/**
+ * The highest election round that the model can represent. With the allowed number of faults, no
+ * run needs this many rounds.
+ */
 const ROUND_MAX = 14
 const CALM_ROUNDS_MAX = 12
 const CALM_STEPS_MAX = 1_000
@@ -41,7 +47,7 @@ export class ElectionModel implements Model {
   constructor(options: ElectionOptions) {
     this.#options = options
     this.sids = Array.from({ length: options.serverCount }, (_, at) => at + 1)
-    // Message number 0 means that no message is in transit.
+    // Reserve the id 0 for `null`, which means that no message is in transit.
     this.#messages.idOf(null)
   }
 
@@ -49,7 +55,9 @@ export class ElectionModel implements Model {
     return `${this.#servers.size} server states, ${this.#messages.size} messages`
   }
 
-  // The layout of a row: servers, messages, links, the last committed write, and fault counters.
+  // A state of the model is an array of numbers (a row). The getters below give the positions of
+  // its parts: the servers, the messages, the links, the last committed write, and the fault
+  // counters.
 
   get #count(): number {
     return this.#options.serverCount
@@ -173,8 +181,9 @@ export class ElectionModel implements Model {
     for (const other of this.sids) {
       if (other !== sid) this.#withOther(actions, row, sid, other)
     }
-    // The election's finalize wait normally lasts until all messages in transit have arrived. If it
-    // ends earlier, the model counts that as a fault.
+    // Before a server accepts an election result, it waits briefly for better votes (ZooKeeper's
+    // `finalizeWait`). Normally all messages in transit arrive during that wait. If the wait ends
+    // before they have arrived, the model counts that as a fault.
     if (server.core?.decideAt !== undefined && this.#isHeardOut(row, sid)) {
       actions.push(this.#local(sid, { kind: 'decideDue' }, 'waited long enough for better votes'))
     }
@@ -275,8 +284,9 @@ export class ElectionModel implements Model {
   }
 
   /**
-   * True if a leader has lost its quorum or a follower has lost its leader, after it had
-   * synchronized. That server must then start a new election.
+   * True if the server must give up its role and start a new election. That applies to a
+   * synchronized leader that has lost its quorum, and to a synchronized follower that has lost its
+   * leader.
    */
   #mustGiveUp(row: Row, sid: number, server: Readonly<ElectionServer>): boolean {
     if (server.role === 'leading') return server.joined && !this.#hasQuorum(row, sid)
@@ -284,7 +294,10 @@ export class ElectionModel implements Model {
     return !this.#isLedBy(row, sid)
   }
 
-  /** True if this server's leader still leads the epoch that this server joined. */
+  /**
+   * True if the leader that server `sid` follows is still the leader of the epoch that `sid`
+   * joined.
+   */
   #isLedBy(row: Row, sid: number): boolean {
     const { vote } = this.server(row, sid)
     const leader = this.server(row, vote?.leader ?? sid)
@@ -324,7 +337,8 @@ export class ElectionModel implements Model {
         const { disk, joined } = this.server(next, sid)
         const waiting = this.followers(next, sid).filter(other => !this.server(next, other).joined)
         const newer = waiting.some(other => isNewer(this.server(next, other).disk, disk))
-        // In discovery, the leader gives up if a follower has a newer history.
+        // As in Zab's discovery phase, a new leader gives up if a follower has a newer history than
+        // its own.
         if (!joined && newer) {
           // The followers lose their connections when the leader's role ends.
           for (const one of [sid, ...waiting]) this.#tell(next, one, { kind: 'look' })
@@ -352,10 +366,13 @@ export class ElectionModel implements Model {
   }
 
   /**
-   * Checks liveness, starting from a state in which only faults can happen. The check injects no
-   * more faults: servers repeat their votes, wait, and give up roles that make no progress. It
-   * assumes that if one server's connection to a dead server is refused, so are the others'. Within
-   * a few rounds, all running servers must have joined one leader.
+   * Checks that the election terminates. The check starts from a state in which only faults can
+   * happen, and injects no more of them. It lets the servers resend their votes, wait, and give up
+   * roles that make no progress. Within a few rounds, all running servers must have joined one
+   * leader.
+   *
+   * The check makes one assumption: if a dead server's port refuses the connection of one server,
+   * it refuses those of the other servers too.
    */
   checkAtRest(row: Row): string | undefined {
     const up = this.sids.filter(sid => this.server(row, sid).core !== null)
@@ -373,8 +390,8 @@ export class ElectionModel implements Model {
   }
 
   /**
-   * True if this server may vote. A server with an empty disk must abstain if another server has
-   * data, unless all servers are running.
+   * True if server `sid` may vote. A server with an empty disk must abstain while another server
+   * has data. The exception is when all servers are running: then it may vote.
    */
   #maySpeak(row: Row, sid: number, up: readonly number[]): boolean {
     const { disk, core } = this.server(row, sid)
@@ -403,8 +420,9 @@ export class ElectionModel implements Model {
   }
 
   /**
-   * If one running server knows that server `down` is gone, tells the other running servers too. If
-   * none knows it, as when a host goes silent, nothing happens.
+   * If one running server has noticed that the server `down` is dead, this method notifies the
+   * other running servers too. If no server has noticed, as when a host just stops answering, it
+   * does nothing.
    */
   #tellGone(row: Row, down: number, up: readonly number[]): void {
     const knows = (sid: number): boolean => this.server(row, sid).core?.gone.has(down) === true

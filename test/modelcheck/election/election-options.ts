@@ -3,25 +3,28 @@ import type { Disk } from './election-server.ts'
 
 export interface ElectionOptions {
   readonly serverCount: number
-  /** `lost` counts broken connections. `timeouts` counts repeated votes and roles that time out. */
+  /**
+   * The most faults of each kind in one run. `lost` limits the broken connections. `timeouts`
+   * limits how often a server resends its vote or gives up its role after a timeout.
+   */
   readonly bounds: FaultBounds
   readonly starts: readonly ElectionStart[]
 }
 
 export interface ElectionStart {
   readonly disks: readonly Disk[]
-  /** The servers that run at the start. */
+  /** The ids of the servers that are running in the initial state. */
   readonly up: readonly number[]
   /** The last acknowledged write, as epoch and zxid. */
   readonly committed: { readonly peerEpoch: number; readonly zxid: number }
   /**
-   * The server that a Java leader named as its successor in a `reconfig`. The other servers follow
-   * it without an election.
+   * If set, the id of the server that the previous leader, an Apache ZooKeeper server, named as its
+   * successor in a `reconfig`. The other servers follow that successor without an election.
    */
   readonly heir?: number
 }
 
-/** A step that is enabled in a state. */
+/** A step that the model can take from a given state. */
 export interface Action {
   readonly words: () => string
   readonly run: (row: Row) => void

@@ -20,7 +20,10 @@ import type { Notification, Vote } from '../../../packages/server/src/core/elect
 export interface Disk {
   zxid: number
   peerEpoch: number
-  /** True if the disk is empty and has no file `initialize`. */
+  /**
+   * True if the server's disk is empty and lacks the file `initialize`, which would mark it as a
+   * new server. Such a server may have lost its data.
+   */
   blank: boolean
 }
 
@@ -34,7 +37,10 @@ export interface ElectionServer {
   round: number
   /** True if this server is in sync with its leader, or leads a synchronized quorum. */
   joined: boolean
-  /** On a leader, the servers whose ballots elected it. `electors` are those that were LOOKING. */
+  /**
+   * On a leader, `tally` has the ids of the servers whose votes elected it. `electors` has those of
+   * them that were in the state LOOKING when they voted.
+   */
   tally: number[]
   electors: number[]
 }
@@ -42,7 +48,10 @@ export interface ElectionServer {
 export type LocalInput =
   | Exclude<ElectionInput, { readonly kind: 'look' | 'tick' | 'settled' }>
   | { readonly kind: 'look' }
-  /** Follow the successor that the last leader named, as a Java server does. */
+  /**
+   * The server follows the successor that the previous leader named, without an election. Apache
+   * ZooKeeper does this after a `reconfig`.
+   */
   | { readonly kind: 'appointed'; readonly leader: number }
   | { readonly kind: 'crash' }
   | { readonly kind: 'wipe' }
@@ -122,7 +131,10 @@ export function stepServer(
   return { next: server, letters }
 }
 
-/** Translates a model input into a core input, and updates the model's own fields. */
+/**
+ * Translates an input of the model into an input for the real election state machine. It also
+ * updates the fields of `server` that exist only in the model.
+ */
 function inputOf(
   options: ElectionOptions,
   server: ElectionServer,
@@ -174,7 +186,10 @@ function onElected(
   server.electors = state === 'leading' ? tally(vote, true) : []
 }
 
-/** Returns a function that lists the supporters of a vote, as known to this server in this step. */
+/**
+ * Takes a snapshot of the votes that this server has received, including the one in `input`.
+ * Returns a function that lists the servers that support a given vote in that snapshot.
+ */
 function tallyBefore(
   { sid }: ElectionOptions,
   core: ElectionState,

@@ -19,7 +19,8 @@ export const ELECTION_STARTS: readonly ElectionStart[] = [
   { disks: [of(1, 5), of(2, 4), of(1, 4)], up: UP, committed: of(1, 4) },
   { disks: [of(1, 5), of(1, 4), BLANK], up: UP, committed: of(1, 5) },
   { disks: [BLANK, BLANK, BLANK], up: UP, committed: of(0, 0) },
-  // No quorum has acknowledged the txns of a standalone server.
+  // Server 1 ran standalone before. No quorum has acknowledged its txns, so none counts as
+  // committed.
   { disks: [of(0, 5), BLANK, BLANK], up: UP, committed: of(0, 0) },
   { disks: [of(1, 5), of(1, 4), of(1, 5)], up: UP, committed: of(1, 5), heir: 1 },
   { disks: [of(1, 5), of(1, 4), of(1, 5)], up: UP, committed: of(1, 5), heir: 2 },

@@ -21,7 +21,10 @@ const TAG = {
   set: 10,
   bytes: 11,
   frozen: 12,
-  /** This tag and all higher ones encode small integers, starting at SMALL_MIN. */
+  /**
+   * The first tag for small integers, whose value is stored in the tag itself. This tag means
+   * SMALL_MIN, the next one SMALL_MIN + 1, and so on.
+   */
   small: 13,
 } as const
 
@@ -48,7 +51,7 @@ class Table<T> {
   }
 }
 
-/** Assigns an index to each distinct set of object keys, in whatever order they come. */
+/** Assigns an index to each distinct set of object keys. The order of the keys does not matter. */
 class Shapes {
   readonly sorted: (readonly string[])[] = []
   readonly #ids = new Map<string, number>()
@@ -80,7 +83,10 @@ export class Codec {
   #bytes = new Uint8Array(BYTES_AT_START)
   #at = 0
 
-  /** Encodes a value. The result is valid only until the next call. */
+  /**
+   * Encodes a value to bytes. The next call overwrites the returned bytes, so copy them to keep
+   * them.
+   */
   encode(value: unknown): Uint8Array {
     this.#at = 0
     this.#write(value, 0)

@@ -18,7 +18,10 @@ import type { Trace } from './trace.ts'
 export interface Bounds {
   readonly statesMax: number
   readonly timeMsMax: number
-  /** Called for each state at rest, which is a state in which only faults can happen. */
+  /**
+   * A callback for each state "at rest", which is a state in which the only possible steps are
+   * faults.
+   */
   readonly onRest?: (row: Row) => void
 }
 
@@ -35,7 +38,9 @@ export interface Exploration {
   /** The number of states that were found but not explored. */
   readonly frontierCount: number
   readonly timeMs: number
-  /** The violated invariant, or the limit that was hit. */
+  /**
+   * Why the search stopped early: the invariant that was violated, or the limit that was reached.
+   */
   readonly why: string | undefined
   /** The steps that lead to the violation. */
   readonly trace: readonly string[]
@@ -56,11 +61,14 @@ class Search implements Steps {
   readonly #seen = new StateSet()
   readonly #hash = new Uint32Array(4)
   readonly #startedMs = performance.now()
-  /** The unexplored states, indexed by the number of faults and txns that they need. */
+  /**
+   * The queues of states that are not explored yet. Queue n has the states that are reached with n
+   * faults and txns in total.
+   */
   readonly #waiting: Frontier[] = []
   readonly #width: number
   readonly #next: Row
-  /** The id of the state that is being expanded. */
+  /** The id of the state whose successors are being generated. */
   #parent = NONE
   #number = 0
   #words: Words | undefined

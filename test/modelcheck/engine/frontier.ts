@@ -1,4 +1,7 @@
-/* A queue of unexplored states of one depth. Ids and rows are packed into large chunks. */
+/*
+ * A queue of the states that the search has found but not explored yet, all at the same depth. To
+ * save memory, the ids and contents of the states are packed into large typed arrays.
+ */
 import type { Row } from './model.ts'
 
 const CHUNK_ROWS = 1 << 16
@@ -23,7 +26,10 @@ export class Frontier {
     this.size += 1
   }
 
-  /** Yields the states in order, and releases each chunk after it was read. */
+  /**
+   * Yields the queued states in order. Each chunk of memory is released once its states have been
+   * read.
+   */
   *drain(): Generator<{ readonly id: number; readonly row: Row }> {
     const entry = { id: 0, row: new Int32Array(this.#width) }
     let chunk: Int32Array | undefined

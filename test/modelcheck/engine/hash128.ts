@@ -22,7 +22,7 @@ function finalMix(value: number): number {
   return h ^ (h >>> 16)
 }
 
-/** Writes the four words of the hash of the first `count` numbers to `out`. */
+/** Hashes the first `count` numbers of `row`, and writes the hash to `out` as four 32-bit words. */
 export function hash128(row: Int32Array, count: number, out: Hash128): void {
   let a = 0
   let b = 0

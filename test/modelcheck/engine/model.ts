@@ -9,22 +9,28 @@ export type Row = Int32Array
 /** Receives the successors of a state from the model. */
 export interface Steps {
   /**
-   * Starts a step. Returns a copy of the state `row` for the model to modify, which is valid until
-   * the next call. An error that is thrown before `end` counts as a violation. `isFault` marks a
-   * step that may never happen. A state that has only such steps is "at rest".
+   * Starts one step from the state `row`. Returns a copy of `row`, which the model changes into the
+   * successor state before it calls `end`. The copy is valid until the next call of `begin`. An
+   * error that is thrown before `end` counts as a violated invariant.
+   *
+   * `isFault` is true if the step is a fault, and so may never happen. A state in which only faults
+   * are possible is called "at rest".
    */
   begin(row: Row, isFault: boolean, words: Words, a?: number, b?: number): Row
   end(): void
 }
 
-/** Describes a step. It is called only when a trace is printed. */
+/**
+ * A function that describes a step of the model as text. It is called only when a trace is printed.
+ */
 export type Words = (a: number, b: number, row: Row) => string
 
 export interface Model {
   readonly initial: Iterable<Row>
   /**
-   * Generates the enabled steps. The model may omit steps that cannot hide a violation, unless
-   * `isWhole` is true.
+   * Passes each step that is possible in the state `row` to `steps`. To shrink the search, the
+   * model may skip steps if it can prove that no violation is missed. If `isWhole` is true, it must
+   * not skip any.
    */
   expand(row: Row, steps: Steps, isWhole?: boolean): void
   /** Returns a description of the violated invariant, if there is one. */
@@ -35,20 +41,25 @@ export interface Model {
    */
   checkAtRest?(row: Row): string | undefined
   /**
-   * Applies to `row`, in place, the steps that have no alternative worth exploring. The search does
-   * not store the states in between.
+   * Takes all steps from the state `row` for which the search need not try an alternative, and
+   * updates `row` in place. This saves memory, because the search does not store the states in
+   * between.
    */
   hurry?(row: Row, onStep?: (words: string) => void): void
   /**
-   * Replaces `row` with the one state that represents all states that differ from it only in server
-   * ids. The counts of faults and txns stay the same.
+   * Replaces the state `row` with its canonical form. States that differ only by a permutation of
+   * the server ids have the same canonical form, so the search explores only one of them. The
+   * counts of faults and txns stay the same.
    */
   canonical?(row: Row): void
   /** Describes a state briefly, for the trace. */
   describe?(row: Row): string
 }
 
-/** The kinds of faults. Each has a counter of four bits, as do txns and reconfigs. */
+/**
+ * The kinds of faults. A state has a four-bit counter for each kind, and also for txns and
+ * reconfigs.
+ */
 export const FAULT_KINDS = ['crashes', 'restarts', 'lost', 'timeouts'] as const
 export type FaultKind = (typeof FAULT_KINDS)[number]
 
@@ -82,12 +93,15 @@ export function faultsIn(spent: number): number {
   return sum
 }
 
-/** Returns the sum of faults, txns and reconfigs, by which the search orders states. */
+/**
+ * Returns the total number of faults, txns and reconfigs in the packed counters `spent`. The search
+ * explores the states with the lowest total first.
+ */
 export function costOf(spent: number): number {
   return faultsIn(spent) + countIn(spent, 'txns') + countIn(spent, 'changes')
 }
 
-/** True if one more fault of this kind is within the bounds. */
+/** True if the limits in `bounds` allow one more fault of this kind in the state `row`. */
 export function hasLeft(row: Row, bounds: FaultBounds, kind: FaultKind): boolean {
   const spent = spentOf(row)
   return countIn(spent, kind) < bounds[kind] && faultsIn(spent) < bounds.faults
@@ -97,7 +111,10 @@ export function spend(row: Row, kind: Counted): void {
   row[row.length - 1] = spentOf(row) + (1 << SHIFT[kind])
 }
 
-/** True if no counter in `spent` exceeds the same counter in `than`. */
+/**
+ * True if every counter in `spent` is at most the same counter in `than`. Both numbers pack the
+ * four-bit counters of faults, txns and reconfigs.
+ */
 export function isNoMore(spent: number, than: number): boolean {
   return (((than | HIGH_BITS) - spent) & HIGH_BITS) === HIGH_BITS
 }

@@ -1,10 +1,12 @@
 /*
- * The hashes of all visited states, each with the parent state and the step that first reached it,
- * from which a shortest trace is built. They are stored in chunks of typed arrays that are never
- * copied; only the slot table doubles. A state takes 21 bytes plus its share of that table.
+ * The set of states that the search has visited. For each state it stores a hash, and the parent
+ * state and step that first led to it, so that a shortest trace can be built. The entries are
+ * stored in chunks of typed arrays that are never copied; only the hash table's index is resized. A
+ * state takes 21 bytes plus its share of that index.
  *
- * `spent` has the number of faults of each kind on the way to the state. A visit that has used at
- * least as many of every kind cannot reach anything new, so it is skipped.
+ * `spent` has the number of faults of each kind on the path to a state. The search may reach the
+ * same state again with at least as many faults of every kind. It then has no more faults left than
+ * before, and cannot find anything new, so that visit is skipped.
  */
 import type { Hash128 } from './hash128.ts'
 import { isNoMore } from './model.ts'
@@ -19,7 +21,10 @@ const STEPS_MAX = 255
 
 export class StateSet {
   #slots = new Uint32Array(SLOTS_AT_START)
-  /** Five words per state: three of its hash, its parent's id, and its counters. */
+  /**
+   * The stored states. Each takes five 32-bit words: three for its hash, one for the id of its
+   * parent state, and one for its counters of faults and txns.
+   */
   readonly #chunks: Uint32Array[] = []
   readonly #steps: Uint8Array[] = []
   size = 0

@@ -1,13 +1,17 @@
 /*
- * Builds a readable trace to a state. The search stores step numbers, each relative to a canonical
- * state, in which server ids may be permuted. The trace must keep the ids stable. So at each step
- * it looks for the real step whose result has the same canonical form.
+ * Builds a readable list of the steps that lead to a state. The search stores only the index of
+ * each step. That index refers to the canonical form of a state, in which the server ids may be
+ * permuted. In a trace, however, each server must keep its id. So for each stored step, this file
+ * looks for the step with the original ids that leads to the same canonical form.
  */
 import type { Model, Row, Steps, Words } from './model.ts'
 
 export interface Trace {
   readonly lines: readonly string[]
-  /** The violation at the end of the trace, with the server ids of the trace. */
+  /**
+   * A description of the invariant that is violated at the end of the trace. It uses the same
+   * server ids as the trace's steps.
+   */
   readonly why: string | undefined
 }
 
@@ -51,7 +55,7 @@ function brokenIn(model: Model, row: Row): string | undefined {
   return why === undefined ? undefined : `at rest: ${why}`
 }
 
-/** Returns the form in which the search stores a row. */
+/** Returns a copy of the state `row` in the canonical form in which the search stores it. */
 function standingFor(model: Model, row: Row): Row {
   const copy = row.slice()
   model.hurry?.(copy)
@@ -64,12 +68,15 @@ interface Step {
   readonly row: Row
 }
 
-/** Collects the steps of one state. */
+/** Collects all steps that are possible in one state of the model. */
 class Listed implements Steps {
   readonly found: Step[] = []
   #next: Row = new Int32Array(0)
   words = ''
-  /** The description of a step that violates an invariant. No later steps are collected. */
+  /**
+   * If a step has violated an invariant, this is the step's description. No further steps are
+   * collected after that.
+   */
   broken: string | undefined
 
   begin(row: Row, _isFault: boolean, words: Words, a = 0, b = 0): Row {

@@ -1,12 +1,14 @@
 /*
- * A model of the lease. It runs the real `LeaseKeeper` of the active NameNode's controller, and a
- * successor that relies on the lease to take over.
+ * A model of the lease. The lease is the guarantee of the active NameNode's controller that it
+ * freezes that NameNode with SIGSTOP unless it renews the lease in time. The model runs the real
+ * `LeaseKeeper` of that controller, and a successor controller that relies on the lease to take
+ * over.
  *
- * In this model the keeper cannot reach the JournalNodes, so only its renewals in ZooKeeper extend
- * the lease. The JournalNodes' answers have too many orders to try them all, and
- * `lease-keeper.test.ts` tries them at random. One tick is a quarter of the lease time, so the
- * timer for 7/8 of the lease time fires an eighth late. One renewal is pending at a time. It may
- * take any time, and may be lost.
+ * In this model the `LeaseKeeper` cannot reach the JournalNodes, so only its renewals in ZooKeeper
+ * extend the lease. The answers of the JournalNodes could arrive in too many orders to try them
+ * all, so `lease-keeper.test.ts` tries random orders instead. Time advances in ticks of a quarter
+ * of the lease time. The timer that is set for 7/8 of the lease time therefore fires an eighth
+ * late. One renewal is pending at a time. It may take any time, and may be lost.
  *
  * The successor may take the lock at any moment. It then raises the epoch at one JournalNode after
  * the other. Once a majority has promised the epoch, it waits for `waitTicks` and takes over. By
@@ -100,8 +102,9 @@ export class LeaseModel {
 }
 
 /**
- * Advances time by one tick. The keeper's clock always stays at 0, and its stored times move one
- * tick into the past instead. This keeps the number of states finite.
+ * Advances time by one tick. The clock of the `LeaseKeeper` always stays at 0, and the timestamps
+ * in its state move one tick into the past instead. A clock that kept growing would give the model
+ * infinitely many states.
  */
 function pass(world) {
   const { keeper } = world
@@ -146,16 +149,17 @@ function give(world, first) {
 }
 
 function ask(world, { kind, id }) {
-  // The outcome of a renewal is decided when it is sent. That is the worst case, because the
-  // outcome may be out of date when the answer arrives.
+  // Decide the outcome of a lease renewal at the moment when it is sent. That is the worst case for
+  // safety: the controller may lose the lock before the answer arrives, and still receive a
+  // success.
   const outcome = world.isLockOurs ? 'renewed' : 'unknown'
   if (kind === 'renew') world.written ??= { id, outcome }
 }
 
 /**
- * Resets the request ids to 0 or 1, so that states which differ only in the number of earlier
- * requests are equal. It matters only whether the pending write is the renewal that the keeper
- * waits for.
+ * Resets the ids of the renewal requests to 0 or 1. States that differ only in the number of
+ * earlier requests then become equal. This loses nothing, because an id is used only to tell
+ * whether the pending write is the renewal that the `LeaseKeeper` waits for.
  */
 function renumber({ keeper, written }) {
   if (keeper.phase === 'preparing') return

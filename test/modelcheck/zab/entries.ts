@@ -1,6 +1,7 @@
 /*
- * In the model, a log is a list of zxids. A zxid identifies a txn, because each epoch has only one
- * leader (`onLeads`) and that leader proposes each zxid once.
+ * In the Zab model, a txn log is just a list of zxids. That is enough, because a zxid identifies
+ * its txn: each epoch has only one leader (`onLeads` checks this), and that leader proposes each
+ * zxid once.
  */
 import { formatZxid } from '../../../packages/server/src/core/tree/zxid.ts'
 

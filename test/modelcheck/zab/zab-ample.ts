@@ -62,7 +62,8 @@ export function isReducible(world: ZabWorld, row: Row, sid: number, out: Row): b
     // reports the violation.
     return false
   }
-  // Other servers may adopt the new configuration, so this step is not independent of theirs.
+  // Do not apply the reduction if the step changed this server's quorum configuration. Other
+  // servers may adopt the new configuration, so the order of this step and theirs matters.
   if (world.facts(out, sid).lists.own !== facts.lists.own) return false
   return out[world.committedAt] === row[world.committedAt]
 }
@@ -88,12 +89,14 @@ export function isAlone(world: ZabWorld, row: Row, sid: number): boolean {
 }
 
 /**
- * Returns a learner whose next packet has no effect on the leader `sid`, now or later, or else 0.
+ * Looks for a learner whose next packet has no effect on the leader `sid`, now or later. Returns
+ * the id of that learner, or 0 if there is none.
  *
  * Such a packet is an ACK of NEWLEADER from a learner that is up to date, or an ACK of a txn that
- * is already committed or acknowledged. The committed history only grows, and a learner's state in
- * the leader changes only through its own packets. So reading this packet is independent of all
- * other steps, and it can be taken at once.
+ * is already committed or acknowledged. No other step can make the packet matter again: the
+ * committed history only grows, and the leader's record of a learner changes only through that
+ * learner's packets. The search can therefore deliver the packet at once, without trying other
+ * orders.
  */
 export function idleLearnerOf(world: ZabWorld, row: Row, sid: number): number {
   const { phase, learners } = world.facts(row, sid)

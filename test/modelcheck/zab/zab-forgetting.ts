@@ -1,16 +1,18 @@
 /*
- * Resets the fields that a core will never read again, so that states which differ only in them are
- * merged. `zab-reductions.full.test.ts` checks that such states have the same successors.
+ * Resets the fields that a leader's or follower's state machine will never read again. States that
+ * differ only in those fields are then merged, which shrinks the search.
+ * `zab-reductions.full.test.ts` checks that such states have the same successors.
  *
  * A leader reads a learner's reported history only until it starts to synchronize that learner. It
  * reads its own initial epochs only until its new epoch is established, and it never reads an ACK
  * below the committed zxid. A follower reads its initial epochs only until it has answered
- * LEADERINFO, and the end of the received history only until that is synced. The leader's previous
- * epoch and the handling of repeated txns matter only for clients and for Java leaders, which the
- * model leaves out.
+ * LEADERINFO, and the end of the received history only until that history is synced. The leader's
+ * previous epoch and the handling of repeated txns matter only for clients and for Java leaders,
+ * which the model leaves out.
  *
- * A serving leader reads only its own quorum configuration. A server reads only the last stored
- * configuration if it votes in that one and its log reaches into that epoch.
+ * A serving leader reads only its own quorum configuration. A server reads none of its stored
+ * configurations except the last one, provided that it is a voter in the last one and its log
+ * reaches the epoch of that configuration.
  */
 import { epochOf } from '../../../packages/server/src/core/tree/zxid.ts'
 import { JAVA_LEADER } from '../../../packages/server/src/core/zab/follower-state.ts'
@@ -28,8 +30,8 @@ const BEFORE_ANSWER: ReadonlySet<string> = new Set([
 const AFTER_LOGGING: ReadonlySet<string> = new Set(['savingCurrent', 'ready', 'serving'])
 
 /**
- * Resets, in place, the fields of `server` that it will never read again. `votesIn` says whether
- * the server votes in a quorum configuration.
+ * Resets, in place, the fields of `server` that the server will never read again. `votesIn` returns
+ * true if the server is a voter in the quorum configuration with the given number.
  */
 export function forget(server: ZabServer, votesIn: (list: number) => boolean): void {
   if (server.role === 'leading') {

@@ -10,7 +10,10 @@ import type { ZabStart } from './zab-world.ts'
 interface Member {
   readonly accepted: number
   readonly current: number
-  /** True if the server never completed an epoch and was not a founding member. */
+  /**
+   * True if the server has never completed an epoch, and has not helped to start a new ensemble.
+   * Such a server may have lost its disk.
+   */
   readonly blank: boolean
   readonly log: readonly number[]
 }
@@ -58,8 +61,9 @@ function ofFirstEpoch({ log }: Member): readonly number[] {
 }
 
 /**
- * True if all servers that reached epoch 2 have the same txns from epoch 1. In addition, a quorum
- * must have accepted epoch 2 without having more txns from epoch 1 than that.
+ * True if the servers agree on what epoch 2 inherited from epoch 1. All servers that reached epoch
+ * 2 must have the same txns of epoch 1. In addition, epoch 2 must have been accepted by a quorum in
+ * which no server had further txns of epoch 1.
  */
 function isOneHistory(all: readonly Member[]): boolean {
   const later = all.filter(({ current, log }) => current === 2 || epochOf(lastZxidOf(log)) === 2)
@@ -72,16 +76,16 @@ function isOneHistory(all: readonly Member[]): boolean {
 }
 
 /**
- * True if this server has no more txns of epoch 1 than `history`. Its txns do not count if its
- * currentEpoch is still 0.
+ * True if the server `member` has at most as many txns of epoch 1 as `history` has. It is also true
+ * if the server's currentEpoch is still 0, because the server's txns do not count then.
  */
 function knowsNoMore(member: Member, history: readonly number[]): boolean {
   return member.current === 0 || ofFirstEpoch(member).length <= history.length
 }
 
 /**
- * Returns the longest history that may be committed. A quorum must have that history, and must have
- * completed its epoch.
+ * Returns the longest sequence of txns that may have been committed among these servers. A quorum
+ * must have those txns in its logs, and must have completed their epoch.
  */
 function committedOf(all: readonly Member[]): readonly number[] {
   const mayBe = LOGS.filter(history =>

@@ -1,7 +1,8 @@
 /*
- * Numbers the quorum configurations of the Zab model. The configurations of zoo.cfg come first,
- * followed by those that a `reconfig` creates, with its zxid as their version. The real
- * `MembershipTracker` decides which ones count for a server.
+ * Gives each quorum configuration of the Zab model a number. The configurations from zoo.cfg get
+ * the first numbers. They are followed by the configurations that a `reconfig` creates, whose
+ * version is the zxid of that `reconfig`. The real `MembershipTracker` decides in which
+ * configurations a server needs a quorum.
  */
 import {
   majority,
@@ -34,9 +35,12 @@ const FIRST: CountedLists = { own: 0, current: 0, historyMemberships: [0], count
 export class ZabLists {
   readonly #known: QuorumVerifier[] = []
   readonly #numbers = new Map<string, number>()
-  /** The numbers of the configurations that zoo.cfg can have. */
+  /** The model's numbers for the quorum configurations that a server's zoo.cfg can contain. */
   readonly configured: Numbers
-  /** True if there is only one fixed configuration, which servers then need not store. */
+  /**
+   * True if the model has only one quorum configuration, which never changes. The servers then do
+   * not need to store it.
+   */
   readonly isOne: boolean
 
   constructor(members: readonly Numbers[]) {
@@ -71,12 +75,18 @@ export class ZabLists {
     return this.at(list).voters.has(sid)
   }
 
-  /** Returns the configurations that include this server. Its zoo.cfg may have any of them. */
+  /**
+   * Returns the numbers of the quorum configurations that include server `sid`. The server may
+   * start with any of them in its zoo.cfg.
+   */
   with(sid: number): Numbers {
     return this.configured.filter(list => this.has(list, sid))
   }
 
-  /** Returns the configuration as a `reconfig` with this zxid would create it. */
+  /**
+   * Returns the quorum configuration number `list`, with `zxid` as its version. A `reconfig` txn
+   * with that zxid would create this configuration.
+   */
   made(list: number, zxid: number): QuorumVerifier {
     return majority(this.at(list).servers.values(), zxid)
   }
@@ -121,7 +131,8 @@ export class ZabLists {
   }
 
   /**
-   * Rebuilds the real `MembershipTracker` from the server's state. Its disk writes go to `server`.
+   * Creates the real `MembershipTracker`, which tracks a server's quorum configurations, from the
+   * model state `server`. When the tracker saves something to disk, it updates `server` instead.
    */
   knownTo(server: ZabServer, sid: number): MembershipTracker {
     const { served, current, log, unsynced } = server
@@ -138,7 +149,8 @@ export class ZabLists {
         get previous() {
           return kept(server.previous)
         },
-        // The model never combines edits of zoo.cfg with `reconfig`.
+        // The configuration from the last `reconfig` stays in force until zoo.cfg is edited. The
+        // model never combines edits of zoo.cfg with `reconfig`, so this value is always true.
         isInForce: true,
       },
       keep: (list, as) => {

@@ -29,7 +29,10 @@ import type { ZabWords } from './zab-words.ts'
 import { ZabWorld } from './zab-world.ts'
 import type { ZabModelOptions } from './zab-world.ts'
 
-/** The highest epoch that the model allows. No run within the fault bounds needs it. */
+/**
+ * The highest epoch that the model can represent. With the allowed number of faults, no run needs
+ * this many epochs.
+ */
 const EPOCH_MAX = 12
 
 export class ZabModel extends ZabWorld implements Model {
@@ -73,7 +76,10 @@ export class ZabModel extends ZabWorld implements Model {
     if (!this.#isWhole) this.renaming.canonical(row)
   }
 
-  /** Checks that committed txns are durable on a quorum, unless a disk was wiped. */
+  /**
+   * Checks that a quorum has every committed txn on disk. The rule does not apply once a disk has
+   * been wiped.
+   */
   check(row: Row): string | undefined {
     const committed = this.sequence(row, this.committedAt)
     const those: number[] = []
@@ -244,8 +250,9 @@ export class ZabModel extends ZabWorld implements Model {
   }
 
   /**
-   * True if the leader may give up waiting for a quorum. A leader with enough learners gives up
-   * only when nothing is pending and no other server can join. Otherwise elections would never end.
+   * True if the leader may give up waiting for a quorum. If it already has enough learners, it may
+   * give up only when no packet or disk write is pending and no other server can join. Without that
+   * restriction, leaders could give up again and again, and the search would never end.
    */
   #mayGiveUp(row: Row, sid: number, { learners, phase, lists }: Facts): boolean {
     if (!this.#isQuorum(lists.counted, [sid, ...learners])) return true
@@ -286,7 +293,10 @@ export class ZabModel extends ZabWorld implements Model {
     this.#hears(row, steps, sid)
   }
 
-  /** Lets a looking server learn a newer configuration from a server that has a leader. */
+  /**
+   * Generates the steps in which server `sid`, which is in an election, learns a newer quorum
+   * configuration from a server that is already leading or following.
+   */
   #hears(row: Row, steps: Steps, sid: number): void {
     for (const from of this.sids) {
       const { role, lists } = this.facts(row, from)
@@ -305,7 +315,7 @@ export class ZabModel extends ZabWorld implements Model {
     steps.end()
   }
 
-  /** True if an elected leader has a quorum or may still get one. */
+  /** True if some server has been elected leader, and either has a quorum or may still get one. */
   #hasLeader(row: Row): boolean {
     return this.sids.some(sid => {
       const { role, phase, learners, lists } = this.facts(row, sid)
@@ -323,8 +333,9 @@ export class ZabModel extends ZabWorld implements Model {
   }
 
   /**
-   * True if the history of server `sid` cannot make this leader give up. Either that history is not
-   * newer than the leader's, or `sid` is not a voter in the quorum configurations under which the
+   * True if the history of server `sid` cannot force `leader` to give up. A leader gives up if a
+   * voter has a newer history. So the result is true if the history of `sid` is not newer than the
+   * leader's. It is also true if `sid` is not a voter in the quorum configurations under which the
    * leader's history was written.
    */
   #isNoHindrance(row: Row, sid: number, leader: Facts): boolean {
@@ -333,7 +344,10 @@ export class ZabModel extends ZabWorld implements Model {
     return !this.#isIn(historyMemberships.length === 0 ? [current] : historyMemberships, sid)
   }
 
-  /** A server that may have lost its disk abstains if any looking server has a history. */
+  /**
+   * True if server `sid` may vote. A server that may have lost its disk must abstain if any server
+   * in the election has a history.
+   */
   mayVote(row: Row, sid: number, looking: readonly number[]): boolean {
     const { blank, log } = this.facts(row, sid)
     if (!blank) return true
@@ -352,8 +366,9 @@ export class ZabModel extends ZabWorld implements Model {
   }
 
   /**
-   * True if server `sid` can follow `leader` without using up a fault. That is so if the leader is
-   * established, or if the history of `sid` is not newer than the leader's.
+   * True if the model lets server `sid` follow `leader` without counting that as a fault. That is
+   * so if the leader has established its epoch, or if the history of `sid` is not newer than the
+   * leader's.
    */
   #followsFreely(row: Row, sid: number, leader: number): boolean {
     const [facts, theirs] = [this.facts(row, sid), this.facts(row, leader)]
@@ -375,7 +390,10 @@ export class ZabModel extends ZabWorld implements Model {
     steps.end()
   }
 
-  /** True if this server and its leader both have empty disks, and so start a new ensemble. */
+  /**
+   * True if server `sid` and its leader both have empty disks, which means that they are starting a
+   * new ensemble.
+   */
   #isFounding(row: Row, sid: number, leader: number): boolean {
     const { log, current, founding } = this.facts(row, leader)
     return this.facts(row, sid).blank && founding && log.length === 0 && current === 0
@@ -408,7 +426,10 @@ export class ZabModel extends ZabWorld implements Model {
     }
   }
 
-  /** Generates the loss of each link of `sid`, where `sid` is the first to notice it. */
+  /**
+   * Generates one fault for each link of server `sid`. In that fault the link breaks, and `sid`
+   * notices the break before its peer does.
+   */
   #breaks(row: Row, steps: Steps, sid: number, { role, leader, learners }: Facts): void {
     const { end, sequences, broken } = this.tables
     if (role === 'following' && this.isLinked(row, leader, sid)) {

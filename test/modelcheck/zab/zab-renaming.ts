@@ -14,14 +14,16 @@ import type { LeaderState } from '../../../packages/server/src/core/zab/leader-s
 import type { OnLink, ZabServer } from './zab-state.ts'
 import type { ZabTables } from './zab-tables.ts'
 
-/** The id of a learner that has not sent its id yet. */
+/** The placeholder that a leader uses for a learner that has not sent its server id yet. */
 const NOBODY = -1
 
 /** A permutation of server ids: `names[sid]` is the new id. */
 type Names = readonly number[]
 
 export class ZabRenaming {
-  /** All allowed permutations, starting with the identity. */
+  /**
+   * All permutations of the server ids that the reduction may use. The first one is the identity.
+   */
   readonly all: readonly Names[]
   readonly #tables: ZabTables
   readonly #count: number
@@ -44,7 +46,10 @@ export class ZabRenaming {
     this.#other = new Int32Array(width)
   }
 
-  /** Replaces the row, in place, by its smallest permutation. */
+  /**
+   * Tries every permutation of the server ids on the state `row`, and overwrites `row` with the
+   * numerically smallest result.
+   */
   canonical(row: Row): void {
     this.#best.set(row)
     for (let which = 1; which < this.all.length; which += 1) {
@@ -107,7 +112,7 @@ function renamed(sid: number, names: Names): number {
   return sid === NOBODY ? NOBODY : (names[sid] ?? sid)
 }
 
-/** Applies a permutation to `server`, in place. */
+/** Replaces, in place, each server id in the state `server` with its new id from `names`. */
 function renamedServer(server: ZabServer, names: Names): ZabServer {
   const byId = (sids: Iterable<number>): number[] =>
     [...sids].map(sid => renamed(sid, names)).sort((a, b) => a - b)

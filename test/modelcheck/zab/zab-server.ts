@@ -36,7 +36,10 @@ import type { OnWay, ZabEvent, ZabInput, ZabOptions, ZabOutcome, ZabServer } fro
 
 const NOW = 0
 const LATE = 1e9
-/** The data of an ordinary txn, which is identified by its zxid alone (see entries.ts). */
+/**
+ * The placeholder data of every txn except a `reconfig`. The content does not matter, because the
+ * model identifies a txn by its zxid.
+ */
 const TXN = Buffer.from([1])
 const LIMITS = { tickMs: 1_000, initLimitMs: 10_000, syncLimitMs: 5_000 }
 
@@ -121,7 +124,9 @@ class Driver implements ZabOutcome {
     const server = this.#server
     server.list = list
     const ofLog = epochOf(lastZxidOf(server.log))
-    // As in EpochFiles, currentEpoch catches up with the log after an interrupted synchronization.
+    // After an interrupted synchronization, the log may have txns of a newer epoch than
+    // currentEpoch. In that case raise currentEpoch to the log's epoch, as the real `EpochFiles`
+    // does at startup.
     const current = server.blank ? 0 : Math.max(server.current, ofLog)
     if (current > server.accepted) {
       throw new ZabProblem(`its log is of epoch ${ofLog}, and it accepted only ${server.accepted}`)
@@ -193,8 +198,8 @@ class Driver implements ZabOutcome {
     const { blank, current } = this.#server
     const { sid } = this.#options
     const isFounded = !blank && current === 0
-    // `historyMemberships` matters to a follower only under a Java leader, which the model leaves
-    // out.
+    // Do not pass `historyMemberships` to the follower. A follower uses it only when its leader is
+    // an Apache ZooKeeper server, and the model has no such leaders.
     const { leader } = this.#server
     return {
       sid,
@@ -249,7 +254,10 @@ class Driver implements ZabOutcome {
     if (this.#lists?.shouldStepDown(new Set(synced), 0) === true) this.#endRole()
   }
 
-  /** Appends a txn. If it is a `reconfig`, returns the new configuration. */
+  /**
+   * Appends a txn to the server's log. If the txn is a `reconfig`, returns the new quorum
+   * configuration.
+   */
   #append(zxid: number, data: Uint8Array): QuorumVerifier | undefined {
     const { lists } = this.#options
     const server = this.#server
@@ -294,8 +302,8 @@ class Driver implements ZabOutcome {
   }
 
   /**
-   * A new leader that needed a quorum in several configurations first proposes a txn that changes
-   * nothing (see served-lists.ts).
+   * If this new leader needed a quorum in more than one quorum configuration, it first proposes a
+   * txn that changes nothing. The real server does the same after a change of the membership.
    */
   #establishList(): void {
     const { verifier, historyMemberships } = this.#leaderOptions()
@@ -480,7 +488,9 @@ class Driver implements ZabOutcome {
     const { kind, zxid, log, reconfigs } = replacing
     if (server.unsynced.length > 0) throw new ZabProblem('txns wait behind a history that goes')
     this.#lists?.onTruncated(kind === 'installed' ? 0 : zxid)
-    // Applied txns are undone by reloading the files, which also reloads their configuration.
+    // The real server reloads its files after it has received a snapshot, or to undo txns that it
+    // has already applied. That also reloads the last quorum configuration in those files, so do
+    // the same here.
     const [last] = this.#options.lists.of(reconfigs.slice(-1))
     const isLoaded = kind === 'installed' || server.applied > zxid
     if (isLoaded && last !== undefined) this.#lists?.onLogged(Buffer.from(last.text))
@@ -490,7 +500,8 @@ class Driver implements ZabOutcome {
   }
 
   /**
-   * Closes the links. The server looks for a leader again once its pending disk writes are done.
+   * Ends the server's role as leader or follower, and closes its links. The server starts a new
+   * election once its pending disk writes are done.
    */
   #endRole(): void {
     const server = this.#server
@@ -519,7 +530,10 @@ function packetOf({ type, zxid, data }: OutgoingPacket): QuorumPacket {
   return { type, zxid, data: bytes, authinfo: null }
 }
 
-/** Converts the packet's data to a Buffer, because the state table returns a plain Uint8Array. */
+/**
+ * Returns the packet with its data as a Buffer. The model's table of packets returns the data as a
+ * plain Uint8Array, but the server's code expects a Buffer.
+ */
 function readable(packet: QuorumPacket): QuorumPacket {
   return packet.data === null ? packet : { ...packet, data: Buffer.from(packet.data) }
 }

@@ -48,7 +48,10 @@ export const STARTS: readonly ZabStart[] = [
   },
 ]
 
-/** The smallest configurations whose majorities need not overlap: server 1 alone, and all three. */
+/**
+ * The smallest pair of quorum configurations whose majorities need not overlap. One consists of
+ * server 1 alone, and the other of all three servers.
+ */
 export const LISTS = [[1], [1, 2, 3]]
 const [ONE, ALL] = [0, 1]
 
@@ -59,9 +62,10 @@ interface Member {
 }
 
 /**
- * Builds an initial state in the middle of a membership change. `own` is the quorum configuration
- * of server 1, and the other servers have `ALL`. `served` has the content of each server's file
- * `lastServers`.
+ * Builds an initial state in the middle of a membership change. `own` is the number of the quorum
+ * configuration in server 1's zoo.cfg. The other servers have the configuration with all three
+ * servers. `served` has the content of each server's file `lastServers`, which records the
+ * configurations under which the server's data was written.
  */
 function inChange(
   own: number,
@@ -119,7 +123,10 @@ export const LIST_STARTS: readonly ZabStart[] = [ONE, ALL].flatMap(own => [
   },
 ])
 
-/** The configurations that `reconfig` switches between. Their majorities need not overlap. */
+/**
+ * The quorum configurations between which a `reconfig` can switch, each as a list of voter ids. A
+ * majority of one configuration need not overlap with a majority of another.
+ */
 export const SERVED_LISTS = [[1], [1, 2], [2, 3], [1, 2, 3]]
 
 /**
@@ -150,7 +157,9 @@ const ONE_AWAY: readonly ZabStart[] = ALL_UP.slice(-1).map(start => ({
 const [ALONE, TWO, THREE, GROWN, SHRUNK] = [0, 1, 3, SERVED_LISTS.length, SERVED_LISTS.length + 1]
 
 /**
- * Server 2 was the leader and is down. Server 1 does not know that the last change is committed.
+ * An initial state after two reconfigs: the voters changed from servers 1 and 2 to all three
+ * servers, and then to server 1 alone. Server 2 was the leader and is down. Server 1 has logged the
+ * second reconfig, but does not know that it is committed.
  */
 const JOINED_AND_LEFT: ZabStart = {
   name: 'servers 1,2 became 1,2,3 and then 1 under one leader',

@@ -6,7 +6,9 @@ import type { ZabLists } from './zab-lists.ts'
 
 export interface ZabServer {
   role: 'down' | 'looking' | 'leading' | 'following' | 'closing'
-  /** The leader of a server that is following or closing its link. */
+  /**
+   * The id of this server's leader. It is valid while the server follows or is closing its link.
+   */
   leader: number
   // The fields below are on the server's disk, and survive a crash.
   accepted: number
@@ -24,11 +26,20 @@ export interface ZabServer {
   reconfigs: readonly number[]
   /** The number of the quorum configuration in the server's zoo.cfg. */
   list: number
-  /** The configuration in the file `changedServers`. */
+  /**
+   * The number of the quorum configuration in the server's file `changedServers`, or null if there
+   * is no such file.
+   */
   changed: number | null
-  /** The configuration that `changed` replaced, which is stored in the same file. */
+  /**
+   * The number of the quorum configuration that was in force before the one in `changed`. The file
+   * `changedServers` stores both.
+   */
   previous: number | null
-  /** The content of the file `lastServers`. */
+  /**
+   * The content of the server's file `lastServers`: an epoch, and the numbers of the quorum
+   * configurations under which the server's data was written.
+   */
   served: { readonly epoch: number; readonly lists: readonly number[] }
   // Pending disk writes
   unsynced: number[]
@@ -41,23 +52,36 @@ export interface ZabServer {
   } | null
   // The fields below are in memory, and are lost in a crash.
   applied: number
-  /** True if this server and the quorum of its election had no history. */
+  /**
+   * True if neither this server nor the other servers that elected it had any history. They are
+   * then starting a new ensemble.
+   */
   founding: boolean
   core: LeaderState | FollowerState | null
   /** The entries of `reconfigs` that the server does not yet know to be committed. */
   logged: readonly number[]
-  /** On a leader, the configurations that its history was written under when it was elected. */
+  /**
+   * On a leader, the numbers of the quorum configurations under which its history was written, as
+   * of its election.
+   */
   historyMemberships: readonly number[]
-  /** On a leader, its configuration when it was elected. On a follower, the one in NEWLEADER. */
+  /**
+   * The number of the leader's quorum configuration. A leader stores the configuration that it had
+   * when it was elected. A follower stores the configuration that it received in NEWLEADER.
+   */
   leaderMembership: number
   /**
-   * On a leader, the learners with an open link. A learner's number is its server id, which is safe
-   * because a server reconnects only after both sides have closed its last link.
+   * On a leader, the learners that have an open link to it. The model identifies each link by the
+   * learner's server id. That is unambiguous, because a server reconnects only after both sides
+   * have closed its previous link.
    */
   learners: Set<number>
 }
 
-/** A packet on a link. A snapshot also carries its txns and its newest configuration. */
+/**
+ * A packet in transit between two servers. A snapshot packet also carries the snapshot's txns and
+ * its newest quorum configuration.
+ */
 export interface OnWay {
   readonly packet: QuorumPacket
   readonly log?: readonly number[]
@@ -65,13 +89,17 @@ export interface OnWay {
 }
 
 /**
- * An item on a link. `null` closes the link after all packets. `broken` closes it too, but any
- * suffix of the packets before it may be lost.
+ * An entry in the queue of a link: a packet, or a marker for the end of the link. `null` is a
+ * normal close, which arrives after all earlier packets. `broken` is a failure, in which any number
+ * of the last packets may be lost.
  */
 export type OnLink = OnWay | 'broken' | null
 
 export type ZabInput =
-  /** If `list` is set, the server starts with that configuration in its zoo.cfg. */
+  /**
+   * The server starts. If `list` is set, it is the number of the quorum configuration in its
+   * zoo.cfg.
+   */
   | { readonly kind: 'start'; readonly list?: number }
   /**
    * The server crashes, and `kept` of its unsynced txns survive. If `isSaved` is true, the epoch or
@@ -84,11 +112,20 @@ export type ZabInput =
   | { readonly kind: 'accept'; readonly from: number }
   | { readonly kind: 'fromLearner'; readonly from: number; readonly on: OnWay | null }
   | { readonly kind: 'fromLeader'; readonly on: OnWay | null }
-  /** If `list` is set, the txn is a `reconfig` to that configuration. */
+  /**
+   * The leader proposes a txn. If `list` is set, the txn is a `reconfig` to the quorum
+   * configuration with that number.
+   */
   | { readonly kind: 'propose'; readonly list?: number }
-  /** Server `from` reports its configuration in an election notification. */
+  /**
+   * An election notification from server `from` arrives. It carries that server's quorum
+   * configuration, whose number is `list`.
+   */
   | { readonly kind: 'hear'; readonly from: number; readonly list: number }
-  /** A removed leader steps down if a member of the new configuration can lead. */
+  /**
+   * A leader that a `reconfig` has removed steps down, provided that a member of the new quorum
+   * configuration can lead.
+   */
   | { readonly kind: 'stepDown' }
   | { readonly kind: 'synced' }
   | { readonly kind: 'saved' }
@@ -97,7 +134,7 @@ export type ZabInput =
   | { readonly kind: 'timeout' }
 
 export type ZabEvent =
-  /** `log` is the server's history up to the delivered txn. */
+  /** The server has applied a committed txn. `log` is its history up to and including that txn. */
   | { readonly kind: 'delivered'; readonly log: readonly number[] }
   | { readonly kind: 'leads'; readonly epoch: number; readonly log: readonly number[] }
   | { readonly kind: 'serves'; readonly log: readonly number[]; readonly applied: number }
@@ -111,7 +148,10 @@ export interface ZabOutcome {
 export interface ZabOptions {
   readonly sid: number
   readonly lists: ZabLists
-  /** The number of recent txns in memory. A learner that is further behind gets a snapshot. */
+  /**
+   * The number of recent txns that a leader keeps in memory. A learner that is further behind gets
+   * a snapshot.
+   */
   readonly recentCount: number
 }
 
@@ -149,7 +189,10 @@ const counted = Array.from({ length: COUNTED }, (_, at) => at)
 
 const each = (make: (number: number) => ZabInput): readonly ZabInput[] => counted.map(make)
 
-/** The common inputs. They are created once, so that their ids can be cached. */
+/**
+ * The server inputs that the model uses most often. Each is created only once, so that its id can
+ * be cached by object identity.
+ */
 export const INPUTS = {
   start: { kind: 'start' },
   wipe: { kind: 'wipe' },

@@ -1,7 +1,7 @@
 /*
- * The caches of the Zab model. They number server states, packets, sequences and inputs. They also
- * store the result of each input in each server state, and the facts that decide which steps are
- * enabled.
+ * The caches of the Zab model. They give a numeric id to each server state, packet, sequence and
+ * input. They also store the result of each input in each server state, and a summary of each
+ * server state (`Facts`) from which the model decides which steps are possible.
  */
 import { PacketType } from '@baton/jute'
 import { Interner, memoised, Sequences } from '../actors/interner.ts'
@@ -15,7 +15,10 @@ import { forget } from './zab-forgetting.ts'
 import { ZabProblem } from './zab-state.ts'
 import type { OnLink, ZabEvent, ZabInput, ZabServer } from './zab-state.ts'
 
-/** The parts of a server's state that the interactions between servers depend on. */
+/**
+ * A summary of one server's state. It has the fields that the model needs to decide how servers can
+ * interact.
+ */
 export interface Facts {
   readonly role: ZabServer['role']
   readonly phase: string | undefined
@@ -43,16 +46,22 @@ export interface Work {
   readonly out: readonly { readonly to: number; readonly on: number }[]
   readonly closed: readonly number[]
   readonly events: readonly ZabEvent[]
-  /** An invariant that this server violated on its own. */
+  /**
+   * A description of the invariant that this step violated, if any. It covers only invariants that
+   * can be checked on a single server.
+   */
   readonly problem: string | undefined
 }
 
 export interface ZabTableOptions {
   readonly serverCount: number
-  /** The members of each configuration. By default, there is one configuration with all servers. */
+  /**
+   * The server ids in each quorum configuration. By default, there is one configuration with all
+   * servers.
+   */
   readonly lists?: readonly (readonly number[])[]
   readonly recentCount: number
-  /** Turns off all state space reductions. */
+  /** If true, all state space reductions are turned off, so the search visits every state. */
   readonly isWhole?: boolean
 }
 
@@ -82,7 +91,10 @@ export class ZabTables {
     this.broken = this.packets.idOf('broken')
   }
 
-  /** Returns the id of an input to server `sid`. It is cached for the objects in `INPUTS`. */
+  /**
+   * Returns the numeric id of an input to server `sid`. For the constants in `INPUTS`, the id comes
+   * from a cache.
+   */
   inputOf(sid: number, input: ZabInput): number {
     let ids = this.#known.get(input)
     if (ids === undefined) this.#known.set(input, (ids = []))
@@ -104,7 +116,8 @@ export class ZabTables {
   }
 
   factsOf(server: number, sid: number): Facts {
-    // The facts depend on the server id only if there are several configurations.
+    // With only one quorum configuration, the summary of a state is the same for every server id.
+    // All servers then share the cache at index 0.
     const facts = (this.#facts[this.lists.isOne ? 0 : sid] ??= [])
     return (facts[server] ??= factsOf(this.servers.copyOf(server), sid, this.lists))
   }

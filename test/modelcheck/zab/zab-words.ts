@@ -24,7 +24,11 @@ export function onLinkInWords(on: OnLink): string {
 
 export type ZabWords = ReturnType<typeof zabWords>
 
-/** Describes each kind of step. `a` is the server; `b` is its peer or a count of surviving txns. */
+/**
+ * Returns, for each kind of step, a function that describes the step for a trace. Each function's
+ * first argument is the id of the server. The second depends on the step: the id of a peer, the
+ * number of a quorum configuration, or the number of txns that survive a crash.
+ */
 export function zabWords(model: ZabModel) {
   const state = (row: Row, sid: number): ZabServer => model.tables.servers.copyOf(row[sid - 1] ?? 0)
   const of = (row: Row, sid: number, from: number): string =>

@@ -12,12 +12,14 @@ import type { Facts, ZabTableOptions } from './zab-tables.ts'
 
 export interface ZabModelOptions extends ZabTableOptions {
   /**
-   * `lost` counts broken links. `timeouts` counts roles that time out, and wrong election results.
+   * The most faults of each kind in one run. `lost` limits the broken links. `timeouts` limits how
+   * often a leader or follower times out, or an election has a wrong result.
    */
   readonly bounds: FaultBounds
   readonly txnsMax: number
   /**
-   * The most `reconfig` requests in a run. With 0, the configuration changes by restarts instead.
+   * The most `reconfig` requests in one run. If it is 0, the quorum configuration can change only
+   * by restarting servers with another zoo.cfg.
    */
   readonly changesMax: number
   readonly wipesMax: number
@@ -137,7 +139,10 @@ export class ZabWorld {
     if (!this.hasEnd(row, at)) row[at] = sequences.append(row[at] ?? 0, on)
   }
 
-  /** True if the queue ends with a close or a break, so that nothing more can be sent. */
+  /**
+   * True if the packet queue of a link ends with a close or a break. Nothing more can then be sent
+   * on that link.
+   */
   hasEnd(row: Row, at: number): boolean {
     const last = this.tables.sequences.lastOf(row[at] ?? 0)
     return last === this.tables.end || last === this.tables.broken
@@ -153,18 +158,21 @@ export class ZabWorld {
     const first = sequences.firstOf(before)
     if (first === undefined) throw new Error('nothing is under way on this link')
     const rest = sequences.restOf(before)
-    // A break with no packets before it is the same as a normal close.
+    // If the link is broken and no packets are left in its queue, nothing can be lost any more.
+    // Replace the break with a normal close, so that the two states are equal.
     row[at] = sequences.firstOf(rest) === broken ? sequences.append(0, end) : rest
     this.tellId(row, sid, this.tables.delivery(first, from * (this.count + 1) + sid))
   }
 
-  /** Drops all packets of a queue, and delivers the end of the link. */
+  /** Drops all packets in the queue of a link, and tells server `sid` that the link has closed. */
   takeEnd(row: Row, at: number, sid: number, from = 0): void {
     row[at] = this.tables.sequences.append(0, this.tables.end)
     this.take(row, at, sid, from)
   }
 
-  /** Marks a queue as broken, so that its reader may lose any suffix of it. */
+  /**
+   * Marks a link as broken. The receiver may then lose any number of the last packets in its queue.
+   */
   breakLink(row: Row, at: number): void {
     const { sequences, end, broken } = this.tables
     const sent = this.sequence(row, at).filter(on => on !== end)
@@ -187,7 +195,8 @@ export class ZabWorld {
   }
 
   /**
-   * Closes the links of a role that has ended. The peer sees the close after the earlier packets.
+   * If server `sid` has stopped leading or following, closes its links. Each peer first receives
+   * the packets that were already sent, and then sees the close.
    */
   closeLinks(row: Row, sid: number, before: Facts, after: Facts): void {
     if (before.role === 'leading' && after.role !== 'leading') {
@@ -221,9 +230,10 @@ export class ZabWorld {
   }
 
   /**
-   * Checks that a new leader has every committed txn (Zab paper, section 4.2). A leader may learn
-   * of its quorum only after a later leader was established. Its initial history must then be a
-   * prefix of the committed history.
+   * Checks that a new leader has every committed txn (Zab paper, section 4.2). There is one
+   * exception. A leader may receive the acknowledgements of its quorum so late that a newer leader
+   * has already been established. The older leader's initial history must then be a prefix of the
+   * committed history.
    */
   onLeads(row: Row, sid: number, { epoch, log }: ZabEvent & { readonly kind: 'leads' }): void {
     const led = this.sequence(row, this.ledAt)

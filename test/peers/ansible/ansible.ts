@@ -38,7 +38,10 @@ export class Ansible {
     this.#inventory = join(folder, 'inventory.json')
   }
 
-  /** Writes the inventory. All hosts must be able to reach `folder`. */
+  /**
+   * Writes an Ansible inventory with these groups of hosts into `folder`. That folder must be
+   * visible on all the hosts.
+   */
   static async create(
     folder: string,
     groups: Readonly<Record<string, readonly TestHost[]>>,

@@ -78,8 +78,8 @@ export async function startUnit(
 }
 
 /**
- * Builds a package with the layout of the .tar.gz, which runs this checkout's program with the
- * current Node.
+ * Builds a Baton package for the playbooks to install. It has the layout of the released .tar.gz,
+ * but runs the program of this checkout with the Node.js that runs the tests.
  */
 async function makePackage(folder: string): Promise<string> {
   const tree = join(folder, 'package/baton-ha')

@@ -5,15 +5,21 @@ import { run } from '../../harness/child.ts'
 import type { Fabric } from '../../harness/ensemble.ts'
 import { Namespace } from '../../harness/namespace.ts'
 
-/** A mount namespace and a PID namespace. All its processes are killed when the first one exits. */
+/**
+ * The `unshare` options for a test host: a mount namespace and a PID namespace. When the first
+ * process of the PID namespace exits, all its other processes are killed.
+ */
 const KIND = { make: ['-m', '-p', '-f', '--kill-child'], enter: [] }
 
-/** This file exists only inside a test host. */
+/**
+ * A marker file that exists only inside a test host. A script can check for it to learn where it
+ * runs.
+ */
 const INSIDE = '/etc/is-test-host'
 
 export interface TestHostOptions {
   readonly name: string
-  /** The host's number in the fabric, starting at 1. */
+  /** The host's number in the test network, starting at 1. */
   readonly number: number
   readonly fabric: Fabric
   /** The folder for the host's own files. */
@@ -25,8 +31,9 @@ export interface TestHostOptions {
 }
 
 /**
- * A test host on this machine. It sees all of this machine's files through an overlay that takes
- * its writes, and has its own network, processes, accounts and services.
+ * An imitation of a separate host, built from Linux namespaces on this machine. It sees all of this
+ * machine's files, but its writes go to a private overlay. It has its own network, processes,
+ * accounts and services.
  */
 export class TestHost {
   readonly name: string
@@ -52,8 +59,8 @@ mount --bind '${shared}' '${root}${shared}'`,
     )
     const pid = String(namespace.pid)
     const processes = `--pid=/proc/${pid}/ns/pid_for_children`
-    // With `--pdeathsig`, a command inside the host is killed when its `nsenter` parent exits. The
-    // test knows only that parent process.
+    // The test can kill only the `nsenter` process, and not the command that it starts inside the
+    // host. `--pdeathsig` makes the kernel kill that command when `nsenter` exits.
     const bound = ['setpriv', '--pdeathsig', 'KILL', 'chroot', root]
     const enter = ['nsenter', processes, '-m', '-t', pid, '--', ...bound]
     const host = new TestHost(name, fabric.command(number, enter))
@@ -91,8 +98,8 @@ mount --bind '${shared}' '${root}${shared}'`,
   }
 
   /**
-   * Writes a script that starts a shell on this host, and returns its path. It also works from
-   * inside the host.
+   * Writes a script that starts a shell on this test host, and returns the script's path. The
+   * script can be run both from outside and from inside the test host.
    */
   shell(folder: string): string {
     const file = join(folder, `${this.name}-shell`)

@@ -53,7 +53,8 @@ export async function runKazoo(
       TMPDIR: directory,
       ZOOKEEPER_CLASSPATH: 'none',
       ZOOKEEPER_VERSION: '3.9.5',
-      // The ports are below the ephemeral range, and differ between concurrent runs on this host.
+      // Choose ports below the kernel's ephemeral range. The offset depends on the process id, so
+      // that concurrent test runs on this host use different ports.
       ZOOKEEPER_PORT_OFFSET: String(20_000 + 40 * (process.pid % 300)),
     },
   })

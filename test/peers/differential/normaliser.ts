@@ -14,14 +14,18 @@ export class Normaliser {
   #base: number | undefined
   #isPastHidden = false
 
-  /** Sets the base zxid. Later zxids are shown as their distance from it. */
+  /**
+   * Sets the zxid at which the comparison starts. The transcript shows each later zxid as an offset
+   * from this one.
+   */
   startAt(zxid: number): void {
     this.#base = zxid
   }
 
   /**
-   * From now on, shows every zxid up to the one given to `startAt` as `earlier`. Use it if the two
-   * servers had different writes before.
+   * From now on, the transcript shows every zxid up to the one given to `startAt` as the word
+   * `earlier`. Use this if the two servers processed different writes before the comparison, so
+   * that their old zxids differ.
    */
   hidePast(): void {
     this.#isPastHidden = true
@@ -41,7 +45,8 @@ export class Normaliser {
     if (owner <= 0n) return `${owner}`
     let name = this.#owners.get(owner)
     if (name === undefined) {
-      // The high byte is the server's id, which is the same on both servers.
+      // Keep the high byte of the session id in the name. It is the server's id, which must be the
+      // same for Baton and Apache ZooKeeper.
       name = `session-${this.#owners.size + 1}-of-server-${owner >> 56n}`
       this.#owners.set(owner, name)
     }
@@ -52,7 +57,10 @@ export class Normaliser {
     return value === undefined ? '' : JSON.stringify(this.#walk(value, '', false))
   }
 
-  /** Decodes a reply body. If encoding it again gives other bytes, the raw bytes are shown too. */
+  /**
+   * Decodes the body of a reply into text for the transcript. If the decoded value does not encode
+   * back to the same bytes, the text includes the raw bytes too.
+   */
   body(body: Buffer, type: jute.AnyType | undefined): string {
     if (type === undefined) return `bytes ${body.toString('hex')}`
     try {
@@ -88,8 +96,9 @@ export class Normaliser {
   }
 
   /**
-   * Replaces a stat's ctime and mtime, which differ between servers, with the result of a check:
-   * the same zxid must have the same time in every stat.
+   * Replaces the ctime and mtime of a stat with the result of a consistency check. The times
+   * themselves cannot be compared, because they differ between the two servers. The check is that
+   * the same zxid has the same time in every stat.
    */
   #statTimes(stat: jute.Stat, out: Record<string, unknown>): void {
     out['ctime'] = this.#time(stat.czxid, stat.ctime)
@@ -116,7 +125,8 @@ function show(bytes: Buffer): string {
 }
 
 /**
- * Sorts the adjacent ids that one `auth` entry was expanded to, because their order is unspecified.
+ * Sorts the ACL entries that the server created from one entry with the scheme `auth`. The server
+ * creates one entry for each identity of the client, in an unspecified order.
  */
 function sortExpanded(list: readonly jute.ACL[]): unknown[] {
   const out: string[] = []

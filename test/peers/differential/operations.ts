@@ -10,8 +10,8 @@ interface Shape {
 }
 
 /**
- * Encodes the operations of a multi, including those that a multi may not contain. It cannot
- * decode.
+ * An encoder for the operations of a multi request. It also encodes operations that are not allowed
+ * in a multi, so that tests can send invalid requests. It cannot decode.
  */
 const anyParts: jute.AnyType = {
   name: 'anyParts',

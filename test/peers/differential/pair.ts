@@ -1,6 +1,6 @@
 /**
- * Starts Baton and Apache ZooKeeper with the same configuration, and compares their answers to
- * scripts.
+ * Starts Baton and Apache ZooKeeper with the same configuration. A test then sends the same script
+ * of requests to both servers, and compares their answers.
  */
 import { join } from 'node:path'
 import { expect } from 'vitest'
@@ -14,7 +14,9 @@ import { Side } from './side.ts'
 /** Only this many mismatches are printed, because later ones mostly follow from the first. */
 const MISMATCHES_SHOWN_MAX = 8
 
-/** A line of the transcript that is expected to differ. */
+/**
+ * A line of the request and reply transcript in which Baton is expected to differ from ZooKeeper.
+ */
 export interface Difference {
   readonly why: string
   readonly apache: string
@@ -46,7 +48,10 @@ export async function startPair(
 
 export type Script = (side: Side) => Promise<void>
 
-/** Runs a script against one server. The transcript is in the result's `lines`. */
+/**
+ * Runs a script of requests against one server. The field `lines` of the result has the transcript
+ * of all requests and replies.
+ */
 export async function run(port: number, script: Script): Promise<Side> {
   const side = new Side(port)
   const server = await side.word('srvr')

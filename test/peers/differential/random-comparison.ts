@@ -1,7 +1,7 @@
 /**
- * Sends random streams of requests to both servers. If the answers differ in a way that
- * `WANTED_DIFFERENCES` does not list, it shrinks the stream and prints the shortest one that still
- * differs.
+ * Sends the same random streams of requests to Baton and to Apache ZooKeeper. If the answers differ
+ * in a way that `WANTED_DIFFERENCES` does not list, the test shrinks the stream, and prints the
+ * shortest stream that still shows a difference.
  */
 import { createHash } from 'node:crypto'
 import { decode, ErrorCode, GetChildrenResponse, MultiResponse, OpCode } from '@baton/jute'
@@ -32,11 +32,12 @@ export const RANDOM_LINES: readonly string[] = [
 export const RANDOM_JAVA_FLAGS: readonly string[] = ['-Dznode.container.checkIntervalMs=2000000000']
 
 /**
- * Runs a stream against one server. Appends to `begins` the transcript line at which each step
- * starts.
+ * Sends a stream of requests to one server. For each step of the stream, it appends to `begins` the
+ * number of the transcript line at which that step starts.
  */
 async function play(side: Side, stream: readonly Step[], begins: number[]): Promise<void> {
-  // After an earlier difference, one server may have had more writes than the other.
+  // Hide the zxids from before this stream. If the servers answered an earlier stream differently,
+  // one of them may have applied more writes than the other.
   side.normaliser.hidePast()
   const links: Link[] = []
   for (const name of LINKS) links.push(await side.connect(name))
@@ -72,7 +73,10 @@ async function endsLink(link: Link, operations: readonly Operation[]): Promise<b
   return isClosing
 }
 
-/** Converts a stream's relative zxid to an absolute one, because each server has its own zxids. */
+/**
+ * Converts the `relativeZxid` of a generated setWatches request from an offset to a real zxid. The
+ * generator uses offsets, because the two servers have different zxids.
+ */
 function resolved(operation: Operation, link: Link): Operation {
   const request = operation.request as { relativeZxid?: number } | undefined
   if (request?.relativeZxid === undefined) return operation
@@ -80,7 +84,10 @@ function resolved(operation: Operation, link: Link): Operation {
   return { ...operation, request: { ...request, relativeZxid } }
 }
 
-/** Closes the session if `end` is set, and otherwise only its connection. Then connects again. */
+/**
+ * Disconnects a client and connects it again. If `end` is true, the client closes its session.
+ * Otherwise it closes only its connection.
+ */
 async function leave(side: Side, links: Link[], at: number, end: boolean): Promise<void> {
   const link = links[at] as Link
   const others = links.filter(each => each !== link)
@@ -91,8 +98,9 @@ async function leave(side: Side, links: Link[], at: number, end: boolean): Promi
 }
 
 /**
- * Closes a session. The resulting events are sorted, because ephemerals are deleted in no specified
- * order.
+ * Closes a session, and sorts the resulting watch events in the transcript. The server deletes the
+ * session's ephemeral znodes in an unspecified order, so the order of the events may differ between
+ * servers.
  */
 async function close(side: Side, link: Link, others: readonly Link[]): Promise<void> {
   const sorted = async (work: () => Promise<unknown>): Promise<void> => {
@@ -152,8 +160,8 @@ async function playOnBoth(pair: Pair, stream: readonly Step[]): Promise<Outcome>
     if (left === right) continue
     const seen = { ...requestOf(apache, at), apache: left, baton: right }
     const isWanted = WANTED_DIFFERENCES.some(row => row.isSeen?.(seen) === true)
-    // The comparison stops at any difference, even a wanted one, because the later lines depend on
-    // it.
+    // Stop comparing at the first difference, even if that difference is intended. After it the two
+    // servers may be in different states, so the later lines cannot be compared.
     const steps = begins.filter(begin => begin <= at).length
     return { lines: apache.slice(0, at + 1), at: isWanted ? undefined : at, baton: right, steps }
   }
@@ -162,7 +170,10 @@ async function playOnBoth(pair: Pair, stream: readonly Step[]): Promise<Outcome>
 
 const isFailure = (line: string): boolean => line.startsWith('the script failed')
 
-/** Finds the request that a line answers, and whether it was part of a pipeline. */
+/**
+ * Finds the request to which line `at` of the transcript is the reply. Also returns whether that
+ * request was pipelined with others.
+ */
 function requestOf(lines: readonly string[], at: number): { asked: string; isPipelined: boolean } {
   const [, link, xid] = /^(\w+) < reply (-?\d+) /.exec(lines[at] ?? '') ?? []
   const begin = link === undefined ? ' > ' : `${link} > ${xid} `
@@ -174,8 +185,9 @@ function requestOf(lines: readonly string[], at: number): { asked: string; isPip
 type Stream = readonly Step[]
 
 /**
- * Removes steps, and then operations, as long as the answers still differ. `differing` returns the
- * prefix of a stream that leads to a difference, or undefined.
+ * Shrinks a stream of requests that the two servers answer differently. It removes steps, and then
+ * single operations, as long as the answers still differ. `differing` runs a stream, and returns
+ * its prefix up to the first difference, or undefined if there is no difference.
  */
 async function shrink(
   stream: Stream,
@@ -238,7 +250,10 @@ function countAnswers(lines: readonly string[], counts: Map<string, number>): vo
   }
 }
 
-/** The error codes that each operation must get at least once in a run. */
+/**
+ * The error codes that the random requests must provoke at least once for each operation. This
+ * shows that a run has covered the error cases.
+ */
 const ANSWERS = {
   'any create': [-101, -110, -114, -102, -108, -8, -125],
   delete: [-101, -103, -111, -102],
@@ -255,8 +270,8 @@ const ANSWERS = {
 const REFUSED = new Set(['check', 'reconfig', 'sasl', 'createSession', 'notification', 'error'])
 
 /**
- * The fewest request streams after which every operation is expected to have received each of its
- * error codes.
+ * The number of random request streams that a run needs before every operation can be expected to
+ * have received each of its error codes.
  */
 const STREAMS_MIN = 55
 
@@ -266,7 +281,10 @@ export interface RandomOptions {
   readonly streamsMax: number
 }
 
-/** Compares streams for `forMs`, starting with `seed`. */
+/**
+ * Sends random request streams to both servers for `forMs`, and compares the answers. The first
+ * stream is generated from `seed`.
+ */
 export async function compareRandomly(pair: Pair, options: RandomOptions): Promise<void> {
   const until = performance.now() + options.forMs
   const counts = new Map<string, number>()

@@ -41,7 +41,9 @@ import {
 } from './operations.ts'
 import type { Operation } from './operations.ts'
 
-/** A small seeded generator (mulberry32), so that a printed seed repeats a run. */
+/**
+ * A small seeded random number generator (mulberry32). A failed run can be repeated from its seed.
+ */
 export class Dice {
   #state: number
 
@@ -72,7 +74,10 @@ export type Step =
   | { readonly kind: 'ask'; readonly link: number; readonly operations: readonly Operation[] }
   /** Pings on every session, to collect the watch events that have arrived. */
   | { readonly kind: 'look' }
-  /** Closes the session if `end` is set, and otherwise only its connection, and connects again. */
+  /**
+   * Disconnects and connects again. If `end` is true, the session is closed. Otherwise only the
+   * connection is closed.
+   */
   | { readonly kind: 'leave'; readonly link: number; readonly end: boolean }
 
 const STEPS = 150
@@ -143,7 +148,8 @@ const made = (dice: Dice, operation: Creation, flags: number): Operation =>
 
 const creation: Maker = dice => {
   const flags = flag(dice)
-  // In ZooKeeper, the effect of an ephemeral container on later requests depends on their timing.
+  // Never create a container with the ephemeral flag. In ZooKeeper, the answers to later requests
+  // for such a znode depend on timing, so they cannot be compared.
   const isEphemeral = flags === 1 || flags === 3
   return made(dice, dice.one([create, create2, isEphemeral ? create : createContainer]), flags)
 }
@@ -157,7 +163,10 @@ const listed: Maker = dice =>
 const listedReads: Maker = dice =>
   multiRead(...few(dice).map(() => dice.one([getData, getChildren])(path(dice))))
 
-/** Builds a setWatches whose zxid is relative to the last one that the session has seen. */
+/**
+ * Builds a random setWatches request. Its zxid is an offset from the last zxid that the session has
+ * seen, and is converted to a real zxid when the request is sent.
+ */
 const rearmed: Maker = dice =>
   setWatches(-dice.below(20), {
     data: few(dice).map(() => path(dice)),
@@ -187,7 +196,8 @@ const USUAL: Weighted = [
   [3, listedReads],
   [6, dice => setAcl(path(dice), dice.chance(50) ? OPEN : dice.one(LISTS), version(dice))],
   [2, dice => createTtl(path(dice), { flags: dice.one([5, 6]), ttl: dice.one([9e9, 0, 2 ** 41]) })],
-  // If the parent's ACL forbids the delete, Baton deliberately refuses what ZooKeeper allows.
+  // Use deleteContainer only on paths whose parent's ACL permits the delete. On other paths the
+  // servers differ on purpose: Baton refuses the request, and ZooKeeper allows it.
   [2, dice => deleteContainer(dice.one(WATCHED))],
   [6, dice => exists(path(dice), dice.chance(60))],
   [6, dice => getData(path(dice), dice.chance(60))],
@@ -207,7 +217,8 @@ const USUAL: Weighted = [
 ]
 
 /**
- * These operations are answered out of order or close the connection, so they are never pipelined.
+ * The operations that are always sent alone, and never pipelined with others. The server answers
+ * them out of order, or closes the connection after them.
  */
 const ALONE: Weighted = [
   [4, () => auth('digest', ANN.slice(7))],
@@ -233,7 +244,8 @@ function pick(dice: Dice, weighted: Weighted): Operation {
 function stepOf(dice: Dice): Step {
   const link = dice.below(LINKS.length)
   if (dice.chance(2)) return { kind: 'leave', link, end: dice.chance(50) }
-  // Watch events queue up in order until this step collects them.
+  // Sometimes add a step that collects the watch events. Until then, the events wait in order on
+  // each connection.
   if (dice.chance(20)) return { kind: 'look' }
   if (dice.chance(5)) return { kind: 'ask', link, operations: [pick(dice, ALONE)] }
   const count = dice.chance(15) ? 2 + dice.below(6) : 1

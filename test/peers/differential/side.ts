@@ -18,7 +18,10 @@ export interface ConnectOptions {
   readonly lastZxidSeen?: number
   readonly protocolVersion?: number
   readonly readOnly?: boolean | 'absent'
-  /** `trailing` adds bytes to the connect frame, and `early` sends requests in the same write. */
+  /**
+   * `trailing` has extra bytes to append to the connect request. `early` has requests to send in
+   * the same TCP write as the connect request.
+   */
   readonly trailing?: Uint8Array
   readonly early?: readonly Operation[]
 }
@@ -64,7 +67,7 @@ export class Side {
   }
 }
 
-/** A reply, for scripts whose next step depends on it. */
+/** A server's reply. A test script gets it so that it can base its next request on the reply. */
 export interface Reply {
   readonly xid: number
   readonly zxid: number
@@ -184,8 +187,8 @@ export class Link {
   }
 
   /**
-   * Logs everything up to the next reply, and returns that reply. Returns undefined if the
-   * connection ends first.
+   * Adds everything that arrives to the transcript, up to and including the next reply, and returns
+   * that reply. Returns undefined if the connection ends first.
    */
   async receive(): Promise<Reply | undefined> {
     for (;;) {

@@ -3,14 +3,17 @@ interface WantedDifference {
   readonly what: string
   readonly apache: string
   readonly baton: string
-  /** Returns whether the first differing line of two transcripts is this difference. */
+  /**
+   * Gets the first line in which the transcripts of Baton and ZooKeeper differ. Returns true if
+   * this intended difference explains that line.
+   */
   readonly isSeen?: (seen: Seen) => boolean
 }
 
-/** A line that differs, and the line of the request that it answers. */
+/** A transcript line in which Baton's reply differs from ZooKeeper's, together with the request. */
 export interface Seen {
   readonly asked: string
-  /** Whether the request was sent in one write with others. */
+  /** True if the request was sent in one TCP write together with other requests. */
   readonly isPipelined: boolean
   readonly apache: string
   readonly baton: string

@@ -31,7 +31,7 @@ export class WireClient {
     }
     socket.on('end', closed)
     socket.on('close', closed)
-    // A reset counts as an ordinary close here.
+    // Treat a socket error, such as a connection reset, like an ordinary close.
     socket.on('error', closed)
   }
 

@@ -31,7 +31,10 @@ export class Calm {
     return new Calm(ensemble, clients, await leaderAndEpoch(ensemble))
   }
 
-  /** Stops the clients. Fails if a client was disturbed or the leader changed since `Calm.of`. */
+  /**
+   * Stops the test's clients. Fails if a client lost a connection, a write or its session, or if
+   * the leader has changed since this object was created.
+   */
   async end(): Promise<void> {
     await Promise.all(this.#clients.map(client => client.stop()))
     expect(await leaderAndEpoch(this.#ensemble)).toBe(this.#leader)

@@ -19,7 +19,10 @@ export interface FaultScene {
 export interface Fault {
   readonly name: string
   readonly holdMs: number
-  /** Injects the fault, and returns the function that undoes it. The caller heals the network. */
+  /**
+   * Injects the fault, and returns a function that undoes it. That function need not repair the
+   * network, because the caller does that.
+   */
   readonly begin: (scene: FaultScene) => Promise<() => Promise<void>>
 }
 

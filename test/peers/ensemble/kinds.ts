@@ -11,8 +11,8 @@ export const OURS: CoordinationKind =
   process.env['BATON_PEERS_APACHE_ONLY'] === undefined ? 'baton' : 'apache'
 
 /**
- * Parses a word with one letter for each server, like `serversOf`. The letter `b` stands for the
- * kind of server in `OURS`, which is normally Baton.
+ * Converts a string such as `bbj` into a list of servers, with one letter for each server. `j` is
+ * Apache ZooKeeper. `b` is the kind of server in `OURS`, which is normally Baton.
  */
 export function servers(word: string): readonly ServerSpec[] {
   return serversOf(word, OURS)

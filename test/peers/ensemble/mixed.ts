@@ -8,8 +8,9 @@ import { setData } from '../differential/operations.ts'
 import { clientOf, expectOneTree, startLedBy, treeOf } from './stage.ts'
 
 /**
- * Defines the tests of what clients may expect from a mixed ensemble. `word` names the servers as
- * in `serversOf`, and `leader` is the id of the first leader.
+ * Defines the tests of the guarantees that clients get from an ensemble of Baton and Apache
+ * ZooKeeper servers. `word` has one letter for each server: `b` for Baton and `j` for Apache
+ * ZooKeeper. `leader` is the id of the first leader.
  */
 export function testMixedEnsemble(word: string, leader: number): void {
   const teardown = new Teardown()
@@ -131,7 +132,10 @@ export function testMixedEnsemble(word: string, leader: number): void {
   })
 }
 
-/** Returns whether a write succeeded. It can fail if it was sent to the dead leader. */
+/**
+ * Returns true if the write succeeded. A failure is not an error here, because the write may have
+ * been sent to the leader that the test has just killed.
+ */
 function wrote(write: Promise<unknown>): Promise<boolean> {
   return write.then(
     () => true,

@@ -42,7 +42,8 @@ const follower = (sid: bigint, acceptedEpoch = 0n): Buffer =>
 const TLS = Buffer.from('1603010200010001fc0303', 'hex')
 const HTTP = Buffer.from('GET / HTTP/1.1\r\nHost: x\r\n\r\n')
 /**
- * Meaningless bytes. They come from a formula and not from chance, so a failure can be repeated.
+ * Bytes that look random. They are computed with a fixed formula, so that every run sends the same
+ * bytes and a failure can be repeated.
  */
 const NOISE = Buffer.from(Array.from({ length: 4_096 }, (_, at) => (at * at * 31 + at * 7) & 0xff))
 
@@ -70,8 +71,8 @@ export const ELECTION_BYTES: readonly (readonly [string, Buffer])[] = [
 ]
 
 /**
- * Returns the inputs for the quorum port. `leader` is the leader's id, and `known` is the id that
- * the sender claims.
+ * Returns the invalid inputs that the tests send to the quorum port, each with a name. `leader` is
+ * the leader's id, and `known` is the server id that the sender claims to have.
  */
 export function quorumBytes(leader: number, known: number): readonly (readonly [string, Buffer])[] {
   return [

@@ -169,8 +169,9 @@ export class RecordedClient {
   }
 
   /**
-   * Sends a request, and records its answer directly in the client's callback. With a promise, a
-   * watch event that arrived after the answer could be recorded before it.
+   * Sends a request, and records its answer directly in the client's callback. A promise would
+   * delay the recording. A watch event that arrived after the answer could then be recorded before
+   * the answer.
    */
   #call<K extends Kind>(
     request: Request,

@@ -25,7 +25,8 @@ export async function startLedBy(
     teardown,
     ...options,
   })
-  // Among empty servers, the largest id in the first majority becomes the leader.
+  // When all servers are empty, the first majority to start elects its member with the largest id.
+  // So start the wanted leader first, together with just enough servers that have smaller ids.
   const below = ensemble.voters.filter(server => server.sid < leader)
   const majority = (ensemble.voters.length >> 1) + 1
   const first = [ensemble.server(leader), ...below.slice(0, majority - 1)]
@@ -53,7 +54,7 @@ export function clientOf(
   return zookeeper
 }
 
-/** Syncs, and returns the subtree at `root` as this server sees it. */
+/** Sends a `sync` to the server, and then returns the subtree at `root` as that server sees it. */
 export async function treeOf(
   teardown: Teardown,
   server: EnsembleServer,

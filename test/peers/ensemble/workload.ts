@@ -1,6 +1,7 @@
 /*
- * Clients that concurrently read and write a few znodes. They move to new znodes every few seconds,
- * because a short history for each znode is quick to check.
+ * Clients that concurrently read and write a few znodes. They switch to new znodes every few
+ * seconds. That keeps the history of each znode short, so that its linearizability can be checked
+ * quickly.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ZooKeeper } from '@baton/client'

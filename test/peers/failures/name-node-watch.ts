@@ -23,8 +23,9 @@ net.createServer(client => {
 }).listen(path)`
 
 /**
- * The observed state of a NameNode. `silent` means that it runs but does not answer, `killed` that
- * a signal ended it, and `exited` that it terminated by itself.
+ * The observed state of a NameNode. `silent` means that it runs but does not answer, and `frozen`
+ * that it is stopped with SIGSTOP. `killed` means that a signal ended it, and `exited` that it
+ * terminated by itself.
  */
 type NameNodeState = 'active' | 'standby' | 'silent' | 'frozen' | 'killed' | 'exited'
 
@@ -39,9 +40,10 @@ interface Period {
 }
 
 /**
- * Polls the process and the HA state of one NameNode. The requests are sent from the NameNode's own
- * host. They therefore still arrive during a network partition, and the controller does not mistake
- * them for requests of stuck clients.
+ * Polls the process state and the HA state of one NameNode. The requests are sent from the
+ * NameNode's own host, for two reasons. They still arrive during a network partition. And the
+ * controller, which looks for clients that wait for a frozen NameNode, does not count them as such
+ * clients.
  */
 export class NameNodeWatch {
   readonly periods: Period[] = []
@@ -76,7 +78,9 @@ export class NameNodeWatch {
     return this.periods.at(-1)?.state ?? 'silent'
   }
 
-  /** The wall times at which the NameNode began to become active, from its log. */
+  /**
+   * The wall-clock times at which the NameNode began a transition to active, according to its log.
+   */
   get activations(): readonly number[] {
     const lines = [...this.#child.log.matchAll(ACTIVATION)]
     return lines.map(([, day, time, ms]) => Date.parse(`${day}T${time}.${ms}`))

@@ -17,7 +17,9 @@ const QUIET_MS = 15_000
 /** The cluster counts as not serving if a client has waited this long for an answer. */
 const SERVED_MS = 3_000
 const WATCH_MS = 45_000
-/** The successor of a NameNode that was killed must begin to take over within this time. */
+/**
+ * If a NameNode is killed, the other NameNode must begin its transition to active within this time.
+ */
 const REPLACED_MS = 10_000
 
 /** A NameNode whose process has ended although the test scenario did not kill it. */
@@ -28,11 +30,14 @@ interface Loss {
   readonly isReplaced: boolean
 }
 
-/** What a failure did, as seen from outside the controllers. */
+/**
+ * The effects of one failure scenario on the cluster. The test observes them itself, and does not
+ * rely on what the controllers report.
+ */
 export interface Outcome {
   readonly lostWrites: readonly string[]
   readonly longestPauseMs: number
-  /** Whether the cluster serves clients at the end of the test. */
+  /** True if the cluster serves clients at the end of the test. */
   readonly isServing: boolean
   readonly bothActiveMs: number
   readonly losses: readonly Loss[]
@@ -46,7 +51,7 @@ export interface Outcome {
    * active. Undefined if that NameNode made no such transition after the fault.
    */
   readonly failoverMs: number | undefined
-  /** How often a NameNode began to become active after the fault. */
+  /** The number of transitions to active that the NameNodes began after the fault. */
   readonly activations: number
   /**
    * A line for the test's output: every change of a NameNode's state, the machine's load, and the
@@ -91,8 +96,9 @@ export async function observe(trial: Trial, row: Row): Promise<Outcome> {
 }
 
 /**
- * Waits until the cluster has recovered or `watchMs` has passed, and returns whether it serves
- * clients. If it is serving at the deadline, it gets up to `QUIET_MS` more to prove stable.
+ * Waits until the cluster has recovered or `watchMs` has passed. Returns true if the cluster serves
+ * clients. If it is serving at the deadline, the wait is extended by up to `QUIET_MS` to see
+ * whether it stays stable.
  */
 async function waitForRecovery({ writer, watches }: Trial, watchMs: number): Promise<boolean> {
   const deadline = Date.now() + watchMs
@@ -129,12 +135,13 @@ async function findLostWrites(trial: Trial, isServing: boolean): Promise<readonl
   if (!isServing) await recoverByHand(trial)
   return until('an active NameNode answers for every write', async () => {
     const [id] = await trial.hadoop.probe.active()
-    // A late failover may make this check for missing writes fail. `until` then repeats it.
+    // The lookup of the acknowledged paths can fail if another failover happens meanwhile. Return
+    // undefined in that case, so that `until` tries again.
     return id !== undefined && trial.writer.missingOn(id).catch(() => undefined)
   })
 }
 
-/** Makes a NameNode active without the controllers. */
+/** Kills both controllers, and makes a NameNode active manually, as an operator would. */
 async function recoverByHand(trial: Trial): Promise<void> {
   const { hadoop, watches } = trial
   for (const id of IDS) await trial.controller(id).kill()

@@ -19,11 +19,16 @@ export interface Row {
    * `scratch` is an empty folder for the scenario's files.
    */
   readonly setup?: (scratch: string) => Setup
-  /** Runs before the failure. Time that clients spend waiting during this step is not measured. */
+  /**
+   * A step that runs before the failure. If clients have to wait during this step, that wait does
+   * not count as an outage.
+   */
   readonly prepare?: (trial: Trial) => Promise<unknown>
   /** Causes the failure. */
   readonly fail: (trial: Trial) => Promise<unknown>
-  /** How long the cluster may take to serve again after `fail`. Default 45 s. */
+  /**
+   * How long the cluster may take to serve clients again after `fail` has run. The default is 45 s.
+   */
   readonly watchMs?: number
   /**
    * Whether Baton's controllers may or must fail over. After a completed failover, the old active
@@ -37,11 +42,11 @@ export interface Row {
    */
   readonly failoverWithinMs?: number
   /**
-   * For how long both NameNodes may report that they are active, in a case that `deploy/limits.md`
-   * documents. Default 0.
+   * How long both NameNodes may report at the same time that they are active. The default is 0. Set
+   * it only for a case that `deploy/limits.md` documents.
    */
   readonly bothActiveLimitMs?: number
-  /** Whether `npm run test:peers` runs the row. */
+  /** If true, `npm run test:peers` runs this scenario, and so does CI. */
   readonly isInCi?: boolean
 }
 
@@ -246,8 +251,9 @@ const CONTROLLERS: readonly Row[] = [
       trial.startController('nn1')
     },
     failover: 'required',
-    // Both NameNodes may be active for a while. Only its own controller can freeze the old active
-    // NameNode, and that controller is down until 10 s after the failover.
+    // Allow both NameNodes to be active for a while. Only the old active NameNode's own controller
+    // can freeze it with SIGSTOP, and in this scenario that controller is down until 10 s after the
+    // failover.
     bothActiveLimitMs: 15_000,
   },
   {
@@ -385,8 +391,9 @@ export const ROWS: readonly Row[] = [
 ]
 
 /**
- * Simulates a BMC without power. The setup uses the fencing methods of the sample hdfs-site.xml,
- * and a fake `ipmitool` that fails after 8 s, as the real one does.
+ * Simulates a host whose management controller (BMC) has lost power too, so that fencing by IPMI
+ * fails. The setup uses the fencing methods of the sample hdfs-site.xml, and a fake `ipmitool` that
+ * fails after 8 s, as the real one does.
  */
 function withDeadBmc(scratch: string): Setup {
   const methods = sampleProperties('hdfs-site.xml').get('dfs.ha.fencing.methods') ?? ''
@@ -419,7 +426,8 @@ async function switchOverWhileSaving(trial: Trial): Promise<void> {
   const nameNode = trial.nameNode('nn1')
   await hadoop.probe.setSafeMode('nn1', 'enter')
   await trial.trouble('nn1', 'save 20')
-  // The call fails if the NameNode is killed, which the outcome reports.
+  // Ignore a failure of the saveNamespace call. It fails if the NameNode is killed, and the
+  // scenario's result reports a killed NameNode anyway.
   const saved = Promise.allSettled([hadoop.probe.saveNamespace('nn1')])
   await until('nn1 saves its namespace', () => nameNode.log.includes('Saving image file'))
   if (trial.kind === 'baton') await hadoop.baton('switchover', [])

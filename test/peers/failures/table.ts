@@ -20,8 +20,9 @@ import { Trial } from './trial.ts'
 import type { Shared } from './trial.ts'
 
 /**
- * How much the client's longest wait may differ between two runs of the same scenario by chance.
- * The client's request timeout is 5 s, and TCP retransmissions back off.
+ * The tolerance for comparing the client's longest wait in two runs of the same scenario. The wait
+ * can vary this much by chance, because the client's request timeout is 5 s and TCP retransmissions
+ * back off.
  */
 const PAUSE_NOISE_MS = 8_000
 /**
@@ -33,7 +34,10 @@ const TABLE_HEAD = `
 | failure: longest pause of the client | Hadoop's controllers | Baton's |
 | --- | --- | --- |
 `
-/** The timeout of one scenario's test. It includes waiting for earlier scenarios to start. */
+/**
+ * The timeout of one scenario's test. It is long, because scenarios start one at a time, and the
+ * test also waits for the earlier ones to start.
+ */
 const ROW_MS_MAX = 1_200_000
 
 export function testRows(rows: readonly Row[]): void {
@@ -85,7 +89,8 @@ function expectNoWorse(
 let lastStart: Promise<unknown> = Promise.resolve()
 
 /**
- * Runs one scenario on two clusters. Returns the outcomes with Hadoop's controllers and Baton's.
+ * Runs one failure scenario on two clusters, one with Hadoop's controllers and one with Baton's.
+ * Returns the two outcomes in that order.
  */
 async function runRow(row: Row, shared: Shared): Promise<readonly [Outcome, Outcome]> {
   const teardown = new Teardown()

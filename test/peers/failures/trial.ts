@@ -13,12 +13,17 @@ import { innerPid, NameNodeWatch } from './name-node-watch.ts'
 
 export const IDS = ['nn1', 'nn2'] as const
 const WRITER_PAUSE_MS = 200
-/** The number of writes that each client completes before the fault, which takes about 5 s. */
+/**
+ * The number of writes that each client completes before the fault. These writes take about 5 s.
+ */
 const FIRST_WRITES = 25
 
 /** The options in which the cluster of one failure scenario differs from the default cluster. */
 export interface Setup extends Omit<HostClusterOptions, 'template' | 'launcher'> {
-  /** File systems to mount at `<scratch>/<name>/disk`. */
+  /**
+   * The names of extra file systems that a scenario can freeze. Each is mounted at
+   * `<scratch>/<name>/disk`.
+   */
   readonly disks?: readonly string[]
   /** The number of clients. Default 1. */
   readonly clients?: number
@@ -28,7 +33,7 @@ export interface Setup extends Omit<HostClusterOptions, 'template' | 'launcher'>
   readonly controllerLauncher?: (id: NameNodeId, nn1Pid: number) => readonly string[]
 }
 
-/** What all clusters of a run share. */
+/** The folders that are prepared once and then used by all clusters of a test run. */
 export interface Shared {
   readonly template: string
   /** The folder with the compiled `TroubledNameNode`. */
@@ -49,9 +54,12 @@ export class Trial {
   readonly scratch: string
   /** The NameNodes that the failure scenario has killed on purpose. */
   readonly victims = new Set<NameNodeId>()
-  /** The hosts that clients cannot reach now. */
+  /**
+   * The numbers of the hosts that are currently cut off from the network, including from the
+   * clients.
+   */
   readonly unplugged = new Set<number>()
-  /** The wall time of the last fault that may lead to a failover. */
+  /** The wall-clock time of the most recent fault that may lead to a failover. */
   faultAt = Date.now()
 
   private constructor(
@@ -129,9 +137,9 @@ export class Trial {
   }
 
   /**
-   * Cuts the hosts off from each other, from all other hosts and from the clients. The cut is made
-   * while no write is in progress, because a NameNode exits by itself if a write waits for the
-   * JournalNodes for 20 s.
+   * Cuts the given hosts off from each other, from all other hosts and from the clients. The cut is
+   * made while no write is in progress. Otherwise that write would wait for the JournalNodes, and
+   * after 20 s the NameNode would exit by itself.
    */
   async unplug(hosts: readonly number[]): Promise<void> {
     await this.writer.whileReading(async () => {
@@ -180,7 +188,10 @@ export class Trial {
     this.hadoop.startController(this.kind, id)
   }
 
-  /** Stops a controller as `systemctl stop` does: Baton's unit sends SIGUSR2. */
+  /**
+   * Stops a controller as `systemctl stop` does. The systemd unit of Baton's controller sends
+   * SIGUSR2 for that, and Hadoop's controller gets SIGTERM.
+   */
   async stopController(id: NameNodeId): Promise<void> {
     this.controller(id).signal(this.kind === 'baton' ? 'SIGUSR2' : 'SIGTERM')
     await this.controller(id).exited

@@ -8,7 +8,10 @@ import { freePort, run, until } from '../../harness/child.ts'
 import type { Child, Teardown } from '../../harness/child.ts'
 import { temporaryDirectory } from '../../harness/paths.ts'
 
-/** The backlog of `startListener`. Linux queues one more connection than this. */
+/**
+ * The TCP listen backlog of the process that `startListener` starts. Linux queues one connection
+ * more than this number.
+ */
 export const BACKLOG = 1
 
 export interface Listening {
@@ -16,7 +19,10 @@ export interface Listening {
   readonly port: number
 }
 
-/** Makes this host a target for fencing: a real sshd on loopback that accepts one ed25519 key. */
+/**
+ * Makes the local machine a target for `sshfence`. It runs a real sshd on loopback that accepts one
+ * ed25519 key.
+ */
 export class SshHost {
   readonly directory: string
   readonly port: number

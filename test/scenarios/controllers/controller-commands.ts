@@ -43,12 +43,18 @@ export async function openControllers(text) {
         ? cluster.pauseNameNode(id, parseMs(time))
         : slotOf(what, id).process?.stall(parseMs(time)),
     stop: ([id, mode]) => void runningControllers.get(id).stop(mode === 'keep' ? mode : 'handOver'),
-    /** Keeps controllers from inspecting their NameNodes, so that a hung one has to be fenced. */
+    /**
+     * Prevents the controllers from inspecting their NameNodes' processes. A controller then cannot
+     * detect a hang and kill its NameNode, so the other controller has to fence that NameNode.
+     */
     blind: () => void (cluster.isBlind = true),
     fences: ([mode]) => void (cluster.fenceMode = () => mode),
     lose: ([id]) => (id === 'server' ? cluster.loseData() : sim.host(id).disk.wipe()),
     format: () => cluster.format(formatZkMain),
-    /** Slows down every sync of the JournalNodes, so that a transition exceeds its timeout. */
+    /**
+     * Slows down every disk sync of the JournalNodes, so that a NameNode's transition exceeds its
+     * timeout.
+     */
     slow: ([_edits, time]) => {
       const latency = { syncMinMs: parseMs(time), syncMaxMs: parseMs(time) }
       for (const { host } of cluster.journalNodes.values()) host.disk.setLatency(latency)
@@ -65,7 +71,9 @@ export async function openControllers(text) {
       ),
     /** The host loses its power, and stays off. */
     'power-off': ([id]) => sim.host(id).crash(),
-    /** Cuts hosts off from all others, or from all but those after the word `except`. */
+    /**
+     * Cuts the named hosts off from all other hosts. Hosts after the word `except` stay reachable.
+     */
     cut: words => {
       const [hosts, except = ''] = words.join(' ').split(' except ')
       cluster.cutOff(hosts.split(' '), except.split(' '))
@@ -89,7 +97,10 @@ export async function openControllers(text) {
 
 const ASK_OPTIONS = { rpcTimeoutMs: 60_000 }
 
-/** Overwrites the lock or the breadcrumb from another client. */
+/**
+ * Overwrites the lock znode or the breadcrumb znode, using a ZooKeeper client that is not a
+ * controller.
+ */
 async function put(cluster, znode, whose) {
   const isForeign = whose === 'foreign'
   const node = {
@@ -120,7 +131,10 @@ async function asOperator(cluster, change) {
   await cluster.sim.runUntil(() => isDone)
 }
 
-/** Describes an event without the numbers that would change with every change of the code. */
+/**
+ * Describes a controller event for the scenario's output. It leaves out numbers such as durations,
+ * because any change of the code would change them and so the expected output.
+ */
 function inWords(event) {
   return describeEvent(event)
     .replace(/ (in|after) \d+ ms/g, '')

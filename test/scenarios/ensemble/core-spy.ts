@@ -1,7 +1,8 @@
 /*
- * Observes every step of the election and Zab cores of all servers, before its effects are carried
- * out. It patches the prototypes, so the product needs no hooks. A scenario can also change two
- * rules: it can let empty disks vote, and it can start the zxid counter above 0.
+ * Observes every step of the election and Zab state machines of all servers, before the step's
+ * effects are carried out. It patches their prototypes, so the product needs no test hooks. A
+ * scenario can also change two rules: it can let servers with an empty disk vote, and it can start
+ * the zxid counter above 0.
  */
 import { FastLeaderElection } from '../../../packages/server/src/core/election/fast-leader-election.ts'
 import { Follower } from '../../../packages/server/src/core/zab/follower.ts'
@@ -16,7 +17,10 @@ let installed = false
 const leaderSids = new WeakMap()
 const followerSids = new WeakMap()
 
-/** Sets the only listener, and returns a function that removes it. */
+/**
+ * Sets the listener for the steps of the election and Zab state machines. There can be only one
+ * listener at a time. Returns a function that removes it.
+ */
 export function spyOnCores(next) {
   if (!installed) {
     installed = true
@@ -91,7 +95,10 @@ function spyOnFollower() {
   }
 }
 
-/** Lets a follower accept the first proposal of an epoch whose counter starts above 0. */
+/**
+ * A scenario may start the zxid counter of an epoch above 0. A follower would refuse the first such
+ * proposal as a gap, so this function adjusts the follower's state to accept it.
+ */
 function leapToCounter({ state }, input) {
   const counter = listener?.rules.counterFrom ?? 0
   if (counter === 0 || input.kind !== 'packet') return

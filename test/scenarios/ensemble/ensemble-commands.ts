@@ -125,7 +125,10 @@ function cut({ sids, sim: { network } }, [a, b]) {
   else for (const sid of sids) if (sid !== Number(a)) network.cut(`s${a}`, `s${sid}`)
 }
 
-/** Runs a client command. The client `cN` connects to server N unless it is told otherwise. */
+/**
+ * Runs a scenario command of a client. By default, the client `c1` connects to server 1, `c2` to
+ * server 2, and so on.
+ */
 async function ask(world, name, [verb, ...words]) {
   const { sim, told } = world
   const client = await world.client(name)

@@ -35,7 +35,10 @@ export class EnsembleScenarioWorld {
   /** The server ids in the zoo.cfg of servers that start from now on. */
   list
   observers = []
-  /** Whether a resumed process runs its timers before it reads its sockets. */
+  /**
+   * If true, a process that resumes after a pause runs its overdue timers before it reads its
+   * sockets. If false, it reads first.
+   */
   takesTimersFirst = true
   #options
   #processes = new Map()
@@ -69,7 +72,10 @@ export class EnsembleScenarioWorld {
     ]
   }
 
-  /** Lets the scenario, and not chance, decide what a resumed process handles first. */
+  /**
+   * When a paused process resumes, the simulation normally picks at random whether it first runs
+   * its timers or reads its sockets. This method makes `takesTimersFirst` decide that instead.
+   */
   #orderResumes() {
     const { random } = this.sim
     const fork = random.fork.bind(random)
@@ -111,7 +117,10 @@ export class EnsembleScenarioWorld {
     this.#processes.set(key, process)
   }
 
-  /** Starts a standalone server on the same data directory. */
+  /**
+   * Starts server `sid` in standalone mode, on the data directory that it also uses in the
+   * ensemble.
+   */
   startAlone(sid) {
     const client = `clientPort=2181\nclientPortAddress=s${sid}`
     this.start(sid, sid, `dataDir=/data\n${LIMITS}\n${client}`)
@@ -185,7 +194,10 @@ export class EnsembleScenarioWorld {
     }
   }
 
-  /** Kills the server just before it renames the new content of the file `name` into place. */
+  /**
+   * Arranges for the server to be killed while it saves the file `name`: after it has written the
+   * temporary file, and just before it renames that file.
+   */
   killBeforeSaving(sid, name) {
     const { disk } = this.host(sid)
     const process = this.process(sid)
@@ -228,7 +240,8 @@ export class EnsembleScenarioWorld {
   putEpoch(sid, name, text) {
     const { disk } = this.host(sid)
     const path = `${DIRECTORY}/${name}`
-    // The checker must not compare the edited epochs with the earlier ones.
+    // Make the invariant checker forget this server's epochs. Otherwise it would report the
+    // scenario's own edit as an epoch that has decreased.
     this.#checker.forget(sid)
     if (text === undefined) disk.remove(path, path, this.host(sid))
     else disk.put(path, Buffer.from(text))

@@ -23,9 +23,9 @@ export class Narrator {
   #syncTo = new Map()
   #logs = new Map()
   #ends = new Map()
-  /** Whether the trace includes saved epochs. */
+  /** If true, the trace gets a line whenever a server saves an epoch to disk. */
   tellsEpochs = false
-  /** Whether the trace includes every proposal. */
+  /** If true, the trace gets a line for every proposal. */
   tellsProposals = false
 
   constructor(told, nameOf) {
@@ -33,7 +33,9 @@ export class Narrator {
     this.#nameOf = nameOf
   }
 
-  /** Returns the last zxid that this server was seen to log. */
+  /**
+   * Returns the zxid of the last txn that server `sid` has appended to its log during the scenario.
+   */
   logEnd(sid) {
     return this.#ends.get(sid) ?? 0
   }

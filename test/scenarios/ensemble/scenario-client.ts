@@ -1,4 +1,7 @@
-/* A client that sends only what the scenario says, never retries, and traces each reply. */
+/*
+ * A ZooKeeper client for scenarios. It sends only the requests that the scenario names, never
+ * retries, and adds each reply to the scenario's output.
+ */
 import { encode, OPEN_ACL_UNSAFE, OpCode, Reader, Xid } from '@baton/jute'
 import * as jute from '@baton/jute'
 import { NetworkError } from '@baton/runtime'
@@ -22,7 +25,7 @@ export class ScenarioClient {
   #tell
   options
   #raw
-  /** The connection that the session used before it moved. */
+  /** The previous connection, which the session used before it moved to another server. */
   #old
   #sid = 0
   #sessionId = 0n
@@ -155,7 +158,10 @@ export class ScenarioClient {
     })
   }
 
-  /** Writes on the connection that the session has moved away from. */
+  /**
+   * Sends a setData on the session's previous connection, after the session has moved to another
+   * one.
+   */
   'over-old'(path, value) {
     const record = { path, data: Buffer.from(value), version: -1 }
     this.#old?.send(OpCode.setData, encode(jute.SetDataRequest, record))

@@ -1,9 +1,11 @@
-/* Starts a new ensemble in different orders, each in its own simulation. */
+/*
+ * Starts the servers of a new ensemble in different orders. Each order runs in its own simulation.
+ */
 import { EnsembleScenarioWorld } from './ensemble-scenario-world.ts'
 
 /**
- * The number of start orders to aim for. If there are more, only a sample is run. The model check
- * of the election covers them all.
+ * The approximate number of start orders that a scenario runs. If the servers can start in more
+ * orders, only a sample is run. The model check of the election covers all orders.
  */
 const SHOWN_MAX = 6
 const SETTLED_MS = 200

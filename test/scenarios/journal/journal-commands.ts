@@ -20,7 +20,10 @@ import { QuorumError } from '@baton/journal'
 import { parseMs } from '../parse-ms.ts'
 import { JournalScenarioWorld } from './journal-scenario-world.ts'
 
-/** Longer than any timeout of a writer. */
+/**
+ * How long a scenario waits for the result of a writer's command. It is longer than every timeout
+ * of the writer.
+ */
 const ANSWER_MS = 10_000
 
 export function openJournal() {
@@ -99,7 +102,8 @@ async function work(scene, name, [verb, ...words]) {
   const endMs = sim.now + ANSWER_MS
   await sim.runUntil(() => isOver || sim.now >= endMs)
   if (!isOver) told.push(`${name}: no answer yet to ${verb}`)
-  // Let the remaining JournalNodes answer too.
+  // The command ends when a majority has answered. Run a little longer, so that the remaining
+  // JournalNodes answer too.
   await sim.runFor(50)
 }
 

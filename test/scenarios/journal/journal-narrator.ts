@@ -12,7 +12,10 @@ export class JournalNarrator {
     this.#told = told
   }
 
-  /** Returns the storage operation that the core is waiting for. */
+  /**
+   * Returns the storage operation whose result a JournalNode's state machine (`core`) is waiting
+   * for.
+   */
   operationOf(core) {
     return this.#of(core).operation
   }

@@ -15,7 +15,7 @@ const LINK = { minMs: 1, maxMs: 1, loss: 0 }
 const DISK = { minMs: 0.05, maxMs: 0.05, syncMinMs: 0.5, syncMaxMs: 0.5 }
 const RETRANSMIT_MS = 50
 
-/** A checker that also prints the writers' events. */
+/** A `JournalChecker` that also adds the writers' events to the scenario's output. */
 class TellingChecker extends JournalChecker {
   #tell
 
@@ -111,7 +111,8 @@ export class JournalScenarioWorld {
   }
 
   /**
-   * Crashes a node before its first disk operation of this kind on a path containing `pathPart`.
+   * Arranges for a JournalNode's host to crash just before its next disk operation of this kind on
+   * a path that contains `pathPart`.
    */
   crashAt(node, kind, pathPart) {
     const host = this.world.host(node)

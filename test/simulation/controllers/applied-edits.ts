@@ -1,6 +1,7 @@
 /**
- * Checks that every edit that a NameNode reads from the journal and applies is at the same position
- * in the final log. So no NameNode applies an edit twice, or applies an edit that is later dropped.
+ * Checks every edit that a NameNode reads from the journal and applies. The edit must be at the
+ * same position in the edit log at the end of the run. This shows that no NameNode applies an edit
+ * twice, or applies an edit that a recovery later drops.
  */
 export class AppliedEditsChecker {
   #violation

@@ -16,14 +16,20 @@ export class BreadcrumbChecker {
   #tree = { lock: undefined, crumb: undefined }
   /** The id and state of each running NameNode process, by pid. */
   #processes = new Map()
-  /** A `by target` entry for each NameNode fenced since the lock or the breadcrumb last changed. */
+  /**
+   * The fencings since the lock or the breadcrumb last changed. Each entry is the id of the
+   * controller that fenced, a space, and the id of the fenced NameNode.
+   */
   #fenced = new Set()
   #asked = new Set()
   #isEpochPromised = false
   #byHand = false
   #hasLease
 
-  /** `hasLease` says whether a newer epoch counts as fencing. */
+  /**
+   * If `hasLease` is true, the controllers use leases. A newer epoch at a majority of the
+   * JournalNodes then counts as fencing the old active NameNode.
+   */
   constructor(violation, hasLease = false) {
     this.#violation = violation
     this.#hasLease = hasLease

@@ -2,8 +2,9 @@ import { Configuration } from '@baton/hadoop'
 import { SHARED_EDITS } from './journal-quorum.ts'
 
 /*
- * One nameservice with short timeouts, so that many failovers fit into a minute of virtual time: 4
- * s for sessions and health calls, and 3 s for fencing commands.
+ * The configuration of the simulated cluster, which has one nameservice. The timeouts are short, so
+ * that many failovers fit into a minute of virtual time. Sessions and health checks time out after
+ * 4 s, and fencing commands after 3 s.
  */
 export const NAMESERVICE = 'mycluster'
 export const ZOOKEEPER_PORT = 2181

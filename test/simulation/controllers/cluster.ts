@@ -29,7 +29,10 @@ const WRITER_RESTART_MS = 1000
 const BACK_MS = 1500
 const FORCED = { source: 'userForced' }
 const BY_HAND_MS = 3000
-/** After this time, every call to a NameNode that was in progress when a pause began has ended. */
+/**
+ * How long the checks wait after automatic failover has been paused. By then, every call to a
+ * NameNode that a controller began before the pause has ended.
+ */
 const BEGUN_ENDS_MS = 7000
 
 /**
@@ -48,24 +51,28 @@ export class Cluster {
   /** The NameNode and controller objects of the simulated processes that are running, by id. */
   runningNameNodes = new Map()
   runningControllers = new Map()
-  /** When each NameNode was last stalled by a fault. */
+  /** The time at which a fault last stalled each NameNode's process, by NameNode id. */
   stalledMs = new Map()
   count
   #checkers
   fenceMode
-  /** Whether controllers are unable to inspect the processes of their NameNodes. */
+  /**
+   * True if the controllers cannot inspect the processes of their NameNodes, and so cannot detect a
+   * hang that way.
+   */
   isBlind
   options
   acknowledgedCount = 0
-  /** When the newest acknowledged write was begun. */
+  /** The time at which the client started the most recent write that was acknowledged. */
   lastAcknowledgedMs = -Infinity
   #servingJournalNodes = new Set()
   #stopSpying = []
 
   /**
-   * `first` is the NameNode whose controller starts first, so that it becomes active. `wrapRuntime`
-   * wraps the runtime of each process. `mayLie` means that fencing may report success without any
-   * effect, so that two active NameNodes are not a violation.
+   * Creates the cluster from these options. `first` is the NameNode whose controller starts first,
+   * so that it becomes active. `wrapRuntime` wraps the runtime of each process. If `mayLie` is
+   * true, fencing may report success without any effect, and two active NameNodes then do not count
+   * as a violation.
    */
   constructor(options) {
     this.options = options
@@ -95,8 +102,8 @@ export class Cluster {
       runWriter(runtime, this.nodes, seen => this.#onWriter(seen)),
     )
     for (const name of JOURNAL_HOSTS) this.#addJournalNode(name)
-    // Gives these hosts separate network randomness, so that their traffic does not influence which
-    // controller learns first that the lock is free.
+    // Use separate random number streams for the network delays of these hosts. Their traffic then
+    // does not influence which controller learns first that the lock is free.
     for (const host of [...JOURNAL_HOSTS, 'client']) this.sim.network.setApart(host)
     this.sim.onLog = ({ process, message, fields }) => {
       if (message === 'edit log segment begun') {
@@ -110,9 +117,10 @@ export class Cluster {
   }
 
   /**
-   * Passes a fact to the checkers. Facts are observed from outside the code under test: network
-   * traffic, the server's tree, the JournalNodes' disks, processes, and the real effects of
-   * fencing. The checkers never rely on what a controller reports about itself.
+   * Passes an observed event to all invariant checkers. The events are observed from outside the
+   * code under test: in network traffic, the server's znodes, the JournalNodes' disks, the
+   * processes, and the real effects of fencing. The checkers never rely on what a controller
+   * reports about itself.
    */
   observe(seen) {
     this.count(seen.kind)
@@ -167,7 +175,10 @@ export class Cluster {
     await this.sim.runUntil(() => isFormatted)
   }
 
-  /** Wipes the coordination server's disk. The lost znodes do not count as deleted by a client. */
+  /**
+   * Wipes the coordination server's disk. The checkers do not treat the lost znodes as znodes that
+   * a client has deleted.
+   */
   loseData() {
     this.server.host.disk.wipe()
     this.#isTreeLost = true
@@ -183,8 +194,9 @@ export class Cluster {
     this.#pauses.clear()
     const lies = this.fenceMode() === 'lies'
     if (!this.options.lease) this.fenceMode = () => (lies ? 'lies' : 'really')
-    // A controller without its lease file cannot know that it has frozen the NameNode. An operator
-    // has to restart that NameNode.
+    // A controller that has lost its lease file cannot know that it froze its NameNode with
+    // SIGSTOP, so it never resumes that NameNode. An operator would have to restart the NameNode,
+    // and this loop does that.
     for (const process of this.#unkept) if (process?.frozen) process.kill()
     const healedMs = sim.now
     const why = () => whyNotConverged(this, healedMs)
@@ -196,7 +208,9 @@ export class Cluster {
     await this.end()
   }
 
-  /** Stops everything but the JournalNodes, then reads their log and checks it. */
+  /**
+   * Stops all processes except the JournalNodes. Then reads the edit log from them and checks it.
+   */
   async end() {
     this.dispose()
     const isJournalNode = slot => this.journalNodes.get(slot.host.name) === slot
@@ -238,7 +252,10 @@ export class Cluster {
     })
   }
 
-  /** Sends a request to every controller until each has answered. `run` makes one call. */
+  /**
+   * Sends a request to every controller, and repeats it until each controller has answered. `run`
+   * sends the request to one controller.
+   */
   tellControllers(what, run, onTold = () => {}) {
     this.sim.host('admin').spawn(what, async (runtime, self) => {
       const ipc = new IpcClient(runtime, { user: 'hdfs', callerContext: 'CLI' })
@@ -298,8 +315,9 @@ export class Cluster {
   }
 
   /**
-   * Moves the role as an operator does with `haadmin --forcemanual`. That command refuses to
-   * activate a NameNode while another is active or unreachable, so the old active steps down first.
+   * Makes another NameNode active, as an operator does with `haadmin --forcemanual`. That command
+   * refuses to activate a NameNode while another is active or unreachable. So this method first
+   * makes the old active NameNode a standby.
    */
   #moveByHand() {
     const from = this.activeControllers()[0]
@@ -326,8 +344,9 @@ export class Cluster {
   #isMovedByHand = false
   isPaused = false
   /**
-   * Stops checking that nothing moves during the current pause. It is also called after a clock or
-   * disk fault, because such a fault may end the pause early on one controller.
+   * While automatic failover is paused, the simulation checks that no controller changes a
+   * NameNode's state. This function ends that check for the current pause. It is also called after
+   * a clock or disk fault, because such a fault may end the pause early on one controller.
    */
   endStrictPause = () => {}
 
@@ -349,7 +368,7 @@ export class Cluster {
     running.stall(durationMs)
   }
 
-  /** Whether bytes from another host wait unread in a socket of this NameNode's RPC port. */
+  /** True if a request from another host waits unread in a socket of this NameNode's RPC port. */
   hasWaitingRequests(id) {
     const { process } = this.nameNodes.get(id)
     return [...this.sim.network.connections].some(
@@ -407,7 +426,8 @@ export class Cluster {
   }
 
   /**
-   * Notes that the controller has lost its record of the lease for the running NameNode process.
+   * Records that controller `id` has lost its lease file while the current process of its NameNode
+   * runs. The controller can then no longer keep its lease for that process.
    */
   forgetLease(id) {
     this.#unkept.add(this.nameNodes.get(id)?.process)
@@ -415,8 +435,9 @@ export class Cluster {
   #unkept = new Set()
 
   /**
-   * Whether the controller may be unable to honor its lease: it is down or stalled, has only just
-   * come back, or has lost its files.
+   * True if the controller may be unable to keep its lease, which is its guarantee to freeze its
+   * NameNode in time. That is so if the controller is down or stalled, has only just restarted or
+   * resumed, or has lost its files.
    */
   #isAway(id) {
     if (this.#unkept.has(this.nameNodes.get(id)?.process)) return true
@@ -528,8 +549,8 @@ export class Cluster {
   #promised = 0
 
   /**
-   * Records that a writer has started a segment in `epoch`. This proves that a majority has
-   * promised the epoch, and that recovery is complete.
+   * Records that a NameNode has started an edit log segment in `epoch`. This proves that a majority
+   * of the JournalNodes has promised that epoch, and that the recovery of the log is complete.
    */
   #onWriterEpoch(epoch) {
     if (epoch <= this.#epoch) return
@@ -539,8 +560,8 @@ export class Cluster {
   #epoch = 0
 
   /**
-   * Checks that only one epoch starts a segment at this txid. It is called once a majority has the
-   * segment's first op.
+   * Checks that no two writer epochs start a segment at the same txid. It is called once a majority
+   * of the JournalNodes has the segment's first operation.
    */
   #onSegment(txid, epoch) {
     const other = this.#segmentEpochs.get(txid)

@@ -3,7 +3,9 @@ import { sampleWithin, hostFaults } from '../inject-faults.ts'
 import { RPC_PORT, ZKFC_PORT } from './cluster-conf.ts'
 import { JOURNAL_HOSTS } from './journal-quorum.ts'
 
-/** Picks a NameNode, mostly the active one, where a fault matters most. */
+/**
+ * Picks a NameNode at random. It prefers the active NameNode, because a fault matters most there.
+ */
 function anyNode({ world, random }) {
   const active = world.activeControllers()[0] ?? world.activeNameNodes()[0]
   if (active !== undefined && random.chance(0.6)) return active
@@ -31,7 +33,10 @@ function anyJournalHost(random) {
   return random.pick(JOURNAL_HOSTS)
 }
 
-/** Picks a duration: mostly short, but sometimes longer than any timeout of the cluster. */
+/**
+ * Picks a random duration for a fault. It is usually short, but sometimes longer than every timeout
+ * of the cluster.
+ */
 function sampleMs(random) {
   return sampleWithin(random, RANGES_MS)
 }
@@ -43,7 +48,10 @@ const RANGES_MS = [
   [7000, 15_000],
 ]
 
-/** Picks two hosts that communicate: mostly a NameNode's host and one that it depends on. */
+/**
+ * Picks two hosts that communicate with each other. Usually these are a NameNode's host and a host
+ * that the NameNode or its controller depends on.
+ */
 function anyPair(context) {
   const { world, random } = context
   const node = anyNode(context)
@@ -55,14 +63,15 @@ function anyPair(context) {
 const TURN_KINDS = ['timer', 'data', 'connect', 'accept', 'disk', 'exec', 'close']
 
 /**
- * The number of events (timers, messages and so on) that a controller handles between the death of
- * the active NameNode and the activation of its own.
+ * The approximate number of events (timers, messages and so on) that the standby's controller
+ * handles during a failover, from the death of the active NameNode until its own NameNode is
+ * active.
  */
 const FAILOVER_TURNS = 60
 
 /**
- * How long a NameNode hangs. It exceeds the timeouts of a health check and of graceful fencing
- * together.
+ * How long a NameNode hangs in a fault. The time is longer than the health check timeout plus the
+ * graceful fencing timeout.
  */
 const HANG_MS = 9000
 
@@ -163,7 +172,10 @@ function loseState(context) {
 
 const HOST_FAULTS = hostFaults({ anyPair, anyHost, anyDisk, sampleMs })
 
-/** The faults that a seed can choose from. Each returns whether it was applied. */
+/**
+ * The faults that a simulation run can inject, by name. Each function returns true if it injected
+ * its fault.
+ */
 export const CONTROLLER_FAULTS = {
   ...HOST_FAULTS,
   stepClock: c => {
@@ -249,7 +261,10 @@ export const CONTROLLER_FAULTS = {
     c.undoAfter(sampleMs(c.random), disk.fail({ code, pathPart: '/data' }))
     return true
   },
-  /** Puts a NameNode into safe mode, which this cluster reports as unhealthy. */
+  /**
+   * Puts a NameNode into safe mode. In this simulated cluster, a NameNode in safe mode fails its
+   * health checks.
+   */
   unhealthy: c => {
     const node = c.world.runningNameNodes.get(anyNode(c))
     node?.setSafeMode(true)

@@ -1,6 +1,9 @@
 /** The state that the cluster must reach after all faults have been healed. */
 
-/** Returns undefined if one NameNode is active, the rest are standby, and writes succeed. */
+/**
+ * Checks that the cluster has recovered: one NameNode is active, the others are standby, and writes
+ * succeed. Returns undefined if so, and otherwise a description of what is wrong.
+ */
 export function whyNotConverged(facts, healedMs) {
   const { nodes, runningNameNodes, runningControllers } = facts
   const states = nodes.map(node => ({

@@ -10,7 +10,11 @@ const READ_MS_MAX = 60_000
 const RETRY_MS = 500
 const START_LOG_SEGMENT = 24
 const SET_XATTR = 43
-/** Matches the xattr's name, the tag and length of its value, and the value. */
+/**
+ * Finds the test client's entry in an encoded edit, where it is stored as an extended attribute.
+ * The pattern matches the attribute's name, the protobuf tag and length of its value, and the
+ * value.
+ */
 const ENTRY = /entry\.\d+\x1a[\x00-\x7f](e\d+)/
 
 /**

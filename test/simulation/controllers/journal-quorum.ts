@@ -13,7 +13,10 @@ export const SHARED_EDITS = [
   'dfs.namenode.shared.edits.dir',
   `qjournal://${JOURNAL_HOSTS.map(host => `${host}:${RPC_PORT}`).join(';')}/${JOURNAL_ID}`,
 ]
-/** The preallocation size of edit log files. The real 1 MiB would take most of a run's time. */
+/**
+ * The number of bytes by which a JournalNode preallocates its edit log files. With the real value
+ * of 1 MiB, a simulation would spend most of its time writing padding.
+ */
 const GROWTH_BYTES = 4 * 1024
 
 /** Resolves once the JournalNode is serving. Rejects like `JournalNode.start`. */
@@ -42,7 +45,9 @@ export async function startJournalNode(name, runtime) {
   return node
 }
 
-/** Starts all three JournalNodes, for a world in which they suffer no faults. */
+/**
+ * Starts all three JournalNodes. Use it in simulations that inject no faults into the JournalNodes.
+ */
 export async function startJournalNodes(sim) {
   let started = 0
   for (const name of JOURNAL_HOSTS) {

@@ -10,14 +10,15 @@ import { Namespace } from '../../../packages/reference-namenode/src/core/namespa
 let listener
 let installed = false
 /**
- * Above 0 while an active NameNode applies its own edits. Those edits are not reported, because the
- * NameNode applies them before a majority has them.
+ * A counter that is above 0 while an active NameNode applies edits that it has written itself. The
+ * spy does not report those edits. The NameNode applies them before a majority of the JournalNodes
+ * has them, so they may be lost without any bug.
  */
 let ownDepth = 0
 
 /**
- * Reports the applied edits and the journal errors to `told`. There can be only one listener at a
- * time. Call the returned function to stop.
+ * Calls the listener `told` for each edit that a NameNode applies, and for each unexpected journal
+ * error. There can be only one listener at a time. Returns a function that removes the listener.
  */
 export function spyOnJournal(told) {
   install()

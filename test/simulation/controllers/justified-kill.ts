@@ -2,8 +2,8 @@ import { HUNG_LIMIT_MS } from './cluster-conf.ts'
 
 const CLIENTS_WAITING_MS = 20_000
 /**
- * The longest time that an answer may be in transit. A controller may act on information that is
- * this old.
+ * The longest time that an answer may be in transit to a controller. The checker therefore accepts
+ * a kill that is based on information of up to this age.
  */
 const ANSWER_MS = 2500
 
@@ -17,7 +17,7 @@ export class JustifiedKillChecker {
   #cluster
   /** What is known about each NameNode process, by pid. */
   #processes = new Map()
-  /** When each NameNode was last a standby with a running controller. */
+  /** For each NameNode, the last time at which it was a standby and its controller was running. */
   #readyMs = new Map()
   #breadcrumb = []
   #promisedEpoch = 0
@@ -63,8 +63,9 @@ export class JustifiedKillChecker {
   }
 
   /**
-   * Notes that a NameNode was asked to become active. Until that activation ends, a new epoch may
-   * be this NameNode's own, so it does not prove that the NameNode was replaced.
+   * Records that a NameNode was asked to become active. During its activation, the NameNode raises
+   * the epoch on the JournalNodes itself. So until the activation ends, a new epoch does not prove
+   * that another NameNode has replaced this one.
    */
   #onTransition({ call, node }) {
     const process = this.#processes.get(this.#cluster.nameNodes.get(node).process.pid)
@@ -117,8 +118,9 @@ export class JustifiedKillChecker {
 
   #isHungWithSuccessor(id) {
     const { sim, nodes, stalledMs, nameNodes } = this.#cluster
-    // The controller first samples the process one second after its unanswered request, so the
-    // stall may be one second shorter than the limit.
+    // Accept a stall that is up to one second shorter than the limit for a hang. The controller
+    // first samples the NameNode's process one second after its unanswered request, so it cannot
+    // see whether the process was stalled during that second.
     const isHung =
       nameNodes.get(id).process.paused && sim.now - stalledMs.get(id) >= HUNG_LIMIT_MS - 1000
     return (

@@ -1,8 +1,8 @@
 /**
- * Checks that a restart of the active NameNode's controller causes no transition. If its lock still
- * exists, the restarted controller must not request a transition until it has resumed the role or
- * the lock is gone. A transition is allowed if the NameNode was stalled, killed or asked to step
- * down meanwhile.
+ * Checks that restarting the active NameNode's controller does not change any NameNode's HA state.
+ * While its lock znode still exists, the restarted controller must not request a transition before
+ * it has resumed control of its active NameNode. A transition is allowed if the NameNode was
+ * stalled, killed or asked to step down meanwhile.
  */
 export class KeptRoleChecker {
   #violation
@@ -12,8 +12,8 @@ export class KeptRoleChecker {
   #restarts = new Map()
 
   /**
-   * `onKept` is called each time a restarted controller keeps the active role. The caller counts
-   * these calls, because runs without any have not tested this rule.
+   * `onKept` is called each time a controller restarts and keeps its NameNode active. The caller
+   * counts these calls, because a run without such a restart has not tested this rule.
    */
   constructor(violation, onKept = () => {}) {
     this.#violation = violation

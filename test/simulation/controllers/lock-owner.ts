@@ -1,7 +1,7 @@
 /**
- * Checks that the lock belongs to one session. No other session deletes it, and it is never granted
- * to a closed or expired session, because such a lock would never go away. A client that asks to
- * resume a session gets that session or none.
+ * Checks that the lock znode belongs to exactly one ZooKeeper session. No other session may delete
+ * it. It must never be created for a closed or expired session, because nothing would then delete
+ * it. A client that asks to resume a session must get that same session or be refused.
  */
 export class LockOwnerChecker {
   #violation

@@ -11,7 +11,11 @@ export class OneActiveChecker {
   #frozen = new Set()
   #isExcused
 
-  /** `isExcused` says whether a NameNode's controller is unable to honor its lease. */
+  /**
+   * `isExcused` returns true if a NameNode's controller is currently unable to freeze that
+   * NameNode, for example because the controller is down. The checker then does not count that
+   * NameNode as a second active one.
+   */
   constructor(violation, isExcused) {
     this.#violation = violation
     this.#isExcused = isExcused

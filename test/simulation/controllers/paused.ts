@@ -1,12 +1,13 @@
 /**
- * Checks that no controller requests a transition or fences while all controllers know of a pause,
- * despite crashes and restarts. If no NameNode is active when the pause begins, a failover that is
- * already running may still activate one.
+ * Checks that no controller requests a transition or fences a NameNode while automatic failover is
+ * paused on all controllers. The rule must hold across crashes and restarts. There is one
+ * exception: if no NameNode is active when the pause begins, a failover that is already running may
+ * still activate one.
  */
 export class PausedChecker {
   #violation
   #isPaused = false
-  /** Pids of the processes that are active. */
+  /** The process ids of the NameNodes that are currently active. */
   #active = new Set()
   #isRoleHeld = false
 

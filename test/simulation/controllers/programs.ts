@@ -30,7 +30,7 @@ export async function journalNodeMain(name, runtime, self, onServing) {
   })
 }
 
-/** Formats only the znode, like `zkfc -formatZK`. */
+/** Creates the election's parent znode like `zkfc -formatZK`. It does not format the journal. */
 export async function formatZkMain(conf, runtime) {
   const config = await readZkfcConfig(conf, NAMESERVICE, runtime)
   const confirm = () => Promise.resolve(false)
@@ -45,14 +45,18 @@ export async function formatMain(conf, runtime) {
 }
 
 /**
- * Points the configuration to the JournalNodes. The simulated cluster always uses them, even if the
- * controllers are configured with other shared edits.
+ * Sets the shared edits directory in `conf` to the simulated JournalNodes. The NameNodes always
+ * write to the JournalNodes, even in runs whose controllers are told that the shared edits are in a
+ * file.
  */
 function withJournal(conf) {
   return conf.with([SHARED_EDITS])
 }
 
-/** The number of txns after which a NameNode rolls its edit log. It is small, so most runs roll. */
+/**
+ * The number of txns after which a NameNode rolls its edit log. The number is small, so that most
+ * simulation runs include a roll.
+ */
 const SEGMENT_TXNS_MAX = 40
 
 export async function nameNodeMain(cluster, id, runtime, self) {

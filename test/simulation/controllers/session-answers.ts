@@ -3,7 +3,10 @@ import { ZOOKEEPER_PORT } from './cluster-conf.ts'
 
 const LENGTH_BYTES = 4
 
-/** Reads the handshake of each client connection: the session requested and the one granted. */
+/**
+ * Reads the handshake of each ZooKeeper client connection, to learn which session the client asked
+ * for and which session the server granted.
+ */
 export class SessionAnswers {
   #onAnswer
   #asked = new WeakMap()
@@ -14,8 +17,8 @@ export class SessionAnswers {
   }
 
   /**
-   * Records the session that a client asks for. The connect request is the first write on a
-   * connection, and is never split.
+   * Records the session id that a client asks for. No buffering is needed, because the connect
+   * request is the first write on a connection and is always sent in one piece.
    */
   onSend(bytes, link) {
     if (link.remote.port !== ZOOKEEPER_PORT || this.#asked.has(link)) return

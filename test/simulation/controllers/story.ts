@@ -25,8 +25,9 @@ export class ControllerStory {
       seed: `story ${story}`,
       nodes: ['nn1', 'nn2'],
       traceMax: 300,
-      // With shared edits in a file, even a NameNode that is proven dead is fenced. Otherwise this
-      // failover would skip fencing, and no fault could be injected there.
+      // Tell the controllers that the shared edits are in a file. They then fence the old NameNode
+      // even if they know that its process is dead. Otherwise this failover would skip fencing, and
+      // the test could not inject faults into that step.
       entries: FILE_EDITS,
       fenceMode: () => 'really',
       wrapRuntime: faults.wrap.bind(faults),

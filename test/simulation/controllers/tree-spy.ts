@@ -4,9 +4,10 @@ import { FinalRequestProcessor } from '../../../packages/server/src/core/request
 import { PARENT } from './cluster-conf.ts'
 
 /*
- * Observes every txn as the server applies it, with the lock and the breadcrumb before and after. A
- * restarted server may replay txns that were never applied before the crash. Their changes are
- * reported before the server answers its first request.
+ * Observes every txn as the coordination server applies it, and reports the lock znode and the
+ * breadcrumb znode before and after the txn. A restarted server may replay txns from its log that
+ * it had not applied before the crash. Their changes are reported before the server answers its
+ * first request.
  */
 const LOCK = `${PARENT}/ActiveStandbyElectorLock`
 const CRUMB = `${PARENT}/ActiveBreadCrumb`
@@ -15,7 +16,10 @@ const NOTHING = { lock: undefined, crumb: undefined }
 let listener
 let installed = false
 let seen = NOTHING
-/** Identifies the versions of the lock and the breadcrumb that were last read into `seen`. */
+/**
+ * A key for the versions of the lock znode and the breadcrumb znode in `seen`. If the current key
+ * differs, one of the two znodes has changed.
+ */
 let seenKey = ''
 
 /**

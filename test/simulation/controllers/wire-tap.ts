@@ -1,4 +1,6 @@
-/** Wraps a network so that `tap` sees all traffic, without changing it. */
+/**
+ * Wraps a network so that the observer `tap` sees all traffic. The traffic itself is not changed.
+ */
 export function tapNetwork(network, tap) {
   return {
     listen: (address, onConnection) =>
@@ -11,8 +13,9 @@ export function tapNetwork(network, tap) {
 }
 
 /**
- * A connection that shows all its traffic to the tap. It sets handlers on the underlying connection
- * only when its owner sets them, so that buffered data is not delivered too early.
+ * A connection wrapper that reports all traffic to an observer (the tap). It sets its handlers on
+ * the underlying connection only when the connection's user sets its own. Otherwise the underlying
+ * connection would deliver buffered data before the user is ready for it.
  */
 class TappedConnection {
   #link

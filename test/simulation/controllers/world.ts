@@ -32,19 +32,25 @@ export const controllers = {
       nodes: random.chance(0.65) ? ['nn1', 'nn2'] : ['nn1', 'nn2', 'nn3'],
       meanPauseMs: random.pick([600, 1500, 4000]),
       durationMs: random.between(10_000, 25_000),
-      /** The possible behaviors of the fencing command in this run. Each is equally likely. */
+      /**
+       * The possible behaviors of the fencing command in this run, such as failing or hanging. Each
+       * call of the command picks one of them with equal probability.
+       */
       fences: random.pick(FENCES),
       journal: random.chance(0.6),
       /**
-       * Only some runs send the committed txid separately, because that doubles the calls to the
-       * JournalNodes and so the time of a run.
+       * If true, the NameNodes send the committed txid to the JournalNodes in separate calls. Only
+       * some runs do that, because it doubles the number of calls and so the duration of the run.
        */
       updateCommittedTxid: random.chance(0.3),
-      /** In these runs fencing always fails, so that only the lease allows a takeover. */
+      /**
+       * If true, the controllers offer leases and fencing always fails. The standby can then take
+       * over only by waiting until the active controller's lease has expired.
+       */
       lease: random.chance(0.25),
       /**
-       * In these runs a controller cannot inspect its NameNode's process, so a hung NameNode has to
-       * be fenced.
+       * If true, a controller cannot inspect its NameNode's process. It then cannot detect a hang
+       * and kill that NameNode, so the other controller has to fence it.
        */
       isBlind: random.chance(0.5),
     }),

@@ -18,8 +18,9 @@ function sampleMs(random) {
 }
 
 /**
- * How long a membership change counts as a fault. It is longer than any run, so the simulated
- * operator may keep hurrying until all faults are undone at the end.
+ * How long a membership change counts as an ongoing fault. During that time, the simulated operator
+ * may restart servers without waiting for the ensemble to recover. The value is longer than any
+ * run, so this lasts until all faults are undone at the end.
  */
 const CHANGE_MS_MAX = 1e6
 
@@ -30,7 +31,7 @@ const RANGES_MS = [
   [4_000, 9_000],
 ]
 
-/** Picks two servers, or a client and a server. */
+/** Picks the two ends of a network link at random: two servers, or a client and a server. */
 function anyPair(context) {
   const { world, random } = context
   const one = anyServer(context)

@@ -49,7 +49,10 @@ export class Ensemble {
   recorder
   checker
   operator
-  /** The servers that have been synchronized since they last lost their disk. */
+  /**
+   * The ids of the servers that have the ensemble's data, because they have synchronized with a
+   * leader since they last lost their disk.
+   */
   whole = new Set()
   /** The errors with which servers exited by themselves. */
   ends = []
@@ -114,7 +117,10 @@ export class Ensemble {
     await this.sim.runUntil(() => done, { limitMs: 60_000 })
   }
 
-  /** Returns undefined if every server is serving with the intended quorum configuration. */
+  /**
+   * Returns undefined if every server is serving with the intended quorum configuration. Otherwise
+   * it returns a description of what is still missing.
+   */
   whyNotServing() {
     return this.whoDoesNotServe() ?? this.operator.isDue
   }
@@ -144,7 +150,7 @@ export class Ensemble {
     return slot
   }
 
-  /** Stops a server for good, but keeps its disk. */
+  /** Stops a server and keeps its supervisor from restarting it. The server's disk is kept. */
   removeServer(sid) {
     const slot = this.servers.get(sid)
     this.servers.delete(sid)
@@ -165,7 +171,8 @@ export class Ensemble {
   }
 
   async #serverMain(sid, runtime, self) {
-    // The server was removed while its restart was pending.
+    // Exit at once if the server was removed from the ensemble while it was waiting to be
+    // restarted.
     if (!this.servers.has(sid)) return self.exit(0)
     try {
       await writeMyId(runtime, sid)
@@ -183,7 +190,10 @@ export class Ensemble {
     self.exit(1)
   }
 
-  /** Records an error that a server may exit with. Any other error fails the run. */
+  /**
+   * Records the error with which a server has exited. If an injected fault cannot explain that
+   * error, the run fails.
+   */
   #onEnd(sid, error) {
     if (error === undefined) return
     const known =
@@ -250,7 +260,10 @@ export class Ensemble {
     })
   }
 
-  /** True if wiping this disk is survivable, because all other voters have the history. */
+  /**
+   * True if server `sid` can lose its disk without a loss of data, because all other voters have
+   * the history.
+   */
   mayWipe(sid) {
     const { everyVoter } = this.operator
     const areOthersWhole = [...everyVoter].every(other => other === sid || this.whole.has(other))
@@ -267,10 +280,16 @@ export class Ensemble {
 }
 
 const SERVES = new Set(['leader', 'follower', 'observer'])
-/** The share of clients that close an abandoned connection gracefully, as Java clients do. */
+/**
+ * The probability that a client closes an abandoned connection normally, as Java clients do,
+ * instead of resetting it.
+ */
 const GENTLE_CHANCE = 0.5
 
-/** Replaces resets by graceful closes, so that data on an abandoned connection can arrive late. */
+/**
+ * Wraps a client's runtime so that it closes connections normally instead of resetting them.
+ * Requests that it sent on an abandoned connection can then still reach the server later.
+ */
 function closesGently(runtime) {
   const { network } = runtime
   const connect = async (address, options) => {

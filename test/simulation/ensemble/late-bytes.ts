@@ -1,16 +1,22 @@
 import { USUAL_LATENCY } from '../inject-faults.ts'
 
 /*
- * A fault in which requests from an abandoned connection arrive late. The link between a client and
- * its server is cut, and the client moves to another server. Then the leader dies and the link
- * heals, so the old requests arrive while the servers hold requests for the next leader. The disks
- * are slowed down to make that election long enough.
+ * A fault in which requests from an abandoned connection arrive late. First, the link between a
+ * client and its server is cut, so the client moves to another server. Then the leader is killed
+ * and the link is repaired. The old requests therefore arrive during an election, when the servers
+ * queue requests for the next leader. The disks are slowed down to make that election long enough.
  */
 
 const LOOKS_EVERY_MS = 50
-/** A client gives up its connection after two thirds of the session timeout. */
+/**
+ * How long the fault waits for the client to move to another server. A client gives up a silent
+ * connection after two thirds of the session timeout.
+ */
 const MOVES_WITHIN_MS = 4_000
-/** The delay from the client's move to the leader's death, and from there until the link heals. */
+/**
+ * `AFTER_MS` is the range of delays from the client's move to another server until the leader is
+ * killed. `HEALS_MS` is the range of delays from that kill until the cut link is repaired.
+ */
 const AFTER_MS = [50, 400]
 const HEALS_MS = [0, 100]
 const SLOW = { syncMinMs: 20, syncMaxMs: 60 }

@@ -19,8 +19,8 @@ import { SESSION_TIMEOUT_MS } from './ensemble.ts'
 
 const LOOKS_EVERY_MS = 100
 /**
- * The chance that the operator hurries, which means not waiting until the last restarted server
- * serves again.
+ * The probability that the simulated operator hurries during a membership change. A hurried
+ * operator takes the next step without waiting until the last restarted server serves again.
  */
 const HURRY_CHANCE = 0.5
 const HURRY_MS_MAX = 2_000
@@ -31,7 +31,10 @@ const ASKS_FOR_MS = 3_000
 const PORTS = [2888, 3888]
 const MOVED_PORTS = [2889, 3889]
 
-/** Creates a configuration from its voters, its observers, and the servers with changed ports. */
+/**
+ * Creates a quorum configuration from the ids of its voters and its observers. The servers in
+ * `moved` get different quorum and election ports.
+ */
 const membershipOf = (voters, observers, moved = []) => {
   const [first, second] = [voters, observers].map(sids => [...sids].sort((a, b) => a - b))
   return {
@@ -47,21 +50,27 @@ export class ListOperator {
   onReconfigure = () => {}
   #world
   #random
-  /** The configuration in each server's zoo.cfg. */
+  /** The quorum configuration in each server's zoo.cfg, by server id. */
   #lists = new Map()
   /** Servers that were removed and still have their disks. */
   #stopped = []
   /** Hosts that have never run a server. */
   #spare
-  /** The configuration before the change in progress, or undefined if there is no such change. */
+  /**
+   * The quorum configuration that was in force before the current membership change. It is
+   * undefined if no change is in progress.
+   */
   #before
   #byReconfig = false
   #target
   #hurries = false
-  /** New servers start with a zoo.cfg that lists them as observers. */
+  /** If true, new servers start with a zoo.cfg that lists them as observers. */
   #joinersObserve = false
   #nextMs = 0
-  /** No new `reconfig` is sent before this time, because the last one may still be answered. */
+  /**
+   * The earliest time for the next `reconfig` request. Until then, the answer to the previous
+   * request may still arrive.
+   */
   #asksUntilMs = 0
 
   constructor(world, { voters, observers, spare }) {
@@ -77,21 +86,30 @@ export class ListOperator {
     return linesOf(this.#lists.get(sid))
   }
 
-  /** The servers that vote in any configuration that is in use. */
+  /**
+   * The ids of all servers that are voters in at least one quorum configuration that is still in
+   * use.
+   */
   get everyVoter() {
     const { sids } = this.#world
     const lists = [...sids.map(sid => this.#lists.get(sid)), this.#target, this.#before]
     return new Set(lists.flatMap(list => list?.voters ?? []))
   }
 
-  /** Describes what is still pending. Undefined once every server has the target configuration. */
+  /**
+   * A description of what remains to be done in the membership change. It is undefined once every
+   * server uses the target quorum configuration.
+   */
   get isDue() {
     if (this.#before !== undefined) return `the list becomes ${this.#target.text}`
     const other = this.#world.sids.find(sid => !this.#isInForceAt(sid))
     return other && `server ${other} has another list than ${this.#target.text}`
   }
 
-  /** Starts a random change and returns its description, or undefined if none is possible now. */
+  /**
+   * Starts a random membership change, and returns its description. Returns undefined if no change
+   * is possible now.
+   */
   change({ byReconfig }) {
     const { whole } = this.#world
     if (this.#before !== undefined) {
@@ -102,14 +120,16 @@ export class ListOperator {
       return 'is taken back'
     }
     if (!this.#target.all.every(sid => whole.has(sid))) return undefined
-    // A server that misses two reconfigs may no longer know any member, so a reconfig starts only
-    // while all servers are serving.
+    // Start a reconfig only while all servers are serving. A server that is down could miss two
+    // reconfigs, and might then not know any of the current members when it returns.
     if (byReconfig && this.#world.whoDoesNotServe() !== undefined) return undefined
     // A change adds at most two servers, so two unused hosts must be available.
     if (this.#spare.length + this.#stopped.length < 2) return undefined
     const [what, voters, observers = this.#target.observers] = this.#sample(byReconfig)
     const target = membershipOf(voters, observers)
-    // Restarts cannot restore a configuration that zoo.cfg already has; only `reconfig` can.
+    // A change by restarts works by editing zoo.cfg. After a `reconfig`, a server's zoo.cfg may be
+    // outdated and already contain the target configuration. There would then be nothing to edit,
+    // so only another `reconfig` can make this change.
     const isOld = target.all.some(sid => this.#lists.get(sid)?.text === target.text)
     if (isOld && !byReconfig) return undefined
     this.#hurries = this.#random.chance(HURRY_CHANCE)
@@ -129,12 +149,19 @@ export class ListOperator {
     this.#look()
   }
 
-  /** Makes each later step wait until all servers are serving. */
+  /**
+   * Makes the simulated operator stop hurrying. From now on, each step of a membership change waits
+   * until all servers are serving.
+   */
   calmDown() {
     this.#hurries = false
   }
 
-  /** True if the other servers in this server's zoo.cfg are a majority of each configuration. */
+  /**
+   * True if server `sid` could rejoin after losing its disk. It would then know only the servers in
+   * its zoo.cfg. Those servers, not counting `sid`, must be a majority of both the old and the new
+   * quorum configuration.
+   */
   mayWipe(sid) {
     const known = this.#listOnceWiped(sid).all.filter(other => other !== sid)
     return [this.#target, this.#before ?? this.#target].every(({ voters }) => {
@@ -184,7 +211,10 @@ export class ListOperator {
     return ['grows', [...left, one, this.#oneMore([...left, one])]]
   }
 
-  /** Picks a server to add: either a removed one with its old disk, or a new one. */
+  /**
+   * Picks a server to add to the ensemble. It is either a new server, or a server that was removed
+   * earlier and still has its old disk.
+   */
   #oneMore(others) {
     const fresh = this.#spare.filter(sid => !others.includes(sid))
     const old = this.#stopped.filter(sid => !others.includes(sid))
@@ -207,12 +237,13 @@ export class ListOperator {
     const { sim, sids } = this.#world
     if (this.#hurries && sim.now >= this.#nextMs) return true
     const leader = this.#world.leader()
-    // A server cannot find a leader that is not in its zoo.cfg.
+    // Wait only for the servers whose zoo.cfg lists the current leader as a voter. The other
+    // servers cannot find that leader, so they cannot serve yet.
     const mayServe = sids.filter(sid => this.#lists.get(sid).voters.includes(leader))
     return leader !== undefined && this.#world.whoDoesNotServe(mayServe) === undefined
   }
 
-  /** Takes the next step of the change. Returns false if the change is complete. */
+  /** Takes the next step of the membership change. Returns false if the change is complete. */
   #step() {
     const { sids, sim } = this.#world
     this.#nextMs = sim.now + this.#random.between(0, HURRY_MS_MAX)
@@ -240,7 +271,10 @@ export class ListOperator {
     return this.#lists.get(sid)?.text === this.#target.text
   }
 
-  /** True if this server reports the target configuration. */
+  /**
+   * True if server `sid` reports that it uses the quorum configuration that the current change aims
+   * for.
+   */
   #isInForceAt(sid) {
     const voters = this.#world.running.get(sid)?.view().peer.voters
     if (voters === undefined || [...voters.keys()].join() !== this.#target.voters.join())
@@ -251,7 +285,8 @@ export class ListOperator {
   }
 
   /**
-   * Sends a `reconfig`. Its outcome is judged later, by the configuration that the leader reports.
+   * Sends a `reconfig` request. The operator does not rely on the answer. It later reads the
+   * leader's quorum configuration to see whether the request took effect.
    */
   #reconfigure() {
     const { sim, connectString } = this.#world

@@ -1,7 +1,8 @@
 /*
- * The workload of a client. It writes registers with and without a version, takes and releases
- * locks, appends to a ledger, reads with and without watches, and syncs. Several calls are pending
- * at a time. When its session ends, it opens a new one.
+ * The workload of a simulated client. The client overwrites a few shared znodes (registers), with
+ * and without an expected version. It also takes and releases locks, appends to a ledger, reads
+ * with and without watches, and syncs. Several calls are pending at a time. When its session ends,
+ * it opens a new one.
  */
 import { RecordedClient } from './recorded-client.ts'
 
@@ -14,7 +15,7 @@ const OUTSTANDING_MAX = 6
  */
 const CLOSE_CHANCE = 0.004
 
-/** The program on one client host. `current` is its current session. */
+/** The workload that runs on one client host. `current` is the client of its current session. */
 export class Load {
   current
   #options
@@ -34,7 +35,10 @@ export class Load {
     this.#next()
   }
 
-  /** Continues the numbering of values after a restart, so that every value stays unique. */
+  /**
+   * Makes a restarted client continue numbering its written values from `valueCount`. The checkers
+   * need every written value to be unique.
+   */
   continueFrom(valueCount) {
     this.#valueCount = valueCount
     return this

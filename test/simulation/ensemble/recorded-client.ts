@@ -75,7 +75,9 @@ const STATES = {
   closed: 'closed',
 }
 
-/** A client with a single session. */
+/**
+ * A ZooKeeper client for one session that records its calls, replies and events for the checkers.
+ */
 export class RecordedClient {
   zk
   #name
@@ -93,7 +95,10 @@ export class RecordedClient {
     return id === undefined ? '' : id.toString(16)
   }
 
-  /** Sends a request and calls `done` with the reply, in wire order with all other events. */
+  /**
+   * Sends a request, and calls `done` with the reply. Replies and watch events are recorded in the
+   * order in which they arrive from the network.
+   */
   call(request, done = () => {}) {
     const open = this.#begin(request)
     this.zk.submit(this.#operationOf(request), (error, value) => {

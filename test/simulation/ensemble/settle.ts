@@ -21,7 +21,8 @@ export async function settle(world) {
   // notices its closed links only when it resumes.
   const isStill = () => [...world.servers.values()].some(slot => slot.process?.paused)
   await sim.runUntil(() => !isStill(), CONVERGES)
-  // After this time, abandoned sessions have expired and every call has been answered.
+  // Run for two more session timeouts. By then, abandoned sessions have expired and every call has
+  // been answered.
   await sim.runFor(2 * SESSION_TIMEOUT_MS)
   await orSay(world, () => sim.runUntil(isServing, CONVERGES))
   await lastReads(world)
@@ -46,7 +47,10 @@ async function orSay(world, run) {
   }
 }
 
-/** Reads every watched znode once more, which exposes any watch event that was never delivered. */
+/**
+ * Makes each client read its watched znodes once more. If such a read shows a change for which the
+ * client got no watch event, the checker reports the missing event.
+ */
 async function lastReads(world) {
   let openCount = 0
   for (const { current } of world.loads.values()) {

@@ -44,7 +44,10 @@ const FAULTS = {
 }
 const BACK_MS = 400
 const CUT_MS = 3_000
-/** Faults are injected for this long after the request, which is how long a reconfig takes. */
+/**
+ * Faults can be injected during this many milliseconds after the `reconfig` request. That is how
+ * long a reconfig takes in the simulation.
+ */
 const WATCHED_MS = 12
 
 export class EnsembleStory {

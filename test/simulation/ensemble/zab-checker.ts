@@ -16,7 +16,7 @@ export class ZabChecker {
   #violation
   #leaders = new Map()
   #contents = new Map()
-  /** The zxids that any server has delivered, in order. */
+  /** The zxids of the committed txns that at least one server has applied, in order. */
   #committed = []
   #delivered = new Set()
   #accepted = new Map()
@@ -24,11 +24,11 @@ export class ZabChecker {
   /** The last zxid that each serving server has applied. */
   #applied = new Map()
   /**
-   * All txns up to this zxid are committed, because a server has delivered them or because they are
-   * part of a leader's initial history.
+   * The highest zxid that is known to be committed. A txn is known to be committed once a server
+   * has applied it, or once it is part of the history with which a leader began its epoch.
    */
   committedUpTo = 0
-  /** The end of the longest initial history of any leader. */
+  /** The highest zxid in the history with which any leader has begun its epoch. */
   #historyUpTo = 0
 
   constructor(violation) {
@@ -67,7 +67,8 @@ export class ZabChecker {
   #onHistory({ sid, history }) {
     this.#grows(this.#accepted, sid, history.acceptedEpoch, 'accepted')
     this.#grows(this.#current, sid, history.currentEpoch, 'current')
-    // The log may be ahead of currentEpoch if a synchronization was interrupted.
+    // Compare the log's epoch with acceptedEpoch, and not with currentEpoch. After an interrupted
+    // synchronization, the log may correctly be ahead of currentEpoch.
     const epoch = epochOf(history.lastLoggedZxid)
     if (epoch <= history.acceptedEpoch) return
     const end = hex(history.lastLoggedZxid)
@@ -132,8 +133,9 @@ export class ZabChecker {
   }
 
   /**
-   * Records the first delivery of a txn. A deposed leader may still receive the last ACK for a txn,
-   * so that delivery may come late. The txn must then be in a later leader's initial history.
+   * Records that a txn is applied for the first time on any server. This can happen out of zxid
+   * order, because a deposed leader may still receive the last ACK for an old txn and commit it.
+   * That is correct only if a later leader began its epoch with that txn in its history.
    */
   #commit(sid, zxid) {
     if (zxid <= this.committedUpTo && zxid > this.#historyUpTo) {

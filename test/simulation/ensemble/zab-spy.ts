@@ -1,6 +1,6 @@
 /*
- * Observes the inputs and effects of every server's leader and follower cores as they happen. It
- * patches the prototypes, so the product needs no hooks.
+ * Observes the inputs and effects of every server's leader and follower state machines as they
+ * happen. It patches their prototypes, so the product needs no test hooks.
  */
 import { Follower } from '../../../packages/server/src/core/zab/follower.ts'
 import { Leader } from '../../../packages/server/src/core/zab/leader.ts'
@@ -9,7 +9,10 @@ let listener
 let installed = false
 const sids = new WeakMap()
 
-/** Sets the only listener, and returns a function that removes it. */
+/**
+ * Sets the listener for the steps of the Zab state machines. There can be only one listener at a
+ * time. Returns a function that removes it.
+ */
 export function spyOnZab(run) {
   install()
   listener = run

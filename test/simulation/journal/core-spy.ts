@@ -1,6 +1,6 @@
 /*
- * Patches the cores of JournalNodes and writers to observe each input and its effects before the
- * effects run. The production code needs no hooks for this.
+ * Patches the state machines of JournalNodes and writers, so that a test can observe each input and
+ * its effects before the effects run. The product needs no test hooks for this.
  */
 import { Journal } from '../../../packages/journal/src/core/journal-node/journal.ts'
 import { QuorumJournalManager } from '../../../packages/journal/src/core/writer/quorum-journal-manager.ts'
@@ -8,7 +8,10 @@ import { QuorumJournalManager } from '../../../packages/journal/src/core/writer/
 let listener
 let isInstalled = false
 
-/** Sets the listener, replacing the previous one. */
+/**
+ * Sets the listener for the steps of the journal's state machines, and replaces any earlier
+ * listener.
+ */
 export function spyOnJournals(next) {
   if (!isInstalled) install()
   isInstalled = true

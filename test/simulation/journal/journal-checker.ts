@@ -49,7 +49,10 @@ export class JournalChecker {
     }
   }
 
-  /** Checks that a new epoch is greater than every epoch obtained before it was requested. */
+  /**
+   * Checks an epoch that a writer has just obtained. It must be greater than `newestBefore`, which
+   * is the highest epoch that any writer had when this writer asked for its own.
+   */
   epoch(by, { epoch, newestBefore }) {
     if (epoch <= newestBefore) {
       this.#fail(`epoch ${epoch} was given to ${by} after epoch ${newestBefore}`)
@@ -62,8 +65,9 @@ export class JournalChecker {
   }
 
   /**
-   * Checks the edits that a writer reads after its recovery. They must include every edit that was
-   * acknowledged before it started, and all later writers must find them too.
+   * Checks the edits that a writer reads after it has recovered the journal. They must include
+   * every edit that was acknowledged before this writer started. The edits are also recorded,
+   * because all later writers must find them too.
    */
   recovered(by, sinceTxid, ops, acknowledgedBefore) {
     ops.forEach(({ txid }, at) => {

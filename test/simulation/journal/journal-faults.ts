@@ -38,9 +38,10 @@ function kill(context, name, downMs) {
 }
 
 /**
- * Injects a sequence of faults around a disk loss. One JournalNode answers a writer's call and then
- * loses its disk while the writer is paused. Much later, the call reaches just enough other nodes
- * to form a majority with that answer. Those nodes are unavailable when the next writer starts.
+ * Injects a sequence of faults that tests whether an answer from a lost disk still counts. One
+ * JournalNode answers a writer's call, and then loses its disk while the writer is paused. Much
+ * later, the same call reaches just enough other JournalNodes to form a majority together with the
+ * first answer. Those other JournalNodes are unavailable when the next writer starts.
  */
 function loseAnswered(c) {
   const { world, random } = c

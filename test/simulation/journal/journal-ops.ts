@@ -1,6 +1,9 @@
 import CRC32 from 'crc-32'
 
-/* Builds an op whose text identifies its writer, so that a fork in the log can be detected. */
+/*
+ * Builds an edit log operation whose body is a text that identifies its writer. A checker can then
+ * detect two different operations with the same txid.
+ */
 
 export function opOf(txid, text, opcode = 3) {
   const body = new TextEncoder().encode(text)
@@ -14,7 +17,7 @@ export function opOf(txid, text, opcode = 3) {
   return bytes
 }
 
-/** Builds the start op of a segment, which is the same for every writer. */
+/** Builds the OP_START_LOG_SEGMENT operation for a txid. It has the same bytes for every writer. */
 export function startOf(txid) {
   return opOf(txid, START_TEXT, 24)
 }

@@ -3,7 +3,10 @@ import { opsIn } from './journal-ops.ts'
 import { LOOK_BACK_TXNS, TIMEOUTS } from './journal-writer.ts'
 import { JOURNAL_ID, NAMESPACE } from './journal-world.ts'
 
-/* Simulates a standby that tails durable edits, including those in progress, during writes. */
+/*
+ * Simulates a standby NameNode that tails the journal while writers write to it. It reads only
+ * durable edits, including those in a segment that is still in progress.
+ */
 const DURABLE = { inProgressOk: true, onlyDurable: true }
 const PAUSE_MS_MAX = 600
 /** After this many reads, the reader starts over like a restarted standby. */
@@ -44,7 +47,10 @@ export class JournalReader {
     }
   }
 
-  /** Continues from the last txid read. As on a standby, a failed read is retried later. */
+  /**
+   * Reads the edits that follow the last txid that this reader has seen. If the read fails, it is
+   * retried later, as on a standby NameNode.
+   */
   async #readOn() {
     try {
       await this.#quorum.readEdits(this.#nextTxid, DURABLE, chunk => this.#take(chunk))

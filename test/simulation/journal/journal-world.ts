@@ -16,25 +16,31 @@ import { simHttp } from './sim-http.ts'
 
 export const RPC_PORT = 8485
 const HTTP_PORT = 8480
-/** With the real preallocation of 1 MiB, a run would spend most of its time writing padding. */
+/**
+ * The number of bytes by which a JournalNode preallocates its edit log files. With the real value
+ * of 1 MiB, a run would spend most of its time writing padding.
+ */
 const GROWTH_BYTES = 8 * 1024
 const IN_MEMORY = [
   ['dfs.ha.tail-edits.in-progress', 'true'],
   ['dfs.journalnode.edit-cache-size.bytes', String(64 * 1024)],
 ]
 /**
- * How long a JournalNode waits before it restores a lost disk. This is deliberately much shorter
- * than the writers' timeout, to test that safety does not depend on the wait.
+ * How long a JournalNode that has lost its disk waits before it restores its journal from the other
+ * JournalNodes. The time is deliberately much shorter than the writers' timeout, to test that no
+ * edit is lost even without a long wait.
  */
 const MAJORITY_WAIT_MS_MAX = TIMEOUT_MS / 10
 /**
- * The possible maximum delays of a reader's network links. Long delays test the case in which a
- * late answer reports a newer state than the other answers.
+ * The values from which a run picks the maximum network delay of a tailing reader. With a long
+ * delay, one JournalNode's answer can describe a much later state of the journal than the other
+ * answers do.
  */
 const READER_LINK_MS_MAX = [1, 60, 900]
 /**
- * How long the writers and readers may take to finish at the end of a run. A segment takes seconds
- * over the slowest link, and a reader may be a hundred segments behind.
+ * How long the writers and readers may take to finish at the end of a run. The limit is high,
+ * because reading one segment takes seconds over the slowest link, and a reader may be a hundred
+ * segments behind.
  */
 const QUIET_MS_MAX = 600_000
 export const JOURNAL_ID = 'ns1'
@@ -125,8 +131,10 @@ export class JournalWorldSim {
   }
 
   /**
-   * Starts a long-lived writer process. The returned function runs one task on it and returns
-   * undefined or the reason for its failure, which is expected while faults are injected.
+   * Starts a long-lived writer process, and returns a function that runs one task on that writer.
+   * The function resolves to undefined if the task succeeded, and otherwise to the reason why it
+   * failed. It does not throw for such a failure, because injected faults are expected to make
+   * tasks fail.
    */
   async hire(host) {
     let writer
@@ -190,7 +198,7 @@ export class JournalWorldSim {
 
   /**
    * Replaces a JournalNode's disk with an empty one, but only if all other JournalNodes still have
-   * their data. Restoring is guaranteed to be safe only under that condition.
+   * their data. Baton guarantees a safe restore of a lost journal only under that condition.
    */
   wipe(name) {
     if (!this.areAllWhole) return false
@@ -298,7 +306,8 @@ export class JournalWorldSim {
   }
 
   /**
-   * Adds a reader with its own random stream, so that it does not change the other random choices.
+   * Adds a reader that tails the journal. The reader has its own random number stream, so adding it
+   * does not change the other random choices of the run.
    */
   #addReader(host) {
     const random = this.sim.random.fork(host)
@@ -342,7 +351,10 @@ export class JournalWorldSim {
     })
   }
 
-  /** Tolerates errors that injected faults can cause. Any other error fails the run. */
+  /**
+   * Checks an error that a process has thrown. An error that an injected fault can cause is
+   * accepted. Any other error fails the run.
+   */
   #expect(who, error) {
     const known =
       error instanceof NetworkError ||

@@ -3,7 +3,10 @@ import { opOf, opsIn, START_TEXT, startOf } from './journal-ops.ts'
 import { JOURNAL_ID, NAMESPACE } from './journal-world.ts'
 
 const LAYOUT_VERSION = -67
-/** How long a writer waits for a majority. A pause of its process extends the wait. */
+/**
+ * How long a writer waits for a majority of the JournalNodes to answer. If the writer's process is
+ * paused, the wait is extended.
+ */
 export const TIMEOUT_MS = 3_000
 export const TIMEOUTS = Object.fromEntries(
   Object.keys(QUORUM_TIMEOUTS).map(name => [name, TIMEOUT_MS]),
@@ -13,7 +16,8 @@ export const LOOK_BACK_TXNS = 60
 const WRONG_BEGIN_CHANCE = 0.1
 
 /**
- * Simulates an active NameNode that recovers, reads, writes and rolls until it is fenced or done.
+ * Simulates an active NameNode. It recovers the journal and reads it. Then it writes edits and
+ * rolls segments until another writer fences it or its time is up.
  */
 export class JournalWriter {
   #runtime
@@ -90,8 +94,9 @@ export class JournalWriter {
   }
 
   /**
-   * Starts a segment. With `triesWrongly`, it first checks that invalid first writes are refused.
-   * `whenOpen` is called before the first op is sent.
+   * Starts an edit log segment. If `triesWrongly` is true, it also tries invalid first writes, and
+   * checks that they are refused. `whenOpen` is called before the segment's first operation is
+   * sent.
    */
   async begin(triesWrongly = false, whenOpen = () => {}) {
     const { checker, name, count } = this.#options
@@ -110,7 +115,10 @@ export class JournalWriter {
     count('acknowledged')
   }
 
-  /** Checks that a write is refused if the segment's start op is not yet on a majority. */
+  /**
+   * Tries a write before a majority of the JournalNodes has the segment's first operation, and
+   * checks that the write is refused.
+   */
   async #mustBeRefused(txid) {
     const { name, count, checker } = this.#options
     try {

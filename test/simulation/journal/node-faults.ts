@@ -21,7 +21,10 @@ const DISK_HOWS = ['error', 'crashBefore', 'crashAfter']
 const CHANGES_NAME = /^(rename|remove) /
 const NODES = [0, 1, 2]
 
-/** Read-only disk operations. Their failure affects only the current call. */
+/**
+ * The disk operations that change nothing. If one of them fails, only the current call to the
+ * JournalNode fails.
+ */
 const LOOKS = new Set(['stat', 'list', 'size', 'read', 'close'])
 const DOWN_MS = 15
 
@@ -31,7 +34,10 @@ export class NodeFaults {
   #disks
   #diskFaults
   #isArmed = false
-  /** The host that will lose power just before its process next runs. */
+  /**
+   * The host whose power the next fault cuts. The cut happens just before its process would run
+   * again.
+   */
   #doomed
   diskHitCount = 0
 

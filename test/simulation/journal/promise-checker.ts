@@ -1,7 +1,8 @@
 /*
- * Checks each JournalNode individually, because a majority can hide one node's mistake. A node
- * never accepts a call with an epoch below its promised epoch, and the promised epoch never
- * decreases, even across restarts and rollbacks. Only a lost disk resets it.
+ * Checks the promised epoch of each JournalNode separately, because a correct majority can hide the
+ * mistake of one JournalNode. A JournalNode must never accept a call with an epoch below its
+ * promised epoch. The promised epoch must never decrease, even across restarts and rollbacks. Only
+ * the loss of the disk resets it.
  */
 export class PromiseChecker {
   #promised = new Map()

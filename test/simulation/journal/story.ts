@@ -18,8 +18,8 @@ import { NodeFaults } from './node-faults.ts'
  */
 const FORMATS_MAX = 5
 /**
- * The pause between attempts to format. It is longer than the one second after which a JournalNode
- * retries a failed disk.
+ * The pause between two attempts to format the journal. A JournalNode waits one second before it
+ * uses a failed disk again, so the pause must be longer than that.
  */
 const FORMAT_PAUSE_MS = 1_500
 const NEAR = { minMs: 0.2, maxMs: 0.4, loss: 0 }
@@ -27,10 +27,13 @@ const FAR = { minMs: 4, maxMs: 5, loss: 0 }
 const DISK = { minMs: 0.01, maxMs: 0.02, syncMinMs: 0.1, syncMaxMs: 0.2 }
 const UP_MS_MAX = 2_000
 /**
- * Enough time for a JournalNode that lost its disk to be restored. It tries every three seconds.
+ * How long a test waits for a JournalNode that lost its disk to restore its journal. The
+ * JournalNode attempts the restore every three seconds.
  */
 const BACK_MS = 8_000
-/** Enough time for the slow JournalNode to receive everything that was sent. */
+/**
+ * How long a test waits so that the JournalNode with the slow link receives everything sent to it.
+ */
 const CATCH_UP_MS = 60
 
 export class JournalStory {

@@ -6,12 +6,16 @@ import { JournalWorldSim } from './journal-world.ts'
 
 const KINDS_MAX = 5
 
-/** JournalNodes, and writers that take over from each other. */
+/**
+ * The simulation of the journal: JournalNodes, and writers that take the journal over from each
+ * other.
+ */
 export const journal = {
   faults: JOURNAL_FAULTS,
   sample: random => {
     const kinds = sampleKinds(random, Object.keys(JOURNAL_FAULTS), KINDS_MAX)
-    // Restoring a JournalNode takes seconds, and it should then take part while faults continue.
+    // Make the run longer if disks can be lost. A JournalNode needs seconds to restore its journal,
+    // and it should be back in the quorum while faults are still being injected.
     const moreMs = kinds.includes('wipeDisk') ? 6_000 : 0
     return {
       kinds,
