@@ -61,7 +61,7 @@ describe.runIf(probe.exitCode === 0)('a controller that cannot freeze its NameNo
     )
   }
 
-  test('a controller that may not send SIGSTOP to its active NameNode offers no lease, and baton status says why', async () => {
+  test('a controller that lacks the permission to freeze its active NameNode with SIGSTOP offers no lease, and baton status says why', async () => {
     await start('nn1', CONTAINER, [])
     await rig.untilActive('nn1')
     await start('nn2', [], [])

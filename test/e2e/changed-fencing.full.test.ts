@@ -30,7 +30,7 @@ const methodsAre = command => {
   )
 }
 
-test('a fencing method that was changed in the files is used without a restart', async () => {
+test('a running controller uses a new fencing method from its configuration files without being restarted', async () => {
   const mark = join(rig.directory, 'new-method')
   methodsAre(`touch ${mark}`)
   await rig.nameNode('nn1').kill()
@@ -39,7 +39,7 @@ test('a fencing method that was changed in the files is used without a restart',
   expect(rig.fenced).toEqual([])
 })
 
-test('after a failing method is fixed, baton retry makes a NameNode active at once', async () => {
+test('after the operator has fixed a failing fencing method, baton retry makes a NameNode active at once', async () => {
   rig.startNameNode('nn1')
   await rig.untilState('nn1', 'standby')
   methodsAre('exit 1')

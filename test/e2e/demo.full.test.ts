@@ -108,7 +108,7 @@ describe.concurrent('the demo', () => {
     ['SIGTERM', demo, 'Starting', ['SIGTERM']],
     ['SIGINT after --keep', keptAtOnce, `try:\n  alias baton=`, ['SIGINT']],
   ] as const
-  test('baton drill runs on the cluster of baton demo --keep, and repairs it afterwards', async () => {
+  test('baton drill injects faults into the cluster that baton demo --keep leaves running, and repairs that cluster afterwards', async () => {
     const { child, temporary, remove } = startDemo(keptAtOnce)
     let byHand: Child | undefined
     try {

@@ -45,7 +45,7 @@ test('each object in the Kubernetes manifests is valid according to the Kubernet
   }
 })
 
-test('each service and disruption budget selects the pods of the StatefulSet with its name', () => {
+test('each Kubernetes service and disruption budget selects the pods of the StatefulSet that has the same name', () => {
   const sets = new Map(readStatefulSets().map(set => [set.metadata.name, set.spec]))
   for (const { kind, metadata, spec } of readManifests()) {
     const set = sets.get(metadata.name)
@@ -56,7 +56,7 @@ test('each service and disruption budget selects the pods of the StatefulSet wit
   }
 })
 
-test('each server pod finds its own line in zoo.cfg by its pod number', () => {
+test('each Kubernetes pod of a server finds its own server.N line in zoo.cfg by its pod number', () => {
   const hosts = hostsOf('baton-server')
   expect(servers.map(({ quorumAddress }) => quorumAddress.host)).toEqual(hosts)
   for (const { sid, quorumAddress } of servers) {
@@ -65,7 +65,7 @@ test('each server pod finds its own line in zoo.cfg by its pod number', () => {
   }
 })
 
-test('the site files in the Kubernetes manifests name the pods, and contain no unknown key', async () => {
+test('the Hadoop site files in the Kubernetes manifests use the host names of the pods, and contain no unknown key', async () => {
   const warnings: string[] = []
   const conf = await readSite(text => warnings.push(text))
   expect([...warnings, ...unknownKeyWarnings(conf)]).toEqual([])

@@ -36,7 +36,7 @@ test('the sample zoo.cfg for an ensemble is valid for each of its servers', asyn
   for (const id of [1, 2, 3]) expect(withMyId(config, id).warnings).toEqual([])
 })
 
-test("the controller's systemd unit sends signals that keep the active role on restart and hand it over on stop", async () => {
+test("the controller's systemd unit uses signals that keep its NameNode active on a restart, and cause a failover on a stop", async () => {
   const unit = await readFile(join(DEPLOY, 'systemd/baton-zkfc.service'), 'utf8')
   const setting = (name: string): string | undefined =>
     new RegExp(`^${name}=(.*)$`, 'm').exec(unit)?.[1]
@@ -113,7 +113,7 @@ describe('the fencing examples', () => {
     }
   })
 
-  test('the script always-fail fails and names the node that it should fence', () => {
+  test('the fencing script always-fail exits with an error that names the node it was asked to fence', () => {
     const { exitCode, all } = run('always-fail.sh', { ...target, target_namenodeid: 'nn1' })
     expect(exitCode).toBe(1)
     expect(all).toContain('nn1 on nn1.example.com')
@@ -152,7 +152,7 @@ describe('the fencing examples', () => {
       )
     })
 
-    test('the script accepts a BMC list that was saved on Windows, and reports a list in UTF-16', async () => {
+    test('the script accepts a list of BMC addresses that was saved on Windows, and reports an error if the list is in UTF-16', async () => {
       const text = `\ufeff${row('x').replace('\n', '\r\n')}${row('nn1.example.com').trim()}`
       await writeFile(list(), text)
       expect(run('ipmi-power-off.sh', variables()).all).toBe('nn1.example.com is off')
@@ -200,7 +200,7 @@ describe('the fencing examples', () => {
       expect(calls.match(/\w+$/gm)).toEqual(['status', 'off'])
     })
 
-    test('the script exits at its time limit if the BMC hangs after its first answers', async () => {
+    test('the script exits at its time limit if the BMC answers at first and then hangs', async () => {
       await program('ipmitool', '[ -e "$0.off" ] && exec sleep 600; touch "$0.${!#}"; echo on')
       // Bash takes SECONDS from the environment, so the script starts 2 s before its limit.
       const late = { ...variables(), BATON_POWER_POLLS: '', SECONDS: '23' }

@@ -45,7 +45,7 @@ test('baton drill refuses to kill the last healthy NameNode', async () => {
   expect(await rig.probe.active()).toEqual(['nn2'])
 })
 
-test('baton drill can run a switchover from a host that has no NameNode process', async () => {
+test('baton drill can test a switchover even when it is started on a host that runs no NameNode', async () => {
   rig.startNameNode('nn1')
   await rig.untilState('nn1', 'standby')
   await rig.untilSettled()

@@ -13,7 +13,7 @@ afterAll(() => teardown.run())
 /** The digest of `super:admin`, as Java's `generateDigest` writes it. */
 const SUPER = 'super:xQJmxLMiHGwaqBvst5y6rkB6HQs='
 
-test('baton ensemble adds, replaces and removes servers, after checking each change', async () => {
+test('baton ensemble checks each membership change first, and then adds, replaces or removes the server', async () => {
   const { path, remove } = temporaryDirectory('ensemble-command')
   teardown.add(remove)
   const ensemble = await Ensemble.create({
@@ -72,7 +72,7 @@ test('baton ensemble adds, replaces and removes servers, after checking each cha
   expect((await baton('remove', '7', '--auth-file', authFile)).exitCode).toBe(1)
 })
 
-test('baton ensemble refuses to remove a healthy server before a dead one if one more failure would then lose the quorum', async () => {
+test('while one of five servers is down, baton ensemble refuses to remove a healthy server, but removes the dead one', async () => {
   const { path: directory, remove } = temporaryDirectory('ensemble-spare')
   teardown.add(remove)
   const extra = ['reconfigEnabled=true', 'skipACL=yes']

@@ -15,7 +15,7 @@ function clientOf(connectString: string): ZooKeeper {
   return client
 }
 
-test('sessions and writes survive when the leader is killed, and that server catches up after its restart', async () => {
+test('sessions and writes survive when the leader is killed, and the killed server catches up after its restart', async () => {
   const { path: directory, remove } = temporaryDirectory('ensemble')
   teardown.add(remove)
   const ensemble = await Ensemble.start({ directory, servers: serversOf('bbb'), teardown })

@@ -55,7 +55,7 @@ describe.concurrent('a cluster started with the files of deploy/', () => {
       .some(name => readFileSync(join(directory, name), 'utf8').includes(sessionId))
   }
 
-  test.sequential('systemctl restart of the controller keeps its NameNode active, and the log says by when the controller must be back', async () => {
+  test.sequential('systemctl restart of the controller keeps its NameNode active, and the log states the deadline for the restart', async () => {
     const { code, since } = await restartKeepsRole('nn1', async old => {
       old.signal(RESTART)
       return old.exited
@@ -163,7 +163,7 @@ describe.concurrent('a cluster started with the files of deploy/', () => {
     await rig.untilHeard(id, 'lockHeldByOther', kinds.length)
   }
 
-  test.sequential('a controller without its state file waits for its old lock to expire, and its NameNode stays active', async () => {
+  test.sequential('a controller that has lost its state file waits until the lock of its old session expires, and its NameNode stays active', async () => {
     const { fenced } = rig
     const before = await lockNow()
     await rig.controller('nn1').kill()
@@ -195,13 +195,13 @@ describe.concurrent('a cluster started with the files of deploy/', () => {
     return false
   }
 
-  test.sequential("SIGTERM to the active NameNode's controller causes a failover if baton.zkfc.on-stop says so", async () => {
+  test.sequential("with baton.zkfc.on-stop=hand-over, SIGTERM to the active NameNode's controller causes a failover", async () => {
     const active = await rig.untilSettled()
     await restartKeepsRole(active, killed, ['-D', 'baton.zkfc.on-stop=hand-over'])
     await handsOver(active, 'SIGTERM')
   })
 
-  test.sequential("the standby's controller fences once when the active NameNode and its controller are killed together", async () => {
+  test.sequential("when the active NameNode and its controller are killed together, the standby's controller fences that NameNode exactly once", async () => {
     const { fenced } = rig
     const active = await rig.untilSettled()
     rig.controller(active).signal('SIGKILL')

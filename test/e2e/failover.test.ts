@@ -8,7 +8,7 @@ beforeAll(async () => {
 })
 afterAll(() => rig.stop())
 
-test('the standby replaces a killed NameNode, and `explain` says why on both hosts', async () => {
+test('the standby replaces a killed NameNode, and baton explain shows the cause of the failover on both hosts', async () => {
   const old = await rig.untilSettled()
   const next = otherThan(old)
   const killedAt = Date.now()
@@ -39,7 +39,7 @@ test('the standby replaces a killed NameNode, and `explain` says why on both hos
   expect((await explain(old, '--why-not')).stdout).toMatch(/: its controller does not run\.\n/)
 })
 
-test('a controller that is told to stop exits even if a timer is still pending, so its restart is not delayed', async () => {
+test('a controller that is told to stop exits without waiting for its pending timers', async () => {
   await rig.controller('nn1').kill()
   const eventCount = rig.events('nn1').length
   const endlessTimer = 'NODE_OPTIONS=--import=data:text/javascript,setInterval(()=>{},1000)'

@@ -46,7 +46,7 @@ const isFoundActive = (event: ControllerEvent): boolean =>
 
 describe.concurrent('with a failing disk or a foreign znode', () => {
   /** A file size limit also applies to root, and needs no right to mount. */
-  test('a server that cannot write any more exits with 1, and keeps what it acknowledged', async () => {
+  test('a server that can no longer write to its disk exits with code 1, and loses no acknowledged write', async () => {
     const { path, remove } = temporaryDirectory('e2e-full')
     const port = await freePort()
     const file = join(path, 'zoo.cfg')
@@ -93,7 +93,7 @@ describe.concurrent('with a failing disk or a foreign znode', () => {
     }
   })
 
-  test('a controller without a state directory waits, and fences nothing, if another program wrote the lock and the breadcrumb', async () => {
+  test("a controller neither fences nor activates a NameNode while the lock or breadcrumb znode has another program's data", async () => {
     const rig = await Rig.create('e2e-foreign')
     const other = client(rig.connectString)
     try {

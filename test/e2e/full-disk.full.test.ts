@@ -218,7 +218,7 @@ describe.concurrent('on a full disk', () => {
     }
   })
 
-  test.sequential('a server that cannot write its log lines keeps serving, and stops on request', async () => {
+  test.sequential('a server that cannot write its log messages keeps serving clients, and still exits when it is told to stop', async () => {
     const server = await ServerOnSmallDisk.create(['dataLogDir=HERE/log'])
     try {
       await (await server.startServing('first')).stop()

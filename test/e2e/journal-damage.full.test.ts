@@ -287,7 +287,7 @@ describe('damaged files', () => {
     expect(node.files(name)).toEqual(before)
   })
 
-  test('the JournalNode uses a damaged in-progress segment only up to the last edit before the damage', async () => {
+  test('if an in-progress segment is damaged, the JournalNode uses only the edits that come before the damage', async () => {
     const name = copy()
     const path = (file: string): string => join(node.directoryOf(name), 'current', file)
     both(remove('paxos/6'), flip(OPEN, IN_LATER_OP))(path)

@@ -192,7 +192,7 @@ describe('the RPC port', () => {
     )
   })
 
-  test('the JournalNode answers a recorded request with flipped bits, or refuses it with a Java exception class', async () => {
+  test('the JournalNode either answers a request in which bits were flipped, or refuses it with the name of a Java exception', async () => {
     const call = fc.constantFrom(...CAPTURED_CALLS)
     await fc.assert(
       fc.asyncProperty(call, flips, ({ method, request }, where) => {
@@ -204,7 +204,7 @@ describe('the RPC port', () => {
     )
   })
 
-  test('the JournalNode answers a call with absurd values, or refuses it with a Java exception class', async () => {
+  test('the JournalNode either answers a call with absurd argument values, or refuses it with the name of a Java exception', async () => {
     let serial = 0
     const calls = fc.array(fuzzedCall(), { minLength: 1, maxLength: 12 })
     await fc.assert(
@@ -341,7 +341,7 @@ test('requests for many unknown journals do not block an existing journal', asyn
   expect(found).toEqual({ isFormatted: true })
 })
 
-test('after all the invalid input, a new writer takes over the journal and finds every edit', async () => {
+test('after a JournalNode has received the invalid input of the earlier tests, a new writer takes over its journal and finds every edit', async () => {
   const writer = journalWriter([node.rpc], LEDGER)
   try {
     await writer.recoverUnfinalizedSegments()

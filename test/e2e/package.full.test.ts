@@ -16,7 +16,7 @@ function emptyFolder(): string {
   return path
 }
 
-test('the demo runs from the npm tarball alone', async () => {
+test('baton demo runs from the installed npm tarball, without the source checkout', async () => {
   const folder = emptyFolder()
   await installPacked(folder)
   const command = [join(folder, 'node_modules/.bin/baton'), 'demo', '--json']
@@ -57,7 +57,7 @@ test("`npm install -g git+file:` installs the program and the library's types", 
   }
 })
 
-test('a JournalNode whose program files were removed still checks its ACL', async () => {
+test('a running JournalNode still checks its ACL after its program files have been deleted', async () => {
   const folder = emptyFolder()
   await installPacked(folder)
   const [rpc = 0, http = 0] = await freePorts(2)

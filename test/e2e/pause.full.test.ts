@@ -21,7 +21,7 @@ const movesSince = (id, from) =>
     .slice(from)
     .filter(({ kind }) => /^(activation|standby|fencing|gracefulFence)Started$/.test(kind))
 
-test('baton pause reaches every controller, and baton status and haadmin report the pause', async () => {
+test('baton pause suspends automatic failover on every controller, and baton status and haadmin report that', async () => {
   const { exitCode, stdout } = await rig.baton(['pause', '--reason', 'new disks', '--for', '2h'])
   expect(stdout).toMatch(
     /^mycluster is paused until [-\d]+ [:\d]+ UTC: new disks\n {2}nn1: confirmed\n/,
@@ -62,7 +62,7 @@ test("while failover is paused, restarting the server and all controllers change
   expect(rig.fenced).toEqual([])
 })
 
-test("a controller that is down during baton resume learns of it later, and no NameNode's state changes", async () => {
+test("a controller that is down during baton resume learns later that the pause has ended, and no NameNode's state changes", async () => {
   await rig.controller('nn2').kill()
   const { exitCode, stdout } = await rig.baton(['resume'])
   expect(exitCode).toBe(1)

@@ -25,14 +25,14 @@ test('every daemon logs a state report on SIGQUIT, and survives SIGPIPE and SIGX
     }
   }))
 
-test('journal compare prints no progress without a terminal', () =>
+test('baton journal compare prints no progress messages if it does not run in a terminal', () =>
   undisturbed(async rig => {
     const { exitCode, stdout, stderr } = await rig.baton(['journal', 'compare'])
     expect([exitCode, stderr]).toEqual([0, ''])
     expect(stdout).toMatch(/^1-/m)
   }))
 
-test('txnlog show prints more than its heap can hold into a pipe', () =>
+test('baton txnlog show waits for a slow pipe reader, so its output can be larger than its heap', () =>
   undisturbed(async rig => {
     const count = 200
     const lines = `create /big\n${`set /big ${'x'.repeat(500_000)}\n`.repeat(count)}`
@@ -53,7 +53,7 @@ test('txnlog show prints more than its heap can hold into a pipe', () =>
     expect((await child).exitCode).toBe(0)
   }))
 
-test('status --watch ends when its reader has exited', () =>
+test('baton status --watch exits when the program that reads its output has exited', () =>
   undisturbed(async rig => {
     const script = '"$@" status --watch --json | head -n 1'
     const options = { env: { HADOOP_CONF_DIR: rig.conf }, timeout: 60_000 }

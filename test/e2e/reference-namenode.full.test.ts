@@ -60,7 +60,7 @@ test('the reference NameNode names the configuration key in its error if the sha
   expect(ended.stderr).toMatch(/dfs\.namenode\.shared\.edits\.dir.*expected qjournal:\/\//)
 })
 
-test('the reference NameNode formats only once, serves, and exits with 0 on SIGTERM', async () => {
+test('the reference NameNode refuses to be formatted twice, serves requests, and exits with code 0 on SIGTERM', async () => {
   const address = { host: '127.0.0.1', port: await freePort() }
   writeConf(address.port, `qjournal://127.0.0.1:${journalNode.rpc.port}/mycluster`)
   const args = ['--conf', directory, '--id', 'nn1']

@@ -205,7 +205,7 @@ test('the console reaches every daemon over TLS and HTTPS', async () => {
   outputs.set('console', child.log)
 })
 
-test('no secret appears in a log, an answer or an error', async () => {
+test('no configured secret appears in a log, a response or an error message', async () => {
   // A failover with fencing makes the controller log the most.
   const passwords = [sessionPasswordOf('nn1')]
   await rig.nameNode('nn1').kill()

@@ -18,7 +18,7 @@ test('baton switchover --dry-run says that a switchover would work, and changes 
   expect(await rig.probe.active()).toEqual(['nn1'])
 })
 
-test('baton switchover makes the standby active, verifies that, and records the reason in the history', async () => {
+test("baton switchover makes the standby active, verifies the result, and records the operator's reason in the history", async () => {
   const args = ['switchover', '--to', 'nn2', '--reason', 'new disks\nin nn1']
   const { exitCode, stdout, text } = await rig.baton(args)
   expect(text).toMatch(/nn2 is active, nn1 is standby\. No NameNode was active for [\d.]+ m?s\n$/)
@@ -68,7 +68,7 @@ test('baton switchover is refused while failover is paused, and says who paused 
   expect((await rig.baton(['resume'])).exitCode).toBe(0)
 })
 
-test("a switchover is refused while the target's controller is down, and says what to do", async () => {
+test("baton switchover refuses to run while the target NameNode's controller is down, and tells the operator what to do", async () => {
   await rig.controller('nn2').kill()
   const { exitCode, stdout } = await rig.baton(['switchover'])
   expect(stdout).toMatch(/NO {3}controller of nn2 +no answer/)

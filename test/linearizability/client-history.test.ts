@@ -32,7 +32,7 @@ describe('the check of the order within a session', () => {
     expect(sessionOrderProblems(history)[0]).toContain('writes of one session')
   })
 
-  test('the checker reports a server that shows a session older data than it has already seen', () => {
+  test('the checker reports a server that shows a session older data than that session has already seen', () => {
     const { history } = start()
       .create('b', '/x', 'v', { czxid: 3 })
       .set('b', '/x', 'w', { czxid: 3, mzxid: 6 })
@@ -101,13 +101,13 @@ describe("the check of the order across a session's connections", () => {
     expect(connectionOrderProblems(history, [], 'ordered')).toEqual([])
   })
 
-  test('the checker reports a late write from an old connection even if only the final tree shows it', () => {
+  test('the checker reports a write from an old connection that took effect after a write on the new one, even if no client read its value', () => {
     const builder = moved().create('a', '/y', 'v', { czxid: 6 })
     const final = builder.final('s1', { '/x': ['late', { czxid: 3, mzxid: 7 }] })
     expect(connectionOrderProblems(builder.history, [final])).toHaveLength(1)
   })
 
-  test('the checker accepts a write that takes effect late if the session stayed on the same connection', () => {
+  test('the checker accepts an unanswered write that takes effect after a later write if the session did not reconnect in between', () => {
     const { history } = late(
       start()
         .session('a', 'connected')
@@ -119,7 +119,7 @@ describe("the check of the order across a session's connections", () => {
     expect(connectionOrderProblems(history)).toEqual([])
   })
 
-  test('the linearizability check reports a delete from an old connection that takes effect too late', () => {
+  test('the linearizability check reports a delete from an old connection that takes effect after the new connection got an answer', () => {
     const planted = (): HistoryBuilder =>
       start()
         .session('a', 'connected')
@@ -158,7 +158,7 @@ describe('the check of the order of watch events', () => {
     expect(watchOrderProblems(history)).toHaveLength(1)
   })
 
-  test("the checker reports a session's own write that is answered before its watch event arrives", () => {
+  test('the checker reports a session that gets the answer to its own write before the watch event for that write', () => {
     const { history } = start()
       .get('a', '/x', 'v', { czxid: 1 }, true)
       .set('a', '/x', 'w', { czxid: 1, mzxid: 2 })
@@ -182,7 +182,7 @@ describe('the check of ephemeral znodes', () => {
     expect(ephemeralProblems(history)[0]).toContain('while the first lived')
   })
 
-  test("the checker accepts a lock znode that gets a new owner after the first owner's session got its last answer", () => {
+  test("the checker accepts a new owner of a lock znode if the first owner's session may already have expired by then", () => {
     expect(ephemeralProblems(taken().session('a', 'expired').history)).toEqual([])
   })
 

@@ -149,7 +149,7 @@ test('for a long history, the checker prints only the calls that show the violat
   expect(verdict.calls.filter(({ op }) => op.kind === 'read')).toHaveLength(1)
 })
 
-test('the checker reports unknown, not success, when its search budget runs out', () => {
+test('the checker returns the verdict unknown, and not success, when its search reaches its limit', () => {
   const calls = Array.from({ length: 24 }, (_, at) => call(1, 2, set(`v${at}`), UNKNOWN))
   const last = call(3, 4, READ, saw('nobody', 99))
   const verdict = checkZnode([call(0, 0.5, create('a'), OK), ...calls, last], null, {

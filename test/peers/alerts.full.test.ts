@@ -47,7 +47,7 @@ async function askAll(prometheus, kind) {
   }
 }
 
-test('the Prometheus alerts about controllers fire when their faults happen', async () => {
+test('each Prometheus alert about controllers fires when the fault that it describes happens', async () => {
   const core = {
     'ha.health-monitor.check-interval.ms': '3000',
     // Turns the lease off. Otherwise the standby would take over although the fencing method fails.
@@ -108,7 +108,7 @@ test('the Prometheus alerts about controllers fire when their faults happen', as
   await expectAlert(prometheus, 'BatonControllerDown')
 })
 
-test('the Prometheus alerts about a coordination server fire when their faults happen', async () => {
+test('each Prometheus alert about a coordination server fires when the fault that it describes happens', async () => {
   const [client, metrics, ...peers] = await freePorts(8)
   const file = join(directory, 'zoo.cfg')
   const lines = [
@@ -141,7 +141,7 @@ test('the Prometheus alerts about a coordination server fire when their faults h
   expect(member.exitCode).toBeUndefined()
 })
 
-test('the Prometheus alerts about JournalNodes fire when their faults happen', async () => {
+test('each Prometheus alert about JournalNodes fires when the fault that it describes happens', async () => {
   const nodes = await Promise.all(
     ['a', 'b', 'c'].map(name =>
       JournalNodeProcess.create({ directory: join(directory, name), teardown }),

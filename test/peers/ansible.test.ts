@@ -40,7 +40,7 @@ async function play(playbook: string): Promise<string> {
   return text
 }
 
-test('the playbooks replace ZooKeeper servers with Baton one at a time, and back, while a client writes', async () => {
+test('the Ansible playbooks replace ZooKeeper servers with Baton one at a time, and then undo that, while a client keeps writing', async () => {
   const addresses = NUMBERS.map(number => at.fabric.clientAddress(number))
   const writer = new ExchangeWriter(addresses)
   const modes = await Promise.all(addresses.map(address => fourLetterWord(address, 'srvr')))

@@ -15,7 +15,7 @@ import { startCoordination } from '../harness/zookeeper.ts'
 const teardown = new Teardown()
 afterAll(() => teardown.run())
 
-test("the client distinguishes an oversized request and a server's data loss from an outage, and the recipes recover", async () => {
+test('a PersistentNode fails with a clear error if its data exceeds jute.maxbuffer, and recreates its znode after the server has lost its data', async () => {
   const { path: directory, remove } = temporaryDirectory('loss')
   teardown.add(remove)
   const server = await startCoordination('apache', { directory, teardown })

@@ -64,7 +64,7 @@ test('the console page shows a failover live, and then lists it with its cause',
   expect(complaints).toEqual([])
 })
 
-test('the console page escapes text from servers, fits every window width, and reports a lost connection to the console', async () => {
+test("the console's web page escapes text from servers, fits every window width, and reports when it loses its connection to the console process", async () => {
   const says = '\u202e<img src=x onerror="document.title=1">'.repeat(9)
   const nameNode = { id: says, address: says, silence: says, state: null, controller: null }
   const status = {

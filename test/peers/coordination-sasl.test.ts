@@ -149,7 +149,7 @@ describe.skipIf(!hasKdc())('login by SASL', () => {
       },
     )
 
-    test('GSSAPI logs clients in with Kerberos, and fails for a wrong service or keytab', async () => {
+    test('a client logs in with Kerberos through GSSAPI, and the login fails if the service name or the keytab is wrong', async () => {
       await start(kerberos('zookeeper/localhost'))
       const credential = { keytab: kdc.keytab('alice'), principal: `alice@${REALM}` }
       expect(await ask(kerberosLogin({ credential }))).toBe('alice')

@@ -41,7 +41,7 @@ async function untilReady() {
   await until('a failover would work', isReady, { everyMs: 500 })
 }
 
-test('if baton drill is killed, no process stays suspended and the same NameNode stays active', async () => {
+test('if baton drill is killed during a fault, it leaves no process suspended, and the same NameNode stays active', async () => {
   await untilReady()
   const drill = teardown.start({
     name: 'drill',

@@ -8,7 +8,7 @@ afterEach(() => teardown.run())
 
 const java = { jars: 'zookeeper-3.4' } as const
 
-test('Baton leads two ZooKeeper 3.4 servers, and follows one of them after a snapshot sync', async () => {
+test('a Baton server can lead two ZooKeeper 3.4 servers, and can follow one of them after receiving a snapshot from it', async () => {
   const ensemble = await startLedBy('jjb', 3, teardown, { java })
   const client = clientOf(teardown, ensemble)
   await client.create('/old', null)

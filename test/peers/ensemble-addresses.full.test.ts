@@ -10,7 +10,7 @@ import { clientOf, expectOneTree } from './ensemble/stage.ts'
 const teardown = new Teardown()
 afterAll(() => teardown.run())
 
-test('a mixed ensemble works when each server has two addresses', async () => {
+test('an ensemble of Baton and ZooKeeper servers works when each server has two addresses', async () => {
   const directory = temporaryDirectory('ensemble-addresses')
   teardown.add(directory.remove)
   const ensemble = await Ensemble.create({

@@ -102,7 +102,7 @@ describe('a wrong myid file', () => {
 })
 
 describe('a server that is not in the configuration', () => {
-  test('a server that is not a member follows without a vote if its own zoo.cfg lists it with the three members', async () => {
+  test("a server that is listed only in its own zoo.cfg follows the ensemble's leader without disturbing the three members", async () => {
     const calm = await Calm.of(ensemble)
     const server = await serverOutside(9, own => [lineOf(1), lineOf(2), lineOf(3), own])
     server.start()

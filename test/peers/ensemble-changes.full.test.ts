@@ -192,7 +192,7 @@ describe.each([
     },
   )
 
-  test('no acknowledged write is lost during the series of reconfigs', () =>
+  test("no acknowledged write is lost while a series of reconfigs changes the ensemble's membership", () =>
     workload.judge(present.map(sid => ensemble.server(sid))))
 })
 

@@ -11,7 +11,7 @@ import { clientOf } from './ensemble/stage.ts'
 const teardown = new Teardown()
 afterAll(() => teardown.run())
 
-test("Curator's EnsembleTracker follows a reconfig that removes the only server it was given", async () => {
+test("Curator's EnsembleTracker learns the new servers when a reconfig removes the only server in its connect string", async () => {
   const { path: directory, remove } = temporaryDirectory('ensemble-curator')
   teardown.add(remove)
   const extra = ['reconfigEnabled=true', 'skipACL=yes']

@@ -21,7 +21,7 @@ test("with digest.enabled=false, a Java server starts from Baton's snapshots", a
   await expectOneTree(teardown, ensemble, '/tree')
 })
 
-test('a Baton server with the only copy of the data keeps a backup of it when it joins a Java leader that lost its disk', async () => {
+test('a Baton server backs up its own data before it replaces that data with the history of a Java leader that lost its disk', async () => {
   const ensemble = await startLedBy('jjb', 3, teardown)
   const last = ensemble.server(3)
   const client = clientOf(teardown, last)

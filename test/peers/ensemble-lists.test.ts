@@ -15,7 +15,7 @@ afterAll(() => teardown.run())
 const OLD = [1, 2, 3]
 const NEW = [1, 2, 3, 4, 5]
 
-test('a rolling restart grows three servers to five, and no write is lost', async () => {
+test('a rolling restart grows an ensemble from three servers to five, and no write is lost', async () => {
   const directory = temporaryDirectory('ensemble-lists')
   teardown.add(directory.remove)
   const ensemble = await Ensemble.create({

@@ -70,7 +70,7 @@ describe.skipIf(!hasKdc())('an ensemble whose servers log in to each other', () 
     await expectOneTree(teardown, ensemble, name)
   }
 
-  test('DIGEST-MD5 between servers can change from optional to required, and a server can be replaced afterwards', async () => {
+  test('DIGEST-MD5 authentication between servers can be changed from optional to required, and a server can be replaced afterwards', async () => {
     await start('bjb', DIGEST, LOG_IN)
     await write('/a')
     for (const server of ensemble.servers) {

@@ -18,7 +18,7 @@ const STEPS = [
   ['portUnification=false', 'sslQuorum=true'],
 ]
 
-test('a rolling switch to quorum TLS loses no write', async () => {
+test('no write is lost when TLS between the servers is turned on by rolling restarts', async () => {
   const { path, remove } = temporaryDirectory('ensemble-tls')
   teardown.add(remove)
   const stores = storeLines('ssl.quorum', writeStores(path))

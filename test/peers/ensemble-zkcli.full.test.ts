@@ -18,7 +18,7 @@ beforeAll(async () => {
 
 afterAll(() => teardown.run())
 
-test('zkCli writes, reads and lists on every server', async () => {
+test("ZooKeeper's zkCli can write, read and list znodes on every server of the ensemble", async () => {
   for (const { sid, connectString, kind } of ensemble.servers) {
     const what = `server ${sid} (${kind})`
     const created = await zkCli(connectString, 'create', `/cli-${sid}`, `of ${sid}`)
@@ -46,7 +46,7 @@ test('zkCli shows the configuration of the ensemble on every server', async () =
   }
 })
 
-test("zkCli keeps its connection, and its write waits, while Baton's servers elect a leader", async () => {
+test("while Baton's servers elect a leader, zkCli stays connected and its write waits until the election is over", async () => {
   const held = ['baton.server.holdMs=10000']
   const three = await startLedBy('bbb', 3, teardown, { extra: held })
   const [survivor, other] = [three.server(1), three.server(2)]

@@ -139,7 +139,7 @@ describe.each<CoordinationKind>(['baton', 'apache'])(
       })
     })
 
-    test('a controller that lost its state file waits for its old lock to expire, and then takes the lock again', async () => {
+    test('a controller that lost its state file waits until the lock of its old session expires, and then takes the lock again', async () => {
       const active = await cluster.active()
       const before = await lock.read()
       const called = await Promise.all(IDS.map(transitions))
@@ -178,7 +178,7 @@ describe.each<CoordinationKind>(['baton', 'apache'])(
       cluster.startController('baton', old)
     })
 
-    test('a graceful failover makes the standby active, and a second one reverses that', async () => {
+    test('a graceful failover makes the standby active, and a second graceful failover makes the first NameNode active again', async () => {
       for (let round = 0; round < 2; round++) {
         await cluster.failOver('baton', otherThan(await cluster.active()))
         await edits(5)
@@ -256,7 +256,7 @@ describe.each<CoordinationKind>(['baton', 'apache'])(
       },
     )
 
-    test("Baton's formatZK -force leaves the same znodes as Java's, and keeps other nameservices", async () => {
+    test("Baton's formatZK -force creates the same znodes as Java's, and does not delete the znodes of other nameservices", async () => {
       const active = await cluster.active()
       for (const id of IDS) await cluster.controllers.get(id)?.kill()
       const foreign = '/hadoop-ha/theirs'

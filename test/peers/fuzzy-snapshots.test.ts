@@ -21,7 +21,7 @@ const SEEDS_COUNT = 100
 const { path: directory, remove } = temporaryDirectory('peers-fuzzy')
 afterAll(() => remove())
 
-test('replaying the log over a fuzzy snapshot of ZooKeeper gives the tree that ZooKeeper had', async () => {
+test("Baton rebuilds ZooKeeper's exact tree from a snapshot that ZooKeeper took during writes, and from the txn log", async () => {
   const flags = ['-Dzookeeper.extendedTypesEnabled=true', '-Dzookeeper.preAllocSize=64']
   const program = javaCommand('zookeeper', PROGRAM, { flags })
   const { exitCode, stdout, stderr } = await run([...program, directory, '1', `${SEEDS_COUNT}`])

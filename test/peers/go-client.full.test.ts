@@ -23,7 +23,9 @@ async function fetchClient(): Promise<{ readonly sources?: string; readonly faul
   }
 }
 
-test("the Go client's own reconfig tests pass", async ({ skip }) => {
+test("the reconfig tests of the Go ZooKeeper client pass against Baton's servers", async ({
+  skip,
+}) => {
   const { sources, fault } = await fetchClient()
   if (sources === undefined) return skip(fault)
   const cwd = join(directory, 'zk')

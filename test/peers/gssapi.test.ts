@@ -75,7 +75,7 @@ describe.skipIf(!hasKdc())('GSSAPI', () => {
     },
   )
 
-  test('a console on a public address requires a Kerberos ticket', async () => {
+  test("Baton's web console requires a Kerberos ticket when it listens on a public address", async () => {
     const keytab = kdc.keytab('HTTP/localhost')
     const conf = Configuration.fromEntries([
       ['hadoop.security.authentication', 'kerberos'],
@@ -117,7 +117,7 @@ describe.skipIf(!hasKdc())('GSSAPI', () => {
     await expect(gssapi.checkKeytab('/none', other)).rejects.toThrow(/\/none/)
   })
 
-  test('a SPNEGO token is accepted only if the service asks for SPNEGO', async () => {
+  test('a service accepts a Kerberos ticket that is wrapped in SPNEGO only if the service has enabled SPNEGO', async () => {
     const alice = gssapi.initiate(service, 'ticketCache')
     const ticket = await alice.step()
     const wrapped = negotiating(ticket)
@@ -147,7 +147,7 @@ describe.skipIf(!hasKdc())('GSSAPI', () => {
     await kdc.logIn('alice', keytabs.alice)
   })
 
-  test('tickets from a keytab keep working while the KDC is down', async () => {
+  test('a process that has logged in from a keytab can still use its tickets while the KDC is down', async () => {
     const credential = { keytab: keytabs.alice, principal: `alice@${REALM}` }
     const nobody = `xx/localhost@${REALM}`
     const { lifeMs, refused } = await gssapi.renew(credential, [service, nobody])
@@ -181,7 +181,7 @@ describe.skipIf(!hasKdc())('GSSAPI', () => {
     await kdc.begin()
   })
 
-  test('a KDC that accepts connections but never answers does not block file access', async () => {
+  test('a process can still read files while its Kerberos calls wait for a KDC that never answers', async () => {
     const sockets = new Set<Socket>()
     const silent = createServer(socket => void sockets.add(socket.on('error', () => {})))
     await new Promise<void>(resolve => silent.listen(0, '127.0.0.1', resolve))

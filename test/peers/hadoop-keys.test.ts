@@ -123,7 +123,7 @@ const PROTECTS = new RegExp(
   'i',
 )
 
-test('every security key of Hadoop is classified as handled by Baton, as a mere detail, or as belonging to another program', () => {
+test("each of Hadoop's security configuration keys is classified: Baton handles it, it is a minor detail, or it belongs to another program", () => {
   const known = [...SWITCHES, ...HADOOP_SETTINGS].map(({ key }) => key)
   const rows = [...known, ...DETAILS, ...ELSEWHERE]
   const protecting = keys.filter(key => PROTECTS.test(key))

@@ -164,11 +164,12 @@ test.each(byJava)(
 describe("with Baton's controllers", () => {
   beforeAll(() => cluster.exchangeControllers())
 
-  test.each(FAILURES)('the standby takes over in time after this failure: $name', failed =>
-    failure('baton', failed),
+  test.each(FAILURES)(
+    'the standby takes over within the time limit after this failure: $name',
+    failed => failure('baton', failed),
   )
 
-  test("the standby takes over when the host of both the active NameNode and the ensemble's leader loses power", async () => {
+  test("the standby takes over after a power loss of the host that runs both the active NameNode and the ensemble's leader", async () => {
     if ((await cluster.hadoop.active()) === 'nn1') await cluster.hadoop.failOver('baton', 'nn2')
     await failure('baton', {
       name: 'host without power, which led the coordination service',

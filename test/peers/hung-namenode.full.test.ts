@@ -83,7 +83,7 @@ async function takenOver(harm: (active: NameNodeId) => unknown): Promise<number>
   return seconds
 }
 
-test('an active NameNode that is stopped with SIGSTOP is killed, and the standby takes over without fencing', async () => {
+test('when the active NameNode is stopped with SIGSTOP, its controller kills it, and the standby takes over without fencing', async () => {
   const old = await cluster.active()
   const seconds = await takenOver(id => cluster.nameNodes.get(id)?.signal('SIGSTOP'))
   process.stdout.write(`stopped: ${seconds.toFixed(1)} s\n`)
@@ -91,7 +91,7 @@ test('an active NameNode that is stopped with SIGSTOP is killed, and the standby
   expect(seconds).toBeLessThan(TAKEN_OVER_S)
 })
 
-test('an active NameNode whose threads are deadlocked is killed, and the standby takes over', async () => {
+test("when the active NameNode's threads are deadlocked, its controller kills it, and the standby takes over", async () => {
   const old = await cluster.active()
   const seconds = await takenOver(id => trouble(id, 'deadlock 0'))
   process.stdout.write(`deadlocked: ${seconds.toFixed(1)} s\n`)
@@ -99,7 +99,7 @@ test('an active NameNode whose threads are deadlocked is killed, and the standby
   expect(seconds).toBeLessThan(TAKEN_OVER_S)
 })
 
-test('the standby takes over from an active NameNode whose disk hangs, although that process cannot exit yet', async context => {
+test("the standby takes over when the active NameNode's disk hangs, although the hung disk keeps that NameNode's process from exiting", async context => {
   if (disk === undefined) return context.skip('nothing may be mounted here')
   expect(await cluster.active()).toBe('nn1')
   const seconds = await takenOver(() => disk?.freeze())

@@ -73,7 +73,7 @@ async function takeOver(): Promise<void> {
   expect(await writer.missingOn(next)).toEqual([])
 }
 
-test('a restarted Java JournalNode can have a segment both finalized and in progress', async () => {
+test('after a restart, a Java JournalNode can have both a finalized file and an in-progress file for the same segment', async () => {
   for (const index of INDEXES) {
     const isDouble = (): boolean => {
       const { finalized, inProgress } = heldBy(index)

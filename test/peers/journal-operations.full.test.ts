@@ -147,7 +147,7 @@ describe.each(QUORUMS.map(kinds => ({ kinds, name: kinds.join(', ') })))(
     }
 
     // This is what `baton journal compare` advises for a damaged file.
-    test("Baton's and Java's JournalNodes fetch a finalized segment again after its file was deleted", async () => {
+    test("Baton's and Java's JournalNodes fetch a finalized segment from another JournalNode after their own copy was deleted", async () => {
       for (const index of new Set([ours, kinds.lastIndexOf('java')].filter(at => at >= 0))) {
         const [name = ''] = finalized(index).slice(-1)
         const file = join(current(index), name)
@@ -175,7 +175,7 @@ describe.each(QUORUMS.map(kinds => ({ kinds, name: kinds.join(', ') })))(
       })
     }
 
-    test('a JournalNode with a new disk restores its journal, and counts for the majority again', async () => {
+    test('a JournalNode with a new, empty disk restores its journal, and then counts toward the majority again', async () => {
       await cluster.journalNodes.get(ours)?.kill()
       rmSync(cluster.journalDirectory(ours), { recursive: true, force: true })
       await write('nn1', ['/while-it-was-away'])
@@ -219,7 +219,7 @@ describe.each(QUORUMS.map(kinds => ({ kinds, name: kinds.join(', ') })))(
       expect(await probe.exists('nn2', '/on-the-new-journal')).toBe(true)
     })
 
-    test('an HDFS upgrade is rolled back on all JournalNodes', async () => {
+    test('rolling back an HDFS upgrade takes effect on all JournalNodes', async () => {
       await write('nn2', ['/before-the-upgrade'])
       await roll('nn2')
       for (const id of ['nn1', 'nn2'] as const) await cluster.nameNodes.get(id)?.stop()
@@ -247,7 +247,7 @@ describe.each(QUORUMS.map(kinds => ({ kinds, name: kinds.join(', ') })))(
       expect(await probe.exists('nn2', '/after-the-upgrade')).toBe(false)
     })
 
-    test('an HDFS upgrade is finalized while the NameNode writes', async () => {
+    test('an HDFS upgrade can be finalized while the NameNode writes edits', async () => {
       await cluster.nameNodes.get('nn2')?.stop()
       await cluster.startNameNode('nn2', ['-upgrade'])
       await activate('nn2')

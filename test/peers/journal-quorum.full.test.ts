@@ -141,7 +141,7 @@ describe.each(QUORUMS.map(kinds => ({ kinds, name: kinds.join(', ') })))(
       await edits(20)
     }
 
-    test('segments roll, the standby applies them, and all JournalNodes have the same bytes', async () => {
+    test('when the edit log is rolled, the standby applies the finalized segments, and all JournalNodes have identical copies of them', async () => {
       const lastTxid = await rolled()
       const standby = (await cluster.active()) === 'nn1' ? 'nn2' : 'nn1'
       const hasIt = async (): Promise<boolean> =>
@@ -168,7 +168,7 @@ describe.each(QUORUMS.map(kinds => ({ kinds, name: kinds.join(', ') })))(
       },
     )
 
-    test('a Baton JournalNode with an empty disk catches up', async () => {
+    test('a Baton JournalNode that starts with an empty disk catches up with the other JournalNodes', async () => {
       await cluster.journalNodes.get(0)?.kill()
       rmSync(cluster.journalDirectory(0), { recursive: true, force: true })
       await edits(20)
@@ -196,7 +196,7 @@ describe.each(QUORUMS.map(kinds => ({ kinds, name: kinds.join(', ') })))(
       await failOver()
     })
 
-    test('restarted NameNodes have every acknowledged path', async () => {
+    test('after the NameNodes are restarted, they have every path whose creation was acknowledged', async () => {
       const isLongEnough = (): boolean => writer.elapsedMs >= LOAD_MS
       await until('a minute of load', isLongEnough)
       await writer.stop()

@@ -98,7 +98,7 @@ describe.each(RELEASES)('Hadoop $release', ({ release, layoutVersion }) => {
     )
   }
 
-  test('Baton serves the directory of a JournalNode that was restarted in the middle of a segment', async () => {
+  test("Baton's JournalNode runs on the directory of a Java JournalNode that was restarted in the middle of a segment", async () => {
     const [node] = nodes as [JournalNodeProcess]
     const writer = open()
     await writer.format(false)

@@ -91,7 +91,7 @@ test('an observer NameNode tails the edits before the edit log is rolled', async
   await change('-transitionToStandby', 'nn2')
 })
 
-test('tailing continues while one JournalNode is down', async () => {
+test('a NameNode keeps tailing the edit log while one JournalNode is down', async () => {
   await cluster.journalNodes.get(1)?.kill()
   await write('nn1', 'two-of-three')
   const written = await lastTxid('nn1')
@@ -99,7 +99,7 @@ test('tailing continues while one JournalNode is down', async () => {
   await cluster.startJournalNode(1)
 })
 
-test('after a failover, every acknowledged path exists and writing continues', async () => {
+test('after a failover, the new active NameNode has every path whose creation was acknowledged, and accepts new writes', async () => {
   const names = await write('nn1', 'last')
   await cluster.nameNodes.get('nn1')?.kill()
   await change('-transitionToActive', 'nn2', ['--forceactive'])

@@ -41,7 +41,7 @@ async function activateAndWrite(path: string): Promise<void> {
   expect(await cluster.probe.makeDirectory('nn1', path)).toBe(true)
 }
 
-test('an upgrade of HDFS is rolled back, repeated and finalized', async () => {
+test("with Baton's JournalNodes, an HDFS upgrade can be rolled back, started again and finalized", async () => {
   await upgradeAndWrite('/given-up')
   await cluster.nameNodes.get('nn1')?.stop()
   await cluster.java('nn', 'nn1', ['-rollback'], true, 'Y\n')

@@ -11,9 +11,13 @@ beforeAll(async () => {
   fault = await installKazoo(directory).catch((error: Error) => error.message)
 })
 
-test("kazoo's whole test suite passes", { timeout: 1_900_000 }, async ({ skip }) => {
-  if (fault !== undefined) skip(fault)
-  const { failed, passedCount, text } = await runKazoo(directory, ['--pyargs', 'kazoo.tests'])
-  expect(failed, text).toEqual([])
-  expect(passedCount, text).toBeGreaterThan(480)
-})
+test(
+  "the whole test suite of the Python client kazoo passes against Baton's servers",
+  { timeout: 1_900_000 },
+  async ({ skip }) => {
+    if (fault !== undefined) skip(fault)
+    const { failed, passedCount, text } = await runKazoo(directory, ['--pyargs', 'kazoo.tests'])
+    expect(failed, text).toEqual([])
+    expect(passedCount, text).toBeGreaterThan(480)
+  },
+)

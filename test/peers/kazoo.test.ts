@@ -14,7 +14,9 @@ beforeAll(async () => {
   fault = await installKazoo(directory).catch((error: Error) => error.message)
 })
 
-test("kazoo's own tests of its client pass", async ({ skip }) => {
+test("the client tests of the Python library kazoo pass against Baton's servers", async ({
+  skip,
+}) => {
   if (fault !== undefined) skip(fault)
   const quick =
     'TestReconfig or (TestClient and not queuing and not update_host_list and not bad_argument)'

@@ -115,7 +115,7 @@ describe.skipIf(!hasKdc())('with Kerberos', () => {
     }
   }
 
-  test("a failover to the NameNode with Hadoop's controller works, and baton drill fails back while it writes", async () => {
+  test("after a failover to the NameNode with Hadoop's controller, baton drill switches back and loses none of its test writes", async () => {
     const { cluster } = parts
     await cluster.failOver('java', 'nn2')
     await cluster.untilWatches('nn1')
@@ -218,7 +218,7 @@ describe.skipIf(!hasKdc())('with Kerberos', () => {
     ['a skewed clock', { wrap: ['faketime', '-f', '+30m'] }, /rejected the ticket.*clocks/],
     ['an expired ticket', { cache: 'over' }, /there is no valid Kerberos ticket/],
     ['no ticket', { cache: 'none' }, /there is no valid Kerberos ticket/],
-  ])('with %s, haadmin fails with one line', async (_what, caller, message) => {
+  ])('with %s, haadmin fails and prints a one-line error', async (_what, caller, message) => {
     const { kdc, cluster, keytabs: files } = parts
     const { wrap = [], args = [], cache } = caller
     const env: Record<string, string> = {}
@@ -262,13 +262,13 @@ describe.skipIf(!hasKdc())('with Kerberos', () => {
     return answer.status
   }
 
-  test("a controller's metrics need a ticket, but its health routes do not", async () => {
+  test("a request for a controller's metrics needs a Kerberos ticket, but a request for its health does not", async () => {
     expect(await webStatus(web, '/metrics')).toBe(401)
     expect(await webStatus(web, '/metrics', 'alice')).toBe(200)
     expect(await webStatus(web, '/health/active')).toBe(200)
   })
 
-  test('only NameNodes and JournalNodes may fetch edits, and user.name does not replace a ticket', async () => {
+  test('only NameNodes and JournalNodes may fetch edits, and the URL parameter user.name is not accepted in place of a Kerberos ticket', async () => {
     const port = parts.cluster.journalHttpPort(0)
     const get = (target: string, name?: string) => webStatus(port, target, name)
     const edits = '/getJournal?jid=mycluster&segmentTxId=1'
@@ -297,7 +297,7 @@ describe.skipIf(!hasKdc())('with Kerberos', () => {
     }
   })
 
-  test("Baton's JournalNode replaces Java's, and Java's replaces it again", () =>
+  test("a Java JournalNode can be replaced with Baton's, and then with Java's again", () =>
     swapJournalNode(parts.cluster))
 
   test("the standby replaces a killed NameNode after reading all edits from Baton's JournalNodes", () =>
@@ -322,14 +322,17 @@ describe.skipIf(!hasKdc())('with Kerberos', () => {
       /nn\/localhost@.*: the keytab has keys only for alice@/,
     ],
     ['no keytab', () => '/no/such/file', /nn\/localhost@.* with \/no\/such\/file: there is no/],
-  ])('with %s, the controller prints one line and exits with 1', async (_what, keytab, message) => {
-    const { configuration } = parts.cluster
-    const key = `dfs.namenode.keytab.file=${keytab()}`
-    const args = ['--conf', configuration, '-D', key, '-D', 'dfs.ha.namenode.id=nn1', 'zkfc']
-    const { exitCode, stderr } = await run([...BATON, ...args])
-    expect([exitCode, stderr.trim().split('\n').length]).toEqual([1, 1])
-    expect(stderr).toMatch(message)
-  })
+  ])(
+    'with %s, the controller prints a one-line error and exits with code 1',
+    async (_what, keytab, message) => {
+      const { configuration } = parts.cluster
+      const key = `dfs.namenode.keytab.file=${keytab()}`
+      const args = ['--conf', configuration, '-D', key, '-D', 'dfs.ha.namenode.id=nn1', 'zkfc']
+      const { exitCode, stderr } = await run([...BATON, ...args])
+      expect([exitCode, stderr.trim().split('\n').length]).toEqual([1, 1])
+      expect(stderr).toMatch(message)
+    },
+  )
 })
 
 interface Caller {

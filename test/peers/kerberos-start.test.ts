@@ -92,13 +92,16 @@ describe.skipIf(!hasKdc())('a start with Kerberos', () => {
   ]
   const LET_IN = /Unknown protocol/
 
-  test.each(DAEMONS)('%s with a wrong realm prints one line and exits with 1', async name => {
-    const part = name === 'zkfc' ? 'namenode' : 'journalnode'
-    const key = `dfs.${part}.kerberos.principal=nn/_HOST@OTHER.TEST`
-    const ended = await run([...BATON, '--conf', directory, '-D', key, name])
-    expect([ended.exitCode, ended.stderr.trim().split('\n').length]).toEqual([1, 1])
-    expect(ended.stderr).toMatch(/nn\/localhost@OTHER\.TEST/)
-  })
+  test.each(DAEMONS)(
+    '%s prints a one-line error and exits with code 1 if its Kerberos realm is wrong',
+    async name => {
+      const part = name === 'zkfc' ? 'namenode' : 'journalnode'
+      const key = `dfs.${part}.kerberos.principal=nn/_HOST@OTHER.TEST`
+      const ended = await run([...BATON, '--conf', directory, '-D', key, name])
+      expect([ended.exitCode, ended.stderr.trim().split('\n').length]).toEqual([1, 1])
+      expect(ended.stderr).toMatch(/nn\/localhost@OTHER\.TEST/)
+    },
+  )
 
   test('a JournalNode with a skewed clock refuses every login, and logs why', async () => {
     const { stdout } = await run(['faketime', '-f', '+30m', 'printenv', 'LD_PRELOAD'])
@@ -132,7 +135,7 @@ describe.skipIf(!hasKdc())('a start with Kerberos', () => {
     )
   })
 
-  test('a controller that logs in with a JAAS file waits for a KDC', async () => {
+  test('a controller that logs in with a JAAS file waits until the KDC answers', async () => {
     await kdc.stop()
     const controller = start('zkfc', {}, byJaas())
     const says = (what: string) =>
@@ -145,7 +148,7 @@ describe.skipIf(!hasKdc())('a start with Kerberos', () => {
     await controller.stop()
   })
 
-  test('the controller and the JournalNode wait for a KDC that is down, and accept callers that have a ticket', async () => {
+  test('the controller and the JournalNode keep running while the KDC is down, and accept callers that already have a ticket', async () => {
     await kdc.stop()
     const [controller, node] = [start('zkfc'), start('journalnode')]
     const watch = [controller, node]

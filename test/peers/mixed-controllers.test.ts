@@ -59,7 +59,7 @@ test("Baton's haadmin and Java's have the same output and exit codes", async () 
   }
 })
 
-test("Baton's controller replaces Java's, whose lock spells the host name differently", async () => {
+test("Baton's controller recognizes the lock of the Java controller that it replaces, although the lock spells the host name differently", async () => {
   // Java has written `localhost`. Processes that start from now on write `127.0.0.1`.
   cluster.configure({ core: { 'hadoop.security.token.service.use_ip': 'false' } })
   const before = await lock.read()
@@ -111,7 +111,7 @@ test("baton pause blocks a failover by Java's haadmin, and reports that Java's c
   await cluster.failOver('baton', 'nn1')
 })
 
-test("Baton updates the breadcrumb after a manual transition while failover is paused and Java's controller is down", async () => {
+test("Baton's controller updates the breadcrumb when an operator changes the active NameNode during a pause while Java's controller is down", async () => {
   await cluster.controllers.get('nn2')?.kill()
   await cluster.baton('pause', ['--reason', 'new disks'])
   const before = await lock.breadcrumb()
@@ -142,7 +142,7 @@ test("Java's controller replaces Baton's again, and writes identical znodes", as
   expect({ lock: (await lock.read())?.data, breadcrumb: await lock.breadcrumb() }).toEqual(ours)
 })
 
-test('no acknowledged edit was lost, and two NameNodes were never active at once', async () => {
+test("no acknowledged edit is lost and two NameNodes are never active at once while Baton's and Java's controllers replace each other", async () => {
   await writer.stop()
   expect(writer.acknowledged.length).toBeGreaterThan(0)
   expect(await writer.missingOn('nn1')).toEqual([])

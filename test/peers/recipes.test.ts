@@ -57,7 +57,7 @@ function problems() {
   return found
 }
 
-test("Curator and Baton's recipes share locks, a latch, a counter, a queue and discovery across kills", async () => {
+test("Curator clients and Baton's recipes can share locks, a latch, a counter, a queue and service discovery, even when processes are killed", async () => {
   const server = await startCoordination('apache', { directory, teardown })
   const running = {}
   const start = (kind, turn) => {

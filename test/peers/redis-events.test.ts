@@ -139,7 +139,7 @@ test('all controller events reach Redis in the end, although Redis was stopped, 
   expect(await readSharedEvents(conf, 'unknown')).toEqual([])
 })
 
-test('the Redis stream records how many events a full queue dropped during a Redis outage', async () => {
+test("if a controller's event queue overflows during a Redis outage, the Redis stream later records how many events were dropped", async () => {
   const made = makeSink({ 'baton.events.redis.queue-max': '20' })
   const source = new EventSource(made.listener)
   await source.pass(10)
@@ -159,7 +159,7 @@ test('the Redis stream records how many events a full queue dropped during a Red
   expect(seen.length + droppedCount).toBeGreaterThanOrEqual(source.count)
 })
 
-test('closing the event sink returns even while Redis hangs', async () => {
+test('closing the Redis event sink does not block while Redis hangs', async () => {
   const made = makeSink({ 'baton.events.redis.close-timeout.ms': '100' })
   const source = new EventSource(made.listener)
   await source.pass(5)
@@ -233,7 +233,7 @@ test('the Redis stream of events is trimmed to about its configured length', asy
   expect(entries.at(-1)?.sequence).toBe(source.count)
 })
 
-test('a reader gets each event of every nameservice once, also after Redis restarts', async () => {
+test('a reader of the Redis streams gets each event of every nameservice exactly once, even if Redis restarts', async () => {
   const listener = makeSink({ 'baton.events.redis.stream-prefix': 'a[b]*:' }).listener
   const tell = (nameserviceId: string, text: string): void =>
     listener({ at: 1, nameserviceId, namenodeId: 'nn1', kind: 'decision', text })

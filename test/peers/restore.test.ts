@@ -33,7 +33,7 @@ async function namesOf(server: EnsembleServer): Promise<readonly string[]> {
   return [...(await client.getChildren('/')).children].sort()
 }
 
-test('restoring one server of a ZooKeeper ensemble returns all three to the backup', async () => {
+test("after a backup is restored on one server of a stopped ZooKeeper ensemble, all three servers have the backup's data", async () => {
   const { path: directory, remove } = temporaryDirectory('restore')
   teardown.add(remove)
   const ensemble = await Ensemble.start({ directory, servers: serversOf('jjj'), teardown })

@@ -126,7 +126,7 @@ describe('permissions', () => {
 })
 
 describe('authentication', () => {
-  it("Baton adds up a connection's identities, expands the scheme `auth`, and refuses logins as ZooKeeper does", async () => {
+  it('Baton accumulates the identities that a connection adds, expands the ACL scheme `auth`, and refuses logins as ZooKeeper does', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       await a.do(whoAmI(), auth('digest', 'ann:secret'), whoAmI(), auth('digest', 'bob:x'))
@@ -158,7 +158,7 @@ describe('authentication', () => {
     })
   })
 
-  it('the super user bypasses every ACL, but no other check', async () => {
+  it("the super user bypasses all ACL checks, but the server's other checks still apply to its requests", async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       await a.do(create('/mine', { acl: [acl(1, 'digest', 'x:y')] }), getAcl('/mine'))
@@ -175,7 +175,7 @@ describe('authentication', () => {
     })
   })
 
-  it('Baton answers auth and SASL packets outside the order of other requests, as ZooKeeper does', async () => {
+  it('Baton handles malformed auth and SASL packets, and those with unusual xids, as ZooKeeper does', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       a.sendRaw(OpCode.auth, bytes('not a packet'), -4)

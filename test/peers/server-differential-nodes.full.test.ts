@@ -71,7 +71,7 @@ describe('create', () => {
     })
   })
 
-  it('the number of a sequential znode counts all earlier creates below its parent', async () => {
+  it('the suffix of a sequential znode equals the number of children that were created under its parent before it', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       const flags = CreateMode.persistentSequential
@@ -162,7 +162,7 @@ describe('errors', () => {
     })
   })
 
-  it('a client that deletes a container gets the same errors as in ZooKeeper', async () => {
+  it("a client's requests to delete a container znode get the same errors from Baton as from ZooKeeper", async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       await a.do(create('/box'), createContainer('/box/c', { flags: 4 }), exists('/box/c'))
@@ -230,7 +230,7 @@ describe('multi', () => {
     })
   })
 
-  it('a multi accepts each kind of create with each flag, as in ZooKeeper', async () => {
+  it('a multi handles each create operation with each create flag as in ZooKeeper', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       await a.do(create('/k'))

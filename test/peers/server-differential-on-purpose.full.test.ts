@@ -60,7 +60,7 @@ describe('unlike in ZooKeeper', () => {
     })
   })
 
-  it('createSession is refused as an ordinary request', async () => {
+  it('Baton refuses a createSession operation that a client sends as an ordinary request', async () => {
     const found = await answers(/^a </, async side => {
       const a = await side.connect('a')
       a.sendRaw(OpCode.createSession, Buffer.from('00001388', 'hex'))
@@ -70,7 +70,7 @@ describe('unlike in ZooKeeper', () => {
     expect(found.apache[1]).not.toBe(found.baton[1])
   })
 
-  it('the error for a multiRead that contains a write has no body', async () => {
+  it('Baton answers a multiRead that contains a write with an error reply that has no body', async () => {
     const found = await answers(/^a < reply 1 /, async side => {
       const a = await side.connect('a')
       await a.do(multiRead(create('/no')), ping())
@@ -99,7 +99,7 @@ describe('unlike in ZooKeeper', () => {
     })
   })
 
-  it('a container created with the ephemeral flag may have children at once', async () => {
+  it('a container znode that was created with the ephemeral flag accepts children immediately after its creation', async () => {
     const found = await answers(/^a < reply 1 /, async side => {
       const a = await side.connect('a')
       await a.do(multi(createContainer('/box', { flags: 1 }), create('/box/a')))
@@ -108,7 +108,7 @@ describe('unlike in ZooKeeper', () => {
     expect(found.baton[0]).toContain('"path":"/box/a"')
   })
 
-  it('a createTTL without a TTL mode and TTL is refused, and the server keeps serving', async () => {
+  it('Baton refuses a createTTL request that has neither a TTL mode nor a TTL value, and keeps serving', async () => {
     const found = await answers(/^a < /, async side => {
       const a = await side.connect('a')
       await a.do(createTtl('/no', { flags: 0, ttl: -1 }), getData('/no'), ping())

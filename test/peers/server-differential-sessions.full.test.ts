@@ -29,7 +29,7 @@ beforeAll(async () => {
 afterAll(() => pair.stop())
 
 describe('a connect request', () => {
-  it('the server clamps the timeout of a connect request, and answers its version and flags, as ZooKeeper does', async () => {
+  it('Baton limits the requested session timeout, and handles the protocol version and flags of a connect request, as ZooKeeper does', async () => {
     await compare(pair, async side => {
       for (const timeoutMs of [
         -1,
@@ -71,7 +71,7 @@ describe('a connect request', () => {
     })
   })
 
-  it('the server does not answer a connect request from a client that has seen a newer zxid', async () => {
+  it('the server does not answer a connect request from a client that has seen a newer zxid than the server has', async () => {
     await compare(pair, async side => {
       const first = await side.connect('first')
       await first.do(create('/seen'), ping())
@@ -336,7 +336,7 @@ describe('four-letter words', () => {
     }
   })
 
-  it("Baton's mntr has only keys that ZooKeeper's has, including those that monitoring tools read", async () => {
+  it("every key in Baton's mntr output also exists in ZooKeeper's, and the keys that monitoring tools read are present", async () => {
     const keys = await Promise.all(
       [pair.apache, pair.baton].map(async ({ client }) => {
         const text = await new Side(client.port).word('mntr')

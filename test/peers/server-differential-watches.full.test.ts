@@ -204,7 +204,7 @@ describe('events', () => {
 })
 
 describe('setWatches', () => {
-  it('the server sends missed events before its reply to setWatches, and sets the remaining watches again', async () => {
+  it('the server sends the watch events that a client missed before it replies to setWatches, and sets the watches that did not fire', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       await a.do(create('/set'), create('/set/same'), create('/set/gone'), create('/set/data'))

@@ -59,7 +59,7 @@ async function statusAfter(id: NameNodeId, runningMs: number): Promise<string> {
   return (await cluster.baton('status', [])).stdout.replaceAll(/\s+/g, ' ')
 }
 
-test('a switchover is refused during saveNamespace', async () => {
+test('baton switchover is refused while the active NameNode runs saveNamespace', async () => {
   await dfsadmin('-safemode', 'enter')
   await whileSaving('hold-during-save', async () => {
     const { exitCode, stdout } = await cluster.baton('switchover', [])
@@ -69,7 +69,7 @@ test('a switchover is refused during saveNamespace', async () => {
   expect(kindsOf('nn1')).not.toContain('standbyStarted')
 })
 
-test('a saveNamespace that the checks of baton switchover cannot see yet delays the switchover, and nothing is fenced', async () => {
+test('if the checks of baton switchover miss a saveNamespace that is just starting, the switchover waits for it instead of fencing', async () => {
   let switchover: ReturnType<typeof cluster.baton> | undefined
   await whileSaving('hold-before-save', async () => {
     switchover = cluster.baton('switchover', ['--json'])
@@ -83,7 +83,7 @@ test('a saveNamespace that the checks of baton switchover cannot see yet delays 
   await dfsadmin('-safemode', 'leave')
 })
 
-test('the controller does not interrupt a NameNode that needs more than 60 s to catch up while it becomes active', async () => {
+test("a controller does not interrupt its NameNode's transition to active, even if reading the missing edits takes more than 60 s", async () => {
   for (let count = 0; count < 400; count++) {
     expect(await cluster.probe.makeDirectory('nn2', `/directory-${count}`)).toBe(true)
   }
@@ -104,7 +104,7 @@ test('the controller does not interrupt a NameNode that needs more than 60 s to 
   expect(await cluster.probe.exists('nn1', '/directory-399')).toBe(true)
 }, 180_000)
 
-test('stopping the last controller leaves its NameNode active', async () => {
+test('stopping the only running controller leaves its NameNode active', async () => {
   const controller = cluster.controllers.get('nn1')
   controller?.signal('SIGUSR2')
   expect(await controller?.exited).toBe(0)

@@ -61,7 +61,7 @@ test('sshfence works with a world-readable key file, which ssh itself would igno
   expect(await host.fence(port)).toMatchObject({ ok: true })
 })
 
-test('a reinstalled host with a new host key is fenced, as in Hadoop', async () => {
+test('sshfence works on a reinstalled host whose host key has changed, as in Hadoop', async () => {
   const nobodyKnown = { 'baton.fencing.ssh.known-hosts-file': '' }
   const sshd = await host.startSshd()
   expect(await host.fence(1, nobodyKnown)).toMatchObject({ ok: true })
@@ -71,13 +71,13 @@ test('a reinstalled host with a new host key is fenced, as in Hadoop', async () 
   expect(await host.fence(1, nobodyKnown)).toMatchObject({ ok: true })
 })
 
-test('an old host that signs only with RSA and SHA-1 is fenced', async () => {
+test('sshfence works on a host whose old ssh server signs only with RSA and SHA-1', async () => {
   await host.makeKey('host', 'rsa')
   await host.startSshd(['HostKeyAlgorithms ssh-rsa'])
   expect(await host.fence(1)).toMatchObject({ ok: true })
 })
 
-test('a rehearsal of sshfence logs in to the host, and runs commands only if it is configured to', async () => {
+test('a fencing rehearsal with sshfence logs in to the host, and runs commands there only if the configuration asks for that', async () => {
   const ran = join(host.directory, 'ran')
   const sshd = await host.startSshd([`ForceCommand touch ${ran}`])
   const { signal } = new AbortController()
@@ -102,7 +102,7 @@ test('a rehearsal of sshfence logs in to the host, and runs commands only if it 
   expect(await rehearse(1, commands)).toMatchObject({ outcome: 'proven' })
 })
 
-test('sshfence refuses a changed host key unless checking is off, and strict checking also refuses an unknown key', async () => {
+test('sshfence with host key checking refuses a changed host key, and with strict checking also an unknown one', async () => {
   await host.startSshd()
   const strict = await host.fence(1, { 'baton.fencing.ssh.known-hosts': 'strict' })
   expect(strict.cause).toContain('host key is not known')
@@ -116,7 +116,7 @@ test('sshfence refuses a changed host key unless checking is off, and strict che
   expect(off.ok).toBe(true)
 })
 
-test('fencing fails in time if the ssh port refuses connections or stays silent', async () => {
+test('sshfence fails within its timeout if the ssh port refuses connections or never answers', async () => {
   const refused = await host.fence(1)
   expect(refused.cause).toContain('nothing listens on its ssh port')
   const silent = createServer()
@@ -127,7 +127,7 @@ test('fencing fails in time if the ssh port refuses connections or stays silent'
   expect(attempt.cause).toMatch(/did not answer in time|failed or was lost/)
 })
 
-test('fencing fails in time if packets to the ssh port are dropped', async () => {
+test('sshfence fails within its timeout if packets to the ssh port are dropped', async () => {
   const listening = await host.startListener()
   listening.child.signal('SIGSTOP')
   // Linux queues one connection more than the backlog, and then drops the packets of new ones.
@@ -148,7 +148,7 @@ test('fencing fails in time if packets to the ssh port are dropped', async () =>
   )
 })
 
-test('fencing times out if the remote side hangs after the login', async () => {
+test('sshfence times out if the remote host hangs after the login', async () => {
   await host.startSshd(['ForceCommand sleep 60'])
   const limits = {
     'dfs.ha.fencing.ssh.connect-timeout': '1000',

@@ -11,7 +11,7 @@ beforeEach(async () => {
 })
 afterEach(() => teardown.run())
 
-test('sshfence kills the process on the port, and succeeds only once it is gone', async () => {
+test("sshfence kills the process that listens on the target's port, and reports success only once that process is gone", async () => {
   await host.startSshd()
   const { child, port } = await host.startListener()
   const attempt = await host.fence(port)
@@ -23,7 +23,7 @@ test('sshfence kills the process on the port, and succeeds only once it is gone'
   expect(again.cause).toContain('no process holds the port')
 })
 
-test('sshfence fails and kills nothing if the account lacks the rights', async () => {
+test('sshfence fails and kills nothing if the ssh account lacks the permission to kill the process', async () => {
   const command = 'setpriv --reuid=65534 --regid=65534 --clear-groups'
   await host.startSshd([`ForceCommand ${command} sh -c "$SSH_ORIGINAL_COMMAND"`])
   const { child, port } = await host.startListener()

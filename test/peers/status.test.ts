@@ -63,7 +63,7 @@ test("baton switchover works with Hadoop's controllers", async () => {
   expect(exitCode).toBe(0)
 })
 
-test('baton drill fails back while it writes through WebHDFS, and leaves no files', async () => {
+test('baton drill runs a switchover while it writes test files through WebHDFS, and deletes those files afterwards', async () => {
   const args = ['switchover', '-ns', 'mycluster', '--json']
   const { exitCode, stdout, text } = await cluster.baton('drill', args, 'Y')
   expect(exitCode, text).toBe(0)

@@ -13,7 +13,7 @@ import { ROOT } from '../harness/paths.ts'
 const NO_SETTINGS =
   /^(\[|true|false|observer|participant|group|weight|version|zookeeper\.(version|configuration|controllerPort|test\..*|testingonly\..*))$/
 
-test('every setting of ZooKeeper 3.4 to 3.9 is supported, refused, or causes a warning', async () => {
+test('for every setting of ZooKeeper 3.4 to 3.9, Baton either supports it, refuses it, or warns about it', async () => {
   const folder = jarsOf('zookeeper-releases')
   const jars = readdirSync(folder).map(name => join(folder, name))
   const program = join(ROOT, 'test/peers/java/KeyNames.java')

@@ -30,7 +30,7 @@ async function handOver(id) {
 
 const untilActive = id => cluster.sim.runUntil(() => cluster.activeNameNodes().includes(id))
 
-test('a NameNode that has become active again is not killed when its controller restarts', async () => {
+test('a restarted controller does not kill its NameNode if an operator made that NameNode active again while the controller was stopped', async () => {
   const told = await startWithLease()
   const { process } = cluster.nameNodes.get('nn1')
   await handOver('nn1')
@@ -48,7 +48,7 @@ test('a NameNode that has become active again is not killed when its controller 
   expect(process.alive).toBe(true)
 })
 
-test('a controller that restarts without offering a lease deletes the lease of its earlier run', async () => {
+test('a controller that is restarted with leases turned off deletes the lease that it offered before the restart', async () => {
   const told = await startWithLease()
   cluster.options.entries = [['baton.zkfc.lease.ms', '0']]
   cluster.controllers.get('nn1').process.kill()
@@ -60,7 +60,7 @@ test('a controller that restarts without offering a lease deletes the lease of i
   expect(cluster.activeNameNodes()).toEqual(['nn1'])
 })
 
-test('a NameNode that its controller froze during the activation is resumed once ZooKeeper is back', async () => {
+test('a controller that froze its NameNode with SIGSTOP during the transition to active resumes it once ZooKeeper is reachable again', async () => {
   const told = await startWithLease()
   const slow = { syncMinMs: 300, syncMaxMs: 300 }
   for (const { host } of cluster.journalNodes.values()) host.disk.setLatency(slow)
@@ -76,7 +76,7 @@ test('a NameNode that its controller froze during the activation is resumed once
   expect(told.filter(event => /frozen|thawed/.test(event))).toEqual(['nn2 frozen', 'nn2 thawed'])
 })
 
-test('a NameNode that does not step down is killed before another becomes active', async () => {
+test('a NameNode that fails to become standby is killed before another NameNode becomes active', async () => {
   await startWithLease()
   const { process } = cluster.nameNodes.get('nn1')
   cluster.pauseNameNode('nn1', 60_000)
