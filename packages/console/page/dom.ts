@@ -33,7 +33,10 @@ function nodesOf(child: Child): readonly (Node | string)[] {
   return child instanceof Node ? [child] : child.flatMap(nodesOf)
 }
 
-/** Updates `shown` to match `wanted`. A child with an `id` is reused even if it has moved. */
+/**
+ * Changes the DOM element `shown` so that it matches `wanted`. A child element that has an `id` is
+ * reused even if its position has changed.
+ */
 export function update(shown: Element, wanted: Element): void {
   for (const { name } of [...shown.attributes]) {
     if (!wanted.hasAttribute(name)) shown.removeAttribute(name)

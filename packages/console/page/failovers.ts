@@ -14,7 +14,10 @@ const PHASES: Readonly<Record<Phase['name'], string>> = {
 
 /** The shortest span of the time axis, so that a short outage does not fill the whole width. */
 const SCALE_MIN_MS = 10_000
-/** Minimum widths: of an outage's bar, and of a phase that gets a separator line in that bar. */
+/**
+ * The minimum width of the bar that shows an outage. The next constant is the width that a phase of
+ * the outage must have to get a separator line in that bar.
+ */
 const WIDTH_MIN_PERCENT = 0.4
 const PHASE_MIN_PERCENT = 1.5
 
@@ -53,7 +56,10 @@ export function failovers({ failovers: all, problems, open, outageMs }: Shown): 
   )
 }
 
-/** Renders the text for an empty list of failovers. It says so if the history may be incomplete. */
+/**
+ * Renders the text that is shown when there are no failovers to list. If `problems` is not empty,
+ * the history may be incomplete, so the text only says that no failover is known.
+ */
 function noneYet(problems: readonly string[]): Element {
   const known =
     problems.length === 0 ? 'There has been no failover yet.' : 'No failover is known here.'
@@ -145,7 +151,8 @@ function bar(
   const percentOf = (ms: number): number => (ms / longestMs) * 100
   const part = (name: string, x: number, width: number): Element =>
     drawing('rect', { class: name, x: `${x.toFixed(2)}%`, width: `${width.toFixed(2)}%` })
-  // The last phase ends with the outage, so count back to the start of the first phase.
+  // The last phase ends when the outage ends. So the start of the first phase is the length of the
+  // outage minus the lengths of all phases.
   let endMs = durationMs - phases.reduce((sum, phase) => sum + phase.durationMs, 0)
   const cuts = phases.slice(0, -1).flatMap(phase => {
     endMs += phase.durationMs

@@ -21,7 +21,8 @@ interface Span {
 
 export function lanes(status: NameserviceStatus, periods: readonly ActivePeriod[]): Element {
   const { atMs, nameNodes, lastActive } = status
-  // Without automatic failover, nothing records when a NameNode became active.
+  // The times at which a NameNode became active come from the failover controllers. They are
+  // unknown in a cluster without automatic failover, which has no controllers.
   const isKnown = periods.length > 0 || nameNodes.some(({ controller: one }) => one?.lock)
   const [ms, begin] = pickTimeSpan(status, periods)
   const span = { fromMs: atMs - ms, untilMs: atMs }
@@ -55,7 +56,10 @@ export function lanes(status: NameserviceStatus, periods: readonly ActivePeriod[
   )
 }
 
-/** Picks the shortest time span that shows the last few role changes, or as many as fit. */
+/**
+ * Picks the time span of the timeline: the shortest span that shows the last few changes of the
+ * active NameNode. If no span is long enough for them, it shows as many as fit.
+ */
 function pickTimeSpan(
   { atMs }: NameserviceStatus,
   periods: readonly ActivePeriod[],

@@ -91,7 +91,8 @@ setInterval(() => {
     .catch(onBroken)
 }, BACKGROUND_EVERY_MS)
 
-// The content of a closed section is not rendered, so the page handles the toggle itself.
+// A closed `<details>` section has no content in the DOM. So this handler opens and closes sections
+// in place of the browser, and renders the page again.
 page.addEventListener('click', event => {
   const details = (event.target as Element).closest('summary')?.parentElement
   if (!(details instanceof HTMLDetailsElement)) return

@@ -100,7 +100,10 @@ function breakable(address: string): Child {
   })
 }
 
-/** Draws a line from each component of two columns to a shared vertical line between them. */
+/**
+ * Draws the connections between two neighboring columns of the diagram. A line leads from each
+ * component to one shared vertical line between the columns.
+ */
 function talk(to: 'left' | 'right', what: string, left: Column, right: Column): Child {
   if (left.parts.length === 0 || right.parts.length === 0) return undefined
   const ends = [left.parts, right.parts].flatMap((parts, side) =>
@@ -149,7 +152,7 @@ const FENCING: Readonly<Record<string, string>> = {
   nothing: 'its fencing does nothing, tested',
 }
 
-/** Describes the result of the other controllers' fencing rehearsals against this NameNode. */
+/** Describes whether the other controllers could fence this NameNode in their last dry run. */
 function fencingText({ fencing }: NameNodeStatus): string | undefined {
   const proof = fencing === null ? undefined : FENCING[fencing.outcome]
   return fencing && proof ? `${proof} ${ageText(fencing.ageMs)} ago` : undefined

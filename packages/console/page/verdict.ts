@@ -1,10 +1,16 @@
-/** Renders the top of the page: the verdict, the findings and their remedies. */
+/**
+ * Renders the top of the page: whether HDFS is available, which problems exist, and how to fix
+ * them.
+ */
 import type { NameserviceStatus } from '@baton/console/status'
 import type { HeardNameservice } from '@baton/console/web'
 import { element, type Child } from './dom.ts'
 import { sentence } from './words.ts'
 
-/** `alarm` is an outage or a danger. `wary` means that HDFS is available but needs attention. */
+/**
+ * How urgent the state of a nameservice is. `alarm` means an outage or a danger. `wary` means that
+ * HDFS is available but needs attention. `calm` means that no action is needed.
+ */
 export type Tone = 'alarm' | 'wary' | 'calm'
 const MOST_URGENT_FIRST: readonly Tone[] = ['alarm', 'wary', 'calm']
 

@@ -24,7 +24,8 @@ import { openZooKeeperTls } from './zookeeper/zookeeper-tls.ts'
 const KEYS = {
   ...CONTROLLER_KEYS,
   ...ZKFC_KEYS,
-  // The controller uses a NameNode's timeouts when it raises the epoch on the JournalNodes.
+  // The controller raises the writer epoch on the JournalNodes with the same calls as a NameNode,
+  // so it uses the NameNode's timeouts for those calls.
   getJournalStateMs: QJOURNAL_MAJORITY_KEYS.getJournalStateMs,
   newEpochMs: QJOURNAL_MAJORITY_KEYS.newEpochMs,
 }
@@ -99,7 +100,8 @@ export async function readZkfcConfig(
     webTls,
     ...(sasl && { sasl }),
     frameLimits: conf.readAll(FRAME_KEYS, problems),
-    // A time limit of 0 turns off the check that the process is gone, so a dead NameNode is fenced.
+    // A NameNode whose process is proven to have exited normally needs no fencing. If the operator
+    // wants it fenced anyway, a time limit of 0 turns that proof off.
     processEvidenceMs: values.fencesDeadProcess ? 0 : values.processEvidenceMs,
     isNewActiveTimeoutSet: conf.sourceOf(KEYS.newActiveTimeoutMs.key) !== 'default',
     sharedEdits: conf.getTrimmed('dfs.namenode.shared.edits.dir') ?? '',
@@ -124,7 +126,8 @@ export function stateDirectories(conf: Configuration): readonly string[] {
   const ofAll = conf.getPath(STATE_DIRECTORY.key)
   const others =
     ofAll === undefined ? [UNIT_STATE_DIRECTORY, `${temporaryDirectory(conf)}/baton`] : [ofAll]
-  // The key may have a suffix for a single nameservice or NameNode.
+  // The key for the state directory may also be set with a suffix that names one nameservice or one
+  // NameNode. Collect those values too.
   const own = [...conf.keys()]
     .filter(key => key.startsWith(`${STATE_DIRECTORY.key}.`))
     .flatMap(key => conf.getPath(key) ?? [])

@@ -54,13 +54,19 @@ export interface EventDetails {
     /** What the previous run of the controller stored on disk. */
     readonly earlier?: LastSeen
   }
-  /** In mode `keep`, `returnByWallTime` is when the session expires and a failover begins. */
+  /**
+   * The controller is stopping. In mode `keep`, it must be running again by `returnByWallTime`.
+   * Otherwise its ZooKeeper session expires and a failover begins.
+   */
   controllerStopping: {
     readonly mode: 'keep' | 'handOver' | 'abort'
     readonly returnByWallTime?: number
   }
   controllerStopped: { readonly exitCode: number }
-  /** If silence caused the change, `silentMs` is its duration. */
+  /**
+   * The NameNode's health has changed. If the cause is that it did not answer, `silentMs` says for
+   * how long.
+   */
   healthChanged: {
     readonly from: HealthState
     readonly to: HealthState
@@ -110,9 +116,12 @@ export interface EventDetails {
     readonly names: readonly string[]
     readonly readers: readonly BreadcrumbReader[]
   }
-  /** `proof` is the reason why this NameNode needs no fencing. */
+  /** The controller has deleted its breadcrumb. `proof` says why its NameNode needs no fencing. */
   breadcrumbDeleted: { readonly proof: 'standbyConfirmed' | 'processGone' }
-  /** `isUnanswered` means that the delete was sent, but no reply came in time. */
+  /**
+   * The controller did not delete its breadcrumb. `isUnanswered` is true if the delete was sent but
+   * no reply came in time, so that the breadcrumb may be gone after all.
+   */
   breadcrumbKept: { readonly isUnanswered?: true }
   gracefulFenceStarted: { readonly target: NodeName }
   gracefulFenceEnded: { readonly target: NodeName; readonly ok: boolean }
@@ -125,7 +134,8 @@ export interface EventDetails {
   }
   fencingEnded: { readonly target: NodeName; readonly ok: boolean }
   /**
-   * A rehearsal had a different outcome than the one before. Repeated outcomes are not reported.
+   * A dry run of a fencing method had a different outcome than the previous one. No event is
+   * emitted while the outcome stays the same.
    */
   fencingRehearsed: {
     readonly target: NodeName
@@ -137,8 +147,8 @@ export interface EventDetails {
   standbyStarted: object
   standbyEnded: { readonly ok: boolean }
   /**
-   * A failover has ended. The event covers the time from the first sign of trouble, or from the
-   * operator's request, as this controller saw it.
+   * A failover has ended. Its duration is counted from when this controller first noticed a
+   * problem, or received the operator's request.
    */
   failoverEnded: {
     readonly ok: boolean
@@ -150,14 +160,21 @@ export interface EventDetails {
   gracefulFailoverRequested: { readonly caller: string; readonly reason?: string }
   gracefulFailoverEnded: { readonly ok: boolean }
   requestRefused: { readonly request: string; readonly caller: string }
-  /** A pause has begun. The active role does not move while it is in effect. */
+  /**
+   * A pause of automatic failover has begun. Until it ends, no controller changes the active
+   * NameNode.
+   */
   paused: { readonly pause: Pause }
   /**
-   * A pause has ended. `of` is its NameNode, and is absent for a pause of the whole nameservice.
+   * A pause of automatic failover has ended. `of` is the id of the NameNode that was paused. It is
+   * absent if the whole nameservice was paused.
    */
   resumed: { readonly of?: string }
   retryScheduled: { readonly what: string; readonly delayMs: number; readonly attempt: number }
-  /** The state of the lease has changed. `ended`: the frozen NameNode was killed. */
+  /**
+   * The state of the controller's lease has changed. `frozen`, `thawed` and `ended` mean that the
+   * controller sent its NameNode SIGSTOP, SIGCONT and SIGKILL respectively.
+   */
   leaseChanged: { readonly what: 'kept' | 'problem' | 'frozen' | 'thawed' | 'ended' }
   threadDump: { readonly text: string }
   /** Any other decision of the controller, as a message. */
@@ -272,7 +289,10 @@ function attemptWord({ ok, method }: FenceAttempt): string {
   return fencesNothing(method) ? 'counts as fenced, though this method does nothing' : 'fenced'
 }
 
-/** Names a fencing attempt. Fencing by lease is not a configured method, so it has no number. */
+/**
+ * Returns the words that name a fencing attempt in a log line. A configured method is shown with
+ * its number in the list. Waiting for the old controller's lease to expire has no such number.
+ */
 function methodWord({ attempt, number, methodCount }: EventOf<'fencingAttempt'>): string {
   return attempt.method === LEASE_METHOD
     ? 'lease of its own controller'
@@ -455,7 +475,8 @@ export function describeEvent(event: ControllerEvent): string {
 /** Like `describeEvent`, but without the NameNode's id. */
 export function describeDeed(event: ControllerEvent): string {
   const describe = DESCRIPTIONS[event.kind] as (event: ControllerEvent) => string
-  // A retry's duration belongs to the failed attempt: "retries in 600 ms in 24 ms" would confuse.
+  // Omit the duration of a `retryScheduled` event. It is the duration of the failed attempt, and
+  // would make the line confusing: "retries in 600 ms in 24 ms".
   const timed = event.durationMs !== undefined && event.kind !== 'retryScheduled'
   const word = event.kind === 'leaseChanged' ? 'after' : 'in'
   const took = timed ? ` ${word} ${Math.round(event.durationMs)} ms` : ''

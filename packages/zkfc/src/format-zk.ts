@@ -73,9 +73,10 @@ export async function formatZk(
 }
 
 /**
- * Creates the parent znode as soon as ZooKeeper is reachable, for a controller that starts
- * unattended. This replaces the operator who would run -formatZK and restart the controller. A loss
- * of ZooKeeper's data is still recognized later, because the new znode has never had children.
+ * Creates the election's parent znode as soon as ZooKeeper is reachable. It is for a controller
+ * that runs unattended, with no operator to run `-formatZK`. If the znode was missing because
+ * ZooKeeper lost its data, the controller still notices that later: the new znode has never had
+ * children.
  */
 export async function formatUnattended(
   runtime: Pick<Runtime, 'clock' | 'random' | 'network' | 'logger'>,
@@ -194,7 +195,10 @@ async function lockHolder(client: ZooKeeper, path: string): Promise<string | und
   return `${named.namenodeId} (${formatAddress({ host: named.host, port: named.port })})`
 }
 
-/** Returns the NameNode in a znode, a description if it is unreadable, or undefined if missing. */
+/**
+ * Returns the NameNode that a lock or breadcrumb znode names. Returns a descriptive text if the
+ * znode cannot be read or decoded, and undefined if it does not exist.
+ */
 async function readNode(client: ZooKeeper, path: string): Promise<NodeRef | string | undefined> {
   try {
     const { data } = await client.getData(path)

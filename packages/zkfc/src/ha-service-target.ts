@@ -20,7 +20,10 @@ export interface HaServiceTarget extends HaTarget {
   readonly web: string
 }
 
-/** Returns the configured address of the matching target, or else the address stored in `node`. */
+/**
+ * Returns the address at which to call the NameNode `node`. If it is one of the configured
+ * `targets`, that is the configured address. Otherwise it is the host and port in `node`.
+ */
 export function addressOf(node: NodeRef, targets: readonly HaServiceTarget[]): Address {
   const same = targets.find(({ ref }) => isSamePlace(ref, node))
   return same?.address ?? { host: node.host, port: node.port }

@@ -50,9 +50,9 @@ export interface ControllerReport {
     readonly names: readonly string[]
     readonly readers: readonly BreadcrumbReader[]
   }
-  /** The pauses in effect. */
+  /** The pauses of automatic failover that are in effect. */
   readonly pauses: readonly Pause[]
-  /** When the next attempt follows a failed activation, or null if there is no backoff. */
+  /** When the controller will try again after a failed activation. Null if it is not waiting to. */
   readonly retryAtMs: number | null
   /** Why the NameNode cannot be activated, or null if nothing has failed. */
   readonly failure?: FailureReport | null
@@ -91,15 +91,23 @@ export interface FencingReport {
   readonly sinceMs: number
 }
 
-/** An activation, or the step-down of a switchover. */
+/**
+ * Describes a running state transition of the NameNode: either to active, or to standby for `baton
+ * switchover`.
+ */
 export interface TransitionReport {
   readonly to: 'active' | 'standby'
   readonly runningMs: number
-  /** How long ago the NameNode was last seen to work. */
+  /** How long ago the NameNode last showed progress or CPU use in this state transition. */
   readonly idleMs: number
-  /** The controller gives up after this time, unless progress extends it. */
+  /**
+   * How much longer the controller will wait for the transition, unless the NameNode shows
+   * progress.
+   */
   readonly leftMs: number
-  /** Whether the operator has configured the limit, so that progress does not extend it. */
+  /**
+   * True if the operator has configured the transition's timeout. Progress then does not extend it.
+   */
   readonly isLimitFixed: boolean
   /** `txid` and `fileCount` are null until the NameNode's web port has reported them. */
   readonly txid: number | null
@@ -111,7 +119,7 @@ export interface SilenceReport {
   /** Describes the state of the process and what the controller does about it. */
   readonly text: string
   readonly pid: number
-  /** Whether the NameNode is proven to hang. It is killed if another NameNode is ready. */
+  /** True if the NameNode is proven to hang. It is killed if another NameNode is ready. */
   readonly isProven: boolean
 }
 
@@ -124,7 +132,10 @@ export interface PlaceReport {
 
 export interface LeaseReport {
   readonly leaseMs: number
-  /** Identifies the JournalNodes. Two controllers with the same JournalNodes have the same text. */
+  /**
+   * A text that identifies the set of JournalNodes. It is equal for two controllers if they are
+   * configured with the same JournalNodes.
+   */
   readonly quorum: string
   /**
    * Why the controller holds no lease for its active NameNode. Empty if it holds one. Null if the
@@ -132,7 +143,10 @@ export interface LeaseReport {
    */
   readonly problem: string | null
   readonly isFrozen: boolean
-  /** Present if the controller could not freeze its NameNode, whether active or standby. */
+  /**
+   * Present if the controller would be unable to freeze its NameNode with SIGSTOP. This is checked
+   * for a standby too.
+   */
   readonly freezeProblem?: FreezeProblem
 }
 
@@ -155,7 +169,10 @@ export interface LastFailover {
   readonly steps: readonly FailoverStep[]
 }
 
-/** The sources of the report. Each answers at once, from memory. */
+/**
+ * The components from which the controller's status report is built. All of them answer from
+ * memory, without I/O.
+ */
 export interface ReportSources {
   readonly core: ZkFailoverController
   /** All NameNodes of the nameservice. */
@@ -171,7 +188,7 @@ export interface ReportSources {
 
 /** Builds the report from the state of the controller's components and from its events. */
 export class Reporter {
-  /** The listener that has to receive the controller's events. */
+  /** Register this listener with the controller. It collects the events that the report needs. */
   readonly listener: EventListener = event => this.#take(event)
   readonly #identity: Identity
   readonly #sources: ReportSources
@@ -250,8 +267,9 @@ export class Reporter {
   }
 
   /**
-   * Returns the state of the lease, and adds the reason if the NameNode cannot be frozen. The lease
-   * keeper does not know that reason when the NameNode's process was not found.
+   * Returns the state of the controller's lease for the status report. If the NameNode cannot be
+   * frozen with SIGSTOP, the reason is added here. It comes from a separate source, because the
+   * lease code does not know the reason if the NameNode's process was never found.
    */
   #lease(): LeaseReport | null {
     const lease = this.#sources.lease()

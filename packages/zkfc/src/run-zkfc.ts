@@ -38,7 +38,10 @@ export type StopSignal = 'SIGTERM' | 'SIGINT' | 'SIGHUP' | 'SIGUSR2'
 
 /** Everything that the command needs from the process that it runs in. */
 export interface RunZkfcOptions extends Omit<ZkfcOptions, 'identity' | 'env' | 'stateDirectory'> {
-  /** Whether generic options preceded the arguments. `-help` is recognized only on its own. */
+  /**
+   * True if Hadoop's generic options, such as `-D`, came before the arguments. As `-help` is
+   * recognized only if it is the only argument, it is not recognized then.
+   */
   readonly hadGenericOptions: boolean
   readonly env: Readonly<Record<string, string | undefined>>
   /** IP literals of this machine's interfaces. */
@@ -54,7 +57,10 @@ export interface RunZkfcOptions extends Omit<ZkfcOptions, 'identity' | 'env' | '
 
 const HELP: ReadonlySet<string> = new Set(['-h', '-help', '--help'])
 
-/** Runs `zkfc` with its arguments, less the generic options. Returns Hadoop's exit code, 0 to 6. */
+/**
+ * Runs the `zkfc` command. `args` are its arguments without Hadoop's generic options. Returns the
+ * same exit code as Hadoop's controller, from 0 to 6.
+ */
 export async function runZkfc(args: readonly string[], options: RunZkfcOptions): Promise<number> {
   const [first] = args
   if (first !== undefined && args.length === 1 && !options.hadGenericOptions && HELP.has(first)) {
@@ -69,7 +75,8 @@ export async function runZkfc(args: readonly string[], options: RunZkfcOptions):
     return await runController(identity, options)
   } catch (error) {
     const { exitCode, message } = asStartError(error)
-    // The message is not logged, because the log also goes to standard error.
+    // Print the message without also logging it. The log goes to standard error too, so the message
+    // would appear twice.
     options.stderr(`${message}\n`)
     return exitCode
   }
@@ -133,7 +140,8 @@ async function runController(identity: Identity, options: RunZkfcOptions): Promi
   }
   const zkfc = new Zkfc({ ...options, identity, env })
   options.onController?.(zkfc)
-  // SIGUSR2 always hands over. `systemctl stop` and a shutdown of the host send that signal.
+  // On SIGUSR2, the controller hands the active role to another NameNode, whatever
+  // `baton.zkfc.on-stop` says. `systemctl stop` and a shutdown of the host send that signal.
   const cancel = options.onSignal(['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGUSR2'], name => {
     runtime.logger.info({ signal: name }, `RECEIVED SIGNAL: ${name}`)
     void zkfc.stop(name === 'SIGUSR2' ? 'handOver' : undefined)

@@ -6,7 +6,8 @@ export function encodeJson(value: object): Uint8Array {
 }
 
 /**
- * Returns undefined for missing data or anything but a JSON object. The caller checks the fields.
+ * Parses stored JSON. Returns undefined if the data is missing or is not a JSON object. The fields
+ * are not validated, so the caller must check them.
  */
 export function decodeJson<T>(stored: Uint8Array | string | undefined): Partial<T> | undefined {
   try {

@@ -32,13 +32,16 @@ export const ZKFC_KEYS = {
    */
   trustConfiguredAddress: row('baton.zkfc.breadcrumb.trust-configured-address', lenientFlag, false),
   fenceConnectTimeoutMs: row('baton.zkfc.graceful-fence.connect-timeout.ms', ms(1), 2000),
-  /** The time limit for proving that the process is gone, before leaving the election. */
+  /**
+   * How long the controller tries to prove that its failed NameNode's process has exited, before it
+   * leaves the election. With that proof, the NameNode needs no fencing.
+   */
   processEvidenceMs: row('baton.zkfc.process-evidence.limit.ms', ms(), 1000),
   threadDumpBytesMax: row('baton.zkfc.thread-dump.bytes.max', bytes(), 65_536),
   ...each(
     { since: '0.2' },
     {
-      /** Whether the controller waits for ZooKeeper and creates the parent znode itself. */
+      /** True if the controller waits for ZooKeeper and creates the parent znode itself. */
       isUnattended: row('baton.zkfc.unattended', flag, false),
       fencesDeadProcess: row('baton.zkfc.fence-dead-process', lenientFlag, false),
       /** An active NameNode that is proven to hang for this long is killed. 0 disables that. */
@@ -49,11 +52,11 @@ export const ZKFC_KEYS = {
        */
       busyLimitMs: row('baton.zkfc.busy-namenode.limit.ms', ms(), 300_000),
       /**
-       * The lease time. The controller freezes its active NameNode if it cannot confirm for this
-       * long that no other NameNode is taking over. 0 disables the lease.
+       * The lease time. If the controller cannot confirm for this long that no other NameNode is
+       * taking over, it freezes its active NameNode with SIGSTOP. 0 disables the lease.
        */
       leaseMs: row('baton.zkfc.lease.ms', lease, 4000),
-      /** With 0, the fencing methods are rehearsed only at startup. */
+      /** The interval between dry runs of the fencing methods. With 0, they run only at startup. */
       rehearsalIntervalMs: row('baton.zkfc.fencing-rehearsal.interval.ms', ms(), 300_000),
     },
   ),

@@ -38,7 +38,8 @@ export class PasswordLogIn {
   async identify(_target: string, request: Pick<HttpRequest, 'header'>): Promise<Admission> {
     const [, token = ''] = BASIC.exec(request.header('authorization') ?? '') ?? []
     const said = digest(Buffer.from(token, 'base64').toString('utf8'))
-    // Compare with every entry, so that the response time reveals nothing.
+    // Compare with every entry, even after a match, so that the response time does not reveal which
+    // entry matched.
     const hits = [...this.#known].filter(one => timingSafeEqual(digest(one), said))
     if (hits.length > 0) return { headers: {} }
     const answer = textAnswer(401, 'A user name and a password are required\n')

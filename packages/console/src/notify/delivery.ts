@@ -4,7 +4,10 @@ import type { Notification } from '../core/notify/notification-core.ts'
 
 const WITHIN_MS = 30_000
 const HTTP_WITHIN_MS = 10_000
-/** The URL is usually on the internet, so Node's default certificate authorities are used. */
+/**
+ * Empty TLS options, which select Node's default certificate authorities. These are the right ones
+ * because a webhook URL is usually on the internet.
+ */
 const ANY_AUTHORITY = {}
 const STDERR_LENGTH_MAX = 300
 

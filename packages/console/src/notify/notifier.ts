@@ -47,7 +47,10 @@ export class Notifier {
     this.#runner.close()
   }
 
-  /** Catches errors, because a bug in the notification core must not crash the controller. */
+  /**
+   * Passes an input to the state machine that decides on notifications. Errors are caught, because
+   * a bug in that state machine must not crash the failover controller.
+   */
   #step(input: NotificationInput): void {
     if (this.#isClosed) return
     try {

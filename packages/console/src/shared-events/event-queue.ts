@@ -4,7 +4,7 @@ import type { StreamEntry } from './stream-entry.ts'
 
 export interface QueuedEvent {
   readonly event: ControllerEvent
-  /** The entry that will be written for the event. */
+  /** The Redis stream entry that will be written for the event. */
   readonly entry: StreamEntry
 }
 
@@ -52,7 +52,10 @@ export class EventQueue {
     this.#takenDroppedCount += 1
   }
 
-  /** Returns up to `countMax` of the oldest events. Call `confirm` or `giveBack` afterwards. */
+  /**
+   * Returns up to `countMax` of the oldest events for writing. Afterwards, call `confirm` if the
+   * write succeeded, or `giveBack` if it failed.
+   */
   take(countMax: number): readonly QueuedEvent[] {
     assert(this.#takenCount + this.#takenDroppedCount === 0, 'one batch at a time')
     const taken = this.#waiting.slice(0, countMax)
@@ -60,19 +63,23 @@ export class EventQueue {
     return taken
   }
 
-  /** Removes the events of the last `take` after a successful write. */
+  /** Removes the events that the last call of `take` returned. Call it once they are written. */
   confirm(): void {
     this.#waiting.splice(0, this.#takenCount)
     const dropped = this.#dropped
     if (dropped !== undefined) {
-      // Events that were dropped during the write did arrive, so they do not count as lost.
+      // An event that was dropped from the full queue while it was being written has reached Redis
+      // after all. So it is subtracted from the count of lost events.
       const count = dropped.count - this.#takenDroppedCount
       this.#dropped = count === 0 ? undefined : { ...dropped, count }
     }
     this.#endTaking()
   }
 
-  /** Leaves the events of the last `take` at the head of the queue after a failed write. */
+  /**
+   * Keeps the events that the last call of `take` returned in the queue, because their write
+   * failed.
+   */
   giveBack(): void {
     this.#endTaking()
   }
@@ -84,7 +91,10 @@ export class EventQueue {
     return dropped
   }
 
-  /** Restores the result of `takeDropped` after a failed write. */
+  /**
+   * Puts back the count of dropped events that `takeDropped` returned. Call it if the entry that
+   * reports those events could not be written.
+   */
   giveBackDropped(dropped: Dropped): void {
     const since = this.#dropped
     this.#dropped = {

@@ -47,7 +47,10 @@ export function createSharedEventReader(
   return configured && new SharedEventReader(clock, configured.store, configured.keyPrefix)
 }
 
-/** Throws one `ConfigurationError` that lists all problems and omits the URL's password. */
+/**
+ * Reads the Redis settings. If any are invalid, it throws one `ConfigurationError` that lists all
+ * problems. The error never contains the password from the URL.
+ */
 function readSinkConfiguration(
   conf: SinkConfiguration,
 ): (ValuesOf<typeof REDIS_KEYS> & { readonly store: RedisStreamStore }) | undefined {

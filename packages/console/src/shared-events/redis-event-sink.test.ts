@@ -95,7 +95,8 @@ test('events in a hung write count toward the queue limit', async () => {
   store.mood = 'up'
   store.release()
   await store.until(() => store.field('sequence').at(-1) === '20')
-  // Event 2 was dropped from the queue while it was being written, so the gap begins after it.
+  // Event 2 was dropped from the queue while it was being written, so it still reached Redis. The
+  // entry with sequence number 0, which reports the dropped events, therefore follows event 2.
   expect(store.field('sequence')).toEqual(['1', '2', '0', ...range(16, 20)])
   expect(store.field('text')[2]).toContain('13 events are missing here')
   await sink.close()

@@ -25,9 +25,12 @@ export interface StreamConnection {
 }
 
 export interface StreamStore {
-  /** The name for logs, without credentials. */
+  /** The name of the event store for log messages. It contains no credentials. */
   readonly name: string
-  /** Aborting `signal` must release everything that could keep the process alive. */
+  /**
+   * Connects to the store. When `signal` is aborted, the implementation must release every socket
+   * and timer that could keep the process alive.
+   */
   connect(signal: AbortSignal): Promise<StreamConnection>
 }
 
@@ -97,7 +100,8 @@ export class RedisEventSink {
     this.#state = 'closed'
     this.#giveUp.abort()
     this.#waiting.abort()
-    // This resolves at once, because everything that the loop could wait for was just aborted.
+    // The write loop ends at once, because everything that it could be waiting for was just
+    // aborted.
     await written
     this.#disconnect()
     if (this.queuedCount === 0) return
@@ -125,7 +129,10 @@ export class RedisEventSink {
     this.#writing = undefined
   }
 
-  /** Resolves with false on failure. The connection is then closed, and the batch stays queued. */
+  /**
+   * Writes the next batch of events to the store. Resolves with false if that fails. The connection
+   * is then closed, and the batch stays in the queue.
+   */
   async #writeBatch(): Promise<boolean> {
     const { commandTimeoutMs } = this.#options
     const dropped = this.#queue.takeDropped()
@@ -154,7 +161,8 @@ export class RedisEventSink {
       return await this.#within(this.#options.commandTimeoutMs, connecting)
     } catch (error) {
       giveUp.abort()
-      // Close a connection that arrives after the timeout. The caller reports the failure.
+      // The connection attempt may still succeed after its timeout. Close such a connection. An
+      // error is ignored here, because the caller reports the failure.
       connecting.then(
         late => late.close(),
         () => undefined,
@@ -174,8 +182,8 @@ export class RedisEventSink {
   }
 
   /**
-   * Builds the stream entry that reports dropped events. Its sequence number is 0, because the sink
-   * creates it and not the controller.
+   * Builds the stream entry that reports dropped events. Its sequence number is 0, because the
+   * entry is not one of the controller's numbered events.
    */
   #droppedEntry({ last, count }: Dropped): StreamEntry {
     const { at, nameserviceId, namenodeId } = last
@@ -191,7 +199,10 @@ export class RedisEventSink {
     this.#failureCount = 0
   }
 
-  /** Logs only the first failure of an outage, so that a long outage does not fill the log. */
+  /**
+   * Counts a failed write. Only the first of several failures in a row is logged, so that a long
+   * Redis outage does not fill the log.
+   */
   #failed(error: unknown): void {
     this.#failureCount += 1
     // Once the sink is closed, `close` reports the unwritten events.

@@ -3,8 +3,9 @@ import type { StreamConnection, StreamStore } from './redis-event-sink.ts'
 import type { StreamEntry } from './stream-entry.ts'
 
 /*
- * Accesses Redis Streams through ioredis, with its reconnecting, offline queue and retries turned
- * off. The sink does all of that itself, so there is one retry policy and one limit on memory.
+ * Accesses Redis Streams through ioredis. The reconnects, the offline queue and the retries of
+ * ioredis are turned off. `RedisEventSink` does those jobs itself, so that there is only one retry
+ * policy and one limit on memory.
  */
 
 const DISCONNECT_TIMEOUT_MS = 50
@@ -55,7 +56,8 @@ export class RedisStreamStore implements StreamStore {
       lazyConnect: true,
       connectTimeout: timeoutMs,
       commandTimeout: timeoutMs,
-      // A hung server does not answer a FIN, and waiting for it would keep the process alive.
+      // Limit how long a disconnect waits for the server to close its side. A hung server never
+      // does, and the open socket would keep this process alive.
       disconnectTimeout: DISCONNECT_TIMEOUT_MS,
       enableOfflineQueue: false,
       enableReadyCheck: false,
@@ -104,7 +106,10 @@ export function findStreamField(words: readonly string[], field: string): string
   return at < 0 ? undefined : words[at + 1]
 }
 
-/** Copies an error without the command and arguments that ioredis attaches, such as a password. */
+/**
+ * Copies only the message of an error. ioredis attaches the failed command and its arguments to
+ * errors, and the arguments may include the password.
+ */
 export function plainError(error: unknown): Error {
   return new Error(error instanceof Error ? error.message : 'the connection failed')
 }

@@ -8,7 +8,10 @@ import { findStreamField, plainError, type RedisStreamStore } from './redis-stre
 const EVENTS_MAX = 5_000
 /** How many entries one request reads. */
 const PAGE_LENGTH = 1_000
-/** New streams are searched for rarely, because SCAN has to walk all keys in Redis. */
+/**
+ * How often the reader searches Redis for new streams. The interval is long, because SCAN has to
+ * walk through all keys.
+ */
 const FIND_EVERY_MS = 60_000
 
 interface Stream {

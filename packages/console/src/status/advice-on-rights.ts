@@ -3,7 +3,7 @@ import type { Configuration, LogIn } from '@baton/hadoop'
 export interface CurrentUser {
   readonly conf: Configuration
   readonly user: string
-  /** Undefined if Kerberos is off. */
+  /** The Kerberos login of the current user. Undefined if Kerberos is off. */
   readonly logIn?: LogIn | undefined
 }
 

@@ -59,12 +59,12 @@ function ipcErrorToAnswer({ code, message }: IpcError): Answer<never> {
   return { kind: 'silent', why: IPC_WORDS[code] }
 }
 
-/** A component answered that it is out of service. */
+/** The error for a server that answers a status query, but says that it is out of service. */
 export class NotWorking extends Error {
   override readonly name = 'NotWorking'
 }
 
-/** A component answered, but the reply lacks the requested information. */
+/** The error for a server that answers a status query without the requested information. */
 export class NotInAnswer extends Error {
   override readonly name = 'NotInAnswer'
 }

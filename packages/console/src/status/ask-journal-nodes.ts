@@ -28,7 +28,8 @@ export async function askJournalNodes(
   const isLess = ({ answer }: JournalNodeFacts): boolean =>
     (valueOf(answer)?.lastTxid ?? newest) < newest
   if (!first.some(isLess)) return first
-  // The replies are from slightly different times, so query the lagging JournalNodes again.
+  // A JournalNode may seem to lag only because it answered a moment before the others. So wait,
+  // then query the lagging JournalNodes again.
   await sleep(tools.clock, CATCH_UP_MS)
   return Promise.all(
     first.map(async (one, at): Promise<JournalNodeFacts> => {

@@ -14,7 +14,10 @@ export interface NameNodeTools {
 }
 
 const UNHEALTHY = 'org.apache.hadoop.ha.HealthCheckFailedException'
-/** Attributes are read one at a time, because the whole bean lists every DataNode. */
+/**
+ * The start of a `/jmx` query for one attribute of the NameNodeInfo bean. The whole bean is not
+ * read, because it lists every DataNode and can be very large.
+ */
 const INFO = 'get=Hadoop:service=NameNode,name=NameNodeInfo::'
 
 export async function askNameNode(

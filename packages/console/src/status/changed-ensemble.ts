@@ -1,13 +1,18 @@
 /** Compares `ha.zookeeper.quorum` with the ensemble's members after a dynamic reconfiguration. */
 import { formatAddress, NetworkError, type Address, type Network } from '@baton/runtime'
 
-/** Stands for the client port of a member whose `server.N` line has none. It matches any port. */
+/**
+ * A placeholder that matches any port. It is used as the client port of an ensemble member whose
+ * `server.N` line gives no client port.
+ */
 export const ANY_PORT = 0
 
 export interface ChangedEnsemble {
-  /** Servers that are configured but are no longer members. */
+  /**
+   * The servers that `ha.zookeeper.quorum` lists, but that are no longer members of the ensemble.
+   */
   readonly removed: readonly Address[]
-  /** Members that are not configured. */
+  /** The members of the ensemble that `ha.zookeeper.quorum` does not list. */
   readonly added: readonly Address[]
 }
 
@@ -16,7 +21,10 @@ interface Place extends Address {
   readonly names: readonly string[]
 }
 
-/** `members` is empty if the ensemble was never reconfigured. */
+/**
+ * Compares the configured ZooKeeper servers with the current `members` of the ensemble. `members`
+ * is empty if the ensemble was never reconfigured.
+ */
 export async function changedEnsemble(
   network: Pick<Network, 'resolve'>,
   configured: readonly Address[],

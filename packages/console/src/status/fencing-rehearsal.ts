@@ -6,7 +6,7 @@ import type { FencingFacts } from '../core/status/facts.ts'
 import { describeSpareMethod } from '../core/status/answers.ts'
 import { atMostEvery } from './at-most-every.ts'
 
-/** The time limit of a rehearsal, which includes an ssh login. */
+/** The time limit of a rehearsal (a dry run of the fencing methods), including an ssh login. */
 const WITHIN_MS = 5_000
 const EVERY_MS = 60_000
 /** Matches a custom fencing class, which only Hadoop's controllers can load. */

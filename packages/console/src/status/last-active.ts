@@ -40,7 +40,9 @@ export function lastActiveReader(
   })
 }
 
-/** `events` may be in any order and may contain duplicates. */
+/**
+ * Finds the NameNode that was active last. `events` may be in any order and may have duplicates.
+ */
 export function findLastActive(
   events: readonly ControllerEvent[],
   heartbeats: readonly HeartbeatRecord[],
@@ -66,9 +68,10 @@ export function findLastActive(
 const LOCK_EVENTS: ReadonlySet<string> = new Set(['lockHeldByOther', 'lockAcquired', 'lockLost'])
 
 /**
- * Infers the last active NameNode from a standby controller on this host. If that controller last
- * saw another one hold the lock, the holder's NameNode counts as active until the standby
- * controller's last heartbeat.
+ * Infers the last active NameNode from what a standby's controller on this host saw. If that
+ * controller last saw another controller hold the election lock, the lock holder's NameNode was
+ * active. It counts as active until the last time that the standby's controller recorded on disk
+ * (its heartbeat).
  */
 function findWatchedHolder(
   events: readonly ControllerEvent[],

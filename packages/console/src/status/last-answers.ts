@@ -19,8 +19,8 @@ export class LastAnswers {
   }
 
   /**
-   * Resolves with the result of `asked`. If that is slow and `mayStandIn` accepts the previous
-   * answer for `key`, it resolves with the previous answer instead.
+   * Resolves with the result of the query `asked`. If the query is slow, it resolves with the
+   * previous answer for `key` instead, provided that `mayStandIn` returns true for that answer.
    */
   async orLast<T>(key: string, asked: Promise<T>, mayStandIn: (last: T) => boolean): Promise<T> {
     const last = this.#last.get(key)
@@ -36,7 +36,10 @@ export class LastAnswers {
     return Promise.race([newest, short])
   }
 
-  /** Like `orLast`, but reuses only a failure, because a successful answer may be outdated. */
+  /**
+   * Resolves with the result of the query `asked`. If the query is slow and the previous query for
+   * `key` failed, that failure is reused. A successful answer is not reused, as it may be outdated.
+   */
   orLastSilence<T>(key: string, asked: Promise<Answer<T>>): Promise<Answer<T>> {
     return this.orLast(key, asked, ({ kind }) => kind !== 'told')
   }

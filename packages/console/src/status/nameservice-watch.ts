@@ -50,10 +50,10 @@ export interface NameserviceWatchOptions {
   readonly nameservice: string
   /** The user name that the servers see. */
   readonly user: string
-  /** Present if Kerberos is on. `user` is then used only in messages. */
+  /** The Kerberos login, if Kerberos is on. The field `user` is then used only in messages. */
   readonly logIn?: LogIn | undefined
   readonly webTicket?: GetWebTicket | undefined
-  /** The environment of the fencing methods. */
+  /** The environment variables with which the fencing methods run. */
   readonly environment: Readonly<Record<string, string | undefined>>
   /** The IP addresses of this host. */
   readonly localAddresses: readonly string[]
@@ -104,7 +104,10 @@ export class NameserviceWatch {
     })
   }
 
-  /** Reads the configuration without connecting. Rejects with `ConfigurationError`. */
+  /**
+   * Creates the watch from the configuration, without connecting to any server. Rejects with
+   * `ConfigurationError` if the configuration is invalid.
+   */
   static async create(options: NameserviceWatchOptions): Promise<NameserviceWatch> {
     const { conf, nameservice, runtime } = options
     const ids = getNameNodeIds(conf, nameservice)
@@ -135,7 +138,8 @@ export class NameserviceWatch {
     const [nameNodes, coordination, journalNodes] = await Promise.all([
       this.#askNameNodes(),
       this.#askCoordination(),
-      // This can be slow, because JournalNodes that seem to lag are queried twice.
+      // Querying the JournalNodes can be slow, because those that seem to lag are queried twice. So
+      // the previous answer may be used in place of a slow one.
       this.#journal &&
         lastAnswers.orLast(
           'journal',
@@ -218,7 +222,8 @@ export class NameserviceWatch {
       this.#parts.map(async ({ fencing }, at) => {
         const node = found[at]
         assert(node !== undefined, 'every NameNode was queried')
-        // A rehearsal against a host that is down would only wait for its timeout.
+        // Skip the fencing dry run for a NameNode that does not answer. If its host is down, the
+        // dry run would only wait for its timeout.
         const silence = node.status.kind === 'silent' ? 'it does not answer' : undefined
         const isRehearsed = collectProofs(found, node.id).length > 0
         const whyNot = isRehearsed ? 'the controllers rehearse it' : silence
@@ -291,8 +296,8 @@ interface Coordination {
 }
 
 /**
- * Sets up TLS for the NameNodes' web ports. Resolves with undefined if plain HTTP is available, or
- * if the key stores cannot be read.
+ * Sets up TLS for the NameNodes' web ports. Resolves with undefined if the ports also serve plain
+ * HTTP, so that TLS is not needed, or if the key stores cannot be read.
  */
 async function openHttpsNetwork({
   conf,

@@ -1,6 +1,6 @@
 import type { RoleChange } from '@baton/zkfc'
 
-/** How many periods are kept per nameservice. */
+/** How many periods, each with one active NameNode, are kept per nameservice. */
 const PERIODS_MAX = 200
 
 /** A period in which one NameNode was active. Times are in ms since 1970. */
@@ -24,7 +24,10 @@ export function toActivePeriods(changes: readonly RoleChange[]): readonly Active
   return [...byNameservice.values()].flatMap(periods => periods.slice(-PERIODS_MAX))
 }
 
-/** Closes the last period, and opens one for the new active NameNode. */
+/**
+ * Applies a change of the active NameNode to `periods`. It ends the period of the old active
+ * NameNode, and begins a period for the new one.
+ */
 function follow(periods: ActivePeriod[], change: RoleChange): void {
   const { nameserviceId: nameservice, at, from, to, endedAt = at, withoutActive, events } = change
   const { lastActiveAt = at } = change

@@ -6,7 +6,10 @@ const POLL_EVERY_MS = 1_000
 /** The poll interval during and shortly after a failover, so that its end is shown at once. */
 const FAST_POLL_MS = 250
 const MOVING_MS = 5_000
-/** How many status polls may run at once. They overlap when a hung server delays each by 2 s. */
+/**
+ * How many status polls may run at once. Polls overlap when a server hangs, because each poll then
+ * waits 2 s for that server.
+ */
 const POLLS_MAX = 3
 
 export type Message = 'status' | 'history'
@@ -14,7 +17,8 @@ export type Message = 'status' | 'history'
 /** A client that receives every update. */
 export interface Viewer {
   /**
-   * True if the viewer has not read the previous updates yet. It later gets only the newest one.
+   * True if the client has not yet read the updates that were sent to it. When it catches up, it
+   * gets only the newest update.
    */
   readonly isBehind: boolean
   /** Sends an update. `text` is one line of JSON. */
@@ -23,13 +27,14 @@ export interface Viewer {
 
 export interface ConsoleSource {
   look(): Promise<readonly NameserviceStatus[]>
-  /** Resolves with undefined if there are no new events since the last call. */
+  /** Returns the failover history, or undefined if there are no new events since the last call. */
   history(): Promise<ConsoleHistory | undefined>
 }
 
 /**
- * Polls the cluster once a second and sends the result to all viewers, so a hundred viewers cause
- * the same load as one. It does not poll while there are no viewers, or all of them are behind.
+ * Polls the cluster once a second and sends the result to all viewers (open browser pages). A
+ * hundred viewers therefore cause the same load as one. Polling stops while there are no viewers,
+ * or while none of them has read the previous update.
  */
 export class ConsoleFeed {
   readonly #clock: Clock
@@ -69,7 +74,10 @@ export class ConsoleFeed {
     }
   }
 
-  /** Returns the current statuses. A poll from the last second is reused. */
+  /**
+   * Returns the status of each nameservice. If the cluster was polled within the last second, that
+   * result is reused.
+   */
   async statuses(): Promise<readonly NameserviceStatus[]> {
     if (!this.#isFresh) this.#current = this.#pollNow()
     await this.#current

@@ -13,7 +13,10 @@ import { toActivePeriods, type ActivePeriod } from './active-periods.ts'
 
 /** How many failovers are shown per nameservice. `baton history` lists the older ones. */
 const FAILOVERS_MAX = 30
-/** How many steps of one failover are shown. Failing retries can go on for hours. */
+/**
+ * The most steps that are shown for one failover. A failover that keeps failing can add steps for
+ * hours.
+ */
 const STEPS_MAX = 60
 
 export interface ConsoleHistory {
@@ -21,7 +24,10 @@ export interface ConsoleHistory {
   readonly problems: readonly string[]
   /** Sorted with the newest first. */
   readonly failovers: readonly Failover[]
-  /** The periods in which each NameNode was active. The JSON format fixes the field's name. */
+  /**
+   * The periods in which each NameNode was active. The field keeps the name `turns`, because that
+   * name is part of the JSON output.
+   */
   readonly turns: readonly ActivePeriod[]
   /** The nameservices of other clusters, whose components are not queried. */
   readonly heard: readonly HeardNameservice[]
@@ -69,7 +75,10 @@ export interface Failover {
 }
 
 export interface Outage {
-  /** The duration of the outage, or its upper bound if its start was not observed. */
+  /**
+   * The duration of the outage. If no controller saw the outage begin, this is the longest duration
+   * that is possible.
+   */
   readonly durationMs: number
   /** The part of `durationMs` that a controller observed. */
   readonly seenMs: number
@@ -93,8 +102,9 @@ export interface Step {
 }
 
 /**
- * Builds the history that the page shows. `nodes` lists the NameNodes of the nameservices that the
- * console queries directly. Events of other nameservices go into `heard`.
+ * Builds the failover history that the page shows. `nodes` lists the NameNodes of the nameservices
+ * that the console queries directly. Other nameservices are known only from their events, and are
+ * summarized in the result's field `heard`.
  */
 export function buildConsoleHistory(
   events: readonly ControllerEvent[],
@@ -169,7 +179,7 @@ function keepFirstAndLast(events: readonly ControllerEvent[]): readonly Controll
 
 type Mark = readonly [name: Phase['name'], isIt: (event: ControllerEvent) => boolean]
 
-/** Returns a predicate for the event that ends each phase. */
+/** Lists the phases of a failover, each with a function that recognizes the event that ends it. */
 function listPhaseEnds({ from, to }: RoleChange): readonly Mark[] {
   const isNext = (event: ControllerEvent): boolean => event.namenodeId === to
   return [
@@ -181,7 +191,10 @@ function listPhaseEnds({ from, to }: RoleChange): readonly Mark[] {
   ]
 }
 
-/** Splits an outage into phases. Durations are clamped at zero, because host clocks may differ. */
+/**
+ * Splits an outage into phases. The events come from hosts whose clocks may differ, so a phase can
+ * seem to have a negative duration. Such a duration is set to zero.
+ */
 function splitIntoPhases(change: RoleChange): readonly Phase[] {
   const { withoutActive, events } = change
   const found = listPhaseEnds(change).flatMap(([name, isIt]) => {

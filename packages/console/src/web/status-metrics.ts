@@ -28,7 +28,8 @@ export function statusMetrics(statuses: readonly NameserviceStatus[]): string {
       help: 'The problems that baton status finds, by severity, kind and part.',
       type: 'gauge',
       samples: statuses.flatMap(({ nameservice, findings }) => {
-        // Prometheus allows each set of labels only once, so equal findings are counted.
+        // Prometheus allows each set of labels only once. So findings with the same labels become
+        // one sample, whose value is the number of those findings.
         const counted = new Map<string, { labels: Record<string, string>; value: number }>()
         for (const { severity, rule, about } of findings) {
           const key = `${rule} ${about}`

@@ -14,7 +14,7 @@ export type ControllerAnswer<T> =
   | { readonly kind: 'told'; readonly value: T }
   /** The controller answered with an error. */
   | { readonly kind: 'refused'; readonly why: string; readonly error: RemoteException }
-  /** The controller is Hadoop's own, or of an earlier Baton, and does not know the request. */
+  /** The controller does not know the request. It is Hadoop's own, or an older version of Baton. */
   | { readonly kind: 'foreign'; readonly why: string; readonly error: RemoteException }
   /** The call failed: there was no connection, no login, or no answer in time. */
   | { readonly kind: 'silent'; readonly why: string; readonly error: IpcError }
@@ -36,7 +36,10 @@ export class ControlClient {
     return this.#ask(address, ControlProtocol.getControllerStatus, {})
   }
 
-  /** Reads a page of events: the newest page, or the events after an earlier page's `next`. */
+  /**
+   * Reads a page of the controller's events. By default this is the newest page. To get only later
+   * events, pass the `next` position of an earlier page in the request.
+   */
   getEvents(address: Address, request: EventsRequest = {}): Promise<ControllerAnswer<EventsPage>> {
     return this.#ask(address, ControlProtocol.getEvents, request)
   }
@@ -52,7 +55,10 @@ export class ControlClient {
     return this.#ask(address, ControlProtocol.resume, request)
   }
 
-  /** Ends the controller's backoff and retries at once. Refused if there is nothing to retry. */
+  /**
+   * Asks a controller that is waiting after a failed attempt to try again at once. The controller
+   * refuses if it has nothing to retry.
+   */
   retry(address: Address): Promise<ControllerAnswer<ControllerReport>> {
     return this.#ask(address, ControlProtocol.retry, {})
   }

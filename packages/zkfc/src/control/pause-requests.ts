@@ -1,4 +1,7 @@
-/** A period in which no controller moves the active role. Times are wall-clock ms since 1970. */
+/**
+ * A pause of automatic failover: a period in which no controller changes which NameNode is active.
+ * Times are wall-clock ms since 1970.
+ */
 export interface Pause {
   /** The paused NameNode. Absent if the whole nameservice is paused. */
   readonly namenodeId?: string
@@ -11,7 +14,10 @@ export interface Pause {
 
 /** A pause as controllers store it and exchange it. */
 export interface PauseRecord extends Pause {
-  /** When the pause was last changed or ended. Of two records for one pause, the later wins. */
+  /**
+   * When the pause was last changed or ended. If two records describe the same pause, the record
+   * with the later `changedMs` is used.
+   */
   readonly changedMs: number
   /** Set when the pause is over and a controller has since confirmed which NameNode is active. */
   readonly isSettled?: true

@@ -52,7 +52,8 @@ test('the active NameNode keeps its role if all controllers restart and the paus
   await pause(['nn1', 'nn2'], 2)
   for (const id of ['nn1', 'nn2']) stop(id)
   await world.sim.runFor(MINUTE_MS)
-  // The standby's controller starts first. It finds the lock free and does not take it.
+  // Start the standby's controller first. It finds the election lock free, but must not take it
+  // while automatic failover is paused.
   world.startController('nn2')
   await world.sim.runFor(10_000)
   world.startController('nn1')

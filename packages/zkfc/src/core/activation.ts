@@ -65,23 +65,29 @@ export type ActivationPhase =
   | 'parked'
   | 'verifySync'
   | 'verifyLock'
-  /** The attempt has failed. The lock is released once the activation has been revoked. */
+  /**
+   * The attempt to activate our NameNode has failed. The controller first undoes any
+   * transitionToActive with transitionToStandby, and then releases the election lock.
+   */
   | 'givingUp'
-  /** The lock was lost. It is read again once the activation has been revoked. */
+  /**
+   * The election lock was lost during the activation. The controller first undoes any
+   * transitionToActive with transitionToStandby, and then reads the lock again.
+   */
   | 'surrender'
 
 export interface ActivationState {
   phase: ActivationPhase
-  /** The step to continue with once the lock is verified. */
+  /** The step to continue with once a read has shown that this session still owns the lock. */
   next: Step
   /**
-   * The number of the current attempt. It is incremented when an attempt starts or is revoked, so
-   * that late replies can be recognized.
+   * The number of the current attempt to activate the NameNode. It is incremented when an attempt
+   * starts or is canceled, so that a reply to an earlier attempt can be recognized.
    */
   attempt: number
   startedMs: number
   breadcrumbVersion: number
-  /** Whether the breadcrumb names our own NameNode together with others. */
+  /** True if the breadcrumb names our own NameNode together with others. */
   namesOwn: boolean
   /** The NameNodes that still have to be fenced, in order. */
   toFence: readonly NodeRef[]
@@ -119,11 +125,11 @@ const BREADCRUMB_WRITTEN: ReadonlySet<Step> = new Set<Step>([
 
 export interface ActivationOwner {
   /**
-   * Whether the breadcrumb is known to name every NameNode that may be active. This is checked
+   * True if the breadcrumb is known to name every NameNode that may be active. This is checked
    * before fencing and before transitionToActive. `isThere` says whether a breadcrumb exists.
    */
   isBreadcrumbUpToDate(isThere: boolean): boolean
-  /** Whether this controller has frozen its own NameNode. */
+  /** True if this controller has frozen its own NameNode with SIGSTOP. */
   readonly isFrozen: boolean
   /** Called if the breadcrumb has to be updated before the activation can continue. */
   onBreadcrumbOutdated(): void
@@ -173,7 +179,7 @@ export class Activation implements SessionUser {
     this.#owner = owner
   }
 
-  /** The data of our own breadcrumb. */
+  /** The bytes that this controller writes into the breadcrumb znode to name its own NameNode. */
   get #ownData(): Uint8Array {
     return this.#elector.state.ownData
   }
@@ -183,7 +189,7 @@ export class Activation implements SessionUser {
   }
 
   /**
-   * Whether an activation is in progress: from winning the lock until the NameNode is confirmed
+   * True if an activation is in progress: from winning the lock until the NameNode is confirmed
    * active. False while a failed activation is being revoked.
    */
   get isUnderWay(): boolean {
@@ -192,8 +198,8 @@ export class Activation implements SessionUser {
   }
 
   /**
-   * Whether the activation has gone beyond reading the breadcrumb. If so, a pause that begins now
-   * lets the activation finish.
+   * True if the activation has gone beyond reading the breadcrumb. If an operator pauses automatic
+   * failover after that point, the activation is still allowed to finish.
    */
   get hasActed(): boolean {
     return this.state.phase !== 'off' && this.state.next !== 'readCrumb'
@@ -204,7 +210,9 @@ export class Activation implements SessionUser {
     return phase !== 'off' && (!this.isUnderWay || BREADCRUMB_WRITTEN.has(next))
   }
 
-  /** Starts an attempt after the lock was won. */
+  /**
+   * Starts an attempt to activate our NameNode, after this controller has won the election lock.
+   */
   start(): void {
     const s = this.state
     s.attempt += 1
@@ -304,7 +312,8 @@ export class Activation implements SessionUser {
   #onVerifyLock(result: ZkResult): void {
     if (!this.#session.owns(result)) return this.#loseLock(result)
     this.#session.trust()
-    // If this process stalled meanwhile, the reply may be stale, and `#proceed` verifies again.
+    // If this process was stalled while the read was pending, the reply may be out of date.
+    // `#proceed` detects that case and checks the owner of the lock again.
     this.#proceed(this.state.next)
   }
 
@@ -319,7 +328,8 @@ export class Activation implements SessionUser {
     const names = isOthers ? { names: verdict.names } : {}
     this.#context.event({ kind: 'breadcrumbRead', own: verdict.kind === 'own', ...names })
     if (!isOthers) return this.#proceed('writeCrumb')
-    // Our NameNode was replaced while it was frozen, so its namespace is out of date.
+    // Another NameNode became active while ours was frozen with SIGSTOP. The namespace in our
+    // NameNode's memory is therefore out of date, and it must not become active.
     if (this.#owner.isFrozen) {
       return this.#fail(`its NameNode is frozen, and ${verdict.names.namenodeId} has replaced it`)
     }
@@ -349,8 +359,9 @@ export class Activation implements SessionUser {
   }
 
   /**
-   * Starts one stage of fencing. The lock is checked before each stage, because the target may be
-   * the rightful active NameNode once we have lost the lock.
+   * Starts graceful or forced fencing of the next target. The owner of the election lock is checked
+   * before each of the two. If this controller has lost the lock, the target may be the rightful
+   * active NameNode, and must not be fenced.
    */
   #fence(how: 'gracefulFence' | 'fence'): void {
     const s = this.state
@@ -377,8 +388,9 @@ export class Activation implements SessionUser {
     s.steps.push({ name: isGraceful ? 'gracefulFence' : 'fencing', durationMs })
     const kind = isGraceful ? 'gracefulFenceEnded' : 'fencingEnded'
     this.#context.event({ kind, target: nodeName(node), ok, cause: text, durationMs })
-    // The stored address may be skipped if its host name no longer resolves, the NameNode has a new
-    // configured address, and the operator has chosen to trust the configuration.
+    // Fencing of the address in the breadcrumb is skipped if three things hold: its host name no
+    // longer resolves, the configuration gives the NameNode a new address, and the operator has
+    // chosen to trust the configuration.
     const isElsewhere = others[0]?.namenodeId === node.namenodeId
     const isSkipped = isElsewhere && unresolved === true && this.#settings.trustConfiguredAddress
     if (ok || isSkipped) {
@@ -402,7 +414,10 @@ export class Activation implements SessionUser {
     this.#onBreadcrumbWritten()
   }
 
-  /** Finds out whether a write that ended in a connection loss was applied. */
+  /**
+   * Handles the read that follows when the connection was lost during a write of the breadcrumb.
+   * The data that was read shows whether ZooKeeper applied the write.
+   */
   #onReadBackCrumb(result: ZkResult): void {
     const { breadcrumbVersion } = this.state
     if (isAbsent(result)) {
@@ -424,10 +439,11 @@ export class Activation implements SessionUser {
   }
 
   /**
-   * Opens the connection for transitionToActive. The NameNode may be active already, if the lock
-   * was won again after a session expiry. Its state is then read first, and an active NameNode gets
-   * no second transition. That leaves nothing to revoke if the lock is lost again, so a ZooKeeper
-   * outage does not demote it.
+   * Opens the connection for transitionToActive. The NameNode may be active already, if the
+   * controller won the lock again after its session expired. In that case the NameNode's state is
+   * read first, and transitionToActive is not sent to a NameNode that is active. This matters if
+   * the lock is lost once more: the controller then has no transition to undo, so a ZooKeeper
+   * outage does not send the NameNode to standby.
    */
   #open(): void {
     const { wasActive } = this.#nameNode.state
@@ -439,8 +455,9 @@ export class Activation implements SessionUser {
   }
 
   /**
-   * Sends transitionToActive directly after the lock check. If another call to the NameNode is
-   * pending, the check would be stale by then, so the activation goes back to the step `open`.
+   * Sends transitionToActive directly after checking that this session owns the lock. If another
+   * call to the NameNode is pending, the transition would have to wait, and the check would be out
+   * of date when it is sent. In that case the activation goes back to the step `open`.
    */
   #transition(): void {
     if (this.#nameNode.isBusy) return this.#proceed('open')
@@ -517,8 +534,9 @@ export class Activation implements SessionUser {
   }
 
   /**
-   * Ends the attempt and backs off. The lock is released unless `isServing` is set, which means
-   * that our NameNode is active and only the fencing of another NameNode has failed.
+   * Ends a failed attempt to activate our NameNode, and waits before the next attempt. The election
+   * lock is released unless `isServing` is true. `isServing` means that our NameNode is active, and
+   * only the fencing of another NameNode has failed.
    */
   #fail(text: string, isServing = false): void {
     if (!isServing && this.#nameNode.state.isUnconfirmed) {
@@ -577,7 +595,7 @@ export class Activation implements SessionUser {
     s.fencing = 0
     s.toFence = []
     this.#nameNode.cancelActivation()
-    // If a transitionToActive is pending, the revocation continues when that call ends.
+    // If a transitionToActive call is pending, wait. transitionToStandby is sent when it ends.
     if (this.#nameNode.has('activate', 'active')) return
     if (this.#nameNode.state.isUnconfirmed) return this.#sendStandby()
     if (!this.#nameNode.has('revoke')) this.#onAllRevoked()

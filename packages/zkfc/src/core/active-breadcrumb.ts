@@ -31,7 +31,7 @@ export type BreadcrumbVerdict =
       readonly kind: 'fence'
       readonly nodes: readonly NodeRef[]
       readonly names: NodeName
-      /** Whether the breadcrumb also names our own NameNode. */
+      /** True if the breadcrumb also names our own NameNode. */
       readonly namesOwn: boolean
     }
   | { readonly kind: 'refuse'; readonly reason: string }

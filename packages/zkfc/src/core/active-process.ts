@@ -24,14 +24,14 @@ const SEARCH_AGAIN_MS = 30_000
 const EVIDENCE_PAUSE_MS = 10
 
 export interface ActiveProcessState {
-  /** Whether the health connection is open and the NameNode has answered on it. */
+  /** True if the health connection is open and the NameNode has answered on it. */
   isLinked: boolean
   identity: ProcessIdentity | null
-  /** The id of the running search, or 0. */
+  /** The id of the running search for the NameNode's process, or 0 if no search is running. */
   recordingId: number
   /** How often the NameNode's process was searched for since the health connection opened. */
   searchCount: number
-  /** When the last search began. */
+  /** When the last search for the NameNode's process began. */
   searchedMs: number
   /** Set while the controller tries to prove that the process is gone. */
   proof: { readonly untilMs: number; waiting: number; retryMs: number } | null
@@ -82,7 +82,8 @@ export class ActiveProcess {
 
   onConnectionEnded(): void {
     this.state.isLinked = false
-    // Discard a running search: the process that it finds may not be the one that reported active.
+    // Discard a running search for the NameNode's process. Now that the connection has ended, the
+    // search could find a new process, and not the one that reported active.
     this.state.recordingId = 0
   }
 
@@ -96,8 +97,9 @@ export class ActiveProcess {
   }
 
   /**
-   * Starts to prove that the process is gone. Returns false if a proof is impossible or useless.
-   * `wasKilled` means that this controller killed the process, so a longer wait is worthwhile.
+   * Starts checking that the NameNode's process has exited, which would make fencing unnecessary.
+   * Returns false if that cannot be proven, or if the proof would not help. `wasKilled` is true if
+   * this controller killed the process. The check then waits longer for the exit.
    */
   prove(wasKilled: boolean): boolean {
     const s = this.state
@@ -133,7 +135,8 @@ export class ActiveProcess {
     const pid = identity === null ? {} : { pid: identity.pid }
     this.#context.event({ kind: 'processEvidence', verdict: input.verdict, ...pid })
     if (input.verdict === 'gone' && now < proof.untilMs) return 'gone'
-    // The process may be exiting: its sockets close before the kernel removes it.
+    // A process that is exiting closes its sockets shortly before the kernel removes it. So if the
+    // process still exists, check again after a short delay.
     proof.retryMs = now + EVIDENCE_PAUSE_MS
     return input.verdict === 'alive' && proof.retryMs < proof.untilMs ? undefined : 'unproven'
   }

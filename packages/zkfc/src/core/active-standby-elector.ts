@@ -53,16 +53,19 @@ type ElectorTask =
   | 'backoff'
   /** Fencing has failed. The controller keeps the lock and waits before it tries again. */
   | 'fenceAgain'
-  /** The controller is not allowed to contend for the lock, or lets another one try first. */
+  /**
+   * The controller does not try to take the election lock now. Either it is not allowed to, or it
+   * lets another controller try first.
+   */
   | 'heldBack'
   /** The election's parent znode is missing, and an operator has to create it again. */
   | 'awaitParent'
 
 interface Task {
   readonly onReply?: (result: ZkResult) => void
-  /** Called after reconnecting, if the reply was lost. */
+  /** Called after a reconnect to ZooKeeper, if the reply to the task's request was lost. */
   readonly onLost?: () => void
-  /** Called when `dueMs` is reached. */
+  /** Called when the deadline of the task (`dueMs`) is reached. */
   readonly onDue?: () => void
 }
 
@@ -77,25 +80,29 @@ const PARENT_EVERY_MS = 1000
 const BEFORE_NEXT_ATTEMPT: ReadonlySet<ElectorTask> = new Set(['closing', 'backoff', 'fenceAgain'])
 
 export interface ElectorState {
-  /** Whether the start checks have passed, so that the controller may join the election. */
+  /** True if the start checks have passed, so that the controller may join the election. */
   begun: boolean
-  /** The data of the lock and the breadcrumb while our NameNode is active. */
+  /** The bytes that identify our NameNode. They are written into the lock and breadcrumb znodes. */
   ownData: Uint8Array
   role: 'init' | 'neutral' | 'waiting' | 'standby' | 'active'
   task: ElectorTask
-  /** The deadline of the current task. For `closing`, the earliest time for a new session. */
+  /**
+   * The deadline of the current task. In the task `closing`, it is the earliest time at which a new
+   * ZooKeeper session may be opened.
+   */
   dueMs: number
-  /** Why the last activation failed. Valid during the backoff. */
+  /** Why the last attempt to activate our NameNode failed. Valid until the next attempt begins. */
   refusal: string
   /** In the role `waiting`, the id of our earlier session that still owns the lock. */
   waitedOwner: bigint
   /**
-   * Whether the election starts from scratch, because ZooKeeper has lost its data or the parent
-   * znode was deleted. `awaited` means that the missing znode has been reported to the operator.
+   * Says whether the election must start from scratch, because ZooKeeper has lost its data or the
+   * parent znode was deleted. `suspected` means that this may have happened. `awaited` means that
+   * the controller has reported the missing znode and waits for an operator to create it.
    */
   newElection: 'no' | 'suspected' | 'awaited'
   /**
-   * Whether ZooKeeper may have lost the breadcrumb. A missing breadcrumb then does not prove that
+   * True if ZooKeeper may have lost the breadcrumb. A missing breadcrumb then does not prove that
    * fencing is unnecessary. Set if a session ended unexpectedly since our NameNode was last active,
    * or if the parent znode was new when the controller started.
    */
@@ -108,15 +115,16 @@ export interface ElectorState {
 export interface ElectionListener {
   mayContend(): boolean
   /**
-   * Chooses the component that acts on the lock once it is won. That component finishes by calling
-   * `keepLock` or `releaseLock`, or by lending the session to another one.
+   * Chooses the component that uses the ZooKeeper session after the election lock is won, for
+   * example to activate the NameNode. When that component has finished, it calls `keepLock` or
+   * `releaseLock`, or passes the session on to another component.
    */
   chooseUser(): SessionUser
-  /** Another controller holds the lock. */
+  /** Called when the election shows that another controller holds the lock. */
   onStandby(): void
   /** Called when a restarted controller has kept the lock and its NameNode stays active. */
   onRoleResumed(): void
-  /** The controller has left the election and has no session. */
+  /** Called when the controller has left the election and has no ZooKeeper session. */
   onElectionLeft(): void
   onActiveRead(result: ZkResult): void
 }
@@ -139,7 +147,7 @@ export class ActiveStandbyElector {
   readonly #context: StepContext
   readonly #nameNode: LocalNameNode
   readonly #listener: ElectionListener
-  /** The component that uses the session during the task `lent`. */
+  /** The component, such as the activation, that has exclusive use of the ZooKeeper session now. */
   #user: SessionUser | undefined
   /**
    * Set after a restart, while the controller checks that its stored session still holds the lock.
@@ -459,7 +467,10 @@ export class ActiveStandbyElector {
     this.#fatalReply(result, text)
   }
 
-  /** Finds out whether a create that ended in a connection loss was applied. */
+  /**
+   * Reads the lock znode. This shows whether ZooKeeper applied a `create` whose reply was lost
+   * together with the connection.
+   */
   #readLock(): void {
     this.#ask('readLock', { op: 'getData', path: 'lock' })
   }
@@ -574,18 +585,21 @@ export class ActiveStandbyElector {
     this.useLock()
   }
 
-  /** Lends the session to the component that has to act on the lock. */
+  /**
+   * Hands the ZooKeeper session to the component that acts now that the election lock is won, for
+   * example by activating the NameNode.
+   */
   useLock(): void {
     this.lend(this.#listener.chooseUser())
   }
 
-  /** Whether this controller holds the lock, as far as it knows, and our NameNode is active. */
+  /** True if this controller holds the lock, as far as it knows, and our NameNode is active. */
   get isActive(): boolean {
     return this.state.role === 'active'
   }
 
   /**
-   * Whether the elector is idle or only watching the lock, so that its role is not about to change.
+   * True if the elector is idle or only watching the lock, so that its role is not about to change.
    */
   get isQuiet(): boolean {
     return this.state.task === 'none' || this.state.task === 'monitor'
@@ -598,7 +612,10 @@ export class ActiveStandbyElector {
     this.#onWatched()
   }
 
-  /** Keeps the lock after fencing failed with `refusal`, and tries to fence again at `nextMs`. */
+  /**
+   * Keeps the election lock although fencing has failed, and tries to fence again at the time
+   * `nextMs`. `refusal` is the reason for the failure.
+   */
   fenceAgain(refusal: string, nextMs: number): void {
     this.state.role = 'active'
     this.state.refusal = refusal
@@ -624,8 +641,8 @@ export class ActiveStandbyElector {
   }
 
   /**
-   * Ends the task `heldBack`: the controller contends for the lock after `delayMs`. Returns false
-   * and does nothing if the elector is in another task.
+   * Lets a controller that was kept out of the election (the task `heldBack`) try to take the lock
+   * after `delayMs`. Returns false and does nothing if the elector is in another task.
    */
   contend(delayMs = 0): boolean {
     if (this.state.task !== 'heldBack') return false
@@ -635,8 +652,8 @@ export class ActiveStandbyElector {
   }
 
   /**
-   * Checks the lock again after a pause. If another controller holds it, our NameNode now gets the
-   * transitionToStandby that was not sent during the pause.
+   * Reads the election lock again after a pause of automatic failover. If another controller holds
+   * the lock, our NameNode is sent to standby. That call was not allowed during the pause.
    */
   recheckLock(): void {
     const s = this.state
@@ -715,7 +732,10 @@ export class ActiveStandbyElector {
 
   // Finding the active NameNode for a graceful failover
 
-  /** Reads the lock and passes the result to `onActiveRead`, or returns why it cannot be read. */
+  /**
+   * Reads the lock znode to find the active NameNode, and passes the result to `onActiveRead`. If
+   * the lock cannot be read now, it returns the reason.
+   */
   readActive(): { readonly error: string; readonly isBackoff: boolean } | undefined {
     const s = this.state
     if (!this.session.isConnected || s.activeRead !== 0) {

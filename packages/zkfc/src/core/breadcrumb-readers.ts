@@ -30,7 +30,10 @@ export class BreadcrumbReaders {
     this.inquiry = new StateInquiry(settings, context, 'askController')
   }
 
-  /** `names` are the NameNodes in the breadcrumb. An empty list stops the polling. */
+  /**
+   * Called when the breadcrumb was written. `names` are the NameNodes that it names. If the list is
+   * empty, this class stops polling the other controllers.
+   */
   onWritten(names: readonly NodeRef[]): void {
     const s = this.state
     const isSame = names.every((node, at) => {

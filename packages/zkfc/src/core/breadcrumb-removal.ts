@@ -20,7 +20,7 @@ export class BreadcrumbRemoval implements SessionUser {
   readonly #context: StepContext
   readonly #elector: SessionLender
   readonly #proof: InactivityProof
-  /** Whether the delete has been sent and not yet answered. */
+  /** True if the delete has been sent and not yet answered. */
   #isAsked = false
 
   constructor(

@@ -43,7 +43,10 @@ export interface GracefulState {
   callerContext: string | null
   sinceMs: number
   dueMs: number
-  /** The NameNodes whose controllers still have to be asked to cede, the old active last. */
+  /**
+   * The NameNodes whose controllers have not been sent cedeActive yet. The old active NameNode is
+   * the last in the list.
+   */
   toAsk: string[]
   oldActive: string
   ceded: string[]
@@ -51,7 +54,10 @@ export interface GracefulState {
   waiting: number[]
   asking: string
   failure: ServiceAnswerError | null
-  /** The result of our activation, if it ended before the old active's controller had answered. */
+  /**
+   * The result of activating our NameNode, if the activation ended before the old active NameNode's
+   * controller answered cedeActive. Otherwise null.
+   */
   early: { ok: boolean; text: string } | null
 }
 
@@ -97,8 +103,8 @@ export class GracefulFailover {
   }
 
   /**
-   * Whether the failover has gone so far that other controllers may have ceded the active role.
-   * From then on, a pause no longer stops the failover.
+   * True if the graceful failover has gone so far that other controllers may have left the election
+   * for it. From then on, it continues even if an operator pauses automatic failover.
    */
   get isMoving(): boolean {
     return this.state.phase !== 'idle' && this.state.phase !== 'reading'
@@ -209,8 +215,8 @@ export class GracefulFailover {
     const text = `cedeActive to the controller of ${s.asking} failed: ${input.outcome.text}`
     this.#context.event({ kind: 'decision', text })
     if (s.asking !== s.oldActive || s.early?.ok === true) return this.#askNext()
-    // The other controller may have ceded although the call failed. So it is told to rejoin the
-    // election, like those that confirmed the request.
+    // The other controller may have left the election although the cedeActive call failed. So it is
+    // told to rejoin, like the controllers whose call succeeded.
     s.ceded.push(s.asking)
     s.failure = { className: IO_EXCEPTION, message: text }
     this.#releaseAll()

@@ -22,7 +22,10 @@ export interface NameNodeSample {
   readonly cpuMs: number
   /** The bytes read from disk since the process started, including swapped-out memory. */
   readonly readBytes: number
-  /** A unique name for each disk wait of a thread that writes edits or serves requests. */
+  /**
+   * One entry for each thread that is blocked on a disk while it writes edits or serves a request.
+   * An entry is a name that identifies this one wait.
+   */
   readonly diskWaits: readonly string[]
   /** The entries of `diskWaits` that block only a single request, not the edit log. */
   readonly requestDiskWaits?: readonly string[]
@@ -32,7 +35,7 @@ export interface NameNodeSample {
   readonly deadlock?: readonly string[]
   /** The txid of the newest edit. Absent if the web port did not report it. */
   readonly txid?: number
-  /** Whether another NameNode is ready to take over. Absent if that was not checked. */
+  /** True if another NameNode is ready to take over. Absent if that was not checked. */
   readonly hasSuccessor?: boolean
 }
 
@@ -54,7 +57,10 @@ export interface Silence {
   readonly limitMs: number
 }
 
-/** Samples that are further apart than this say nothing about the time between them. */
+/**
+ * The longest allowed gap between two samples of the NameNode's process. The process may have
+ * worked during a longer gap, so such samples cannot prove a hang.
+ */
 export const GAP_MAX_MS = 3000
 /** The period over which the NameNode's CPU use, disk reads and edits are measured. */
 const WORK_SPAN_MS = 5000
@@ -86,8 +92,8 @@ export function judgeSilence(samples: readonly NameNodeSample[], silence: Silenc
 }
 
 /**
- * Returns the samples of the last `limitMs`. Returns undefined if the NameNode has not been silent
- * for that long, or if the samples have a gap.
+ * Returns the samples of the NameNode's process from the last `limitMs`. Returns undefined if the
+ * NameNode answered within that time, or if the samples have a gap.
  */
 function seenThroughout(
   samples: readonly NameNodeSample[],
@@ -101,7 +107,8 @@ function seenThroughout(
     ),
   )
   const [first] = seen
-  // The first sample is taken a little after the request.
+  // Sampling begins a little after the unanswered request was sent, so allow that much delay before
+  // the first sample.
   const isWhole = first !== undefined && first.atMs <= Math.max(fromMs, sinceMs + GAP_MAX_MS)
   if (sinceMs > fromMs || !isWhole) return undefined
   const times = [...seen.map(({ atMs }) => atMs), nowMs]
@@ -116,8 +123,9 @@ function hasEndlessWait(samples: readonly NameNodeSample[]): boolean {
 }
 
 /**
- * Whether one disk has pending requests and completes none, or no disk completes anything, as under
- * a frozen file system. A disk that is merely slow completes some requests.
+ * True if the samples show a dead disk. Either one disk has pending requests and completes none, or
+ * no disk completes any request, which happens when the file system is frozen. A disk that is only
+ * slow still completes some requests.
  */
 function hasDeadDisk(samples: readonly NameNodeSample[]): boolean {
   const disks = samples[0]?.disks ?? []
@@ -131,7 +139,7 @@ function hasDeadDisk(samples: readonly NameNodeSample[]): boolean {
 }
 
 /**
- * Whether at least two thread dumps show the same deadlocked threads. One dump is not enough,
+ * True if at least two thread dumps show the same deadlocked threads. One dump is not enough,
  * because some lock waits end with a timeout.
  */
 function isDeadlocked(samples: readonly NameNodeSample[]): boolean {

@@ -97,7 +97,7 @@ class Beside {
     this.now = endMs
   }
 
-  /** Answers the requests that were queued. */
+  /** Lets the fake NameNode answer the requests that have been waiting. */
   goOn(): void {
     this.answers = { health: true, namespace: true }
     for (const answer of this.#late.splice(0)) answer()

@@ -40,25 +40,35 @@ type Outstanding = (typeof OUTSTANDING)[number]
 export interface HangWatchState {
   /** Since when each kind of request or disk wait has been pending, or Infinity if it is not. */
   outstanding: Record<Outstanding, number>
-  /** The id of the pending namespace request, or 0. */
+  /**
+   * The id of the pending request that tests the NameNode's namespace lock, or 0 if there is none.
+   */
   namespaceId: number
   /** The recent samples, the oldest first. */
   samples: NameNodeSample[]
-  /** The id of the pending sample, or 0. */
+  /**
+   * The id of the pending request for a sample of the NameNode's process, or 0 if there is none.
+   */
   sampleId: number
   sampleDueMs: number
   lastThoroughMs: number
   /** When the process was last seen working while a request or a disk wait was pending. */
   busyMs: number
-  /** The start of the silence that has been reported, or Infinity if none has. */
+  /** When the NameNode stopped answering, if that has already been reported. Otherwise Infinity. */
   reportedSinceMs: number
 }
 
 export interface HangWatchOwner {
-  /** The process of our NameNode, if it is active and no pause forbids killing it. */
+  /**
+   * The process of our NameNode. Null if the NameNode is not active, or if automatic failover is
+   * paused, so that the process must not be killed.
+   */
   readonly activeProcess: ProcessIdentity | null
   readonly isPaused: boolean
-  /** The process has hung for `silentMs`, and is killed for `reason`. */
+  /**
+   * Called when the NameNode's process has hung for `silentMs` and must be killed. `reason`
+   * describes the hang.
+   */
   onHung(reason: string, silentMs: number): void
 }
 
@@ -109,7 +119,10 @@ export class HangWatch {
     return Math.min(...Object.values(this.state.outstanding))
   }
 
-  /** Records the start of a request or disk wait. If one is already pending, its time is kept. */
+  /**
+   * Records when a request to the NameNode, or a wait for a disk, began. If one of the same kind is
+   * already pending, the earlier start time is kept.
+   */
   onAsked(what: Outstanding): void {
     const s = this.state
     s.outstanding[what] = Math.min(s.outstanding[what], this.#context.now)
@@ -173,9 +186,9 @@ export class HangWatch {
   }
 
   /**
-   * Removes harmless disk waits from a sample. One RPC can wait for an unrelated disk while all
-   * others are served, as `refreshNodes` does for its hosts file. Such a wait counts only while the
-   * controller's own requests are stuck too.
+   * Removes harmless disk waits from a sample of the NameNode's process. One RPC can wait for an
+   * unrelated disk while all other RPCs are served. For example, `refreshNodes` reads a hosts file.
+   * Such a wait counts as a sign of a hang only while the controller's own requests are stuck too.
    */
   #withoutHarmlessWaits(sample: Omit<NameNodeSample, 'atMs'>): NameNodeSample {
     const { now: atMs } = this.#context
@@ -191,7 +204,7 @@ export class HangWatch {
     const s = this.state
     const before = s.samples.at(-1)?.diskWaits ?? []
     s.samples = [...s.samples.slice(1 - SAMPLES_MAX), sample]
-    // None of the earlier disk waits is left, so they have ended.
+    // If this sample has none of the disk waits from the previous sample, the disk has responded.
     if (!sample.diskWaits.some(wait => before.includes(wait))) this.onAnswered('disk')
     if (sample.diskWaits.length > 0) this.onAsked('disk')
   }
@@ -208,8 +221,9 @@ export class HangWatch {
     const successorSample = samples.findLast(sample => sample.hasSuccessor !== undefined)
     const hasSuccessor = successorSample?.hasSuccessor === true
     if (verdict.kind === 'hung' && hasSuccessor && successorSample.atMs < nowMs) {
-      // The standby was ready some seconds ago, but it must be ready at the moment of the kill. So
-      // take another sample now, which queries the standby again.
+      // A hung NameNode is killed only if a standby is ready to take over at that moment. The last
+      // check of the standby is some seconds old. So take another sample now, which includes a new
+      // check of the standby.
       s.lastThoroughMs = -Infinity
       s.sampleDueMs = nowMs
       return

@@ -42,35 +42,47 @@ import type { StepContext } from './step-context.ts'
 export interface HealthMonitorState {
   phase: 'off' | 'connecting' | 'status' | 'health' | 'pausing' | 'down'
   health: HealthState
-  /** The id of the pending connect or call. */
+  /** The id of the pending connection attempt or RPC to the NameNode. */
   waiting: number
-  /** The id of the connect that opened the current connection, or 0 without a connection. */
+  /**
+   * The id of the connection attempt that opened the current connection to the NameNode. It is 0
+   * while there is no connection.
+   */
   connection: number
-  /** No call was answered on this connection yet. */
+  /** True if the NameNode has not yet answered any call on the current connection. */
   fresh: boolean
-  /** The deadline of the phase: the next check, the next connect, or the timeout. */
+  /**
+   * When the current phase ends. Depending on the phase, this is the time of the next health check,
+   * of the next connection attempt, or of the timeout.
+   */
   dueMs: number
-  /** Since when the NameNode has been silent. */
+  /** The time since which the NameNode has not responded. */
   silentSinceMs: number
   /**
-   * Until this time, a connection that is closed before its first answer is retried at once.
-   * Infinity means that a working connection has just ended and the period has not begun. -Infinity
-   * means that there are no quick retries.
+   * If the NameNode closes a new connection without answering, the monitor reconnects at once, but
+   * only until this time. Infinity means that a working connection has just ended, and the period
+   * of quick reconnects has not begun yet. -Infinity turns quick reconnects off.
    */
   retryAtOnceUntilMs: number
   /** How much the timeout has been extended because the controller itself was stalled. */
   graceMs: number
   /** The kind of the last reported connection failure. A repetition is not reported again. */
   reportedFailure: string
-  /** Silence is ignored until this time, because the NameNode is busy with our transition. */
+  /**
+   * Until this time, missing answers do not count against the NameNode, because it is busy with a
+   * state transition that this controller requested.
+   */
   suspendedUntilMs: number
-  /** Whether this controller has frozen the process, in which case silence is expected. */
+  /**
+   * True if this controller has frozen the NameNode with SIGSTOP, so that no answer is expected.
+   */
   isFrozen: boolean
 }
 
 /**
- * Why the health monitor reached its verdict. The controller tries to prove that the NameNode's
- * process is gone only after `refused`, or after `hung`, in which case it has killed the process.
+ * Why the health monitor considers the NameNode healthy, unhealthy or not responding. Two causes
+ * make the controller check whether the NameNode's process has exited: `refused` (a refused
+ * connection) and `hung` (the controller has killed the hung process).
  */
 export interface HealthCause {
   readonly how: 'replied' | 'unhealthy' | 'refused' | 'hung' | 'silence' | 'error'
@@ -84,19 +96,23 @@ export interface HealthListener {
   onHealth(health: HealthState, cause: HealthCause): void
   onStatus(status: ServiceStatus): void
   onConnectionEnded(): void
-  /** Called at the first answer on a new connection, which may come from another process. */
+  /**
+   * Called when the NameNode first answers on a new connection. The NameNode may have restarted
+   * since the previous connection, so its process may be a different one.
+   */
   onConnectionNew(): void
 }
 
 type ConnectFailure = Extract<HealthInput, { kind: 'healthConnectFailed' }>['how']
 
 /**
- * How long a connection that was closed without an answer is retried at once. A killed process
- * closes its sockets within a few ms, or within tens of ms on an overloaded host.
+ * For how long the monitor reconnects at once when the NameNode closes connections without an
+ * answer. A process that was killed does that until all its sockets are closed. This takes a few
+ * ms, or tens of ms on an overloaded host.
  */
 const QUICK_LIMIT_MS = 200
 const QUICK_PAUSE_MS = 10
-/** A tick that is later than this means that the controller's process was stalled. */
+/** If a timer fires more than this many ms late, the controller's own process was stalled. */
 const LATE_MAX_MS = 200
 
 const ANSWERS: Readonly<Record<HealthMonitorState['phase'], readonly HealthInput['kind'][]>> = {
@@ -287,9 +303,9 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
   }
 
   /**
-   * Whether to retry at once after a new connection was closed. Right after a working connection
-   * has ended, this is typical of a listener whose process is exiting. The next connect will then
-   * be refused, which lets the controller check whether the process is gone.
+   * True if the monitor should reconnect at once after the NameNode closed a new connection. If a
+   * working connection has only just ended, the NameNode's process is probably exiting. The next
+   * connection attempt will then be refused, and the controller can check that the process is gone.
    */
   #mayAskAtOnce(): boolean {
     const s = this.state
@@ -308,7 +324,8 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
   #timeoutAtMs(): number {
     const s = this.state
     const { healthTimeoutMs, busyLimitMs } = this.#settings
-    // The monitor is not woken when a frozen NameNode is resumed, so it checks after each interval.
+    // The monitor gets no event when a NameNode that was frozen with SIGSTOP continues. So while
+    // the NameNode is frozen, the timeout is looked at again after each check interval.
     if (s.isFrozen) return this.#context.now + this.#settings.checkIntervalMs
     const busyMs = Math.min(
       this.watch.state.busyMs + healthTimeoutMs,
@@ -330,7 +347,8 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
     }
     this.#context.event({ kind: 'healthConnectionEnded', how })
     this.#listener.onConnectionEnded()
-    // The kernel of the NameNode's host has responded, so the timeout restarts.
+    // The end of the connection is a response from the NameNode's host, so the timeout for missing
+    // answers starts again.
     this.#heard()
     s.retryAtOnceUntilMs = Infinity
     this.#connect()
@@ -351,7 +369,8 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
       return this.#connect()
     }
     if (graceMs > 0) {
-      // The controller was stalled, and the NameNode's answer may be waiting in a buffer.
+      // The controller itself was stalled, so the NameNode's answer may be waiting unread in the
+      // socket buffer. Extend the timeout to read it.
       s.dueMs = this.#context.now + graceMs
       return
     }
@@ -365,7 +384,8 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
   }
 
   /**
-   * Subtracts the controller's own stall from the silence. Returns the extra time to wait, or 0.
+   * Keeps a stall of the controller's own process from counting as time in which the NameNode did
+   * not answer. Returns how much longer to wait for the NameNode, or 0.
    */
   #excludeOwnDelay(): number {
     const s = this.state
@@ -385,8 +405,8 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
     const s = this.state
     s.suspendedUntilMs = -Infinity
     if (!isAlive || (s.phase !== 'status' && s.phase !== 'health')) return
-    // The NameNode has answered the transition. The health call that waited for it gets a new
-    // timeout.
+    // The NameNode has finished the state transition. A health call may have been blocked behind
+    // that transition, so it gets a full timeout from now.
     this.#heard()
     s.dueMs = Math.max(s.dueMs, this.#context.now + this.#settings.healthTimeoutMs)
   }
@@ -415,7 +435,8 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
   #giveUp(cause: HealthCause): void {
     const s = this.state
     this.watch.forget()
-    // A NameNode that was already not responding is retried at the connect retry interval.
+    // If the NameNode already counted as not responding, the next connection attempt follows after
+    // the connect retry interval.
     const pause =
       s.health === 'notResponding'
         ? this.#settings.connectRetryIntervalMs

@@ -1,9 +1,15 @@
 import type { ProcessIdentity } from './inputs-and-effects.ts'
 import type { ZkFailoverController } from './zk-failover-controller.ts'
 
-/** The controller's role, as far as the lease depends on it. */
+/**
+ * Says whether this controller and its NameNode hold the active role. The code that renews the
+ * controller's lease acts on this value.
+ */
 export type HeldRole =
-  /** The controller holds the lock, and this process is active or about to become active. */
+  /**
+   * The controller holds the election lock, and the NameNode process `identity` is active or about
+   * to become active.
+   */
   | { readonly kind: 'held'; readonly identity: ProcessIdentity; readonly stage: RoleStage }
   /** The controller holds the lock, but has not yet identified its NameNode's process. */
   | { readonly kind: 'findingProcess' }
@@ -15,8 +21,9 @@ export type HeldRole =
 export type RoleStage = 'writingBreadcrumb' | 'activating' | 'active'
 
 /**
- * Derives whether our NameNode holds the active role, for the lease. The role counts as held just
- * before the breadcrumb is written. From then on the next controller has to fence this NameNode, so
+ * Works out whether our NameNode holds the active role, and so whether the controller needs a
+ * lease. The role counts as held from just before the breadcrumb is written. Once the breadcrumb
+ * exists, the next controller has to fence this NameNode, and may rely on the lease for that. So
  * the lease is written together with the breadcrumb.
  */
 export function deriveHeldRole(controller: ZkFailoverController): HeldRole {
@@ -40,7 +47,7 @@ function activationStage({ activation }: ZkFailoverController): RoleStage | unde
 }
 
 /**
- * Whether a missing breadcrumb must be written again: the NameNode is active, and the controller
+ * True if a missing breadcrumb must be written again: the NameNode is active, and the controller
  * holds the lock and is not about to write or delete the breadcrumb itself.
  */
 export function needsBreadcrumb({ elector, nameNode }: ZkFailoverController): boolean {

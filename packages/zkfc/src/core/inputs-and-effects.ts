@@ -20,13 +20,16 @@ export interface NodeRef {
   readonly zkfcPort: number
 }
 
-/** Identifies the process that owned the NameNode's listening socket. Compared field by field. */
+/**
+ * Identifies the process that owned the NameNode's listening socket. A pid alone is not enough,
+ * because pids are reused, so two identities are compared field by field.
+ */
 export interface ProcessIdentity {
   readonly pid: number
   /** Field 22 of /proc/<pid>/stat: clock ticks from boot to the start of the process. */
   readonly startTicks: string
   readonly bootId: string
-  /** `pid:[4026531836]`, as the kernel names the namespace. */
+  /** The PID namespace of the process as the kernel names it, for example `pid:[4026531836]`. */
   readonly pidNamespace: string
   readonly networkNamespace: string
   /** The ports on which the process was listening when it was recorded. */
@@ -60,9 +63,9 @@ export type ZkResult =
   | { readonly ok: false; readonly error: string }
 
 /**
- * The result of an RPC to a NameNode or controller. After `refused` and `notConnected`, nothing was
- * sent. `remote` is an error from the server. `noAnswer` means that the request was sent and no
- * reply came, so its effect is unknown.
+ * The result of an RPC to a NameNode or controller. The failures `refused` and `notConnected` mean
+ * that the request was never sent. `remote` is an error that the server returned. `noAnswer` means
+ * that the request was sent and no reply came, so it may or may not have taken effect.
  */
 export type CallOutcome =
   | { readonly ok: true; readonly state?: ServiceState }
@@ -105,7 +108,10 @@ export type HealthInput =
 
 /** Inputs for the detection of a hung NameNode. */
 export type HangInput =
-  /** Any answer, even an error, shows that the namespace lock was free. */
+  /**
+   * The NameNode has answered a request that needs its namespace lock. Any answer, even an error,
+   * shows that the lock is not stuck.
+   */
   | { readonly kind: 'namespaceAnswered'; readonly id: number }
   /** A sample of the NameNode's process. `sample` is absent if the process cannot be inspected. */
   | {
@@ -166,11 +172,14 @@ export interface Fenced {
   readonly id: number
   readonly ok: boolean
   readonly text: string
-  /** Whether the host name of the fencing target no longer resolves. */
+  /** True if the host name of the fencing target no longer resolves. */
   readonly unresolved?: boolean
 }
 
-/** The requests that this controller serves. Each is answered by an `answer` effect. */
+/**
+ * The RPC requests that this controller serves. The state machine replies to each request by
+ * emitting an `answer` effect.
+ */
 export type ServiceRequest =
   | (ServiceCaller & { readonly kind: 'cedeRequested'; readonly periodMs: number })
   | (ServiceCaller & { readonly kind: 'failoverRequested' })
@@ -224,11 +233,16 @@ export type InputBody =
 
 /** Facts that the I/O code attaches to every input of the controller's state machine. */
 export interface InputCircumstances {
-  /** The time of the last contact on the current ZooKeeper session. Absent without a session. */
+  /**
+   * The time of the last contact with ZooKeeper in the current session. Absent without a session.
+   */
   readonly heardMs?: number
-  /** The wall clock. It keeps running while the host is suspended, and pauses are timed by it. */
+  /**
+   * The wall-clock time. Unlike the monotonic clock, it advances while the host is suspended. The
+   * end of a pause of automatic failover is also a wall-clock time.
+   */
   readonly wallMs?: number
-  /** Whether this controller has frozen the NameNode's process. */
+  /** True if this controller has frozen the NameNode's process with SIGSTOP. */
   readonly isFrozen?: boolean
 }
 
@@ -252,7 +266,10 @@ export type Effect =
       readonly kind: 'sampleProcess'
       readonly id: number
       readonly identity: ProcessIdentity
-      /** Whether to check also for a deadlock, and for another NameNode that can take over. */
+      /**
+       * If true, the sample also includes a check for a deadlock, and a check for another NameNode
+       * that can take over.
+       */
       readonly isThorough: boolean
     }
   | { readonly kind: 'killProcess'; readonly identity: ProcessIdentity }
@@ -270,19 +287,23 @@ export type Effect =
       readonly kind: 'call'
       readonly id: number
       readonly call: 'transitionToStandby' | 'getServiceStatus'
-      /** 0 means no timeout, also for `transitionToActive`: the core decides when to give up. */
+      /**
+       * The timeout of the call, or 0 for none. Without a timeout, the controller's state machine
+       * decides when to give up. The same holds for `transitionToActive`.
+       */
       readonly limitMs: number
       readonly callerContext?: string
     }
   /**
-   * Opens the connection in advance, so that `transitionToActive` can follow a lock check at once.
+   * Opens a connection to the NameNode in advance. `transitionToActive` can then be sent directly
+   * after the controller has checked that it still holds the election lock.
    */
   | { readonly kind: 'openForActive'; readonly id: number; readonly limitMs: number }
   | { readonly kind: 'transitionToActive'; readonly id: number; readonly limitMs: number }
   | { readonly kind: 'closeForActive' }
   | { readonly kind: 'sampleProgress'; readonly id: number }
   | Question<'gracefulFence'>
-  /** Queries the state of another NameNode. Answered by `called`. */
+  /** Queries the HA state of another NameNode. The result arrives as the input `called`. */
   | Question<'askState'>
   /**
    * Checks whether another controller is Baton's. The result arrives as the input `called`. A
@@ -312,7 +333,8 @@ export type Effect =
   | { readonly kind: 'keepPauses'; readonly records: readonly PauseRecord[] }
   | { readonly kind: 'keepSession'; readonly id: number; readonly handle: number }
   /**
-   * The first session is connected and the parent znode has been checked, so the start continues.
+   * Reports that the first ZooKeeper session is connected, and whether the election's parent znode
+   * exists. The controller's startup waits for this effect.
    */
   | { readonly kind: 'parentChecked'; readonly exists: boolean }
   | { readonly kind: 'event'; readonly event: CoreEvent }

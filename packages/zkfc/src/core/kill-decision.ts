@@ -1,8 +1,9 @@
 /*
  * Decides whether the controller may kill its NameNode. Every kill goes through `reasonToKill`.
  *
- * A freeze can be undone, so a suspicion is enough for it. A kill costs a large NameNode half an
- * hour of loading and block reports, so it needs a proof, and it must help somebody.
+ * Freezing a NameNode with SIGSTOP can be undone, so the controller does that on a mere suspicion.
+ * After a kill, a large NameNode needs half an hour to load its namespace and receive block
+ * reports. So a kill requires one of the proofs below, and must make the cluster more available.
  *
  * | the NameNode is          | the proof                                                        |
  * | frozen, and was replaced | A majority of the JournalNodes has promised an epoch above the   |
@@ -20,24 +21,35 @@
  */
 export interface KillFacts {
   readonly isPaused: boolean
-  /** Absent unless this controller has frozen the NameNode because its lease ran out. */
+  /**
+   * Present only if this controller has frozen the NameNode with SIGSTOP, because the controller
+   * could not renew its lease.
+   */
   readonly frozen?: FrozenFacts
-  /** Absent unless the NameNode is proven to hang. */
+  /** Present only if the NameNode is proven to hang. */
   readonly hung?: { readonly proof: string; readonly hasSuccessor: boolean }
 }
 
 export interface FrozenFacts {
   /** An epoch above the NameNode's own that a majority of the JournalNodes has promised. */
   readonly newerEpoch?: number | undefined
-  /** The NameNode that the breadcrumb names, if it was just read and does not name ours. */
+  /**
+   * The id of the NameNode that has replaced ours. Set only if the breadcrumb was just read, and
+   * names that NameNode and not ours.
+   */
   readonly successorId?: string | undefined
-  /** Absent unless the NameNode's sockets and the other NameNodes were just checked. */
+  /**
+   * How long client requests have waited in the frozen NameNode's sockets, and whether another
+   * NameNode is active. Present only if both were just checked.
+   */
   readonly clients?: { readonly waitingMs: number; readonly isAnotherActive: boolean }
 }
 
 const CLIENTS_WAITING_MS_MAX = 20_000
 
-/** Returns the reason for the log, or undefined if the NameNode must not be killed. */
+/**
+ * Returns the reason to kill the NameNode as a log message, or undefined if it must not be killed.
+ */
 export function reasonToKill({ isPaused, frozen = {}, hung }: KillFacts): string | undefined {
   const { newerEpoch, successorId, clients } = frozen
   if (newerEpoch !== undefined) {

@@ -1,24 +1,28 @@
 /**
- * Compares the JournalNodes' promised epochs with a baseline. The baseline holds their promised
- * epochs from a time when no other controller could have been taking over. The controller cannot
- * ask its NameNode for its writer epoch, so the baseline gives only bounds for that epoch.
+ * Detects a takeover by comparing the JournalNodes' promised epochs with a baseline. The baseline
+ * is their promised epochs at a time when no other controller could have been taking over. A
+ * baseline is needed because the controller cannot ask its NameNode for its writer epoch. The
+ * baseline gives only bounds for that epoch.
  */
 
 /** One entry per JournalNode: its `promisedEpoch`, or null if it did not answer. */
 export type Epochs = readonly (number | null)[]
 
-/** The highest epoch that a majority has reached, or undefined if no majority has answered. */
+/**
+ * Returns the highest epoch that a majority of the JournalNodes has promised or exceeded. Returns
+ * undefined if fewer than a majority have answered.
+ */
 export function majorityEpoch(epochs: Epochs): number | undefined {
   const descending = epochs.filter(epoch => epoch !== null).sort((a, b) => b - a)
   return descending[Math.floor(epochs.length / 2)]
 }
 
 /**
- * Whether a majority shows that no successor has raised the epoch since the baseline.
- *
- * A successor reads a majority and chooses a higher epoch, so its epoch is above the baseline's
- * majority epoch. Each JournalNode that accepts that epoch also changes its own. A JournalNode that
- * merely catches up to the majority epoch has therefore promised nothing to a successor.
+ * True if a majority of the JournalNodes shows that no other controller has raised the promised
+ * epoch since `baseline` was recorded. A controller that takes over asks a majority for their
+ * epochs and chooses a higher one. Its epoch is therefore above the epoch that a majority had in
+ * the baseline. So a JournalNode counts as unchanged if its epoch is the same as before, or if it
+ * has only caught up with the baseline's majority.
  */
 export function isUnchangedAtMajority(baseline: Epochs, current: Epochs): boolean {
   const floor = majorityEpoch(baseline) ?? -Infinity

@@ -160,7 +160,9 @@ class World {
   }
 }
 
-/** A world in which the NameNode is active and its lease is offered. */
+/**
+ * Creates a simulation in which the NameNode is active and its controller has written its lease.
+ */
 function leased(options) {
   const world = new World(options)
   world.hold()
@@ -434,9 +436,10 @@ test('a restarted controller resumes its frozen NameNode if no other NameNode ha
 })
 
 /*
- * A successor takes the lock, raises the epoch at a majority, waits, and takes over. Returns whether
- * the old NameNode was still running then, although its lease had been offered. The network is
- * arbitrary, the clocks differ by up to a tenth, and timers may be late.
+ * Simulates a takeover: another controller takes the lock, raises the epoch on a majority of the
+ * JournalNodes, waits, and activates its NameNode. Returns true if the old NameNode was still
+ * running at that moment although its controller had offered a lease. The network fails at random,
+ * the clocks' rates differ by up to a tenth, and timers may fire late.
  */
 function takeOver({ seed, waitMs }) {
   const random = mulberry(seed)

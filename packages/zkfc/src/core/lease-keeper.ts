@@ -21,25 +21,29 @@ import { addCheck } from './waiting-clients.ts'
 import type { WaitingClients } from './waiting-clients.ts'
 
 /*
- * Keeps the lease of an active NameNode: the guarantee that the NameNode is frozen (SIGSTOP) before
- * another one can take over without a fencing method. The other half is `fencing/lease-fence.ts`:
- * the successor takes the lock, raises the epoch at a majority of the JournalNodes, and then waits
- * for the lease time L and a margin.
+ * Keeps the lease of an active NameNode. The lease is this controller's guarantee to freeze its
+ * NameNode with SIGSTOP before another NameNode can take over without a fencing method. The
+ * controller that takes over (the successor) runs `fencing/lease-fence.ts`: it takes the lock,
+ * raises the epoch at a majority of the JournalNodes, and then waits for the lease time plus a
+ * margin.
  *
- * The NameNode may run for L after a request was *sent* whose answer is evidence that nobody was
- * taking over. There are two kinds of evidence, so that the restart of one service freezes nothing:
+ * The controller keeps asking for evidence that no successor is taking over. Each answer that gives
+ * such evidence lets the NameNode run for one lease time, counted from when the request was *sent*.
+ * There are two kinds of evidence, so that restarting only ZooKeeper or only the JournalNodes does
+ * not freeze the NameNode:
  *
- * - A majority of the JournalNodes reports an unchanged epoch. Two majorities share a JournalNode,
- *   so every request after the successor's new epoch shows that epoch.
- * - A renewal: a write to the lease znode is committed, and reads after it show that no other
- *   controller has the lock or the breadcrumb. A successor has one of them throughout. A ping or a
- *   read alone would prove nothing, because a server that is cut off answers both.
+ * - A majority of the JournalNodes reports an unchanged epoch. Any two majorities share a
+ *   JournalNode, so once a successor has raised the epoch, every majority shows that.
+ * - A renewal succeeds: a write to the lease znode is committed, and reads after it show that no
+ *   other controller holds the lock or has written the breadcrumb. During a takeover, at least one
+ *   of those znodes always names the successor. A ping or a read alone would prove nothing, because
+ *   a ZooKeeper server that is cut off from its ensemble still answers both.
  *
  * | phase     | meaning                                                                         |
  * | off       | The NameNode is not active.                                                     |
  * | preparing | The keeper reads the epochs and writes the lease file. No lease is offered yet. |
  * | kept      | The NameNode runs, and the keeper collects evidence.                            |
- * | frozen    | The evidence ran out. New evidence thaws the NameNode, however late it comes.   |
+ * | frozen    | The lease ran out. The NameNode gets SIGCONT whenever new evidence arrives.     |
  * | killing   | `kill-decision.ts` has found a reason to kill the frozen NameNode.              |
  *
  * After a restart or a long stall of the controller, the lease has lapsed anyway, and the NameNode
@@ -56,51 +60,66 @@ export interface LeaseSettings {
 export interface LeaseState {
   phase: 'off' | 'preparing' | 'kept' | 'frozen' | 'killing'
   identity: ProcessIdentity | null
-  /** How far the controller was with the activation when it last held the lock. */
+  /**
+   * The stage that the activation of our NameNode had reached when the controller last held the
+   * election lock.
+   */
   stage: RoleStage
   holdsLock: boolean
-  /** The NameNode was seen active, and the controller has watched it without a gap since then. */
+  /**
+   * True if the NameNode was seen active, and the controller has been running without a stall or a
+   * restart since then.
+   */
   isKnownActive: boolean
-  /** The NameNode must not be frozen before it has answered a new request for its state. */
+  /**
+   * True if the controller must query the NameNode's state again, and get an answer, before it may
+   * freeze the NameNode with SIGSTOP.
+   */
   mustAskFirst: boolean
   /** The id of the pending request for the NameNode's state, or 0. */
   ownStateId: number
 
   /** When the controller sent the request whose answer last showed that nobody was taking over. */
   evidenceMs: number
-  /** When the next round of requests is due. */
+  /**
+   * When the controller next sends its requests for evidence that no other controller is taking
+   * over.
+   */
   roundMs: number
-  /** The latest requests to the JournalNodes, with the answers so far. */
+  /** The latest requests to the JournalNodes for their promised epochs, with the answers so far. */
   probes: Probe[]
-  /** The latest answer of each JournalNode. */
+  /** The promised epoch that each JournalNode reported last. */
   epochs: (number | null)[]
   /** The JournalNodes' promised epochs from a time when no other controller was taking over. */
   baseline: Epochs
   /**
-   * Whether `baseline` was confirmed after our NameNode became active. If so, a higher promised
+   * True if `baseline` was confirmed after our NameNode became active. If so, a higher promised
    * epoch proves that another NameNode is taking over.
    */
   isBaselineProof: boolean
 
   renewal: Renewal | null
   /**
-   * When the last successful write of the lease znode was sent. -Infinity means that the znode may
-   * be out of date.
+   * When the last successful write of the lease znode was sent. It is -Infinity if the znode may be
+   * out of date and has to be written again.
    */
   renewedMs: number
-  /** The next renewal is not sent before this time. */
+  /** The earliest time at which the lease znode may be written again to renew the lease. */
   renewMs: number
   /**
-   * Whether the lease znode may have been written. Another controller may then rely on it, so the
+   * True if the lease znode may have been written. Another controller may then rely on it, so the
    * NameNode must be frozen in time even if later writes of the znode fail.
    */
   wasOffered: boolean
   isRecording: boolean
 
   frozenMs: number
-  /** The process has been seen stopped since `frozenMs`. */
+  /** True if the controller has seen that the NameNode's process really stopped after SIGSTOP. */
   isFreezeVerified: boolean
-  /** Whether the last SIGSTOP failed to stop the NameNode. No lease is offered in that case. */
+  /**
+   * True if the last SIGSTOP failed to stop the NameNode. The controller then offers no lease,
+   * because the lease is a guarantee to stop the NameNode in time.
+   */
   hasFreezeFailed: boolean
   /** When SIGSTOP or SIGKILL is sent to the NameNode again. */
   signalMs: number
@@ -110,7 +129,10 @@ export interface LeaseState {
   lastId: number
   /** The wall clock minus the monotonic clock at the previous step. */
   wallAheadMs: number | null
-  /** Why no lease is offered. Empty: the lease is offered. null: it is not known yet. */
+  /**
+   * Why this controller offers no lease. It is empty if a lease is offered, and null if that is not
+   * known yet.
+   */
   problem: string | null
 }
 
@@ -146,8 +168,8 @@ const PREPARE_AGAIN_MS = 5000
 /** The lease znode is written at least this often, which restores it if somebody has deleted it. */
 const RENEWAL_INTERVAL_MS = 30_000
 /**
- * A restarted controller has this long to confirm that nobody is taking over. After that it freezes
- * its active NameNode.
+ * A restarted controller has this long to confirm that no other controller is taking over. If it
+ * cannot, it freezes its active NameNode with SIGSTOP.
  */
 const RESTORED_GRACE_MS = 500
 
@@ -204,8 +226,8 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
   }
 
   /**
-   * Whether the lease znode may be written, because this controller can freeze its NameNode in
-   * time.
+   * True if this controller may write the lease znode. The znode is a guarantee to freeze the
+   * NameNode with SIGSTOP before another takes over, so the controller must be able to do that.
    */
   get canOffer(): boolean {
     const { phase, hasFreezeFailed } = this.state
@@ -271,8 +293,9 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
   // Gaps in the controller's own running time
 
   /**
-   * Detects that the host was suspended, from a jump of the wall clock. The monotonic clock stops
-   * during a suspension, so the controller no longer knows how much of the lease time is left.
+   * Detects that the host was suspended, which shows as a jump of the wall clock. The monotonic
+   * clock stands still during a suspension. So afterwards the controller does not know how much
+   * time is left on its lease.
    */
   #noticeSuspension(aheadMs: number): void {
     const s = this.state
@@ -318,8 +341,8 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     if (s.phase === 'killing') return
     s.stage = stage
     s.holdsLock = true
-    // A lease is valid for one version of the breadcrumb. The breadcrumb may have been rewritten
-    // since the last renewal, so renew the lease.
+    // The controller's lease is valid for only one version of the breadcrumb. The breadcrumb may
+    // have been rewritten since the last renewal, so renew the lease.
     this.#renewSoon()
     if (stage === 'active') return this.#onSeenActive()
     s.isKnownActive = false
@@ -327,8 +350,8 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
   }
 
   /**
-   * Called when our NameNode is seen active. It may have taken a new epoch when it became active,
-   * and the JournalNodes' answers to earlier requests do not show that epoch.
+   * Called when our NameNode is seen active. It may have raised the epoch on the JournalNodes when
+   * it became active. The epochs that they reported before then may therefore be out of date.
    */
   #onSeenActive(): void {
     const s = this.state
@@ -345,7 +368,8 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     s.identity = identity
     s.wasOffered = true
     s.epochs = this.#noEpochs()
-    // The list of JournalNodes may have been changed since the file was written.
+    // Use the epochs from the lease file only if the number of JournalNodes is still the same. The
+    // configuration may have changed since the file was written.
     s.baseline = epochs.length === s.epochs.length ? epochs : this.#noEpochs()
     s.evidenceMs = this.#now - this.#freezeAfterMs + RESTORED_GRACE_MS
     s.roundMs = this.#now
@@ -358,7 +382,8 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     if (!s.isRecording) return
     s.isRecording = false
     if (problem !== undefined) return this.#prepareAgainLater(problem)
-    // No successor can rely on the lease before it is written, so the lease time starts now.
+    // No other controller can rely on the lease before the lease znode is written. So it is safe to
+    // count the lease time from now.
     s.phase = 'kept'
     s.evidenceMs = this.#now
   }
@@ -409,8 +434,8 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
       this.#effects.emit({ kind: 'checkClients', identity: s.identity })
     }
     if (s.phase !== 'kept') return
-    // Schedule one more round of requests just before the freeze. If the NameNode has stepped down
-    // meanwhile, that round shows it, and the NameNode is not frozen.
+    // Schedule one more round of requests just before the NameNode would be frozen with SIGSTOP. If
+    // the NameNode has stepped down by then, that round shows it, and no freeze is needed.
     const lastChanceMs = this.#freezeAtMs - this.#settings.leaseMs / 32
     if (lastChanceMs > this.#now) s.roundMs = Math.min(s.roundMs, lastChanceMs)
     const isStateInDoubt = s.mustAskFirst || (s.stage === 'active' && !s.isKnownActive)
@@ -430,8 +455,9 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
   }
 
   /**
-   * Stores the JournalNodes' first answers as the baseline. They cannot contain the epoch of a
-   * controller that relies on our lease, because the lease has not been written yet.
+   * Stores the first promised epochs that the JournalNodes report as the baseline, with which later
+   * epochs are compared. This is safe because our lease znode has not been written yet. So no other
+   * controller can have raised these epochs in a takeover that relies on our lease.
    */
   #recordFirstBaseline(): void {
     const s = this.state
@@ -448,13 +474,13 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     s.renewMs = -Infinity
   }
 
-  /** When the next renewal is due. */
+  /** The time at which the controller next renews its lease by writing the lease znode. */
   get #renewAtMs(): number {
     const s = this.state
     const isGuarding = s.phase === 'kept' || s.phase === 'frozen'
     if (!isGuarding || s.stage === 'writingBreadcrumb') return Infinity
-    // A busy ZooKeeper may answer late. So a pending renewal is not repeated for as long as its
-    // answer could still extend the lease.
+    // A busy ZooKeeper may answer late. So while a renewal of the lease is pending, no second one
+    // is sent until an answer to the first would be too late to extend the lease.
     const earliestMs = s.renewal === null ? s.renewMs : s.renewal.sentMs + this.#freezeAfterMs
     const hasNewEpochs = s.epochs.some((epoch, at) => epoch !== null && epoch !== s.baseline[at])
     const neededMs = Math.min(this.#evidenceOldMs, s.renewedMs + RENEWAL_INTERVAL_MS)
@@ -493,13 +519,15 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     const s = this.state
     s.renewedMs = sentMs
     s.wasOffered = true
-    // The renewal shows that no other controller was taking over. So the epochs that were known
-    // when it was sent are not a successor's, and they become the new baseline.
+    // The successful renewal shows that no other controller was taking over. So no other controller
+    // had raised the JournalNodes' epochs that were known when the renewal was sent. Those epochs
+    // become the baseline for later comparisons.
     const merged = epochs.map((epoch, at) => epoch ?? s.baseline[at] ?? null)
     if (merged.some((epoch, at) => epoch !== s.baseline[at])) this.#setBaseline(merged)
     if (majorityEpoch(epochs) !== undefined) s.isBaselineProof = s.isKnownActive
-    // An activation raises the epoch. Renew again at once to get that epoch into the baseline,
-    // because until then the JournalNodes' answers cannot extend the lease.
+    // Our NameNode raised the JournalNodes' epoch when it became active. Until the baseline
+    // contains the new epoch, their answers look like a takeover and cannot extend the lease. A
+    // renewal updates the baseline, so renew again at once.
     else if (s.isKnownActive && !s.isBaselineProof) s.renewMs = this.#now
     this.#onEvidence(sentMs)
     if (!s.hasFreezeFailed) this.#reportStanding('')
@@ -508,8 +536,8 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
   #onEvidence(sentMs: number): void {
     const s = this.state
     s.evidenceMs = Math.max(s.evidenceMs, sentMs)
-    // Ignore an answer that took so long that the time it would add to the lease has already
-    // passed.
+    // An answer extends the lease from the time at which its request was sent. Ignore the answer if
+    // it took so long that this extension has already run out.
     if (this.#now >= sentMs + this.#freezeAfterMs) return
     s.mustAskFirst = false
     s.waitingClients = null
@@ -534,8 +562,8 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
       if (state === 'active') this.#onSeenActive()
       if (state === 'inactive') this.#release('it is not active')
     } else if (state === 'inactive' && !s.holdsLock && s.phase === 'kept') {
-      // The activation was given up, but the NameNode may still carry out transitionToActive. So it
-      // is not frozen while it is a standby, and its state is queried again.
+      // The controller gave up the activation, but the NameNode may still carry out a pending
+      // transitionToActive. A standby must not be frozen, so query its state again before a freeze.
       s.mustAskFirst = true
     }
   }
@@ -571,8 +599,8 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
   }
 
   /**
-   * Kills the frozen NameNode if `reasonToKill` finds a reason. `news` holds facts that were just
-   * learned. They are not stored, because they may soon be out of date.
+   * Kills the NameNode, which is frozen with SIGSTOP, if `reasonToKill` finds a reason. `news`
+   * holds facts that were just learned. They are not stored, because they may soon be out of date.
    */
   #killIfJustified(news: FrozenFacts): void {
     const s = this.state
@@ -637,7 +665,10 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
 
   // Reports and times
 
-  /** Reports whether the lease is offered, if that has changed. An empty `problem` means yes. */
+  /**
+   * Emits an event when the controller starts or stops offering its lease, or when the reason
+   * changes. `problem` says why no lease is offered, and is empty if one is offered.
+   */
   #reportStanding(problem: string): void {
     if (problem === this.state.problem) return
     this.state.problem = problem
@@ -660,14 +691,17 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     return this.#settings.leaseMs / 4
   }
 
-  /** The time by which the next round of requests should have extended the lease. */
+  /**
+   * The time by which new evidence should normally have extended the lease. If none has arrived by
+   * then, the controller renews the lease through ZooKeeper.
+   */
   get #evidenceOldMs(): number {
     return this.state.evidenceMs + 1.5 * this.#intervalMs
   }
 
   /**
-   * How long the NameNode may run without evidence that nobody is taking over. This is 7/8 of the
-   * lease time, to allow for a late timer.
+   * How long the NameNode may run without evidence that no other controller is taking over. It is
+   * then frozen with SIGSTOP. This is only 7/8 of the lease time, in case the timer fires late.
    */
   get #freezeAfterMs(): number {
     return (this.#settings.leaseMs * 7) / 8

@@ -4,8 +4,9 @@ import type { ProcessIdentity } from './inputs-and-effects.ts'
 import type { Epochs } from './lease-epochs.ts'
 
 /**
- * The content of the lease file. The file is written before the lease znode, so that a restarted
- * controller knows which process it has to freeze.
+ * The content of the lease file. A controller with a lease guarantees to freeze its NameNode with
+ * SIGSTOP before another takes over. It writes this file before the lease znode, so that it still
+ * knows which process to freeze if it is restarted.
  */
 export interface LeaseRecord {
   readonly identity: ProcessIdentity
@@ -17,26 +18,37 @@ export interface LeaseRecord {
  * the breadcrumb.
  */
 export type RenewalResult =
-  /** The write was committed, and after it nobody else had the lock or the breadcrumb. */
+  /**
+   * The write of the lease znode was committed. The reads after it showed that no other controller
+   * held the lock or had written the breadcrumb.
+   */
   | { readonly outcome: 'renewed' }
   /** The breadcrumb names only other NameNodes. */
   | { readonly outcome: 'replaced'; readonly successorId: string }
   /** The coordination service does not allow the write. */
   | { readonly outcome: 'refused'; readonly problem: string }
-  /** There was no answer, or another controller may be taking over. */
+  /**
+   * The lease was not renewed: ZooKeeper did not answer, or another controller may be taking over.
+   */
   | { readonly outcome: 'unknown' }
 
 /** A NameNode's answer to a request for its state. `unknown`: the request failed. */
 export type ReportedState = 'active' | 'inactive' | 'unknown'
 
-/** `stopped`: the process was already stopped when SIGSTOP was sent. */
+/**
+ * The result of sending a signal to the NameNode. `stopped` means that the process was already
+ * stopped when SIGSTOP was sent.
+ */
 export type SignalOutcome = 'done' | 'stopped' | 'gone' | 'refused'
 export type LeaseSignal = 'stop' | 'continue' | 'kill'
 
 export type LeaseInputBody =
   | { readonly kind: 'tick' }
   | HeldRole
-  /** The lease file of an earlier run names a process that still exists. */
+  /**
+   * An earlier run of this controller left a lease file, and the NameNode process that the file
+   * names still exists.
+   */
   | { readonly kind: 'restored'; readonly record: LeaseRecord; readonly isStopped: boolean }
   /** `problem` says why no lease can be offered. It is absent if the lease file was written. */
   | { readonly kind: 'recorded'; readonly problem?: string }
@@ -63,14 +75,22 @@ export type LeaseNews = 'kept' | 'problem' | 'frozen' | 'thawed' | 'ended'
 export type LeaseEffect =
   | { readonly kind: 'askEpochs'; readonly id: number }
   | { readonly kind: 'askOwnState'; readonly id: number }
-  /** Checks whether requests wait in the frozen NameNode's sockets, and asks the other NameNodes. */
+  /**
+   * Checks whether client requests wait in the sockets of the frozen NameNode, and whether another
+   * NameNode is active.
+   */
   | { readonly kind: 'checkClients'; readonly identity: ProcessIdentity }
   /** Writes the lease file, or deletes it if `record` is undefined. */
   | { readonly kind: 'record'; readonly record: LeaseRecord | undefined }
-  /** Writes the lease znode. It is written empty unless `isOffered`. */
+  /**
+   * Writes the lease znode. If `isOffered` is false, it writes empty data, which offers no lease.
+   */
   | { readonly kind: 'renew'; readonly id: number; readonly isOffered: boolean }
   | { readonly kind: 'signal'; readonly signal: LeaseSignal; readonly identity: ProcessIdentity }
-  /** Reports an event. `durationMs` is how long the NameNode was frozen, or 0. */
+  /**
+   * Reports a change of the lease as an event. `durationMs` is how long the NameNode was frozen
+   * with SIGSTOP, or 0.
+   */
   | {
       readonly kind: 'report'
       readonly what: LeaseNews

@@ -14,14 +14,17 @@ import { TransitionWatch } from './transition-watch.ts'
 export interface NameNodeCall {
   /** `open` only opens the connection on which a later `active` call is sent. */
   readonly call: 'standby' | 'status' | 'open' | 'active'
-  /** Why the call is made, which decides the component that gets its result. */
+  /**
+   * Why the call is made. The purpose decides which component of the controller gets the result.
+   */
   readonly purpose: 'elected' | 'activate' | 'revoke' | 'cede' | 'handOver' | 'read'
   /** For `activate`, the number of the attempt that the call belongs to. */
   readonly attempt?: number
   /** For `cede`, the id of the request to answer and the time to stay out of the election. */
   readonly cede?: { readonly request: number; readonly periodMs: number }
   /**
-   * A `standby` call for a switchover has no timeout: `TransitionWatch` decides how long to wait.
+   * True for a transitionToStandby that is part of `baton switchover`. Such a call has no timeout.
+   * Instead, `TransitionWatch` decides from the NameNode's progress how long to wait.
    */
   readonly isForSwitchover?: boolean
   readonly callerContext?: string | undefined
@@ -36,43 +39,51 @@ export interface LocalNameNodeState {
   /** The state that the NameNode should report. `initializing` means that any state is accepted. */
   expected: ServiceState
   reported: ServiceState | 'unknown'
-  /** Whether a transitionToActive has been sent since the last report. */
+  /**
+   * True if the state in `reported` may be out of date, because transitionToActive was sent since.
+   */
   isReportOld: boolean
   /**
-   * Whether the NameNode has confirmed transitionToStandby since its last status report, and no
+   * True if the NameNode has confirmed transitionToStandby since its last status report, and no
    * unanswered transitionToActive can still take effect.
    */
   hasSteppedDown: boolean
   /** The number of consecutive reports of an unexpected state. */
   mismatchCount: number
   /**
-   * Whether the NameNode has been active since this controller started. Later transitions then need
-   * extra checks.
+   * True if the NameNode has been active at some time since this controller started. If so, the
+   * controller reads the NameNode's state before it sends another transitionToActive.
    */
   wasActive: boolean
-  /** Whether transitionToActive has succeeded and the lock has not been read again since. */
+  /**
+   * True if transitionToActive has succeeded, but the controller has not yet checked again that it
+   * still holds the election lock.
+   */
   isUnconfirmed: boolean
-  /** Whether a transitionToActive went unanswered, so that the NameNode may still carry it out. */
+  /** True if a transitionToActive went unanswered, so that the NameNode may still carry it out. */
   mayActLate: boolean
   calls: NameNodeCall[]
   current: NameNodeCall | null
   currentId: number
   currentSinceMs: number
-  /** Whether a connection for transitionToActive is open and still unused. */
+  /** True if a connection for transitionToActive is open and still unused. */
   isOpened: boolean
-  /** The caller context of the last cede request. It is passed on with the calls that follow. */
+  /**
+   * The RPC caller context of the last cedeActive request. It is passed on to the NameNode with the
+   * calls that follow.
+   */
   callerContext: string | undefined
 }
 
 /**
- * The limit on queued calls to the NameNode. The RPC server admits 64 requests, and each may be a
- * cedeActive that queues one call. The rest is for the controller's own calls.
+ * The limit on queued calls to the NameNode. The controller's RPC server admits 64 requests, and
+ * each may be a cedeActive that queues one call. The other 16 are for the controller's own calls.
  */
 const CALLS_MAX = 80
 
 /**
- * Is notified when a transition of the NameNode starts and ends. In between, a NameNode that does
- * not answer does not count as dead.
+ * A listener that is notified when a state transition of the NameNode starts and ends. A NameNode
+ * that does not answer during a transition does not count as dead.
  */
 export interface TransitionListener {
   /** Called when a transition starts, and again whenever its deadline `untilMs` changes. */
@@ -120,8 +131,8 @@ export class LocalNameNode {
     s.isReportOld = false
     s.hasSteppedDown = false
     if (state !== 'active' || !s.mayActLate) return
-    // An unanswered transitionToActive has taken effect after all. The lock has not been read
-    // since.
+    // The NameNode has carried out a transitionToActive that it never answered. The controller has
+    // not checked since then that it still holds the lock, so the activation is unconfirmed.
     s.mayActLate = false
     s.isUnconfirmed = true
   }
@@ -130,7 +141,10 @@ export class LocalNameNode {
     this.state.reported = 'unknown'
   }
 
-  /** Counts a report of an unexpected state, and returns the number of consecutive ones. */
+  /**
+   * Records that the NameNode has reported an unexpected state. Returns how many reports in a row
+   * were unexpected.
+   */
   countMismatch(): number {
     return (this.state.mismatchCount += 1)
   }
@@ -141,7 +155,10 @@ export class LocalNameNode {
     this.state.wasActive = true
   }
 
-  /** Called when the transitionToStandby that revokes an activation has ended, with any outcome. */
+  /**
+   * Called when the transitionToStandby that undoes a canceled activation has ended, whether it
+   * succeeded or not.
+   */
   onRevoked(): void {
     this.expect('initializing')
     this.state.isUnconfirmed = false
@@ -152,13 +169,13 @@ export class LocalNameNode {
     this.state.callerContext = callerContext
   }
 
-  /** Whether the last report said `active`. */
+  /** True if the NameNode's last status report said that it is active. */
   get isActive(): boolean {
     return this.state.reported === 'active'
   }
 
   /**
-   * Whether the NameNode reports that it is not active, and no call of ours can still activate it.
+   * True if the NameNode reports that it is not active, and no call of ours can still activate it.
    */
   get reportsInactiveWithNoCallPending(): boolean {
     const { reported, isReportOld, mayActLate } = this.state
@@ -166,7 +183,7 @@ export class LocalNameNode {
   }
 
   /**
-   * Whether the NameNode reports that it is not active, and has never been active since this
+   * True if the NameNode reports that it is not active, and has never been active since this
    * controller started.
    */
   get isInactiveAndNeverActivated(): boolean {
@@ -203,7 +220,7 @@ export class LocalNameNode {
     this.next()
   }
 
-  /** Starts the next call unless a call is running. */
+  /** Starts the next queued call to the NameNode, unless another call is still running. */
   next(): void {
     const s = this.state
     if (s.current !== null) return
@@ -262,7 +279,10 @@ export class LocalNameNode {
     this.#listener.onTransitionStarted(this.watch.limitAtMs)
   }
 
-  /** Gives up on a transition that has taken too long, and returns the input that ends its call. */
+  /**
+   * Gives up on a state transition of the NameNode that has taken too long. Returns a failed result
+   * for the pending call, which the controller then handles like a real result.
+   */
   onTick(): Called | undefined {
     const { now } = this.#context
     if (now >= this.watch.giveUpAtMs) {
@@ -273,14 +293,20 @@ export class LocalNameNode {
     return undefined
   }
 
-  /** Stops waiting for the current transition. Returns the input that ends its call. */
+  /**
+   * Stops waiting for the NameNode's current state transition. Returns a failed result for the
+   * pending call, with `text` as the reason.
+   */
   giveUp(text: string): Called {
     const { current, currentId: id } = this.state
     if (current?.call === 'active') this.#closeOpened()
     return { kind: 'called', id, outcome: { ok: false, how: 'noAnswer', text } }
   }
 
-  /** Ends the current call and returns it. Returns undefined if `id` belongs to another call. */
+  /**
+   * Takes the result of a call to the NameNode, and returns the finished call. Returns undefined if
+   * `id` is not the id of the running call.
+   */
   end({ id, outcome }: Called): EndedCall | undefined {
     const s = this.state
     if (s.current === null || id !== s.currentId) return undefined
@@ -320,7 +346,9 @@ export class LocalNameNode {
     if (s.isOpened || isOpening) this.#closeOpened()
   }
 
-  /** Closes a connection that was opened for an attempt that has since been revoked. */
+  /**
+   * Closes the connection for transitionToActive if its activation was canceled before the call.
+   */
   closeUnused(): void {
     if (this.state.isOpened) this.#closeOpened()
   }

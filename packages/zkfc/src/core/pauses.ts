@@ -4,34 +4,42 @@ import type { FailoverSettings } from './settings.ts'
 import type { StepContext } from './step-context.ts'
 
 /*
- * Tracks the pauses. During a pause no controller moves the active role, even after a crash:
- * `role-keeper.ts` manages the lock, requests to cede or to fail over are refused, and a stopping
- * controller does not hand over. A failover that is already running is completed, because half a
- * failover leaves no active NameNode. If only another NameNode is paused, this controller works as
- * usual but does not take over from that NameNode.
+ * Tracks the pauses of automatic failover. During a pause no controller changes which NameNode is
+ * active, even after a crash. `role-keeper.ts` manages the lock, requests to cede or to fail over
+ * are refused, and a stopping controller does not hand over the active role. A failover that is
+ * already running is completed, because stopping it halfway would leave no active NameNode. If only
+ * another NameNode is paused, this controller works as usual but does not take over from that
+ * NameNode.
  *
- * Controllers learn of pauses in several ways and in any order. So a pause and its end are both
- * records, and a newer record replaces an older one. Clock skew can end a pause earlier on one host
- * than on another. That is safe, because the lock still decides which NameNode may be active. A
- * clock that is set back by weeks, as by a dead battery, does not revive the pauses of that time.
+ * Controllers learn of pauses in several ways and in any order. So both the start and the end of a
+ * pause are stored as records with a timestamp, and a newer record replaces an older one. If the
+ * hosts' clocks differ, a pause ends earlier on one host than on another. That is safe, because the
+ * lock still decides which NameNode may be active. If a clock is set back by weeks, for example by
+ * a dead battery, old pauses do not take effect again.
  */
 export interface PausesState {
   /** The newest record for the nameservice and for each NameNode, including ended pauses. */
   records: readonly PauseRecord[]
   /** The pauses that were in effect when the clock was last checked. */
   holding: readonly PauseRecord[]
-  /** Whether the controller has started. Only then are pauses reported as events. */
+  /** True once the controller has started. Before that, no events are emitted for pauses. */
   isReporting: boolean
 }
 
-/** The most pause records that are accepted from a znode or file. No cluster has more NameNodes. */
+/**
+ * The most pause records that are accepted from a znode or file. There is at most one record per
+ * NameNode, and no cluster has this many NameNodes.
+ */
 const RECORDS_MAX = 64
 /**
- * The longest remaining time that a valid pause can have. It allows for clocks that differ by a
- * day.
+ * The longest remaining time that a valid pause of automatic failover can have. It is the longest
+ * allowed pause plus one day, in case the clocks of the hosts differ.
  */
 const LEFT_MS_MAX = PAUSE_MS_MAX + 24 * 3_600_000
-/** The `untilMs` of a pause that an operator has ended. It is in the past on every clock. */
+/**
+ * The end time (`untilMs`) that is stored when an operator ends a pause. It is 0, so that it is in
+ * the past even for a host whose clock is wrong.
+ */
 const OVER = 0
 
 export class Pauses {
@@ -40,7 +48,10 @@ export class Pauses {
   readonly #context: StepContext
   readonly #isMoving: () => boolean
 
-  /** `isMoving` says whether a graceful failover is running. Pauses are ignored until it ends. */
+  /**
+   * `isMoving` returns true while a graceful failover is running. Pauses of automatic failover are
+   * ignored during that time, so that the failover can finish.
+   */
   constructor(settings: FailoverSettings, context: StepContext, isMoving: () => boolean) {
     this.#settings = settings
     this.#context = context
@@ -64,15 +75,19 @@ export class Pauses {
   }
 
   /**
-   * Whether a pause has ended, but no controller has confirmed since then that it holds the lock
-   * and that its NameNode is active.
+   * True if a pause of automatic failover has ended, and it is not yet certain which NameNode is
+   * active. That becomes certain when a controller confirms that it holds the election lock and
+   * that its NameNode is active.
    */
   get isUnsettled(): boolean {
     const { records, holding } = this.state
     return records.some(record => record.isSettled !== true && !holding.includes(record))
   }
 
-  /** Marks ended pauses as settled. Called when we hold the lock and our NameNode is active. */
+  /**
+   * Marks the pauses that have ended as settled, which means that it is known again which NameNode
+   * is active. Called when this controller holds the election lock and its NameNode is active.
+   */
   settle(): void {
     if (!this.isUnsettled || this.ours !== undefined) return
     const { records, holding } = this.state
@@ -103,7 +118,8 @@ export class Pauses {
   }
 
   /**
-   * Ends the pause of one NameNode, or all pauses, even those that have expired by our own clock.
+   * Ends the pause of the NameNode `namenodeId`, or all pauses if it is undefined. Pauses that have
+   * expired by this host's clock are ended too, because another host's clock may be behind.
    */
   resume(namenodeId: string | undefined): void {
     const changedMs = this.#nextChangeMs
@@ -124,7 +140,8 @@ export class Pauses {
   }
 
   /**
-   * Merges records from a request, a file or another controller. Order and repeats do not matter.
+   * Merges pause records from a request, a file or another controller into the known ones. The
+   * records may arrive in any order and more than once.
    */
   take(records: readonly PauseRecord[]): void {
     const s = this.state
@@ -135,7 +152,10 @@ export class Pauses {
     this.refresh()
   }
 
-  /** Reports the pauses from before a restart again, because a new log begins. */
+  /**
+   * Starts reporting pauses as events. Pauses from before the controller's restart are reported
+   * again, so that they appear in the log of this run.
+   */
   begin(): void {
     const { holding } = this.state
     this.state.isReporting = true
@@ -198,7 +218,8 @@ export function mergeRecords(
 
 function isNewer(a: PauseRecord, b: PauseRecord): boolean {
   if (a.changedMs !== b.changedMs) return a.changedMs > b.changedMs
-  // If two changes were made in the same millisecond, the longer pause is the safe choice.
+  // Two records of one pause were changed in the same millisecond. Prefer the record with the later
+  // end, because pausing for too long is safer than ending a pause early.
   if (a.untilMs !== b.untilMs) return a.untilMs > b.untilMs
   const [ofA, ofB] = [`${a.owner}\n${a.reason}`, `${b.owner}\n${b.reason}`]
   return ofA === ofB ? a.isSettled === true && b.isSettled !== true : ofA > ofB

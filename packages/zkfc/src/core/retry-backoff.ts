@@ -7,7 +7,10 @@ export class RetryBackoff {
   #failures = 0
   #failedAtMs = -Infinity
   #jitter = 1
-  /** The message of the last failure. It is cleared by a success or after a long time. */
+  /**
+   * The message of the last failed attempt to activate the NameNode. It is cleared after a
+   * successful attempt, or when the failure is long past.
+   */
   refusal = ''
 
   constructor(settings: Pick<FailoverSettings, 'backoffBaseMs' | 'backoffMaxMs'>) {
@@ -57,7 +60,8 @@ export function retryAt(
   { text, startedMs }: { readonly text: string; readonly startedMs: number },
 ): number {
   const { failures, isNew, delayMs } = backoff.onFailure(text, startedMs, context.now)
-  // A failure that repeats is reported once; each retry is reported.
+  // If the same failure happens again, its message is not reported a second time. The scheduled
+  // retry is reported every time.
   if (isNew) context.event({ kind: 'decision', text })
   const durationMs = context.now - startedMs
   const attempt = failures + 1

@@ -45,13 +45,16 @@ import type { SessionUser } from './zk-session.ts'
  */
 export interface RoleKeeperState {
   phase: 'off' | 'readCrumb' | 'ask' | 'writeCrumb'
-  /** Another NameNode may have become active since the breadcrumb was last compared. */
+  /**
+   * True if another NameNode may have become active since the controller last compared the
+   * breadcrumb with the NameNodes' states.
+   */
   isOutdated: boolean
-  /** Whether a failover from before the pause has failed, and no NameNode has been active since. */
+  /** True if a failover from before the pause has failed, and no NameNode has been active since. */
   isFailoverOpen: boolean
   /**
-   * The id of a paused NameNode. This controller released the lock so that the controller of that
-   * NameNode can take it.
+   * The id of the paused NameNode for which this controller has released the election lock, so that
+   * the controller of that NameNode can take it.
    */
   leftTo: string
   crumb: { readonly version: number; readonly data: Uint8Array; readonly names: readonly NodeRef[] }
@@ -62,7 +65,10 @@ export interface RoleKeeperState {
   pollAtMs: number
 }
 
-/** The start of the error message for a failover that only a pause keeps from completing. */
+/**
+ * The first words of the error message for a failover that cannot finish because an operator has
+ * paused automatic failover.
+ */
 export const HELD_BY_PAUSE = 'Held back by a pause'
 
 const POLL_EVERY_MS = 1000
@@ -107,7 +113,10 @@ export class RoleKeeper implements SessionUser {
 
   // Queries and notifications from the controller
 
-  /** Whether the breadcrumb has to be checked before the controller acts on the lock. */
+  /**
+   * True if the breadcrumb must be checked before the controller uses the election lock. That is so
+   * during and just after a pause, because an operator may have activated a NameNode by hand.
+   */
   get isNeeded(): boolean {
     const { pauses } = this.#parts
     return pauses.isAnyHolding || pauses.isUnsettled
@@ -118,16 +127,16 @@ export class RoleKeeper implements SessionUser {
   }
 
   /**
-   * Whether the breadcrumb names several NameNodes. Another one may then be active beside ours, and
-   * has to be fenced.
+   * True if the breadcrumb names several NameNodes. Another NameNode may then be active at the same
+   * time as ours, and has to be fenced.
    */
   get namesOthers(): boolean {
     return this.readers.state.names.length > 1
   }
 
   /**
-   * Whether the controller may contend for the lock. During a pause it does so only if its NameNode
-   * has the active role, or if it has a failover to finish.
+   * True if the controller may try to take the election lock. While automatic failover is paused,
+   * it may do so only if its NameNode has the active role, or if it has a failover to finish.
    */
   get mayContend(): boolean {
     const { nameNode, pauses } = this.#parts
@@ -137,8 +146,9 @@ export class RoleKeeper implements SessionUser {
   }
 
   /**
-   * Called when a pause begins or ends. The breadcrumb is then checked again. The exception is a
-   * pause that begins when an activation is already past reading the breadcrumb.
+   * Called when a pause of automatic failover begins or ends. It marks the breadcrumb to be checked
+   * again. It does not do so if a pause begins while an activation has already acted on the
+   * breadcrumb, because that activation is allowed to finish.
    */
   onPausesChanged(hasEnded: boolean): void {
     if (hasEnded || !this.#parts.activation.hasActed) this.state.isOutdated = true
@@ -191,15 +201,16 @@ export class RoleKeeper implements SessionUser {
     const names = isUsable ? namedIn(data) : []
     this.state.crumb = { data, version, names: typeof names === 'string' ? [] : names }
     this.state.active = null
-    // The breadcrumb may belong to another cluster, so leave it alone. The activation reports the
-    // error.
+    // The breadcrumb's data is not usable and may belong to another cluster, so do not overwrite
+    // it. The activation reads the breadcrumb too, and reports the error.
     if (result.ok && !isUsable) return this.#decide()
     const isHeld = this.#isHeld
     if (isHeld && !this.#hasRole) return this.#decide()
     const { heard } = this.state
     this.state.heard = []
     if (heard.length > 0) return this.#onAnswers(heard)
-    // Without a pause, the NameNodes in the breadcrumb are not queried: the activation fences them.
+    // If automatic failover is not paused, the NameNodes in the breadcrumb need not be asked for
+    // their state, because the activation fences them anyway.
     const named = this.#others
     const unnamed = others.filter(node => !named.some(other => isSamePlace(other, node)))
     const { pauses, nameNode } = this.#parts
@@ -274,14 +285,17 @@ export class RoleKeeper implements SessionUser {
 
   // Deciding what to do with the lock
 
-  /** Whether a pause forbids this controller to take over the active role. */
+  /** True if a pause forbids this controller to take over the active role. */
   get #isHeld(): boolean {
     const { pauses } = this.#parts
     const nodes = [this.#settings.local, ...this.#others]
     return nodes.some(({ namenodeId }) => pauses.of(namenodeId) !== undefined)
   }
 
-  /** Whether our NameNode is active, was active, or was about to be when the pause began. */
+  /**
+   * True if our NameNode has the active role: it is active now, or it was active or about to become
+   * active when automatic failover was paused.
+   */
   get #hasRole(): boolean {
     const { nameNode, elector } = this.#parts
     return nameNode.isActive || elector.isActive || this.#isFailoverOurs

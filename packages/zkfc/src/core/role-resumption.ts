@@ -85,7 +85,7 @@ export class RoleResumption implements SessionUser {
     return result.ok && sameBytes(result.data ?? new Uint8Array(0), ownData)
   }
 
-  /** Called when the controller joins the election, which means that the NameNode is healthy. */
+  /** Called when the restarted controller has found its NameNode healthy and joins the election. */
   onHealthy(): void {
     if (this.phase !== 'resumeHold') return
     this.#report(true)

@@ -18,10 +18,13 @@ export interface FailoverSettings extends Readonly<Pick<Configured, Used>> {
   readonly localName: string
   /** Every other NameNode of the nameservice, in configured order. */
   readonly others: readonly NodeRef[]
-  /** Whether the shared edits are on JournalNodes, whose epochs keep an old active from writing. */
+  /**
+   * True if the shared edits are on JournalNodes. They reject the writes of an old active NameNode
+   * once a new one has raised the epoch.
+   */
   readonly sharedEditsFenced: boolean
   /**
-   * Whether the operator has set `newActiveTimeoutMs`. If so, the timeout is not extended for a
+   * True if the operator has set `newActiveTimeoutMs`. If so, the timeout is not extended for a
    * NameNode that is making progress.
    */
   readonly isNewActiveTimeoutSet: boolean

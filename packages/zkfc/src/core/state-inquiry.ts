@@ -8,9 +8,10 @@ export interface StateAnswer {
 }
 
 /**
- * Queries in parallel either the other NameNodes for their state, or their controllers for whether
- * they are Baton's or Hadoop's. The queries change nothing. They are needed after an operator has
- * moved the active role by hand, when only the NameNodes know which of them is active.
+ * Sends one query to several hosts in parallel. It asks either the other NameNodes for their HA
+ * state, or their controllers whether they are Baton's or Hadoop's. The queries change nothing.
+ * They are needed after an operator has activated a NameNode by hand, because then only the
+ * NameNodes know which of them is active.
  */
 export class StateInquiry {
   readonly state: { asked: ReadonlyMap<number, NodeRef>; answers: readonly StateAnswer[] } = {
@@ -68,12 +69,12 @@ export function saysActive({ outcome }: StateAnswer): boolean {
   return outcome.ok && outcome.state === 'active'
 }
 
-/** Whether the NameNode reports active, or accepted the query and did not answer it. */
+/** True if the NameNode reports active, or accepted the query and did not answer it. */
 export function seemsActive({ outcome }: StateAnswer): boolean {
   return outcome.ok ? outcome.state === 'active' : outcome.how === 'noAnswer'
 }
 
-/** Only the NameNode's own answer proves that it is not active. */
+/** True if the NameNode answered that it is not active. A failed query proves nothing. */
 export function reportsInactive({ outcome }: StateAnswer): boolean {
   return outcome.ok && outcome.state !== 'active'
 }

@@ -2,7 +2,8 @@ import { Effects } from '@baton/runtime'
 import type { CoreEvent, Effect } from './inputs-and-effects.ts'
 
 /**
- * The time and the list of effects that the core's components share while they handle one input.
+ * Holds what the components of the controller's state machine share while they handle one input:
+ * the current time, and the list of effects (requests for I/O) that they produce.
  */
 export class StepContext {
   now = 0

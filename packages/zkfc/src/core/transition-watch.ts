@@ -23,10 +23,10 @@ export interface WatchedTransition {
   advancedMs: number
   /** When the NameNode was last seen to load edits or to use the CPU. */
   workedMs: number
-  /** The id of the pending sample, or 0. */
+  /** The id of the pending request for the NameNode's progress, or 0 if there is none. */
   sampleId: number
   nextSampleMs: number
-  /** Whether the controller has logged that the transition takes longer than usual. */
+  /** True if the controller has logged that the transition takes longer than usual. */
   isLogged: boolean
 }
 
@@ -66,7 +66,8 @@ export class TransitionWatch {
   }
 
   /**
-   * When the wait ends unless the NameNode shows progress. Infinity if no transition is running.
+   * The time at which the controller stops waiting for the NameNode's state transition, unless the
+   * NameNode shows progress before then. Infinity if no transition is running.
    */
   get limitAtMs(): number {
     const { transition } = this.state

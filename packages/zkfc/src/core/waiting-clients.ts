@@ -5,8 +5,9 @@ export interface WaitingClients {
 }
 
 /**
- * Adds a check that found requests waiting. If the previous check is more than `gapMsMax` old, the
- * controller itself was stalled, and the series starts again.
+ * Records one more check that found client requests waiting in a frozen NameNode's sockets. If the
+ * previous check is more than `gapMsMax` old, the controller was stalled and does not know what
+ * happened in between. The waiting time is then counted again from now.
  */
 export function addCheck(
   before: WaitingClients | null,

@@ -2,8 +2,9 @@ import { describe, expect, test } from 'vitest'
 import { ACTIVATING, ACTIVE, last, played, SENT, STANDBY, WON } from '../../test/support/moves.ts'
 
 /*
- * Requests that arrive during an activation: which calls are queued for our NameNode, and which of
- * them may still be sent after the lock was checked or the activation was revoked.
+ * Tests requests that arrive while the controller is activating its NameNode. The tests check which
+ * calls to the NameNode are queued, and which of them may still be sent after the controller has
+ * checked the lock or canceled the activation.
  */
 const REWON = ['session connected session=0x11', 'zk ok', 'zk ok data=own version=0', 'zk ok']
 
@@ -136,7 +137,8 @@ test('if ZooKeeper rejects a request under load, the controller checks a second 
 })
 
 test('the breadcrumb is kept if the lock has not been read since the activation', () => {
-  // Standby is confirmed, but whether the lock is still ours is not known yet.
+  // The NameNode has confirmed standby, but the controller does not know yet whether it still holds
+  // the lock.
   const player = played([...SENT, 'cede 10000', 'called ok'])
   const effects = player.play('called ok').join('\n')
   expect(effects).toContain('standbyEnded {"ok":true')

@@ -2,8 +2,9 @@ import { describe, expect, test } from 'vitest'
 import { ACTIVE, played, SENT, last } from '../../test/support/moves.ts'
 
 /*
- * A healthy active NameNode is demoted only on proof. No number of requests crashes the controller
- * or keeps it from making the calls that its NameNode needs.
+ * These tests check two guarantees. A controller sends a healthy active NameNode to standby only if
+ * it has proof that it lost the lock. And many concurrent requests neither crash the controller nor
+ * keep it from making the calls that its NameNode needs.
  */
 describe('right after the activation, before the NameNode has reported active once', () => {
   const expired = [...ACTIVE, 'session expired', 'session connected session=0x11']

@@ -14,7 +14,10 @@ interface Fences {
   readonly killed: string[]
 }
 
-/** Three NameNodes; nn1 hangs, its controller is dead, and fencing it takes a while. */
+/**
+ * Starts a cluster of three NameNodes in which nn1 hangs and its controller is dead. Fencing nn1
+ * takes `fenceMs`.
+ */
 async function fencing(fenceMs = FENCE_MS): Promise<{ world: World; fences: Fences; by: NodeId }> {
   const world = new World({ nodes: ['nn1', 'nn2', 'nn3'] })
   const fences: Fences = { begun: [], killed: [] }

@@ -1,7 +1,10 @@
 import { expect, test } from 'vitest'
 import { CoreWorld } from '../../test/support/core-world.ts'
 
-/** A failing seed repeats with `CORE_STORM_FIRST=<seed> CORE_STORM_SEEDS=1`. */
+/**
+ * The number of random seeds to run. To repeat one that failed, set `CORE_STORM_FIRST=<seed>
+ * CORE_STORM_SEEDS=1`.
+ */
 const SEEDS = Number(process.env['CORE_STORM_SEEDS'] ?? 200)
 const FIRST = Number(process.env['CORE_STORM_FIRST'] ?? 1)
 

@@ -67,7 +67,10 @@ const REQUEST_NAMES: Readonly<Record<ServiceRequest['kind'], string>> = {
   switchoverAnnounced: 'announceSwitchover',
 }
 
-/** Why the controller left the election. This decides what follows when the session is closed. */
+/**
+ * Why the controller left the election. The reason decides what the controller does after its
+ * ZooKeeper session has been closed.
+ */
 interface Quit {
   readonly reason: 'health' | 'badState' | 'observer' | 'cede' | 'stop'
   readonly needFence: boolean
@@ -83,10 +86,13 @@ export interface ControllerState {
   quits: Quit[]
   stopping: 'no' | 'keep' | 'handOver'
   /**
-   * Whether a stop of the controller has been requested, but has to wait for an activation to end.
+   * True if a stop of the controller has been requested, but has to wait for an activation to end.
    */
   isStopDeferred: boolean
-  /** The id of the pending query for a successor before a hand-over, or 0. */
+  /**
+   * Before it hands over the active role, a stopping controller asks whether another NameNode can
+   * take over. This is the id of that query, or 0 if none is pending.
+   */
   successorQueryId: number
   /** The id of the effect that stores the session for a restart, or 0. */
   keepId: number
@@ -160,7 +166,8 @@ export class ZkFailoverController
     const isPaused = this.pauses.ours !== undefined
     const { begun, ended } = this.pauses.changesSince(holding)
     if (begun || ended) this.keeper.onPausesChanged(ended)
-    // When a pause begins or ends, reconsider a failed failover now rather than after the backoff.
+    // A pause of automatic failover has begun or ended, which may change the outcome of a failover
+    // that has failed. So try again now, without waiting for the backoff.
     if (wasPaused !== isPaused) this.elector.retry()
     if (ended && !isPaused) this.#onResumed()
     this.#stopWaitingIfFrozen()
@@ -249,7 +256,10 @@ export class ZkFailoverController
 
   // Health and state of our NameNode
 
-  /** The process that may be killed if it hangs. Null unless a failover could follow at once. */
+  /**
+   * The process of our active NameNode, which may be killed if it hangs. It is null if no failover
+   * could follow the kill at once, for example while automatic failover is paused.
+   */
   get activeProcess(): ProcessIdentity | null {
     const isOurs = this.elector.isActive && this.elector.session.isConnected
     const isLeft = this.state.quits.length > 0 || this.isPaused
@@ -295,7 +305,8 @@ export class ZkFailoverController
     const isLeaving = this.state.quits.length > 0 || this.process.state.proof !== null
     if (this.nameNode.isBusy || isLeaving) return
     if (this.pauses.ours === undefined) return this.#onStatus(state)
-    // If an operator moves the active role by hand, the lock follows the active NameNode.
+    // During a pause, an operator may change the active NameNode by hand. That is not treated as an
+    // error. The election lock then moves to the controller of the active NameNode.
     this.nameNode.expect(this.nameNode.state.expected)
     if (state !== 'active') return
     if (this.elector.isActive) this.process.record()
@@ -315,8 +326,8 @@ export class ZkFailoverController
     this.nameNode.expect(state)
     if (state !== 'active') return
     this.process.record()
-    // Mark ended pauses as settled only now that the NameNode has reported its state. An operator
-    // may have moved the active role just before the pause ended.
+    // An operator may have changed the active NameNode just before a pause ended. So the outcome of
+    // a pause counts as known (settled) only now that our NameNode has reported its state.
     if (this.elector.isActive) this.pauses.settle()
   }
 
@@ -328,14 +339,16 @@ export class ZkFailoverController
     const isUnhealthy = health === 'unhealthy' || health === 'notResponding'
     if (isUnhealthy && elector.session.state.wanted) return this.#quit('health')
     if (elector.isActive) {
-      // Any other NameNode in the breadcrumb is fenced now.
+      // The pause is over, so fence any other NameNode that the breadcrumb still names.
       const isDone = nameNode.isActive && !this.keeper.namesOthers
       if (elector.isQuiet && !isDone) elector.useLock()
     } else if (!elector.contend(nameNode.isActive ? 0 : HEAD_START_MS)) elector.recheckLock()
     this.#recheckElectability()
   }
 
-  /** Refuses the request if our NameNode is paused. Returns whether it was refused. */
+  /**
+   * Refuses the request if automatic failover is paused for our NameNode. Returns true if it did.
+   */
   #refuseWhilePaused({ kind, request, caller }: ServiceRequest): boolean {
     const pause = this.pauses.ours
     if (pause === undefined) return false
@@ -360,8 +373,8 @@ export class ZkFailoverController
     const { expected } = this.nameNode.state
     const consecutiveCount = this.nameNode.countMismatch()
     this.#context.event({ kind: 'stateMismatch', expected, reported: state, consecutiveCount })
-    // The NameNode's report may predate a transition, so act only on a second unexpected state in a
-    // row.
+    // The NameNode may have sent this report before its last state transition. So act only if it
+    // reports an unexpected state twice in a row.
     if (consecutiveCount < 2) return
     const text =
       `Local service ${this.#settings.localName} has changed the serviceState to ${state}. ` +
@@ -396,6 +409,7 @@ export class ZkFailoverController
   // The activation
 
   isBreadcrumbUpToDate(isThere: boolean): boolean {
+    // A missing breadcrumb normally means that no NameNode needs fencing. That cannot be trusted if
     // ZooKeeper may have lost the breadcrumb.
     const isMissed = !isThere && this.elector.state.mayHaveLostBreadcrumb && !this.nameNode.isActive
     return !isMissed && this.keeper.isBreadcrumbUpToDate
@@ -406,9 +420,10 @@ export class ZkFailoverController
   }
 
   /**
-   * Stops waiting for the reply to transitionToActive if the NameNode is frozen (SIGSTOP). An
-   * aborted activation normally waits for that reply before it opens a new ZooKeeper session. But a
-   * frozen NameNode cannot reply, and the controller needs the new session in order to resume it.
+   * Stops waiting for the reply to transitionToActive if the NameNode is frozen with SIGSTOP.
+   * Normally, a canceled activation waits for that reply before the controller opens a new
+   * ZooKeeper session. That would be a deadlock here: a frozen NameNode cannot reply, and the
+   * controller needs the new session to find out whether it may send SIGCONT.
    */
   #stopWaitingIfFrozen(): void {
     if (!this.isFrozen || this.activation.isUnderWay) return
@@ -546,10 +561,11 @@ export class ZkFailoverController
   }
 
   /**
-   * Handles cedeActive. Hadoop releases the lock when transitionToStandby times out, and the next
-   * controller then fences a NameNode that may only be saving its namespace. So for `baton
-   * switchover` the lock is kept until the NameNode has stepped down. Any other cedeActive ends
-   * that wait, because the operator then wants the NameNode to be fenced.
+   * Handles cedeActive. Hadoop's controller releases the lock when transitionToStandby times out.
+   * The next controller then fences a NameNode that may only be busy saving its namespace. To avoid
+   * that during `baton switchover`, this controller keeps the lock until its NameNode has stepped
+   * down. A cedeActive from any other source ends that wait, because it means that the operator
+   * wants a failover even at the cost of fencing.
    */
   #cede(cede: NonNullable<EndedCall['cede']>, callerContext: string | undefined): void {
     const { nameNode } = this
@@ -567,8 +583,9 @@ export class ZkFailoverController
 
   #onSwitchoverAnnounced(input: Extract<ServiceRequest, { kind: 'switchoverAnnounced' }>): void {
     const { others, gracefulFenceTimeoutMs } = this.#settings
-    // The next active's controller sends cedeActive to one controller after the other, and to this
-    // one last. So allow time for all of those calls.
+    // The controller of the next active NameNode sends cedeActive to the other controllers one at a
+    // time, and to this controller last. So the announced switchover must stay valid long enough
+    // for all of those calls.
     const withinMs = (others.length + 1) * 2 * gracefulFenceTimeoutMs
     this.state.switchoverUntilMs = input.isExpected ? this.#context.now + withinMs : -Infinity
     this.#context.emit({ kind: 'answer', request: input.request })
@@ -580,7 +597,10 @@ export class ZkFailoverController
 
   // Stopping
 
-  /** Handles a signal such as SIGTERM. The table at the top of this file describes the modes. */
+  /**
+   * Begins to stop the controller, for example after SIGTERM. In mode `keep`, an active NameNode
+   * stays active. In mode `handOver`, it steps down if another NameNode can take over.
+   */
   #onStop(mode: 'keep' | 'handOver'): void {
     const s = this.state
     if (s.stopping !== 'no') return
@@ -597,7 +617,9 @@ export class ZkFailoverController
     const isSent = this.nameNode.has('activate', 'active') || this.nameNode.state.isUnconfirmed
     if (!s.isStopDeferred || (this.activation.isUnderWay && isSent)) return
     s.isStopDeferred = false
-    // A pause overrides `handOver`, which is also requested when a host shuts down for maintenance.
+    // While automatic failover is paused, keep the active role even in mode `handOver`. That mode
+    // is also requested when a host shuts down for maintenance, and a pause forbids a failover
+    // then.
     if (s.stopping === 'keep' || this.pauses.ours !== undefined) return this.#keepRole()
     if (!this.#holdsRole) return this.#handOver()
     s.successorQueryId = this.#context.nextId()

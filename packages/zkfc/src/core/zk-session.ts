@@ -17,17 +17,24 @@ export interface ZkSessionState {
   waiting: number
   /** When to repeat a request that ZooKeeper did not accept. */
   retryAtMs: number
-  /** Whether the controller is in the election. Only then does it watch for its own stalls. */
+  /**
+   * True if the controller takes part in the election. Only then does it check whether its own
+   * process has been stalled.
+   */
   wanted: boolean
   heardMs: number
   /**
-   * Set by a disconnect or a change of the lock. The lock has to be read again before any action.
+   * True after a disconnect from ZooKeeper or a change of the lock znode. The controller must then
+   * read the lock again before it acts as its owner.
    */
   suspect: boolean
-  /** Whether no watch has been set on the lock since it changed or since the session began. */
+  /**
+   * True if the lock znode has no watch: none was set in this session, or the last one has fired.
+   */
   unwatched: boolean
   /**
-   * `beatMs` is when this process last checked itself for a stall, `lagMs` when it last found one.
+   * `beatMs` is the time at which this process last checked whether it had been stalled. `lagMs` is
+   * the time at which it last detected a stall.
    */
   beatMs: number
   lagMs: number
@@ -95,7 +102,8 @@ export class ZkSession {
   }
 
   /**
-   * Returns `first` for a new session, `again` for a reconnect, and undefined for a stale event.
+   * Records that the ZooKeeper client has connected. Returns `first` for a new session, `again` for
+   * a reconnect of the same session, and undefined if the event is out of date.
    */
   onConnected(timeoutMs = this.state.timeoutMs): 'first' | 'again' | undefined {
     const s = this.state
@@ -120,7 +128,7 @@ export class ZkSession {
     this.forgetRequest()
   }
 
-  /** Called when the lock has just been read or created. */
+  /** Records that the lock znode was just read or created, so that its owner is known again. */
   trust(): void {
     this.state.suspect = false
   }
@@ -132,7 +140,9 @@ export class ZkSession {
     this.state.unwatched = true
   }
 
-  /** Requires another read of the lock before any further action. */
+  /**
+   * Records that the lock's owner is in doubt. The controller must read it again before it acts.
+   */
   distrust(): void {
     this.state.suspect = true
   }
@@ -156,8 +166,9 @@ export class ZkSession {
   }
 
   /**
-   * Returns true if this is a usable reply to the pending request. Otherwise the reply is stale,
-   * the request will be repeated, or a session event follows.
+   * Handles a reply from ZooKeeper. Returns true if it answers the pending request and the caller
+   * should act on it. Returns false if it belongs to an abandoned request, if the request will be
+   * repeated, or if the connection was lost.
    */
   onReply(id: number, result: ZkResult): boolean {
     const s = this.state
@@ -172,14 +183,17 @@ export class ZkSession {
     return false
   }
 
-  /** Returns true, once, when it is time to repeat a request that ZooKeeper did not accept. */
+  /**
+   * Returns true when it is time to repeat a request that ZooKeeper did not accept. It returns true
+   * only once for each such request.
+   */
   takeRetry(): boolean {
     if (this.#context.now < this.state.retryAtMs) return false
     this.state.retryAtMs = Infinity
     return true
   }
 
-  /** Whether `result` shows this session as the owner of the znode. */
+  /** True if `result` shows this session as the owner of the znode. */
   owns(result: ZkResult): boolean {
     const { sessionId } = this.state
     return result.ok && result.owner === sessionId && sessionId !== 0n
@@ -200,15 +214,19 @@ export class ZkSession {
   }
 
   /**
-   * Whether the lock can be relied on without another read: the session is connected, and there has
-   * been no unchecked disconnect, change of the lock or stall of this process.
+   * True if the controller can rely on what it knows about the lock without reading it again. The
+   * session must be connected. Since the last check, there must have been no disconnect, no change
+   * of the lock znode and no stall of this process.
    */
   get isTrusted(): boolean {
     const s = this.state
     return s.link === 'connected' && !s.suspect && s.heardMs > s.lagMs
   }
 
-  /** Whether the session is trusted, and the last contact is within a third of its timeout. */
+  /**
+   * True if the lock need not be read again (`isTrusted`), and the last contact with ZooKeeper was
+   * at most a third of the session timeout ago.
+   */
   get hasRecentContact(): boolean {
     const s = this.state
     return this.isTrusted && this.#context.now - s.heardMs <= s.timeoutMs / 3
@@ -222,9 +240,10 @@ export class ZkSession {
   }
 
   /**
-   * Called first in every step. A step that comes much later than requested means that this process
-   * has stalled or was stopped, and data in its buffers may be as old as that gap. The monotonic
-   * clock stops while the host is suspended, so only the wall clock shows that kind of gap.
+   * Detects stalls of this process. It is called first for every input of the state machine. If an
+   * input comes much later than the timer was set for, the process was stalled or stopped, and
+   * unread replies from ZooKeeper may be as old as that gap. A suspension of the whole host is
+   * detected from the wall clock, because the monotonic clock stands still during it.
    */
   observe({ heardMs, wallMs }: InputCircumstances): void {
     const s = this.state
@@ -241,13 +260,14 @@ export class ZkSession {
 }
 
 /**
- * A component that has exclusive use of the session for a while. When it is done it notifies the
- * elector, which takes the session back or lends it to another component.
+ * A component, such as the activation, that has exclusive use of the ZooKeeper session for a while.
+ * When it has finished, it notifies the elector. The elector then uses the session itself, or
+ * passes it to another component.
  */
 export interface SessionUser {
   /** The name of the current phase, for the status report. */
   readonly phase: string
-  /** Whether our breadcrumb may exist, so that the next active has to fence our NameNode. */
+  /** True if the breadcrumb may name our NameNode, so that the next controller has to fence it. */
   readonly ownsBreadcrumb?: boolean
   start(): void
   /** Called when `deadline` is reached. */
@@ -256,7 +276,7 @@ export interface SessionUser {
   onReply(result: ZkResult): void
   /** Called after a reconnect. The reply to any pending request is lost. */
   onAnswerLost(): void
-  /** Called when the session has ended, and the lock with it. */
+  /** Called when the ZooKeeper session has ended, which also releases the election lock. */
   onSessionGone(cause: string): void
   /** Called when the controller leaves the election. The component has to stop its work. */
   abandon?(): void
@@ -265,7 +285,7 @@ export interface SessionUser {
 /** The part of the elector that a `SessionUser` needs. */
 export interface SessionLender {
   readonly session: ZkSession
-  /** `ownData` is the data of the lock and the breadcrumb while our NameNode is active. */
+  /** `ownData` is the bytes that identify our NameNode in the lock and breadcrumb znodes. */
   readonly state: { readonly ownData: Uint8Array }
   releaseLock(): void
 }

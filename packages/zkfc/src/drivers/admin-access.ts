@@ -19,7 +19,8 @@ export class AdminAccess {
 
   /** Rejects with Hadoop's AccessControlException if `caller` is not an administrator. */
   async check(caller: CallContext): Promise<void> {
-    // With Kerberos, auth_to_local has already mapped both names, which may keep a host and realm.
+    // With Kerberos, the auth_to_local rules have already mapped both user names, so they are
+    // compared unchanged. Without Kerberos, any host and realm are removed first.
     const [user, ownUser] =
       caller.principal === undefined
         ? [shortName(caller.user), shortName(this.#ownUser)]

@@ -24,10 +24,9 @@ const RESTORE_AFTER_MS = 500
 
 /**
  * Watches the breadcrumb while our NameNode is active, and writes it again if somebody deletes it.
- * Without it, the next controller would fence nobody.
- *
- * Creating a breadcrumb that names an active NameNode is safe even if the lock has just been lost:
- * a successor that has written its own keeps it, and one that has not will fence our NameNode.
+ * Without the breadcrumb, the next controller would not fence our NameNode. Creating it is safe
+ * even if this controller has just lost the lock. If the next controller has already written its
+ * own breadcrumb, our `create` fails. Otherwise that controller reads ours and fences our NameNode.
  */
 export class BreadcrumbGuard {
   readonly #options: BreadcrumbGuardOptions

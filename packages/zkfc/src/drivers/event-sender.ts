@@ -61,7 +61,7 @@ export class EventSender {
     this.#listeners.push(listener)
   }
 
-  /** Stops the log lines that are repeated on a timer. */
+  /** Stops the timer that repeats log lines, such as the warning that no NameNode is active. */
   close(): void {
     this.#news.close()
   }

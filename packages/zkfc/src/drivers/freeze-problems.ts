@@ -6,7 +6,10 @@ const SAME_CONTAINER =
   'run the controller in the same container as the NameNode, or let both share their namespaces ' +
   '(shareProcessNamespace: true in a Kubernetes pod, --pid and --network in Docker)'
 
-/** The reasons why a controller cannot freeze its NameNode. `deploy/trouble.md` lists them too. */
+/**
+ * The reasons why a controller may be unable to freeze its NameNode with SIGSTOP. They are also
+ * listed in `deploy/trouble.md`.
+ */
 export const FREEZE_PROBLEMS = {
   otherHost: {
     cause: 'the NameNode runs on another host',
@@ -80,10 +83,11 @@ export const FREEZE_PROBLEMS = {
 const NAMENODE_COMMAND = /\0(-Dproc_namenode|[\w.]+\.NameNode|reference-namenode)\0/
 
 /**
- * Explains why the controller sees no process that holds the listening socket of user `socketUid`.
- * Linux shows the open files of a process only to the same user with the same group, but shows its
- * command line and ids to everybody. The command line is good enough for a message, but no signal
- * is ever sent because of it.
+ * Explains why the controller cannot find the process that owns the NameNode's listening socket.
+ * `socketUid` is the user who created the socket. Linux shows the open files of a process only to
+ * the same user with the same group. But everybody can read its command line, user and group, so
+ * this function looks for a NameNode by its command line. That guess is used only in a message, and
+ * never to choose a process for a signal.
  */
 export async function explainUnseenOwner(
   proc: ProcReader,
@@ -104,8 +108,8 @@ export async function explainUnseenOwner(
     if (!NAMENODE_COMMAND.test(await read(`/proc/${pid}/cmdline`))) continue
     const status = await read(`/proc/${pid}/status`)
     if (numbersOf('Uid', status)[0] !== socketUid) continue
-    // Skip a NameNode whose /proc entries are readable. The search would have found the socket
-    // there, so that NameNode belongs to another nameservice.
+    // Skip a NameNode process whose /proc entries are readable. If it owned the socket, the earlier
+    // search would have found it. So it must be the NameNode of another nameservice.
     if ((await ifReadable(() => proc.link(`/proc/${pid}/ns/pid`))) !== undefined) continue
     if (numbersOf('NSpid', status).length > 1) return FREEZE_PROBLEMS.otherPidNamespace
     // Root in a container may lack the capability to look at other users' processes.
@@ -119,7 +123,10 @@ export async function explainUnseenOwner(
   return isHiding ? FREEZE_PROBLEMS.hidden : FREEZE_PROBLEMS.otherPidNamespace
 }
 
-/** Looks an id up in the text of /etc/passwd or /etc/group. An id from LDAP stays a number. */
+/**
+ * Returns the name of a user or group id, from the text of /etc/passwd or /etc/group. An id that is
+ * not in the file, such as one from LDAP, is returned as a number.
+ */
 function nameIn(accounts: string, id: number): string {
   return new RegExp(`^([^:\\n]+):[^:\\n]*:${id}:`, 'm').exec(accounts)?.[1] ?? String(id)
 }

@@ -7,7 +7,8 @@ import { HaServiceClient } from './ha-service-client.ts'
 const ADDRESS: Address = { host: '127.0.0.1', port: 8020 }
 
 /**
- * A fake connection that has already closed. Like a real one, it calls `onClose` once that is set.
+ * A fake connection that has already closed. Like a real connection, it calls the `onClose` handler
+ * as soon as a handler is assigned.
  */
 class EndedConnection implements IpcConnection {
   readonly remote = ADDRESS
@@ -24,7 +25,10 @@ class EndedConnection implements IpcConnection {
   close(): void {}
 }
 
-/** Returns the inputs that a health connect produces if `open` supplies the connection. */
+/**
+ * Opens the connection for health checks with `open`, and returns the inputs that the controller's
+ * state machine receives as a result.
+ */
 async function reportsOf(open: () => Promise<IpcConnection>) {
   const reports = []
   const addresses = { address: ADDRESS, healthAddress: ADDRESS }

@@ -58,7 +58,8 @@ export class HaServiceClient {
     if (this.#connecting !== connecting) return connection.close()
     this.#connecting = undefined
     this.#health = connection
-    // Report the connection first: setting `onClose` fires at once if it has already closed.
+    // Report the new connection before setting `onClose`. If the connection has already closed, the
+    // handler runs at once, and the close would otherwise be reported before the connect.
     this.#step({ kind: 'healthConnected', id })
     connection.onClose = cause => {
       if (this.#health !== connection) return
@@ -68,7 +69,7 @@ export class HaServiceClient {
   }
 
   /**
-   * Whether both ends of the health connection are on this host, so that /proc shows the NameNode.
+   * True if both ends of the health connection are on this host, so that /proc shows the NameNode.
    */
   async sharesHost(network: Pick<Network, 'resolve'>): Promise<boolean> {
     const connection = this.#health
@@ -80,8 +81,8 @@ export class HaServiceClient {
   }
 
   /**
-   * Calls getServiceStatus without a timeout. The health monitor enforces the deadline, because it
-   * knows when the NameNode is expected to be silent.
+   * Calls getServiceStatus without a timeout. The health monitor enforces the timeout instead,
+   * because it knows when no answer can be expected, for example during a state transition.
    */
   askStatus(id: number): void {
     this.#health?.call(HAServiceProtocol.getServiceStatus, {}, NO_TIMEOUT).then(
@@ -110,7 +111,8 @@ export class HaServiceClient {
   }
 
   #onHealthCallFailed(id: number, error: unknown): void {
-    // `onClose` reports a closed connection, once for all of its pending calls.
+    // Do not report a call that failed because the connection closed. The `onClose` handler reports
+    // that once for all pending calls.
     if (error instanceof IpcError && ENDED.has(error.code)) return
     const unhealthy = error instanceof RemoteException && error.className === HEALTH_CHECK_FAILED
     const how = unhealthy ? 'unhealthy' : 'error'
@@ -207,8 +209,8 @@ export function fetchServiceStatus(
 }
 
 /**
- * Whether a NameNode is a standby that can take over. One in safe mode cannot, and it may stay in
- * safe mode for half an hour.
+ * True if a NameNode is a standby that can take over. A standby in safe mode cannot take over, and
+ * safe mode may last for half an hour.
  */
 export function isReadyStandby(status: ServiceStatus | undefined): boolean {
   return status?.state === 'standby' && status.readyToBecomeActive
@@ -218,7 +220,10 @@ function unlessOfPeer(error: unknown): undefined {
   if (!(error instanceof IpcError || error instanceof RemoteException)) throw error
 }
 
-/** Classifies a failed call by what the server may have done. Rethrows programming errors. */
+/**
+ * Classifies a failed RPC by whether the server may have carried it out. Programming errors are
+ * rethrown.
+ */
 export function classifyCallError(error: unknown): CallOutcome {
   const text = describeError(error)
   if (!(error instanceof IpcError)) return { ok: false, how: 'remote', text }

@@ -1,7 +1,7 @@
 /**
  * Returns the sorted names of the deadlocked threads in `dump`, which is the output of `jstack`. A
- * deadlock counts only if an RPC handler waits for it: a NameNode keeps serving while two threads
- * of a plugin block each other.
+ * deadlock counts only if it blocks an RPC handler. Other deadlocks, for example between two
+ * threads of a plugin, do not keep the NameNode from serving clients.
  */
 export function deadlockIn(dump: string): readonly string[] {
   const [all = '', ...found] = dump.split(/^Found (?:one|\d+) Java-level deadlocks?:$/m)
@@ -13,7 +13,10 @@ export function deadlockIn(dump: string): readonly string[] {
   return isHeldUp ? [...new Set(names)].sort() : []
 }
 
-/** Returns the threads in the cycle. The JVM may also list threads that only wait for the cycle. */
+/**
+ * Returns the threads that wait for each other in a deadlock. The JVM's report may also list
+ * threads that are only blocked by those threads, and these are left out.
+ */
 function cycleIn(text: string): readonly string[] {
   const waits = text.matchAll(/^"(.*)":\n.*\n  which is held by "(.*)"$/gm)
   const heldBy = new Map([...waits].map(([, name = '', holder = '']) => [name, holder]))

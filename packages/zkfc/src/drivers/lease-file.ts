@@ -6,7 +6,10 @@ import { replaceExclusively } from './session-store.ts'
 
 const FILE_BYTES_MAX = 64 * 1024
 
-/** The file that tells a restarted controller for which process it has offered a lease. */
+/**
+ * The file in which a controller records the NameNode process that its lease covers. After a
+ * restart, the controller reads it to know which process it may have to freeze with SIGSTOP.
+ */
 export class LeaseFile {
   readonly path: string
   readonly #runtime: Pick<Runtime, 'disk' | 'logger'>
@@ -16,7 +19,7 @@ export class LeaseFile {
     this.path = path
   }
 
-  /** Returns undefined if there is no such file, or if it cannot be used. */
+  /** Reads the lease file. Returns undefined if the file does not exist or cannot be used. */
   async read(): Promise<LeaseRecord | undefined> {
     const { path } = this
     try {
@@ -35,7 +38,7 @@ export class LeaseFile {
     }
   }
 
-  /** Returns the problem if the file cannot be written. */
+  /** Writes the lease file. Returns undefined on success, or a message that says why it failed. */
   async write(record: LeaseRecord): Promise<string | undefined> {
     const { disk } = this.#runtime
     try {
@@ -49,8 +52,8 @@ export class LeaseFile {
   }
 
   /**
-   * Deletes the lease file. A failure is harmless, because a restarted controller queries the
-   * NameNode's state before it freezes the NameNode.
+   * Deletes the lease file. A failure is harmless. A restarted controller that finds the old file
+   * first queries its NameNode's state, and does not freeze a NameNode that is not active.
    */
   async remove(): Promise<void> {
     const { path } = this

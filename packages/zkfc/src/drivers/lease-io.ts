@@ -82,7 +82,10 @@ export class LeaseIo {
   #fileWritten: Promise<unknown> = Promise.resolve()
   #role: HeldRole | undefined
   #isWithdrawn = false
-  /** The writes of the breadcrumb that wait for the lease, each with its timer. */
+  /**
+   * The pending writes of the breadcrumb that wait until the lease is ready to be written with
+   * them. Each has a timer that ends its wait.
+   */
   readonly #waitingWrites = new Map<() => void, Cancel>()
 
   constructor(options: LeaseIoOptions) {
@@ -99,12 +102,12 @@ export class LeaseIo {
     })
   }
 
-  /** Whether this controller has frozen its NameNode with SIGSTOP. */
+  /** True if this controller has frozen its NameNode with SIGSTOP. */
   get isFrozen(): boolean {
     return this.#core.state.phase === 'frozen'
   }
 
-  /** Whether the lease is kept, or is being prepared and has not failed. */
+  /** True if this controller enforces a lease for its NameNode, or is still preparing one. */
   get isKeptOrPending(): boolean {
     return this.#core.canOffer || this.#isPending
   }
@@ -123,7 +126,7 @@ export class LeaseIo {
     return { leaseMs: this.#options.leaseMs, quorum: this.#options.quorum.name }
   }
 
-  /** Takes over the lease that an earlier run of this controller has offered. */
+  /** Reads the lease file after a restart, and goes on enforcing the lease of the previous run. */
   async load(): Promise<void> {
     const { processes } = this.#options
     const record = await this.#file.read()
@@ -148,8 +151,9 @@ export class LeaseIo {
   }
 
   /**
-   * Writes the breadcrumb, if possible together with the lease, so that a host that fails during
-   * the activation can be replaced like any other.
+   * Writes the breadcrumb, if possible in one transaction with the controller's lease. If this host
+   * then fails during the activation, the next controller can already rely on the lease, and can
+   * take over without reaching this host.
    */
   writeBreadcrumb(
     client: ZooKeeper,
@@ -179,7 +183,8 @@ export class LeaseIo {
     this.#isWithdrawn = true
     if (this.#core.state.phase === 'off') return
     const isRemoved = await within(runtime.clock, WITHDRAW_MS_MAX, znode.withdraw())
-    // A frozen NameNode stays frozen. `close` logs that, so nothing is logged here.
+    // A NameNode that is frozen with SIGSTOP stays frozen when the controller stops. `close` logs
+    // that, so nothing is logged here.
     if (this.isFrozen) return
     if (isRemoved) return this.#step({ kind: 'released' })
     const text =
@@ -189,10 +194,10 @@ export class LeaseIo {
   }
 
   /**
-   * Keeps enforcing the lease while the controller stops, if the NameNode did not step down. The
-   * next controller may rely on the lease. Resolves once the NameNode is inactive or gone. At the
-   * latest, it resolves when the next controller has had `gracefulMs` for graceful fencing plus the
-   * lease time.
+   * Delays the stop of the controller if its NameNode did not step down. The next controller may
+   * rely on our lease, so this controller must still be there to freeze the NameNode. Resolves once
+   * the NameNode is not active or has exited. At the latest, it resolves when the next controller
+   * has had time for graceful fencing (`gracefulMs`) and for waiting out the lease.
    */
   async outlast(gracefulMs: number): Promise<void> {
     const { runtime, leaseMs, path } = this.#options
@@ -213,7 +218,8 @@ export class LeaseIo {
   }
 
   /**
-   * Stops enforcing the lease. A frozen NameNode stays frozen, because another one may be active.
+   * Stops enforcing the lease. A NameNode that was frozen with SIGSTOP is not resumed, because
+   * another NameNode may be active by now.
    */
   async close(): Promise<void> {
     this.#runner.close()
@@ -247,7 +253,8 @@ export class LeaseIo {
     const { znode, processes, quorum, ipc, leaseMs, events } = this.#options
     switch (effect.kind) {
       case 'askEpochs':
-        // The time-out also replaces a connection that is stuck in TCP's backoff after an outage.
+        // The timeout also causes a new connection to be opened. After a network outage, the old
+        // one could otherwise wait a long time for TCP's next retransmission.
         return quorum.ask(ipc, { limitMs: leaseMs }, (journalNode, epoch) =>
           this.#step({ kind: 'epochAnswered', id: effect.id, journalNode, epoch }),
         )

@@ -10,7 +10,10 @@ const LOCK = '/ha/ActiveStandbyElectorLock'
 const CRUMB = '/ha/ActiveBreadCrumb'
 const LEASE = '/ha/BatonLease-nn1'
 
-/** A session of nn1's controller. It answers its requests in order when `answer` is called. */
+/**
+ * Creates a fake ZooKeeper session for nn1's controller. Requests wait until the test calls
+ * `answer`, and are then answered in order.
+ */
 function openSession({ lock = [NN1], crumb = [NN1], isLeaseRefused = false } = {}) {
   const nodes = new Map()
   let zxid = 1

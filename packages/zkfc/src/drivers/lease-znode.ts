@@ -29,8 +29,8 @@ export interface LeaseOffer {
 
 interface StoredOffer extends LeaseOffer {
   /**
-   * The breadcrumb's `mzxid`. It is empty if the lease and the breadcrumb were written in one
-   * `multi`.
+   * The `mzxid` of the breadcrumb for which this lease is valid. It is empty if the lease and the
+   * breadcrumb were written in one `multi`, because both znodes then have the same `mzxid`.
    */
   readonly crumb: string
 }
@@ -59,7 +59,10 @@ export class LeaseZnode {
     this.#ownPath = leasePath(options.parentPath, options.namenodeId)
   }
 
-  /** Writes the breadcrumb and the lease atomically, or the breadcrumb alone if that is refused. */
+  /**
+   * Writes the breadcrumb and the lease znode in one `multi`. If ZooKeeper refuses that, it writes
+   * only the breadcrumb.
+   */
   writeWithBreadcrumb(
     client: ZooKeeper,
     write: BreadcrumbWrite,
@@ -68,7 +71,8 @@ export class LeaseZnode {
   ): void {
     const path = this.#ownPath
     const data = encodeJson({ ...offer, crumb: '' } satisfies StoredOffer)
-    // Usually the znode exists already. If it cannot be created, the multi reports that.
+    // Create the lease znode in case it does not exist yet. The result is ignored, because the
+    // `multi` below fails if the znode is still missing.
     client.submit(this.#creation(NO_DATA), () => {})
     const setLease: MultiOp = { type: OpCode.setData, body: { path, data, version: -1 } }
     client.submit(
@@ -81,7 +85,10 @@ export class LeaseZnode {
     )
   }
 
-  /** Writes the lease, or an empty znode if there is no `offer`, and then checks for a successor. */
+  /**
+   * Writes `offer` to the lease znode, or empty data if there is no offer. Then it checks whether
+   * another controller is taking over.
+   */
   renew(offer: LeaseOffer | undefined, done: (result: RenewalResult) => void): void {
     const client = this.#options.client()
     if (client?.state !== 'connected') return done(UNKNOWN)
@@ -141,8 +148,9 @@ export class LeaseZnode {
   }
 
   /**
-   * Returns the result of a renewal that the breadcrumb prevents. Returns undefined if the
-   * breadcrumb names our NameNode as the last active one.
+   * Checks whether the breadcrumb allows the lease to be renewed. Returns undefined if it does,
+   * because it names our NameNode as the last active one. Otherwise returns the result to report
+   * for the failed renewal.
    */
   #objectionIn(breadcrumb: Uint8Array | null): RenewalResult | undefined {
     const named = namedIn(breadcrumb ?? NO_DATA)
@@ -157,7 +165,10 @@ export class LeaseZnode {
     return { kind: 'create', path: this.#ownPath, data, acl, mode: CreateMode.persistent }
   }
 
-  /** Deletes our lease for good. Resolves to true once no later successor can rely on it. */
+  /**
+   * Deletes our lease znode and prevents it from being written again. Resolves to true once no
+   * controller that takes over later can rely on the lease.
+   */
   withdraw(): Promise<boolean> {
     this.#isWithdrawn = true
     const client = this.#options.client()
@@ -224,7 +235,10 @@ function failure({ codeName, path }: ZooKeeperError): RenewalResult {
   return { outcome: 'refused', problem }
 }
 
-/** Returns undefined if the znode is empty or was not written by a controller. */
+/**
+ * Decodes the data of a lease znode. Returns undefined if the data is empty or was not written by a
+ * controller.
+ */
 function decodeOffer(data: Uint8Array | undefined): StoredOffer | undefined {
   const { leaseMs, quorum, crumb } = decodeJson<StoredOffer>(data) ?? {}
   if (typeof leaseMs !== 'number' || !(leaseMs > 0)) return undefined

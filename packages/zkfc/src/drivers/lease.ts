@@ -15,8 +15,9 @@ import type { Targets } from './start-checks.ts'
 import type { ZkSessionIo } from './zk-session-io.ts'
 
 /**
- * The two sides of the lease. `keeper` freezes our own NameNode before its lease expires. `fence`
- * waits until the lease of another NameNode has expired.
+ * The two components that implement the controller's lease. `keeper` freezes our own NameNode with
+ * SIGSTOP before our lease expires. `fence` is used in a takeover, and waits until the lease of the
+ * old active NameNode's controller has expired.
  */
 export interface Lease {
   readonly keeper: LeaseIo

@@ -47,7 +47,7 @@ const row = (local: string, state: string, inode: number): string =>
 const stat = (pid: number, start: number, state = 'S', flags = 0): string =>
   `${pid} (java (x) y) ${state} 1 1 1 0 -1 ${flags} 0 0 0 0 1 2 3 4 20 0 50 0 ${start} 9 9\n`
 
-/** A thread of process 100. */
+/** Builds the /proc files of one thread of the process with pid 100. */
 const thread = (id: number, state: string, { killed = false, flags = 0 } = {}): Files => ({
   [`/proc/100/task/${id}/stat`]: stat(id, 999, state, flags),
   [`/proc/100/task/${id}/status`]: `Name:\tjava\nSigPnd:\t0000000000000${killed ? 1 : 0}00\n`,
@@ -57,7 +57,10 @@ const ids = (uid: number, gid: number): string => `Uid:\t${uid}\t${uid}\nGid:\t$
 
 const PORT = 8020 // 1F54
 
-/** A NameNode with pid 100 that listens on 8020, and two bystanders. */
+/**
+ * Builds a fake /proc with a NameNode that has pid 100 and listens on port 8020, and with two
+ * unrelated processes.
+ */
 function world(changes: Files = {}): FakeProc {
   const files: Files = {
     '/proc/sys/kernel/random/boot_id': 'boot-1\n',
@@ -91,7 +94,10 @@ const GONE: Files = Object.fromEntries(
 )
 const CLOSED: Files = { '/proc/net/tcp': HEAD }
 const KILLED = { killed: true }
-/** The main thread has exited and shows no descriptors. The second thread still has them. */
+/**
+ * The /proc files of a NameNode that is exiting. Its main thread has exited and shows no file
+ * descriptors. Its second thread still shows them.
+ */
 const ENDING: Files = {
   ...thread(100, 'Z'),
   '/proc/100/fd/7': '(absent)',

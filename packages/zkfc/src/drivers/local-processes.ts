@@ -28,7 +28,9 @@ export type Evidence = 'gone' | 'alive' | 'unknown'
 export interface Inspection {
   /** Absent if the process was not found. */
   readonly identity?: ProcessIdentity
-  /** Why the process was not found or cannot be frozen. Absent if it can be frozen. */
+  /**
+   * Why the process was not found, or cannot be frozen with SIGSTOP. Absent if it can be frozen.
+   */
   readonly problem?: FreezeProblem
 }
 
@@ -38,7 +40,10 @@ export interface LocalProcesses {
    * there are several, or a file cannot be read. Never rejects.
    */
   listener(ports: readonly number[]): Promise<ProcessIdentity | undefined>
-  /** Searches like `listener`, and also explains what prevents a freeze. Never rejects. */
+  /**
+   * Finds the process that listens on all of `ports`. If the process cannot be found, or cannot be
+   * frozen with SIGSTOP, the result says why. Never rejects.
+   */
   inspect(ports: readonly number[]): Promise<Inspection>
   /**
    * Checks whether the process is gone. Never rejects.
@@ -60,17 +65,18 @@ export interface LocalProcesses {
    */
   signal(identity: ProcessIdentity, signal: ProcessSignal): 'done' | 'gone' | 'refused'
   /**
-   * Whether all threads of the process are stopped and cannot run user code until SIGCONT. A thread
-   * that waits for a disk counts as stopped if it must stop before it leaves the kernel. The
-   * threads need a moment to stop after the signal. False if the process has exited.
+   * True if all threads of the process are stopped and cannot run user code until SIGCONT. A thread
+   * that waits for a disk counts as stopped if the kernel will stop it when the wait ends. The
+   * result may still be false just after SIGSTOP, because threads need a moment to stop. It is also
+   * false if the process has exited.
    */
   isStopped(identity: ProcessIdentity): boolean
   /**
-   * Why `signal` would not stop or kill the process, and the remedy. Returns undefined if the
-   * signals will work.
+   * Returns a message that says why SIGSTOP or SIGKILL would not work on the process, and how to
+   * fix that. Returns undefined if the signals will work.
    */
   whyCannotFreeze(identity: ProcessIdentity): string | undefined
-  /** Whether requests from other hosts wait unread in the sockets of the process. Never rejects. */
+  /** True if requests from other hosts wait unread in the sockets of the process. Never rejects. */
   hasWaitingRequests(identity: ProcessIdentity): Promise<boolean>
   /**
    * Samples the state of the process. `withThreads` adds a check for deadlocks. Resolves to
@@ -101,9 +107,10 @@ interface ListeningSocket {
 type Listeners = ReadonlyMap<number, readonly ListeningSocket[]>
 
 /**
- * `ending` means that the process got SIGKILL and that none of its remaining `threads` can run user
- * code again. A thread that waits for a dead disk keeps the process and its sockets in that state
- * indefinitely. A large process also needs seconds to release its memory.
+ * The state of a process as /proc shows it. `ending` means that the process got SIGKILL, and that
+ * none of its remaining `threads` can run user code again. A large process stays in that state for
+ * seconds while it releases its memory. If a thread waits for a dead disk, the process and its
+ * sockets can stay in that state indefinitely.
  */
 type Found =
   | { readonly state: 'running'; readonly startTicks: string }
@@ -151,7 +158,8 @@ export class ProcessScan implements LocalProcesses {
     // so that the start time that was just read belongs to their owner.
     const isSoleOwner = owners.length === 1 && (await this.#holdsAll(`/proc/${pid}/fd`, sockets))
     if (!isSoleOwner) return { problem: FREEZE_PROBLEMS.severalOwners(owners) }
-    // A process in a container has another pid inside than outside.
+    // Reject a process in another PID namespace, such as a container. Its pid there differs from
+    // the pid that this controller sees.
     if (there.pidNamespace !== here.pidNamespace)
       return { problem: FREEZE_PROBLEMS.otherPidNamespace }
     if (there.networkNamespace !== here.networkNamespace) {
@@ -171,15 +179,16 @@ export class ProcessScan implements LocalProcesses {
     const found = await this.#find(identity.pid)
     if (found.state === 'unreadable') return 'unknown'
     if (found.state === 'running' && found.startTicks === identity.startTicks) return 'alive'
-    // Read the listeners only after the process was seen to be gone, so that a new owner is
-    // noticed.
+    // Read the listening sockets only after the old process was seen to be gone. In this order, a
+    // new process that has taken over the ports is noticed.
     const listeners = await this.#listeners([...new Set([...ports, ...identity.ports])])
     if (listeners === undefined) return 'unknown'
     const sockets = [...listeners.values()].flat()
     if (sockets.length === 0) return 'gone'
     if (found.state !== 'ending' || found.startTicks !== identity.startTicks) return 'alive'
-    // A killed process cannot answer on the sockets that it still holds. Its main thread may have
-    // exited, and then only the other threads show the descriptors.
+    // A killed process may still hold its sockets, but it cannot answer on them. To check that the
+    // sockets are its own, read the file descriptors of one of its remaining threads. The main
+    // thread may have exited, and then shows none.
     const folder = `/proc/${identity.pid}/task/${found.threads[0] ?? ''}/fd`
     return (await this.#holdsAll(folder, sockets)) ? 'gone' : 'alive'
   }
@@ -247,10 +256,13 @@ export class ProcessScan implements LocalProcesses {
   }
 
   /**
-   * Returns the reason if kill() would succeed but have no effect, or would hit another process.
+   * Checks whether kill() on `pid` would report success without stopping the process, or would
+   * signal a different process. Returns the reason if so, and otherwise undefined.
    */
   #whySignalsMiss(pid: number): FreezeProblem | undefined {
-    // `NSpid` has one id for each namespace from that of /proc down to that of the process.
+    // `NSpid` lists one pid for each PID namespace, from the namespace that /proc belongs to down
+    // to that of the process. More than one pid for this process means that /proc belongs to an
+    // outer namespace, so its pids are not valid for kill().
     if (numbersOf('NSpid', this.#statusNow('self')).length > 1) return FREEZE_PROBLEMS.foreignProc
     return pid === 1 ? FREEZE_PROBLEMS.processOne : undefined
   }
@@ -306,7 +318,8 @@ export class ProcessScan implements LocalProcesses {
       for (const line of text.split('\n')) {
         const fields = line.trim().split(/\s+/)
         if (fields[3] !== LISTEN_STATE) continue
-        // Ignore the bound address: the NameNode may be reachable at any address of this host.
+        // Compare only the port of the socket, not its IP address. The NameNode may be bound to any
+        // address of this host.
         const port = Number.parseInt(fields[1]?.split(':').at(-1) ?? '', 16)
         found.get(port)?.push({ inode: fields[9] ?? '', uid: Number(fields[7]) })
       }
@@ -322,7 +335,10 @@ export class ProcessScan implements LocalProcesses {
     }
   }
 
-  /** The visible processes that hold any of the sockets. Undefined if the scan hits a limit. */
+  /**
+   * Returns the processes that have any of the sockets open, among those that this user may
+   * inspect. Returns undefined if there are too many processes or file descriptors to scan.
+   */
   async #owners(
     pids: readonly number[],
     sockets: readonly ListeningSocket[],
@@ -354,7 +370,10 @@ export class ProcessScan implements LocalProcesses {
     return sockets.length - missing.size
   }
 
-  /** The state is `ended` if there is no such process, or only a zombie that holds nothing. */
+  /**
+   * Reads the state of a process from /proc. The state is `ended` if the process does not exist, or
+   * is only a zombie without running threads.
+   */
   async #find(pid: number): Promise<Found> {
     try {
       const stat = parseStat(await this.#proc.read(`/proc/${pid}/stat`))

@@ -38,11 +38,11 @@ export class NameNodeProcess {
   readonly #options: NameNodeProcessOptions
   #freezeProblem: FreezeProblem | undefined
   /**
-   * The result of the last search for the NameNode's process. It is held here until the next health
-   * reply shows that the NameNode was still running.
+   * The result of the last search for the NameNode's process. It is not used until the next reply
+   * to a health check shows that the NameNode did not exit during the search.
    */
   #inspection: Inspection | undefined
-  /** The process that answers on this health connection, once a search has found it. */
+  /** The NameNode process that answers on the current health check connection, once it is found. */
   #identity: ProcessIdentity | undefined
   #connectionCount = 0
   #checkAtMs = -Infinity
@@ -52,13 +52,17 @@ export class NameNodeProcess {
     this.#options = options
   }
 
-  /** Why the NameNode could not be frozen, if the last check found a problem. */
+  /**
+   * Why the controller would be unable to freeze its NameNode with SIGSTOP. Undefined if the last
+   * check found no problem.
+   */
   get freezeProblem(): FreezeProblem | undefined {
     return this.#freezeProblem
   }
 
   /**
-   * Called when a health connection opens. The NameNode may have restarted, so it is checked again.
+   * Called when a new connection for health checks opens. The NameNode may have restarted, so its
+   * process has to be found and checked again.
    */
   onConnected(): void {
     this.#connectionCount += 1
@@ -68,10 +72,11 @@ export class NameNodeProcess {
   }
 
   /**
-   * Checks whether the NameNode can be frozen (SIGSTOP), so that operators learn of a problem while
-   * it is still a standby. Call this after each health reply. A result is used only at the next
-   * reply, because a NameNode that exits during the search looks like one that is hidden from this
-   * user.
+   * Checks whether the controller could freeze its NameNode with SIGSTOP, so that operators learn
+   * of a problem while the NameNode is still a standby. Call this after each reply to a health
+   * check. The result of a check is used only after the next reply, which shows that the NameNode
+   * is still running. Otherwise a NameNode that exited during the check would be reported as a
+   * process that this user may not inspect.
    */
   async checkAccess(): Promise<void> {
     const { runtime, localProcesses, nameNode, ports } = this.#options
@@ -113,8 +118,9 @@ export class NameNodeProcess {
   }
 
   /**
-   * Identifies the NameNode's process before an activation. The activation waits for this, so a
-   * process that was found while the NameNode was a standby is reused.
+   * Identifies the NameNode's process before the NameNode is made active. The activation waits for
+   * the result. To save time, a process that was already found while the NameNode was a standby is
+   * not searched for again.
    */
   async record(id: number): Promise<void> {
     const { runtime, nameNode, localProcesses, ports, step } = this.#options
@@ -143,7 +149,10 @@ export class NameNodeProcess {
     step({ kind: 'processSampled', id, sample: { ...sample, ...more } })
   }
 
-  /** Sends SIGKILL synchronously, because the next effect checks whether the process is gone. */
+  /**
+   * Kills the NameNode's process with SIGKILL. The signal is sent synchronously, because the
+   * controller checks directly afterwards whether the process is gone.
+   */
   end(identity: ProcessIdentity): void {
     const { localProcesses, events } = this.#options
     if (localProcesses.signal(identity, 'kill') !== 'refused') return

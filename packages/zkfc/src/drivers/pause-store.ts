@@ -97,7 +97,10 @@ export class PauseStore {
     }
   }
 
-  /** Reads and watches the znode. Call this first whenever a session has connected. */
+  /**
+   * Reads the znode with the pauses and sets a watch on it. Call this whenever a ZooKeeper session
+   * has connected, before any other request is sent.
+   */
   follow(client: ZooKeeper): void {
     this.#client = client
     this.#read(client)
@@ -143,7 +146,8 @@ export class PauseStore {
     const { version } = shared
     const reply = (error: { readonly codeName: string } | undefined): void => {
       if (error === undefined || client !== this.#client) return
-      // Another controller wrote first. Read again: the watch may have fired for an earlier change.
+      // Another controller has written the znode first. Read it again now instead of waiting for
+      // the watch, which may already have fired for an earlier change.
       if (RACES.has(error.codeName)) return this.#read(client)
       if (LATER.has(error.codeName)) return this.#readLater(client)
       const text = `${path} cannot be written (${error.codeName}): controllers that are down now may not learn of the pause`
@@ -173,7 +177,7 @@ export function pausesHolding(data: Uint8Array, nowMs: number): readonly Pause[]
   return (decodePauses(data) ?? []).filter(({ untilMs }) => untilMs > nowMs).map(toPause)
 }
 
-/** Returns undefined if the data is not a list of pauses. */
+/** Decodes the pause file or the pause znode. Returns undefined if it is not a list of pauses. */
 function decodePauses(bytes: Uint8Array): readonly PauseRecord[] | undefined {
   const { pauses } = decodeJson<{ pauses: unknown }>(bytes) ?? {}
   return Array.isArray(pauses) ? pauses.filter(isRecord) : undefined

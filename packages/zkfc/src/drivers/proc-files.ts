@@ -43,7 +43,7 @@ export function numbersOf(name: string, status: string): readonly number[] {
   return (line.match(/\d+/g) ?? []).map(Number)
 }
 
-/** Whether one of the signal sets in `/proc/PID/status` contains the signal. */
+/** True if one of the signal sets in `/proc/PID/status` contains the signal. */
 export function hasSignal(
   set: 'SigPnd' | 'ShdPnd' | 'SigCgt',
   signal: number,
@@ -53,7 +53,7 @@ export function hasSignal(
   return (BigInt(`0x${bits}`) & (1n << BigInt(signal - 1))) !== 0n
 }
 
-/** Resolves to undefined if the kernel refuses the read, for whatever reason. */
+/** Runs a read from /proc. Resolves to undefined if the read fails with any system error. */
 export async function ifReadable<T>(read: () => Promise<T>): Promise<T | undefined> {
   try {
     return await read()
@@ -63,7 +63,7 @@ export async function ifReadable<T>(read: () => Promise<T>): Promise<T | undefin
   }
 }
 
-/** Whether the error means that the process, thread or file does not exist. */
+/** True if the error means that the process, thread or file does not exist. */
 export function isMissing(error: unknown): boolean {
   const code = codeOf(error)
   return code === 'ENOENT' || code === 'ESRCH'

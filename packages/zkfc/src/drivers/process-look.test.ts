@@ -9,7 +9,10 @@ const IDENTITY = {
 const stat = (state: string, name = 'java (x)'): string =>
   `9 (${name}) ${state} 1 1 1 0 -1 0 0 0 0 0 300 40 0 0 20 0 3 0 77 9 9\n`
 
-/** Files in the kernel's format: two storage directories on two disks, and a log on a third. */
+/**
+ * Fake /proc files for a NameNode that has two storage directories on two disks, and its log file
+ * on a third disk.
+ */
 const FILES: Record<string, string> = {
   '/proc/9/stat': stat('S'),
   '/proc/9/io': 'rchar: 7\nwchar: 8\nread_bytes: 4096\nwrite_bytes: 8192\n',

@@ -7,7 +7,10 @@ import type { ProcReader } from './proc-files.ts'
 /** One sample of the NameNode's process, read from /proc. */
 export type ProcessSample = Omit<NameNodeSample, 'atMs' | 'txid'>
 
-/** Returns the output of `jstack`, or undefined if it is late. Rejects with a system error. */
+/**
+ * Takes a thread dump of a JVM, in the format of `jstack`. Resolves to undefined if the JVM does
+ * not answer in time, and rejects if a system call fails.
+ */
 export type DumpJavaThreads = (pid: number) => Promise<string | undefined>
 
 /**
@@ -19,9 +22,10 @@ const SIGQUIT = 3
 /** A NameNode locks each of its storage directories by a file of this name. */
 const STORAGE_LOCK = '/in_use.lock'
 /*
- * The JVM gives the kernel a shortened name for each thread, which these patterns find in its `stat`
- * line. Some builds of Java 8 call every thread `java`. Any other thread, such as one that writes
- * metrics, can wait for a disk without holding up a client.
+ * These patterns recognize the threads that write edits and serve RPCs, by the shortened thread
+ * name in `/proc/PID/task/TID/stat`. Some builds of Java 8 name every thread `java`, so that name
+ * counts too. Other threads are ignored. A thread that writes metrics, for example, can wait for a
+ * disk without delaying any client.
  */
 const EDIT_LOG_THREAD = /^\d+ \(FSEditLog/
 const REQUEST_THREAD = /^\d+ \((IPC Ser|java\))/
@@ -80,7 +84,8 @@ export class ProcessSampler {
       if (parseStat(stat)?.state !== 'D' || !(isRequest || EDIT_LOG_THREAD.test(stat))) return []
       const status = this.#ifThere(() => this.#proc.readNow(`${path}/status`))
       if (status === undefined) return []
-      // The count of context switches changes when the thread wakes up, so it identifies one wait.
+      // The thread's count of context switches changes whenever it wakes up. So the same thread id
+      // and count in two samples mean that the thread is still in the same disk wait.
       return { name: `${thread}/${numberAfter('voluntary_ctxt_switches', status)}`, isRequest }
     })
   }
@@ -112,14 +117,17 @@ export class ProcessSampler {
     }
   }
 
-  /** Whether the process is a JVM that handles SIGQUIT. That signal would kill other programs. */
+  /**
+   * True if the process is a JVM that has a handler for SIGQUIT. Requesting a thread dump sends
+   * that signal, which would kill a process without a handler.
+   */
   #isJavaWithDumps(pid: number): boolean {
     // The kernel appends " (deleted)" to the path after a JDK update has replaced the executable.
     const isJava = /\/java( \(deleted\))?$/.test(this.#proc.linkNow(`/proc/${pid}/exe`))
     return isJava && hasSignal('SigCgt', SIGQUIT, this.#proc.readNow(`/proc/${pid}/status`))
   }
 
-  /** Returns undefined if the kernel refuses the read, for whatever reason. */
+  /** Runs a read from /proc. Returns undefined if the read fails with any system error. */
   #attempt<T>(read: () => T): T | undefined {
     try {
       return read()
@@ -129,7 +137,7 @@ export class ProcessSampler {
     }
   }
 
-  /** Returns undefined if the thread or file has disappeared since it was listed. */
+  /** Runs a read from /proc. Returns undefined if the thread or file no longer exists. */
   #ifThere<T>(read: () => T): T | undefined {
     try {
       return read()

@@ -55,7 +55,8 @@ const CASES: readonly (readonly [string, boolean, (world: World) => unknown])[] 
     'the controller is stopping',
     false,
     world => {
-      // The stop lasts as long as ZooKeeper does not confirm the end of the session.
+      // Cut nn2 off from ZooKeeper. Its controller then cannot finish stopping, because it waits
+      // for ZooKeeper to confirm that its session is closed.
       world.sim.network.cut('nn2', 'zk')
       void world.zkfc('nn2').stop('handOver')
     },

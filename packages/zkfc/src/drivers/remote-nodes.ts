@@ -62,8 +62,9 @@ export class RemoteNodes {
   }
 
   /**
-   * Whether another NameNode and its controller can take over now. The NameNode must be a standby that
-   * has left safe mode, and its controller must be waiting for the lock. Takes about a second at most.
+   * True if another NameNode and its controller can take over now. The NameNode must be a standby
+   * that has left safe mode, and its controller must be waiting for the election lock. The check
+   * takes about a second at most.
    */
   async isAnyReady(): Promise<boolean> {
     const answers = await Promise.all(this.#targets.map(target => this.#isReady(target)))
@@ -83,7 +84,7 @@ export class RemoteNodes {
   }
 
   /**
-   * Whether another controller is a standby that would take the lock. That is not the case if it is
+   * True if another controller is a standby that would take the lock. That is not the case if it is
    * stopping, has ceded or has an unhealthy NameNode, because it has then left the election.
    */
   #isWaitingForLock({ namenodeId, role, session, pauses }: ControllerReport): boolean {

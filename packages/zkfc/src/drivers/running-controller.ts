@@ -15,7 +15,8 @@ export class RunningController implements CoreOwner {
   readonly onFatal: (text: string) => void
   readonly onEnded: (exitCode: number) => void
   /**
-   * Called with whether the parent znode exists. `openSession` sets this to wait for the result.
+   * Called when it is known whether the election's parent znode exists. `openSession` replaces this
+   * callback in order to wait for that result.
    */
   onParentChecked: (exists: boolean) => void = () => {}
   readonly #runner: CoreRunner<Input, Effect>
@@ -74,7 +75,10 @@ export class RunningController implements CoreOwner {
     }).finally(() => cancel())
   }
 
-  /** Stops everything except the event sender. `isSessionOver` also releases the lock at once. */
+  /**
+   * Stops all components except the event sender. If `isSessionOver` is true, the ZooKeeper session
+   * is closed too, which releases the election lock at once.
+   */
   async close(isSessionOver: boolean): Promise<void> {
     const { heartbeat, lease, fence, fencers, zk, nameNode, rpc, ipc, web } = this.parts
     this.#runner.close()
@@ -89,7 +93,7 @@ export class RunningController implements CoreOwner {
     nameNode.closeForActive()
     await rpc.close()
     ipc.close()
-    // Do not wait for the HTTP port to close, because a DNS lookup may block that.
+    // Do not wait for the HTTP port to close. It may still be waiting for a slow DNS lookup.
     void web?.close()
   }
 }

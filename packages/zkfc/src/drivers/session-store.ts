@@ -32,10 +32,14 @@ export interface SessionKey {
   readonly cluster: string
   readonly nameserviceId: string
   readonly namenodeId: string
-  /** `ha.zookeeper.quorum` with the parent znode, as configured; one server in common is enough. */
+  /**
+   * The value of `ha.zookeeper.quorum`, followed by the parent znode. It matches a stored value if
+   * the znode is the same and the two lists have at least one server in common.
+   */
   readonly quorum: string
   /**
-   * The kernel's boot id. After a reboot, the NameNode process that was active no longer exists.
+   * The kernel's boot id. A session from before a reboot must not be used, because the NameNode
+   * process that was active then no longer exists.
    */
   readonly bootId: string
 }
@@ -49,7 +53,7 @@ export interface StoredSession extends SessionKey {
   readonly savedAt: number
 }
 
-/** Another process holds the lock of this state file. */
+/** The error that is thrown if another controller process has locked the same state file. */
 export class SecondInstanceError extends Error {
   override readonly name = 'SecondInstanceError'
   readonly path: string
@@ -68,7 +72,7 @@ const PASSWORD_BYTES_MAX = 256
 
 export class SessionStore {
   readonly path: string
-  /** False if the directory cannot be used. Nothing is then stored or loaded. */
+  /** True if the state directory can be used. If false, no session is stored or loaded. */
   readonly usable: boolean
   readonly #runtime: Pick<Runtime, 'disk' | 'logger'>
   readonly #lock: DiskLock | undefined
@@ -153,13 +157,14 @@ export class SessionStore {
     })
   }
 
-  /** Releases the lock once the pending operations have finished. The file stays. */
+  /** Releases the lock on the state file after all pending operations. The file is not deleted. */
   close(): Promise<void> {
     return this.#oneByOne(async () => {
       try {
         await this.#lock?.release()
       } catch (error) {
-        // The process is about to end, and the kernel drops the lock with it.
+        // A failure to unlock is only logged. The kernel releases the file lock when this process
+        // exits.
         if (!(error instanceof DiskError)) throw error
         const fields = { path: this.path, code: error.code }
         this.#runtime.logger.warn(fields, `the lock of ${this.path} could not be released`)
@@ -202,9 +207,10 @@ export class SessionStore {
 }
 
 /**
- * Whether two quorums have the same path and at least one host in common. This keeps the role when
- * the controllers switch to the TLS ports or a server is replaced. If it is a different ensemble
- * after all, that ensemble rejects the session and a new one is opened.
+ * True if two ZooKeeper connect strings have the same path and at least one host in common. The
+ * match is loose so that a restarted controller still reuses its session after a switch to the TLS
+ * ports or the replacement of a server. A wrong match is harmless: a different ensemble rejects the
+ * session, and the controller opens a new one.
  */
 function isSameService(stored: string, own: string): boolean {
   const [, list = '', place] = SERVICE.exec(stored) ?? []
@@ -224,9 +230,10 @@ function parseHosts(list: string): readonly string[] {
 const KEY_FIELDS = ['cluster', 'nameserviceId', 'namenodeId', 'quorum', 'bootId'] as const
 
 /**
- * Moves the state file from the path that an earlier Baton version used. It is copied, because the
- * paths may be on different file systems. An existing target is overwritten: if both files exist,
- * the earlier version ran last, as after a rollback.
+ * Moves the state file from the path that an earlier Baton version used. The file is copied and
+ * then deleted, because the paths may be on different file systems. If a file exists at both paths,
+ * the earlier version ran last, for example after a rollback. Its file is then the newer one, and
+ * overwrites the other.
  */
 async function moveFormer(
   { disk, logger }: Pick<Runtime, 'disk' | 'logger'>,
@@ -260,7 +267,7 @@ export async function replaceExclusively(
   await disk.syncDirectory(parentDirectory(path))
 }
 
-/** The fields in the order in which the checksum covers them. */
+/** The fields of the state file, in the order in which they enter its checksum. */
 interface SessionFields extends SessionKey {
   readonly sessionId: string
   readonly password: string

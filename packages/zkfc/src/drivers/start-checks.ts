@@ -65,7 +65,10 @@ export async function resolveTargets(
   return { local, others: await createOtherTargets(conf, identity, runtime.network) }
 }
 
-/** Logs in as the NameNode. Tickets for peers are fetched now, so a failover needs no KDC. */
+/**
+ * Logs in to Kerberos as the NameNode's principal. The service tickets for the other NameNodes are
+ * fetched in advance, so that a failover works even if the KDC is down.
+ */
 export function logIn(
   { local, others }: Targets,
   runtime: Runtime,
@@ -100,9 +103,10 @@ export function zooKeeperUnreachable(config: ZkfcConfig): StartError {
 }
 
 /**
- * Builds the error for a missing parent znode. `siblings` are the nameservices that have one. If
- * there are any, our nameservice is more likely misspelt than new, and formatting would start a
- * second election for the same NameNodes.
+ * Builds the error for a missing parent znode of the election. `siblings` are the other
+ * nameservices that do have a parent znode. If there are any, our nameservice id is probably
+ * misspelled. `-formatZK` would then be harmful, because it would create a second election for the
+ * same NameNodes.
  */
 export function parentMissing(
   conf: Configuration,
@@ -125,9 +129,10 @@ export function parentMissing(
 }
 
 /**
- * Creates a fencer for each NameNode of the nameservice, from that NameNode's suffixed keys. As in
- * Hadoop, the start fails if our own NameNode has none. For another NameNode there is only a
- * warning: its own controller would not start with this configuration, and an observer needs none.
+ * Creates a fencer for each NameNode of the nameservice, using the keys that have that NameNode's
+ * suffix. As in Hadoop, the start fails if no fencing is configured for our own NameNode. If none
+ * is configured for another NameNode, there is only a warning. That NameNode is either an observer,
+ * which needs no fencing, or its own controller will refuse to start.
  */
 export function createFencers(
   targets: Targets,
@@ -170,7 +175,8 @@ export function buildFailoverSettings(config: ZkfcConfig, targets: Targets): Fai
     local: local.ref,
     localName: local.name,
     others: others.map(target => target.ref),
-    // A health timeout below Hadoop's default is honored, even for a NameNode that is busy.
+    // If the operator has set a health timeout below Hadoop's default, it applies even to a
+    // NameNode that is busy. So the limits for hung and busy NameNodes are shortened to fit.
     hungLimitMs: Math.min(config.hungLimitMs, config.healthTimeoutMs * PROOF_SHARE),
     busyLimitMs: config.healthTimeoutMs < HADOOP_HEALTH_TIMEOUT_MS ? 0 : config.busyLimitMs,
     sharedEditsFenced: config.sharedEdits.startsWith('qjournal://'),
@@ -192,9 +198,9 @@ const BIND_FAILURES: Readonly<Record<string, (address: Address) => string>> = {
 }
 
 /**
- * Returns a warning if the controller listens on a loopback address, where other hosts cannot
- * request a failover. Like Hadoop's, it listens on its NameNode's address, and many systems map
- * their own host name to a loopback address in /etc/hosts.
+ * Returns a warning if the controller listens on a loopback address, because other hosts then
+ * cannot reach it to request a failover. This happens easily. Like Hadoop's controller, it binds to
+ * its NameNode's host name, and many systems map their own name to loopback in /etc/hosts.
  */
 export function loopbackWarning({ local, others }: Targets): string | undefined {
   const isOnLoopback = ({ name }: HaServiceTarget): boolean =>
@@ -224,7 +230,10 @@ export function sharedEditsWarning({
   )
 }
 
-/** `isJournalKnown` says whether JournalNodes hold the shared edits. */
+/**
+ * Returns a warning if the lease is configured but cannot be used. `isJournalKnown` is true if
+ * JournalNodes hold the shared edits, which the lease requires.
+ */
 export function leaseWarning(
   { leaseMs }: Pick<ZkfcConfig, 'leaseMs'>,
   isJournalKnown: boolean,

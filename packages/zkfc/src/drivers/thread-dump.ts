@@ -41,7 +41,10 @@ export function fetchThreadDump(web: NameNodeWeb, limits: Limits): Promise<strin
 const TXID_LIMITS: Limits = { timeoutMs: 500, bytesMax: 4096 }
 const TXID_BEAN = '/jmx?get=Hadoop:service=NameNode,name=NameNodeInfo::JournalTransactionInfo'
 
-/** Fetches the txid of the last edit written or applied. This needs no lock and no RPC handler. */
+/**
+ * Fetches the txid of the last edit that the NameNode has written or applied. The request goes to
+ * the web port, and works even if the namespace lock or all RPC handlers are blocked.
+ */
 export async function fetchTxid(
   web: NameNodeWeb,
   limits = TXID_LIMITS,

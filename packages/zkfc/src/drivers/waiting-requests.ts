@@ -1,7 +1,7 @@
 const ESTABLISHED = '01'
 
 /**
- * Whether a connection from another host to one of `ports` has unread data. `table` is the text of
+ * True if a connection from another host to one of `ports` has unread data. `table` is the text of
  * `/proc/net/tcp` or `tcp6`, which also lists the connections that wait for `accept`.
  */
 export function hasUnreadBytes(table: string, ports: readonly number[]): boolean {

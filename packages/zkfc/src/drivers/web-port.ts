@@ -63,7 +63,10 @@ export class WebPort {
   }
 }
 
-/** Requires a Kerberos ticket if the NameNode's web port does, according to the same keys. */
+/**
+ * Makes the controller's HTTP port require a Kerberos ticket if the NameNode's web port requires
+ * one. Both ports use the same configuration keys for this.
+ */
 async function guardIfRequired({
   runtime,
   startHttp,

@@ -46,8 +46,9 @@ export class ZkSessionIo {
   #stopFollowing: Cancel = () => {}
 
   /**
-   * `nodes` are all NameNodes of the nameservice. `onConnected` is called first on each connection,
-   * so its requests reach ZooKeeper before those of the election.
+   * `nodes` are all NameNodes of the nameservice. `onConnected` is called on each new connection to
+   * ZooKeeper before the election learns of it. Any requests that `onConnected` sends therefore
+   * reach ZooKeeper before the election's requests.
    */
   constructor(
     runtime: SessionRuntime,
@@ -63,7 +64,10 @@ export class ZkSessionIo {
     this.#step = step
   }
 
-  /** The time of the last contact: when the newest request that the server answered was sent. */
+  /**
+   * The time of the last contact with ZooKeeper. It is the time at which the client sent the newest
+   * request that the server has answered.
+   */
   get heardMs(): number | undefined {
     const heard = this.#client?.lastAcknowledgedSendMs
     return heard === undefined || heard === -Infinity ? undefined : heard
@@ -113,7 +117,8 @@ export class ZkSessionIo {
   }
 
   /**
-   * Closes the session. The core gets `closed` after the server's reply or the client's timeout.
+   * Closes the ZooKeeper session. The controller's state machine gets the event `closed` when the
+   * server has replied, or when the request has timed out.
    */
   close(handle: number): void {
     const client = this.#client
@@ -132,7 +137,10 @@ export class ZkSessionIo {
     }
   }
 
-  /** Pings to restart the session timeout, then disconnects without closing the session. */
+  /**
+   * Disconnects from ZooKeeper but leaves the session open for a restarted controller. It pings the
+   * server first, so that the full session timeout is available for the restart.
+   */
   async leaveStanding(): Promise<boolean> {
     const client = this.#client
     if (client === undefined) return false
@@ -154,7 +162,9 @@ export class ZkSessionIo {
     await this.#client?.close()
   }
 
-  /** Drops the connection as a killed process would. */
+  /**
+   * Drops the connection to ZooKeeper without closing the session, as if this process were killed.
+   */
   drop(): void {
     this.#handle = 0
     this.#client?.detach()
@@ -240,7 +250,8 @@ export class ZkSessionIo {
   }
 
   #onState(handle: number, client: ZooKeeper, state: SessionState): void {
-    // A leftover timer would keep the process alive and delay its restart.
+    // Stop watching for reconfigurations of the ensemble. The timer for that would otherwise keep
+    // the process from exiting, and so delay its restart.
     if (state === 'closed' && client === this.#client) this.#stopFollowing()
     // Two states are not passed on: `close()` reports `closed` itself, and the elector does not
     // need `connecting`.

@@ -53,7 +53,10 @@ export interface ZkfcOptions {
   readonly startHttp?: StartHttp
   /** Returns the number of events that each listener has dropped, by the listener's name. */
   readonly droppedEvents?: () => Readonly<Record<string, number>>
-  /** Reads the configuration files again. Without it, fencing keeps its initial configuration. */
+  /**
+   * Reads the configuration files again. If this function is absent, fencing always uses the
+   * configuration that was loaded at startup.
+   */
   readonly reload?: () => Promise<Configuration>
   /** Opens the JournalNodes of the shared edits. Resolves to undefined if there are none. */
   readonly openJournal?: (
@@ -90,8 +93,9 @@ export interface CoreOwner {
 }
 
 /**
- * Creates and connects the components around the core. Each component gets only its own
- * dependencies, and reports to the core through `step`, so that it need not know its consumers.
+ * Creates and connects the components that do the I/O for the controller's state machine. Each
+ * component gets only the dependencies that it needs. It reports its results by calling `step`, so
+ * it does not need to know which code uses them.
  */
 export function createParts(options: ZkfcOptions, start: StartedWith, owner: CoreOwner) {
   const step = (input: InputBody): void => owner.step(input)
@@ -132,7 +136,7 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     web: nameNodeWeb(runtime, targets.local, config.webTls, kerberos?.webTicket),
   })
 
-  // Fencing. Without JournalNodes that hold the shared edits there is no lease.
+  // Fencing. The controller's lease is used only if JournalNodes hold the shared edits.
   const lease =
     journal && config.leaseMs > 0
       ? createLease({

@@ -14,12 +14,21 @@ import type {
   ServiceRequest,
 } from '../core/inputs-and-effects.ts'
 
-/** The limit on RPC requests that wait for an answer. Hadoop has three handlers and a queue. */
+/**
+ * The most RPC requests that may wait for an answer at one time. Hadoop's controller limits them
+ * with three handler threads and a call queue.
+ */
 const REQUESTS_MAX = 64
-/** At most this many refusals per minute become events, so that they cannot flood the history. */
+/**
+ * The most refused requests that are recorded as events per minute. The limit keeps a client from
+ * flooding the event history.
+ */
 const REFUSALS_MAX = 10
 const MINUTE_MS = 60_000
-/** The limit on a user name in events. With simple authentication, the caller chooses the name. */
+/**
+ * The longest user name that is stored in an event. A limit is needed because, with simple
+ * authentication, a caller can send any name.
+ */
 const USER_LENGTH_MAX = 100
 /** The limit on queued reads of the event file. */
 const READS_MAX = 8
@@ -54,8 +63,9 @@ export class ZkfcRpcServer {
   #refusedMs: readonly number[] = []
   #readCount = 0
   /**
-   * Reads run one at a time. On a hung disk each read would block one of Node's few I/O threads,
-   * which also resolve host names, and monitoring clients could then delay a failover.
+   * Makes reads of the event file run one at a time. On a hung disk, each read blocks one of Node's
+   * few I/O threads. Those threads also resolve host names, so many parallel reads by monitoring
+   * clients could delay a failover.
    */
   readonly #readOneByOne = oneByOne()
   #open = false
@@ -130,7 +140,10 @@ export class ZkfcRpcServer {
     return this.#server.close()
   }
 
-  /** Serves a request and answers with the controller's report afterwards. */
+  /**
+   * Carries out a request that changes the controller's state. The reply is the controller's status
+   * report after the change.
+   */
   async #act(
     name: string,
     context: CallContext,

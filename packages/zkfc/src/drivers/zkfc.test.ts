@@ -144,7 +144,8 @@ test('a lock and breadcrumb with another spelling of our host are recognized as 
       await client.setData(`/hadoop-ha/mycluster/${name}`, data)
     }
   })
-  // As if Java's controller had been killed here and ours took its place.
+  // Simulate that Hadoop's controller wrote these znodes and was killed, and that Baton's
+  // controller starts in its place.
   world.controllers.get('nn1')?.process.kill()
   world.controllers.get('nn2')?.process.kill()
   world.sim.host('nn1').disk.wipe()
@@ -357,7 +358,7 @@ test('a jump of the wall clock, as after a suspend of the host, reaches the cont
     const after = await ahead()
     expect(after.size).toBe(2)
     for (const [core, aheadMs] of after) {
-      // The wall clock counts whole milliseconds.
+      // Allow a small difference, because the wall clock is rounded to whole milliseconds.
       expect(Math.abs(aheadMs - before.get(core) - 60_000)).toBeLessThan(2)
     }
   } finally {

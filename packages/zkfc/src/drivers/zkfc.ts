@@ -35,14 +35,14 @@ const STOP_EXTRA_MS = 5000
  */
 export class Zkfc {
   readonly #options: ZkfcOptions
-  /** Aborts the start, with the error as the reason. */
+  /** Aborts the controller's startup. The abort reason is the error with which `start` rejects. */
   readonly #startAbort = new AbortController()
   /** Undefined if Kerberos is off. */
   #kerberos: KerberosService | undefined
   #stopTickets: Cancel = () => {}
   #store: SessionStore | undefined
   #controller: RunningController | undefined
-  /** Whether the start is complete. */
+  /** True if the start is complete. */
   #hasBegun = false
   #isOver = false
   #end: (ended: { exitCode: number; text?: string }) => void = () => {}
@@ -70,8 +70,8 @@ export class Zkfc {
       await this.#enterElection(this.#controller)
     } catch (error) {
       this.#isOver = true
-      // If the start fails, a session from before the restart stays open, so that the lock is not
-      // lost.
+      // If the start fails after the controller has reattached to its earlier ZooKeeper session,
+      // leave that session open. Closing it would release the election lock.
       const isResumed = this.#controller?.parts.start.resume !== undefined
       await this.#close(!isResumed)
       this.#controller?.parts.events.close()
@@ -105,13 +105,14 @@ export class Zkfc {
       quorum: `${config.quorum} ${config.parentPath}`,
       bootId: bootId ?? 'unknown',
     }
-    // Without a boot id, a restart of the controller looks the same as a reboot of the host.
+    // Use the stored ZooKeeper session only if the kernel's boot id is known. Without it, the
+    // controller cannot tell whether the host has rebooted since the session was stored.
     const stored = bootId === undefined ? undefined : await store.load(key)
     const resume = stored && { id: stored.sessionId, password: stored.password }
     return { config, targets, journal, kerberos, statePath, store, key, resume }
   }
 
-  /** Opens the JournalNodes. A DNS failure is logged and does not prevent the start. */
+  /** Sets up access to the JournalNodes. A DNS failure is logged and does not prevent the start. */
   async #openJournal(conf: Configuration): Promise<JournalQuorum | undefined> {
     const { openJournal, identity, runtime } = this.#options
     try {
@@ -133,7 +134,8 @@ export class Zkfc {
     const earlier = await parts.heartbeat.earlier()
     controller.step({ kind: 'pausesReceived', records: await parts.pauses.load() })
     if (config.isUnattended) {
-      // Open the port early, so that liveness probes succeed while the controller waits.
+      // Open the HTTP port early, so that liveness probes succeed while the controller waits for
+      // ZooKeeper.
       parts.web?.open()
       const nodes = [targets.local, ...targets.others].map(({ ref }) => ref)
       await formatUnattended(runtime, config, nodes, signal)
@@ -158,7 +160,8 @@ export class Zkfc {
     this.#hasBegun = true
     parts.fence.start()
     const rpcAddress = formatAddress(address)
-    // A later `sessionReattach` event says whether the role was kept.
+    // It is not known yet whether the controller keeps the active role from before its restart. A
+    // later `sessionReattach` event reports that.
     const reattached = false
     const seen = earlier === undefined ? {} : { earlier }
     parts.events.send({ kind: 'controllerStarted', reattached, rpcAddress, ...seen })
@@ -170,7 +173,10 @@ export class Zkfc {
     void this.#rememberLastFailover(parts)
   }
 
-  /** Loads the last failover of an earlier run in the background. */
+  /**
+   * Reads the last failover from the event file in the background, so that the status report can
+   * show a failover from before the controller's restart.
+   */
   async #rememberLastFailover({ reporter, eventFile }: ZkfcParts): Promise<void> {
     const { disk, logger } = this.#options.runtime
     try {
@@ -214,8 +220,9 @@ export class Zkfc {
   }
 
   /**
-   * Finishes a stop. After a hand-over the controller may never be restarted. So it first keeps
-   * enforcing its lease for as long as the next controller may rely on it.
+   * Finishes stopping the controller. After a stop in mode `handOver`, the controller may never be
+   * restarted, but the next controller may still rely on its lease. So it keeps enforcing the lease
+   * for as long as that is possible, and only then exits.
    */
   async #onEnded(exitCode: number): Promise<void> {
     const { core, parts } = this.#controller ?? {}

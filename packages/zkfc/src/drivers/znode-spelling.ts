@@ -4,8 +4,9 @@ import { namedIn, znodeData } from '../core/active-breadcrumb.ts'
 import type { NodeRef } from '../core/inputs-and-effects.ts'
 
 /**
- * The time limit of a DNS lookup, because DNS may fail together with a rack. After it, the two host
- * names that are being compared count as different hosts.
+ * The time limit of a DNS lookup. The DNS server may have failed together with the active NameNode,
+ * and a failover must not wait for it. If the limit is reached, the two host names that are being
+ * compared count as different hosts.
  */
 const LOOKUP_LIMIT_MS = 200
 
@@ -54,7 +55,7 @@ export class ZnodeSpelling {
   }
 }
 
-/** Whether two host names or IP literals share an address. False if the lookup takes too long. */
+/** True if two host names or IP literals share an address. False if the lookup takes too long. */
 export async function isOneHost(
   { clock, network }: Pick<Runtime, 'clock' | 'network'>,
   a: string,

@@ -8,9 +8,9 @@ export interface AnswerWatch {
   readonly clock: Pick<Clock, 'now' | 'after'>
   readonly ipc: IpcClient
   readonly address: Address
-  /** The request to step down could not connect, so the NameNode has not seen it. */
+  /** True if the request to step down failed to connect, so that the NameNode never received it. */
   readonly wasUnreachable: boolean
-  /** Ends the watch. */
+  /** Aborting this signal stops the polling of the NameNode. */
   readonly signal: AbortSignal
 }
 
@@ -18,9 +18,10 @@ const POLL_MS = 400
 const ANSWER_MS_MAX = 2000
 
 /**
- * Polls a NameNode that is being fenced. The returned signal aborts when another request to step down
- * would be enough: the NameNode is no longer active, or its host is back after a network outage.
- * `sshfence` waits up to 30 s for such a host, and would then kill a healthy NameNode.
+ * Polls a NameNode while it is being fenced. The returned signal aborts when forced fencing is no
+ * longer needed, because a new request to step down would work. That is the case if the NameNode is
+ * no longer active, or if its host is reachable again after a network outage. Without this,
+ * `sshfence` would wait up to 30 s for such a host and then kill a healthy NameNode.
  */
 export function whenAnswersAgain(watch: AnswerWatch): AbortSignal {
   const answered = new AbortController()

@@ -24,8 +24,8 @@ export interface FenceIoOptions {
   /** Returns why the controller cannot log in to its own NameNode, or undefined if it can. */
   readonly whyLockedOut: () => string | undefined
   /**
-   * The NameNodes with their configured addresses. These are preferred to the host in a znode,
-   * which is spelled as Java prints it and may not be reachable.
+   * The NameNodes with their configured addresses. Fencing prefers a configured address to the host
+   * name in a znode, because that name is spelled as Java prints it and may not be reachable.
    */
   readonly targets: readonly HaServiceTarget[]
   /** The NameNodes of `targets` that this controller may have to fence. */
@@ -51,7 +51,7 @@ export class FenceIo {
   #lastMethods: Promise<unknown> = Promise.resolve()
   readonly #ips: TargetIps
   readonly #rehearser: Rehearser
-  /** The last request to step down could not connect. */
+  /** True if the last request to the old active NameNode to step down failed to connect. */
   #wasUnreachable = false
   #stopFollowing: Cancel = () => {}
 
@@ -68,7 +68,10 @@ export class FenceIo {
     })
   }
 
-  /** Starts the periodic rehearsals and the DNS lookups of all NameNodes. `stop` ends both. */
+  /**
+   * Starts two periodic tasks: dry runs of the fencing methods, and DNS lookups of all NameNodes.
+   * `stop` ends both.
+   */
   start(): void {
     this.#stopFollowing = this.#ips.follow(this.#options.targets.map(({ address }) => address.host))
     this.#rehearser.start()
@@ -120,7 +123,8 @@ export class FenceIo {
       return step({ kind: 'fenced', id, ok: false, text })
     }
     const { signal } = this.#begin(id)
-    // Wait for a canceled fence to finish. Its killed program may need up to two seconds to exit.
+    // If an earlier fencing attempt was canceled, wait until it has finished. Its program was
+    // killed, but may need up to two seconds to exit.
     const before = Promise.all([this.#lastMethods, this.#refreshed])
     const result = before.then(() => this.#run(node, signal))
     this.#lastMethods = result

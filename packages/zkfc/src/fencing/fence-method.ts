@@ -34,9 +34,12 @@ export interface FenceTarget {
  */
 export type FenceRole = 'zkfc' | 'becomingActive' | 'becomingStandby'
 
-/** One run of one method, as it is logged and recorded. */
+/** The record of one run of one fencing method, for the log and the event history. */
 export interface FenceAttempt {
-  /** `sshfence(hdfs)`, or `shell(PROGRAM …)` without the arguments, which may hold a password. */
+  /**
+   * The name of the fencing method, such as `sshfence(hdfs)` or `shell(PROGRAM …)`. The arguments
+   * of a shell command are left out, because they may contain a password.
+   */
   readonly method: string
   readonly target: string
   readonly ok: boolean
@@ -121,14 +124,20 @@ export interface FenceMethod {
  */
 export type RehearsalOutcome = 'proven' | 'partly' | 'failed'
 
-/** The time limit for rehearsing one method. Connecting to a dead host takes long to fail. */
+/**
+ * The time limit for the dry run of one fencing method. It is long, because an attempt to connect
+ * to a dead host takes a long time to fail.
+ */
 export const REHEARSAL_LIMIT_MS = 60_000
 
 export interface RehearsalVerdict {
   readonly outcome: RehearsalOutcome
   /** A readable description of what was tested, or of why the method would fail. */
   readonly text: string
-  /** The longest time that the method may run. Present only if a failover waits for its end. */
+  /**
+   * The longest time that the fencing method may run. Present only for a method, such as a script,
+   * that a failover always waits for.
+   */
   readonly limitMs?: number
 }
 
@@ -166,7 +175,9 @@ export function lineLogger(
   }
 }
 
-/** Combines a verdict with the output and exit status of the program. */
+/**
+ * Builds the result of a fencing method from `said` and from its program's output and exit status.
+ */
 export function verdictOn(
   { stdout, stderr, exitCode, timedOut }: ExecResult,
   said: Pick<MethodVerdict, 'ok' | 'cause'>,

@@ -26,7 +26,10 @@ export interface ParsedLine extends FencingLine {
 }
 
 const METHOD = /^([A-Za-z0-9.$]+)(?:\((.+)\))?$/
-/** Matches only ASCII whitespace, like Java's `trim`. A no-break space is a syntax error. */
+/**
+ * Matches whitespace at both ends of a line. Like Java's `trim`, it matches only ASCII whitespace,
+ * so a no-break space stays in the line and causes a syntax error.
+ */
 const BLANK_ENDS = /^[ \t\v\f\r\n]+|[ \t\v\f\r\n]+$/g
 const SHELL_INSTEAD = 'use shell(...) to call an equivalent program'
 

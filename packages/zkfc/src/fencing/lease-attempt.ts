@@ -1,15 +1,18 @@
 import type { FenceAttempt } from './fence-method.ts'
 
 /**
- * Runs fencing by lease (`lease-fence.ts`) once: it waits until the old NameNode must have been
- * frozen by its own controller. This runs in parallel with methods such as `sshfence`.
+ * Makes one attempt to fence a NameNode by waiting for the lease of its controller to expire. By
+ * then, that controller must have frozen its NameNode with SIGSTOP. The wait runs in parallel with
+ * fencing methods such as `sshfence`. `lease-fence.ts` has the details.
  */
 export class LeaseAttempt {
   readonly #tryLease: (signal: AbortSignal) => Promise<FenceAttempt>
   readonly #stop = new AbortController()
   readonly #signal: AbortSignal
   #attempt: Promise<FenceAttempt> | undefined
-  /** True once fencing by lease has succeeded. */
+  /**
+   * True once the old controller's lease is known to have expired, so that its NameNode is fenced.
+   */
   isProven = false
 
   /** `signal` aborts when the whole fence is canceled. */
@@ -18,7 +21,9 @@ export class LeaseAttempt {
     this.#signal = AbortSignal.any([signal, this.#stop.signal])
   }
 
-  /** Starts fencing by lease on the first call. Every call returns the same promise. */
+  /**
+   * Starts waiting for the old controller's lease to expire. Later calls return the same promise.
+   */
   attempt(): Promise<FenceAttempt> {
     this.#attempt ??= this.#tryLease(this.#signal).then(attempt => {
       this.isProven = attempt.ok
@@ -27,7 +32,10 @@ export class LeaseAttempt {
     return this.#attempt
   }
 
-  /** Runs a method, and cancels it as soon as fencing by lease succeeds. */
+  /**
+   * Runs a fencing method while waiting for the old controller's lease to expire. The method is
+   * canceled if the lease expires first.
+   */
   race(tryMethod: (signal: AbortSignal) => Promise<FenceAttempt>): Promise<FenceAttempt> {
     const proven = new AbortController()
     void this.attempt().then(({ ok }) => {

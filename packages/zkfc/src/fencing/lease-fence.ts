@@ -6,15 +6,15 @@ import type { FenceRequest, MethodVerdict } from './fence-method.ts'
 
 /*
  * Fences a NameNode whose host does not answer, by waiting for its controller's lease to expire
- * (`core/lease-keeper.ts`). That controller freezes its NameNode within the lease time L after it
- * last asked for, and got, evidence that the NameNode had not been replaced.
+ * (`core/lease-keeper.ts`). That controller keeps asking for evidence that its NameNode has not
+ * been replaced. If it gets none for the lease time, it freezes its NameNode with SIGSTOP.
  *
  * This runs while the local controller holds the lock, after the request to step down has failed:
  * 1. Check that the lease belongs to the current breadcrumb and names the same JournalNodes, and
  *    that the local NameNode is ready to take over.
- * 2. Raise the epoch at a majority of the JournalNodes. From then on, the old controller cannot
- *    get new evidence.
- * 3. Wait for L plus a margin. The old NameNode now counts as fenced.
+ * 2. Raise the epoch at a majority of the JournalNodes. From then on, the old controller cannot get
+ *    new evidence.
+ * 3. Wait for the lease time plus a margin. The old NameNode now counts as fenced.
  *
  * As after any fence, the core reads the lock again before it activates the local NameNode. If the
  * fence is aborted after step 2, the old NameNode can no longer write, and the next attempt starts
@@ -30,7 +30,10 @@ export interface LeaseFenceOptions {
   readonly namespace: () => Promise<NamespaceInfo | string>
   /** Identifies the JournalNodes in this host's configuration. */
   readonly quorumName: string
-  /** Raises the epoch and resolves with it. Rejects with the reason if no majority agrees. */
+  /**
+   * Raises the promised epoch on the JournalNodes and resolves with the new epoch. Rejects with the
+   * reason if no majority accepts it.
+   */
   readonly raise: (namespace: NamespaceInfo, signal: AbortSignal) => Promise<number>
 }
 
@@ -41,7 +44,10 @@ export class LeaseFence {
     this.#options = options
   }
 
-  /** Never rejects: a failure is reported in the result. */
+  /**
+   * Fences the target NameNode by waiting until the lease of its controller has expired. Never
+   * rejects: a failure is reported in the result.
+   */
   async tryFence({ target, signal }: FenceRequest): Promise<MethodVerdict> {
     const { readLease, quorumName } = this.#options
     const lease = await readLease(target.namenodeId)

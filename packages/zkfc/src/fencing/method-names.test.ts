@@ -13,7 +13,8 @@ test.each([
   ['shell(/usr/bin/true) 2', 'nothing'],
   ['shell(true)', 'nothing'],
   ['shell(exit …)', 'nothing'],
-  // The display name hides the rest of this command. That part may really fence.
+  // The display name hides the arguments of this command. They might contain a second command that
+  // really fences, so the method does not count as doing nothing.
   ['shell(/bin/true …)', undefined],
   ['shell(/etc/baton/true-power-off.sh)', undefined],
   ['shell(/etc/baton/fencing/always-fail.sh)', 'people'],

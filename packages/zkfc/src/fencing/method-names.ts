@@ -1,12 +1,16 @@
 /*
- * Classifies fencing methods by their display name, which omits a command's arguments. That name
- * is all that reports and stored events contain, so their readers can use these functions too.
+ * Classifies fencing methods by their display name, which omits a command's arguments. Status
+ * reports and stored events contain only that name. So code that reads reports or events can use
+ * these functions too.
  */
 
 /** The method name that is recorded for fencing by lease (`lease-fence.ts`). */
 export const LEASE_METHOD = 'lease'
 
-/** Matches commands that succeed without doing anything. A duplicate's name ends in a number. */
+/**
+ * Matches the names of fencing methods that succeed without doing anything. If the same name occurs
+ * twice in the configuration, a number is appended to it, so the pattern allows that.
+ */
 const NO_OP = /^shell\(\s*(?:(?:\/usr)?\/bin\/)?(?:true|:|exit( .*)?)\s*\)(?: \d+)?$/
 const ALWAYS_FAIL = /^shell\((?:.*\/)?always-fail\.sh\b/
 
@@ -15,7 +19,10 @@ export function fencesNothing(method: string): boolean {
   return NO_OP.test(method)
 }
 
-/** True for `always-fail.sh`, which means that a person decides and the lease is not used. */
+/**
+ * True for the fencing script `always-fail.sh`. An operator configures it so that a person decides
+ * on every failover that needs fencing. The controller's lease is then not used either.
+ */
 export function isLeftToPeople(method: string): boolean {
   return ALWAYS_FAIL.test(method)
 }

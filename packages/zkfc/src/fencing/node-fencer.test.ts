@@ -17,7 +17,7 @@ const make = (methods: string | undefined, exec = new FakeExec(), lines: LogLine
     fencingRuntime(exec, lines),
   )
 
-/** Succeeds only for commands that contain "good". */
+/** Creates a fake command runner in which only commands that contain "good" succeed. */
 const goodOrBad = (): FakeExec =>
   new FakeExec(({ command }) => ({ exitCode: command.join(' ').includes('good') ? 0 : 1 }))
 

@@ -34,9 +34,15 @@ export const ANSWERS_AGAIN = 'the NameNode answers again, so the next attempt as
 
 export interface FenceOptions {
   readonly signal: AbortSignal
-  /** Aborts if the NameNode can be asked to step down after all. A running script is not canceled. */
+  /**
+   * This signal aborts if the NameNode answers again, so that it can be asked to step down instead
+   * of being fenced. A fencing script that is already running is not canceled by it.
+   */
   readonly answersAgain?: AbortSignal
-  /** Fences by the old controller's lease if no method succeeds. */
+  /**
+   * Fences the NameNode by waiting until the lease of its controller has expired. This makes the
+   * fencing succeed even if no configured method does.
+   */
   readonly lease?: Pick<LeaseFence, 'tryFence'> | undefined
   /** Called when an attempt has ended. `number` is the method's position, starting at 1. */
   readonly onAttempt?: (attempt: FenceAttempt, number: number) => void
@@ -44,7 +50,10 @@ export interface FenceOptions {
 
 /** The result of rehearsing one method. */
 export interface MethodRehearsal extends RehearsalVerdict {
-  /** The method's display name. The position is appended if an earlier method has that name. */
+  /**
+   * The display name of the fencing method. If an earlier method in the list has the same name, the
+   * method's position in the list is appended.
+   */
   readonly method: string
 }
 
@@ -58,9 +67,9 @@ export class NodeFencer {
   }
 
   /**
-   * Creates a fencer from the target's configuration. Throws `BadFencingConfigurationError`
-   * with the key, the line and the mistake. An empty list is accepted as in Hadoop, but causes a
-   * warning, because no method can then succeed.
+   * Creates a fencer from the configuration of the NameNode to fence. If that is invalid, it throws
+   * a `BadFencingConfigurationError` that names the key, the line and the mistake. An empty list of
+   * methods is accepted as in Hadoop, but causes a warning, because no method can then succeed.
    */
   static create(
     conf: FencingConfiguration,
@@ -117,9 +126,10 @@ export class NodeFencer {
   }
 
   /**
-   * Fences for a manual `haadmin -failover`. As in Hadoop (HDFS-14090), a method must succeed first
-   * for the node that becomes active and then for the node that becomes standby. `sshfence` is
-   * skipped for the first node, because it would kill it.
+   * Fences for a manual `haadmin -failover`. As in Hadoop (HDFS-14090), each method is run first
+   * for the NameNode that becomes active and then for the one that becomes standby, and must
+   * succeed for both. `sshfence` is not run for the NameNode that becomes active, because it would
+   * kill that NameNode.
    */
   fenceBoth(
     nodes: { readonly becomingActive: FenceTarget; readonly becomingStandby: FenceTarget },
@@ -190,7 +200,10 @@ export class NodeFencer {
     return { ok: false, attempts }
   }
 
-  /** Returns undefined if the lease must not or cannot be used for this fence. */
+  /**
+   * Prepares to fence by waiting for the lease of the old active NameNode's controller to expire.
+   * Returns undefined if there is no lease to use, or if this fencing must not use it.
+   */
   #leaseAttempt([task]: readonly Task[], options: FenceOptions): LeaseAttempt | undefined {
     const { lease, signal } = options
     const needsPerson = this.#methods.some(method => method.leasePolicy === 'leavesToPeople')
@@ -207,7 +220,8 @@ export class NodeFencer {
     const { clock } = this.#runtime
     const startedAt = clock.now()
     const verdict = await method.tryFence({ ...task, signal })
-    // A success after the abort must not let the canceled failover continue.
+    // A method that succeeds after the fencing was aborted counts as failed. Otherwise the canceled
+    // failover would continue.
     const late = verdict.ok && signal.aborted
     return {
       ...verdict,

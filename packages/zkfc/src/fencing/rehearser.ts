@@ -13,7 +13,10 @@ import type {
   RehearsalInput,
 } from '../core/fencing/rehearsals.ts'
 
-/** The result of a method's last rehearsal against one NameNode. Times are in ms since 1970. */
+/**
+ * The result of the last rehearsal (dry run) of one fencing method against one NameNode. Times are
+ * in ms since 1970.
+ */
 export interface FencingProof extends Omit<Proof, 'workedAtMs'> {
   /** When a rehearsal last passed. Null if none has passed since the controller started. */
   readonly workedAtMs: number | null
@@ -21,7 +24,7 @@ export interface FencingProof extends Omit<Proof, 'workedAtMs'> {
 
 export interface RehearserOptions {
   readonly clock: Clock
-  /** The time between rehearsals. With 0, there is only one rehearsal, at startup. */
+  /** The time between dry runs of the fencing methods. With 0, they run only once, at startup. */
   readonly intervalMs: number
   /** The NameNodes that this controller may have to fence. */
   readonly others: readonly NodeRef[]
@@ -50,8 +53,9 @@ export class Rehearser {
   }
 
   /**
-   * Starts the rehearsals. Their jitter is seeded from the clock and not from `Random`, so that
-   * they do not change the random numbers that a failover gets.
+   * Starts the periodic dry runs of the fencing methods. The random variation of their interval is
+   * seeded from the clock. It does not use the shared `Random`, so that dry runs do not change the
+   * sequence of random numbers that the rest of the controller gets.
    */
   start(): void {
     this.#runner.step({ kind: 'begin', jitterSeed: this.#options.clock.wallTime() })

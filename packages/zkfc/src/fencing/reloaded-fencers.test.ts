@@ -10,7 +10,7 @@ const confOf = (methods, more = {}) =>
 /** The fencer that was created at startup. */
 const FIRST = { methodCount: 1 }
 
-/** Creates started fencers that reload their configuration from `files`. */
+/** Creates and starts a `ReloadedFencers` that reloads its configuration from `files`. */
 function started(files) {
   const timers = []
   const clock = {

@@ -14,7 +14,10 @@ import { NodeFencer } from './node-fencer.ts'
  * keys other than those for fencing need a restart, and are reported as a problem.
  */
 const INTERVAL_MS = 30_000
-/** How long a fence waits for the files. A healthy local disk needs a few ms. */
+/**
+ * How long fencing waits for the configuration files to be read again. A healthy local disk needs
+ * only a few ms.
+ */
 const WAIT_LIMIT_MS = 200
 
 /** Matches the keys that affect the controller but are read only at startup. */
@@ -31,7 +34,10 @@ export interface ReloadedFencersOptions {
   readonly nameserviceId: string
 }
 
-/** Part of every problem text that a restart resolves. `baton status` matches on it. */
+/**
+ * These words appear in every message about a configuration change that needs a restart of the
+ * controller. `baton status` recognizes such messages by them.
+ */
 export const AFTER_RESTART = 'used only after a restart of the controller'
 
 export class ReloadedFencers {
@@ -52,7 +58,7 @@ export class ReloadedFencers {
     this.#used = options.conf
   }
 
-  /** Starts with the fencers that passed the startup checks. */
+  /** Starts reloading the configuration. `fencers` are the fencers that were created at startup. */
   start(fencers: ReadonlyMap<string, NodeFencer>): void {
     const { reload, runtime } = this.#options
     this.#fencers = fencers
@@ -64,12 +70,12 @@ export class ReloadedFencers {
     this.#stop()
   }
 
-  /** Returns undefined if no fencing is configured for the NameNode. */
+  /** Returns the fencer for a NameNode, or undefined if no fencing is configured for it. */
   get(namenodeId: string): NodeFencer | undefined {
     return this.#fencers.get(namenodeId)
   }
 
-  /** Describes the changes in the files that have not taken effect. */
+  /** One message for each change in the configuration files that has not taken effect. */
   get problems(): readonly string[] {
     const keys = this.#waiting
     const shown =
@@ -82,7 +88,10 @@ export class ReloadedFencers {
     ]
   }
 
-  /** Resolves once the files are read, or after 200 ms. Returns undefined if reloading is off. */
+  /**
+   * Reads the configuration files again. Resolves when they are read, or after 200 ms at the
+   * latest. Returns undefined if reloading is turned off.
+   */
   refresh(): Promise<void> | undefined {
     const { reload, runtime } = this.#options
     if (reload === undefined) return undefined
@@ -120,7 +129,10 @@ export class ReloadedFencers {
     }
   }
 
-  /** Creates all fencers or throws, so that a half-written file cannot remove a method. */
+  /**
+   * Creates the fencers for all NameNodes, and throws if any of them is invalid. The old fencers
+   * then stay in use, so a half-written configuration file cannot remove a fencing method.
+   */
   #createFencers(conf: Configuration): ReadonlyMap<string, NodeFencer> {
     const { nameserviceId, runtime, environment } = this.#options
     return new Map(
@@ -146,8 +158,9 @@ export class ReloadedFencers {
 const isFencingKey = (key: string): boolean => /^(?:dfs\.ha|baton)\.fencing\./.test(key)
 
 /**
- * Throws if a fencing key has vanished together with its whole file. A file that is being replaced
- * may be missing for a moment, and that must not reset the ssh keys or a time limit.
+ * Throws if a fencing key is missing because the whole file that set it is missing. A file that is
+ * being replaced may be absent for a moment. The previous configuration then stays in use, so that
+ * settings such as the ssh keys do not fall back to their defaults.
  */
 function refuseMissingFile(
   before: Configuration,

@@ -19,7 +19,10 @@
 
 export const VERDICT_MARK = 'baton-fence'
 
-/** The script's verdicts. `fenced` and `idle` mean success. Only a rehearsal reports `able`. */
+/**
+ * The results that the remote fencing script can print. `fenced` and `idle` mean that fencing has
+ * succeeded. `able` is printed only in a dry run.
+ */
 export const VERDICTS = {
   fenced: { ok: true, text: 'the processes on the port were killed and have exited' },
   idle: { ok: true, text: 'logged in, and no process holds the port' },
@@ -103,7 +106,10 @@ holders() {
 }
 `
 
-/** Collects the port's holders as `<pid>:<start time>` in `$found`, and exits if there are none. */
+/**
+ * Shell code that finds the processes that hold the port, and stores them in `$found` as
+ * `<pid>:<start time>`. It exits the script if there are none.
+ */
 const FIND_HOLDERS = `
   port=$1
   limit=$2
@@ -172,7 +178,10 @@ main() {${FIND_HOLDERS}  kill_holders
 main "$@" </dev/null
 `
 
-/** Searches like the fencing script, but only checks the permission to kill (signal 0). */
+/**
+ * The remote script for a dry run of `sshfence`. It finds the processes on the port, but kills
+ * nothing. It only sends signal 0, which tests the permission to kill them.
+ */
 export const REMOTE_REHEARSAL = `${FUNCTIONS}
 main() {${FIND_HOLDERS}
   names=

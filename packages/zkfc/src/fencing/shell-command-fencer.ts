@@ -45,13 +45,15 @@ export const SHELL_KEYS = {
 const ABBREVIATED_LENGTH = 20
 const PROGRAM = /^\s*(\/[\w./+@%-]+)(?=[\s;&|]|$)/
 /**
- * Matches a command that is a single program with arguments. Only such a command is rehearsed,
- * because a second program might ignore the rehearsal variable and really fence.
+ * Matches a command that is a single program with arguments. Only such a command gets a dry run. An
+ * environment variable tells a script that it is a dry run, and a second program in the command
+ * might ignore that variable and really fence.
  */
 const SIMPLE_COMMAND = /^[^;&|<>()`\n]*$/
 /**
- * Examines a script without running it. Prints the time limit that the script declares, if any, and
- * exits with 0 if the script uses the rehearsal variable outside of its comments.
+ * Shell code that examines a fencing script without running it. It prints the time limit that the
+ * script declares, if any. It exits with 0 if the script supports dry runs, which means that it
+ * uses `BATON_FENCING_REHEARSAL` outside of its comments.
  */
 const EXAMINE_SCRIPT = `
 [ -e "$1" ] || exit 3
@@ -144,9 +146,9 @@ export class ShellCommandFencer implements FenceMethod {
   }
 
   /**
-   * Runs the command in rehearsal mode only if it is a single script that uses the rehearsal
-   * variable, because any other command would really fence. For other commands, this only checks
-   * that the program exists and is executable.
+   * Performs a dry run of the fencing command. The command is run only if it is a single script
+   * that uses the variable `BATON_FENCING_REHEARSAL`, because any other command would really fence.
+   * For other commands, this only checks that the program exists and is executable.
    */
   async rehearse(target: FenceTarget, signal: AbortSignal): Promise<RehearsalVerdict> {
     const command = this.#commandFor('zkfc')

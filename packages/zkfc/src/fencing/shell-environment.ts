@@ -25,7 +25,10 @@ export const FALLBACK_ENVIRONMENT: Readonly<Record<string, string>> = {
  */
 export const REHEARSAL_VARIABLE = 'BATON_FENCING_REHEARSAL'
 
-/** Longer values are omitted, because Linux refuses to start a program with one over 128 KiB. */
+/**
+ * The longest configuration value that is passed to a script as an environment variable. Longer
+ * values are omitted, because Linux refuses to start a program if a variable exceeds 128 KiB.
+ */
 const VALUE_LENGTH_MAX = 32 * 1024
 
 export interface EnvironmentSources {
@@ -62,9 +65,10 @@ export function shellEnvironment(
 type Prefix = 'target' | 'source'
 
 /**
- * Returns the variables that describe the target. As in Hadoop (HDFS-14090), they are `source_*`
- * for the node that becomes standby in a manual failover, and `target_*` otherwise. `bothNames`
- * sets both, for a controller that runs the second of two commands, which expects `source_*`.
+ * Returns the environment variables that describe the NameNode to fence. As in Hadoop (HDFS-14090),
+ * they are named `source_*` for the NameNode that becomes standby in a manual failover, and
+ * `target_*` otherwise. If `bothNames` is true, both sets are returned. A controller needs that
+ * when `shell(...)` holds two commands: it runs the second, which expects `source_*`.
  */
 export function addressVariables(
   target: FenceTarget,

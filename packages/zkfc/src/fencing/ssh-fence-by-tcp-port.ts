@@ -59,7 +59,8 @@ import { FALLBACK_ENVIRONMENT } from './shell-environment.ts'
  */
 
 export const SSH_FENCE_KEYS = {
-  // The minimum leaves the remote script time for a slow fuser and 5 s of checking the kill.
+  // The minimum of 10 s gives the remote script enough time to run a slow `fuser`, and then to wait
+  // up to 5 s for the killed process to exit.
   commandTimeoutMs: row('baton.fencing.ssh.command-timeout.ms', ms(10_000), 30_000),
   knownHosts: row('baton.fencing.ssh.known-hosts', word('strict', 'accept-new', 'off')),
   knownHostsFile: row('baton.fencing.ssh.known-hosts-file', text, undefined, { unit: 'file' }),
@@ -183,9 +184,10 @@ export class SshFenceByTcpPort implements FenceMethod {
   }
 
   /**
-   * Tests the key files and the login. With `baton.fencing.ssh.rehearsal=commands`, it also checks
-   * that the account may kill the process on the port. That is off by default, because the account
-   * or key may have a forced command that fences on every login, and this cannot be detected first.
+   * Performs a dry run of `sshfence`, which tests the key files and the login. With
+   * `baton.fencing.ssh.rehearsal=commands`, it also runs a script that checks whether the account
+   * may kill the process on the port. That is off by default, because the account may have a forced
+   * command that fences whenever any command is run. There is no safe way to detect that.
    */
   async rehearse(target: FenceTarget, signal: AbortSignal): Promise<RehearsalVerdict> {
     const [keys, login] = await Promise.all([
@@ -252,7 +254,10 @@ export class SshFenceByTcpPort implements FenceMethod {
       : { outcome: 'proven', text: cause }
   }
 
-  /** Runs ssh. If ssh ignores a key because of its file mode, this retries through an ssh agent. */
+  /**
+   * Runs ssh. If ssh ignores a key file because other users can read it, ssh is run again with a
+   * temporary agent that supplies the key.
+   */
   async #ssh(
     last: readonly string[],
     options: Omit<ExecOptions, 'env'>,
@@ -285,7 +290,10 @@ export class SshFenceByTcpPort implements FenceMethod {
     return { ...environment, LC_ALL: 'C', SHELL: '/bin/sh' }
   }
 
-  /** Builds the ssh command up to the destination. It offers the configured keys or the agent's. */
+  /**
+   * Builds the ssh command with its options, but without the destination host. If `isWithAgent` is
+   * true, the keys come from the ssh agent. Otherwise the configured key files are used.
+   */
   #command(isWithAgent: boolean): readonly string[] {
     const { user, port, policy, knownHostsFile, connectTimeoutMs } = this.#settings
     const keyFiles = isWithAgent ? [] : this.#settings.keyFiles
@@ -350,7 +358,7 @@ function parseVerdict(
   return { name, cause }
 }
 
-/** Explains why a rehearsal failed without a verdict from the remote script. */
+/** Explains why the dry run of `sshfence` failed when the remote script printed no result. */
 function loginCause(result: ExecResult, target: FenceTarget): string {
   const { exitCode, timedOut } = result
   if (timedOut) return `no answer from ${target.host} within ${REHEARSAL_LIMIT_MS / 1000} s`
@@ -378,7 +386,7 @@ function noVerdictCause(exitCode: number, target: FenceTarget): string {
 
 /**
  * Matches ssh's warnings about an unusable key file. ssh prints them before it connects, so they
- * explain a failure only if the host was reached.
+ * also appear when the host is down. They count as the cause only if the host was reached.
  */
 const KEY_UNUSABLE = /Load key |invalid format|bad permissions|Identity file .* not accessible/
 const KEY_CAUSE = `a key of ${SSH_KEYS.keyFiles.key} cannot be used`

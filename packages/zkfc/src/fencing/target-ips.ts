@@ -2,10 +2,11 @@ import { preferredIp } from '@baton/runtime'
 import type { Cancel, Runtime } from '@baton/runtime'
 
 /*
- * Resolves the IP address of a fencing target for `target_address`. Some scripts need it to find
- * the machine. DNS tends to fail just when a rack does, so a fence waits at most 200 ms for the
- * lookup and then uses the last known address. That address is refreshed every minute, because it
- * may be reassigned to another machine. A lookup that fails quickly gives no address, as in Hadoop.
+ * Resolves the IP address of the NameNode to fence, for the variable `target_address` that fencing
+ * scripts get. Some scripts need it to find the machine. DNS often fails together with a rack, so
+ * fencing waits at most 200 ms for the lookup and then uses the last known address. That address is
+ * refreshed every minute, because it may be reassigned to another machine. If the lookup fails
+ * within the 200 ms, the script gets no IP address, as in Hadoop.
  */
 
 /** How long fencing waits for a DNS lookup. /etc/hosts or a DNS cache answers within a few ms. */
@@ -15,7 +16,10 @@ const REFRESH_INTERVAL_MS = 60_000
 export class TargetIps {
   readonly #runtime: Pick<Runtime, 'clock' | 'network'>
   readonly #last = new Map<string, string>()
-  /** At most one lookup per host, because slow lookups block the thread pool that file I/O uses. */
+  /**
+   * The pending DNS lookups. There is at most one per host, because slow lookups block Node's
+   * thread pool, which file I/O also needs.
+   */
   readonly #pending = new Map<string, Promise<string | undefined>>()
 
   constructor(runtime: Pick<Runtime, 'clock' | 'network'>) {

@@ -11,7 +11,7 @@ const decision = (number, text = `decision ${number}`) => ({
   text,
 })
 
-/** One host, on which programs write and read the file. */
+/** Starts a simulated host on which the tests write and read the event file. */
 function startHost() {
   const sim = new Simulation({ seed: 1 })
   const host = sim.host('nn1')

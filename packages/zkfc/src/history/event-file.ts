@@ -21,7 +21,7 @@ export const OLDER = '.old'
 const ENDING = '.events'
 
 export class EventFile {
-  /** The listener that has to receive the controller's events. */
+  /** Register this listener with the controller. It queues each event to be written to the file. */
   readonly listener: EventListener = event => this.#take(event)
   readonly #runtime: Pick<Runtime, 'disk' | 'logger'>
   readonly path: string
@@ -32,7 +32,7 @@ export class EventFile {
   droppedTotal = 0
   #isWriting = false
   #hasFailed = false
-  /** Whether the last line may be incomplete, after an earlier crash or a failed write. */
+  /** True if the last line may be incomplete, after an earlier crash or a failed write. */
   #mayBeTorn = true
 
   /** `name` is the path of the state file, without its extension. */
@@ -62,7 +62,8 @@ export class EventFile {
         this.#queue = []
         const droppedCount = this.#droppedCount
         await this.#write(this.#droppedLine() + lines.join(''))
-        // More events may have been dropped during the write.
+        // Subtract only the dropped events that this write reported, because more may have been
+        // dropped while it was running.
         this.#droppedCount -= droppedCount
         this.#worked()
       }
@@ -103,7 +104,10 @@ export class EventFile {
     this.#hasFailed = false
   }
 
-  /** Logs only the first failure, so that the log does not fill a disk that is nearly full. */
+  /**
+   * Logs a failure to write the event file. Only the first of several failures in a row is logged,
+   * because the disk may be nearly full and the log would fill it.
+   */
   #failed(error: unknown): void {
     if (this.#hasFailed) return
     this.#hasFailed = true

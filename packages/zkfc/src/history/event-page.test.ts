@@ -5,7 +5,10 @@ import { readEventPage } from './event-page.ts'
 const PATH = '/state/zkfc-ns-nn1.events'
 const SECOND_MS = 1000
 
-/** Each line has a few hundred bytes, so that a thousand lines fill several pages. */
+/**
+ * Builds lines of an event file. Each has a few hundred bytes, so that a thousand lines fill
+ * several pages.
+ */
 const lines = (from, to) => {
   const text = 'x'.repeat(300)
   const all = Array.from({ length: to - from }, (_, index) => ({

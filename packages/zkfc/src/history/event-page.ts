@@ -4,17 +4,26 @@ import type { ControllerEvent } from '../events.ts'
 import { parseEventLine, OLDER } from './event-file.ts'
 
 /*
- * Reads the event file in pages for remote clients, so that a request costs one short read however
- * long the file is. A position consists of the time of the file's first event and a byte offset, so
- * it stays valid when the file is rotated.
+ * Reads the event file in pages for remote clients, so that each request needs only one short read,
+ * even if the file is long. A client's position in the file is a byte offset plus the time of the
+ * file's first event. That time identifies the file, so the position stays valid when the file is
+ * renamed by a rotation.
  */
 const PAGE_BYTES = 128 * 1024
-/** How much is read to find one line. Only a few events with much command output are longer. */
+/**
+ * How many bytes are read to find one line of the event file. Only the few events that contain a
+ * lot of command output are longer than this.
+ */
 const LINE_BYTES = 16 * 1024
 
-/** A request with neither field gets the newest page. */
+/**
+ * A request for one page of a controller's events. If neither field is set, it returns the newest
+ * page.
+ */
 export interface EventsRequest {
-  /** The `next` of the previous page, to get the events that followed it. */
+  /**
+   * The field `next` of the previous page. If set, the events that follow that page are returned.
+   */
   readonly after?: string
   /** Skips the events before this wall-clock time. */
   readonly sinceMs?: number
@@ -25,9 +34,12 @@ export interface EventsPage {
   readonly events: readonly ControllerEvent[]
   /** The value of `after` for the next request. */
   readonly next: string
-  /** Whether more events can be read at once. */
+  /** True if more events follow this page, so that the client can request the next page at once. */
   readonly hasMore: boolean
-  /** Whether events between `after` and this page have been lost to rotation. */
+  /**
+   * True if some events between the requested position and this page were deleted when the event
+   * file was rotated.
+   */
   readonly hasGap: boolean
 }
 
@@ -95,8 +107,8 @@ const NEWLINE = 10
 
 /** Opens the rotated file and the current file, and returns them in that order. */
 async function openParts(disk: Pick<Disk, 'open'>, path: string): Promise<readonly Part[]> {
-  // Open the current file first. A concurrent rotation then makes us open one file twice, which is
-  // detected below, instead of missing it.
+  // Open the current file before the rotated one. If a rotation happens between the two calls, the
+  // same file is opened twice, which is detected below. In the other order, a file would be missed.
   const current = await openPart(disk, path)
   const older = await openPart(disk, `${path}${OLDER}`)
   if (older !== undefined && older.id === current?.id) {
@@ -114,7 +126,9 @@ async function openPart(disk: Pick<Disk, 'open'>, path: string): Promise<Part | 
   return { id, file, size }
 }
 
-/** Reads the time with which every event's line begins. */
+/**
+ * Returns the timestamp at the start of a line of the event file, or undefined if there is none.
+ */
 function timeIn(line: string): number | undefined {
   const [, digits] = /^\{"at":(\d+)/.exec(line) ?? []
   return digits === undefined ? undefined : Number(digits)
@@ -128,7 +142,10 @@ async function newestPage(parts: readonly Part[]): Promise<Place> {
   return { index, offset: found?.offset ?? 0 }
 }
 
-/** Finds a position at most one page before the first event at or after `sinceMs`. */
+/**
+ * Finds where to start reading the event file for the events from the time `sinceMs` onward. The
+ * position may be up to one page before the first such event.
+ */
 async function placeBefore(parts: readonly Part[], sinceMs: number): Promise<Place> {
   for (let index = parts.length - 1; index >= 0 && sinceMs > -Infinity; index -= 1) {
     const part = parts[index]

@@ -55,7 +55,10 @@ export class Heartbeat {
     this.#cancel()
   }
 
-  /** Writes the record in the background. On a hung disk, only one write is pending at a time. */
+  /**
+   * Writes the heartbeat file in the background. It does nothing while the previous write is still
+   * pending, so that writes do not pile up on a hung disk.
+   */
   async #beat(): Promise<void> {
     if (this.#isWriting) return
     this.#isWriting = true
@@ -93,7 +96,10 @@ export async function readHeartbeats(
   return found.flatMap(one => one ?? [])
 }
 
-/** Returns undefined if the file is missing, is invalid, or has another format version. */
+/**
+ * Reads one heartbeat file. Returns undefined if the file is missing, is invalid, or has another
+ * format version.
+ */
 async function readOne(disk: Disk, path: string): Promise<HeartbeatRecord | undefined> {
   try {
     const bytes = await readFile(disk, path, BYTES_MAX)

@@ -4,7 +4,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 
 const SOCKET_WITHIN_MS = 3000
 const SOCKET_POLL_MS = 20
-/** A JVM answers only after a garbage collection has finished, which can take minutes. */
+/**
+ * How long to wait for the JVM to answer a request for a thread dump. The limit is long, because
+ * the JVM answers only after a running garbage collection, which can take minutes.
+ */
 const ANSWER_WITHIN_MS = 600_000
 /**
  * The attach request: the protocol version, the command and three empty arguments. The option `-l`
@@ -21,8 +24,9 @@ export class JavaAttach {
   #isAsked = false
 
   /**
-   * Resolves to undefined after `limitMs`, or if an earlier dump is still pending. Each dump halts
-   * all threads, so requests must not pile up. Rejects with a system error or a timeout.
+   * Takes a thread dump of the JVM `pid`. Resolves to undefined if there is no answer within
+   * `limitMs`. It also does so if an earlier request is still pending, because each dump halts all
+   * threads and requests must not pile up. Rejects if a system call fails or the socket times out.
    */
   async dumpThreads(pid: number, limitMs: number): Promise<string | undefined> {
     if (this.#isAsked) return undefined

@@ -7,9 +7,12 @@ export interface PhaseTime {
 
 /** Prometheus counters for the events since the controller started. */
 export class ControllerCounts {
-  /** The listener that has to receive the controller's events. */
+  /** Register this listener with the controller. It updates the counters from each event. */
   readonly listener: EventListener = event => this.#take(event)
-  /** Failovers by result and cause. `request` counts the graceful failovers. */
+  /**
+   * The number of failovers, by result and by cause. The cause `request` means a graceful failover
+   * that somebody requested.
+   */
   readonly failovers = {
     success: { request: 0, automatic: 0 },
     failure: { request: 0, automatic: 0 },

@@ -15,7 +15,10 @@ export interface MetricSources {
   readonly droppedEvents: Readonly<Record<string, number>>
 }
 
-/** Every sample has nameservice and NameNode labels, so rules do not depend on the scrape setup. */
+/**
+ * Formats the controller's metrics for Prometheus. Every sample has labels for the nameservice and
+ * the NameNode, so that alert rules work without labels from the scrape configuration.
+ */
 export function controllerMetrics({ report, counts, droppedEvents }: MetricSources): string {
   const { nameserviceId: nameservice, namenodeId: namenode } = report
   const own = { nameservice, namenode }

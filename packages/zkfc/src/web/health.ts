@@ -7,8 +7,9 @@ export interface HealthAnswer {
 }
 
 /**
- * Whether the local NameNode is active. The NameNode reports its state once a second. Between an
- * activation and the next report, holding the lock on a connected session counts instead.
+ * True if the local NameNode is active. The NameNode reports its state only once a second, so its
+ * report is out of date just after an activation. During that time it counts as active if the
+ * controller holds the election lock and is connected to ZooKeeper.
  */
 export function isActive({ health, nameNode, role, session }: ControllerReport): boolean {
   if (health.state !== 'healthy' && health.state !== 'unhealthy') return false

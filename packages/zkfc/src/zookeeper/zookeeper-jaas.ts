@@ -15,7 +15,10 @@ const OTHERS = [
   ...['sasl.client.canonicalize.hostname', 'server.principal'],
 ]
 
-/** Resolves to undefined if no JAAS file is configured or it has no client section. */
+/**
+ * Reads the ZooKeeper login from the JAAS file. Resolves to undefined if no such file is
+ * configured, or if it has no client section.
+ */
 export async function readJaasLogin(
   conf: Configuration,
   disk: Runtime['disk'],
@@ -38,7 +41,10 @@ export async function readJaasLogin(
   }
 }
 
-/** The variables in which Hadoop's scripts pass JVM options to a controller. Later ones win. */
+/**
+ * The environment variables in which Hadoop's scripts pass JVM options to a controller. An option
+ * in a later variable overrides the same option in an earlier one.
+ */
 const VARIABLES = ['HADOOP_OPTS', 'HADOOP_ZKFC_OPTS', 'HDFS_ZKFC_OPTS']
 
 /**

@@ -9,7 +9,7 @@ import type { ZkfcConfig } from '../config.ts'
 import { StartError } from '../drivers/start-checks.ts'
 
 /**
- * Whether the configured ACL requires a SASL login: it has a `sasl:` entry, or it has an `auth:`
+ * True if the configured ACL requires a SASL login: it has a `sasl:` entry, or it has an `auth:`
  * entry and `ha.zookeeper.auth` is not set.
  */
 function asksForLogin({ acl, auth }: ZkfcConfig): boolean {
@@ -17,15 +17,19 @@ function asksForLogin({ acl, auth }: ZkfcConfig): boolean {
   return schemes.includes('sasl') || (schemes.includes('auth') && auth.length === 0)
 }
 
-/** For commands that only read the znodes: logs in with the current user's Kerberos ticket. */
+/**
+ * Adds a ZooKeeper login with the current user's Kerberos ticket to `config`, if the ACL requires a
+ * login and none is configured. It is for commands that only read the znodes.
+ */
 export function withTicketLogin(config: ZkfcConfig): ZkfcConfig {
   if (config.sasl !== undefined || !asksForLogin(config)) return config
   return { ...config, sasl: kerberosLogin() }
 }
 
 /**
- * Returns why a login to ZooKeeper has to wait for a KDC, or undefined if it can begin or is not
- * needed. Rejects with `StartError` if the JAAS file provides neither a ticket nor a key.
+ * Checks whether the controller can log in to ZooKeeper now. Returns the reason if it must first
+ * wait for a KDC. Returns undefined if it can log in, or needs no login. Rejects with `StartError`
+ * if the JAAS file provides neither a ticket nor a key.
  */
 export async function whyNoLogin(
   config: ZkfcConfig,
@@ -43,7 +47,8 @@ export async function whyNoLogin(
   } catch (error) {
     const isOfNetwork = error instanceof NetworkError
     if (!isOfNetwork && !(error instanceof GssError)) throw error
-    // Any other error may concern only this server. The session will report it.
+    // Only a KDC that does not answer, or missing credentials, are reported here. Any other error
+    // may concern only this ZooKeeper server, and is reported when the session connects.
     if (isOfNetwork || !(error.isKdcSilent || error.lacksCredential)) return undefined
     if (error.isKdcSilent) return error.message
     throw new StartError(1, `cannot log in to ZooKeeper: ${error.message}`)
@@ -56,8 +61,8 @@ export async function whyNoLogin(
 const TICKET_POLL_MS = 1_000
 
 /**
- * Waits until a login can begin. Without Kerberos tickets the start would fail as if ZooKeeper were
- * down. Rejects if `signal` aborts.
+ * Waits until the controller has the Kerberos tickets to log in to ZooKeeper. Without this wait, a
+ * missing ticket would make the start fail as if ZooKeeper were down. Rejects if `signal` aborts.
  */
 export async function untilLogin(
   config: ZkfcConfig,
@@ -117,7 +122,8 @@ export async function keepTickets(
     try {
       services.push(await saslServerPrincipal(server, runtime.network, login))
     } catch (error) {
-      // The start does not need a server whose host name no longer resolves.
+      // Skip a ZooKeeper server whose host name does not resolve. The controller can start without
+      // it.
       if (!(error instanceof NetworkError)) throw error
     }
   }
@@ -134,9 +140,10 @@ export async function keepTickets(
 }
 
 /**
- * A login that survives temporary failures. The client treats a failed login as final, which stops
- * the controller. So if a ticket is missing or a DNS lookup fails, this login never settles. The
- * client then tries the next server, by which time there may be new tickets.
+ * A SASL login to ZooKeeper that does not fail on temporary errors. The ZooKeeper client treats a
+ * failed login as final, and the controller then exits. So if a ticket is missing or a DNS lookup
+ * fails, this login neither resolves nor rejects. The client times out and tries the next server,
+ * and by then there may be new tickets.
  */
 class PatientLogin implements SaslLogin {
   readonly #login: SaslLogin

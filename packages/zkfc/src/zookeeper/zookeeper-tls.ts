@@ -6,7 +6,7 @@ import type { StoreSettings } from '@baton/security'
 const ENABLED = 'hadoop.zk.ssl.enabled'
 const ENABLED_HERE = 'dfs.ha.zkfc.client.ssl.enabled'
 
-/** Resolves to undefined if TLS is off. */
+/** Loads the TLS settings for the connection to ZooKeeper. Resolves to undefined if TLS is off. */
 export async function openZooKeeperTls(
   conf: Configuration,
   runtime: TlsRuntime,
@@ -22,7 +22,10 @@ export async function openZooKeeperTls(
   return openTls(runtime, { keyStore, trustStore })
 }
 
-/** Rejects any value but true or false, so that a typing error cannot turn TLS off. */
+/**
+ * Reads a boolean TLS setting, or returns undefined if it is not set. It throws for any value other
+ * than true or false, so that a typing error cannot turn TLS off.
+ */
 function isOn(conf: Configuration, key: string): boolean | undefined {
   const value = (conf.getTrimmed(key) ?? '').toLowerCase()
   if (value === '') return undefined

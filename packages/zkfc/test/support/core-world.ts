@@ -174,7 +174,10 @@ export class CoreWorld {
     this.input({ kind: 'called', id, outcome })
   }
 
-  /** Answers a health call on its own connection, unless the NameNode is down or silent. */
+  /**
+   * Answers a health call after a delay, unless its connection has been replaced by then. During
+   * the period of faults, the call gets no answer with the probability `silence`.
+   */
   #health(silence: number, run: () => void): void {
     const turn = this.#healthTurn
     if (this.chance(silence)) return

@@ -10,14 +10,20 @@ interface Link {
   readonly handle: number
   readonly id: bigint
   connected: boolean
-  /** Counts the connections, so that a request is never answered on a later connection. */
+  /**
+   * The number of the current connection. It is used to drop a request if the connection on which
+   * it was sent has been replaced.
+   */
   turn: number
   contactMs: number
   watching: boolean
   asked: number[]
 }
 
-/** A fake ZooKeeper with the two znodes, used by one controller and a rival. */
+/**
+ * A fake ZooKeeper that holds the lock and the breadcrumb. It serves the controller under test, and
+ * simulates a second controller that competes for the lock.
+ */
 export class CoreZooKeeper {
   readonly #world: CoreWorld
   readonly #alive = new Set<bigint>()
@@ -31,7 +37,10 @@ export class CoreZooKeeper {
     this.#world = world
   }
 
-  /** When the last answered request was sent. Pings advance this every second. */
+  /**
+   * Returns when the client sent the last request that was answered. Pings count, so this time
+   * advances every second while the session is connected.
+   */
   heardMs(): number | undefined {
     const { now } = this.#world
     const link = this.#link
@@ -120,7 +129,10 @@ export class CoreZooKeeper {
     })
   }
 
-  /** Another controller takes a free lock, becomes active, and is gone after a while. */
+  /**
+   * Simulates another controller that takes the lock if it is free, makes its NameNode active, and
+   * disappears after a while.
+   */
   rival(): void {
     if (this.#lock !== undefined) return
     const owner = (this.#lastSession += 1n)

@@ -52,7 +52,9 @@ export const SETTINGS: FailoverSettings = {
   lockPath: '/hadoop-ha/ns/ActiveStandbyElectorLock',
 }
 
-/** Contents of znodes by name. */
+/**
+ * The data that a test can put into the lock or the breadcrumb, by the name that golden files use.
+ */
 export const DATA: Readonly<Record<string, Uint8Array>> = {
   own: znodeData(node('nn1')),
   nn2: znodeData(node('nn2')),
@@ -100,7 +102,7 @@ export class Player {
   heardMs: number | undefined
   /** The offset of the wall clock. It changes when the host is suspended or the clock is set. */
   wallAheadMs = 1_700_000_000_000
-  /** Whether ZooKeeper has stopped answering, even to pings. */
+  /** True if ZooKeeper has stopped answering, even to pings. */
   deaf = false
 
   constructor(overrides: Partial<FailoverSettings> = {}) {
@@ -141,7 +143,10 @@ export class Player {
     return printed
   }
 
-  /** Advances the time as the driver would: a tick at every deadline, with pings answered. */
+  /**
+   * Advances the virtual time to `until`. As in a real controller, the state machine gets a tick at
+   * each of its deadlines, and ZooKeeper answers the pings.
+   */
   #advance(until: number): readonly string[] {
     const printed: string[] = []
     while (this.core.wakeAt <= until) {

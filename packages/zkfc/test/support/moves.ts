@@ -17,7 +17,10 @@ export const STANDBY = [
   'zk ok owner=0x20',
 ]
 export const WON = [...STANDBY, '+10 watch deleted', 'zk ok']
-/** The breadcrumb is written, and the connection for transitionToActive is being opened. */
+/**
+ * The inputs that bring a controller to the point where it has written the breadcrumb and is
+ * opening the connection for transitionToActive.
+ */
 export const ACTIVATING = [...WON, 'zk noNode', 'zk ok']
 export const SENT = [...ACTIVATING, 'called ok']
 export const ACTIVE = [...SENT, '+100 called ok', 'zk ok owner=me']

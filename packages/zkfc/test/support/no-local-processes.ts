@@ -1,7 +1,10 @@
 import { FREEZE_PROBLEMS } from '../../src/drivers/freeze-problems.ts'
 import type { LocalProcesses } from '../../src/drivers/local-processes.ts'
 
-/** A host without /proc. No process can be proven gone, so a crash always leaves the breadcrumb. */
+/**
+ * Simulates a host without /proc. The controller cannot prove there that a NameNode has exited, so
+ * it always keeps the breadcrumb after a crash of its NameNode.
+ */
 export const noLocalProcesses: LocalProcesses = {
   listener: () => Promise.resolve(undefined),
   inspect: () => Promise.resolve({ problem: FREEZE_PROBLEMS.noProc }),

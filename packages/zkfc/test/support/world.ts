@@ -176,7 +176,7 @@ export class World {
     return this.status(id)?.role === 'active'
   }
 
-  /** Whether the controller has sent its NameNode to standby and is watching the lock. */
+  /** True if the controller has sent its NameNode to standby and is watching the lock. */
   isStandby(id: NodeId): boolean {
     const status = this.status(id)
     return status?.role === 'standby' && status.task === 'none' && status.expected === 'standby'

@@ -32,10 +32,16 @@ export type NotificationEffect =
   /** Requests a status poll. The result comes back as the input `polled`. */
   | { readonly kind: 'poll' }
 
-/** The first poll waits, so that the old active NameNode has time to restart after a failover. */
+/**
+ * How long after its NameNode became active a controller first polls the cluster's status. The
+ * delay gives the old active NameNode time to restart, so that it is not reported as down.
+ */
 const FIRST_POLL_MS = 60_000
 const POLL_EVERY_MS = 60_000
-/** A finding may be transient, so it is reported only if a second poll confirms it. */
+/**
+ * The delay before a second status poll. A problem may be transient, so the operator is notified
+ * only if the second poll finds it too.
+ */
 const CONFIRM_POLL_MS = 15_000
 
 export class NotificationCore implements Core<NotificationInput, NotificationEffect> {
@@ -43,7 +49,10 @@ export class NotificationCore implements Core<NotificationInput, NotificationEff
   readonly #story: ControllerStory
   #pollDueMs = Infinity
   #isFailing = false
-  /** The most severe finding of the last poll, and the last finding that was reported. */
+  /**
+   * `#found` is the most severe problem that the last status poll found. `#sent` is the last
+   * problem about which the operator was notified.
+   */
   #found = ''
   #sent = ''
 

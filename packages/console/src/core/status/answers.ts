@@ -1,4 +1,4 @@
-/** Helpers that read the answers of individual components. */
+/** Helpers that read what a NameNode, a controller or another server answered to a status query. */
 import { isLeftToPeople } from '@baton/zkfc'
 import type { ControllerReport, FencingProof } from '@baton/zkfc'
 import type { Answer, NameNodeFacts } from './facts.ts'
@@ -31,7 +31,10 @@ interface Rehearsed extends Pick<FencingProof, 'outcome' | 'method'> {
   readonly isOld?: boolean
 }
 
-/** Describes a fencing method that may still work although others failed, if there is one. */
+/**
+ * Describes a fencing method that has not failed its dry run, and so may still work when the other
+ * methods fail. Returns undefined if there is no such method.
+ */
 export function describeSpareMethod(proofs: readonly Rehearsed[]): string | undefined {
   const mayFence = ({ outcome, isOld, method }: Rehearsed): boolean =>
     outcome !== 'failed' && isOld !== true && !isLeftToPeople(method)

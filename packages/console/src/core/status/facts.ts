@@ -10,7 +10,10 @@ export type Answer<T> =
   /** The component answered but did not give the information, for example to this user. */
   | { readonly kind: 'withheld'; readonly why: string }
 
-/** The timeout of each query: long enough for a busy server, short enough for an operator. */
+/**
+ * The timeout of each status query. It is long enough for a busy server to answer, and short enough
+ * that an operator does not wait long for the status.
+ */
 export const ANSWER_WITHIN_MS = 2_000
 
 /**
@@ -31,7 +34,7 @@ export interface NameserviceFacts {
   readonly nameNodes: readonly NameNodeFacts[]
   /** The state of the election in ZooKeeper. Undefined if automatic failover is off. */
   readonly election: Answer<ElectionFacts> | undefined
-  /** The configuration error that would stop a controller from starting, or an empty text. */
+  /** The configuration error that would keep a controller from starting. Empty if there is none. */
   readonly misconfigured: string
   /** The current members of the ensemble, even if this host's configuration lists others. */
   readonly coordinationServers: readonly CoordinationServerFacts[]
@@ -44,7 +47,10 @@ export interface NameserviceFacts {
   }
   /** Undefined if the shared edits are not on JournalNodes. */
   readonly journalNodes: readonly JournalNodeFacts[] | undefined
-  /** The ZooKeeper session timeout. The lock of a lost host remains for this long. */
+  /**
+   * The ZooKeeper session timeout. If the active NameNode's host is lost, its election lock remains
+   * in ZooKeeper for this long.
+   */
   readonly sessionTimeoutMs: number
   /** The last active NameNode, from the controllers' events. Set only while none is active. */
   readonly lastActive?: LastActive | undefined
@@ -80,13 +86,16 @@ export function startCommandFor({ startCommand }: Pick<NameNodeFacts, 'startComm
 
 export interface ControllerFacts {
   readonly address: string
-  /** The value is null if the controller is running but gives no report, like Hadoop's own. */
+  /**
+   * The controller's status report. The value is null if the controller is running but gives no
+   * report. Hadoop's own controller never gives one.
+   */
   readonly answer: Answer<ControllerReport | null>
 }
 
 /** How this NameNode would be fenced. */
 export interface FencingFacts {
-  /** The methods in this host's configuration, named as in the results of rehearsals. */
+  /** The names of the fencing methods in this host's configuration. */
   readonly methods: readonly string[]
   /** Errors in the fencing configuration. */
   readonly mistakes: readonly string[]
@@ -95,17 +104,20 @@ export interface FencingFacts {
    * is `withheld` if no rehearsal was run.
    */
   readonly failures: Answer<readonly string[]>
-  /** Describes a fencing method that may still work although those in `failures` do not. */
+  /** Describes another fencing method that may still work when the methods in `failures` fail. */
   readonly spare?: string | undefined
 }
 
 export interface ElectionFacts {
-  /** Whether `zkfc -formatZK` was run for this nameservice. */
+  /** True if `zkfc -formatZK` was run for this nameservice. */
   readonly isFormatted: boolean
   readonly lock: LockFacts | undefined
   /** The id of the NameNode that must be fenced before another one becomes active. */
   readonly breadcrumb: string | undefined
-  /** The current pauses as stored in ZooKeeper. A controller that was down may not know them. */
+  /**
+   * The pauses of automatic failover that are stored in ZooKeeper. A controller that was down when
+   * a pause began may not know about that pause.
+   */
   readonly pauses: readonly Pause[]
   /** The members of the ensemble after a dynamic reconfiguration. Empty if there was none. */
   readonly servers?: readonly Address[]
@@ -122,13 +134,19 @@ export interface LockFacts {
 
 export interface CoordinationServerFacts {
   readonly address: string
-  /** The value is null if the server is running but not serving, because it has no leader. */
+  /**
+   * The mode and the last zxid of the ZooKeeper server. The value is null if the server is running
+   * but does not serve clients, because it has no leader.
+   */
   readonly answer: Answer<{ readonly mode: string; readonly zxid: string } | null>
 }
 
 export interface JournalNodeFacts {
   readonly address: string
-  /** The value is null if the JournalNode is not formatted, as with a new disk or cluster. */
+  /**
+   * The state of the journal on this JournalNode. The value is null if the JournalNode is not
+   * formatted, for example because its disk is new.
+   */
   readonly answer: Answer<JournalFacts | null>
 }
 

@@ -1,4 +1,4 @@
-/** Applies the rules to a nameservice and returns the findings, the most severe first. */
+/** Applies the status rules to a nameservice. Returns the problems found, the most severe first. */
 import { whyNot } from './answers.ts'
 import { RULES, SEVERITIES, type Found, type Severity } from './rules/index.ts'
 import { isEverythingDown } from './rules/outage.ts'
@@ -11,7 +11,7 @@ export interface Finding extends Found {
 }
 
 export function collectFindings(view: View): readonly Finding[] {
-  // A total outage is one finding, not one for each component.
+  // If all components are down, report that as one problem, and not once for each component.
   if (isEverythingDown(view)) return judge(view).filter(({ rule }) => rule === 'everything-down')
   if (isCutOff(view)) return [CUT_OFF]
   return findAllRefusing(view) ?? judge(view)

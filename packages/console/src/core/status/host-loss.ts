@@ -19,14 +19,16 @@ export interface HostLoss {
 }
 
 /**
- * Matches `shell(false)`, a fencing method that fails at once. Clusters that rely only on the lease
- * configure it as a placeholder.
+ * Matches `shell(false)`, a fencing method that fails at once. A controller needs at least one
+ * method, so this one is the placeholder in clusters that rely only on the controller's lease (a
+ * controller that cannot renew its lease stops its own NameNode with SIGSTOP).
  */
 const FAILS_AT_ONCE = /^shell\((?:(?:\/usr)?\/bin\/)?false\)/
 const BEST_FIRST: readonly HostLoss['outcome'][] = ['covered', 'perhaps', 'unfenced', 'nobody']
 /**
- * The time that a failover takes in addition to the lease time: the timeout of graceful fencing,
- * plus the margin for clock drift.
+ * After the loss of a host, a failover waits until the lease of that host's controller expires.
+ * This is the extra time that it takes: the timeout of graceful fencing, plus a margin for clock
+ * drift.
  */
 const LEASE_OVERHEAD_MS = 6_000
 
@@ -55,8 +57,10 @@ function predictTakeover(
       text: `no standby takes over: ${people} leaves the decision to a person`,
     }
   }
-  // A method such as `shell(true)` succeeds without fencing. If it comes after `sshfence`, the old
-  // NameNode's lease is awaited first. Otherwise the standby takes over at once, unprotected.
+  // A method such as `shell(true)` reports success without fencing anything. If it is listed after
+  // `sshfence`, the standby first waits until the lease of the old active NameNode's controller has
+  // expired. Otherwise the standby takes over at once, while the old active NameNode may still be
+  // running.
   const idle = methods.findIndex(fencesNothing)
   if (idle >= 0 && !methods.slice(0, idle).some(needsHost)) {
     const text = `${id} takes over, but ${active.id} may keep running: ${methods[idle]} fences nothing`
@@ -91,7 +95,10 @@ function describeScriptDelay(methods: readonly string[], proofs: readonly Fencin
   return `, plus ${time} for ${scripts.join(' and ')}`
 }
 
-/** Returns the lease time in ms if the failover can rely on the lease, or else the reason. */
+/**
+ * Returns the duration in ms of the lease that the active NameNode's controller holds. If a
+ * failover cannot rely on that lease, it returns a text that says why.
+ */
 function leaseMsOrReason(
   { journalNodes }: NameserviceFacts,
   active: NameNodeFacts,

@@ -84,7 +84,10 @@ const unready = {
   status: tell({ state: 'standby', readyToBecomeActive: false, notReadyReason: 'safemode' }),
 }
 const HOST_OFF = { method: 'shell(host-off.sh)', outcome: 'proven' }
-/** Builds the controller of nn2 with the given rehearsal results against nn1. */
+/**
+ * Builds the report of nn2's controller, with the given results of its fencing dry runs against
+ * nn1.
+ */
 const provenBy = (...proofs: readonly object[]): object => {
   const common = { namenodeId: 'nn1', method: 'sshfence', text: 'it may', isOld: false }
   const fencingProofs = proofs.map(proof => {
@@ -132,9 +135,14 @@ interface Situation {
   readonly outcome: string
   /** The expected text of the verdict. */
   readonly says: string
-  /** The most severe finding, as "severity rule about". */
+  /**
+   * The most severe problem expected, as its severity, rule name and component, joined by spaces.
+   */
   readonly finding: string
-  /** Patterns for the remedy and for the action to avoid. */
+  /**
+   * Patterns that the status must match: one for its advice, and one for its warning of what not to
+   * do.
+   */
   readonly advice?: RegExp
   readonly never?: RegExp
 }

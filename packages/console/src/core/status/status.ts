@@ -44,8 +44,9 @@ export interface NameNodeStatus {
 }
 
 /**
- * Whether a NameNode could be fenced. Each controller contributes the outcome of its best method.
- * This is the worst of those outcomes, with the age of the oldest result.
+ * Says whether a NameNode could be fenced, according to the controllers' dry runs. First the best
+ * result among each controller's fencing methods is taken. `outcome` is the worst of these results,
+ * and `ageMs` is the age of the oldest.
  */
 export interface FencingStatus {
   /** `nothing` means that the best method succeeds without fencing, like `shell(/bin/true)`. */

@@ -14,7 +14,7 @@ export type Outcome = 'ready' | 'notReady' | 'noneActive' | 'twoActive' | 'canno
 
 export interface Verdict {
   readonly outcome: Outcome
-  /** `serving` and `survival`, as two sentences. */
+  /** The whole verdict as two sentences: the field `serving`, followed by the field `survival`. */
   readonly text: string
   /** Says whether HDFS is available, for example "nn1 is active". */
   readonly serving: string
@@ -88,7 +88,10 @@ function lastActiveText({ lastActive, atMs }: View): string {
   return `${namenodeId} was the last active NameNode, until ${timeOfDay(untilMs)}, ${ageText(atMs - untilMs)} ago`
 }
 
-/** Returns a clause that says why clients cannot write to the active NameNode, or no text. */
+/**
+ * Returns a clause that says why clients cannot write to the active NameNode. Returns an empty
+ * string if they can write.
+ */
 function describeWriteProblem({ active, isJournalLost }: View): string {
   if (isJournalLost) return ', but cannot write'
   const isStuck = active.some(one => reportOf(one.controller)?.silence?.isProven === true)
@@ -100,8 +103,8 @@ function describeWriteProblem({ active, isJournalLost }: View): string {
 const NOBODY = 'No standby can take over: '
 
 /**
- * How the verdict's sentence about failover begins, by rule name. Only rules that need other words
- * than "No standby can take over" are listed.
+ * The opening words of the sentence that says why a failover would not work, by the name of the
+ * status rule. Rules that are not listed use the default, "No standby can take over".
  */
 const CONSEQUENCES: Readonly<Record<string, string>> = {
   'fencing-would-fail': 'If it hangs, no standby can take over: ',
@@ -109,8 +112,8 @@ const CONSEQUENCES: Readonly<Record<string, string>> = {
 }
 
 /**
- * Says why no failover is possible. It lists every finding of the most severe rule, because several
- * NameNodes may be down.
+ * Says why no failover is possible. The status rule with the most severe problem may have matched
+ * several times, for example for two NameNodes that are down, so all its matches are listed.
  */
 function explainNoFailover(findings: readonly Finding[], candidate: string | undefined): string {
   const [worst] = findings.filter(({ gist }) => gist !== undefined)

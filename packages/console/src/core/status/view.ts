@@ -17,9 +17,11 @@ export interface View extends NameserviceFacts {
   readonly others: readonly NameNodeFacts[]
   /** The standbys that could take over now, as far as the facts show. */
   readonly candidates: readonly NameNodeFacts[]
-  /** The current pauses, merged from the reports of all controllers. */
+  /** The current pauses of automatic failover, merged from the reports of all controllers. */
   readonly pauses: readonly Pause[]
-  /** The value of `election`. Undefined if ZooKeeper did not answer or is not used. */
+  /**
+   * The state of the election in ZooKeeper. Undefined if ZooKeeper did not answer or is not used.
+   */
   readonly electionState: ElectionFacts | undefined
   /** True if the JournalNodes have no majority. A NameNode that tries to write then exits. */
   readonly isJournalLost: boolean
@@ -83,7 +85,10 @@ export function isMissing({ answer }: JournalNodeFacts): boolean {
   return answer.kind === 'silent' || (answer.kind === 'told' && answer.value === null)
 }
 
-/** Returns a NameNode's addresses as its own controller, or else another one, reports them. */
+/**
+ * Returns the addresses of the NameNode `id` as its own controller reports them. If that controller
+ * gave no report, the report of another controller is used.
+ */
 export function findAddresses(
   nameNodes: readonly NameNodeFacts[],
   id: string,
@@ -119,7 +124,8 @@ function pausesIn(
   election: ElectionFacts | undefined,
 ): readonly Pause[] {
   const reports = nameNodes.flatMap(({ controller }) => reportOf(controller) ?? [])
-  // If no controller reports, use the pauses in ZooKeeper, which apply once a controller starts.
+  // If no controller gave a report, use the pauses of automatic failover that are stored in
+  // ZooKeeper. A controller obeys them as soon as it starts.
   if (reports.length === 0) return election?.pauses ?? []
   const byScope = new Map(
     reports.flatMap(({ pauses }) => pauses.map(pause => [pause.namenodeId, pause] as const)),

@@ -15,15 +15,23 @@ import type { RehearsalOutcome } from '../../fencing/fence-method.ts'
 import type { MethodRehearsal } from '../../fencing/node-fencer.ts'
 
 /**
- * The time limit of one round of rehearsals. It allows for two ssh logins, which a fencing method
- * needs if it passes its key through an ssh agent.
+ * The time limit of one round of rehearsals (dry runs of the fencing methods). It is long enough
+ * for two ssh logins, which `sshfence` needs if it passes its key through an ssh agent.
  */
 const ROUND_LIMIT_MS = 2.5 * REHEARSAL_LIMIT_MS
-/** How long rehearsals are suspended after real fencing, while hosts reboot or are repaired. */
+/**
+ * How long fencing dry runs are suspended after real fencing. Hosts may be rebooting or under
+ * repair during this time.
+ */
 const AFTER_FENCE_MS = 60_000
-/** The interval varies by this fraction, so that controllers do not rehearse at the same time. */
+/**
+ * The interval between fencing dry runs varies at random by this fraction, so that the controllers
+ * do not all run them at the same time.
+ */
 const JITTER = 0.1
-/** A result is outdated after this many missed rounds. */
+/**
+ * The result of a fencing dry run counts as outdated after this many scheduled runs were missed.
+ */
 const ROUNDS_MISSED_MAX = 3
 
 export type RehearsalInput =
@@ -40,17 +48,20 @@ export interface NodeRehearsal extends MethodRehearsal {
 export type RehearsalEffect =
   | { readonly kind: 'rehearse' }
   | { readonly kind: 'callOff' }
-  /** The outcome of a method has changed. */
+  /** Reports that the dry run of a fencing method had a different outcome than before. */
   | { readonly kind: 'tell'; readonly found: NodeRehearsal }
 
-/** The last result of one method against one NameNode. Times are on the clock of `step`. */
+/**
+ * The result of the last dry run of one fencing method against one NameNode. Times are on the same
+ * clock as the time that is passed to `step`.
+ */
 export interface Proof extends NodeRehearsal {
   readonly atMs: number
-  /** Since when the outcome has been the same. */
+  /** The time since which every dry run of this fencing method has had the same outcome. */
   readonly sinceMs: number
   /** The time of the last rehearsal that did not fail. */
   readonly workedAtMs: number | undefined
-  /** Whether the result is outdated because several rounds were missed. */
+  /** True if the result is outdated, because several scheduled dry runs did not take place. */
   readonly isOld: boolean
 }
 
@@ -60,7 +71,10 @@ export class Rehearsals implements Core<RehearsalInput, RehearsalEffect> {
   #jitter = 0
   #dueMs = Infinity
   #fenceCount = 0
-  /** `isVoid` means that real fencing interrupted the round, so its results are discarded. */
+  /**
+   * The round of dry runs that is in progress, if any. `isVoid` is true if real fencing has
+   * interrupted the round. Its results are then discarded.
+   */
   #running: { limitMs: number; isVoid: boolean } | undefined
   #proofs: readonly Omit<Proof, 'isOld'>[] = []
 
@@ -129,7 +143,8 @@ export class Rehearsals implements Core<RehearsalInput, RehearsalEffect> {
     this.#proofs = found.map(one => updateProof(one, before.find(isSame(one)), now))
     for (const one of found) {
       const last = before.find(isSame(one))
-      // `partly` is the usual outcome for a script, so it is not reported as a first result.
+      // A dry run can usually check a script only in part, which gives the outcome `partly`. That
+      // outcome is therefore not reported when it is the first result of a method.
       const { outcome } = last ?? { outcome: 'partly' }
       const isNews = outcome !== one.outcome || (isFailed(one) && last?.text !== one.text)
       if (isNews) this.#effects.emit({ kind: 'tell', found: one })
@@ -138,7 +153,8 @@ export class Rehearsals implements Core<RehearsalInput, RehearsalEffect> {
 
   #pauseMs(): number {
     if (this.#intervalMs === 0) return Infinity
-    // A linear congruential step (Numerical Recipes).
+    // Compute the next pseudo-random number with a linear congruential generator. The constants are
+    // from Numerical Recipes.
     this.#jitter = (Math.imul(this.#jitter, 1_664_525) + 1_013_904_223) >>> 0
     return this.#intervalMs * (1 - JITTER + 2 * JITTER * (this.#jitter / 2 ** 32))
   }

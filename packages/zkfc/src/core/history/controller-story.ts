@@ -29,8 +29,8 @@ export class ControllerStory {
     if (this.#events.length > EVENTS_MAX) this.#events.shift()
     if (event.kind !== 'failoverEnded' || !event.ok) return undefined
     const change = roleChanges(this.#events, this.#nodes).at(-1)
-    // Keep only the last event. It says which NameNode is active, and the next failover needs no
-    // more.
+    // Drop all events except the last one. That event says which NameNode is active, which is all
+    // that is needed to describe the next failover.
     this.#events = this.#events.slice(-1)
     return change
   }

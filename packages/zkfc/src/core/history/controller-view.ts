@@ -12,7 +12,8 @@ export interface ControllerView {
   stoppedAt: number | undefined
   health: { readonly state: HealthState; readonly at: number; readonly cause: string } | undefined
   /**
-   * While the controller's active NameNode does not answer: the last verdict on whether it hangs.
+   * The controller's last judgment on whether its active NameNode is hung or only busy. Set only
+   * while that NameNode does not answer.
    */
   silence: EventOf<'silenceJudged'> | undefined
   /**
@@ -27,7 +28,7 @@ export interface ControllerView {
   roleAt: number
   /** The NameNode whose controller holds the lock, while this controller is standby. */
   holder: string | undefined
-  /** The end of the period for which the controller was asked to cede. */
+  /** The time until which the controller stays out of the election after a cedeActive request. */
   cededUntil: number | undefined
   failure: ActivationFailure | undefined
   /** The NameNode that the controller is fencing now. */
@@ -35,7 +36,7 @@ export interface ControllerView {
   /** The NameNode that could not be fenced in the current attempt. */
   unfenced: string | undefined
   fencingOutput: string
-  /** The pauses in effect. */
+  /** The pauses of automatic failover that are in effect. */
   pauses: readonly Pause[]
 }
 

@@ -385,7 +385,10 @@ const CASES = [
   ],
 ]
 
-/** Everything is killed while nn1 is active and then restarted. `winner` takes the lock. */
+/**
+ * Builds the events of a cluster in which all processes are killed while nn1 is active, and are
+ * then restarted. The controller of the NameNode `winner` takes the lock after the restart.
+ */
 const ALL_KILLED = (winner, seen, ...more) => [
   ...NN1_ACTIVE,
   [60_000, 'nn1', 'controllerStarted', { rpcAddress: 'nn1:8019', ...seen }],

@@ -2,23 +2,23 @@ import type { ControllerEvent, EventKind } from '../../events.ts'
 import { ALREADY_ACTIVE } from '../../events.ts'
 
 /**
- * One change of the active NameNode, from the first sign that the old active is leaving until the
- * next one is active, as far as the events show. A failover request that changed nothing counts
- * too.
+ * One change of the active NameNode, as the controllers' events show it. It begins with the first
+ * sign that the old active NameNode is failing or stepping down, and ends when the next NameNode is
+ * active. A failover request that changed nothing also counts as a change.
  */
 export interface RoleChange {
   readonly nameserviceId: string
-  /** Wall time of the first event that belongs to it, ms since 1970. */
+  /** The wall-clock time of the first event of this change, in ms since 1970. */
   readonly at: number
-  /** Absent if the change is not over, or if the events do not show its end. */
+  /** When the change ended. Absent if it is not over, or if the events do not show its end. */
   readonly endedAt?: number
   /** The NameNode that was active before. Absent if there was none or it is unknown. */
   readonly from?: string
   /** The NameNode that is active afterwards. Absent if there is none or it is unknown. */
   readonly to?: string
   /**
-   * The last time at which `from` was active, as its controller stored it on disk. Present only if
-   * no controller saw that NameNode stop being active.
+   * The last time at which the old active NameNode (`from`) was known to be active. Its controller
+   * stored this time on disk. Present only if no controller saw the NameNode stop being active.
    */
   readonly lastActiveAt?: number
   /** The cause of the change, as a phrase for the operator. */
@@ -34,13 +34,17 @@ export interface RoleChange {
 
 /** How long no NameNode was active. */
 export interface WithoutActive {
-  /** The upper bound of the duration, if one is known. */
+  /**
+   * The duration of the outage. If only bounds are known, this is the upper bound, if there is one.
+   */
   readonly durationMs: number
   /** The part of the duration that a controller observed. */
   readonly leastMs: number
   /**
-   * `least`: the outage began earlier, at an unknown time. `most`: the old active failed at some
-   * time after its last answer. `between`: the outage began while no controller was watching.
+   * How exact the duration of the outage is. `least`: it is a lower bound, because the outage began
+   * earlier, at an unknown time. `most`: it is an upper bound, because the old active NameNode
+   * failed at some time after its last answer. `between`: both bounds are known, but the outage
+   * began while no controller was watching.
    */
   readonly precision: 'exact' | 'least' | 'most' | 'between'
 }
@@ -71,7 +75,10 @@ const LEAVING: Readonly<Partial<Record<EventKind, (event: ControllerEvent) => bo
   leaseChanged: isFrozen,
 }
 
-/** Events that may precede a change, and that are ignored if no change follows. */
+/**
+ * The kinds of event that can be the first sign of a failover. They are ignored if the active
+ * NameNode does not change afterwards.
+ */
 const FORERUNNERS: ReadonlySet<EventKind> = new Set([
   'healthConnectionEnded',
   'silenceJudged',
@@ -80,9 +87,10 @@ const FORERUNNERS: ReadonlySet<EventKind> = new Set([
 const FORERUNNER_MS_MAX = 10_000
 
 /**
- * The events that confirm a real change after the active NameNode's controller has won the lock
- * again, as it may after a restart or a pause. They show that another NameNode was active
- * meanwhile, or that the NameNode has to be activated again.
+ * The controller of the active NameNode may win the lock again, for example after a restart or a
+ * pause. That alone is not a change of the active NameNode. It becomes one if an event in this
+ * table follows. These events show that another NameNode was active meanwhile, or that the NameNode
+ * has to be activated again.
  */
 const CONFIRMING: Readonly<Partial<Record<EventKind, (event: ControllerEvent) => boolean>>> = {
   breadcrumbRead: event => event.kind === 'breadcrumbRead' && event.names !== undefined,
@@ -113,7 +121,8 @@ export function roleChanges(
 }
 
 /**
- * Whether a controller holds the lock after an event of each kind. Other kinds do not show that.
+ * For each kind of event, true if the controller holds the election lock after it, and false if
+ * not. Kinds that are not listed say nothing about the lock.
  */
 const HOLDS_LOCK: Readonly<Partial<Record<EventKind, boolean>>> = {
   ...{ lockAcquired: true, sessionReattach: true },
@@ -121,9 +130,10 @@ const HOLDS_LOCK: Readonly<Partial<Record<EventKind, boolean>>> = {
 }
 
 /**
- * Finds the `lockHeldByOther` events that do not mean a takeover. A controller may find the lock
- * held without reading by whom. If the only other controller does not hold it, the lock belongs to
- * an old session, for example after all processes were killed.
+ * Finds the `lockHeldByOther` events that do not mean that another NameNode took over. Such an
+ * event may not name the holder of the lock. If there is only one other controller, and its events
+ * show that it does not hold the lock, then an old ZooKeeper session holds it. That happens, for
+ * example, after all processes were killed.
  */
 function staleLocksIn(
   events: readonly ControllerEvent[],
@@ -143,7 +153,7 @@ function staleLocksIn(
   return found
 }
 
-/** Finds the changes in the events of one nameservice. */
+/** Finds the changes of the active NameNode in the events of one nameservice. */
 class ChangeFinder {
   readonly #nodes: NameNodeIds
   readonly #changes: RoleChange[] = []
@@ -162,8 +172,9 @@ class ChangeFinder {
   /** The first restart of the active NameNode's controller since that NameNode was seen active. */
   #unseen: Started | undefined
   /**
-   * The same event as `#unseen`, if the restarted controller reattached to its ZooKeeper session.
-   * It then kept the lock, but its NameNode may have exited meanwhile.
+   * The event with which the active NameNode's controller restarted, if the controller then
+   * reattached to its old ZooKeeper session. In that case it kept the election lock, but its
+   * NameNode may have exited meanwhile.
    */
   #reattached: Started | undefined
 
@@ -187,7 +198,7 @@ class ChangeFinder {
     this.#follow(event)
   }
 
-  /** Returns all changes, including an unfinished one. */
+  /** Returns all changes of the active NameNode that were found, including an unfinished one. */
   end(): readonly RoleChange[] {
     this.#close(undefined, undefined)
     return this.#changes
@@ -219,7 +230,9 @@ class ChangeFinder {
     this.#contender = isConfirmation ? namenodeId : undefined
   }
 
-  /** Handles an event while no change is in progress. */
+  /**
+   * Handles a controller's event that arrives while no change of the active NameNode is under way.
+   */
   #onQuiet(event: ControllerEvent): void {
     const { kind, namenodeId } = event
     if (kind === 'lockAcquired') this.#wonAnew = [event]
@@ -276,7 +289,10 @@ class ChangeFinder {
     }
   }
 
-  /** Whether the NameNode is not responding. Its lock can outlive it during a ZooKeeper outage. */
+  /**
+   * True if the NameNode `id` was last reported as not responding. It may still be named in the
+   * election lock, because its controller cannot release the lock while ZooKeeper is down.
+   */
   #isSilent(id: string | undefined): boolean {
     const last = this.#draft?.events.findLast(
       event => event.kind === 'healthChanged' && event.namenodeId === id,
@@ -284,7 +300,7 @@ class ChangeFinder {
     return last?.kind === 'healthChanged' && last.to === 'notResponding'
   }
 
-  /** Whether any controller has released or taken the lock since the change began. */
+  /** True if any controller has released or taken the lock since the change began. */
   #hasMoved(): boolean {
     const events = this.#draft?.events ?? []
     return events.some(event => event.kind === 'lockAcquired' || LEAVING[event.kind]?.(event))
@@ -296,7 +312,8 @@ class ChangeFinder {
     this.#draft = undefined
     if (draft === undefined || first === undefined) return
     const { events } = draft
-    // The breadcrumb is more reliable than the events, which may have gaps.
+    // Take the old active NameNode from the breadcrumb if possible. The breadcrumb is more reliable
+    // than the list of events, which may have gaps.
     const from = finderIn(events)('breadcrumbRead')?.names?.namenodeId ?? draft.from
     const fencedBy = findFencingMethod(events)
     const start = draft.unseen ?? this.#nextStart(first, from)
@@ -321,8 +338,9 @@ class ChangeFinder {
   }
 
   /**
-   * Whether the controller of the NameNode `by` also restarted after `seenAt`. If so, no controller
-   * was running to observe the start of the outage.
+   * True if the controller of the NameNode `by` restarted after `seenAt`, the last time at which
+   * the old active NameNode was seen active. In that case both controllers were down, and neither
+   * saw the outage begin.
    */
   #wasUnwatched(seenAt: number | undefined, at: number, by: string | undefined): boolean {
     if (seenAt === undefined) return false
@@ -353,7 +371,7 @@ export function holderOf(
   return holder?.namenodeId ?? (others.length === 1 ? others[0] : undefined)
 }
 
-/** The `what` of a `retryScheduled` event after a failed activation. */
+/** The value of the field `what` in the `retryScheduled` event that follows a failed activation. */
 const ACTIVATION = 'becoming active'
 
 export function isFailedTry(event: ControllerEvent): boolean {
@@ -374,7 +392,8 @@ function finderIn(events: readonly ControllerEvent[]): Find {
 }
 
 /**
- * Describes the cause: a request if there was one, or else what the old active's controller saw.
+ * Describes why the active NameNode changed. The cause is a failover request if there was one.
+ * Otherwise it is what the old active NameNode's controller observed.
  */
 function describeCause(
   events: readonly ControllerEvent[],
@@ -414,7 +433,10 @@ function describeCause(
   return lockFree(from, events)
 }
 
-/** Returns a note that a pause delayed the failover, or an empty string. */
+/**
+ * Returns a note for the operator if a pause of automatic failover delayed this failover. Otherwise
+ * returns an empty string.
+ */
 function heldBack(
   events: readonly ControllerEvent[],
   from: string | undefined,
@@ -425,7 +447,8 @@ function heldBack(
 }
 
 /**
- * Describes the cause from what other controllers saw: the lock, the breadcrumb and the fencing.
+ * Describes why the active NameNode changed when its own controller recorded no cause. The text is
+ * based on what the other controllers saw of the lock, the breadcrumb and the fencing.
  */
 function lockFree(from: string, events: readonly ControllerEvent[]): string {
   const find = finderIn(events)
@@ -446,7 +469,10 @@ function findFencingMethod(events: readonly ControllerEvent[]): string | undefin
   return fenced?.kind === 'fencingAttempt' ? fenced.attempt.method : undefined
 }
 
-/** Whether the event says that a controller froze its NameNode, because another may take over. */
+/**
+ * True if the event says that a controller froze its NameNode with SIGSTOP, which it does when
+ * another NameNode may be about to take over.
+ */
 function isFrozen(event: ControllerEvent): boolean {
   return event.kind === 'leaseChanged' && event.what === 'frozen'
 }
@@ -461,11 +487,14 @@ interface Outage {
   readonly to: string | undefined
   /** When the old active NameNode was last active, if its controller stored that time on disk. */
   readonly seenAt: number | undefined
-  /** Whether the controller restarted, so that its events do not show when the outage began. */
+  /** True if the controller restarted, so that its events do not show when the outage began. */
   readonly isUnseen: boolean
 }
 
-/** Measures the time from the end of the old active to the activation of the new one. */
+/**
+ * Measures how long no NameNode was active: from when the old active NameNode stopped serving until
+ * the new one became active.
+ */
 function measureOutage(
   events: readonly ControllerEvent[],
   { from, to, seenAt, isUnseen }: Outage,
@@ -506,8 +535,8 @@ function findOutageStart(
   const find = finderIn(events)
   const frozen = events.find(event => isFrozen(event) && event.namenodeId === from)
   if (frozen !== undefined) return { at: frozen.at, precision: 'exact' }
-  // Ignore a controller's first health verdict: the NameNode may have failed long before it
-  // started.
+  // Ignore the first health result after a controller's start. It does not show when the NameNode
+  // failed, which may have been long before the controller started.
   const health = events.find(
     (event): event is Extract<ControllerEvent, { kind: 'healthChanged' }> =>
       event.kind === 'healthChanged' && event.namenodeId === from && event.from !== 'initializing',
@@ -529,7 +558,8 @@ function findOutageStart(
 }
 
 /**
- * Uses the first event as the latest possible start of an outage, for example after a full restart.
+ * Returns the time of the first event as the latest time at which the outage can have begun. It is
+ * used if nothing better is known, for example after a restart of the whole cluster.
  */
 function findFirstSign(events: readonly ControllerEvent[]): Begin | undefined {
   const [first] = events

@@ -10,7 +10,7 @@ import type { ControllerView } from './controller-view.ts'
 export interface Finding {
   readonly nameserviceId: string
   readonly namenodeId: string
-  /** The wall-clock time since which this has been the case. */
+  /** The wall-clock time since which `reason` has applied. */
   readonly since: number
   readonly reason: string
   /** What the operator can do, if anything. */
@@ -33,7 +33,8 @@ const ROWS: readonly Row[] = [
           advice: '`systemctl start baton-zkfc` on its host',
         },
   ({ pauses, last, namenodeId, failure }) => {
-    // After a failed activation the controller keeps trying, so a later entry reports that instead.
+    // Skip this reason if an activation has failed. The controller keeps trying in that case, and a
+    // later entry of this list reports the failure.
     if (failure !== undefined) return undefined
     const pause = pauses.find(({ namenodeId: of = namenodeId }) => of === namenodeId)
     return pause === undefined || pause.untilMs <= last.at
@@ -147,9 +148,9 @@ export function adviceOn(reason: string): string {
 }
 
 /**
- * Returns one finding for each controller that has events. `events` are ordered by time, and
- * `nodes` is the same as for `roleChanges`. `stopped` lists the controllers that are known not to
- * be running, each as `nameservice namenode`.
+ * Explains for each controller that has events why its NameNode is or is not active. `events` must
+ * be ordered by time. `nodes` lists the NameNode ids of each nameservice. `stopped` lists the
+ * controllers that are known not to be running, each as `nameservice namenode`.
  */
 export function whyNot(
   events: readonly ControllerEvent[],
@@ -177,7 +178,8 @@ export function whyNot(
 }
 
 /**
- * Returns the finding for one controller. `others` are the other controllers of its nameservice.
+ * Explains why the NameNode of one controller is or is not active. `others` are the other
+ * controllers of the same nameservice.
  */
 export function explainRole(
   view: ControllerView,

@@ -89,7 +89,7 @@ function withoutController(
   ]
 }
 
-/** Compares only the ports, because the same host may be spelled in several ways. */
+/** True if two addresses have the same port. Hosts are ignored, as one host can have many names. */
 function isSamePort(a: string, b: string): boolean {
   return a.split(':').at(-1) === b.split(':').at(-1)
 }

@@ -38,7 +38,8 @@ export const FENCING_RULES: readonly Rule[] = [
   },
   {
     name: 'fences-nothing',
-    // Without JournalNodes, nothing stops the old active NameNode from writing.
+    // JournalNodes reject the writes of an old active NameNode that was not fenced. Other shared
+    // storage does not, so the problem is more severe there.
     severity: ({ journalNodes }) => (journalNodes === undefined ? 'error' : 'warning'),
     find: view => view.active.flatMap(node => fencedByNothing(view, node)),
   },
@@ -107,8 +108,9 @@ function fencedByNothing(view: View, node: NameNodeFacts): readonly Found[] {
       ? 'Both may then write, which damages the file system'
       : 'The old one can no longer write, but may keep answering clients with old data'
   const why = `${method} fences nothing, but counts as a success. If ${id} hangs or is cut off, a second NameNode becomes active. ${so}`
-  // It is not always safe to remove a method that fences nothing. A controller needs at least one
-  // method to start, and without a lease only such a method lets a standby replace a lost host.
+  // It is not always safe to remove a method such as `shell(true)`, which fences nothing. A
+  // controller does not start without a fencing method. And if the controllers use no lease, only
+  // such a method lets a standby take over from a host that is unreachable.
   const remedy = methods.every(fencesNothing)
     ? 'put sshfence on a line before it in dfs.ha.fencing.methods, and keep it as the last method'
     : view.hostLoss?.outcome === 'covered'
@@ -131,7 +133,8 @@ function fencing(view: View, node: NameNodeFacts): FencingFaults {
     'correct dfs.ha.fencing.methods or the file that it names (no restart is needed). Otherwise no standby' +
     ` takes over from ${id} if it hangs`
   const proofs = collectProofs(nameNodes, id)
-  // With a lease, the NameNode's own controller freezes it in time even if all methods fail.
+  // A controller that cannot renew its lease stops its own NameNode with SIGSTOP. So if the lease
+  // is in use, a failover is safe even if all fencing methods fail.
   const hasLease = hostLoss?.outcome === 'covered' && active.some(one => one.id === id)
   const leaseSpare = hasLease ? `the lease of its own controller is enough` : undefined
   const rehearsed = proofs.flatMap(proof => {

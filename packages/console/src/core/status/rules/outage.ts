@@ -100,7 +100,10 @@ export function isEverythingDown(view: View): boolean {
   return view.nameNodes.length > 0 && listAnswers(view).every(answer => whyNot(answer) === REFUSED)
 }
 
-/** Lists the start commands so that each component starts after those that it depends on. */
+/**
+ * Lists the commands that start the whole cluster. They are ordered so that each component starts
+ * after the components that it depends on.
+ */
 function adviseStartOrder({ nameNodes, coordinationServers, journalNodes = [] }: View): string {
   const formatHosts = (parts: readonly { readonly address: string }[]): string =>
     [...new Set(parts.map(({ address }) => hostOf(address)))].join(', ')
@@ -172,7 +175,10 @@ function fencesIn({ active, nameNodes }: View): readonly Fence[] {
   })
 }
 
-/** Fencing that takes longer than this probably hangs. An ssh login or a power-off is faster. */
+/**
+ * A fencing attempt that takes longer than this probably hangs. An ssh login or a power-off
+ * normally takes less time.
+ */
 const FENCE_MS = 30_000
 
 function beingFenced(view: View, { by, fencing, forMs }: Fence): Found {
@@ -294,7 +300,7 @@ function hangs({ candidates, isJournalLost }: View, node: NameNodeFacts): Found 
   return { about: node.id, why, remedy, never: FORCED, gist: `${node.id} does not answer` }
 }
 
-/** Returns the remedy for an outage. The first case that applies wins. */
+/** Returns the advice on how to end an outage. It uses the first case below that applies. */
 function adviseOnOutage(view: View): string {
   const { pauses, election, electionState: asked, candidates, nameNodes, isJournalLost } = view
   const [candidate] = candidates

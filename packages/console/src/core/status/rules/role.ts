@@ -8,8 +8,9 @@ export const DANGER_RULES: readonly Rule[] = [
     severity: 'critical',
     find: ({ active, electionState: election, journalNodes }) => {
       if (active.length < 2) return []
-      // The NameNode that became active last has the highest txid, because it began a new segment.
-      // It may not hold the lock if an operator forced the transition.
+      // Of several active NameNodes, the one that became active last has the highest txid, because
+      // it began a new edit log segment. The election lock does not identify that NameNode, because
+      // an operator may have forced the transition.
       const newest = Math.max(...active.map(({ lastTxid }) => valueOf(lastTxid) ?? 0))
       const writing = active.filter(({ lastTxid }) => valueOf(lastTxid) === newest)
       const isPlain = journalNodes !== undefined && writing.length === 1
@@ -68,7 +69,7 @@ export const ROLE_RULES: readonly Rule[] = [
     find: view => {
       const { electionState: election, active, candidates } = view
       if (election?.isFormatted !== true || election.lock !== undefined) return []
-      // If a controller is down, another rule reports that as the cause.
+      // Report nothing if a controller is down, because another status rule reports that cause.
       if (active.length !== 1 || candidates.length === 0) return []
       const why = 'a controller is running, but none holds the lock or takes part in the election'
       const hosts = view.nameNodes.map(({ host }) => host).join(', ')

@@ -21,7 +21,10 @@ function verbFor({ answer }: Member): 'start' | 'restart' {
   return answer.kind === 'told' || whyNot(answer) === REFUSED ? 'start' : 'restart'
 }
 
-/** Returns the systemctl commands that bring the members back, each with its hosts. */
+/**
+ * Returns the systemctl commands that start or restart the given servers. Each command comes with
+ * the hosts on which to run it.
+ */
 function listStartCommands(unit: string, members: readonly Member[]): string {
   return (['start', 'restart'] as const)
     .flatMap(verb => {
@@ -47,7 +50,10 @@ function listParticipants({ nameNodes }: View): readonly NameNodeFacts[] {
   })
 }
 
-/** True if the controllers use other servers or another znode than this host's configuration. */
+/**
+ * True if the controllers seem to use other ZooKeeper servers, or another parent znode, than the
+ * configuration on this host names.
+ */
 function usesOtherEnsemble(view: View): boolean {
   const { election, electionState: asked, coordinationServers } = view
   const isMissed =
@@ -60,7 +66,8 @@ function usesOtherEnsemble(view: View): boolean {
 export const LOST_SERVICE_RULES: readonly Rule[] = [
   {
     name: 'journal-majority',
-    // The active NameNode cannot write, and exits when it tries.
+    // Without a majority of the JournalNodes, the active NameNode cannot write edits, and it exits
+    // when it tries.
     severity: 'critical',
     find: ({ active: [active], journalNodes = [], isJournalLost }) => {
       if (!isJournalLost) return []
@@ -119,8 +126,8 @@ export const LOST_SERVICE_RULES: readonly Rule[] = [
       if (election?.isFormatted !== false || usesOtherEnsemble(view)) return []
       const about = 'coordination service'
       const gist = 'the znode of the controllers is missing'
-      // A controller that waits for the parent znode has used that znode before. So the znode was
-      // lost, and its name is not misconfigured.
+      // A controller waits for the election's parent znode only if it has used that znode before.
+      // So in this case ZooKeeper has lost the znode, and the configured path is not wrong.
       if (nameNodes.some(({ controller }) => reportOf(controller)?.task === 'awaitParent')) {
         const why = `it has lost the znode of the controllers of ${nameservice}. No failover is possible until it is created again`
         const remedy = 'baton zkfc -formatZK on one host: the controllers continue by themselves'

@@ -1,4 +1,4 @@
-/** Rules for information that could not be obtained, and notices. */
+/** Status rules that report which information could not be obtained, and rules that only inform. */
 import { collectProofs, whyNot } from '../answers.ts'
 import type { NameNodeFacts } from '../facts.ts'
 import type { Rule } from './rule.ts'
