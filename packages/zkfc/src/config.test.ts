@@ -24,7 +24,7 @@ test('the state directory may be given as a file: URI', async () => {
   expect((await read({ 'hadoop.tmp.dir': 'file://srv/tmp' })).stateDirectory).toBe('/tmp/baton')
 })
 
-test('the transitionToActive timeout counts as configured even if it is set to its default value', async () => {
+test('the transitionToActive timeout counts as set by the operator even if the configured value equals the default', async () => {
   const key = 'ha.failover-controller.new-active.rpc-timeout.ms'
   expect((await read({})).isNewActiveTimeoutSet).toBe(false)
   expect((await read({ [key]: '60000' })).isNewActiveTimeoutSet).toBe(true)

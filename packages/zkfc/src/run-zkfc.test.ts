@@ -173,7 +173,7 @@ describe('exit codes', () => {
     expect(exitCode).toBe(0)
   })
 
-  test('the exit code is 1 if the RPC port is in use, and the session is closed', async () => {
+  test('the controller exits with code 1 and closes its ZooKeeper session if its RPC port is in use', async () => {
     const world = await formatted()
     let taken = false
     world.sim.host('nn1').spawn('other', async runtime => {

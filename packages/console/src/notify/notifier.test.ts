@@ -69,7 +69,7 @@ test('the operator is notified once of repeated fencing failures, and again when
   expect(sent.slice(1)).toEqual([expect.stringMatching(/^failover: ns: nn2 took over from nn1/)])
 })
 
-test('the operator is notified once two polls find no ready standby, and again if the problem returns', async () => {
+test('the operator is notified when two status polls in a row find no ready standby, and again if that problem recurs', async () => {
   const looks = [ALONE, ALONE, ALONE, undefined, WELL, ALONE, WELL, ALONE, ALONE]
   const { sim, sent, tell } = start({ looks })
   await tell(TAKES_OVER)
@@ -97,7 +97,7 @@ const NEWS = {
   text: 'ns: nn2 took over',
 }
 
-test('a program receives the notification on stdin, and its failure is reported', async () => {
+test('a notification program receives the notification on stdin, and a failure of the program is reported', async () => {
   const runs = []
   const exec = {
     run: async (command, options) => {
@@ -111,7 +111,7 @@ test('a program receives the notification on stdin, and its failure is reported'
   expect(await deliver(NEWS)).toBe('baton.zkfc.notify exited with code 1: no mail')
 })
 
-test('a URL receives the notification as JSON, and errors omit the secret part of the URL', async () => {
+test('a webhook receives the notification as JSON, and error messages omit the secret part of its URL', async () => {
   const bodies: string[] = []
   const server = createServer(async (request, response) => {
     let body = ''

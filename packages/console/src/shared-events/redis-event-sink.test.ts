@@ -65,7 +65,7 @@ test('the sink reconnects after its timeout if Redis hangs during a write', asyn
   await sink.close()
 })
 
-test('a full queue drops the oldest events and writes their count to the stream', async () => {
+test('when the queue of events for Redis is full, the oldest events are dropped and their count is written to the stream', async () => {
   const store = new FakeStore()
   store.mood = 'down'
   const sink = makeSink(store, { queueLengthMax: 5 })
@@ -80,7 +80,7 @@ test('a full queue drops the oldest events and writes their count to the stream'
   await sink.close()
 })
 
-test('events in a hung write count toward the queue limit', async () => {
+test('events that are stuck in a hung write to Redis count toward the size limit of the event queue', async () => {
   const store = new FakeStore()
   const sink = makeSink(store, { queueLengthMax: 5, commandTimeoutMs: 60_000 })
   sink.listener(decision(1))

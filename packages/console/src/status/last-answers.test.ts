@@ -2,7 +2,7 @@ import { Simulation } from '@baton/simulation'
 import { expect, test } from 'vitest'
 import { LastAnswers } from './last-answers.ts'
 
-test('status polls wait for a hung server only once, and use its answer as soon as it recovers', async () => {
+test('only the first status poll waits for a hung server, and later polls use its answer as soon as it recovers', async () => {
   const sim = new Simulation({ seed: 'lastAnswers' })
   const seen: (readonly [string, number])[] = []
   let isDone = false

@@ -61,7 +61,7 @@ test('a browser that connects to the console gets the failover history, but no o
     )
   }))
 
-test('the console does not poll the cluster while no viewer has read its previous updates', () =>
+test('the console stops polling the cluster while all connected browsers still have unread updates', () =>
   withFeed(10, async ({ feed, looks, sleep }) => {
     const slow = viewer(true)
     feed.join(slow)

@@ -50,7 +50,7 @@ test('a failover shows both the observed duration of its outage and the longest 
   expect(historyFrom(events).failovers[0]?.outage).toMatchObject(outage)
 })
 
-test('the failover list marks an unfinished failover, and shows only the first and last steps of a long one', () => {
+test('the failover list marks a failover that is unfinished, and omits the middle steps of a very long failover', () => {
   const tries = Array.from({ length: 100 }, (_, at) => [
     [9000 + at * 10, 'nn2', 'lockAcquired'],
     [9001 + at * 10, 'nn2', 'retryScheduled', { what: 'becoming active', delayMs: 9, attempt: at }],

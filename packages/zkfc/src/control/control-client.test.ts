@@ -35,7 +35,7 @@ test('any client can read the status and the events of a controller', async () =
   expect(again.value.lastFailover).toEqual(report.lastFailover)
 })
 
-test("the client distinguishes Hadoop's controller from one that is down", async () => {
+test('the RPC client distinguishes a running Hadoop ZKFC from a controller that is down', async () => {
   const sim = new Simulation({ seed: 1 })
   sim.host('java').spawn('zkfc', async runtime => {
     const server = new IpcServer(runtime, { address: { host: 'java', port: 8019 } })

@@ -48,7 +48,7 @@ async function moveByHand({ tell, world }) {
   await world.sim.runFor(20_000)
 }
 
-test("the right NameNode is fenced after a manual failover during which the old active's controller was down", async () => {
+test('a NameNode that an operator activated by hand is fenced in the next failover, even if the other controller was down during the manual change', async () => {
   const { world, stop, resume, ...rest } = await paused()
   stop('nn1')
   await moveByHand({ world, ...rest })
@@ -80,7 +80,7 @@ test('after a manual failover while no controller runs, the first controller to 
   expect(madeSafeBefore(world, 'nn1')).toEqual(['nn2'])
 })
 
-test('pausing automatic failover while fencing keeps failing stops the fencing, but the failover can still complete', async () => {
+test('pausing automatic failover stops the retries of failed fencing, and the failover completes once the old active NameNode restarts as a standby', async () => {
   const world = new World({ onFence: () => 1 })
   await world.startAll('nn1')
   const { sim } = world
@@ -106,7 +106,7 @@ test('pausing automatic failover while fencing keeps failing stops the fencing, 
   expect(world.fenced).toHaveLength(fencedCount)
 })
 
-test('a NameNode that was activated by hand because fencing failed stays active after the pause', async () => {
+test('a NameNode that an operator activated by hand after fencing failed stays active when automatic failover is resumed', async () => {
   const dead = ({ sim }) => {
     sim.host('nn1').crash()
     return sim.runFor(20_000)

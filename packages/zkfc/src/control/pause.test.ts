@@ -32,7 +32,7 @@ async function started() {
   return { world, tell, pause, resume, stop, moves }
 }
 
-test('a NameNode that dies during a pause is replaced only after the pause', async () => {
+test('an active NameNode that dies while automatic failover is paused is replaced only after the pause ends', async () => {
   const { world, tell, pause, resume, moves } = await started()
   const [first] = await pause(['nn1', 'nn2'], 60)
   expect(first.value.pauses).toEqual([
@@ -47,7 +47,7 @@ test('a NameNode that dies during a pause is replaced only after the pause', asy
   await world.sim.runUntil(() => world.isActive('nn2'))
 })
 
-test('the active NameNode keeps its role if all controllers restart and the pause then expires', async () => {
+test('the active NameNode stays active if all controllers restart while automatic failover is paused and the pause then expires', async () => {
   const { world, pause, stop, moves } = await started()
   await pause(['nn1', 'nn2'], 2)
   for (const id of ['nn1', 'nn2']) stop(id)
@@ -63,7 +63,7 @@ test('the active NameNode keeps its role if all controllers restart and the paus
   expect(moves().filter(({ namenodeId }) => namenodeId !== 'nn2')).toEqual([])
 })
 
-test('a controller that was down when the pause began learns of it from ZooKeeper', async () => {
+test('a controller that was down when automatic failover was paused learns of the pause from ZooKeeper', async () => {
   const { world, pause, stop, moves } = await started()
   stop('nn2')
   await pause(['nn1'], 60)
@@ -75,7 +75,7 @@ test('a controller that was down when the pause began learns of it from ZooKeepe
   expect(moves()).toEqual([])
 })
 
-test('a pause that is set during a ZooKeeper outage still applies afterwards', async () => {
+test('a pause of automatic failover that is requested while ZooKeeper is down still applies when ZooKeeper is back', async () => {
   const { world, pause, moves } = await started()
   for (const id of ['nn1', 'nn2']) world.sim.network.cut(id, 'zk')
   await world.sim.runFor(MINUTE_MS)

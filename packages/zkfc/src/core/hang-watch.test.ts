@@ -114,7 +114,7 @@ beforeEach(() => {
 })
 
 describe('killing a hung active NameNode', () => {
-  test('an active NameNode is killed 13 s after its process was stopped', () => {
+  test('an active NameNode that was stopped by a signal is killed by its controller after 13 s', () => {
     beside.answers = silent
     beside.sample = () => ({ isStopped: true })
     beside.run(12_900)
@@ -161,7 +161,7 @@ describe('an active NameNode that must not be killed', () => {
     expect(beside.told).toEqual(['health busy', 'answers after 99 s'])
   })
 
-  test('a NameNode stays active if it answers health checks and only a request that needs the namespace lock is slow', () => {
+  test('a NameNode that answers health checks stays active even if a request that needs its namespace lock is slow', () => {
     beside.answers = { health: true, namespace: false }
     beside.run(100_000)
     expect(beside.verdicts).toEqual([])
@@ -209,7 +209,7 @@ describe('an active NameNode that must not be killed', () => {
     expect(beside.endedAt).toBe(0)
   })
 
-  test('a NameNode does not count as dead while its controller has frozen it, or for a full timeout afterwards', () => {
+  test('a NameNode that its controller stopped with SIGSTOP does not count as dead until a full health timeout after SIGCONT', () => {
     beside.setFrozen(true)
     beside.answers = silent
     beside.sample = () => ({ isStopped: true })

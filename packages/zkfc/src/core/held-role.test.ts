@@ -21,7 +21,7 @@ const ELECTED = [
   'zk noNode',
 ]
 
-test('for the lease, a NameNode counts as holding the active role from just before the breadcrumb is written', () => {
+test('the controller needs a lease for its NameNode from just before it writes the breadcrumb', () => {
   const player = new Player()
   expect(kindsOf(player, ELECTED).slice(-2)).toEqual(['released', 'held'])
   // The steps: write the breadcrumb, connect, activate, read the lock again, get a report.
@@ -29,7 +29,7 @@ test('for the lease, a NameNode counts as holding the active role from just befo
   expect(kindsOf(player, lines)).toEqual(lines.map(() => 'held'))
 })
 
-test('the lease is not released while the NameNode may still become active', () => {
+test('the controller does not release its lease while its NameNode may still become active', () => {
   const player = new Player()
   kindsOf(player, [...ELECTED, 'zk ok', 'called ok'])
   const lines = ['called noAnswer "no answer"', 'called ok standby', '+1000 status standby']

@@ -199,7 +199,7 @@ describe('the lease of an active NameNode that has not been replaced', () => {
     },
   )
 
-  test('a frozen NameNode is not resumed by an answer that took longer than the lease time to arrive', () => {
+  test('a NameNode that was stopped with SIGSTOP is not resumed by a lease confirmation that took longer than the lease time to arrive', () => {
     const world = leased()
     world.runWithout(EVERYBODY, LEASE_MS)
     world.delayMs = () => LEASE_MS / 2
@@ -207,14 +207,14 @@ describe('the lease of an active NameNode that has not been replaced', () => {
     expect(world.news).toEqual(['kept', 'frozen'])
   })
 
-  test('the NameNode is not frozen if ZooKeeper takes more than a second to answer', () => {
+  test('the controller does not stop its NameNode with SIGSTOP just because ZooKeeper takes more than a second to answer', () => {
     const world = leased()
     world.delayMs = () => 600
     world.runWithout([0, 1, 2], 20_000)
     expect(world.news).toEqual(['kept'])
   })
 
-  test("the NameNode is not frozen when a lagging JournalNode catches up to the NameNode's epoch", () => {
+  test("the controller does not stop its NameNode with SIGSTOP when a lagging JournalNode catches up to the NameNode's epoch", () => {
     const world = leased({ epochs: [7, 7, 5] })
     world.runWithout(['zk'], 2000)
     world.epochs = [7, 7, 7]
@@ -222,7 +222,7 @@ describe('the lease of an active NameNode that has not been replaced', () => {
     expect(world.news).toEqual(['kept'])
   })
 
-  test('the NameNode is not frozen after an operator has made another NameNode active and then switched back', () => {
+  test('the controller does not stop its NameNode with SIGSTOP after an operator has activated another NameNode and switched back', () => {
     const world = leased()
     world.epochs = [7, 7, 7]
     world.run(5000)
@@ -230,7 +230,7 @@ describe('the lease of an active NameNode that has not been replaced', () => {
     expect(world.news).toEqual(['kept'])
   })
 
-  test('the NameNode is not killed because of the new epoch that it takes when it becomes active', () => {
+  test("the controller does not kill its NameNode when that NameNode raises the JournalNodes' epoch by becoming active", () => {
     const world = new World()
     world.hold('activating')
     world.run(2000)
@@ -265,7 +265,7 @@ describe('the lease of a NameNode that another NameNode has replaced', () => {
     expect(world.isKilled).toBe(true)
   })
 
-  test('a NameNode that reports standby after an aborted activation is neither frozen nor killed', () => {
+  test('a NameNode that reports standby after an aborted activation gets neither SIGSTOP nor SIGKILL', () => {
     const world = new World({ state: 'inactive' })
     world.hold('activating')
     world.run(2000)
@@ -278,7 +278,7 @@ describe('the lease of a NameNode that another NameNode has replaced', () => {
     expect(world.running).toBe(false)
   })
 
-  test('a replaced NameNode that reports standby just before its lease expires is neither frozen nor killed', () => {
+  test("a replaced NameNode that reports standby just before its controller's lease expires gets neither SIGSTOP nor SIGKILL", () => {
     const world = leased()
     world.replace()
     world.run(2000)
@@ -314,7 +314,7 @@ describe('a frozen NameNode whose controller reaches neither ZooKeeper nor the J
     expect(world.isKilled).toBe(isKilled)
   })
 
-  test('a stall of the controller does not count toward the client waiting time after which the NameNode is killed', () => {
+  test('time in which the controller was stalled does not count when it measures how long clients have waited on its stopped NameNode', () => {
     const world = leased({ areClientsWaiting: true, isAnotherActive: true })
     world.runWithout(EVERYBODY, 10_000)
     world.stall(60_000)
@@ -324,7 +324,7 @@ describe('a frozen NameNode whose controller reaches neither ZooKeeper nor the J
 })
 
 describe('freezing a NameNode with SIGSTOP', () => {
-  test('a frozen NameNode is stopped again within 100 ms if another program sends it SIGCONT', () => {
+  test('a NameNode that its controller stopped with SIGSTOP is stopped again within 100 ms if another program sends it SIGCONT', () => {
     const world = leased()
     world.runWithout(EVERYBODY, 10_000)
     world.running = true
@@ -343,7 +343,7 @@ describe('freezing a NameNode with SIGSTOP', () => {
     expect(world.lastText).toContain('could not be frozen')
   })
 
-  test('an active NameNode is frozen at once when its host wakes from suspend and is cut off', () => {
+  test('an active NameNode gets SIGSTOP at once if its host wakes from suspend and cannot reach the cluster', () => {
     const world = leased()
     world.cut = new Set(EVERYBODY)
     world.give({ kind: 'tick', wallMs: world.now + 60_000 })
@@ -359,13 +359,13 @@ describe('the lease znode', () => {
     expect(world.news).toEqual(['kept'])
   })
 
-  test('a NameNode that is cut off is not frozen if ZooKeeper has refused every write of its lease znode', () => {
+  test('a NameNode that is cut off gets no SIGSTOP if its controller never managed to write the lease znode', () => {
     const world = leased({ isRefusing: true })
     world.runWithout(EVERYBODY, 60_000)
     expect([world.running, world.news]).toEqual([true, ['problem']])
   })
 
-  test('a NameNode that is cut off is still frozen if its lease znode was written once and later writes are refused', () => {
+  test('a NameNode that is cut off gets SIGSTOP if its controller wrote the lease znode once, even if later writes were refused', () => {
     const world = leased()
     world.isRefusing = true
     world.run(60_000)
@@ -396,39 +396,39 @@ describe.each([
 ])('after a %s of the controller', (_, afterGap) => {
   const replaced = { lock: 'theirs', breadcrumb: 'nn2', epochs: [7, 7, 7] }
 
-  test('an active NameNode is frozen if neither ZooKeeper nor the JournalNodes answer at once', () => {
+  test('the controller stops its active NameNode with SIGSTOP unless ZooKeeper or the JournalNodes answer promptly', () => {
     const world = afterGap({ cut: new Set(EVERYBODY) })
     world.run(600)
     expect(world.running).toBe(false)
   })
 
-  test('a standby NameNode is neither frozen nor killed, however long it takes to report its state', () => {
+  test('a standby NameNode gets neither SIGSTOP nor SIGKILL, however long it takes to report its state', () => {
     const world = afterGap({ ...replaced, state: 'inactive', silentUntilMs: 100_000 })
     world.run(200_000)
     expect([world.running, world.isKilled, world.phase]).toEqual([true, false, 'off'])
   })
 
-  test('a NameNode whose state cannot be queried is neither frozen nor killed', () => {
+  test('a NameNode whose state cannot be queried gets neither SIGSTOP nor SIGKILL', () => {
     const world = afterGap({ ...replaced, state: 'unknown' })
     world.run(60_000)
     expect([world.running, world.isKilled]).toEqual([true, false])
   })
 
-  test('a newer epoch on the JournalNodes does not get the NameNode killed, because the epoch may be its own', () => {
+  test('the controller does not kill its NameNode because of a newer epoch on the JournalNodes, which the NameNode may have raised itself', () => {
     const world = afterGap({ epochs: [7, 7, 7], lock: 'free', cut: new Set(['zk']) })
     world.run(60_000)
     world.runWithout([], LEASE_MS + 1000)
     expect([world.running, world.isKilled]).toEqual([true, false])
   })
 
-  test('an active NameNode is killed if the breadcrumb names another one', () => {
+  test('the controller kills its active NameNode if the breadcrumb names another NameNode', () => {
     const world = afterGap(replaced)
     world.run(2000)
     expect(world.isKilled).toBe(true)
   })
 })
 
-test('a restarted controller resumes its frozen NameNode if no other NameNode has taken over', () => {
+test('a restarted controller sends SIGCONT to its stopped NameNode if no other NameNode has taken over', () => {
   const world = new World({ running: false, cut: new Set(['zk']) })
   world.give({ kind: 'restored', record: RECORD, isStopped: true })
   world.run(100)
@@ -469,7 +469,7 @@ function takeOver({ seed, waitMs }) {
   return world.wasRunning
 }
 
-test('the old active NameNode is always frozen once the next controller has waited for the lease time plus the margin', () => {
+test('the old active NameNode has always been stopped by the time the next controller has waited for the lease time plus a margin', () => {
   const seeds = fc.integer({ min: 0, max: 2 ** 31 })
   const holds = fc.property(
     seeds,

@@ -26,7 +26,7 @@ test('a failover pause that an operator has ended is over on every host, even on
   expect(behind.ours).toBeUndefined()
 })
 
-test('setting the clock back by weeks does not revive an old pause, and setting it back by minutes does not end a current one', () => {
+test('setting the clock back by weeks does not revive an old failover pause, and setting it back by minutes does not end a current pause', () => {
   const then = at(NOW_MS)
   then.pause(asked(7 * 24))
   for (const [wallMs, isPaused] of [

@@ -11,7 +11,7 @@ const REWON = ['session connected session=0x11', 'zk ok', 'zk ok data=own versio
 describe('a call that is queued between the lock check and transitionToActive', () => {
   const ceding = [...ACTIVATING, 'cede 10000']
 
-  test('the queued call is sent to the NameNode first, and the lock is checked again before transitionToActive', () => {
+  test('a queued call reaches the NameNode before transitionToActive, and the controller checks the lock again between the two', () => {
     const player = played(ceding)
     const opened = player.play('called ok').join('\n')
     expect(opened).toContain('call=transitionToStandby')
@@ -35,7 +35,7 @@ describe('a call that is queued between the lock check and transitionToActive', 
     expect(effects).not.toContain('transitionToActive')
   })
 
-  test('a status query delays transitionToActive, which is sent after a new lock check', () => {
+  test('a queued status query delays transitionToActive, which the controller then sends after checking the lock again', () => {
     const asked = [...STANDBY, 'failover', 'activeRead ok data=nn2', 'ceded ok', 'ceded ok']
     const active = ['watch deleted', 'zk ok', 'zk noNode', 'zk ok', 'called ok', 'called ok']
     // The NameNode is active, but the lock is lost before the other controllers have rejoined.
@@ -49,15 +49,15 @@ describe('a call that is queued between the lock check and transitionToActive', 
   })
 })
 
-describe('the pending connect of an aborted activation', () => {
+describe('the pending connection attempt of an aborted activation', () => {
   const lost = [...ACTIVATING, 'session expired', '+3000', ...REWON]
 
-  test('aborting an activation cancels its pending connect to the NameNode at once', () => {
+  test('aborting an activation at once cancels its pending attempt to connect to the NameNode', () => {
     expect(last([...ACTIVATING, 'session expired'])).toContain('closeForActive')
     expect(last([...ACTIVATING, 'cede 10000', 'session expired'])).toContain('closeForActive')
   })
 
-  test('a connect of an aborted activation that completes late does not affect the next activation', () => {
+  test('a connection to the NameNode that opens after its activation was aborted does not affect the next activation', () => {
     for (const end of ['called ok', 'called noAnswer "aborted"', 'called refused "x"']) {
       const player = played([...lost, end])
       expect(player.core.nameNode.state.current?.call).toBe('open')
@@ -65,20 +65,20 @@ describe('the pending connect of an aborted activation', () => {
     }
   })
 
-  test('a stopping controller exits without waiting for its pending connect to the NameNode', () => {
+  test('a stopping controller exits without waiting for its pending attempt to connect to the NameNode', () => {
     const player = played([...ACTIVATING, 'stop keep', 'session closed'])
     expect(player.play('called noAnswer "aborted"').join('\n')).toContain('ended')
   })
 })
 
-test('the next activation ignores the reply to a status query of an aborted one', () => {
+test('an activation ignores the reply to a status query that an earlier, aborted activation sent', () => {
   const again = ['session expired', ...REWON]
   const player = played([...ACTIVE, ...again, 'session expired', '+3000', ...REWON])
   expect(player.play('called ok active').join('\n')).toBe('call call=getServiceStatus limitMs=5000')
   expect(player.play('called ok active').join('\n')).toContain('zk exists lock')
 })
 
-test('a NameNode whose activation is about to be revoked does not count as active', () => {
+test('a controller that wins the lock again first sends its NameNode to standby if an earlier transitionToActive is still unanswered', () => {
   // The health connection breaks, and the controller leaves the election and wins the lock again.
   // Meanwhile its first transitionToActive is still pending.
   const left = [...SENT, '+10 ended reset', 'connectFailed refused', 'session closed']
@@ -90,7 +90,7 @@ test('a NameNode whose activation is about to be revoked does not count as activ
   expect(player.play('called ok standby').join('\n')).toContain('openForActive')
 })
 
-test("the controller's timer does not fire repeatedly if closing the session takes longer than the backoff", () => {
+test('the controller does not busy-loop if closing its ZooKeeper session takes longer than its retry delay', () => {
   const player = played([...ACTIVATING, 'called remote "x"'])
   expect(() => player.play('+3000')).not.toThrow()
   expect(player.play('session closed').join('\n')).toContain('openSession')
@@ -106,7 +106,7 @@ describe('while the controller waits for the lock of its earlier session to expi
     'zk ok owner=0x9 data=own',
   ]
 
-  test('the controller keeps waiting as long as the same session owns the lock', () => {
+  test('a controller that waits for the lock of its earlier session keeps waiting as long as that session owns the lock', () => {
     const player = played([...waiting, 'zk ok owner=0x9', 'watch changed'])
     expect(player.play('zk ok owner=0x9')).toEqual([])
     expect(player.core.elector.state.role).toBe('waiting')
@@ -136,7 +136,7 @@ test('if ZooKeeper rejects a request under load, the controller checks a second 
   }
 })
 
-test('the breadcrumb is kept if the lock has not been read since the activation', () => {
+test('the controller keeps the breadcrumb on cedeActive if it has not confirmed since the activation that it holds the lock', () => {
   // The NameNode has confirmed standby, but the controller does not know yet whether it still holds
   // the lock.
   const player = played([...SENT, 'cede 10000', 'called ok'])
@@ -146,14 +146,14 @@ test('the breadcrumb is kept if the lock has not been read since the activation'
   expect(effects).not.toContain('zk ')
 })
 
-test('a lock deleted during the fence is noticed before the breadcrumb is written', () => {
+test('if the lock znode is deleted during fencing, the controller notices that before it writes the breadcrumb', () => {
   const fencing = [...WON, 'zk ok data=nn2 version=3', 'fenced no "refused"']
   const lines = [...fencing, 'watch deleted', 'fenced ok "exit 0"']
   expect(last(lines)).not.toContain('setData')
   expect(last([...lines, 'zk ok', 'zk noNode'])).not.toContain('setData')
 })
 
-test('the late result of a canceled fencing attempt is not taken for the result of the current attempt', () => {
+test('a result that arrives from a canceled fencing attempt is not mistaken for the result of the current attempt', () => {
   const fencing = [...WON, 'zk ok data=nn2 version=3', 'fenced no "refused"']
   const player = played(fencing)
   const old = player.core.activation.state.fencing

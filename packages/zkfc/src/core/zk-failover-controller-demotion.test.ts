@@ -20,7 +20,7 @@ describe('right after the activation, before the NameNode has reported active on
     expect(player.core.elector.state.role).toBe('waiting')
   })
 
-  test('a status report that was in transit during the activation is not trusted', () => {
+  test('the controller does not trust a standby report that its NameNode may have sent before it became active', () => {
     const late = [...SENT.slice(0, -1), '+900', 'called ok', '+10 called ok', 'zk ok owner=me']
     const player = played([...late, 'status standby', 'healthy', 'session expired'])
     player.play('session connected session=0x11')
@@ -31,7 +31,7 @@ describe('right after the activation, before the NameNode has reported active on
 describe('the maximum number of concurrent cedeActive requests', () => {
   const ceding = Array.from({ length: 64 }, (_, at) => `cede 1000 request=${1000 + at}`)
 
-  test('the cedeActive requests do not crash a controller whose transitionToActive is still unanswered', () => {
+  test('many concurrent cedeActive requests do not crash a controller whose transitionToActive is still unanswered', () => {
     const player = played([...SENT, ...ceding])
     expect(() => player.play('called noAnswer "time-out"')).not.toThrow()
   })

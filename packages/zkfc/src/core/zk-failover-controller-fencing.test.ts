@@ -44,7 +44,7 @@ async function fencing(fenceMs = FENCE_MS): Promise<{ world: World; fences: Fenc
 const activated = (world: World): readonly string[] =>
   world.events.filter(event => event.kind === 'activationStarted').map(event => event.namenodeId)
 
-test('a controller that restarts while its NameNode is being fenced does not resume the role', async () => {
+test('a controller that restarts while its NameNode is being fenced does not take back the active role', async () => {
   const { world, by } = await fencing()
   world.startController('nn1')
   await world.sim.runUntil(() => world.isActive(by))
@@ -53,7 +53,7 @@ test('a controller that restarts while its NameNode is being fenced does not res
   expect(world.status('nn1')?.role).not.toBe('active')
 })
 
-test('a controller that is stopped during fencing exits at once, and another controller fences', async () => {
+test('a controller that is stopped while it is fencing a NameNode exits at once, and another controller fences that NameNode', async () => {
   const { world, fences, by } = await fencing()
   const before = world.sim.now
   void world.zkfc(by).stop('keep')

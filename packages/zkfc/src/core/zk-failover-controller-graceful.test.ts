@@ -25,7 +25,7 @@ test('a graceful failover succeeds if the target becomes active while a third co
   expect(player.play('called ok active').join('\n')).toContain('answer 901 ok')
 })
 
-test('a graceful failover does not fail because of an activation that failed before the old active was asked to cede', () => {
+test('a graceful failover ignores a failed activation of its target if that happened before the old active NameNode was asked to step down', () => {
   const failed = ['watch deleted', 'zk ok', 'zk noNode', 'zk badVersion', 'session closed']
   const player = played([...asked, ...failed])
   const effects = ['ceded ok', 'ceded ok'].flatMap(line => player.play(line)).join('\n')

@@ -124,7 +124,7 @@ describe('transitionToActive', () => {
   })
 })
 
-test('an unanswered transitionToActive counts as unknown, not as failed', () => {
+test('if transitionToActive gets no answer, the controller sends its NameNode to standby, keeps the breadcrumb and releases the lock', () => {
   const player = played([...SENT, '+900 called noAnswer "time-out"'])
   expect(player.play('called ok standby').join()).toContain('transitionToStandby')
   const settled = player.play('called ok').join()
@@ -135,14 +135,14 @@ test('an unanswered transitionToActive counts as unknown, not as failed', () => 
 
 describe('a ZooKeeper write that ends in a connection loss', () => {
   const back = ['session disconnected', '+50 session connected']
-  test('after a connection loss during the create of the lock, the controller reads the lock before it continues', () => {
+  test('if the connection is lost while the lock znode is being created, the controller reads the lock before it continues', () => {
     const lines = [...STANDBY, '+10 watch deleted', 'zk connectionLoss', ...back]
     expect(last(lines)).toContain('zk getData lock')
     expect(last([...lines, 'zk ok owner=me data=own'])).toContain('lockAcquired')
     expect(last([...lines, 'zk noNode'])).toContain('zk create lock')
   })
 
-  test('after a connection loss during the write of the breadcrumb, the controller reads it before it continues', () => {
+  test('if the connection is lost while the breadcrumb is being written, the controller reads the breadcrumb before it continues', () => {
     const lines = [...WON, 'zk noNode', 'zk connectionLoss', ...back, 'zk ok', 'zk ok owner=me']
     expect(last(lines)).toContain('zk getData crumb')
     expect(last([...lines, 'zk noNode'])).toContain('zk create crumb')
@@ -150,7 +150,7 @@ describe('a ZooKeeper write that ends in a connection loss', () => {
     expect(last([...lines, 'zk ok data=nn2 version=0'])).toContain('closeSession')
   })
 
-  test('after a connection loss during the delete of the breadcrumb, the controller reads it before it continues', () => {
+  test('if the connection is lost while the breadcrumb is being deleted, the controller reads the breadcrumb before it continues', () => {
     const quitting = [...ACTIVE, 'cede 10000', 'called ok', 'zk ok data=own version=0']
     const lines = [...quitting, 'zk connectionLoss', ...back]
     expect(last(lines)).toContain('zk getData crumb')
@@ -160,14 +160,14 @@ describe('a ZooKeeper write that ends in a connection loss', () => {
 
 describe('losing the ZooKeeper session during an activation', () => {
   const fencing = [...WON, 'zk ok data=nn2 version=3', 'fenced no "refused"']
-  test('running fencing is aborted, and its late success is ignored', () => {
+  test('when its ZooKeeper session is lost, the controller aborts running fencing and ignores a success that is reported afterwards', () => {
     const player = played(fencing)
     const id = player.core.activation.state.fencing
     expect(player.play('session expired').join()).toContain('abortFencing')
     expect(player.play(`fenced ok "exit 0" id=${id}`)).toEqual([])
   })
 
-  test('a pending transitionToActive is followed by transitionToStandby', () => {
+  test('when its ZooKeeper session is lost, the controller follows a pending transitionToActive with transitionToStandby', () => {
     const player = played([...SENT, 'session expired'])
     expect(player.play('called ok').join()).toContain('transitionToStandby')
   })
@@ -193,7 +193,7 @@ describe('after the health connection to the NameNode ends', () => {
     expect(last([...ACTIVE, 'ended end', 'connectFailed refused'])).toContain('closeSession')
   })
 
-  test('the controller stays in the election if the reconnect is pending, is accepted or times out', () => {
+  test('the controller stays in the election unless its NameNode refuses the new connection: an attempt that is pending, succeeds or times out is not enough', () => {
     for (const next of ['ended end', 'ended end|connected', 'ended end|connectFailed timeout']) {
       expect(last([...ACTIVE, ...next.split('|')])).not.toContain('closeSession')
     }
@@ -204,7 +204,7 @@ describe('after the health connection to the NameNode ends', () => {
     expect(last(failed)).toContain('closeSession')
   })
 
-  test('the controller retries reset connections for 200 ms, then leaves the election without checking whether the process is gone', () => {
+  test('if the NameNode keeps resetting new connections for 200 ms, the controller leaves the election without checking whether the process has exited', () => {
     const cut = [...RECORDED, '+10 ended end', 'connected', 'ended reset']
     expect(last([...cut, '+10', 'connectFailed refused'])).toContain('proveGone')
     const forLong = last([...cut, '+10', 'connected', '+190', 'ended reset'])
@@ -259,7 +259,7 @@ describe('a restarted controller', () => {
   const read = [...RESUMED, 'zk ok']
   const proven = [...read, 'zk ok owner=me data=own', 'zk ok data=own version=4', 'connected']
 
-  test('the NameNode stays active without a transition if it is healthy and the lock and the breadcrumb still name it', () => {
+  test('a restarted controller leaves its NameNode active and sends it no transition if it is healthy and the lock and the breadcrumb still name it', () => {
     const player = played([...proven, 'status active'])
     const effects = player.play('healthy').join('\n')
     expect(effects).toContain('sessionReattach {"ok":true')
@@ -336,7 +336,7 @@ describe('an active NameNode whose controller has won the lock again after a ses
     })
   }
 
-  test('a NameNode that reports standby is activated again, and is sent back to standby if the lock is then lost', () => {
+  test('a NameNode that reports standby after its controller has won the lock again is activated, and returns to standby if that lock is lost too', () => {
     const told = [...asked, 'called ok standby', 'called ok']
     expect(last(told)).toContain('transitionToActive')
     expect(last([...told, 'called ok', 'session expired'])).toContain('transitionToStandby')
@@ -346,13 +346,13 @@ describe('an active NameNode whose controller has won the lock again after a ses
 })
 
 describe('a silent NameNode', () => {
-  test('a silent NameNode counts as not responding only after the whole health timeout', () => {
+  test('a NameNode that gives no answer counts as not responding only after the whole health timeout', () => {
     const asked = [...ACTIVE, '+900']
     expect(last([...asked, '+44900'])).not.toContain('notResponding')
     expect(last([...asked, '+45000'])).toContain('notResponding')
   })
 
-  test('a NameNode may stay silent without counting as failed while it performs a transition for its controller', () => {
+  test('a NameNode that gives no answer does not count as failed while it carries out a state transition that its controller requested', () => {
     expect(last([...SENT, '+1000', '+58000'])).not.toContain('notResponding')
     const done = [...SENT, '+1000', '+50000', 'called ok', 'zk ok owner=me']
     expect(last([...done, '+40000'])).not.toContain('notResponding')

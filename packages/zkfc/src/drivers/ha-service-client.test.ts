@@ -42,7 +42,7 @@ async function reportsOf(open: () => Promise<IpcConnection>) {
 }
 
 describe('the health connection', () => {
-  test('a health connection that closes immediately is reported first as connected and then as ended', async () => {
+  test('a health check connection that closes immediately is reported first as connected and then as ended', async () => {
     expect(await reportsOf(() => Promise.resolve(new EndedConnection()))).toEqual([
       { kind: 'healthConnected', id: 1 },
       { kind: 'healthConnectionEnded', id: 1, how: 'reset' },

@@ -90,7 +90,7 @@ test.each(['renew', 'writeBoth'])(
   },
 )
 
-test('a controller that can no longer offer a lease empties its lease znode at the next renewal', async () => {
+test('a controller that can no longer guarantee to stop its NameNode writes empty data to its lease znode at the next renewal', async () => {
   const { renew, read } = openSession()
   await renew(OFFER)
   expect(await renew(undefined)).toEqual({ outcome: 'renewed' })

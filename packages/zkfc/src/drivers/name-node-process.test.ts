@@ -52,7 +52,7 @@ test.each([
   expect(warnings).toEqual([expect.stringContaining(text)])
 })
 
-test('if the NameNode can be frozen, the controller checks that only once per health connection', async () => {
+test('after a successful check that it could send SIGSTOP to its NameNode, the controller does not check again until it reconnects', async () => {
   const { host, warnings, process, reply } = setUp()
   await reply(3)
   host.nowMs += 60_000
@@ -64,7 +64,7 @@ test('if the NameNode can be frozen, the controller checks that only once per he
   expect(process.freezeProblem).toBe(HIDDEN.problem)
 })
 
-test('an activation searches for the NameNode process only if it has not been found since the health connection opened', async () => {
+test('an activation reuses the NameNode process that was already found on the current health check connection', async () => {
   const { recordedPids, process, reply } = setUp()
   await reply(2)
   await process.record(1)
@@ -73,7 +73,7 @@ test('an activation searches for the NameNode process only if it has not been fo
   expect(recordedPids).toEqual([7, 8])
 })
 
-test('a problem with freezing the NameNode is no longer reported once a later check succeeds', async () => {
+test('the controller stops reporting that it cannot send SIGSTOP to its NameNode once a later check succeeds', async () => {
   const { host, process, reply } = setUp({ inspection: HIDDEN })
   await reply(4)
   expect([host.searchCount, process.freezeProblem]).toEqual([1, HIDDEN.problem])

@@ -17,7 +17,7 @@ function started(disk) {
   return { store: new PauseStore({ ...options, step: () => {} }), timers }
 }
 
-test('a pause request is answered even if the disk hangs, with a warning that it is not stored', async () => {
+test('a request to pause automatic failover is answered even if the disk hangs, with a warning that the pause is not stored', async () => {
   const { store, timers } = started({ makeDirectory: () => new Promise(() => {}) })
   store.keep([RECORD])
   const written = store.whenWritten()

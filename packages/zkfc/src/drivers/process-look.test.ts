@@ -82,12 +82,15 @@ test('a sample of the NameNode process has its CPU time, its disk waits and the 
 test.each([
   ['IPC Server hand', ['10/55']],
   ["Timer for 'Name", []],
-])('a wait for a disk counts only if the thread serves clients: %s', async (name, waits) => {
-  const { sampler } = world({ '/proc/9/task/10/stat': stat('D', name) })
-  expect((await sampler.sample(IDENTITY, false)).diskWaits).toEqual(waits)
-})
+])(
+  'a NameNode thread that waits for a disk counts as a sign of a hang only if it serves clients: %s',
+  async (name, waits) => {
+    const { sampler } = world({ '/proc/9/task/10/stat': stat('D', name) })
+    expect((await sampler.sample(IDENTITY, false)).diskWaits).toEqual(waits)
+  },
+)
 
-test('deadlocks are still detected after an update has replaced the JDK', async () => {
+test('the controller still requests thread dumps from a NameNode whose JDK was replaced on disk by an update', async () => {
   const { sampler, dumped } = world({ '/proc/9/exe': '/usr/lib/jvm/java-17/bin/java (deleted)' })
   await sampler.sample(IDENTITY, true)
   expect(dumped).toEqual([9])
@@ -104,7 +107,7 @@ test('a thread dump is requested only from a running JVM that handles SIGQUIT', 
   expect(await asked({ '/proc/9/status': 'SigCgt:\t0000000181005ccb\n' })).toEqual([[], undefined])
 })
 
-test('there is no sample if the process has exited or its pid was reused', async () => {
+test('sampling the NameNode process returns nothing if the process has exited or its pid was reused', async () => {
   const { sampler, dumped } = world()
   expect(await sampler.sample({ ...IDENTITY, startTicks: '78' }, true)).toBeUndefined()
   expect(await sampler.sample({ ...IDENTITY, pid: 8 }, true)).toBeUndefined()

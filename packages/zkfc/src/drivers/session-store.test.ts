@@ -77,7 +77,7 @@ test('the session file of an earlier Baton version is moved to the new path, unl
   expect(await readdir(join(directory, 'file:', 'state'))).toEqual([])
 })
 
-test('a saved session can be loaded, also by the next process', async () => {
+test('a saved ZooKeeper session can be loaded again, both by the same controller process and after a restart', async () => {
   const store = await open()
   expect(await store.load(KEY)).toBeUndefined()
   expect(await store.save(STORED)).toBe(true)
@@ -207,7 +207,7 @@ test('a full disk causes a warning and leaves the stored session intact', async 
   expect((await store.load(KEY))?.sessionId).toBe(STORED.sessionId)
 })
 
-test('a failure to unlock the session file does not keep the controller from stopping', async () => {
+test('a full disk causes a warning when the ZooKeeper session is saved, and leaves the previously stored session intact', async () => {
   const disk = new Proxy<Disk>(new NodeDisk(), {
     get(target, property) {
       if (property !== 'lock') {

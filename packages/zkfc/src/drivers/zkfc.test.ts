@@ -108,7 +108,7 @@ test("if the active NameNode's controller is killed, another NameNode takes over
   expect(await stateOf(world, 'nn1')).toBe('standby')
 })
 
-test('a controller that is killed and restarted at once keeps the role without a transition', async () => {
+test('if a controller is killed and restarted at once, its NameNode stays active and gets no state transition', async () => {
   const world = await started()
   world.controllers.get('nn1')?.process.kill()
   await world.sim.runFor(500)
@@ -120,7 +120,7 @@ test('a controller that is killed and restarted at once keeps the role without a
   expect(await stateOf(world, 'nn1')).toBe('active')
 })
 
-test('without its state file a controller waits for the old lock and does not demote its NameNode', async () => {
+test('a controller that restarts without its state file waits for its old lock to expire and leaves its NameNode active', async () => {
   const world = await started()
   world.controllers.get('nn1')?.process.kill()
   await world.sim.runFor(500)
@@ -134,7 +134,7 @@ test('without its state file a controller waits for the old lock and does not de
   if (demoted >= 0) expect(kinds.indexOf('nn2 lockAcquired')).toBeLessThan(demoted)
 })
 
-test('a lock and breadcrumb with another spelling of our host are recognized as our own', async () => {
+test('a controller recognizes a lock and breadcrumb as its own even if they spell its host name differently', async () => {
   const world = await started()
   const [ip = ''] = await lookUp(world, 'nn1')
   const ours = { nameserviceId: 'mycluster', namenodeId: 'nn1', port: 8020, zkfcPort: 8019 }
@@ -227,7 +227,7 @@ test('a dead third controller does not prevent a graceful failover', async () =>
   expect(world.isActive('nn2')).toBe(true)
 })
 
-test('a user who is no administrator may neither cede nor fail over', async () => {
+test('a user who is not an administrator may call neither cedeActive nor gracefulFailover', async () => {
   const world = await started()
   const why = 'Disallowed RPC access from nobody (auth:SIMPLE) at '
   expect(await ask(world, 'nn2', 'gracefulFailover', 'nobody')).toContain(why)
@@ -235,7 +235,7 @@ test('a user who is no administrator may neither cede nor fail over', async () =
   expect(world.isActive('nn1')).toBe(true)
 })
 
-test('a controller that has ceded takes the role again only after the cede period', async () => {
+test('after cedeActive, a controller makes its NameNode active again only when the requested period has passed', async () => {
   const world = await started()
   world.controllers.get('nn2')?.process.kill()
   await world.sim.runFor(12_000)
@@ -275,7 +275,7 @@ describe('when the process of the NameNode exits', () => {
     return world
   }
 
-  test('a controller that proves the process gone deletes the breadcrumb before it releases the lock, so no fencing runs', async () => {
+  test('a controller that proves that its NameNode has exited deletes the breadcrumb before it releases the lock, so no fencing runs', async () => {
     const world = await withEvidence(['alive', 'alive', 'gone'])
     expect(world.fenced).toEqual([])
     const deleted = world.events.find(event => event.kind === 'breadcrumbDeleted')
@@ -287,7 +287,7 @@ describe('when the process of the NameNode exits', () => {
     expect((await withEvidence(['gone'], { entries })).fenced).toEqual(['nn1'])
   })
 
-  test('the breadcrumb is kept if the state of the process is unknown', async () => {
+  test('the controller keeps the breadcrumb if it cannot determine whether the NameNode process has exited', async () => {
     const world = await withEvidence(['unknown'])
     expect(world.fenced).toEqual(['nn1'])
   })
@@ -343,7 +343,7 @@ test('without shared edits the controller warns once that a dead NameNode is alw
   expect(warnings).toHaveLength(world.nodes.length)
 })
 
-test('a jump of the wall clock, as after a suspend of the host, reaches the controller and causes no transition', async () => {
+test("the controller notices a jump of the wall clock, as after a suspend of the host, and does not change its NameNode's state", async () => {
   const world = await started()
   const steps = vi.spyOn(ZkFailoverController.prototype, 'step')
   /** The offset between the wall clock and the monotonic clock of each controller. */

@@ -58,7 +58,7 @@ function signalOf(exec: FakeExec, at: number): ExecOptions['signal'] {
   return exec.runs[at]?.options.signal
 }
 
-test('a new fence starts its methods only after the canceled fence has finished', async () => {
+test('a new fencing attempt starts its methods only after a canceled earlier attempt has finished', async () => {
   const { io, exec, inputs, endFirst } = bench()
   io.methods(1, NN2)
   await turns()
@@ -80,7 +80,7 @@ test('a new fence starts its methods only after the canceled fence has finished'
   ])
 })
 
-test('a fence that is canceled while it waits runs no method', async () => {
+test('a fencing attempt that is canceled while it waits for an earlier attempt runs no fencing method', async () => {
   const { io, exec, inputs, endFirst } = bench()
   io.methods(1, NN2)
   await turns()

@@ -69,14 +69,14 @@ test('fencing fails if all methods fail and there is no lease', async () => {
   expect(await fence('shell(x)', lease(false))).toEqual([false, ['shell(x)', 'lease']])
 })
 
-test('an expired lease does not count as fencing if always-fail.sh is a configured fencing method', async () => {
+test("the expiry of the old controller's lease does not count as fencing if always-fail.sh is a configured fencing method", async () => {
   const fenceByLease = lease(true)
   const path = '/usr/lib/baton/always-fail.sh'
   expect(await fence(`shell(${path})`, fenceByLease)).toEqual([false, [`shell(${path})`]])
   expect(fenceByLease.calls).toBe(0)
 })
 
-test('a NameNode that answers again stops sshfence, and no script is started', async () => {
+test('if the old active NameNode answers again during fencing, sshfence is canceled and no fencing script is started', async () => {
   const conf = configuration({ 'dfs.ha.fencing.methods': 'sshfence\nshell(x)' })
   const answered = new AbortController()
   const runCount = deadHost.runs.length

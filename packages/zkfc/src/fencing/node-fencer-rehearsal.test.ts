@@ -102,7 +102,7 @@ describe('a rehearsal (dry run) of shell fencing', () => {
   })
   afterAll(() => rmSync(directory, { recursive: true }))
 
-  test('a script that uses BATON_FENCING_REHEARSAL is run, and its result is reported', async () => {
+  test('a dry run executes a fencing script that uses BATON_FENCING_REHEARSAL, and reports its result', async () => {
     const aware = script('aware.sh', AWARE)
     expect(await rehearseCommand(aware)).toMatchObject({
       outcome: 'proven',
@@ -122,7 +122,7 @@ describe('a rehearsal (dry run) of shell fencing', () => {
     expect(found.map(({ limitMs }) => limitMs)).toEqual([25_000, 300_000, 300_000, 300_000])
   })
 
-  test('a command that may not support dry runs is never run', async () => {
+  test('a dry run never executes a fencing command unless the command is known to support dry runs', async () => {
     const aware = script('aware.sh', AWARE)
     const unaware = script(
       'unaware.sh',
@@ -158,7 +158,7 @@ describe('a rehearsal (dry run) of shell fencing', () => {
     })
   })
 
-  test('results omit the arguments of a command, which may hold a password', async () => {
+  test('the result of a dry run omits the arguments of the fencing command, which may contain a password', async () => {
     const commands = ['ipmitool -P hidden', 'ipmitool -P hidden2', 'P=hidden off', '"$X" hidden']
     const methods = [...commands.map(command => `shell(${command})`), 'shell(/bin/true)']
     const found = await rehearse({ [METHODS]: methods.join('\n') }, new FakeExec())

@@ -54,7 +54,7 @@ test("fencing logs the same lines as Hadoop's NodeFencer", async () => {
   ])
 })
 
-test('the fence fails if all methods fail, and records every attempt', async () => {
+test('fencing fails if all its methods fail, and the result lists every attempt', async () => {
   const lines: LogLine[] = []
   const fencer = make('shell(bad)\nshell(worse)', goodOrBad(), lines)
   const result = await fencer.fence(NN1, { signal: never() })
@@ -94,14 +94,14 @@ test('a missing dfs.ha.fencing.methods is rejected at startup', () => {
 })
 
 describe('aborting the fencing', () => {
-  test('no fencing method runs if the abort comes before the start', async () => {
+  test('no fencing method runs if the fencing is aborted before it starts', async () => {
     const exec = new FakeExec()
     const result = await make('shell(good)', exec).fence(NN1, { signal: AbortSignal.abort() })
     expect(result).toEqual({ ok: false, attempts: [] })
     expect(exec.runs).toEqual([])
   })
 
-  test('no further fencing method starts if the abort comes while one is running', async () => {
+  test('no further fencing method starts if the fencing is aborted while a method is running', async () => {
     const controller = new AbortController()
     const exec = new FakeExec(() => {
       controller.abort()
@@ -114,7 +114,7 @@ describe('aborting the fencing', () => {
     expect(result.attempts[0]?.cause).toContain('called off')
   })
 
-  test('a fencing method that succeeds after the abort counts as failed', async () => {
+  test('a fencing method that succeeds after the fencing was aborted counts as failed', async () => {
     const controller = new AbortController()
     const exec = new FakeExec(() => {
       controller.abort()
@@ -136,7 +136,7 @@ describe('a manual failover', () => {
     expect(seen).toEqual(['bad', 'good', 'good'])
   })
 
-  test('sshfence is left out for the node that is to become active', async () => {
+  test('a manual failover does not run sshfence against the NameNode that is to become active', async () => {
     const exec = new FakeExec(() => ({ stdout: 'baton-fence fenced  7:1\n' }))
     const result = await make('sshfence', exec).fenceBoth(nodes, { signal: never() })
     expect(result.ok).toBe(true)

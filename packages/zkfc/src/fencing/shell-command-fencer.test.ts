@@ -77,7 +77,7 @@ test('the environment of a fencing script holds the configuration and the target
   expect(env).not.toHaveProperty('source_host')
 })
 
-test('baton.fencing.shell.pass-secrets gives the script all keys, as Java does', async () => {
+test('with baton.fencing.shell.pass-secrets, a fencing script gets all configuration keys including passwords, as in Hadoop', async () => {
   const keys = { 'ha.zookeeper.auth': 'digest:u:p', 'baton.fencing.shell.pass-secrets': 'true' }
   const { fence, exec } = fencer('fence', () => ({}), keys)
   await fence()

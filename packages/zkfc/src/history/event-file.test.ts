@@ -47,7 +47,7 @@ test('the event file survives a kill and a restart of the controller, and is rea
   expect(await read()).toEqual([decision(1), decision(2), decision(3)])
 })
 
-test('a line that a power loss has torn is skipped, and the next event starts a new line', async () => {
+test('a line of the event file that a power loss left incomplete is skipped, and the next event starts a new line', async () => {
   const { host, tell, read } = startHost()
   await tell(decision(1), decision(2))
   const whole = host.disk.peek(FILE)
@@ -64,7 +64,7 @@ test('the event file is rotated at its size limit, and only one older file is ke
   expect(host.disk.paths()).toEqual([FILE, `${FILE}.old`])
 })
 
-test('events that a full disk refuses are written later, and the failure is logged once', async () => {
+test('events that cannot be written because the disk is full are written later, and the failure is logged once', async () => {
   const { sim, host, lines, read } = startHost()
   let listener
   host.spawn('writer', async ({ disk }) => {

@@ -46,7 +46,7 @@ function startHost() {
 
 const numbers = (from, to) => Array.from({ length: to - from }, (_, index) => from + index)
 
-test('a client can read events from a given time across the rotated and the current file, and then fetch only new ones', async () => {
+test('a client can read all events since a given time, even across a rotation of the event file, and then fetch only new events', async () => {
   const { disk, read, readAll } = startHost()
   disk.put(`${PATH}.old`, lines(1, 1000))
   disk.put(PATH, lines(1000, 2000))
@@ -60,7 +60,7 @@ test('a client can read events from a given time across the rotated and the curr
   expect((await readAll({ after: next })).seconds).toEqual(numbers(2000, 2005))
 })
 
-test('a request without a position gets the newest events, and a position that was rotated away is reported as a gap', async () => {
+test('a request for events gets the newest page by default, and is told of a gap if its position was deleted by a rotation', async () => {
   const { disk, read } = startHost()
   expect(await read({})).toEqual({ events: [], next: '', hasMore: false, hasGap: false })
   disk.put(PATH, lines(1, 2000))

@@ -95,9 +95,12 @@ test.each([
     { nameNode: { reported: 'active', expected: 'initializing' }, role: 'waiting' },
     true,
   ],
-])('/health/active is correct for a NameNode that is %s', (_, difference, expected) => {
-  expect(isActive({ ...well, ...difference })).toBe(expected)
-})
+])(
+  '/health/active gives the expected answer for a NameNode that is %s',
+  (_, difference, expected) => {
+    expect(isActive({ ...well, ...difference })).toBe(expected)
+  },
+)
 
 test.each([
   [{}, true, 'active'],

@@ -112,7 +112,7 @@ const pause = {
 }
 const knows = (id: string, ...pauses: object[]) => told(id, { pauses })
 
-test('the status does not advise starting JournalNodes that are running but have no data', () => {
+test('baton status does not advise starting JournalNodes that are already running but have no data', () => {
   const blank = [1, 2, 3].map(id => journalNode(id, tell(null)))
   const { findings } = buildStatus({ ...well, nameNodes: [], journalNodes: blank })
   const found = findings.find(({ about }) => about === 'JournalNodes')
@@ -801,7 +801,7 @@ test.each(Object.entries(SITUATIONS))(
   },
 )
 
-test('the status gives no advice about the old active NameNode while another one takes over', () => {
+test('baton status gives no advice about the old active NameNode while another NameNode is taking over', () => {
   const { findings } = buildStatus({
     ...well,
     nameNodes: [down('nn1', NO_ANSWER), nn2],
@@ -841,7 +841,7 @@ test.each(withHung)('the status advises a restart, not a start, for a hung %s', 
   expect(first?.remedy).toContain(`systemctl restart ${unit}`)
 })
 
-test('the status gives the cause and a remedy if a controller could not freeze its standby NameNode', () => {
+test('baton status gives the cause and a remedy if a controller would be unable to stop its standby NameNode with SIGSTOP', () => {
   const freezeProblem = { cause: 'it runs as user hdfs', remedy: 'run the controller as hdfs' }
   const standby = told('nn2', { lease: { ...LEASE, problem: null, freezeProblem } })
   const status = buildStatus({ ...well, nameNodes: [nn1, nameNode('nn2', 'standby', standby)] })
@@ -896,7 +896,7 @@ test('the cluster status is unknown if no server answers and some queries time o
   expect(findings.map(({ rule }) => rule)).toEqual(['nothing-answers'])
 })
 
-test('a finding about lost JournalNodes or ZooKeeper servers mentions the active NameNode only if there is one', () => {
+test('a report of lost JournalNodes or ZooKeeper servers does not mention an active NameNode if none is active', () => {
   const noJournal = [1, 2, 3].map(id => journalNode(id, silent))
   const without = { ...well, election: silent, journalNodes: noJournal }
   const [journal, service] = buildStatus(without).findings

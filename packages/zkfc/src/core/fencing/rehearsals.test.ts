@@ -60,7 +60,7 @@ test('a fencing dry run that hangs is canceled once, and the earlier results bec
   expect(core.proofs(beganMs + 3 * INTERVAL_MS)).toMatchObject([{ isOld: true }])
 })
 
-test('a changed outcome of a fencing dry run is reported, and the time of the first failure is kept', () => {
+test('the controller reports when the outcome of a fencing dry run changes, and remembers when the failures began', () => {
   expect(rehearsed(begun(), 1, 'partly')).toEqual([])
   const core = begun()
   expect(kinds(rehearsed(core, 1, 'proven', 'process 7'))).toEqual(['tell'])
