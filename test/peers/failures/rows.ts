@@ -41,6 +41,8 @@ export interface Row {
    * transition to active. The transition itself is not counted. Default 25 s.
    */
   readonly failoverWithinMs?: number
+  /** How much longer than with Hadoop a completed failover may make the pause. Default 25 s. */
+  readonly extraPauseMs?: number
   /**
    * How long both NameNodes may report at the same time that they are active. The default is 0. Set
    * it only for a case that `deploy/limits.md` documents.
@@ -164,9 +166,9 @@ const POWER: readonly Row[] = [
     setup: () => ({ hasServerHosts: true }),
     fail: async trial => {
       await trial.stopController('nn1')
-      trial.startController('nn1')
       await until('nn2 is active', async () => (await trial.hadoop.probe.state('nn2')) === 'active')
       await trial.powerOff('nn2')
+      trial.startController('nn1')
     },
     failover: 'required',
   },
@@ -239,6 +241,9 @@ const CONTROLLERS: readonly Row[] = [
       await Promise.all([trial.outage([1, 2, 3], 30_000), stop])
     },
     failover: 'allowed',
+    // No controller is left to thaw the NameNode. The failover begins only when the ensemble has a
+    // leader again and the old session has expired, as `deploy/limits.md` says.
+    extraPauseMs: 35_000,
   },
   {
     name: 'the controller dies, its host is cut off 5 s later, and it restarts 10 s after the failover',

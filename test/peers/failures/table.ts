@@ -61,7 +61,7 @@ export function testRows(rows: readonly Row[]): void {
 
 function expectNoWorse(
   { soft }: ExpectStatic,
-  { failover, failoverWithinMs, bothActiveLimitMs = 0 }: Row,
+  { failover, failoverWithinMs, extraPauseMs = FAILOVER_MS, bothActiveLimitMs = 0 }: Row,
   { hadoop, baton }: Readonly<Record<'hadoop' | 'baton', Outcome>>,
 ): void {
   soft(hadoop.lostWrites, "lost writes with Hadoop's controllers").toEqual([])
@@ -74,7 +74,7 @@ function expectNoWorse(
   soft(baton.leftFrozen, 'frozen NameNodes that clients reach').toEqual([])
 
   soft(baton.isServing, 'clients are served at the end').toBe(true)
-  const extraMs = mayReplace && baton.failoverMs !== undefined ? FAILOVER_MS : PAUSE_NOISE_MS
+  const extraMs = mayReplace && baton.failoverMs !== undefined ? extraPauseMs : PAUSE_NOISE_MS
   soft(baton.longestPauseMs, 'longest pause').toBeLessThan(hadoop.longestPauseMs + extraMs)
 
   if (failover !== 'required') return
