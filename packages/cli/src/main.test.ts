@@ -219,7 +219,7 @@ describe('server', () => {
     const lines = `dataDir=${data}\ndatadir.autocreate=false\n${CLIENTS}`
     const found = await starts('mounted.cfg', lines)
     expect(found.stderr).toContain(
-      `dataDir=${data} cannot be used (at ${data}/version-2): it is mis`,
+      `dataDir=${data} cannot be used (at ${data}/version-2): ${data}/version-2 is missing`,
     )
   })
 
