@@ -77,7 +77,7 @@ describe.runIf(probe.exitCode === 0)('a controller that cannot freeze its NameNo
     ['mounted with hidepid', as(NOBODY, DAEMON), [...HIDEPID, ...as(NOBODY, NOBODY)]],
     ['is process 1 of its container', CONTAINER, INSIDE],
   ])(
-    'the controller of a standby reports "%s" in its log and in baton check',
+    'a controller that cannot freeze its standby NameNode says so in its log and in baton check, with the hint "%s"',
     async (text, nameNode, controller) => {
       await start('nn2', nameNode, controller)
       await expect.poll(() => rig.controller('nn2').log, PATIENCE).toContain(text)

@@ -156,13 +156,16 @@ function expectSaid(text: string, says: Row['says']): void {
 }
 
 describe.concurrent('a controller with a wrong configuration', () => {
-  test.each(ROWS)('the controller exits with code $code for this mistake: $name', async row => {
-    await undisturbed(async rig => {
-      const ended = await rig.baton(zkfcArguments(rig, row))
-      expect(ended.exitCode, ended.text).toBe(row.code)
-      expectSaid(ended.text, row.says)
-    })
-  })
+  test.each(ROWS)(
+    'a misconfigured controller explains the error and exits with code $code (case: $name)',
+    async row => {
+      await undisturbed(async rig => {
+        const ended = await rig.baton(zkfcArguments(rig, row))
+        expect(ended.exitCode, ended.text).toBe(row.code)
+        expectSaid(ended.text, row.says)
+      })
+    },
+  )
 
   test('a controller whose port is in use exits with 1 and names the port', async () => {
     await undisturbed(async rig => {
@@ -184,7 +187,7 @@ const BROKEN_FILES = [
 
 describe.concurrent('a site file that is broken', () => {
   test.each(BROKEN_FILES)(
-    'the controller and haadmin fail and name a site file that is invalid (%s)',
+    'the controller and haadmin fail and name the file if hdfs-site.xml is not valid Hadoop XML (%s)',
     async (name, text) => {
       await undisturbed(async rig => {
         const directory = join(rig.directory, `broken ${name}`)

@@ -104,9 +104,14 @@ describe.concurrent('the demo', () => {
   const keptAtOnce = [process.execPath, ...flags, '-e', KEPT_AT_ONCE]
   const ends = [
     ['SIGINT in the middle of the tour', demo, '>> Now the process of', ['SIGINT']],
-    ['SIGINT twice, as npm passes it on,', demo, 'Starting', ['SIGINT', 'SIGINT']],
+    ['two SIGINTs, as when npm forwards a Ctrl-C', demo, 'Starting', ['SIGINT', 'SIGINT']],
     ['SIGTERM', demo, 'Starting', ['SIGTERM']],
-    ['SIGINT after --keep', keptAtOnce, `try:\n  alias baton=`, ['SIGINT']],
+    [
+      'a SIGINT to a demo that was started with --keep',
+      keptAtOnce,
+      `try:\n  alias baton=`,
+      ['SIGINT'],
+    ],
   ] as const
   test('baton drill injects faults into the cluster that baton demo --keep leaves running, and repairs that cluster afterwards', async () => {
     const { child, temporary, remove } = startDemo(keptAtOnce)

@@ -248,7 +248,7 @@ describe('the fencing examples', () => {
       ['An error occurred (DryRunOperation)', 0, 'i-1 (192.0.2.1) may be stopped'],
       ['An error occurred (UnauthorizedOperation)', 1, 'may not be stopped'],
     ])(
-      'in a fencing rehearsal, the script only checks its permission to stop the instance: %s',
+      'in a fencing rehearsal, the cloud script only checks its permission to stop the instance (the cloud answers "%s")',
       async (said, expected, words) => {
         await program(
           'aws',
@@ -269,7 +269,7 @@ describe('the fencing examples', () => {
       ['i-1\\ti-2', 'stopped', 'more than one'],
       ['i-1', 'stopping', 'not stopped'],
     ])(
-      'the script fails if the cloud reports the instances "%s" in the state %s',
+      'the cloud fencing script fails unless exactly one instance is found and stops (instances "%s", state %s)',
       async (instances, state, words) => {
         await program('aws', cloud(instances, state))
         const { exitCode, all } = run('cloud-stop-instance.sh', variables)

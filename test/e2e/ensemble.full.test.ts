@@ -22,46 +22,55 @@ interface Row {
 }
 
 const ROWS: readonly Row[] = [
-  { name: 'no myid', code: 2, says: ['data/myid cannot be used', 'the file is missing'] },
-  { name: 'a myid that is no number', myid: 'one', code: 2, says: ['data/myid', '"one" is not'] },
   {
-    name: 'a myid of no server',
+    name: 'a missing myid file',
+    code: 2,
+    says: ['data/myid cannot be used', 'the file is missing'],
+  },
+  {
+    name: 'a myid that is not a number',
+    myid: 'one',
+    code: 2,
+    says: ['data/myid', '"one" is not'],
+  },
+  {
+    name: 'a myid that zoo.cfg does not list',
     myid: '4',
     code: 2,
     says: ['data/myid', 'zoo.cfg has no line server.4; it names the servers 1, 2, 3'],
   },
   {
-    name: 'a server line without its election port',
+    name: 'a server line with no election port',
     servers: ['server.1=a:2888', 'server.2=b:2888:3888'],
     code: 2,
     says: [/zoo\.cfg cannot be used/, /line \d+: server\.1=a:2888: expected host:quorumPort:/],
   },
   {
-    name: 'several addresses of a server',
+    name: 'two addresses without multiAddress',
     servers: ['server.1=a:2888:3888|b:2888:3888', 'server.2=c:2888:3888'],
     code: 2,
     says: ['several addresses need multiAddress.enabled=true'],
   },
   {
-    name: 'observers alone',
+    name: 'only observers in the server list',
     servers: ['server.1=a:2888:3888:observer', 'server.2=b:2888:3888:observer'],
     code: 2,
     says: ['every server.N is an observer'],
   },
   {
-    name: 'TLS between servers without stores',
+    name: 'sslQuorum but no key or trust store',
     more: ['sslQuorum=true'],
     code: 2,
     says: ['ssl.quorum.keyStore.location is missing', 'ssl.quorum.trustStore.location is missing'],
   },
   {
-    name: 'a dynamic file that is not there',
+    name: 'a missing dynamicConfigFile',
     more: ['dynamicConfigFile=/etc/zoo.dyn'],
     code: 2,
     says: ['dynamicConfigFile=/etc/zoo.dyn', 'no such file'],
   },
   {
-    name: 'limits that are no numbers',
+    name: 'an invalid initLimit and syncLimit',
     more: ['initLimit=long', 'syncLimit=0'],
     code: 2,
     says: ['initLimit=long', 'syncLimit=0: expected a whole number from 1'],

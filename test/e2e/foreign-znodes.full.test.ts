@@ -134,7 +134,7 @@ describe.concurrent('with a failing disk or a foreign znode', () => {
     ['an unlisted NameNode', { namenodeId: 'nn9' }, 'does not list'],
   ]
   test.each(foreignCrumbs)(
-    'a breadcrumb of %s causes one error, and neither activation nor fencing',
+    'if the breadcrumb znode names %s, the controller reports one error, and neither activates nor fences a NameNode',
     async (...row) => {
       const [, changed, says] = row
       const rig = await Rig.create('e2e-foreign')

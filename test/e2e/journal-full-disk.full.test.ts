@@ -138,7 +138,7 @@ async function isRefusedAtFull(
 }
 
 test.each<Kind>(['a full file system', 'a file size limit'])(
-  'a single JournalNode with %s refuses its writer, and the next writer has every edit',
+  'a single JournalNode that cannot write because of %s refuses new edits, and the next writer finds every acknowledged edit',
   async kind => {
     const { nodes, disk } = await stage(kind, 1)
     const [node] = nodes

@@ -257,23 +257,39 @@ describe('the web port', () => {
   })
 
   test.each([
-    ['a method that is not for reading', `POST /getJournal HTTP/1.1\r\nHost: x\r\n\r\n`, 405],
-    ['an unknown method', `EAT /getJournal HTTP/1.1\r\nHost: x\r\n\r\n`, 400],
+    ['a POST request', `POST /getJournal HTTP/1.1\r\nHost: x\r\n\r\n`, 405],
+    ['an unknown HTTP method', `EAT /getJournal HTTP/1.1\r\nHost: x\r\n\r\n`, 400],
     ['a header of a megabyte', `GET / HTTP/1.1\r\nX: ${'a'.repeat(1 << 20)}\r\n\r\n`, 431],
     ['a path of a megabyte', get(`/${'a'.repeat(1 << 20)}`), 431],
-    ['ten thousand headers', `GET / HTTP/1.1\r\n${'a: b\r\n'.repeat(10_000)}\r\n`, 431],
+    [
+      'a request with ten thousand headers',
+      `GET / HTTP/1.1\r\n${'a: b\r\n'.repeat(10_000)}\r\n`,
+      431,
+    ],
     ['an unknown HTTP version', 'GET / HTTP/9.9\r\n\r\n', 400],
-    ['a target of another host', get('http://other/getJournal?jid=ledger&segmentTxId=99'), 404],
-    ['a path out of the directory', get('/../../etc/passwd'), 404],
-    ['a journal out of the directory', get('/getJournal?jid=..%2f..&segmentTxId=1'), 500],
-    ['a NUL in a journal', get('/getJournal?jid=%00&segmentTxId=1'), 500],
-    ['a line break in a journal', get('/getJournal?jid=a%0ab&segmentTxId=1'), 500],
+    [
+      'a request for the URL of another host',
+      get('http://other/getJournal?jid=ledger&segmentTxId=99'),
+      404,
+    ],
+    ['a path that leads out of its directory', get('/../../etc/passwd'), 404],
+    [
+      'a journal id that leads out of its directory',
+      get('/getJournal?jid=..%2f..&segmentTxId=1'),
+      500,
+    ],
+    ['a journal id that contains a NUL byte', get('/getJournal?jid=%00&segmentTxId=1'), 500],
+    ['a journal id that contains a line break', get('/getJournal?jid=a%0ab&segmentTxId=1'), 500],
     ['a very long journal id', get(`/getJournal?jid=${'j'.repeat(5_000)}&segmentTxId=1`), 500],
-    ['broken escapes', get('/getJournal?jid=ledger&segmentTxId=%zz%'), 500],
+    ['a URL with invalid percent-encoding', get('/getJournal?jid=ledger&segmentTxId=%zz%'), 500],
     ['a negative txid', get('/getJournal?jid=ledger&segmentTxId=-1'), 500],
     ['a huge txid', get('/getJournal?jid=ledger&segmentTxId=9999999999999999'), 404],
-    ['no txid', get('/getJournal?jid=ledger'), 500],
-    ['a foreign cluster', get('/getJournal?jid=ledger&segmentTxId=1&storageInfo=-67:7:0:c2'), 403],
+    ['a request without a txid', get('/getJournal?jid=ledger'), 500],
+    [
+      'a request with the id of another cluster',
+      get('/getJournal?jid=ledger&segmentTxId=1&storageInfo=-67:7:0:c2'),
+      403,
+    ],
     ['invalid storage info', get('/getJournal?jid=ledger&segmentTxId=1&storageInfo=::::'), 403],
   ])('the JournalNode answers %s with an HTTP error status', async (_, request, status) => {
     expect(await fetchHttpStatus(request)).toBe(status)

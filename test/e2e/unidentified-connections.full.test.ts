@@ -33,9 +33,9 @@ function send(port: number, bytes: Buffer): Promise<void> {
 }
 
 const PORTS: readonly (readonly [string, (rig: Rig) => number])[] = [
-  ['the server', rig => rig.serverPort],
-  ['the controller of the active', rig => rig.ports.nn1.zkfc],
-  ['the controller of the standby', rig => rig.ports.nn2.zkfc],
+  ['the coordination server', rig => rig.serverPort],
+  ['the controller of the active NameNode', rig => rig.ports.nn1.zkfc],
+  ['the controller of the standby NameNode', rig => rig.ports.nn2.zkfc],
   ['the active NameNode', rig => rig.ports.nn1.rpc],
 ]
 

@@ -31,42 +31,42 @@ function lost(calledMs: number, latestMs: number, op: ZnodeOp): ZnodeCall {
 
 describe('linearizable histories', () => {
   const good: Readonly<Record<string, readonly ZnodeCall[]>> = {
-    'nothing at all': [],
-    'one after the other': [
+    'no calls are made': [],
+    'each call returns before the next one starts': [
       call(1, 2, create('a'), saw('a', 0)),
       call(3, 4, set('b'), saw('b', 1)),
       call(5, 6, READ, saw('b', 1)),
       call(7, 8, remove(), ABSENT),
       call(9, 10, READ, ABSENT),
     ],
-    'two writes at once, in the order the versions tell': [
+    'two concurrent writes take effect in the order of their returned versions': [
       call(1, 2, create('a'), OK),
       call(3, 10, set('b'), saw('b', 2)),
       call(4, 9, set('c'), saw('c', 1)),
     ],
-    'a write of unknown outcome that took effect long after': [
+    'a write with an unknown outcome takes effect after a later read': [
       call(1, 2, create('a'), OK),
       call(3, 4, set('b'), UNKNOWN),
       call(5, 6, READ, saw('a', 0)),
       call(7, 8, READ, saw('b', 1)),
     ],
-    'a write of unknown outcome that never happened': [
+    'a write with an unknown outcome never takes effect': [
       call(1, 2, create('a'), OK),
       call(3, 4, set('b'), UNKNOWN),
       call(5, 6, set('c'), saw('c', 1)),
     ],
-    'a write of unknown outcome that took effect before its deadline': [
+    'a write with an unknown outcome takes effect before its deadline': [
       call(1, 2, create('a'), OK),
       lost(3, 6, set('b')),
       call(4, 5, READ, saw('a', 0)),
       call(7, 8, READ, saw('b', 1)),
     ],
-    'of two compare-and-sets one is refused': [
+    'one of two concurrent writes that expect the same version is refused': [
       call(1, 2, create('a'), OK),
       call(3, 6, set('b', 0), saw('b', 1)),
       call(4, 5, set('c', 0), refused('badVersion')),
     ],
-    'an ephemeral goes with its session': [
+    'an ephemeral znode is deleted when its session ends': [
       call(1, 2, create('a', 's1'), OK),
       call(3, 20, { kind: 'sessionEnd', owner: 's1' }, OK),
       call(4, 5, create('b', 's2'), refused('nodeExists')),
@@ -88,39 +88,45 @@ describe('histories with a planted violation', () => {
       call(3, 4, set('b'), saw('b', 1)),
       call(5, 6, READ, saw('a', 0)),
     ],
-    'a read goes back': [
+    'a read returns an older value than an earlier read did': [
       call(1, 2, create('a'), OK),
       call(3, 20, set('b'), saw('b', 1)),
       call(4, 5, READ, saw('b', 1)),
       call(6, 7, READ, saw('a', 0)),
     ],
-    'two compare-and-sets at one version both win': [
+    'two writes that expect the same version both succeed': [
       call(1, 2, create('a'), OK),
       call(3, 6, set('b', 0), saw('b', 1)),
       call(4, 5, set('c', 0), saw('c', 1)),
     ],
-    'two creates win': [call(1, 4, create('a'), OK), call(2, 3, create('b'), OK)],
-    'a create is refused though nothing was there': [
+    'two creates of the same znode both succeed': [
+      call(1, 4, create('a'), OK),
+      call(2, 3, create('b'), OK),
+    ],
+    'a create fails with nodeExists although the znode does not exist': [
       call(1, 2, create('a'), refused('nodeExists')),
       call(3, 4, create('b'), UNKNOWN),
     ],
-    'a write shows the version of another': [
+    'a write returns a version that skips a number': [
       call(1, 2, create('a'), OK),
       call(3, 4, set('b'), saw('b', 2)),
     ],
-    'a value nobody wrote': [call(1, 2, create('a'), OK), call(3, 4, READ, saw('z', 0))],
-    'an unknown write takes effect before its call': [
+    'a read returns a value that nobody wrote': [
+      call(1, 2, create('a'), OK),
+      call(3, 4, READ, saw('z', 0)),
+    ],
+    'a write with an unknown outcome takes effect before it is sent': [
       call(1, 2, create('a'), OK),
       call(3, 4, READ, saw('b', 1)),
       call(5, 6, set('b'), UNKNOWN),
     ],
-    'an unknown write takes effect after its deadline': [
+    'a write with an unknown outcome takes effect after its deadline': [
       call(1, 2, create('a'), OK),
       lost(3, 4, set('b')),
       call(5, 6, READ, saw('a', 0)),
       call(7, 8, READ, saw('b', 1)),
     ],
-    'a lock handed out while its owner lives': [
+    'a second session creates an ephemeral znode while the first session still owns it': [
       call(1, 2, create('a', 's1'), OK),
       call(3, 4, create('b', 's2'), OK),
       call(5, 20, { kind: 'sessionEnd', owner: 's1' }, OK),

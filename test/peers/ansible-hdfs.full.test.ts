@@ -99,7 +99,7 @@ test.each([
   ['from-java.yml', 'baton-journalnode', 'baton-zkfc'],
   ['to-java.yml', 'hadoop-hdfs-journalnode', 'hadoop-hdfs-zkfc'],
 ])(
-  '%s replaces every JournalNode and controller, and no edit is lost',
+  'the playbook %s replaces every JournalNode and controller, and no edit is lost',
   async (playbook, journalNode, controller) => {
     const { exitCode, text } = await ansible.play(playbook, '--tags', 'journalnodes,controllers')
     expect(exitCode, text).toBe(0)

@@ -67,7 +67,7 @@ test('if baton drill is killed during a fault, it leaves no process suspended, a
 })
 
 test.each(['isolate', 'hang', 'kill'])(
-  'drill %s: the standby takes over once, and no acknowledged write is lost',
+  'during baton drill %s, the standby takes over once, and no acknowledged write is lost',
   async kind => {
     const from = await cluster.active()
     const to = otherThan(from)

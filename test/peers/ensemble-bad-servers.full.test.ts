@@ -86,8 +86,8 @@ function listen(): (said: string, also?: readonly EnsembleServer[]) => Promise<v
 
 describe('a wrong myid file', () => {
   test.each([
-    { what: 'names a server that is not in the list', text: '9\n' },
-    { what: 'is a word', text: 'one\n' },
+    { what: 'names an unlisted server', text: '9\n' },
+    { what: 'contains a word instead of a number', text: 'one\n' },
     { what: 'is empty', text: '' },
     { what: 'is missing', text: undefined },
   ])('the server exits with an error about myid if that file $what', async ({ text }) => {
@@ -144,12 +144,12 @@ describe('quorum configurations that disagree', () => {
       list: () => [lineOf(1).replace(/:\d+:\d+:/, ':9001:9002:')],
     },
     {
-      what: 'in who votes',
+      what: 'in which servers are voters',
       said: 'lists voters 2, 3 and observers 1; here the list is voters 1, 2, 3 ',
       list: () => [lineOf(1).replace('participant', 'observer')],
     },
     {
-      what: 'in how many there are',
+      what: 'in the number of servers',
       said: 'lists voters 1, 2, 3, 4, 5; here the list is voters 1, 2, 3 ',
       list: () => [
         'server.4=127.0.0.1:9003:9004:participant',

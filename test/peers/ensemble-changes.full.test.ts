@@ -118,10 +118,10 @@ const CHANGES: readonly Change[] = [
 ]
 
 describe.each([
-  { what: 'Java alone', word: 'jjjj' },
-  { what: 'Baton alone', word: 'bbbb' },
-  { what: 'Baton leads a mixed ensemble, and Java joins', word: 'jbbj' },
-  { what: 'Java leads a mixed ensemble, and Baton joins', word: 'bjjb' },
+  { what: 'an ensemble of only Java servers', word: 'jjjj' },
+  { what: 'an ensemble of only Baton servers', word: 'bbbb' },
+  { what: 'Java joins under a Baton leader', word: 'jbbj' },
+  { what: 'Baton joins under a Java leader', word: 'bjjb' },
 ])('$what ($word)', ({ word }) => {
   const teardown = new Teardown()
   afterAll(() => teardown.run())
@@ -198,7 +198,7 @@ describe.each([
 
 // A Java observer under a Baton leader differs until the first `reconfig`: see deploy/differences.md.
 test.each(['jJ', 'bB', 'jB'])(
-  'a running observer outside the configuration is added as the second voter (%s)',
+  'reconfig adds a running observer that is not in the configuration as the second voter (servers %s; j is Java, b is Baton)',
   async word => {
     const teardown = new Teardown()
     onTestFinished(() => teardown.run())

@@ -12,8 +12,8 @@ import { clientOf, expectOneTree, startLedBy, treeOf } from './ensemble/stage.ts
  * shows which method was used, and equal trees show that Baton handled it correctly.
  */
 const PAIRS = [
-  { what: 'a Java server is brought up to date by Baton', word: 'jbb' },
-  { what: 'Baton is brought up to date by a Java server', word: 'bjj' },
+  { what: 'a Java follower of a Baton leader', word: 'jbb' },
+  { what: 'a Baton follower of a Java leader', word: 'bjj' },
 ] as const
 
 const BACK = 1
@@ -125,9 +125,9 @@ describe.each([
 ])('the uncommitted txn $what', ({ word }) => {
   test.each([
     { when: 'at once', way: 'trunc' },
-    { when: 'after the others went on to write', way: 'snap' },
+    { when: 'after the others have written more', way: 'snap' },
   ] as const)(
-    "the old leader's uncommitted txn is discarded when it comes back $when ($way)",
+    "the old leader's uncommitted txn is discarded when that server rejoins $when ($way)",
     async ({ way }) => {
       const ensemble = await startLedBy(word, LEADER, teardown)
       const old = ensemble.server(LEADER)

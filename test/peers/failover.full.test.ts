@@ -230,7 +230,7 @@ describe.each<CoordinationKind>(['baton', 'apache'])(
     }
 
     test.each(TOOLS)(
-      'a running controller takes the lock again after formatZK -force by %s',
+      'a running controller takes the lock again after the %s version of zkfc runs -formatZK -force',
       async tool => {
         const active = await cluster.active()
         await cluster.controllers.get(otherThan(active))?.kill()

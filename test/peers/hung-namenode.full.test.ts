@@ -109,7 +109,7 @@ test("the standby takes over when the active NameNode's disk hangs, although the
 })
 
 test.each(['work', 'collect'])(
-  'an active NameNode that is busy but not hung stays active (%s)',
+  'an active NameNode that is busy with a long operation or with garbage collection stays active (case: %s)',
   async what => {
     const active = await cluster.active()
     await edits(CLIENTS)

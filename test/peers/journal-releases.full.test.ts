@@ -148,7 +148,7 @@ describe.each(RELEASES)('Hadoop $release', ({ release, layoutVersion }) => {
   })
 
   test.runIf(release === '3.5.0')(
-    'an empty Java JournalNode formats itself from Baton',
+    'an empty Java JournalNode formats itself with the storage info of a Baton JournalNode',
     async () => {
       const [, , node] = nodes as [JournalNodeProcess, JournalNodeProcess, JournalNodeProcess]
       await node.stop()

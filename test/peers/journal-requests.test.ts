@@ -81,7 +81,7 @@ function framesOf(bytes: Buffer): readonly string[] {
 }
 
 test.each(CAPTURED_DIALOGUES)(
-  'Hadoop RPC is answered as by Java: $name',
+  "Baton's JournalNode answers recorded Hadoop RPC requests as Java's does (case: $name)",
   async ({ client: pieces, server, serverEnds }) => {
     const bytes = Buffer.from(pieces.join(''), 'hex')
     const count = serverEnds

@@ -20,7 +20,7 @@ const teardown = new Teardown()
 afterEach(() => teardown.run())
 
 test.each(QUORUMS.map(kinds => ({ kinds, name: kinds.join(', ') })))(
-  'only one of two competing writers is acknowledged at a time, on $name',
+  'the JournalNodes $name acknowledge the edits of only one of two competing writers at a time',
   async ({ kinds }) => {
     const directory = temporaryDirectory('journal-split-brain')
     teardown.add(directory.remove)

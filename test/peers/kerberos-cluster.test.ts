@@ -144,7 +144,7 @@ describe.skipIf(!hasKdc())('with Kerberos', () => {
     ],
     ['HTTP/localhost', []],
     ['alice', []],
-  ])('as %s', (name, allowed) => {
+  ])('a caller that is logged in as %s', (name, allowed) => {
     /** The ports of Java's daemon and of Baton's, in that order. */
     const journalNodes = () => [1, 0].map(at => parts.cluster.journalNodes.get(at)?.rpc.port ?? 0)
     const controllers = () => [parts.cluster.ports.nn2.zkfc, parts.cluster.ports.nn1.zkfc]
@@ -206,7 +206,7 @@ describe.skipIf(!hasKdc())('with Kerberos', () => {
 
   test.each<[string, Caller, RegExp]>([
     [
-      'a wrong realm',
+      'a NameNode principal in the wrong realm',
       { args: ['-D', 'dfs.namenode.kerberos.principal=nn/_HOST@OTHER.TEST'] },
       /while requesting a ticket for nn\/localhost@OTHER\.TEST/,
     ],
@@ -321,7 +321,11 @@ describe.skipIf(!hasKdc())('with Kerberos', () => {
       () => keytabs['alice'],
       /nn\/localhost@.*: the keytab has keys only for alice@/,
     ],
-    ['no keytab', () => '/no/such/file', /nn\/localhost@.* with \/no\/such\/file: there is no/],
+    [
+      'a missing keytab file',
+      () => '/no/such/file',
+      /nn\/localhost@.* with \/no\/such\/file: there is no/,
+    ],
   ])(
     'with %s, the controller prints a one-line error and exits with code 1',
     async (_what, keytab, message) => {

@@ -8,7 +8,7 @@ const teardown = new Teardown()
 afterEach(() => teardown.run())
 
 test.skipIf(!hasKdc())(
-  'with Kerberos, the lease replaces a fencing method that fails',
+  'with Kerberos, the expiry of the lease of the old controller allows a failover although the fencing method fails',
   async () => {
     const { cluster } = await startKerberosCluster({
       teardown,

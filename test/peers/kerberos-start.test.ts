@@ -93,7 +93,7 @@ describe.skipIf(!hasKdc())('a start with Kerberos', () => {
   const LET_IN = /Unknown protocol/
 
   test.each(DAEMONS)(
-    '%s prints a one-line error and exits with code 1 if its Kerberos realm is wrong',
+    'baton %s prints a one-line error and exits with code 1 if its Kerberos realm is wrong',
     async name => {
       const part = name === 'zkfc' ? 'namenode' : 'journalnode'
       const key = `dfs.${part}.kerberos.principal=nn/_HOST@OTHER.TEST`
@@ -119,10 +119,10 @@ describe.skipIf(!hasKdc())('a start with Kerberos', () => {
     afterAll(() => kdc.begin())
 
     test.each([
-      ['by the keytab', () => []],
-      ['by a JAAS file', () => byJaas()],
+      ['with a keytab', () => []],
+      ['with a JAAS file', () => byJaas()],
     ])(
-      'formatZK that logs in %s prints one line and exits with 1 if no KDC answers',
+      'if no KDC answers its login %s, zkfc -formatZK prints a one-line error and exits with code 1',
       async (_how, args) => {
         const command = ['zkfc', '-formatZK', '-nonInteractive']
         const { exitCode, stderr } = await run([

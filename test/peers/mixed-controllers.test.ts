@@ -77,8 +77,14 @@ test("Baton's controller recognizes the lock of the Java controller that it repl
 })
 
 test.each<readonly [string, NameNodeId]>([
-  ["Java's controller takes over when the NameNode of Baton's is killed", 'nn1'],
-  ["Baton's controller takes over when the NameNode of Java's is killed", 'nn2'],
+  [
+    "Java's controller takes over when the active NameNode, which has Baton's controller, is killed",
+    'nn1',
+  ],
+  [
+    "Baton's controller takes over when the active NameNode, which has Java's controller, is killed",
+    'nn2',
+  ],
 ])('%s', async (_, id) => {
   await cluster.nameNodes.get(id)?.kill()
   await cluster.untilActive(otherThan(id))

@@ -72,7 +72,7 @@ async function writeSome(conf: string, rpcPort: number, logFile: string): Promis
 }
 
 test.each(QUORUMS.map(kinds => ({ kinds, name: kinds.join(', ') })))(
-  'the offline viewer reads the segments of a reference NameNode on $name',
+  'the offline edits viewer reads the segments that a reference NameNode wrote to the JournalNodes $name',
   async ({ kinds }) => {
     const { path: root, remove } = temporaryDirectory('reference-edits')
     teardown.add(remove)

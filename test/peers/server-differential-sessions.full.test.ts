@@ -183,7 +183,7 @@ const KNOWN_WRITES = [1, 2, 5, 7, 14, 15, 19, 20, 21]
 
 describe('operations that do not exist or are not for clients', () => {
   it.each([0, 10, 13, 23, 99, 108, 1000, -1, -2, -12, -(2 ** 31)])(
-    'opcode %d closes the connection as in ZooKeeper',
+    'the server closes the connection after a request with opcode %d, as ZooKeeper does',
     async type => {
       for (const body of [Buffer.alloc(0), bytes('\0\0\0\u0002/x\0\0\0\0')]) {
         await compare(pair, async side => {
@@ -224,18 +224,18 @@ describe('request bodies that cannot be parsed', () => {
 
 describe('hostile frames', () => {
   const cases: readonly (readonly [string, Buffer])[] = [
-    ['a negative length', Buffer.from('ffffffff', 'hex')],
-    ['the smallest length', Buffer.from('80000000', 'hex')],
-    ['a huge length', Buffer.from('7fffffff00', 'hex')],
-    ['one byte above jute.maxbuffer', Buffer.from('00100000', 'hex')],
+    ['a negative frame length', Buffer.from('ffffffff', 'hex')],
+    ['a frame length of -2^31', Buffer.from('80000000', 'hex')],
+    ['a frame length of 2^31 - 1', Buffer.from('7fffffff00', 'hex')],
+    ['a frame length one byte above jute.maxbuffer', Buffer.from('00100000', 'hex')],
     ['an empty frame', Buffer.from('00000000', 'hex')],
-    ['a frame of half a header', frame(Buffer.alloc(4))],
-    ['a connect request cut short', frame(Buffer.alloc(20))],
+    ['a frame with only half a request header', frame(Buffer.alloc(4))],
+    ['a truncated connect request', frame(Buffer.alloc(20))],
     ['a connect request with a wrong password length', frame(Buffer.alloc(24, 0x7f))],
     ['an unknown four-letter word', Buffer.from('haha')],
   ]
   it.each(cases)(
-    '%s instead of a connect request is handled as in ZooKeeper',
+    'the server reacts as ZooKeeper does if a client begins by sending %s',
     async (_, hostile) => {
       await compare(pair, async side => {
         const a = await side.open('a')
@@ -244,13 +244,16 @@ describe('hostile frames', () => {
       })
     },
   )
-  it.each(cases)('%s after a connect request is handled as in ZooKeeper', async (_, hostile) => {
-    await compare(pair, async side => {
-      const a = await side.connect('a')
-      a.write(hostile)
-      await a.untilClosed()
-    })
-  })
+  it.each(cases)(
+    'the server reacts as ZooKeeper does if a client with a session sends %s',
+    async (_, hostile) => {
+      await compare(pair, async side => {
+        const a = await side.connect('a')
+        a.write(hostile)
+        await a.untilClosed()
+      })
+    },
+  )
 
   it('the server accepts a frame of the largest allowed size', async () => {
     await compare(pair, async side => {

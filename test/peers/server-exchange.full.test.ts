@@ -63,7 +63,7 @@ test.each<readonly [string, CoordinationKind]>([
   ["Java's servers are replaced by Baton's", 'baton'],
   ["Baton's servers are restarted", 'baton'],
   ["Baton's servers are replaced by Java's again", 'apache'],
-])('%s, and the same NameNode stays active', async (_, kind) => {
+])('the same NameNode stays active while the coordination servers change: %s', async (_, kind) => {
   await exchangeAll(kind)
 })
 

@@ -27,7 +27,7 @@ async function start(kind, linesFor: (directory: string) => readonly string[]) {
 }
 
 test.each(KINDS)(
-  '%s starts with values that it does not understand, and keeps ACLs',
+  'the %s server starts despite invalid values in zoo.cfg, and still enforces ACLs',
   async kind => {
     const server = await start(kind, () => [
       ...['admin.forceHttps=true', 'admin.needClientAuth=true', 'admin.serverPort=none'],
@@ -66,7 +66,7 @@ const PROMETHEUS =
   'metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider'
 
 test.each(KINDS)(
-  '%s does not restrict other ports with clientPortAddress=127.0.0.1',
+  'with clientPortAddress=127.0.0.1, the %s server still opens its other ports on other addresses',
   async kind => {
     for (const port of await startWithSidePorts(kind, [])) {
       await until(`port ${port} is open on another address`, () => canConnect('127.0.0.2', port))

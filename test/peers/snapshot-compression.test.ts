@@ -23,7 +23,7 @@ function apache(directory: string, method: string): Promise<EnsembleServer> {
 }
 
 test.each(['gz', 'snappy'] as const)(
-  'snapshots with %s go from ZooKeeper to Baton and back',
+  'Baton and ZooKeeper each read a snapshot that the other has compressed with %s',
   async method => {
     const { path, remove } = temporaryDirectory('snapshot-compression')
     teardown.add(remove)

@@ -86,13 +86,13 @@ function expectSame({ turns, events }) {
 test.each([
   ['answers', () => {}],
   [
-    'hangs from the fault on',
+    'hangs as soon as the NameNode fails',
     ({ kind }, store) => {
       if (kind === 'healthConnectionEnded') store.mood = 'hung'
     },
   ],
   [
-    'is killed with answers due',
+    'is killed while requests to it are pending',
     ({ kind }, store) => {
       if (kind === 'healthConnectionEnded') store.mood = 'hung'
       if (kind === 'fencingStarted') store.kill()

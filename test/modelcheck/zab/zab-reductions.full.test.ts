@@ -44,9 +44,9 @@ function expectSameFuture(model, row, change) {
 }
 
 test.each([
-  ['one list', { starts: ALL }],
-  ['two lists', { starts: LIST_STARTS, lists: LISTS }],
-  ['lists that change', { starts: SERVED_STARTS, lists: SERVED_LISTS, changesMax: 1 }],
+  ['one server list', { starts: ALL }],
+  ['two different server lists', { starts: LIST_STARTS, lists: LISTS }],
+  ['server lists that change', { starts: SERVED_STARTS, lists: SERVED_LISTS, changesMax: 1 }],
 ])(
   "with %s, permuting server ids or resetting unused fields does not change a state's successors",
   (_, run) => {
