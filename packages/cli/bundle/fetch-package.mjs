@@ -11,7 +11,7 @@ export function fetchPackage({ name, version, integrity }, folder) {
   mkdirSync(folder, { recursive: true })
   const npm = process.env.npm_execpath
   const [program, ...pack] = npm === undefined ? ['npm'] : [process.execPath, npm]
-  // Without retries, it fails immediately when there is no network, instead of after a minute.
+  // Retries are off, so that npm fails at once when there is no network, not after a minute.
   const options = ['--no-dry-run', '--fetch-retries=0', '--pack-destination', folder]
   execaSync(program, [...pack, 'pack', `${name}@${version}`, ...options], { cwd: folder })
   const file = join(folder, `${name.replace('@', '').replace('/', '-')}-${version}.tgz`)

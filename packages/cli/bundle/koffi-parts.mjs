@@ -11,11 +11,14 @@ import { fetchPackage } from './fetch-package.mjs'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 
-/** The platforms of cluster hosts, which the package must support wherever it is built. */
+/** The platforms that cluster hosts use. The package supports them all, wherever it is built. */
 const HOSTS = ['linux-x64', 'linux-arm64']
 export const MACHINES = [...new Set([`${process.platform}-${process.arch}`, ...HOSTS])]
 
-/** Returns the directory of a platform's binary, or undefined. Only Kerberos needs the binary. */
+/**
+ * Returns the directory of koffi's native binary for a platform, or undefined if that binary is not
+ * installed. Baton needs the binary only for Kerberos.
+ */
 export function findPart(machine) {
   const ofSecurity = createRequire(new URL('../../security/package.json', import.meta.url))
   try {
@@ -26,7 +29,8 @@ export function findPart(machine) {
 }
 
 /**
- * Downloads the missing binaries. After a failure it warns, and the package is built without one.
+ * Downloads koffi's native binaries that are not installed. If a download fails, this function
+ * prints a warning, and the package is built without that binary.
  */
 export function fetchParts() {
   for (const machine of HOSTS.filter(each => findPart(each) === undefined)) {

@@ -37,7 +37,7 @@ let koffi
 for (const load of parts[here] ?? []) {
   try {
     koffi ??= load()
-  } catch (error) { // one of them is of the other C library
+  } catch (error) { // A binary that was built for another C library fails to load.
     problems.push(error.message)
   }
 }

@@ -8,7 +8,7 @@ export function licensesOf(metafile, root) {
   const folders = Object.values(metafile.outputs)
     .flatMap(output => Object.keys(output.inputs))
     .flatMap(input => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(input)?.[0] ?? [])
-    // The packages with koffi's native binaries contain no licence text.
+    // The packages with koffi's native binaries contain no licence text, so koffi's own is used.
     .map(folder => folder.replace(/@koromix\/koffi-.*/, 'koffi'))
   return [...new Set(folders)]
     .sort()

@@ -39,7 +39,8 @@ const bundle = await rollup({
 })
 const banner = '/// <reference types="node" />'
 const dir = `${root}packages/cli/dist/types`
-rmSync(dir, { recursive: true, force: true }) // The shared file's name contains a hash.
+// Delete the old output. The shared file's name contains a hash, so it would not be overwritten.
+rmSync(dir, { recursive: true, force: true })
 await bundle.write({
   dir,
   chunkFileNames: 'shared-[hash].d.ts',

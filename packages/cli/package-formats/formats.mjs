@@ -1,7 +1,7 @@
 /*
- * Builds each package format from the file tree with the format's standard tool. The install
- * scripts of .deb and .rpm share the functions in `maintainer.sh`, followed by a call for each
- * event.
+ * Builds each package format from the file tree, with the format's standard tool. Each install
+ * script of the .deb and the .rpm consists of the functions in `maintainer.sh`, followed by the
+ * calls for that script's step, such as an upgrade or a removal.
  */
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -17,10 +17,16 @@ const DESCRIPTION = [
   'Java twin (ZKFC, ZooKeeper, JournalNode) in a running cluster. Brings its own Node.',
 ]
 
-/** Copies without hard links, because tar fails on files that another format changes meanwhile. */
+/**
+ * Copies the tree without using hard links. The formats are built at the same time, and tar fails
+ * if the build of another format changes a shared file while tar reads it.
+ */
 const copy = (tree, to) => execa('cp', ['-a', '--reflink=auto', tree, to])
 
-/** Builds a package root: the tree below /usr, and the files in /etc that the .tar.gz lacks. */
+/**
+ * Builds the root directory of a .deb or an .rpm. It has the common file tree below /usr, and the
+ * files in /etc, which the .tar.gz does not contain.
+ */
 async function makeRoot(root, tree) {
   mkdirSync(join(root, 'etc/logrotate.d'), { recursive: true })
   await copy(tree, join(root, 'usr'))

@@ -5,7 +5,7 @@ program=/usr/lib/baton-ha
 say() { echo "baton-ha: $*"; }
 
 # Refuses to install a release that cannot read the data that the installed release has written.
-refuse_downgrade() { # the version that is about to be unpacked
+refuse_downgrade() { # $1 is the version that is about to be unpacked
   installed=$program/data-readable-since
   [ -e "$installed" ] || return 0
   since=$(cat "$installed")
@@ -17,8 +17,8 @@ refuse_downgrade() { # the version that is about to be unpacked
 
 has_systemd() { [ -d /run/systemd/system ]; }
 
-# Lists the active services that use this package's program or units, but not those of an npm
-# install.
+# Lists the active services that use this package's program or unit files. Services that belong to
+# an installation by npm are left out.
 services() {
   systemctl list-units --plain --no-legend --state=active 'baton-*.service' |
     while read -r unit _; do
@@ -31,9 +31,11 @@ services() {
     done
 }
 
-# A restarted controller keeps its NameNode active, whereas a stopped one hands the role over.
-# systemd before 244 has no RestartKillSignal, so a restart would hand the role over. On those
-# versions we send SIGTERM directly, and Restart=always brings the controller back.
+# Restarts a service without causing a failover. A controller that is restarted keeps its NameNode
+# active, whereas one that is stopped hands the active role over. The two cases use different
+# signals. systemd before version 244 has no RestartKillSignal, so its restart would look like a
+# stop. On those versions this function sends SIGTERM directly, and Restart=always starts the
+# controller again.
 restart() {
   case "$(systemctl show --property=Restart --property=RestartKillSignal "$1")" in
     Restart=always) systemctl kill --kill-who=main --signal=SIGTERM "$1" ;;

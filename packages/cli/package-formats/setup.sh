@@ -11,13 +11,13 @@ deploy=$program/deploy
 add_group() {
   getent group "$1" >/dev/null || groupadd --system "$1"
 }
-add_user() { # name, primary group, home, shell, further options
+add_user() { # Arguments: name, primary group, home, shell, further options
   name=$1 group=$2 home=$3 shell=$4
   shift 4
   getent passwd "$name" >/dev/null ||
     useradd --system --gid "$group" --home-dir "$home" --no-create-home --shell "$shell" "$@" "$name"
 }
-copy_missing() { # directory, files
+copy_missing() { # Arguments: target directory, files to copy
   directory=$1
   shift
   [ -d "$directory" ] || install -d -m 755 "$directory"
@@ -28,8 +28,8 @@ copy_missing() { # directory, files
 
 add_group baton
 add_user baton baton /var/lib/baton-server /usr/sbin/nologin
-# The account of the NameNodes. With hadoop as its primary group, a NameNode gets the same group as
-# its controller whether or not its unit says Group=hadoop.
+# Create hdfs, the account that runs the NameNodes. Its primary group is hadoop, so that a NameNode
+# has the same group as its controller, whether or not the NameNode's unit says Group=hadoop.
 add_group hadoop
 getent passwd hdfs >/dev/null || add_group hdfs
 add_user hdfs hadoop /var/lib/hadoop-hdfs /bin/bash --groups hdfs,hadoop
@@ -56,7 +56,8 @@ if [ ! -e /etc/baton/zoo.cfg ]; then
 fi
 copy_missing /etc/baton/fencing "$deploy"/fencing/*.sh
 
-# Files from an earlier manual install come first in the search paths, and would hide the package's.
+# Warn about files from an earlier manual installation. They come first in the search paths, so they
+# are used instead of this package's files.
 for unit in "$deploy"/systemd/*.service; do
   name=${unit##*/}
   if [ -e "/etc/systemd/system/$name" ]; then
@@ -71,7 +72,8 @@ if [ -e "$other" ] && [ "$(readlink -f "$other")" != "$program/bin/baton" ]; the
     "To use the package's, remove it ('npm uninstall -g baton-ha' if npm installed it)" \
     "and restart the units"
 fi
-# npm may install its commands into /usr/bin, the same directory as this package.
+# Warn about an earlier installation by npm. It may have put its commands into /usr/bin, as this
+# package does, so uninstalling it with npm would delete this package's command.
 npm_copy=${program%/*}/node_modules/baton-ha
 if [ -d "$npm_copy" ]; then
   echo "baton-ha: $npm_copy is not used any more: delete it." \

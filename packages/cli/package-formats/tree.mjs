@@ -19,7 +19,10 @@ export const NODE = JSON.parse(readFileSync(here('node.json'), 'utf8'))
  */
 const DATA_READABLE_SINCE = '0.2.0'
 
-/** The processors by their Node names. `elf` is the machine number in the ELF header. */
+/**
+ * The supported processors, keyed by Node's name for them. `deb` and `rpm` are their names in those
+ * package formats, and `elf` is the machine number in the ELF header.
+ */
 export const PROCESSORS = {
   x64: { deb: 'amd64', rpm: 'x86_64', elf: 0x3e },
   arm64: { deb: 'arm64', rpm: 'aarch64', elf: 0xb7 },

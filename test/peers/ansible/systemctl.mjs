@@ -14,8 +14,8 @@ const ENABLED = '/etc/systemd/system/multi-user.target.wants'
 const textOf = path => (existsSync(path) ? readFileSync(path, 'utf8') : '')
 
 /**
- * Returns the values of each setting in order. An empty value clears the earlier ones, as in
- * systemd.
+ * Reads a systemd unit and returns all values of each setting, in order. An empty value clears the
+ * earlier values of that setting, as in systemd.
  */
 function readUnitSettings(unit) {
   const folder = FOLDERS.find(each => existsSync(`${each}/${unit}`))
@@ -34,8 +34,8 @@ function readUnitSettings(unit) {
 }
 
 /**
- * Returns the unit's process id if it is running. A zombie is still listed, but has no command
- * line.
+ * Returns the unit's process id if the process is running. A zombie process still appears in /proc,
+ * but its command line is empty, so it counts as not running.
  */
 function pidOf(unit) {
   const pid = textOf(`${PIDS}/${unit}`)

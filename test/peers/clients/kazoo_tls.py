@@ -1,4 +1,8 @@
-"""Uses the secure port HOST:PORT: ... HOST:PORT AUTHORITY CERTIFICATE-AND-KEY. 1: no connection."""
+"""Reads, writes and watches a znode over TLS with the kazoo client.
+
+The arguments are HOST:PORT, the file with the CA certificate, and the file with the client's
+certificate and key. The program exits with code 1 if it cannot connect.
+"""
 import logging
 import sys
 import threading

@@ -3,7 +3,10 @@ import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.hdfs.HdfsConfiguration;
 import org.apache.hadoop.hdfs.tools.NNHAServiceTarget;
 
-/** Fences nn1 of mycluster with the methods of the core-site.xml in the given directory. */
+/**
+ * Fences the NameNode nn1 of the nameservice mycluster with Hadoop's own code. The fencing methods
+ * are read from the core-site.xml in the given directory.
+ */
 public class FencingEnvironment {
   public static void main(String[] arguments) throws Exception {
     Configuration conf = new HdfsConfiguration();

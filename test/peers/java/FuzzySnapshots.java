@@ -66,7 +66,7 @@ public class FuzzySnapshots {
     }
   }
 
-  /** A tree that txns keep changing while it is serialized. */
+  /** A data tree to which random txns are applied while it is being written to a snapshot. */
   private static class Busy extends DataTree {
     final ConcurrentHashMap<Long, Integer> sessions = new ConcurrentHashMap<>();
     private final Random random;
@@ -112,7 +112,8 @@ public class FuzzySnapshots {
         apply(session, OpCode.createSession, new CreateSessionTxn(30_000));
       } else if (random.nextInt(12) == 0) {
         Set<String> owned = getEphemerals(session);
-        // Logs from before 3.6 do not name the paths.
+        // Before ZooKeeper 3.6, a closeSession txn did not list the session's ephemeral znodes.
+        // Some txns are written in that old form.
         boolean old = random.nextInt(3) == 0;
         apply(session, OpCode.closeSession, old ? null : new CloseSessionTxn(new ArrayList<>(owned)));
       } else if (random.nextInt(30) == 0) {
@@ -129,7 +130,7 @@ public class FuzzySnapshots {
         apply(session, OpCode.multi, new MultiTxn(parts));
       } else {
         int type = change(session, random.nextBoolean() ? "/a" : "/b");
-        // A check occurs only inside a multi.
+        // A version check is valid only inside a multi, so it is not applied on its own.
         if (type != OpCode.check) apply(session, type, body);
       }
     }
@@ -170,7 +171,7 @@ public class FuzzySnapshots {
       int kind = parent.stat.getEphemeralOwner() > 0 ? -1 : random.nextInt(6);
       switch (kind) {
         case -1:
-          // Ephemerals have no children.
+          // An ephemeral znode cannot have children, so return a version check instead of a create.
           body = new CheckVersionTxn(path, 0);
           return OpCode.check;
         case 0:
@@ -189,7 +190,10 @@ public class FuzzySnapshots {
       return random.nextInt(5) == 0 ? null : Long.toString(zxid).getBytes();
     }
 
-    /** Few ACLs are equal, so most of them are first used while a snapshot is written. */
+    /**
+     * Returns a random ACL. There are many possible values, so that many ACLs are used for the
+     * first time while the snapshot is being written.
+     */
     private List<ACL> acl() {
       if (random.nextInt(4) == 0) return Ids.OPEN_ACL_UNSAFE;
       return Arrays.asList(new ACL(1 + random.nextInt(31), new Id("ip", "10.0.0." + random.nextInt(9))));

@@ -5,8 +5,9 @@ import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.hdfs.HdfsConfiguration;
 
 /**
- * Prints the defaults of core and hdfs, and the deprecated keys, as Hadoop's Configuration has them
- * without site files. Each row is one line, with tabs between its fields.
+ * Prints the default values of Hadoop's core and HDFS keys, and the deprecated keys, as Hadoop's
+ * Configuration class reports them without site files. Each row is one line of tab-separated
+ * fields.
  */
 public class HadoopTables {
   public static void main(String[] arguments) {

@@ -44,7 +44,7 @@ public class KeyNames {
     }
   }
 
-  /** The strings of a class file's constant pool (JVM specification, 4.4). */
+  /** Returns the strings in a class file's constant pool (JVM specification, section 4.4). */
   private static List<String> constants(DataInputStream file) throws IOException {
     file.skipBytes(8);
     int count = file.readUnsignedShort();
@@ -57,7 +57,7 @@ public class KeyNames {
       else if (tag == 7 || tag == 16 || tag == 19 || tag == 20) file.skipBytes(2);
       else if (tag == 15) file.skipBytes(3);
       else file.skipBytes(tag == 5 || tag == 6 ? 8 : 4);
-      // A long or a double takes two slots.
+      // A long or a double takes two slots in the constant pool, so skip the second slot.
       if (tag == 5 || tag == 6) at++;
     }
     List<String> found = new ArrayList<>();

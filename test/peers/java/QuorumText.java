@@ -6,10 +6,11 @@ import org.apache.zookeeper.server.quorum.QuorumPeerConfig;
 import org.apache.zookeeper.server.quorum.flexible.QuorumVerifier;
 
 /**
- * Prints one line with tab-separated fields for each zoo.cfg. It is "refused", or it has whether
- * the file describes an ensemble, the verifier's text with "|" for line ends, and one digit for
- * each set of voters: 1 for a quorum, otherwise 0. Set number m contains the i-th voter by id if
- * bit i of m is 1.
+ * Parses each given zoo.cfg with ZooKeeper's code, and prints one line of tab-separated fields for
+ * it. The first field is "refused" (followed by the error), "standalone" or "ensemble". An ensemble
+ * has two more fields. One is the text of its QuorumVerifier, with "|" for line ends. The other has
+ * one digit for each subset of the voters: 1 if the subset is a quorum, otherwise 0. With the
+ * voters sorted by id, subset number m contains voter number i if bit i of m is 1.
  */
 public class QuorumText {
   public static void main(String[] files) {

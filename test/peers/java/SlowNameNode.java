@@ -10,8 +10,9 @@ import org.apache.log4j.Logger;
 import org.apache.log4j.spi.LoggingEvent;
 
 /**
- * A small NameNode that is as slow as a large one while certain files exist in the folder of its logs. It
- * waits where Hadoop's own code writes a log line, so it holds the locks that the real work holds.
+ * A NameNode with a small namespace that can be made as slow as one with a large namespace. It is
+ * slow while certain marker files exist in its log directory. The delays happen in a log appender
+ * that Hadoop's own code calls, so the waiting thread holds the same locks as during the real work.
  */
 public class SlowNameNode extends AppenderSkeleton {
   private static final Path FOLDER = Path.of(System.getProperty("hadoop.log.dir"));
@@ -38,7 +39,10 @@ public class SlowNameNode extends AppenderSkeleton {
     }
   }
 
-  /** Creates `NAME.reached` for the test to wait on. */
+  /**
+   * Blocks while the marker file `name` exists. Before it blocks, it creates the file
+   * `NAME.reached`, which tells the test that the NameNode has reached this point.
+   */
   private static void holdWhileExists(String name) throws Exception {
     if (!Files.exists(FOLDER.resolve(name))) return;
     Files.writeString(FOLDER.resolve(name + ".reached"), "");

@@ -3,7 +3,10 @@ import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.retry.RetryForever;
 
-/** Prints each list that Curator's EnsembleTracker takes up, and answers the znode /ping with /pong. */
+/**
+ * Prints each server list that Curator's EnsembleTracker adopts. When the znode /ping appears, the
+ * program creates the znode /pong, which shows that it is still connected.
+ */
 public class TracksEnsemble {
   public static void main(String[] args) throws Exception {
     FixedEnsembleProvider provider = new FixedEnsembleProvider(args[0]) {

@@ -16,15 +16,16 @@ import org.apache.log4j.spi.LoggingEvent;
 import org.apache.log4j.varia.NullAppender;
 
 /**
- * A NameNode that gets into trouble when told to: by a file `trouble-<its id>` in the folder of its logs,
- * which holds what to do and for how many seconds (`replay`: milliseconds for each edit). It is deleted
- * once that has begun.
+ * A NameNode that deadlocks or becomes slow when a test tells it to. The test writes the file
+ * `trouble-<NameNode id>` into the log directory. The file contains the name of a fault and its
+ * duration in seconds (for `replay`, the delay per edit in milliseconds). The NameNode deletes the
+ * file once it has started the fault.
  */
 public class TroubledNameNode {
   private static final Object OTHER_LOCK = new Object();
 
   public static void main(String[] arguments) throws Exception {
-    // The harness names it first: -D dfs.ha.namenode.id=nn1
+    // The test harness passes the NameNode id as the first option: -D dfs.ha.namenode.id=nn1
     String id = arguments[1].split("=")[1];
     NameNode nameNode = NameNode.createNameNode(arguments, null);
     if (nameNode == null) return;
@@ -51,7 +52,7 @@ public class TroubledNameNode {
     }
   }
 
-  /** Each of two threads has the lock that the other needs. */
+  /** Deadlocks two threads, one of which holds the write lock of the namesystem. */
   private static void deadlock(FSNamesystem namesystem) throws Exception {
     start(() -> {
       namesystem.writeLock();
@@ -69,7 +70,7 @@ public class TroubledNameNode {
     });
   }
 
-  /** One long operation, as the deletion of many files is. */
+  /** Simulates a long operation, such as deleting many files, which holds the write lock. */
   private static void work(FSNamesystem namesystem, long endNanos) {
     namesystem.writeLock();
     try {
@@ -79,7 +80,10 @@ public class TroubledNameNode {
     }
   }
 
-  /** A heap that is nearly full: all threads stand still most of the time. */
+  /**
+   * Fills most of the heap and then runs the garbage collector in a loop, so that all threads are
+   * paused most of the time.
+   */
   private static void collect(long endNanos) {
     List<byte[]> kept = new ArrayList<>();
     Runtime runtime = Runtime.getRuntime();
@@ -90,7 +94,11 @@ public class TroubledNameNode {
     kept.clear();
   }
 
-  /** Makes a few hundred edits take as long as a million. The loader traces each edit that it applies. */
+  /**
+   * Makes replaying a few hundred edits take as long as replaying a million. The edit log loader
+   * logs a TRACE line for each edit, and this method adds a log appender that delays each such
+   * line.
+   */
   private static void replaySlowly(long millisPerEdit) {
     Logger logger = Logger.getLogger(FSEditLogLoader.class);
     logger.setLevel(Level.TRACE);
@@ -103,7 +111,10 @@ public class TroubledNameNode {
     });
   }
 
-  /** Uses a fifth of a processor, because other clusters run on the same machine. */
+  /**
+   * Keeps the thread busy until `endNanos`. It uses only a fifth of a processor, because other test
+   * clusters run on the same machine.
+   */
   static void computeUntil(long endNanos) {
     while (System.nanoTime() < endNanos) {
       long restNanos = System.nanoTime() + 2_000_000L;
@@ -129,7 +140,10 @@ public class TroubledNameNode {
   }
 }
 
-/** As `dfs.image.compression.codec`, makes `saveNamespace` last as it does for a large namespace. */
+/**
+ * A codec that delays writing the image until `endNanos`. If it is set as
+ * `dfs.image.compression.codec`, `saveNamespace` takes as long as it does for a large namespace.
+ */
 class SlowCodec extends DefaultCodec {
   static volatile long endNanos = System.nanoTime();
 

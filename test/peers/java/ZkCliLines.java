@@ -27,8 +27,8 @@ public class ZkCliLines {
     PrintStream answers = System.out;
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     ByteArrayOutputStream err = new ByteArrayOutputStream();
-    // This must happen before the shell's classes are loaded, because its commands keep the
-    // streams.
+    // Redirect the output before the shell's classes are loaded, because the shell's commands keep
+    // references to the streams that are set at that time.
     System.setOut(new PrintStream(out, true, "UTF-8"));
     System.setErr(new PrintStream(err, true, "UTF-8"));
     Shell shell = new Shell(arguments);

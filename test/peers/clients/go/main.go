@@ -1,5 +1,6 @@
-// Reads, writes and watches over TLS. The arguments are HOST:PORT AUTHORITY CERTIFICATE-AND-KEY.
-// Exits with 1 if it cannot connect.
+// This test client reads, writes and watches a znode over TLS. Its arguments are HOST:PORT, the
+// file with the CA certificate, and the file with its own certificate and key. It exits with code 1
+// if it cannot connect.
 package main
 
 import (
