@@ -10,7 +10,7 @@ import { run, type Ran } from '../test/test-io.ts'
 const NAMES = ['haadmin', 'zkcli', 'zkfc', 'server', 'reference-namenode', 'demo']
 
 describe('baton', () => {
-  test.each(NAMES)('%s --help shows examples and exit codes', async name => {
+  test.each(NAMES)('baton %s --help shows examples and exit codes', async name => {
     const found = await run([name, '--help'])
     expect(found.rc).toBe(0)
     expect(found.stdout).toMatch(/Examples?:/)
@@ -105,7 +105,7 @@ describe('server', () => {
     for (const key of ['tickTime', 'clientPort', 'dataDir']) expect(found.stderr).toContain(key)
   })
 
-  test.each(['--hepl', '--version', '-v'])('%s is refused as an option of server', async arg => {
+  test.each(['--hepl', '--version', '-v'])('baton server refuses the option %s', async arg => {
     const found = await run(['server', arg])
     expect(found.rc).toBe(2)
     expect(found.stderr).toMatch(new RegExp(`^unknown option '${arg}'\nUsage: baton server `))

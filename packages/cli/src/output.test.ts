@@ -6,9 +6,9 @@ import { BACKLOG_BYTES_MAX, Output } from './output.ts'
 const MIB = 'x'.repeat(1024 * 1024)
 
 test.each([
-  ['the reader reads', ({ stream }) => stream.resume(), false],
-  ['the reader exits', ({ stream }) => stream.destroy(new Error('EPIPE')), true],
-  ['the signal aborts', ({ stop }) => stop.abort(), false],
+  ['the program at the other end reads from the pipe', ({ stream }) => stream.resume(), false],
+  ['the program at the other end exits', ({ stream }) => stream.destroy(new Error('EPIPE')), true],
+  ['its abort signal fires', ({ stop }) => stop.abort(), false],
 ])('when the output pipe is full, a command waits until %s', async (_, release, hasFailed) => {
   const stream = new PassThrough()
   const stop = new AbortController()

@@ -23,14 +23,17 @@ const COMMANDS = [
   ['journal ls', 2],
 ]
 
-test.each(COMMANDS)('%s accepts -ns, and refuses an unknown nameservice', async (command, code) => {
-  const { rc, stderr } = await run([...configuration, ...command.split(' '), '-ns', 'other'])
-  expect(stderr).toMatch(/dfs\.nameservices = "mycluster" .*does not name other \(-ns\)/)
-  expect(rc).toBe(code)
-  const wrong = await run([...configuration, ...command.split(' '), '--jsonn'])
-  expect(wrong.stderr).toMatch(/^baton \w+: unknown option '--jsonn'.* \(see --help\)\n$/)
-  expect(wrong.rc).toBe(code)
-})
+test.each(COMMANDS)(
+  'baton %s accepts -ns, and refuses an unknown nameservice',
+  async (command, code) => {
+    const { rc, stderr } = await run([...configuration, ...command.split(' '), '-ns', 'other'])
+    expect(stderr).toMatch(/dfs\.nameservices = "mycluster" .*does not name other \(-ns\)/)
+    expect(rc).toBe(code)
+    const wrong = await run([...configuration, ...command.split(' '), '--jsonn'])
+    expect(wrong.stderr).toMatch(/^baton \w+: unknown option '--jsonn'.* \(see --help\)\n$/)
+    expect(wrong.rc).toBe(code)
+  },
+)
 
 test('the error for an unexpected argument names it and suggests the options that could take it as their value', async () => {
   const { rc, stderr } = await run([...configuration, 'switchover', 'nn2'])

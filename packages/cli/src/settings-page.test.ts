@@ -58,7 +58,7 @@ test("the manual's upgrade steps list every configuration key that was added aft
 })
 
 test.each(TABLES.slice(0, 2))(
-  '%s: the documented units and defaults match the code',
+  'the units and defaults in the table "%s" of the manual match the code',
   (heading, settings) => {
     for (const cells of tableBelow(heading)) {
       const [key, unit, usual] = cells.map(cell => cell.replaceAll('`', ''))

@@ -123,8 +123,8 @@ test('the timeoutMs option of events() limits only the wait for the first event'
   }))
 
 test.each([
-  ['timeoutMs', () => ({ timeoutMs: 100 })],
-  ['signal', () => ({ signal: AbortSignal.abort() })],
+  ['its timeoutMs has passed', () => ({ timeoutMs: 100 })],
+  ['its abort signal has fired', () => ({ signal: AbortSignal.abort() })],
 ])('close stops waiting for a silent server after %s', (_, options) =>
   run(1, async ({ zk, servers: [server], sim }) => {
     server.onRequest = () => {}

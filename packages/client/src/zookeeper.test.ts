@@ -324,7 +324,7 @@ test('while no server is reachable, the client logs the reason once a minute', a
   stage.run(async () => {})
   await stage.sim.runUntil(() => stage.states.includes('connected'), LIMIT)
   await stage.sim.runFor(2_000)
-  const stopped = stage.server.stop() // settles only while time moves
+  const stopped = stage.server.stop() // This settles only while simulated time advances.
   await stage.sim.runFor(200_000)
   await stopped
   expect(lines.filter(line => line.startsWith('session'))).toHaveLength(1)

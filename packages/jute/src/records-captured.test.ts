@@ -69,7 +69,7 @@ const captured: readonly (readonly [string, string, readonly Part[]])[] = [
     [request(5, OpCode.exists), [jute.PathAndWatchRequest, { path: LOCK, watch: true }]],
   ],
   [
-    'exists reply, no node',
+    'exists reply for a missing znode',
     '00000010000000010000000000000003ffffff9b',
     [reply(1, 3, jute.ErrorCode.noNode)],
   ],
@@ -81,7 +81,7 @@ const captured: readonly (readonly [string, string, readonly Part[]])[] = [
     [reply(1, 7), [jute.StatResponse, { stat: rootStat }]],
   ],
   [
-    'create of an ephemeral',
+    'create of an ephemeral znode',
     `0000007f00000002000000010000002d${lockHex}00000023${node}` +
       '000000010000001f00000005776f726c6400000006616e796f6e6500000001',
     [
@@ -98,7 +98,7 @@ const captured: readonly (readonly [string, string, readonly Part[]])[] = [
     [reply(4, 9), [jute.CreateResponse, { path: CRUMB }]],
   ],
   [
-    'create reply, exists already',
+    'create reply for a znode that already exists',
     '0000001000000002000000000000000bffffff92',
     [reply(2, 11, jute.ErrorCode.nodeExists)],
   ],
@@ -151,7 +151,7 @@ const captured: readonly (readonly [string, string, readonly Part[]])[] = [
   ['close', '0000000800000004fffffff5', [request(4, OpCode.closeSession)]],
 ]
 
-describe.each(captured)('%s', (_name, hex, parts) => {
+describe.each(captured)('the recorded frame "%s"', (_name, hex, parts) => {
   const bytes = Buffer.from(hex, 'hex')
 
   test('encoding the records produces the recorded frame', () => {

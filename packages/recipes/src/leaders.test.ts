@@ -24,8 +24,12 @@ const ELECTIONS = {
 
 describe.each(Object.entries(ELECTIONS))('%s has at most one leader', (name, lead) => {
   const FAULTS = {
-    'a cut before the server acts': { network: cutting(5, 'before') },
-    'a cut after the server acted': { network: cutting(3, 'after') },
+    'connections that are cut before the server executes a request': {
+      network: cutting(5, 'before'),
+    },
+    'connections that are cut after the server has executed a request': {
+      network: cutting(3, 'after'),
+    },
     'a leader that pauses': {
       fault: (world, [a]) => world.sim.schedule(40, () => a.stall(3 * SESSION_TIMEOUT_MS)),
     },

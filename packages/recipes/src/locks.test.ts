@@ -1,4 +1,7 @@
-/** Tests all lock types under the same faults. `locks.full.test.ts` cuts at every request. */
+/**
+ * Tests all lock types under the same faults. `locks.full.test.ts` also cuts the connection at
+ * every request in turn.
+ */
 import { describe, expect, test } from 'vitest'
 import { contend, LOCKS } from '../test/contend.ts'
 import { cutting, SESSION_TIMEOUT_MS, World } from '../test/world.ts'
@@ -51,7 +54,7 @@ const HELD = {
 }
 
 test.each(Object.keys(HELD))(
-  '%s: a holder loses its lease when its znode is deleted',
+  'a holder of %s loses its lease when its znode is deleted',
   async name => {
     const world = new World()
     const leases = []

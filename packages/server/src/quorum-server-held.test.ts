@@ -67,7 +67,8 @@ test('a server does not mistake the txn of a write that went through another ser
     )
     const password = sessionPassword(77n)
     const client = await world.session({ sessionId: 77n, password })
-    // The session sent /old through another server with the same cxid. That txn is logged here.
+    // Earlier, the session created /old through another server, with the same cxid as the request
+    // below. This server receives that txn first, and must not take it for the new request.
     const cnxn = undefined
     const times = { receivedMs: 0, wallTimeMs: 0 }
     const ask = { cnxn, sessionId: 77n, xid: 1, type: OpCode.create, ...times }

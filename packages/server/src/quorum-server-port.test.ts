@@ -51,15 +51,15 @@ describe('bad input on the quorum port closes only that connection, with one war
   const whole = followerInfo(3)
   const type = PacketType.followerInfo
   const rows: readonly (readonly [string, Buffer, string])[] = [
-    ['garbage', Buffer.alloc(64, 0xff), 'is closed: quorum packet: unknown type -1'],
-    ['a request for a web page', Buffer.from('GET / HTTP/1.1\r\n\r\n'), 'unknown type 1195725856'],
+    ['invalid bytes', Buffer.alloc(64, 0xff), 'is closed: quorum packet: unknown type -1'],
+    ['an HTTP request', Buffer.from('GET / HTTP/1.1\r\n\r\n'), 'unknown type 1195725856'],
     ['data of a huge length', head(type, 0x7fffffff), '2147483647 bytes of data; at most'],
     ['data of a negative length', head(type, -5), 'quorum packet: -5 bytes of data'],
     ['a huge number of identities', head(type, -1, 0x7fffffff), 'identities: 2147483647'],
     ['a negative number of identities', head(type, -1, -5), 'identities: -5'],
     ['a huge identity', head(type, -1, 1, 0x7fffffff), 'an identity: 2147483647 bytes'],
     ['an identity of negative length', head(type, -1, 1, -5), 'an identity: -5 bytes'],
-    ['a packet that says nothing', head(type, -1, -1), 'has no server id'],
+    ['a first packet without a server id', head(type, -1, -1), 'has no server id'],
     [
       'a PROPOSAL',
       head(PacketType.proposal, -1, -1),

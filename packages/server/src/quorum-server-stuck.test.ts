@@ -204,7 +204,8 @@ async function lead(peer: RawPeer, count: number): Promise<boolean> {
   peer.send(PacketType.leaderInfo, zxid, Buffer.from([0, 1, 0, 0]))
   const told = await peer.next()
   if (count === 2) {
-    // A Baton leader would conclude from this that TRUNC cannot work.
+    // The learner reports that its log begins after the committed zxid. A Baton leader would
+    // conclude that TRUNC cannot work, but this fake leader sends TRUNC anyway.
     expect(told?.zxid).toBe(UNCOMMITTED)
     expect(decode(AckEpoch, told?.data ?? Buffer.alloc(0)).baseZxid).toBe(UNCOMMITTED)
     peer.send(PacketType.trunc, COMMITTED)

@@ -84,50 +84,100 @@ test('-help prints the usage only if it is the only argument', async () => {
 
 describe('exit codes', () => {
   const cases: readonly (readonly [number, string, Given, string])[] = [
-    [1, 'no quorum', { entries: [['ha.zookeeper.quorum', '']] }, 'ha.zookeeper.quorum'],
-    [1, 'a bad ACL', { entries: [['ha.zookeeper.acl', 'bad']] }, 'ha.zookeeper.acl'],
     [
       1,
-      'a bad auth',
+      'ha.zookeeper.quorum is empty',
+      { entries: [['ha.zookeeper.quorum', '']] },
+      'ha.zookeeper.quorum',
+    ],
+    [
+      1,
+      'ha.zookeeper.acl is invalid',
+      { entries: [['ha.zookeeper.acl', 'bad']] },
+      'ha.zookeeper.acl',
+    ],
+    [
+      1,
+      'ha.zookeeper.auth is invalid',
       { entries: [['ha.zookeeper.auth', 'secret']] },
       'entry 1 of ha.zookeeper.auth',
     ],
     [
       1,
-      'Kerberos',
+      'Kerberos is enabled without further settings',
       { entries: [['hadoop.security.authentication', 'kerberos']] },
       'authentication',
     ],
-    [1, 'TLS', { entries: [['hadoop.zk.ssl.enabled', 'true']] }, 'hadoop.zk.ssl.enabled'],
-    [1, 'an unknown id', { entries: [['dfs.ha.namenode.id', 'nn9']] }, 'dfs.ha.namenode.id'],
-    [1, 'a bad argument', { args: ['-formatZK', '-nope'] }, 'Bad argument: -nope'],
-    [1, 'an invalid number', { entries: [['ha.health-monitor.rpc-timeout.ms', 'x']] }, 'rpc-tim'],
     [
       1,
-      'a time-out of 0',
+      'TLS is enabled without further settings',
+      { entries: [['hadoop.zk.ssl.enabled', 'true']] },
+      'hadoop.zk.ssl.enabled',
+    ],
+    [
+      1,
+      'the NameNode id is unknown',
+      { entries: [['dfs.ha.namenode.id', 'nn9']] },
+      'dfs.ha.namenode.id',
+    ],
+    [1, 'an argument is unknown', { args: ['-formatZK', '-nope'] }, 'Bad argument: -nope'],
+    [
+      1,
+      'a numeric setting is not a number',
+      { entries: [['ha.health-monitor.rpc-timeout.ms', 'x']] },
+      'rpc-tim',
+    ],
+    [
+      1,
+      'the session timeout is 0',
       { entries: [['ha.zookeeper.session-timeout.ms', '0']] },
       'session-timeout',
     ],
-    [1, 'a bad own key', { entries: [['baton.zkfc.on-stop', 'maybe']] }, 'keep or hand-over'],
-    [2, 'a format denied', { args: ['-formatZK', '-nonInteractive'] }, ''],
-    [3, 'no parent znode', { entries: [['ha.zookeeper.parent-znode', '/missing']] }, '-formatZK'],
-    [4, 'bad fencing', { entries: [['dfs.ha.fencing.methods', 'sshfence()']] }, 'sshfence()'],
+    [
+      1,
+      'a baton.* key has an invalid value',
+      { entries: [['baton.zkfc.on-stop', 'maybe']] },
+      'keep or hand-over',
+    ],
+    [
+      2,
+      '-formatZK -nonInteractive finds an existing znode',
+      { args: ['-formatZK', '-nonInteractive'] },
+      '',
+    ],
+    [
+      3,
+      'the parent znode is missing',
+      { entries: [['ha.zookeeper.parent-znode', '/missing']] },
+      '-formatZK',
+    ],
+    [
+      4,
+      'the fencing methods are invalid',
+      { entries: [['dfs.ha.fencing.methods', 'sshfence()']] },
+      'sshfence()',
+    ],
     [
       5,
-      'not enabled',
+      'automatic failover is not enabled',
       { entries: [['dfs.ha.automatic-failover.enabled', 'false']] },
       'not enabled',
     ],
-    [6, 'no ZooKeeper', { entries: [['ha.zookeeper.quorum', 'zk:1']] }, 'Unable to connect'],
     [
       6,
-      'no ZooKeeper, -formatZK',
+      'ZooKeeper is unreachable',
+      { entries: [['ha.zookeeper.quorum', 'zk:1']] },
+      'Unable to connect',
+    ],
+    [
+      6,
+      'ZooKeeper is unreachable during -formatZK',
       { args: ['-formatZK'], entries: [['ha.zookeeper.quorum', 'zk:1']] },
       'Unable',
     ],
   ]
   for (const [expected, name, given, text] of cases) {
-    test(`the exit code is ${expected} for: ${name}`, async () => {
+    test(`the controller exits with ${expected} if ${name}`, async () => {
       const { exitCode, stderr } = await run(await formatted(), given)
       expect(stderr).toContain(text)
       expect(stderr).not.toContain('secret')
@@ -244,10 +294,10 @@ describe('-formatZK', () => {
   })
 
   const answers: readonly (readonly [string, readonly string[], number])[] = [
-    ['yes', ['Y'], 0],
-    ['no', ['no'], 2],
-    ['something else, then no', ['x', 'N'], 2],
-    ['a closed input', [], 2],
+    ['the answer yes', ['Y'], 0],
+    ['the answer no', ['no'], 2],
+    ['an invalid answer followed by no', ['x', 'N'], 2],
+    ['a closed standard input', [], 2],
   ]
   for (const [name, stdin, expected] of answers) {
     test(`-formatZK prompts for confirmation and handles ${name}`, async () => {

@@ -66,19 +66,23 @@ test('the demo exits with 0 if all guarantees held, and its summary shows the to
 })
 
 test.each<[string, Partial<TourFindings>, string]>([
-  ['a lost write', { lost: ['/w3'] }, '1 acknowledged writes are lost: /w3 …'],
-  ['two actives', { twoActiveCount: 1 }, 'two NameNodes were active at the same time'],
+  ['an acknowledged write was lost', { lost: ['/w3'] }, '1 acknowledged writes are lost: /w3 …'],
   [
-    'a failover that did not come',
+    'two NameNodes were active at once',
+    { twoActiveCount: 1 },
+    'two NameNodes were active at the same time',
+  ],
+  [
+    'an expected failover did not happen',
     { steps: [{ ...moved, expected: 'nn1' }] },
     'killed: nn2 is active instead of nn1',
   ],
   [
-    'a lost session',
+    'a session was lost',
     { steps: [moved, { ...moved, losses: ['nn1: lockLost'] }] },
     'killed: nn1: lockLost',
   ],
-])('the demo exits with 1 and names the violated guarantee after %s', (_, findings, text) => {
+])('the demo exits with 1 and names the violated guarantee if %s', (_, findings, text) => {
   const result = judge({ ...allKept, ...findings })
   expect(result.broken).toEqual([text])
   expect(exitCodeOf(result)).toBe(1)

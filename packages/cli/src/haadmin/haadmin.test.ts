@@ -135,7 +135,7 @@ describe('-failover without controllers', () => {
     ['nn1 transitionToStandby user', 'nn1 may be standby, and nn2 was not asked to become active'],
     ['nn2 transitionToActive user', 'nn1 is standby or fenced, and nn2 may be active'],
   ])(
-    '-failover stops if a signal arrives during %s, and prints in which state it leaves the NameNodes',
+    '-failover stops if a signal arrives during the call "%s", and prints in which state it leaves the NameNodes',
     async (last, left) => {
       let interrupt = (): void => {}
       const onSignal: CliIo['onSignal'] = (_names, run) => {
@@ -231,27 +231,32 @@ describe('-failover without controllers', () => {
   })
 
   test.each<readonly [string, string, () => void, RegExp]>([
-    ['itself', 'nn1 nn1', () => {}, /^Failover failed: Can't failover a service to itself\n$/],
     [
-      'an active one',
+      'the NameNode that is also the source',
+      'nn1 nn1',
+      () => {},
+      /^Failover failed: Can't failover a service to itself\n$/,
+    ],
+    [
+      'a NameNode that is already active',
       'nn2 nn1',
       () => {},
       /^Failover failed: Can't failover to an active service\n$/,
     ],
     [
-      'one that is not ready',
+      'a NameNode that is not ready',
       'nn1 nn2',
       () => (cluster.nn2.notReadyReason = 'in safe mode'),
       /^Failover failed: NameNode at \S+ is not ready to become active: in safe mode\n$/,
     ],
     [
-      'an unhealthy one',
+      'an unhealthy NameNode',
       'nn1 nn2',
       () => cluster.nn2.failures.set('monitorHealth', failure(HEALTH_FAILED)),
       /Failover failed: Can't failover to an unhealthy service\n$/,
     ],
     [
-      'one that cannot be asked for its health',
+      'a NameNode whose health cannot be checked',
       'nn1 nn2',
       () => cluster.nn2.failures.set('monitorHealth', failure('java.io.IOException')),
       /Failover failed: Got an IO exception\n$/,

@@ -10,7 +10,10 @@ import { op, startOp } from '../../test/journal/edit-op.ts'
 import { startNodes, writerTo } from '../../test/journal/journal-nodes.ts'
 
 describe.concurrent('baton journal compare', () => {
-  /** Segment notation: `1-4` is finalized, `5-` is open up to 7, and `!` changes the last edit. */
+  /**
+   * A segment in the notation of these tests. `1-4` is a finalized segment, and `5-` is an
+   * in-progress segment that ends at txid 7. A trailing `!` gives the last edit different content.
+   */
   type Segment = '1-4' | '5-7' | '5-7!' | '5-6' | '5-' | '5-!'
   const WHOLE = ['1-4', '5-7'] as const
   let directory: string
@@ -53,7 +56,7 @@ describe.concurrent('baton journal compare', () => {
     return { id, writers }
   }
 
-  /** Purges old segments, and waits for the JournalNode, which the writer itself does not do. */
+  /** Purges old segments and waits until they are gone. The writer itself does not wait. */
   async function purge(writer: QuorumJournal | undefined, id: string, at: number): Promise<void> {
     writer?.purgeLogsOlderThan(5)
     const first = (): number | undefined =>
@@ -70,18 +73,22 @@ describe.concurrent('baton journal compare', () => {
 
   test.each<readonly [what: string, third: readonly Segment[], problem: RegExp]>([
     ['a missing segment', ['1-4'], /segment 5-7 is missing\n {2}wait two minutes and compare/],
-    ['none at all', [], /segment 1-4 is missing\n[^]*segment 5-7 is missing\n/],
+    ['a journal without any segments', [], /segment 1-4 is missing\n[^]*segment 5-7 is missing\n/],
     [
-      'a fork',
+      'a copy of a segment that ends at a different txid',
       ['1-4', '5-6'],
       /segment 5-6 ends at a different txid than other copies\n {2}stop this JournalNode, move/,
     ],
     [
-      'different edits',
+      'a copy of a segment with different edits',
       ['1-4', '5-7!'],
       /segment 5-7 has different edits than other copies\n {2}stop this JournalNode/,
     ],
-    ['an end that was missed', ['1-4', '5-'], /segment 5-7 is not finalized\n {2}wait two minutes/],
+    [
+      'a copy of a segment that was never finalized',
+      ['1-4', '5-'],
+      /segment 5-7 is not finalized\n {2}wait two minutes/,
+    ],
   ])('compare detects %s, and names the affected JournalNode', async (_, third, problem) => {
     const { id, writers } = await journalWith([WHOLE, WHOLE, third])
     writers.forEach(writer => writer.close())
@@ -93,8 +100,16 @@ describe.concurrent('baton journal compare', () => {
   })
 
   test.each<readonly [what: string, parts: readonly (readonly Segment[])[], silent: number]>([
-    ['a fork, one of three silent', [WHOLE, ['1-4', '5-6']], 1],
-    ['other edits, two of five silent', [WHOLE, WHOLE, ['1-4', '5-7!']], 2],
+    [
+      'two copies end at different txids, and the third JournalNode does not answer',
+      [WHOLE, ['1-4', '5-6']],
+      1,
+    ],
+    [
+      'one of three copies has different edits, and two more JournalNodes do not answer',
+      [WHOLE, WHOLE, ['1-4', '5-7!']],
+      2,
+    ],
   ])(
     'compare advises keeping every copy of a segment if no majority of the copies is identical: %s',
     async (_, parts, silent) => {

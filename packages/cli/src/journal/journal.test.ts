@@ -29,7 +29,8 @@ beforeAll(async () => {
   await writer.finalizeLogSegment(5, 7)
   await write(writer, 8, 9)
   // The writer continues once a majority has answered, so closing it now could leave the slowest
-  // JournalNode behind. That one learns with the last edit that 9 is committed; the others know 8.
+  // JournalNode behind. When the slowest JournalNode receives the last edit, it also learns that
+  // txid 9 is committed. The other JournalNodes only know that txid 8 is committed.
   const ends = (): readonly unknown[] =>
     nodes.map(({ journals }) => journals.get('ns1')?.state.highestWrittenTxid)
   await vi.waitFor(() => expect(ends()).toEqual([9, 9, 9]), { timeout: 60_000 })

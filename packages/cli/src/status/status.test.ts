@@ -4,8 +4,8 @@ import { run } from '../../test/test-io.ts'
 import { freePorts } from '../demo/free-ports.ts'
 
 /**
- * A nameservice with no running daemons. Every port is set, so the test contacts only reserved
- * ones.
+ * A nameservice with no running daemons. The configuration sets every port explicitly, so that the
+ * test contacts only ports that it has reserved.
  */
 let configuration: readonly string[] = []
 beforeAll(async () => {
@@ -66,9 +66,13 @@ test('baton status --watch fits its output to the terminal, redraws it after a r
 const ended = (): void => {}
 
 test.each([
-  ['no such nameservice', ['-ns', 'other'], /dfs\.nameservices = "mycluster".*does not name other/],
-  ['wrong arguments', ['--wach'], /unknown option '--wach' \(Did you mean --watch\?\)/],
-])('baton status exits with 3 and explains the error in this case: %s', async (_, args, text) => {
+  [
+    'the nameservice does not exist',
+    ['-ns', 'other'],
+    /dfs\.nameservices = "mycluster".*does not name other/,
+  ],
+  ['the arguments are invalid', ['--wach'], /unknown option '--wach' \(Did you mean --watch\?\)/],
+])('baton status exits with 3 and explains the error if %s', async (_, args, text) => {
   const { rc, stderr } = await run([...configuration, 'status', ...args])
   expect(rc).toBe(3)
   expect(stderr).toMatch(text)

@@ -59,7 +59,7 @@ test("a restore asks for confirmation if restoring a parent's counter for sequen
 })
 
 test.each([
-  ['a yes', '/yes', [], ['y']],
+  ['the answer "yes" at the prompt', '/yes', [], ['y']],
   ['--counters advance', '/flag', ['--counters', 'advance'], []],
 ])(
   "a restore advances a parent's sequence counter by a large amount if the user allows it with %s",

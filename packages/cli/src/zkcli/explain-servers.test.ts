@@ -38,37 +38,38 @@ const ignore = (): void => {}
 
 test.each([
   [
-    'a member without a leader',
+    'is a member of an ensemble without a leader',
     says('This ZooKeeper instance is not currently serving requests\n'),
     /^runs, but has no leader: a majority of its ensemble must run/,
   ],
-  ['one that reads', says('Zookeeper version: x\nMode: read-only\n'), /^is read-only/],
-  ['one that serves', says('Zookeeper version: x\nMode: leader\n'), /^is serving, but granted no/],
+  ['is read-only', says('Zookeeper version: x\nMode: read-only\n'), /^is read-only/],
   [
-    'one that does not tell',
+    'reports that it is serving',
+    says('Zookeeper version: x\nMode: leader\n'),
+    /^is serving, but granted no/,
+  ],
+  [
+    'does not allow the srvr command',
     says('srvr is not executed because it is not in the whitelist.\n'),
     /^granted no session in time: its log says why/,
   ],
   [
-    'a web server',
+    'is a web server',
     says('HTTP/1.1 400 Bad\u001b[31m Request\r\n\r\n'),
     /^is not a ZooKeeper server: it answers "HTTP\/1\.1 400 Bad\?\[31m Request"$/,
   ],
-  ['a silent one', ignore, /^accepts connections but does not answer/],
+  ['accepts the connection but never answers', ignore, /^accepts connections but does not answer/],
   [
-    'one that closes',
+    'closes the connection without answering',
     (link: Connection) => link.close(),
     /^closed the connection without answering/,
   ],
-])(
-  'zkcli explains why it got no session when the server is of this kind: %s',
-  async (_, behave, text) => {
-    const { host, port } = await something(behave)
-    const [line = ''] = await explainServers(runtime, [{ host, port }])
-    expect(line.slice(0, line.indexOf('  '))).toBe(`${host}:${port}`)
-    expect(line.slice(line.indexOf('  ') + 2)).toMatch(text)
-  },
-)
+])('zkcli explains why it got no session from a server that %s', async (_, behave, text) => {
+  const { host, port } = await something(behave)
+  const [line = ''] = await explainServers(runtime, [{ host, port }])
+  expect(line.slice(0, line.indexOf('  '))).toBe(`${host}:${port}`)
+  expect(line.slice(line.indexOf('  ') + 2)).toMatch(text)
+})
 
 test('if a read-only server refuses a read-only client, zkcli suggests localSessionsEnabled=true', async () => {
   const { host, port } = await something(says('Zookeeper version: x\nMode: read-only\n'))

@@ -15,15 +15,19 @@ function waiting(): CoreBench {
 }
 
 const cases: readonly (readonly [string, Buffer, string])[] = [
-  ['a huge length', hex('7fffffff00'), 'frame of 2147483647 bytes; at most 1048575'],
-  ['a negative length', hex('80000000'), 'frame of -2147483648 bytes'],
-  ['text', Buffer.from('HTTP/1.1 400 Bad Request\r\n'), 'frame of 1213486160 bytes'],
-  ['a header cut short', hex('000000020000'), 'int: 4 bytes expected, 2 left'],
+  ['a frame with a huge length', hex('7fffffff00'), 'frame of 2147483647 bytes; at most 1048575'],
+  ['a frame with a negative length', hex('80000000'), 'frame of -2147483648 bytes'],
+  [
+    'plain text instead of a frame',
+    Buffer.from('HTTP/1.1 400 Bad Request\r\n'),
+    'frame of 1213486160 bytes',
+  ],
+  ['a truncated reply header', hex('000000020000'), 'int: 4 bytes expected, 2 left'],
   ['an empty frame', hex('00000000'), 'int: 4 bytes expected, 0 left'],
   ['a reply to another request', reply(5), 'a reply to xid 5 where 1 was expected'],
-  ['a body cut short', reply(1), 'int: 4 bytes expected, 0 left'],
-  ['a ping reply that nobody asked for', reply(-2), 'an unexpected ping reply'],
-  ['an auth reply that nobody asked for', reply(-4), 'an unexpected authentication reply'],
+  ['a truncated reply body', reply(1), 'int: 4 bytes expected, 0 left'],
+  ['a ping reply without a ping request', reply(-2), 'an unexpected ping reply'],
+  ['an auth reply without an auth request', reply(-4), 'an unexpected authentication reply'],
   ['an event without a body', reply(-1), 'int: 4 bytes expected, 0 left'],
 ]
 

@@ -40,7 +40,7 @@ test.each([
     (bench: CoreBench) => bench.data(challenge(2, null, ErrorCode.authFailed)),
   ],
   [
-    'the mechanism',
+    'the SASL mechanism of the client',
     /^fail delete \/a: the login failed: no ticket \(authFailed\)/,
     (bench: CoreBench) => bench.refuseToLogIn('no ticket'),
   ],

@@ -44,7 +44,7 @@ test.each([
     '+zk2:2281',
   ],
 ])(
-  'compares the quorum setting with the members when %s',
+  'the status compares the configured ZooKeeper quorum with the actual members of the ensemble when %s',
   async (_, quorum, lines, isSecured, expected) => {
     const configured = quorum.split(',').map(one => parseAddress(one, 2181))
     const members = membersIn([...lines, 'version=100000003'].join('\n'), isSecured)

@@ -19,12 +19,12 @@ const seen = (namenodeId, activeAtMs) => ({
 test.each([
   ['there are no events', [], [], undefined],
   [
-    'it was killed together with its controller',
+    'the active NameNode was killed together with its controller',
     active(0, 'nn1'),
     [seen('nn1', 9_000)],
     ['nn1', 9_000],
   ],
-  ['its controller left no heartbeat', active(0, 'nn1'), [], ['nn1', 2]],
+  ['the controller of the active NameNode left no heartbeat', active(0, 'nn1'), [], ['nn1', 2]],
   [
     'only the standby has events, and it saw the lock until its last heartbeat',
     [event(5, 'nn2', 'lockHeldByOther', { holder: { namenodeId: 'nn1' } })],
@@ -38,7 +38,7 @@ test.each([
     ['nn2', 60_002],
   ],
   [
-    'its own controller saw it exit',
+    'the controller of the active NameNode saw it exit',
     [
       ...active(0, 'nn1'),
       event(7_000, 'nn1', 'healthConnectionEnded', { how: 'end' }),
@@ -47,8 +47,11 @@ test.each([
     [seen('nn1', 6_500)],
     ['nn1', 7_000],
   ],
-])('the last active NameNode is found when %s', (_name, events, heartbeats, last) => {
-  const [namenodeId, untilMs] = last ?? []
-  const expected = last === undefined ? undefined : { namenodeId, untilMs }
-  expect(findLastActive(events, heartbeats, NODES)).toEqual(expected)
-})
+])(
+  'the status determines which NameNode, if any, was active last when %s',
+  (_name, events, heartbeats, last) => {
+    const [namenodeId, untilMs] = last ?? []
+    const expected = last === undefined ? undefined : { namenodeId, untilMs }
+    expect(findLastActive(events, heartbeats, NODES)).toEqual(expected)
+  },
+)

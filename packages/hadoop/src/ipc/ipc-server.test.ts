@@ -84,7 +84,7 @@ describe('a server returns the same errors as Java', () => {
 
   test.each([
     ['an unknown state', '021000', 'Client sent unsupported state SUCCESS'],
-    ['INITIATE', '021002', 'Client mechanism is malformed'],
+    ['the state INITIATE', '021002', 'Client mechanism is malformed'],
   ])(
     'the server rejects a first SASL message with %s, like a Java controller',
     async (_, body, message) => {
@@ -103,7 +103,7 @@ describe('a server returns the same errors as Java', () => {
 
   const ANSWERED_13 = { errorDetail: 13, status: 2, callId: 0xffff_ffff }
   test.each([
-    ['a frame of garbage', '00000005' + '04ffffffff', ANSWERED_13],
+    ['a frame of invalid bytes', '00000005' + '04ffffffff', ANSWERED_13],
     ['an empty frame', '00000000', ANSWERED_13],
     ['a header without client id', '000000080608021000180a00', ANSWERED_13],
     [

@@ -39,7 +39,7 @@ describe('calls recorded between Hadoop NameNodes and JournalNodes', () => {
     },
   )
 
-  test.each(CAPTURED_CALLS)('decoding $method ignores an unknown field', call => {
+  test.each(CAPTURED_CALLS)('decoding a $method call ignores an unknown field', call => {
     const { decodeRequest } = methodOf(call.method)
     expect(decodeRequest(bytes(`${call.request}fa0700`))).toEqual(
       decodeRequest(bytes(call.request)),

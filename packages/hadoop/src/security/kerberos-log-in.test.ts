@@ -119,7 +119,7 @@ describe('signing and encryption of RPC (hadoop.rpc.protection)', () => {
     ['integrity,privacy', 0x06, '02'],
     ['privacy,authentication', 0x03, '01'],
   ])(
-    'with %j and the server mask %i, picks the first protection that the server offers',
+    'the client picks the first protection in %j that the server offers (bit mask of the offer: %i)',
     async (wanted, mask, layer) => {
       const { chosen } = await upToLayers(mask, { conf: { 'hadoop.rpc.protection': wanted } })
       expect(chosen).toContain(`1a0573${layer}`)
@@ -206,7 +206,7 @@ describe('checking the server principal', () => {
       { conf: { [ANY]: 'nn/*.org' } },
       /doesn't match the pattern: nn/,
     ],
-  ])('%s', async (_name, setup, expected) => {
+  ])('the client %s', async (_name, setup, expected) => {
     const { gssapi, say, failure } = logIn(setup)
     await say(frame(CONTROLLER))
     if (typeof expected === 'string') return expect(gssapi.asked).toEqual([expected])

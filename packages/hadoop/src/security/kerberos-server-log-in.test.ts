@@ -95,13 +95,17 @@ test.each([
     /AccessControlException.*SIMPLE authentication is not enabled\. {2}Available:\[KERBEROS\]/,
   ],
   [
-    'a context before the login is done',
+    'a connection context that arrives before the login is complete',
     `${HEADER}${NEGOTIATE}${CONTEXT}`,
     /RpcServerException.*Connection header sent during SASL negotiation/,
   ],
-  ['a context instead of a login', `${HEADER}${CONTEXT}`, /sent during SASL negotiation/],
   [
-    'a second negotiation',
+    'a connection context that arrives instead of a login',
+    `${HEADER}${CONTEXT}`,
+    /sent during SASL negotiation/,
+  ],
+  [
+    'a second SASL negotiation',
     `${HEADER}${NEGOTIATE}${NEGOTIATE}`,
     /AccessControlException.*Client already attempted negotiation/,
   ],

@@ -71,7 +71,7 @@ test('only the health check paths are accessible without authentication', async 
 })
 
 test.each(['joe&u=hdfs', 'joe\r\nX: y', 'joe"; u=hdfs', '王'])(
-  'sets no cookie for the name %j, which is not valid in a cookie',
+  'the web server sets no cookie for the user name %j, which is not valid in a cookie',
   async name => {
     const ask = await guarded({ [TRUST]: 'true' })
     const found = await ask('GET', {}, `/jmx?user.name=${encodeURIComponent(name)}`)

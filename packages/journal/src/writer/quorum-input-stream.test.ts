@@ -69,7 +69,8 @@ describe('a reader', () => {
     await cluster.sim.runFor(100)
     const reader = await cluster.writer()
     const { lastTxid, edits } = await reader.read(1, TAIL)
-    expect(lastTxid).toBe(9) // the next batch reports the commit of the last edit
+    // The JournalNodes learn only with the next batch that txid 10 is committed.
+    expect(lastTxid).toBe(9)
     expect(isEqual(edits, logOf([1, 6], 1, 9))).toBe(true)
     expect((await reader.read(1, { inProgressOk: true, onlyDurable: false })).lastTxid).toBe(10)
   })
@@ -214,7 +215,7 @@ describe('a reader', () => {
     const writer = await cluster.activeWriter()
     await finalized(writer, 1, 4)
     const reader = await cluster.writer()
-    await reader.read(1) // from now on there are connections
+    await reader.read(1) // This first read opens the connections.
     for (const name of ['jn1', 'jn2', 'jn3']) {
       cluster.sim.network.setLink('nn2', name, { minMs: 1_000, maxMs: 1_000 })
     }

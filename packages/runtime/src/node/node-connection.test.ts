@@ -8,7 +8,7 @@ import { Recorder, rejectionCode } from '../../../../test/acceptance/world.ts'
 /** Starts a plain Node server, so that the other end is not Baton's code. */
 async function plainServer(onSocket: (socket: Socket) => void): Promise<[Server, number]> {
   const server = createServer(socket => {
-    socket.on('error', () => {}) // a reset is what some tests want
+    socket.on('error', () => {}) // Some tests reset the connection on purpose.
     onSocket(socket)
   })
   server.listen(0, '127.0.0.1')

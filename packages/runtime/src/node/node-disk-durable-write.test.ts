@@ -21,7 +21,7 @@ function synchronized(path: string): readonly boolean[] {
     try {
       return readlinkSync(`/proc/self/fd/${fd}`) === path
     } catch {
-      return false // The descriptor of the listing itself.
+      return false // This descriptor was used to list the directory and is closed.
     }
   }
   return readdirSync('/proc/self/fd')

@@ -9,7 +9,7 @@ test.each([
   [65_280, 65_536, false],
   [1_000_000, Infinity, true],
 ])(
-  'a socket with descriptor %i is accepted under an open file limit of %i: %j',
+  'whether a socket with descriptor %i is accepted under an open file limit of %i is %j',
   (fd, max, isFree) => {
     expect(leavesFiles({ _handle: { fd } } as unknown as Socket, max)).toBe(isFree)
   },

@@ -160,7 +160,7 @@ test('all replies of one event loop turn are sent in one write', () => {
   ])
 })
 
-test.each(['stays', 'goes'])(
+test.each(['stays connected', 'disconnects'])(
   'a connection with many pipelined requests lets other connections run and loses no request (the client %s)',
   what => {
     const later = []
@@ -170,7 +170,7 @@ test.each(['stays', 'goes'])(
     made.link.onData(Buffer.concat(texts.map(text => frame(Buffer.from(text)))))
     made.cnxn.resume()
     expect([made.frames.length, made.link.paused]).toEqual([64, true])
-    if (what === 'goes') made.link.onClose({ kind: 'end' })
+    if (what === 'disconnects') made.link.onClose({ kind: 'end' })
     while (later.length > 0) later.shift()()
     expect([made.frames.map(String), made.link.paused]).toEqual([texts, false])
   },

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { DataTree } from '../core/tree/data-tree.ts'
 import { listingText, pathsBySession, sessionsByPath } from './watch-listing.ts'
 
-/** The server serves other clients between two pieces of a listing. */
+/** A watch listing is produced in pieces, and the server serves other clients between them. */
 test.each([
   ['wchp', tree => listingText(sessionsByPath(tree), String, String)],
   ['wchc', tree => listingText(pathsBySession(tree), String, String)],

@@ -6,7 +6,10 @@ const ENSEMBLE = `dataDir=/data\nclientPort=2181\ninitLimit=5\nsyncLimit=2
 server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\n`
 const parse = (lines: string) => parseZooCfg(ENSEMBLE + lines, 'zoo.cfg')
 
-/** A wrong value of these keys would let everybody in, or stops ZooKeeper too. */
+/**
+ * The keys for which an invalid value stops the server from starting. For these keys, ignoring the
+ * value could turn off access control, or ZooKeeper refuses the value too.
+ */
 const STRICT = /^(baton\.|enforce\.auth\.en|sessionRequire|security\.auth_to_local|.*digestAlg$)/
 
 test('an invalid value of a ZooKeeper system property does not keep the server from starting', () => {

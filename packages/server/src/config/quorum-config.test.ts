@@ -168,7 +168,7 @@ const REFUSED = [
   [[...THREE, 'electionAlg=1'], TICKS, [/only election algorithm 3/]],
 ] as const
 
-test.each(REFUSED)('a zoo.cfg with %s is refused', (lines, ticks, expected) => {
+test.each(REFUSED)('a zoo.cfg with the lines %j is refused', (lines, ticks, expected) => {
   const found = problems(() => parse(lines, `clientPort=2181\n${ticks}`))
   expect(found).toHaveLength(expected.length)
   for (const text of expected) {
@@ -270,13 +270,16 @@ describe('the addresses of this server', () => {
   test.each([
     [line(''), `clientPort=2182\n${TICKS}`],
     [line(';2182'), TICKS],
-  ])('without a client address, a member serves clients on its peer address', (lines, head) => {
-    const own = withMyId(parse(lines, head), 1)
-    expect(own.clientAddress).toEqual({ host: '10.0.0.1', port: 2182 })
-    expect([own.clientsOnLoopback, own.warnings]).toEqual([true, []])
-    const wide = withMyId(parse([...lines, 'quorumListenOnAllIPs=true'], head), 1)
-    expect(wide.clientAddress).toEqual({ host: '0.0.0.0', port: 2182 })
-  })
+  ])(
+    'a member without a client address serves clients on its peer address (case %#)',
+    (lines, head) => {
+      const own = withMyId(parse(lines, head), 1)
+      expect(own.clientAddress).toEqual({ host: '10.0.0.1', port: 2182 })
+      expect([own.clientsOnLoopback, own.warnings]).toEqual([true, []])
+      const wide = withMyId(parse([...lines, 'quorumListenOnAllIPs=true'], head), 1)
+      expect(wide.clientAddress).toEqual({ host: '0.0.0.0', port: 2182 })
+    },
+  )
 
   test('a client port without a host appears as 0.0.0.0 in the quorum configuration', () => {
     expect(parse(line(';2182')).quorum?.verifier.text).toContain('participant;0.0.0.0:2182\n')

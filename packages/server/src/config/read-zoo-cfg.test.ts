@@ -80,10 +80,10 @@ const TEXT = 'dataDir=/d\u00e4ta\nclientPort=2181\n'
 
 test.each([
   ['UTF-8 with a byte order mark', Buffer.from(`\ufeff${TEXT}`)],
-  ['UTF-16, little end first', Buffer.from(`\ufeff${TEXT}`, 'utf16le')],
-  ['UTF-16, big end first', Buffer.from(`\ufeff${TEXT}`, 'utf16le').swap16()],
+  ['little-endian UTF-16', Buffer.from(`\ufeff${TEXT}`, 'utf16le')],
+  ['big-endian UTF-16', Buffer.from(`\ufeff${TEXT}`, 'utf16le').swap16()],
   ['Latin-1', Buffer.from(TEXT, 'latin1')],
-  ['lines as Windows ends them', Buffer.from(TEXT.replaceAll('\n', '\r\n'))],
+  ['the Windows format with CRLF line ends', Buffer.from(TEXT.replaceAll('\n', '\r\n'))],
 ])('a zoo.cfg in %s is read correctly', async (_, bytes) => {
   await write('zoo.cfg', bytes)
   const { dataDir, clientAddress } = await readZooCfg(disk, join(directory, 'zoo.cfg'))

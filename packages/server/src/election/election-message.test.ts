@@ -55,12 +55,12 @@ describe('a notification', () => {
       28,
       { peerEpoch: 5, version: 0, config: undefined },
     ],
-    ['36 bytes: no version', 36, { version: 0, config: undefined }],
-    ['40 bytes: a version that counts as none', 40, { version: 0, config: undefined }],
-    ['44 bytes and more: a configuration', whole.length, {}],
+    ['36 bytes, without a version,', 36, { version: 0, config: undefined }],
+    ['40 bytes, whose version is read as 0,', 40, { version: 0, config: undefined }],
+    ['44 bytes or more, with a quorum configuration,', whole.length, {}],
   ]
   for (const [name, length, changed] of rows) {
-    test(`a notification in the older format of ${name} is decoded`, () => {
+    test(`a notification in the format of ${name} is decoded`, () => {
       expect(decodeNotification(whole.subarray(0, length))).toEqual({ ...MESSAGE, ...changed })
     })
   }

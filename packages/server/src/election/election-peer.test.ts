@@ -74,10 +74,10 @@ class Ports {
 
 describe('two servers share one connection', () => {
   for (const [name, first, second] of [
-    ['the larger id speaks first', 2, 1],
-    ['the smaller id speaks first', 1, 2],
+    ['the server with the larger id sends first', 2, 1],
+    ['the server with the smaller id sends first', 1, 2],
   ] as const) {
-    test(name, async () => {
+    test(`two servers exchange votes over one connection if ${name}`, async () => {
       const world = new Ports()
       await world.start(1)
       await world.start(2)
@@ -136,7 +136,7 @@ describe('only the newest message is sent', () => {
     world.sim.network.reset('s1', 's2')
     await world.sim.runUntil(() => one.rounds.length === 2, { limitMs: 1_000 })
     await world.sim.runFor(1_000)
-    // The message may arrive twice if the other side's knock crosses our dial.
+    // The message may arrive twice if both servers connect to each other at the same time.
     expect(one.rounds.slice(1)).not.toContain(4)
   })
 
@@ -161,10 +161,10 @@ describe('only the newest message is sent', () => {
 
 describe('the end of a connection', () => {
   for (const [name, dead, alive] of [
-    ['the larger id dies', 2, 1],
-    ['the smaller id dies', 1, 2],
+    ['the server with the larger id dies', 2, 1],
+    ['the server with the smaller id dies', 1, 2],
   ] as const) {
-    test(`${name}: the peer is reported at once as down and as refusing connections`, async () => {
+    test(`if ${name}, the other server at once reports it as down and as refusing connections`, async () => {
       const world = new Ports()
       for (const sid of [1, 2]) await world.start(sid)
       const port = world.port(alive)

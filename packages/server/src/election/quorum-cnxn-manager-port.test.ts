@@ -75,14 +75,22 @@ async function expectUndisturbed(world: ElectionEnsemble): Promise<void> {
 describe('a connection is closed with one warning that says why', () => {
   const whole = Buffer.from(encodeNotification(VOTE))
   const rows: readonly (readonly [string, Uint8Array[], string])[] = [
-    ['garbage', [Buffer.alloc(64, 0xff)], 'sent an invalid election header: protocol version -1'],
     [
-      'a request for a web page',
-      [Buffer.from('GET / HTTP/1.1\r\n\r\n')],
-      'sent an invalid election header',
+      'invalid bytes',
+      [Buffer.alloc(64, 0xff)],
+      'sent an invalid election header: protocol version -1',
     ],
-    ['a huge address', [header(3).subarray(0, 16), i32(0x7fffffff)], 'address of 2147483647 bytes'],
-    ['the id of the server itself', [header(1)], 'claims to be server 1, which is this server'],
+    ['an HTTP request', [Buffer.from('GET / HTTP/1.1\r\n\r\n')], 'sent an invalid election header'],
+    [
+      'a header with a huge address length',
+      [header(3).subarray(0, 16), i32(0x7fffffff)],
+      'address of 2147483647 bytes',
+    ],
+    [
+      'the id of the server that it connects to',
+      [header(1)],
+      'claims to be server 1, which is this server',
+    ],
     [
       'half a header and then nothing',
       [header(3).subarray(0, 22)],
@@ -97,14 +105,18 @@ describe('a connection is closed with one warning that says why', () => {
     ['a frame of negative length', [header(3), i32(-5)], 'frame of -5 bytes'],
     ['an empty frame', [header(3), i32(0)], 'a notification has 0 bytes'],
     [
-      'a torn notification',
+      'a truncated notification',
       [header(3), i32(30), whole.subarray(4, 34)],
       'sent an invalid notification',
     ],
-    ['an unknown state', [header(3), i32(28), Buffer.alloc(28, 7)], 'state 117901063 of a server'],
+    [
+      'a notification with an unknown server state',
+      [header(3), i32(28), Buffer.alloc(28, 7)],
+      'state 117901063 of a server',
+    ],
   ]
   for (const [name, parts, warning] of rows) {
-    test(name, async () => {
+    test(`the election port logs one warning and closes a connection that sends ${name}`, async () => {
       const world = await besideTwo(async (connect, { sim }) => {
         for (let times = 0; times < 3; times++) {
           const caller = await connect(1)

@@ -75,27 +75,37 @@ describe('opening the epoch files', () => {
   })
 
   test.each([
-    ['a promise that was lost', { acceptedEpoch: '5', currentEpoch: '6' }, 5, /5, is smaller .* 6/],
-    ['only the current epoch', { currentEpoch: '6' }, 5, /5, is smaller .* 6/],
     [
-      'a log that is newer',
+      'acceptedEpoch is smaller than currentEpoch',
+      { acceptedEpoch: '5', currentEpoch: '6' },
+      5,
+      /5, is smaller .* 6/,
+    ],
+    [
+      'acceptedEpoch is missing and the log is older than currentEpoch',
+      { currentEpoch: '6' },
+      5,
+      /5, is smaller .* 6/,
+    ],
+    [
+      'the log has a newer epoch than currentEpoch',
       { acceptedEpoch: '8', currentEpoch: '6' },
       8,
       /6, is older .*800000001/,
     ],
     [
-      'a log newer than what was about to be taken over',
+      'the log has a newer epoch than currentEpoch.next',
       { acceptedEpoch: '8', currentEpoch: '6', 'currentEpoch.next': '7' },
       8,
       /6, is older/,
     ],
     [
-      'a log newer than what a stopped write says',
+      'the log has a newer epoch than currentEpoch.tmp',
       { acceptedEpoch: '8', currentEpoch: '6', 'currentEpoch.tmp': '7' },
       8,
       /6, is older/,
     ],
-  ])('opening the epoch files fails for %s', async (_, files, epoch, message) => {
+  ])('opening the epoch files fails if %s', async (_, files, epoch, message) => {
     const disk = diskWith(files)
     const opening = open(disk, epoch * EPOCH + 1)
     await expect(opening).rejects.toThrow(DamageError)

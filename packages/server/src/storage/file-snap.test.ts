@@ -191,11 +191,14 @@ describe('damaged snapshots', () => {
   })
 
   test.each([
-    ['a gzip stream cut short', gzipSync(Buffer.alloc(500, 1)).subarray(0, -9)],
-    ['gzip around something else', gzipSync(bytes('hello'))],
-    ['a header of snappy alone', Buffer.from('82534e41505059000000000100000001', 'hex')],
-    ['snappy cut short', Buffer.from('82534e415050590000000001000000010000ffff', 'hex')],
-    ['snappy that is none', Buffer.from('82534e4150505900000000010000000100000002ffff', 'hex')],
+    ['a truncated gzip stream', gzipSync(Buffer.alloc(500, 1)).subarray(0, -9)],
+    ['a gzip stream that contains no snapshot', gzipSync(bytes('hello'))],
+    ['a snappy header without data', Buffer.from('82534e41505059000000000100000001', 'hex')],
+    ['a truncated snappy stream', Buffer.from('82534e415050590000000001000000010000ffff', 'hex')],
+    [
+      'a snappy header followed by invalid data',
+      Buffer.from('82534e4150505900000000010000000100000002ffff', 'hex'),
+    ],
   ])('a damaged snapshot is refused with a clear message: %s', async (_, content) => {
     const disk = new MemoryDisk()
     disk.files.set(`${DIRECTORY}/snapshot.0`, content)
@@ -212,7 +215,7 @@ test('without `digest.enabled`, a snapshot has no digest, because ZooKeeper woul
     sizes.push(disk.get(snapshotPath).length)
     expect((await open(disk, { digestEnabled: true })).tree.nodeCount).toBe(5)
   }
-  // {zxid, version, digest} and a seal.
+  // The digest adds 20 bytes (zxid, version, value), and its checksum trailer adds 13.
   expect(sizes).toEqual([478, 478 - 20 - 13])
 })
 

@@ -123,8 +123,8 @@ describe('files', () => {
 const STEP = import.meta.env.MODE === 'full' ? 1 : 37
 
 describe('a crash at any byte', () => {
-  test.each(['cut off there', 'zeros from there'])(
-    'after a crash at any byte of the log, all earlier complete records are kept and appending continues: %s',
+  test.each(['is cut off', 'is filled with zeros'])(
+    'after a crash at any byte of the log, all earlier complete records are kept and appending continues (the rest of the file %s)',
     async shape => {
       const { disk, maker } = await made(205)
       const snapshots = await snapshotsOf(maker, 10)
@@ -138,7 +138,7 @@ describe('a crash at any byte', () => {
         while (cut >= (ends[whole] ?? Infinity)) whole++
         const start = ends[whole - 1] ?? 16
         if (cut !== start) inside++
-        const torn = Buffer.alloc(shape === 'cut off there' ? cut : file.length)
+        const torn = Buffer.alloc(shape === 'is cut off' ? cut : file.length)
         file.copy(torn, 0, 0, cut)
         disk.files.clear()
         disk.files.set(LOG, torn)
@@ -286,12 +286,15 @@ describe('damage to acknowledged txns', () => {
 describe('a last log file without a complete record', () => {
   const header = Buffer.from('5a4b4c47000000020000000000000000', 'hex')
   test.each([
-    ['no byte', Buffer.alloc(0)],
+    ['no bytes', Buffer.alloc(0)],
     ['half a header', header.subarray(0, 3)],
     ['only a header', header],
     ['a header and zeros', Buffer.concat([header, Buffer.alloc(9000)])],
     ['nothing but zeros', Buffer.alloc(70_000)],
-    ['a torn first record', Buffer.concat([header, Buffer.from('00000000aabbccdd000000', 'hex')])],
+    [
+      'a partly written first record',
+      Buffer.concat([header, Buffer.from('00000000aabbccdd000000', 'hex')]),
+    ],
   ])(
     'a last log file with %s is deleted at recovery, and its name is used again',
     async (_, content) => {

@@ -27,17 +27,25 @@ function diskWith(...names: string[]): MemoryDisk {
 describe('data files written by Apache ZooKeeper and by Baton', () => {
   test.each([
     [
-      'a log of Java’s',
+      'a txn log written by ZooKeeper',
       ['zookeeper-3.9.5/snapshot.0', 'zookeeper-3.9.5/log.1'],
       'zookeeper-3.9.5/after-log.1.txt',
     ],
     [
-      'a gzip snapshot of Java’s',
+      'a gzip snapshot written by ZooKeeper',
       ['zookeeper-3.9.5/snapshot.18.gz'],
       'zookeeper-3.9.5/after-log.1.txt',
     ],
-    ['a snapshot of Java’s', ['zookeeper-3.9.5/snapshot.21'], 'zookeeper-3.9.5/in-snapshot.21.txt'],
-    ['ours, as Java read it', ['baton/snapshot.1a', 'baton/log.1b'], 'baton/after-log.1b.txt'],
+    [
+      'a snapshot written by ZooKeeper',
+      ['zookeeper-3.9.5/snapshot.21'],
+      'zookeeper-3.9.5/in-snapshot.21.txt',
+    ],
+    [
+      'a snapshot with a txn log written by Baton',
+      ['baton/snapshot.1a', 'baton/log.1b'],
+      'baton/after-log.1b.txt',
+    ],
   ])(
     '%s loads with the state that Java clients saw, and all digests match',
     async (_, files, expected) => {

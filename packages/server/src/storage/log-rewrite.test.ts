@@ -14,8 +14,8 @@ const LAST = EPOCH + 10
 const NEXT_EPOCH = 8 * EPOCH
 
 /**
- * Zxids 1 to 20, then 1 to 10 of the next epoch, in four logs: 1 to 10, 11 to 20, then 5 and 5,
- * with snapshots at 0, 10 and 20.
+ * A history of 30 txns in four log files. The first two files hold the zxids 1 to 10 and 11 to 20.
+ * The other two hold five txns each of the next epoch. There are snapshots at zxids 0, 10 and 20.
  */
 class History {
   readonly maker = new TxnMaker()
@@ -172,7 +172,7 @@ describe('truncating the log', () => {
 
   test.each([
     ['a zxid that was never logged', 20.5 * 2 - 10],
-    ['a zxid of an epoch that never was', 7 * EPOCH + 1],
+    ['a zxid of an epoch that never existed', 7 * EPOCH + 1],
   ])('truncating to %s is refused and changes nothing', async (_, zxid) => {
     const { disk, store } = await written()
     const before = disk.copy().files
@@ -313,7 +313,7 @@ describe('a disk error while the history is truncated or replaced', () => {
 
 describe('concurrent snapshots and purges', () => {
   test.each([0, 1, 2, 3, 5, 8, 13, 21, 34, 55])(
-    'a snapshot or purge ends before the log is truncated, whenever it began (%i steps)',
+    'a snapshot or purge ends before the log is truncated, even if it began only %i microtasks earlier',
     async steps => {
       const { disk, store, history } = await written()
       const tree = new DataTree()

@@ -4,7 +4,7 @@ import { bytes, dump, TxnMaker } from '../../test/tree/txn-maker.ts'
 import { MemoryDisk } from '../../test/storage/memory-disk.ts'
 import { fill, log, open, RecordingLogger } from '../../test/storage/store.ts'
 
-/** `wrong` is added to the last digest. */
+/** Writes a txn log. `wrong` is added to the digest of the last txn, to make it invalid. */
 async function logged(more: (maker: TxnMaker) => void = () => {}, wrong = 0) {
   const disk = new MemoryDisk()
   const { store } = await open(disk)

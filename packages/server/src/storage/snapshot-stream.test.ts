@@ -42,7 +42,7 @@ function read(
   const ends = [...new Set(cuts.filter(cut => cut < stream.length))].sort((a, b) => a - b)
   let from = 0
   for (const end of [...ends, stream.length]) {
-    // A socket reuses its buffer.
+    // Use a copy that can be overwritten afterwards, as a socket overwrites its read buffer.
     const piece = Buffer.from(stream.subarray(from, end))
     const result = reader.push(piece)
     piece.fill(0xee)
@@ -149,9 +149,17 @@ describe('reading a snapshot stream', () => {
   })
 
   test.each([
-    ['a negative count', Buffer.from('ffffffff', 'hex'), /session count -1/],
-    ['a node before the root', Buffer.from('0000000000000000000000022f610000', 'hex'), undefined],
-    ['no root', Buffer.from('0000000000000000000000012f', 'hex'), /no root/],
+    ['a snapshot stream with a negative count', Buffer.from('ffffffff', 'hex'), /session count -1/],
+    [
+      'a snapshot stream with a znode before the root',
+      Buffer.from('0000000000000000000000022f610000', 'hex'),
+      undefined,
+    ],
+    [
+      'a snapshot stream without a root znode',
+      Buffer.from('0000000000000000000000012f', 'hex'),
+      /no root/,
+    ],
   ])('the reader refuses %s', (_, stream, message) => {
     const padded = Buffer.concat([stream, Buffer.alloc(100)])
     expect(() => read(padded, [])).toThrow(message ?? /no parent/)

@@ -1,6 +1,7 @@
 /**
- * A torn group must never keep the server from starting, and damage must never be mistaken for a
- * torn group. Any subset of the sectors of an unsynced group may have reached the disk.
+ * Txns are synced in batches. After a power loss, any subset of the sectors of the last, unsynced
+ * batch may be on the disk. Such a partly written batch must not keep the server from starting, and
+ * damage to synced txns must never be mistaken for a partly written batch.
  */
 import { Simulation } from '@baton/simulation'
 import type { SimRandom } from '@baton/simulation'

@@ -69,7 +69,8 @@ describe('appending', () => {
 
 describe('reading txns back', () => {
   /**
-   * Zxids 1 to 30 in three logs, a snapshot before each of them but the first; then 5 in memory.
+   * Writes the zxids 1 to 30 to three log files, and takes a snapshot after each of the first two.
+   * Then appends five more txns, which are still only in memory.
    */
   async function three(
     disk = new MemoryDisk(),

@@ -1,4 +1,4 @@
-/** A server whose tree is not the leader's, though it has applied the same txns. */
+/** Tests a server whose tree differs from the leader's, although both applied the same txns. */
 import { CreateRequest, encode, OpCode, OPEN_ACL_UNSAFE } from '@baton/jute'
 import { expect, test } from 'vitest'
 import { withEnsemble, type EnsembleWorld } from '../../test/support/ensemble-world.ts'

@@ -31,7 +31,7 @@ describe('process samples that prove a hang', () => {
     ['waits for a dead disk', stuck, 'disk'],
     ['is deadlocked', at => dump(at, 'a', 'b'), 'deadlock'],
     [
-      'is deadlocked, and its other threads work',
+      'is deadlocked while its other threads work',
       at => ({ ...dump(at, 'a'), cpuMs: at * 900 }),
       'deadlock',
     ],
@@ -41,7 +41,7 @@ describe('process samples that prove a hang', () => {
       'disk',
     ],
     [
-      'has one dead disk of two',
+      'has two disks, of which one is dead,',
       at => ({ ...stuck(at), disks: [DISK, { ...DISK, name: 'b', finishedCount: at }] }),
       'disk',
     ],
@@ -65,7 +65,7 @@ describe('process samples that prove no hang', () => {
   const rows: readonly (readonly [string, Change, string])[] = [
     ['holds a lock and works', at => ({ cpuMs: at * 990 }), 'busy'],
     [
-      'reads its memory back from a disk',
+      'is reading its memory back from swap',
       at => ({ readBytes: at * 5e6, diskWaits: ['7/30'], disks: [{ ...DISK, finishedCount: at }] }),
       'busy',
     ],
@@ -78,8 +78,8 @@ describe('process samples that prove no hang', () => {
       'idle',
     ],
     ['waits for a disk again and again', at => ({ diskWaits: [`7/${at}`] }), 'idle'],
-    ['has a dead disk nobody waits for', () => ({}), 'idle'],
-    ['has no disk with counters', at => ({ ...stuck(at), disks: [] }), 'idle'],
+    ['has a dead disk for which no thread waits', () => ({}), 'idle'],
+    ['has no disk with I/O statistics', at => ({ ...stuck(at), disks: [] }), 'idle'],
     [
       'was deadlocked only until a lock timed out',
       at => dump(at, ...(at === 4 ? ['a', 'b'] : [])),

@@ -224,9 +224,9 @@ describe('an active NameNode that must not be killed', () => {
 
 describe('the health timeout', () => {
   const rows: readonly (readonly [string, (of: Beside) => void, number])[] = [
-    ['does nothing', () => {}, 46],
+    ['shows no activity', () => {}, 46],
     ['cannot be inspected', of => (of.sample = undefined), 46],
-    ['is not active, or paused', of => (of.activeProcess = null), 46],
+    ['is not active, or automatic failover is paused', of => (of.activeProcess = null), 46],
     [
       'worked until a moment ago',
       of => (of.sample = nowMs => ({ cpuMs: Math.min(nowMs, 35_000) })),

@@ -21,14 +21,17 @@ function inputsOf(name) {
   return [...linesOf(text, 'use ').flatMap(inputsOf), ...linesOf(text, '> ')]
 }
 
-test.each(readdirSync(DIRECTORY).map(file => file.replace('.txt', '')))('%s', async name => {
-  const settings = linesOf(textOf(name), 'set ').map(line => line.split('='))
-  const player = new Player(
-    Object.fromEntries(settings.map(([key, value]) => [key, JSON.parse(value)])),
-  )
-  for (const used of linesOf(textOf(name), 'use ')) {
-    for (const input of inputsOf(used)) player.play(input)
-  }
-  await play(new URL(`${name}.txt`, DIRECTORY), input => player.play(input))
-  expect(player.differences()).toEqual([])
-})
+test.each(readdirSync(DIRECTORY).map(file => file.replace('.txt', '')))(
+  'the controller produces the effects recorded in the golden file %s',
+  async name => {
+    const settings = linesOf(textOf(name), 'set ').map(line => line.split('='))
+    const player = new Player(
+      Object.fromEntries(settings.map(([key, value]) => [key, JSON.parse(value)])),
+    )
+    for (const used of linesOf(textOf(name), 'use ')) {
+      for (const input of inputsOf(used)) player.play(input)
+    }
+    await play(new URL(`${name}.txt`, DIRECTORY), input => player.play(input))
+    expect(player.differences()).toEqual([])
+  },
+)

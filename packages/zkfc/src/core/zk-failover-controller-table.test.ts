@@ -227,13 +227,25 @@ describe('the breadcrumb', () => {
   })
 
   const kept: readonly (readonly [string, readonly string[], Partial<FailoverSettings>])[] = [
-    ['standby is not confirmed', [...ACTIVE, 'cede 10000', 'called noAnswer "x"'], {}],
-    ['the process is alive for the whole limit', [...REFUSED, '+100'], {}],
-    ['nothing is known of the process', [...REFUSED, 'evidence unknown'], {}],
-    ['the process was never recorded', [...ACTIVE, 'ended end', 'connectFailed refused'], {}],
+    [
+      'the NameNode has not confirmed that it is standby',
+      [...ACTIVE, 'cede 10000', 'called noAnswer "x"'],
+      {},
+    ],
+    ['the NameNode process is still alive at the time limit', [...REFUSED, '+100'], {}],
+    ['it is unknown whether the NameNode process is gone', [...REFUSED, 'evidence unknown'], {}],
+    [
+      'the NameNode process was never recorded',
+      [...ACTIVE, 'ended end', 'connectFailed refused'],
+      {},
+    ],
     ['the shared edits have no epochs', REFUSED, { sharedEditsFenced: false }],
-    ['it does not contain our own data', [...gone, 'zk ok data=nn2 version=4'], {}],
-    ['the version changed meanwhile', [...gone, 'zk ok data=own version=4', 'zk badVersion'], {}],
+    ['the breadcrumb names another NameNode', [...gone, 'zk ok data=nn2 version=4'], {}],
+    [
+      'the version of the breadcrumb has changed since it was read',
+      [...gone, 'zk ok data=own version=4', 'zk badVersion'],
+      {},
+    ],
     ['ZooKeeper is too slow', [...gone, '+100'], {}],
     ['the NameNode is only unhealthy', [...ACTIVE, '+900', 'callFailed unhealthy x'], {}],
     ['the NameNode is only silent', [...RECORDED, '+46000'], {}],
@@ -328,7 +340,7 @@ describe('an active NameNode whose controller has won the lock again after a ses
     ['and another session holds the lock', ['called ok active', 'zk ok owner=0x20']],
   ]
   for (const [name, lines] of lost) {
-    test(`the NameNode is not sent to standby when the new lock is lost too, ${name}`, () => {
+    test(`the NameNode is not sent to standby when its controller also loses the new lock ${name}`, () => {
       const player = played(asked)
       const effects = [...lines, '+2000'].flatMap(line => player.play(line)).join('\n')
       expect(effects).not.toMatch(/transitionTo/)

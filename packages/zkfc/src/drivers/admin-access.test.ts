@@ -10,11 +10,14 @@ test.each([
   ['', { user: '' }, false],
   ['nn/a@R', { user: 'nn/a@R', principal: 'nn/a@R' }, true],
   ['nn/a@R', { user: 'nn', principal: 'joe@R' }, false],
-])('a controller that runs as %s admits the caller %j: %s', async (ownUser, caller, isAllowed) => {
-  const access = new AdminAccess(ownUser, ' ', {}, silentLogger)
-  const found = access.check({ ...caller, remote }).then(
-    () => true,
-    () => false,
-  )
-  expect(await found).toBe(isAllowed)
-})
+])(
+  'whether a controller that runs as "%s" admits the caller %j is %s',
+  async (ownUser, caller, isAllowed) => {
+    const access = new AdminAccess(ownUser, ' ', {}, silentLogger)
+    const found = access.check({ ...caller, remote }).then(
+      () => true,
+      () => false,
+    )
+    expect(await found).toBe(isAllowed)
+  },
+)

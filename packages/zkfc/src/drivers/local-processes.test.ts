@@ -55,7 +55,7 @@ const thread = (id: number, state: string, { killed = false, flags = 0 } = {}): 
 
 const ids = (uid: number, gid: number): string => `Uid:\t${uid}\t${uid}\nGid:\t${gid}\t${gid}\n`
 
-const PORT = 8020 // 1F54
+const PORT = 8020 // /proc/net/tcp shows this port in hex, as 1F54.
 
 /**
  * Builds a fake /proc with a NameNode that has pid 100 and listens on port 8020, and with two
@@ -181,15 +181,27 @@ describe('finding the NameNode process in /proc', () => {
 describe('checking whether the NameNode process is gone', () => {
   const cases: readonly (readonly [string, string, Files])[] = [
     ['gone', 'it has ended and nothing listens', { ...GONE, ...CLOSED }],
-    ['gone', 'its pid belongs to another', { ...CLOSED, '/proc/100/stat': stat(100, 1000) }],
+    [
+      'gone',
+      'its pid now belongs to another process',
+      { ...CLOSED, '/proc/100/stat': stat(100, 1000) },
+    ],
     ['gone', 'only a zombie is left', { ...CLOSED, ...thread(100, 'Z') }],
     [
       'gone',
       'it was killed, and waits for a dead disk',
       { ...ENDING, ...thread(101, 'D', KILLED) },
     ],
-    ['gone', 'it gives its memory back', { ...ENDING, ...thread(101, 'R', { flags: 4 }) }],
-    ['gone', 'the kernel has no IPv6', { ...GONE, ...CLOSED, '/proc/net/tcp6': '(absent)' }],
+    [
+      'gone',
+      'it is exiting and releasing its memory',
+      { ...ENDING, ...thread(101, 'R', { flags: 4 }) },
+    ],
+    [
+      'gone',
+      'it has ended on a kernel without IPv6',
+      { ...GONE, ...CLOSED, '/proc/net/tcp6': '(absent)' },
+    ],
     ['alive', 'it runs', {}],
     ['alive', 'it runs but has closed its port', CLOSED],
     ['alive', 'only its first thread has ended', { ...ENDING, ...thread(101, 'S') }],
@@ -203,13 +215,29 @@ describe('checking whether the NameNode process is gone', () => {
       'it was killed, and another process listens',
       { ...thread(100, 'Z'), ...thread(101, 'D', KILLED) },
     ],
-    ['alive', 'somebody else listens', GONE],
-    ['unknown', 'the table cannot be read', { ...GONE, '/proc/net/tcp': failure('EACCES') }],
-    ['unknown', 'IPv6 cannot be read', { ...GONE, ...CLOSED, '/proc/net/tcp6': failure('EIO') }],
-    ['unknown', 'its stat cannot be read', { ...CLOSED, '/proc/100/stat': failure('EACCES') }],
+    ['alive', 'it has ended, but another process listens on its port', GONE],
+    ['unknown', '/proc/net/tcp cannot be read', { ...GONE, '/proc/net/tcp': failure('EACCES') }],
+    [
+      'unknown',
+      '/proc/net/tcp6 cannot be read',
+      { ...GONE, ...CLOSED, '/proc/net/tcp6': failure('EIO') },
+    ],
+    [
+      'unknown',
+      'its stat file in /proc cannot be read',
+      { ...CLOSED, '/proc/100/stat': failure('EACCES') },
+    ],
     ['unknown', 'the host was restarted', { ...GONE, '/proc/sys/kernel/random/boot_id': 'boot-2' }],
-    ['unknown', 'the controller moved', { ...GONE, ...CLOSED, '/proc/self/ns/net': 'net:[3]' }],
-    ['unknown', 'the pid space differs', { ...GONE, ...CLOSED, '/proc/self/ns/pid': 'pid:[3]' }],
+    [
+      'unknown',
+      'the controller is now in another network namespace',
+      { ...GONE, ...CLOSED, '/proc/self/ns/net': 'net:[3]' },
+    ],
+    [
+      'unknown',
+      'the controller is now in another PID namespace',
+      { ...GONE, ...CLOSED, '/proc/self/ns/pid': 'pid:[3]' },
+    ],
   ]
   test.each(cases)('the process is reported as %s if %s', async (verdict, _what, changes) => {
     expect(await new ProcessScan(world(changes)).gone(IDENTITY, [PORT])).toBe(verdict)

@@ -43,16 +43,16 @@ async function replaceByJavaController(world: World): Promise<void> {
 }
 
 const CASES: readonly (readonly [string, boolean, (world: World) => unknown])[] = [
-  ['both run', true, () => {}],
-  ["the controller is Java's", true, replaceByJavaController],
+  ['the other NameNode and its controller both run', true, () => {}],
+  ["the other controller is Hadoop's", true, replaceByJavaController],
   ['a third NameNode is paused', true, world => pause(world, { namenodeId: 'nn3' })],
-  ['the NameNode is dead', false, world => world.nameNodes.get('nn2')?.process.kill()],
-  ['the controller is dead', false, world => world.controllers.get('nn2')?.process.kill()],
-  ['the controller hangs', false, world => world.controllers.get('nn2')?.process.pause()],
+  ['the other NameNode is dead', false, world => world.nameNodes.get('nn2')?.process.kill()],
+  ['the other controller is dead', false, world => world.controllers.get('nn2')?.process.kill()],
+  ['the other controller hangs', false, world => world.controllers.get('nn2')?.process.pause()],
   ['the nameservice is paused', false, world => pause(world, {})],
-  ['that NameNode is paused', false, world => pause(world, { namenodeId: 'nn2' })],
+  ['the other NameNode is paused', false, world => pause(world, { namenodeId: 'nn2' })],
   [
-    'the controller is stopping',
+    'the other controller is stopping',
     false,
     world => {
       // Cut nn2 off from ZooKeeper. Its controller then cannot finish stopping, because it waits
@@ -62,7 +62,7 @@ const CASES: readonly (readonly [string, boolean, (world: World) => unknown])[] 
     },
   ],
   [
-    'the controller has lost ZooKeeper',
+    'the other controller has lost ZooKeeper',
     false,
     world => {
       world.sim.network.cut('nn2', 'zk')
@@ -70,7 +70,7 @@ const CASES: readonly (readonly [string, boolean, (world: World) => unknown])[] 
     },
   ],
   [
-    'the controller has ceded',
+    'the other controller has ceded',
     false,
     world =>
       onNn1(world, ipc =>

@@ -129,7 +129,7 @@ test('clearing the store deletes the saved session, and clearing it twice is not
 })
 
 test.each(['cluster', 'nameserviceId', 'namenodeId', 'quorum', 'bootId'] as const)(
-  'a file with another %s is not used, and the warning names it',
+  'a session file with a different %s is not used, and the warning names that field',
   async field => {
     const store = await open()
     await store.save({ ...STORED, [field]: 'other' })
@@ -147,7 +147,7 @@ test.each([
   ['other servers', 'zk2:2181,zk3:2181/hadoop-ha', false],
   ['another parent znode', 'zk1:2181/other', false],
 ])(
-  'the session is used only for the same ensemble: with %s (%s) it is used: %s',
+  'if the configured quorum has %s (%s), whether the stored session is used is %s',
   async (_, quorum, isTaken) => {
     const store = await open()
     await store.save(STORED)
@@ -179,15 +179,15 @@ test.each([
   ['{"format":"baton-session-0"}', /format/],
   ['{"format":"baton-session-1","crc32":"00000000","session":{}}', /fields are missing/],
   ['x'.repeat(20_000), /cannot be read/],
-])('a session file that contains %.30s is ignored', async (content, reason) => {
+])('a session file with invalid content is ignored (case %#)', async (content, reason) => {
   const store = await open()
   await writeFile(path, content)
   expect(await store.load(KEY)).toBeUndefined()
   expect(lines[0]?.message).toMatch(reason)
 })
 
-test.each(['the store is disabled if the lock file cannot be created (%s)', 'EACCES', 'ENOSPC'])(
-  'without a lock file (%s) it runs without',
+test.each(['EROFS', 'EACCES', 'ENOSPC'])(
+  'the session store is disabled if its lock file cannot be created (%s)',
   async code => {
     const store = await open(failing('lock', code))
     expect(store.usable).toBe(false)

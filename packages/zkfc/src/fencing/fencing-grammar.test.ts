@@ -6,19 +6,19 @@ const parsed = (value: string): readonly (readonly [string, string | undefined])
   parseFencingMethods(value).map(line => [line.name, line.argument] as const)
 
 const accepted: readonly (readonly [string, string, ReturnType<typeof parsed>])[] = [
-  ['one name', 'sshfence', [['sshfence', undefined]]],
-  ['a name with argument', 'shell(/bin/true)', [['shell', '/bin/true']]],
-  ['blanks around', '\n   sshfence(hdfs:22) \t\n', [['sshfence', 'hdfs:22']]],
+  ['a single method name', 'sshfence', [['sshfence', undefined]]],
+  ['a method with an argument', 'shell(/bin/true)', [['shell', '/bin/true']]],
+  ['spaces around a method', '\n   sshfence(hdfs:22) \t\n', [['sshfence', 'hdfs:22']]],
   [
-    'several, in their order',
+    'several methods and keeps their order',
     'sshfence\nshell(/bin/true)',
     [
       ['sshfence', undefined],
       ['shell', '/bin/true'],
     ],
   ],
-  ['inner parentheses up to the last one', 'shell(a (b) c)', [['shell', 'a (b) c']]],
-  ['a closing parenthesis inside', 'shell(a) b)', [['shell', 'a) b']]],
+  ['nested parentheses in an argument', 'shell(a (b) c)', [['shell', 'a (b) c']]],
+  ['an unmatched closing parenthesis in an argument', 'shell(a) b)', [['shell', 'a) b']]],
   ['a comment after a method', 'sshfence # the first', [['sshfence', undefined]]],
   ['comment lines and empty lines', '# a\n\n sshfence\n#b', [['sshfence', undefined]]],
   [
@@ -30,15 +30,15 @@ const accepted: readonly (readonly [string, string, ReturnType<typeof parsed>])[
     ],
   ],
   [
-    "Hadoop's own methods by their classes",
+    "the class names of Hadoop's own fencing methods",
     'org.apache.hadoop.ha.SshFenceByTcpPort\norg.apache.hadoop.ha.ShellCommandFencer(x)',
     [
       ['sshfence', undefined],
       ['shell', 'x'],
     ],
   ],
-  ['nothing at all', '', []],
-  ['only comments', '# none\n  # yet', []],
+  ['an empty value', '', []],
+  ['a value with only comments', '# none\n  # yet', []],
 ]
 
 test.each(accepted)('the parser accepts %s', (_what, value, expected) => {
@@ -50,13 +50,17 @@ const refused: readonly (readonly [string, string, RegExp])[] = [
   ['an empty shell command', '\nshell()', /line 2, 'shell\(\)'/],
   ['text after the last parenthesis', 'shell(a) b', /closing "\)" must end the line/],
   ['a hash inside a command', 'shell(echo #1)', /"#" begins a comment/],
-  ['an argument left open', 'shell(x --password=y', /line 1, 'shell\(…': Unable/],
-  ['a name that is no name', 'my-fencer', /expected NAME or NAME\(ARGUMENT\)/],
+  [
+    'an argument without a closing parenthesis',
+    'shell(x --password=y',
+    /line 1, 'shell\(…': Unable/,
+  ],
+  ['a method name with a hyphen', 'my-fencer', /expected NAME or NAME\(ARGUMENT\)/],
   ['a no-break space, which Java does not trim', '\u00a0sshfence', /Unable to parse/],
   ['a Java class', 'com.acme.Fencer(x)', /com\.acme\.Fencer.*shell\(\.\.\.\)/],
-  ['powershell', 'powershell(NameNode)', /Windows only.*shell\(\.\.\.\)/],
+  ['the powershell method', 'powershell(NameNode)', /Windows only.*shell\(\.\.\.\)/],
   [
-    'its class',
+    'the class name of the PowerShell fencer',
     'org.apache.hadoop.ha.PowerShellFencer(x)',
     /PowerShellFencer runs on Windows only/,
   ],

@@ -67,7 +67,7 @@ test('fencing fails if all its methods fail, and the result lists every attempt'
 })
 
 test.each(['', '  \n', '# later'])(
-  'an empty list %j starts with a warning, never fences',
+  'an empty list of fencing methods (%j) causes a warning at startup, and fencing never succeeds',
   async value => {
     const lines: LogLine[] = []
     const fencer = make(value, new FakeExec(), lines)

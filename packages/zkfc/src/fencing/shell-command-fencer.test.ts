@@ -44,11 +44,14 @@ test.each([
   [{ exitCode: 126 }, /may not be executed/],
   [{ exitCode: 137 }, /signal 9/],
   [{ exitCode: 0, timedOut: true }, /killed after 300000 ms.*unknown whether/],
-])('a command that ends with %o fails with a cause', async (ended, cause) => {
-  const result = await fencer('fence', () => ended).fence()
-  expect(result.ok).toBe(false)
-  expect(result.attempts[0]?.cause).toMatch(cause)
-})
+])(
+  'shell fencing fails and reports the cause if its command ends with %o',
+  async (ended, cause) => {
+    const result = await fencer('fence', () => ended).fence()
+    expect(result.ok).toBe(false)
+    expect(result.attempts[0]?.cause).toMatch(cause)
+  },
+)
 
 test('the environment of a fencing script holds the configuration and the target address, but no secrets', async () => {
   const { fence, exec } = fencer('fence', () => ({}), {

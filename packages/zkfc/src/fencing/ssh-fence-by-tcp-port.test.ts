@@ -97,23 +97,35 @@ test.each([
 
 const failures: readonly (readonly [string, Partial<ExecResult>, RegExp])[] = [
   ['a time-out', { ...FENCED, timedOut: true, exitCode: 137 }, /within 60000 ms/],
-  ['an exit code 0 without a verdict', { exitCode: 0, stdout: 'Welcome\n' }, /restricted/],
+  [
+    'exit code 0 without a verdict from the remote script',
+    { exitCode: 0, stdout: 'Welcome\n' },
+    /restricted/,
+  ],
   ['a verdict that is not the last line', { stdout: `${FENCED.stdout}bye\n` }, /restricted/],
   [
-    'a verdict of success with another exit code',
+    'a verdict of success with a non-zero exit code',
     { ...FENCED, exitCode: 1 },
     /killed and have exited/,
   ],
-  ['a verdict nobody knows', { stdout: 'baton-fence toString\n' }, /did not run/],
-  ['a missing ssh', { exitCode: 127 }, /ssh is not installed/],
-  ['commands killed there', { exitCode: 137 }, /did not end in time/],
-  ['a port still listening', { exitCode: 1, stdout: 'baton-fence listening\n' }, /still listens/],
+  ['an unknown verdict', { stdout: 'baton-fence toString\n' }, /did not run/],
+  ['a missing ssh program', { exitCode: 127 }, /ssh is not installed/],
+  ['a remote script that was killed', { exitCode: 137 }, /did not end in time/],
   [
-    'a process that survives',
+    'a port that is still open after the kill',
+    { exitCode: 1, stdout: 'baton-fence listening\n' },
+    /still listens/,
+  ],
+  [
+    'a process that survives the kill',
     { exitCode: 1, stdout: 'baton-fence survived 7' },
     /not exited.*\(7\)/,
   ],
-  ['an unseen owner', { exitCode: 1, stdout: 'baton-fence unseen\n' }, /cannot see which/],
+  [
+    'a listening process that the ssh user cannot see',
+    { exitCode: 1, stdout: 'baton-fence unseen\n' },
+    /cannot see which/,
+  ],
   [
     'a changed host key',
     { exitCode: 255, stderr: 'WARNING: REMOTE HOST IDENTIFICATION HAS CHANGED!\nHost key…' },
@@ -125,9 +137,13 @@ const failures: readonly (readonly [string, Partial<ExecResult>, RegExp])[] = [
     { exitCode: 255, stderr: 'h: Permission denied (publickey).' },
     /user and key/,
   ],
-  ['a closed port', { exitCode: 255, stderr: 'connect: Connection refused' }, /nothing listens/],
   [
-    'an unusable key before a closed port',
+    'a closed ssh port',
+    { exitCode: 255, stderr: 'connect: Connection refused' },
+    /nothing listens/,
+  ],
+  [
+    'an unusable key together with a closed ssh port',
     {
       exitCode: 255,
       stderr: 'Warning: Identity file /k not accessible: No such file.\nConnection refused',
@@ -135,13 +151,21 @@ const failures: readonly (readonly [string, Partial<ExecResult>, RegExp])[] = [
     /^no ssh session with host1: nothing listens on its ssh port .*; in addition, a key of /,
   ],
   [
-    'an unusable key and a refused login',
+    'an unusable key together with a refused login',
     { exitCode: 255, stderr: 'Load key "/k": invalid format\nh: Permission denied (publickey).' },
     /^no ssh session with host1: a key of \S+ cannot be used \(ssh says: h: Permission denied/,
   ],
-  ['dropped packets', { exitCode: 255, stderr: 'connect: Connection timed out' }, /may be down/],
+  [
+    'a connection attempt that times out',
+    { exitCode: 255, stderr: 'connect: Connection timed out' },
+    /may be down/,
+  ],
   ['a lost connection', { exitCode: 255, stderr: '' }, /failed or was lost/],
-  ['a success with ssh’s own 255', { ...FENCED, exitCode: 255 }, /failed or was lost/],
+  [
+    'a verdict of success with the ssh error code 255',
+    { ...FENCED, exitCode: 255 },
+    /failed or was lost/,
+  ],
 ]
 
 test.each(failures)('%s makes sshfence fail with a readable cause', async (_what, ended, cause) => {
@@ -160,7 +184,7 @@ test.each([
   ['idle', /no process holds the port; but the port still accepts/],
   ['fenced 7:99', /have exited \(7:99\); but the port still accepts .* forwarded, to a container/],
 ])(
-  'fails despite the verdict "%s" if the port still accepts connections',
+  'sshfence fails despite the verdict "%s" if the port still accepts connections',
   async (verdict, cause) => {
     const network = new NodeNetwork()
     const listener = await network.listen({ host: '127.0.0.1', port: 0 }, link => link.destroy())

@@ -22,18 +22,22 @@ const all = (committedTxid: number, ...logs: readonly Log[]): readonly PeerJourn
   ['a', 'b', 'c'].map(host => peer(host, committedTxid, ...logs))
 
 test.each<[what: string, told: readonly PeerJournal[], missing: readonly string[]]>([
-  ['whole edits', all(9, [1, 4], [5, 9, 'open']), []],
-  ['a hole between segments', all(9, [1, 2], [5, 9, 'open']), ['3-4']],
-  ['an end below what is committed', all(9, [1, 4]), ['5-9']],
-  ['both', all(12, [1, 2], [5, 9]), ['3-4', '10-12']],
+  ['no gap', all(9, [1, 4], [5, 9, 'open']), []],
+  ['a gap between two segments', all(9, [1, 2], [5, 9, 'open']), ['3-4']],
+  ['a last segment that ends before the committed txid', all(9, [1, 4]), ['5-9']],
   [
-    'purged ones, but for a JournalNode that was away',
+    'a gap between two segments and another before the committed txid',
+    all(12, [1, 2], [5, 9]),
+    ['3-4', '10-12'],
+  ],
+  [
+    'an old segment that all but one JournalNode have purged',
     [peer('a', 9, [1, 2], [7, 9]), ...all(9, [5, 6], [7, 9]).slice(1)],
     [],
   ],
-  ['nothing at all, as after a format', all(-12345), []],
+  ['no segments, as after formatting', all(-12345), []],
 ])(
-  'if the segment lists show %s, the txid ranges reported as missing on all JournalNodes are %s',
+  'if the segment lists show %s, exactly the txids that no JournalNode has and that were not purged are reported as missing',
   (_, told, missing) => {
     const { problems } = compareSegmentLists({ answered: told, size: 3 })
     const onNone = problems.filter(({ journalNode }) => journalNode === 'all that answered')

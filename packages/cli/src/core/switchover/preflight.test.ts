@@ -26,39 +26,39 @@ const error = about => ({ rule: 'x', severity: 'error', about, why: 'w', remedy:
 const down = { mode: null, zxid: null }
 
 test.each([
-  ['a pause', status([nn1, nn2]), [pause], 'pause'],
+  ['that automatic failover is paused', status([nn1, nn2]), [pause], 'pause'],
   [
-    'a target that is not well',
+    'that the target NameNode is unhealthy',
     status([nn1, node('nn2', 'standby', { isHealthy: false })]),
     [],
     'health of nn2',
   ],
   [
-    'safe mode',
+    'that the target NameNode is in safe mode',
     status([nn1, node('nn2', 'standby', { isInSafeMode: true })]),
     [],
     'safe mode of nn2',
   ],
   [
-    'much to read',
+    'that the target NameNode is millions of edits behind',
     status([nn1, node('nn2', 'standby', { behindTxns: 2e6 })]),
     [],
     'edits that nn2 lacks',
   ],
   [
-    'no controller',
+    'that the controller of the target NameNode is down',
     status([nn1, { ...nn2, controller: { isAlive: false } }]),
     [],
     'controller of nn2',
   ],
   [
-    'a fence that would fail',
+    'that fencing the active NameNode would fail',
     status([nn1, nn2], { findings: [error('fencing of nn1')] }),
     [],
     'fencing of nn1',
   ],
   [
-    'no majority',
+    'that a majority of the coordination servers is down',
     status([nn1, nn2], { coordinationServers: [down, down, { mode: 'x' }] }),
     [],
     'coordination servers',
@@ -101,11 +101,11 @@ test("a switchover is blocked if the target's controller denies access to the us
 
 test.each([
   ['is idle', false, null, true],
-  ['does not say whether it saves', undefined, null, null],
-  ['saves its namespace', true, null, false],
-  ['owes its controller an answer', false, { text: 'it works' }, false],
+  ['does not report whether it is saving its namespace', undefined, null, null],
+  ['is saving its namespace', true, null, false],
+  ['has not answered its controller', false, { text: 'it works' }, false],
 ])(
-  'the step-down check has the right result for an active NameNode that %s',
+  'the step-down check blocks a switchover only if the active NameNode is known to be busy (the NameNode %s)',
   (_, isSaving, silence, isOk) => {
     const active = { ...nn1, controller: { ...nn1.controller, report: { silence } } }
     const plan = withStepDownCheck(preflight(status([active, nn2]), undefined, []), isSaving)

@@ -788,7 +788,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
 }
 
 test.each(Object.entries(SITUATIONS))(
-  'gives the right verdict and advice when %s',
+  'the status gives the right verdict and advice when %s',
   (_name, { differs, outcome, says, finding, advice = /./, never }) => {
     const { verdict, findings } = buildStatus({ ...well, ...differs })
     const [first] = findings

@@ -82,17 +82,25 @@ const flipped = (): Uint8Array => {
 
 test.each([
   { what: 'a wrong checksum', bytes: file(flipped()), text: 'wrong checksum at txid 2' },
-  { what: 'a hole', bytes: file(ops(1, 2), op(4)), text: 'has txid 4 where 3 was expected' },
-  { what: 'a txid twice', bytes: file(op(1), op(1)), text: 'has txid 1 where 2 was expected' },
   {
-    what: 'a late beginning',
+    what: 'a gap in the txids',
+    bytes: file(ops(1, 2), op(4)),
+    text: 'has txid 4 where 3 was expected',
+  },
+  { what: 'a repeated txid', bytes: file(op(1), op(1)), text: 'has txid 1 where 2 was expected' },
+  {
+    what: 'a start after the requested txid',
     bytes: file(op(5)),
     text: 'begins with txid 5, after the requested txid 1',
   },
-  { what: 'an endless op', bytes: file(new Uint8Array(20).fill(0x7f)), text: 'an op of' },
-  { what: 'an old layout', bytes: encodeHeader(-40), text: 'it has layout -40' },
   {
-    what: 'layout flags',
+    what: 'an op with a huge length',
+    bytes: file(new Uint8Array(20).fill(0x7f)),
+    text: 'an op of',
+  },
+  { what: 'an old layout version', bytes: encodeHeader(-40), text: 'it has layout -40' },
+  {
+    what: 'a header with layout flags',
     bytes: Uint8Array.of(255, 255, 255, 189, 0, 0, 0, 1),
     text: 'it has 1 layout flags',
   },

@@ -119,9 +119,9 @@ const CASES: readonly {
   },
 ]
 
-test.each(CASES)(
-  'segment selection: $name',
-  ({ logs, committed, since, onlyDurable, ...expected }) => {
+test.each(CASES.map(row => [row.name, row] as const))(
+  '%s',
+  (_, { logs, committed, since, onlyDurable, ...expected }) => {
     const manifests = logs.map((texts, node) => {
       const txid = committed?.[node]
       const manifest = { logs: texts.map(log) }

@@ -81,10 +81,13 @@ const CASES: readonly {
   },
 ]
 
-test.each(CASES)('the segment to recover: $name', ({ answers, range, holders, kind }) => {
-  const choice = chooseSegment(answers.map((answer, node) => ({ node, answer })))
-  if (choice.kind !== 'segment') return expect(choice.kind).toBe(kind)
-  const { startTxId, endTxId } = choice.segment
-  expect(`${startTxId}-${endTxId}`).toBe(range)
-  expect(choice.holders).toEqual(holders)
-})
+test.each(CASES.map(row => [row.name, row] as const))(
+  'in segment recovery, %s',
+  (_, { answers, range, holders, kind }) => {
+    const choice = chooseSegment(answers.map((answer, node) => ({ node, answer })))
+    if (choice.kind !== 'segment') return expect(choice.kind).toBe(kind)
+    const { startTxId, endTxId } = choice.segment
+    expect(`${startTxId}-${endTxId}`).toBe(range)
+    expect(choice.holders).toEqual(holders)
+  },
+)

@@ -279,7 +279,7 @@ function stepsOf(count: number, first: number): readonly number[] {
 const CODES = ['EIO', 'ENOSPC'] as const
 
 for (const [name, life] of Object.entries(LIVES)) {
-  test(`${name}: a crash at any disk step leaves the journal as it was before or after the interrupted operation`, async () => {
+  test(`a crash at any disk step of the sequence "${name}" leaves the journal as it was before or after the interrupted operation`, async () => {
     const whole = await live(life, 0, () => undefined)
     expect(whole.failure).toBeUndefined()
     const count = whole.world.disk.operationCount
@@ -299,7 +299,7 @@ for (const [name, life] of Object.entries(LIVES)) {
     }
   })
 
-  test(`${name}: an error at any disk step leaves the journal as it was before or after the failed operation`, async () => {
+  test(`an error at any disk step of the sequence "${name}" leaves the journal as it was before or after the failed operation`, async () => {
     const count = (await live(life, 0, () => undefined)).world.disk.operationCount
     const first = await firstOf(life)
     let failures = 0

@@ -58,7 +58,11 @@ describe('reading the namespace of a peer', () => {
       -67,
     ],
     ['Hadoop 3.3 reveals them in an error message and a segment header', {}, -66],
-    ['Hadoop 2.10, which lacks InterQJournalProtocol', { getStorageInfo: lacks('Protocol') }, -66],
+    [
+      'the peer is Hadoop 2.10, which lacks InterQJournalProtocol',
+      { getStorageInfo: lacks('Protocol') },
+      -66,
+    ],
   ])(
     'askPeer finds the namespace and layout version of a peer: %s',
     async (_, answers, layoutVersion) => {
@@ -106,7 +110,7 @@ describe('listing the segments of a Hadoop JournalNode that has leftover in-prog
   test.each([
     {
       // The errors are Hadoop's: a leftover covers txids 5 to 12, and later segments start at 8.
-      name: 'wholeManifest skips a single leftover segment by asking again, starting at the next segment',
+      name: 'a single leftover segment',
       refusals: [
         '[5-? (in-progress)] overlaps [8,14]',
         '[5-? (in-progress)] overlaps [15-? (in-progress)]',
@@ -116,14 +120,14 @@ describe('listing the segments of a Hadoop JournalNode that has leftover in-prog
     {
       // Hadoop copes with only one in-progress segment when it builds a manifest. It reports a
       // second one as overlapping the finalized copy of the same segment.
-      name: 'wholeManifest skips one of several leftover segments by asking again, starting after its finalized copy',
+      name: 'one of several leftover segments',
       refusals: [
         '[5,9] overlaps [5-? (in-progress)]',
         '[12-? (in-progress)] overlaps [20-? (in-progress)]',
       ],
       since: [10, 20],
     },
-  ])('$name', async ({ refusals, since }) => {
+  ])('wholeManifest skips $name by asking again from a later txid', async ({ refusals, since }) => {
     const begun = { startTxId: 20, endTxId: 25, isInProgress: true }
     const next = [...refusals]
     const asked: string[] = []

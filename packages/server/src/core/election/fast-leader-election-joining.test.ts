@@ -1,4 +1,4 @@
-/** Joining an ensemble that has a leader, and the bugs ZooKeeper had there. */
+/** Tests joining an ensemble that already has a leader, including known bugs of ZooKeeper. */
 import { describe, expect, test } from 'vitest'
 import type { ElectionEffect } from './fast-leader-election.ts'
 import type { Notification, Vote } from './vote.ts'
@@ -18,7 +18,7 @@ function message(fields: Partial<Notification>): Notification {
   return { state: 'looking', ...vote, electionEpoch: 1, version: 2, config: undefined, ...fields }
 }
 
-/** Creates a looking core that the test feeds one message at a time. */
+/** Creates an election state machine in the LOOKING state. The test feeds it single messages. */
 function looking(sid: number, verifier = THREE) {
   const core = newCore(sid, verifier)
   core.step({ kind: 'look', zxid: 5, peerEpoch: 1, blank: false }, 0)
@@ -175,7 +175,7 @@ describe('known ZooKeeper bugs', () => {
     for (const from of [1, 2]) {
       const before = { state: 'following', electionEpoch: 9, zxid: 5, peerEpoch: 1 } as const
       expect(elected(hear(from, before))).toBeUndefined()
-      // The same case, but the rounds happen to be equal after the restart.
+      // The server must not lead either if the old votes happen to carry its current round number.
       const sameRound = { ...before, electionEpoch: core.state.round, zxid: 4 }
       expect(elected(hear(from, sameRound))).toBeUndefined()
     }

@@ -57,7 +57,7 @@ describe('a fresh ensemble elects one leader, whatever the order of starts and m
 describe('the better vote wins', () => {
   const rows: readonly (readonly [string, number, Parameters<ElectionWorld['start']>[1][]])[] = [
     [
-      'a larger epoch beats a larger zxid',
+      'a server with a larger epoch wins over a server with a larger zxid',
       1,
       [
         { peerEpoch: 3, zxid: zxidOf(2, 1) },
@@ -66,7 +66,7 @@ describe('the better vote wins', () => {
       ],
     ],
     [
-      'a larger zxid beats a larger id',
+      'a server with a larger zxid wins over a server with a larger id',
       2,
       [
         { peerEpoch: 2, zxid: zxidOf(2, 8) },
@@ -75,7 +75,7 @@ describe('the better vote wins', () => {
       ],
     ],
     [
-      'the larger id breaks the tie',
+      'the larger server id wins if the epochs and zxids are equal',
       3,
       [
         { peerEpoch: 2, zxid: zxidOf(2, 9) },
@@ -133,7 +133,7 @@ test('with groups, a leader needs a majority within a majority of the groups', (
   for (let seed = 0; seed < 20; seed++) {
     const pick = picker(seed)
     const world = new ElectionWorld(verifier)
-    // Five of nine, but a majority in one group only.
+    // Five of the nine servers run, but they form a majority in only one of the groups.
     startAll(world, [1, 2, 3, 4, 7])
     world.run(pick, 3_000)
     expect(world.elected.size, `seed ${seed}`).toBe(0)

@@ -10,15 +10,15 @@ const OURS = [
 
 const rows: readonly (readonly [string, string, string | undefined])[] = [
   ['the same text', OURS, undefined],
-  ['another order', OURS.split('\n').reverse().join('\n'), undefined],
+  ['the lines in another order', OURS.split('\n').reverse().join('\n'), undefined],
   [
-    'another host, which may be right',
+    'another host name that may mean the same machine',
     OURS.replace('a:2888', '10.0.0.1:2888'),
     'has server.1=10.0.0.1:2888:3888, here it is a:2888:3888: ' +
       'this is correct only if both hosts are the same machine',
   ],
-  ['a wildcard, as a server may list itself', OURS.replace('a:2888', '0.0.0.0:2888'), undefined],
-  ['a host in capitals', OURS.replace('a:2888', 'A:2888'), undefined],
+  ['the wildcard address for a server', OURS.replace('a:2888', '0.0.0.0:2888'), undefined],
+  ['a host name in capitals', OURS.replace('a:2888', 'A:2888'), undefined],
   ['other addresses for clients', OURS.replaceAll('0.0.0.0:2181', 'x:2182'), undefined],
   [
     'another election port',
@@ -32,33 +32,33 @@ const rows: readonly (readonly [string, string, string | undefined])[] = [
       'server.3=d:2888:3888, here it is c:2888:3888: one of the two is wrong',
   ],
   [
-    'several addresses of a server, ours among them',
+    'several addresses for a server, one of which matches,',
     OURS.replace('a:2888:3888', 'x:2888:3888|a:2888:3888'),
     undefined,
   ],
   [
-    'several addresses of a server, none of them ours',
+    'several addresses for a server, none of which matches,',
     OURS.replace('a:2888:3888', 'x:1:2|y:1:2'),
     'has server.1=x:1:2|y:1:2, here it is a:2888:3888: one of the two is wrong',
   ],
-  ['lines without the kind of server', OURS.replaceAll(':participant', ''), undefined],
+  ['lines that omit ":participant"', OURS.replaceAll(':participant', ''), undefined],
   ['another version', OURS.replace('version=0', 'version=100000000'), undefined],
   [
-    'a server more',
+    'an additional server',
     `${OURS}\nserver.4=d:1:2:participant`,
     'lists voters 1, 2, 4 and observers 3; here the list is voters 1, 2 and observers 3',
   ],
   [
-    'an observer that votes',
+    'an observer listed as a voter',
     OURS.replace('observer', 'participant'),
     'lists voters 1, 2, 3; here the list is voters 1, 2 and observers 3',
   ],
-  ['weights', `${OURS}\nweight.1=2`, 'has other groups or weights: weight.1=2'],
-  ['nothing', '', 'lists voters none; here the list is voters 1, 2 and observers 3'],
+  ['other weights', `${OURS}\nweight.1=2`, 'has other groups or weights: weight.1=2'],
+  ['no lines', '', 'lists voters none; here the list is voters 1, 2 and observers 3'],
 ]
 
 for (const [name, theirs, difference] of rows) {
-  test(`a peer's quorum configuration with ${name} ${difference === undefined ? 'agrees' : 'differs'}`, () => {
+  test(`a peer's quorum configuration with ${name} ${difference === undefined ? 'agrees with the local one' : 'differs from the local one'}`, () => {
     expect(configDifference(OURS, theirs)).toBe(difference)
   })
 }

@@ -2,8 +2,8 @@ import { expect, test } from 'vitest'
 import { readQuorumText } from './quorum-text.ts'
 
 test.each([
-  ['a majority', 'server.1=zk1:2888:3888:participant\nserver.2=10.0.0.2:2888:3888:observer'],
-  ['clients', 'server.1=zk1:2888:3888:participant;0.0.0.0:2181'],
+  ['a majority quorum', 'server.1=zk1:2888:3888:participant\nserver.2=10.0.0.2:2888:3888:observer'],
+  ['a server with a client address', 'server.1=zk1:2888:3888:participant;0.0.0.0:2181'],
   ['an IPv6 address', 'server.1=[0:0:0:0:0:0:0:1]:2888:3888:participant;[0:0:0:0:0:0:0:0]:2181'],
   ['several addresses of one server', 'server.1=a:1:2|b:3:4:participant;0.0.0.0:2181'],
   [
@@ -21,11 +21,11 @@ test('the TLS port that ZooKeeper 3.10 adds to a server line is ignored', () => 
 })
 
 test.each([
-  ['nothing', ''],
-  ['observers alone', 'server.1=a:1:2:observer'],
-  ['half a line', 'server.1=a:1'],
-  ['one server twice', 'server.1=a:1:2\nserver.1=b:1:2'],
-  ['a voter in no group', 'server.1=a:1:2\nserver.2=b:1:2\ngroup.1=1'],
-])('%s is not accepted as a configuration', (_, text) => {
+  ['an empty text', ''],
+  ['a list with only observers', 'server.1=a:1:2:observer'],
+  ['an incomplete server line', 'server.1=a:1'],
+  ['a list with the same server id twice', 'server.1=a:1:2\nserver.1=b:1:2'],
+  ['a list with groups and a voter outside them', 'server.1=a:1:2\nserver.2=b:1:2\ngroup.1=1'],
+])('%s is not accepted as a quorum configuration', (_, text) => {
   expect(readQuorumText(text)).toBeUndefined()
 })

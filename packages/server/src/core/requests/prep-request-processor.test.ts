@@ -21,15 +21,20 @@ const readOnly = jute.READ_ACL_UNSAFE
 describe('create', () => {
   test.each<[string, number, number, string]>([
     ['/zz/../b', 0, ErrorCode.noNode, 'the parent is looked up before the path is validated'],
-    ['zz', 0, ErrorCode.badArguments, 'no slash'],
-    ['', 0, ErrorCode.badArguments, 'nothing'],
-    ['/', 0, ErrorCode.nodeExists, 'the root'],
-    ['/a\0b', 0, ErrorCode.badArguments, 'a NUL'],
-    ['/a/', 0, ErrorCode.noNode, 'a slash at the end of what would be a child of a missing node'],
-    ['/./x', 0, ErrorCode.noNode, 'a dot as the parent'],
-    ['/..', 0, ErrorCode.badArguments, 'two dots'],
-    ['/ok', 9, ErrorCode.badArguments, 'a flag that does not exist'],
-    ['/ok', CreateMode.persistentWithTtl, ErrorCode.unimplemented, 'TTL without extended types'],
+    ['zz', 0, ErrorCode.badArguments, 'the path has no leading slash'],
+    ['', 0, ErrorCode.badArguments, 'the path is empty'],
+    ['/', 0, ErrorCode.nodeExists, 'the root always exists'],
+    ['/a\0b', 0, ErrorCode.badArguments, 'the path contains a NUL character'],
+    ['/a/', 0, ErrorCode.noNode, 'the trailing slash makes the missing znode /a the parent'],
+    ['/./x', 0, ErrorCode.noNode, 'the parent "/." does not exist'],
+    ['/..', 0, ErrorCode.badArguments, 'a znode may not be named ".."'],
+    ['/ok', 9, ErrorCode.badArguments, 'the flags are unknown'],
+    [
+      '/ok',
+      CreateMode.persistentWithTtl,
+      ErrorCode.unimplemented,
+      'a TTL needs extendedTypesEnabled',
+    ],
   ])('a create of %j with flags %d returns the code %d: %s', (name, flags, code) => {
     const world = new PipelineWorld()
     expect(world.create(world.cnxn(), name, flags)).toBe(code)
@@ -149,10 +154,10 @@ describe('a multi is parsed as in ZooKeeper', () => {
     ({ type: OpCode.create, body: { path: '/m', data: null, acl, flags } }) as const
 
   test.each([
-    ['a flag that does not exist', createPart(9)],
-    ['a TTL flag without a TTL', createPart(CreateMode.persistentWithTtl)],
-    ['no ACL list', createPart(0, null)],
-    ['a read', { type: OpCode.getData, body: { path: '/m', watch: false } }],
+    ['a create with unknown flags', createPart(9)],
+    ['a create with a TTL flag but no TTL', createPart(CreateMode.persistentWithTtl)],
+    ['a create without an ACL list', createPart(0, null)],
+    ['a read operation', { type: OpCode.getData, body: { path: '/m', watch: false } }],
   ] as const)(
     '%s fails the whole multi with marshallingError, even after a failing part',
     (_, spoiler) => {

@@ -113,18 +113,18 @@ describe('fixupAcl', () => {
   })
 
   test.each([
-    ['null', null],
-    ['empty', []],
-    ['unknown scheme', [acl(1, 'nobody', 'x')]],
-    ['world:somebody', [acl(1, 'world', 'somebody')]],
-    ['super by name', [acl(31, 'super', '')]],
-    ['digest without a colon', [acl(1, 'digest', 'bob')]],
-    ['digest without a password', [acl(1, 'digest', 'bob:')]],
-    ['digest with two', [acl(1, 'digest', 'a:b:c')]],
-    ['an address out of range', [acl(1, 'ip', '1.2.3.400')]],
-    ['too many bits', [acl(1, 'ip', '1.2.3.4/33')]],
-    ['a broken v6', [acl(1, 'ip', '1::2::3')]],
-    ['one bad among good', [...OPEN_ACL_UNSAFE, acl(1, 'nobody', 'x')]],
+    ['a null list', null],
+    ['an empty list', []],
+    ['an unknown scheme', [acl(1, 'nobody', 'x')]],
+    ['a world id other than "anyone"', [acl(1, 'world', 'somebody')]],
+    ['an entry with the scheme "super"', [acl(31, 'super', '')]],
+    ['a digest id without a colon', [acl(1, 'digest', 'bob')]],
+    ['a digest id without a password', [acl(1, 'digest', 'bob:')]],
+    ['a digest id with two colons', [acl(1, 'digest', 'a:b:c')]],
+    ['an IPv4 address with a part above 255', [acl(1, 'ip', '1.2.3.400')]],
+    ['an IPv4 prefix of more than 32 bits', [acl(1, 'ip', '1.2.3.4/33')]],
+    ['a malformed IPv6 address', [acl(1, 'ip', '1::2::3')]],
+    ['one invalid entry after a valid one', [...OPEN_ACL_UNSAFE, acl(1, 'nobody', 'x')]],
   ])('an invalid ACL is refused: %s', (_, list) => {
     expect(fixupAcl(list, [bob], ROOM)).toBeUndefined()
   })

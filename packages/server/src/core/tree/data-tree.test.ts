@@ -335,7 +335,7 @@ test('under random operations, the tree gives the same results as a simple refer
       for (const [i, command] of commands.entries()) {
         const done = run(maker, model, command)
         histogram[done] = (histogram[done] ?? 0) + 1
-        // The digest must be right whether or not it is followed or partly settled.
+        // Vary when the tree hashes its znodes. The final digest must not depend on that.
         if (i % 5 === 0) maker.tree.followDigest(i % 2 === 0)
         const node = maker.tree.get(command.path)
         if (i % 3 === 0 && node !== undefined) maker.tree.settleDigest(node)

@@ -25,7 +25,7 @@ test.each([
   ['/\ud83d\ude00', 'U+d83d'],
   ['/\uf8ff', 'U+f8ff'],
   ['/\ufff0', 'U+fff0'],
-])('the path %j is refused, because it %s', (path, reason) => {
+])('the path %j is refused with a message that contains: %s', (path, reason) => {
   expect(pathProblem(path)).toContain(reason)
 })
 

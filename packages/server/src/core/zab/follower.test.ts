@@ -175,13 +175,13 @@ test('a follower accepts a COMMIT that arrives before it has synced the proposal
 })
 
 test.each<[string, QuorumPacket]>([
-  ['a commit of what was not proposed', packet(PacketType.commit, zxidOf(5, 1))],
-  ['a proposal with a gap before it', packet(PacketType.proposal, zxidOf(5, 2), TXN)],
-  ['a proposal of the past', packet(PacketType.proposal, zxidOf(4, 6), TXN)],
+  ['a commit for a txn that it never proposed', packet(PacketType.commit, zxidOf(5, 1))],
+  ['a proposal that skips a zxid', packet(PacketType.proposal, zxidOf(5, 2), TXN)],
+  ['a proposal from an earlier epoch', packet(PacketType.proposal, zxidOf(4, 6), TXN)],
   ['a proposal without a txn', packet(PacketType.proposal, zxidOf(5, 1))],
   ['a second NEWLEADER', packet(PacketType.newLeader, zxidOf(5, 0))],
-  ['a request', packet(PacketType.request, -1, TXN)],
-  ['a reconfiguration', packet(PacketType.commitAndActivate, zxidOf(5, 1), TXN)],
+  ['a REQUEST packet', packet(PacketType.request, -1, TXN)],
+  ['a COMMITANDACTIVATE packet', packet(PacketType.commitAndActivate, zxidOf(5, 1), TXN)],
 ])('a follower disconnects, with a reason, if the leader unexpectedly sends %s', (_, given) => {
   const world = new FollowerWorld().untilServing()
   expect(world.in({ kind: 'packet', packet: given })[0]).toMatch(/^end ./)

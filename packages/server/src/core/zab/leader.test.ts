@@ -30,7 +30,10 @@ class LeaderWorld {
     this.leader = leader ?? Leader.begin(options, history, 0)
   }
 
-  /** Configurations are saved at once here. `leader-lists.test.ts` tests their content. */
+  /**
+   * Gives the leader one input. If the leader asks to save quorum configurations, the save
+   * completes at once. `leader-lists.test.ts` tests what is saved.
+   */
   in(input: LeaderInput): string[] {
     const said = words(this.leader.step(input, this.now))
     const at = said.findIndex(text => text.startsWith('saveMemberships'))
@@ -176,8 +179,8 @@ test('a learner that already accepted this epoch from another leader does not co
 })
 
 test.each([
-  ['a standalone server had', 5, ['saveEpoch accepted 1']],
-  ['an ensemble had', zxidOf(1, 5), []],
+  ['a standalone server wrote', 5, ['saveEpoch accepted 1']],
+  ['an ensemble wrote', zxidOf(1, 5), []],
 ])(
   "servers without data count towards a quorum only if all voters are present and no ensemble wrote the leader's history (%s it)",
   (_, zxid, expected) => {
@@ -271,7 +274,7 @@ test('a second connection with the same server id is refused while the first is 
 test.each([
   ['claims the id of the leader', hello(1, 4), /it claims the id 1/],
   [
-    'starts with another packet than FOLLOWERINFO',
+    'starts with a packet other than FOLLOWERINFO',
     packet(PacketType.ack, 1),
     /its first packet was ACK/,
   ],
