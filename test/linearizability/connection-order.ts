@@ -33,7 +33,11 @@ export interface Overtaken {
 
 const ANSWERS: ReadonlySet<string> = new Set(['noNode', 'nodeExists', 'badVersion'])
 
-/** Returns each write of unknown outcome that was followed by an answer on a newer connection. */
+/**
+ * Finds the writes whose outcome the client never learned, and whose session later got an answer on
+ * a newer connection. Each write is returned with the first such answered call, because the write
+ * must take effect before that call or never. `closers` selects which kinds of answer count.
+ */
 export function overtaken(history: ClientHistory, closers: OrderedAnswers): readonly Overtaken[] {
   const sessions = new Map<string, OpenWrites>()
   const found: Overtaken[] = []

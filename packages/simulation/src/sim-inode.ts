@@ -163,9 +163,9 @@ export class SimInode {
 }
 
 /**
- * Both arrays hold a range of the same file: `under` starts at the file offset `underAt`, and
- * `bytes` at the file offset `at`. The function copies the overlapping part from `bytes` to
- * `under`.
+ * Copies data from `bytes` into `under`, wherever the two arrays cover the same part of a file.
+ * The first byte of `bytes` is at the file offset `at`, and the first byte of `under` is at the
+ * file offset `underAt`. The rest of `under` is left unchanged.
  */
 function overlay(under: Uint8Array, underAt: number, bytes: Uint8Array, at: number): void {
   const from = Math.max(at, underAt)

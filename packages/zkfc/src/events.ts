@@ -32,9 +32,9 @@ export interface BreadcrumbReader {
 
 /** The last signs of life from an earlier run of a controller, as wall-clock times. */
 export interface LastSeen {
-  /** When the controller was last known to be running. */
+  /** The time at which the controller was last known to be running. */
   readonly aliveAtMs: number
-  /** When its NameNode last reported active. Absent if it never did. */
+  /** The time at which the controller's NameNode last reported active. Absent if it never did. */
   readonly activeAtMs?: number
 }
 

@@ -52,7 +52,10 @@ export interface ControllerReport {
   }
   /** The pauses of automatic failover that are in effect. */
   readonly pauses: readonly Pause[]
-  /** When the controller will try again after a failed activation. Null if it is not waiting to. */
+  /**
+   * The time at which the controller will try again after a failed activation. Null if it is not
+   * waiting to.
+   */
   readonly retryAtMs: number | null
   /** Why the NameNode cannot be activated, or null if nothing has failed. */
   readonly failure?: FailureReport | null

@@ -14,10 +14,14 @@ const LOOKS_EVERY_MS = 50
  */
 const MOVES_WITHIN_MS = 4_000
 /**
- * `AFTER_MS` is the range of delays from the client's move to another server until the leader is
- * killed. `HEALS_MS` is the range of delays from that kill until the cut link is repaired.
+ * After the client has moved to another server, the fault waits for a random time in this range
+ * (minimum and maximum), and then kills the leader.
  */
 const AFTER_MS = [50, 400]
+/**
+ * After killing the leader, the fault waits for a random time in this range, and then repairs the
+ * network link between the client and its old server.
+ */
 const HEALS_MS = [0, 100]
 const SLOW = { syncMinMs: 20, syncMaxMs: 60 }
 const SLOW_FOR_MS = 1_000

@@ -117,7 +117,7 @@ export const runEnsembleCommand: Run = (io, generic, showHelp) => {
   return runSubcommand(io, { ...generic, rest }, showHelp)
 }
 
-// Showing the membership
+// The functions below print the members of the ensemble.
 
 function printEnsemble({ io, options }: Given<Options>, { list, members }: Ensemble): void {
   const present = servingIds(members)
@@ -151,7 +151,7 @@ function behindText(count: number | undefined): string {
   return count === 0 ? 'up to date' : `${count} writes behind`
 }
 
-// Changing the membership
+// The functions below change the members of the ensemble with `reconfig`.
 
 interface Asked {
   readonly joining: string | undefined

@@ -216,7 +216,7 @@ export class ClientCnxn implements Core<Input, Effect> {
     }
   }
 
-  // ---- Connection life cycle
+  // ---- The methods below connect to a server and handle the data that it sends.
 
   get #isLinked(): boolean {
     return !['idle', 'pausing', 'ended'].includes(this.#phase)
@@ -472,7 +472,7 @@ export class ClientCnxn implements Core<Input, Effect> {
     this.#generation++
   }
 
-  // ---- Timeouts
+  // ---- The methods below detect that a connection attempt or a connection has timed out.
 
   #onTick(): void {
     if (this.#closeReplies.length > 0 && this.#now >= this.#closeDueAt) {

@@ -52,7 +52,7 @@ export interface HeardNameNode {
 
 export interface Failover {
   readonly nameservice: string
-  /** When the failover began, in ms since 1970. */
+  /** The time at which the failover began, in ms since 1970. */
   readonly atMs: number
   /** The old and the new active NameNode. Null if there is none, or it is unknown. */
   readonly from: string | null

@@ -180,7 +180,8 @@ async function chownIfAllowed(path: string, uid: number, gid: number): Promise<v
 
 async function loadNative(path: string): Promise<FsNative> {
   try {
-    // @ts-expect-error: the package brings no types; FsNative names what is used of it
+    // The package has no type declarations. `FsNative` declares the functions that Baton calls.
+    // @ts-expect-error: TypeScript reports an error for the import of a package without types.
     const loaded = (await import('fs-native-extensions')) as { default: FsNative }
     return loaded.default
   } catch (cause) {

@@ -15,7 +15,7 @@ import { Distribution, DistributionSet, Sizes, Summary } from './statistics.ts'
 const NAMESPACES_MAX = 100
 
 export class ServerMetrics {
-  // Connections and sessions
+  // The metrics below describe client connections and sessions.
   packetsReceivedCount = 0
   packetsSentCount = 0
   bytesReceivedCount = 0
@@ -34,7 +34,7 @@ export class ServerMetrics {
   /** The sizes of replies and watch events. */
   responses = new Sizes()
 
-  // Requests
+  // The metrics below describe the requests of clients.
   throttledCount = 0
   throttleWaitsCount = 0
   /** The number of writes that a quota refused, by the first component of their path. */
@@ -68,7 +68,7 @@ export class ServerMetrics {
   /** The sizes of the proposals since this server became the leader. */
   proposals = new Sizes()
 
-  // The ensemble
+  // The metrics below describe this server's work in the ensemble.
   lookingCount = 0
   digestMismatchCount = 0
   disloyalVoterCount = 0
@@ -84,7 +84,7 @@ export class ServerMetrics {
   readonly diffsInFlight = new Distribution()
   readonly snapsInFlight = new Distribution()
 
-  // Disk and process
+  // The metrics below describe the disk and the server process.
   unrecoverableErrorCount = 0
   slowFsyncCount = 0
   readonly fsyncTime = new Distribution()

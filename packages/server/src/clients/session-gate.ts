@@ -1,14 +1,16 @@
 /**
- * Creates, resumes, refuses and expires sessions (ZooKeeper 3.9
- * `ZooKeeperServer.processConnectRequest`). When a client reconnects, the server's role checks that
- * the session is still alive, because only a leader or a standalone server knows that.
+ * Creates, resumes, refuses and expires client sessions (ZooKeeper 3.9
+ * `ZooKeeperServer.processConnectRequest`). Only a leader or a standalone server knows whether a
+ * session is still alive. So when a client reconnects to a follower or an observer, that server
+ * asks the leader.
  *
- * Sessions expire by their own clock: the monotonic clock, minus the time during which this process
- * did not run (it was stopped, swapped out, or busy with one long task). Otherwise a server that
- * was paused for longer than a session timeout would expire all sessions before it had read the
- * waiting pings. A timer that fires late reveals such a pause. For the same reason, a session does
- * not expire while the server does not read its connection because requests are waiting for the
- * disk.
+ * Time during which this process did not run does not count towards a session's timeout. The
+ * process may have been stopped, swapped out, or busy with one long task, and it detects that when
+ * a timer fires late. If that time counted, a server that stalled for longer than the session
+ * timeout would expire all sessions before reading the pings that arrived in the meantime.
+ *
+ * The server also stops reading from a connection while its requests wait for the disk. It cannot
+ * see the client's pings then, so the session does not expire during that time either.
  */
 import { ConnectRequest, ConnectResponse, ErrorCode, frame } from '@baton/jute'
 import { JuteError, Reader, Writer } from '@baton/jute'

@@ -183,7 +183,8 @@ export class Following implements PeerRole {
     await this.#disk.settle()
   }
 
-  // Finding the leader
+  // The methods below connect to the leader and carry out the effects of the follower's state
+  // machine.
 
   /**
    * Connects to the leader's quorum port. A new leader may not have opened that port yet, so failed

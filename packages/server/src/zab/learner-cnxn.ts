@@ -63,7 +63,7 @@ export class LearnerCnxn {
     return this.#closed
   }
 
-  // Reading
+  // The methods below read packets and snapshot bytes from the connection.
 
   #onData(bytes: Uint8Array): void {
     if (this.#closed) return
@@ -134,7 +134,7 @@ export class LearnerCnxn {
     if (rest.length > 0) this.#onData(rest)
   }
 
-  // Writing
+  // The methods below write packets and snapshots to the connection, and close it.
 
   send(
     type: number,

@@ -258,7 +258,7 @@ export class QuorumPeer {
     this.#role?.flush()
   }
 
-  // Election
+  // The methods below run the leader election.
 
   #look(): void {
     const { logger, runtime, config } = this.#context
@@ -329,7 +329,7 @@ export class QuorumPeer {
     if (role !== undefined) this.#endRole(`server ${sid} is gone`, role)
   }
 
-  // Roles
+  // The methods below start and end this server's role as leader, follower or observer.
 
   #begin({ state, vote, founding }: ElectionEffect & { kind: 'elected' }): void {
     const { config, logger, epochs, log } = this.#context
@@ -449,7 +449,7 @@ export class QuorumPeer {
     if (role === 'leading') this.#metrics.leaderUnavailableTime.add(awayMs)
   }
 
-  // The quorum port
+  // The methods below handle the connections that learners open to this server's quorum port.
 
   #onLearner(link: Connection): void {
     if (this.#role instanceof Leading) return this.#role.accept(link)

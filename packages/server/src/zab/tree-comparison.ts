@@ -52,7 +52,7 @@ export class TreeComparison {
   #kept: Kept | undefined
   #differs = false
   #beganMs: number | undefined
-  /** When a PING last carried a digest. */
+  /** The time at which a PING last carried a digest of the data tree. */
   #lastDigestMs = Number.NEGATIVE_INFINITY
 
   constructor(options: TreeComparisonOptions) {

@@ -15,8 +15,8 @@ export interface Pause {
 /** A pause as controllers store it and exchange it. */
 export interface PauseRecord extends Pause {
   /**
-   * When the pause was last changed or ended. If two records describe the same pause, the record
-   * with the later `changedMs` is used.
+   * The time at which the pause of automatic failover was last changed or ended. If two records
+   * describe the same pause, the record with the later `changedMs` is used.
    */
   readonly changedMs: number
   /** Set when the pause is over and a controller has since confirmed which NameNode is active. */
@@ -26,7 +26,10 @@ export interface PauseRecord extends Pause {
 export interface PauseRequest {
   readonly namenodeId?: string
   readonly reason: string
-  /** When the pause ends: at most `PAUSE_MS_MAX` from now, so that a forgotten pause expires. */
+  /**
+   * The time at which the pause of automatic failover ends: at most `PAUSE_MS_MAX` from now, so
+   * that a forgotten pause expires.
+   */
   readonly untilMs: number
 }
 

@@ -14,8 +14,10 @@ import { codeOf, isAbsent } from './zk-session.ts'
 import type { SessionUser, ZkSession } from './zk-session.ts'
 
 /*
- * The steps from winning the lock to an active NameNode (Java: ActiveStandbyElector.becomeActive
- * and fenceOldActive; FailoverController.tryGracefulFence).
+ * Runs the steps from winning the election lock to an active NameNode (Java:
+ * ActiveStandbyElector.becomeActive and fenceOldActive; FailoverController.tryGracefulFence). One
+ * run of these steps is called an activation. "Crumb" is the breadcrumb znode, which names the
+ * NameNodes that must be fenced first.
  *
  *   readCrumb -> writeCrumb -> open -> transition -> confirm -> active
  *       |            ^
@@ -37,9 +39,10 @@ import type { SessionUser, ZkSession } from './zk-session.ts'
  * - The activation is complete when the NameNode has confirmed it and a later read shows that this
  *   session still owns the lock.
  *
- * "Recent contact" (`ZkSession.hasRecentContact`) means that data arrived within a third of the negotiated
- * session timeout and that this process has not stalled since. The server counts the timeout from
- * the last data that *we* sent, so two thirds of it are left for the step.
+ * "Recent contact" (`ZkSession.hasRecentContact`) means that data arrived from ZooKeeper within a
+ * third of the negotiated session timeout, and that this process has not stalled since. The server
+ * counts the timeout from the last data that *we* sent. So the session, and with it the lock, lasts
+ * for another two thirds of the timeout, in which the step can run.
  *
  * If a ZooKeeper write ends in a connection loss, the znode is read back before the next step.
  * After a failure the controller releases the lock, so that another controller can try, and backs
@@ -61,7 +64,7 @@ type Step =
 export type ActivationPhase =
   | 'off'
   | Step
-  /** Waits for the connection to ZooKeeper, then continues with the step `next`. */
+  /** The controller waits for a connection to ZooKeeper, then continues with the step `next`. */
   | 'parked'
   | 'verifySync'
   | 'verifyLock'
@@ -71,8 +74,8 @@ export type ActivationPhase =
    */
   | 'givingUp'
   /**
-   * The election lock was lost during the activation. The controller first undoes any
-   * transitionToActive with transitionToStandby, and then reads the lock again.
+   * The election lock was lost while the controller was making its NameNode active. The controller
+   * first undoes any transitionToActive with transitionToStandby, and then reads the lock again.
    */
   | 'surrender'
 
@@ -94,7 +97,7 @@ export interface ActivationState {
   /** The id of the running fencing operation (graceful or forced), or 0 if there is none. */
   fencing: number
   fencingSinceMs: number
-  /** The outcome as a message: why the attempt failed, or what the NameNode confirmed. */
+  /** A message that says why the attempt to make the NameNode active failed, or that it worked. */
   text: string
   /** The previous active NameNode, for the `failoverEnded` event. */
   from: NodeName | null
@@ -131,11 +134,14 @@ export interface ActivationOwner {
   isBreadcrumbUpToDate(isThere: boolean): boolean
   /** True if this controller has frozen its own NameNode with SIGSTOP. */
   readonly isFrozen: boolean
-  /** Called if the breadcrumb has to be updated before the activation can continue. */
+  /**
+   * Called if the breadcrumb may not name every NameNode that could be active. It has to be updated
+   * before the controller may fence a NameNode or make its own active.
+   */
   onBreadcrumbOutdated(): void
-  /** Called when the controller has won the lock. */
+  /** Called when the controller has won the election lock and starts to activate its NameNode. */
   onAttemptStarted(): void
-  /** Called when our NameNode has become active, or when the attempt has failed. */
+  /** Called when our NameNode has become active, or when the attempt to activate it has failed. */
   onAttemptEnded(isActive: boolean, text: string): void
 }
 
@@ -189,8 +195,8 @@ export class Activation implements SessionUser {
   }
 
   /**
-   * True if an activation is in progress: from winning the lock until the NameNode is confirmed
-   * active. False while a failed activation is being revoked.
+   * True from winning the election lock until our NameNode is confirmed active. False once the
+   * attempt has failed, even while the controller is still sending the NameNode back to standby.
    */
   get isUnderWay(): boolean {
     const { phase } = this.state
@@ -198,8 +204,8 @@ export class Activation implements SessionUser {
   }
 
   /**
-   * True if the activation has gone beyond reading the breadcrumb. If an operator pauses automatic
-   * failover after that point, the activation is still allowed to finish.
+   * True if the attempt to make our NameNode active has gone beyond reading the breadcrumb. If an
+   * operator pauses automatic failover after that point, the attempt is still allowed to finish.
    */
   get hasActed(): boolean {
     return this.state.phase !== 'off' && this.state.next !== 'readCrumb'
@@ -226,8 +232,9 @@ export class Activation implements SessionUser {
   }
 
   /**
-   * When the activation must be given up. While ZooKeeper is disconnected, this is the earliest
-   * time at which the session can expire. Otherwise there is no deadline.
+   * The time at which the attempt to make our NameNode active must be given up. While ZooKeeper is
+   * disconnected, this is the earliest time at which the session can expire, because another
+   * controller may take the lock from then on. While ZooKeeper is connected, there is no deadline.
    */
   get deadline(): number {
     const isCutOff = this.#session.state.link === 'disconnected' && this.isUnderWay
@@ -238,7 +245,10 @@ export class Activation implements SessionUser {
     this.#elector.onSilent()
   }
 
-  /** Begins `step`, after waiting for a connection and verifying the lock if necessary. */
+  /**
+   * Begins `step`. If ZooKeeper is disconnected, the step waits for the connection. If this session
+   * may have lost the election lock, the owner of the lock is read first.
+   */
   #proceed(step: Step): void {
     const s = this.state
     s.next = step
@@ -319,7 +329,8 @@ export class Activation implements SessionUser {
 
   #onReadCrumb(result: ZkResult): void {
     const s = this.state
-    // This is the last check before the activation changes anything.
+    // The next steps fence other NameNodes and overwrite the breadcrumb. They are safe only if the
+    // breadcrumb names every NameNode that may be active, so check that first.
     if (!this.#owner.isBreadcrumbUpToDate(!isAbsent(result))) return this.#updateBreadcrumbFirst()
     const verdict = this.#judgeBreadcrumb(result)
     if (verdict.kind === 'refuse') return this.#fail(verdict.reason)
@@ -388,9 +399,9 @@ export class Activation implements SessionUser {
     s.steps.push({ name: isGraceful ? 'gracefulFence' : 'fencing', durationMs })
     const kind = isGraceful ? 'gracefulFenceEnded' : 'fencingEnded'
     this.#context.event({ kind, target: nodeName(node), ok, cause: text, durationMs })
-    // Fencing of the address in the breadcrumb is skipped if three things hold: its host name no
-    // longer resolves, the configuration gives the NameNode a new address, and the operator has
-    // chosen to trust the configuration.
+    // A NameNode that has moved is listed twice: with its address from the breadcrumb, and then
+    // with its address from the configuration. Fencing of the old address is skipped if its host
+    // name no longer resolves and the operator has chosen to trust the configured address.
     const isElsewhere = others[0]?.namenodeId === node.namenodeId
     const isSkipped = isElsewhere && unresolved === true && this.#settings.trustConfiguredAddress
     if (ok || isSkipped) {
@@ -457,7 +468,8 @@ export class Activation implements SessionUser {
   /**
    * Sends transitionToActive directly after checking that this session owns the lock. If another
    * call to the NameNode is pending, the transition would have to wait, and the check would be out
-   * of date when it is sent. In that case the activation goes back to the step `open`.
+   * of date when it is sent. In that case the controller goes back to the step `open`, which waits
+   * for the pending call and then checks the lock again.
    */
   #transition(): void {
     if (this.#nameNode.isBusy) return this.#proceed('open')
@@ -465,13 +477,14 @@ export class Activation implements SessionUser {
   }
 
   /**
-   * Handles the end of a call to our NameNode. The result of transitionToActive is treated so:
+   * Handles the end of a call to our NameNode. The results of transitionToActive are these:
    *
    * - Success: the NameNode counts as active once the lock has been read again.
    * - An error from the NameNode, or a failure to connect: the attempt has failed.
    * - A timeout or a lost connection: the outcome is unknown. The controller reads the state, sends
    *   transitionToStandby, keeps the breadcrumb, and only then releases the lock.
-   * - Any result after the attempt was revoked: as for a timeout, but without reading the state.
+   * - Any result after the attempt was canceled: the controller acts as for a timeout, but does not
+   *   read the state.
    */
   onCalled(ended: EndedCall): void {
     const { call, outcome, durationMs, purpose, attempt } = ended
@@ -486,7 +499,8 @@ export class Activation implements SessionUser {
       case 'active':
         return this.#onTransitioned(outcome)
       case 'standby':
-        // An activation sends transitionToStandby only with the purpose `revoke`.
+        // Nothing to do: this class sends transitionToStandby only with the purpose `revoke`, and
+        // that purpose was handled above.
         return
       default:
         return unreachable(call)
@@ -553,7 +567,10 @@ export class Activation implements SessionUser {
     this.#owner.onAttemptEnded(false, text)
   }
 
-  /** Handles a read that did not show this session as the owner of the lock. */
+  /**
+   * Called when a read did not show this session as the owner of the election lock. The attempt to
+   * make our NameNode active is reported as failed and is canceled.
+   */
   #loseLock(result: ZkResult): void {
     const unread = isAbsent(result)
       ? 'the lock is gone'
@@ -586,7 +603,8 @@ export class Activation implements SessionUser {
   }
 
   /**
-   * Cancels the activation. If transitionToActive was already sent, transitionToStandby follows.
+   * Cancels the attempt to make our NameNode active, and aborts any running fencing. If
+   * transitionToActive was already sent, the controller undoes it with transitionToStandby.
    */
   #revoke(): void {
     const s = this.state

@@ -31,7 +31,7 @@ export interface ActiveProcessState {
   recordingId: number
   /** How often the NameNode's process was searched for since the health connection opened. */
   searchCount: number
-  /** When the last search for the NameNode's process began. */
+  /** The time at which the last search for the NameNode's process began. */
   searchedMs: number
   /** Set while the controller tries to prove that the process is gone. */
   proof: { readonly untilMs: number; waiting: number; retryMs: number } | null

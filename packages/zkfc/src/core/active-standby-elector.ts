@@ -17,11 +17,12 @@ import type { SessionUser } from './zk-session.ts'
  * ephemeral ActiveStandbyElectorLock names the NameNode that may be active. The persistent
  * ActiveBreadCrumb names the NameNode that must be fenced before another becomes active.
  *
- * One request is pending at a time, and `task` names it. The table `#tasks` has the handlers for
- * its reply, for a lost reply and for its deadline.
+ * The elector has one pending ZooKeeper request at a time, and the field `task` names it. For each
+ * task, the table `#tasks` has the handlers for a reply, for a lost reply and for the deadline.
  *
  * This class only contends for the lock and watches it. Once it has the lock, it lends the session
- * to a `SessionUser`, such as the activation. The listener decides whether to contend.
+ * to a `SessionUser`, such as the class `Activation`, which fences the old active NameNode and
+ * makes ours active. The `ElectionListener` decides whether the elector may contend for the lock.
  *
  * | role    | meaning                                                                           |
  * | init    | the controller is not in the election                                             |
@@ -47,7 +48,7 @@ type ElectorTask =
   | 'monitor'
   | 'proveSync'
   | 'proveLock'
-  /** Another component, such as the activation, has exclusive use of the ZooKeeper session. */
+  /** Another object (a `SessionUser`) has exclusive use of the ZooKeeper session. */
   | 'lent'
   | 'closing'
   | 'backoff'
@@ -76,11 +77,14 @@ interface Task {
 export const HEAD_START_MS = 3000
 const PARENT_EVERY_MS = 1000
 
-/** The tasks in which `dueMs` is the time of the next attempt after a failure. */
+/**
+ * The elector's tasks during which it waits after a failed attempt to make our NameNode active. In
+ * these tasks, `dueMs` is the time of the next attempt.
+ */
 const BEFORE_NEXT_ATTEMPT: ReadonlySet<ElectorTask> = new Set(['closing', 'backoff', 'fenceAgain'])
 
 export interface ElectorState {
-  /** True if the start checks have passed, so that the controller may join the election. */
+  /** True if the controller's checks at startup have passed, so that it may join the election. */
   begun: boolean
   /** The bytes that identify our NameNode. They are written into the lock and breadcrumb znodes. */
   ownData: Uint8Array
@@ -93,7 +97,10 @@ export interface ElectorState {
   dueMs: number
   /** Why the last attempt to activate our NameNode failed. Valid until the next attempt begins. */
   refusal: string
-  /** In the role `waiting`, the id of our earlier session that still owns the lock. */
+  /**
+   * The id of this controller's earlier ZooKeeper session, which still owns the election lock. It
+   * is valid in the role `waiting`, in which the controller waits for that session to expire.
+   */
   waitedOwner: bigint
   /**
    * Says whether the election must start from scratch, because ZooKeeper has lost its data or the
@@ -102,9 +109,9 @@ export interface ElectorState {
    */
   newElection: 'no' | 'suspected' | 'awaited'
   /**
-   * True if ZooKeeper may have lost the breadcrumb. A missing breadcrumb then does not prove that
-   * fencing is unnecessary. Set if a session ended unexpectedly since our NameNode was last active,
-   * or if the parent znode was new when the controller started.
+   * True if ZooKeeper may have lost the breadcrumb znode. A missing breadcrumb then does not prove
+   * that fencing is unnecessary. The flag is set if a session has ended unexpectedly since our
+   * NameNode was last active, or if the election's parent znode was found new or missing.
    */
   mayHaveLostBreadcrumb: boolean
   /** The id of the pending read that finds the active NameNode for a graceful failover, or 0. */
@@ -147,7 +154,7 @@ export class ActiveStandbyElector {
   readonly #context: StepContext
   readonly #nameNode: LocalNameNode
   readonly #listener: ElectionListener
-  /** The component, such as the activation, that has exclusive use of the ZooKeeper session now. */
+  /** The object that has exclusive use of the ZooKeeper session now, such as the `Activation`. */
   #user: SessionUser | undefined
   /**
    * Set after a restart, while the controller checks that its stored session still holds the lock.
@@ -207,12 +214,12 @@ export class ActiveStandbyElector {
     user.start()
   }
 
-  /** The name of the current phase or task, for the status report. */
+  /** The name of the step that the elector or the user of its session is in, for status reports. */
   get phase(): string {
     return this.#user?.phase ?? this.state.task
   }
 
-  // Time
+  // The methods below compute the elector's next deadline and act when it is reached.
 
   get #dueMs(): number {
     const { task, dueMs } = this.state
@@ -229,7 +236,7 @@ export class ActiveStandbyElector {
     if (this.session.takeRetry()) this.#onAnswerLost()
   }
 
-  // The session
+  // The methods below open and close the ZooKeeper session and handle its events.
 
   start(resume: boolean, sessionId = 0n): void {
     this.session.identify(sessionId)
@@ -246,7 +253,10 @@ export class ActiveStandbyElector {
     this.session.open()
   }
 
-  /** Closes the session, which releases the lock. `nextMs` is the earliest time for a new one. */
+  /**
+   * Closes the ZooKeeper session, which releases the election lock. `nextMs` is the earliest time
+   * at which a new session may be opened.
+   */
   #closeSession(nextMs = -Infinity): void {
     this.state.role = 'init'
     this.#resumption = undefined
@@ -358,7 +368,7 @@ export class ActiveStandbyElector {
     this.#fatal(why === undefined ? text : `${text}: ${why}`)
   }
 
-  // Starting and joining the election
+  // The methods below check the election's parent znode at startup and join the election.
 
   #checkParent(): void {
     this.#ask('checkParent', { op: 'exists', path: 'parent', watch: false })
@@ -374,7 +384,7 @@ export class ActiveStandbyElector {
     this.#context.emit({ kind: 'parentChecked', exists: result.ok })
   }
 
-  /** Called when the start checks have passed. */
+  /** Called when the controller's checks at startup have passed. It may then join the election. */
   begin(ownData: Uint8Array): void {
     const s = this.state
     s.begun = true
@@ -414,12 +424,13 @@ export class ActiveStandbyElector {
   }
 
   /*
-   * Contending for the lock, and watching it.
+   * The methods below contend for the election lock and watch it.
    *
-   * Only the znode's owner says who holds the lock: either our `create` succeeded, or a read shows
-   * this session as ephemeralOwner. Demoting a healthy active NameNode needs more evidence: a
-   * `sync`, then a read that shows another session *and* another NameNode's data. A lock with our
-   * own data and another owner is ours from before a restart, so we wait for it to expire.
+   * This controller holds the lock only if its `create` succeeded, or if a read shows its session
+   * as the ephemeralOwner. A read may be stale, so the controller checks more before it sends a
+   * healthy active NameNode to standby. It sends a `sync`, and the read after that must show both
+   * another session *and* another NameNode's data. A lock with our own data but another session was
+   * created by this controller before a restart, so the controller waits for it to expire.
    */
   #contend(): void {
     if (this.state.newElection === 'no') this.#createLock()
@@ -427,9 +438,10 @@ export class ActiveStandbyElector {
   }
 
   /**
-   * Polls for the parent znode. After ZooKeeper has lost its data, an operator has to create that
-   * znode again (`zkfc -formatZK`). The controller of the active NameNode then gets the lock first,
-   * so that no fencing is needed.
+   * Polls for the election's parent znode. After ZooKeeper has lost its data, an operator has to
+   * create that znode again (`zkfc -formatZK`). Once it exists, the controllers of standby
+   * NameNodes wait for `HEAD_START_MS`. The active NameNode's controller therefore gets the lock
+   * first, and no fencing is needed.
    */
   #awaitParent(): void {
     this.#ask('awaitParent', { op: 'exists', path: 'parent', watch: false })
@@ -575,7 +587,7 @@ export class ActiveStandbyElector {
     return `Received getData error from Zookeeper. code:${codeOf(result)} for path ${lockPath}`
   }
 
-  // Holding the lock
+  // The methods below act on an election lock that was won: they use, keep or release it.
 
   #onWon(): void {
     this.state.role = 'neutral'
@@ -605,7 +617,7 @@ export class ActiveStandbyElector {
     return this.state.task === 'none' || this.state.task === 'monitor'
   }
 
-  /** Keeps the lock and takes the role `active`. */
+  /** Keeps the election lock and takes the role `active`, because our NameNode is active. */
   keepLock(): void {
     this.state.role = 'active'
     this.state.mayHaveLostBreadcrumb = false
@@ -652,8 +664,9 @@ export class ActiveStandbyElector {
   }
 
   /**
-   * Reads the election lock again after a pause of automatic failover. If another controller holds
-   * the lock, our NameNode is sent to standby. That call was not allowed during the pause.
+   * Reads the election lock again after an operator's pause of automatic failover has ended. If
+   * another controller holds the lock, our NameNode is sent to standby now, because the controller
+   * was not allowed to send transitionToStandby during the pause.
    */
   recheckLock(): void {
     const s = this.state
@@ -670,13 +683,19 @@ export class ActiveStandbyElector {
     this.#onAnswerLost()
   }
 
-  /** The earliest time for the next attempt, or -Infinity if no attempt has failed. */
+  /**
+   * The earliest time at which the controller may try again to make its NameNode active. It is
+   * -Infinity if no attempt has failed.
+   */
   get #nextAttemptMs(): number {
     const { task, dueMs } = this.state
     return BEFORE_NEXT_ATTEMPT.has(task) ? dueMs : -Infinity
   }
 
-  /** Ends the backoff after a failed attempt. Returns false if there is no backoff. */
+  /**
+   * Ends the wait (backoff) that follows a failed attempt to make our NameNode active, so that the
+   * next attempt starts now. Returns false if the controller is not in such a wait.
+   */
   retry(): boolean {
     const { task } = this.state
     if (this.#nextAttemptMs <= this.#context.now) return false
@@ -715,7 +734,11 @@ export class ActiveStandbyElector {
     this.lend(new BreadcrumbRemoval(this.#context, this, { proof, untilMs }))
   }
 
-  /** Continues after the session has been closed or was lost while leaving the election. */
+  /**
+   * Called when a session that the controller was giving up has ended. If the controller still
+   * wants to be in the election, it opens a new session after any backoff. Otherwise it tells the
+   * listener that it has left the election.
+   */
   #onClosed(): void {
     const nextMs = this.#nextAttemptMs
     this.session.onGone()
@@ -730,7 +753,7 @@ export class ActiveStandbyElector {
     else this.#openSession()
   }
 
-  // Finding the active NameNode for a graceful failover
+  // The methods below find the active NameNode for a graceful failover.
 
   /**
    * Reads the lock znode to find the active NameNode, and passes the result to `onActiveRead`. If

@@ -15,7 +15,7 @@
  * as busy. The background work of a JVM whose threads all wait stays below `BUSY_SHARE`.
  */
 export interface NameNodeSample {
-  /** When the sample was taken, on the controller's monotonic clock. */
+  /** The time at which the sample was taken, on the controller's monotonic clock. */
   readonly atMs: number
   readonly isStopped: boolean
   /** The CPU time of all threads since the process started. */
@@ -52,7 +52,7 @@ export type HangVerdict =
 
 export interface Silence {
   readonly nowMs: number
-  /** When the oldest unanswered request was sent. */
+  /** The time at which the oldest unanswered request was sent. */
   readonly sinceMs: number
   readonly limitMs: number
 }

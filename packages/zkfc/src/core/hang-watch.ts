@@ -38,7 +38,10 @@ const OUTSTANDING = ['health', 'namespace', 'disk'] as const
 type Outstanding = (typeof OUTSTANDING)[number]
 
 export interface HangWatchState {
-  /** Since when each kind of request or disk wait has been pending, or Infinity if it is not. */
+  /**
+   * The time since which each kind of request or disk wait has been pending, or Infinity if it is
+   * not.
+   */
   outstanding: Record<Outstanding, number>
   /**
    * The id of the pending request that tests the NameNode's namespace lock, or 0 if there is none.
@@ -52,9 +55,15 @@ export interface HangWatchState {
   sampleId: number
   sampleDueMs: number
   lastThoroughMs: number
-  /** When the process was last seen working while a request or a disk wait was pending. */
+  /**
+   * The time at which the NameNode's process was last seen working while a request or a disk wait
+   * was pending.
+   */
   busyMs: number
-  /** When the NameNode stopped answering, if that has already been reported. Otherwise Infinity. */
+  /**
+   * The time at which the NameNode stopped answering, if that has already been reported. Otherwise
+   * Infinity.
+   */
   reportedSinceMs: number
 }
 

@@ -52,8 +52,8 @@ export interface HealthMonitorState {
   /** True if the NameNode has not yet answered any call on the current connection. */
   fresh: boolean
   /**
-   * When the current phase ends. Depending on the phase, this is the time of the next health check,
-   * of the next connection attempt, or of the timeout.
+   * The time at which the current phase of the health monitor ends. Depending on the phase, this is
+   * the time of the next health check, of the next connection attempt, or of the timeout.
    */
   dueMs: number
   /** The time since which the NameNode has not responded. */

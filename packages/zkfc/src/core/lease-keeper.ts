@@ -27,10 +27,11 @@ import type { WaitingClients } from './waiting-clients.ts'
  * raises the epoch at a majority of the JournalNodes, and then waits for the lease time plus a
  * margin.
  *
- * The controller keeps asking for evidence that no successor is taking over. Each answer that gives
- * such evidence lets the NameNode run for one lease time, counted from when the request was *sent*.
- * There are two kinds of evidence, so that restarting only ZooKeeper or only the JournalNodes does
- * not freeze the NameNode:
+ * The controller keeps asking the JournalNodes and ZooKeeper whether a successor is taking over.
+ * In this file, "evidence" is an answer which shows that none is. Each such answer lets the
+ * NameNode run for one lease time, counted from when the request was *sent*. There are two kinds of
+ * evidence, so that restarting only ZooKeeper or only the JournalNodes does not freeze the
+ * NameNode:
  *
  * - A majority of the JournalNodes reports an unchanged epoch. Any two majorities share a
  *   JournalNode, so once a successor has raised the epoch, every majority shows that.
@@ -46,13 +47,17 @@ import type { WaitingClients } from './waiting-clients.ts'
  * | frozen    | The lease ran out. The NameNode gets SIGCONT whenever new evidence arrives.     |
  * | killing   | `kill-decision.ts` has found a reason to kill the frozen NameNode.              |
  *
- * After a restart or a long stall of the controller, the lease has lapsed anyway, and the NameNode
- * may have stepped down, or even become active again with a newer epoch. A frozen process cannot
- * report that. So the keeper then freezes the NameNode only after it has said that it is active,
- * and a newer epoch is no proof of a replacement until there has been new evidence.
+ * After a restart or a long stall of the controller, the lease has already run out. Meanwhile the
+ * NameNode may have stepped down, or even become active again with a newer epoch, and once it is
+ * frozen it cannot report that. So in this case the controller first asks the NameNode, and freezes
+ * it only if it reports active. Also, a newer epoch may be our own NameNode's. It counts as a sign
+ * of a successor only after new evidence has confirmed which epoch is ours.
  */
 export interface LeaseSettings {
-  /** The lease time: how long the NameNode may run without evidence that nobody is taking over. */
+  /**
+   * The lease time: how long the active NameNode may keep running after the JournalNodes or
+   * ZooKeeper last confirmed that no other controller is taking over.
+   */
   readonly leaseMs: number
   readonly journalNodeCount: number
 }
@@ -61,8 +66,8 @@ export interface LeaseState {
   phase: 'off' | 'preparing' | 'kept' | 'frozen' | 'killing'
   identity: ProcessIdentity | null
   /**
-   * The stage that the activation of our NameNode had reached when the controller last held the
-   * election lock.
+   * How far the controller had got in making our NameNode active, at the last moment at which it
+   * held the election lock.
    */
   stage: RoleStage
   holdsLock: boolean
@@ -79,18 +84,24 @@ export interface LeaseState {
   /** The id of the pending request for the NameNode's state, or 0. */
   ownStateId: number
 
-  /** When the controller sent the request whose answer last showed that nobody was taking over. */
+  /**
+   * The time from which the lease is counted. It is the time at which the controller sent the
+   * latest request whose answer confirmed that no other controller was taking over.
+   */
   evidenceMs: number
   /**
-   * When the controller next sends its requests for evidence that no other controller is taking
-   * over.
+   * The time at which the controller next asks the JournalNodes for their promised epochs, to
+   * confirm that no other controller is taking over.
    */
   roundMs: number
   /** The latest requests to the JournalNodes for their promised epochs, with the answers so far. */
   probes: Probe[]
   /** The promised epoch that each JournalNode reported last. */
   epochs: (number | null)[]
-  /** The JournalNodes' promised epochs from a time when no other controller was taking over. */
+  /**
+   * The JournalNodes' promised epochs from a time when no other controller was taking over. Later
+   * answers are compared with these epochs to detect a takeover.
+   */
   baseline: Epochs
   /**
    * True if `baseline` was confirmed after our NameNode became active. If so, a higher promised
@@ -100,8 +111,8 @@ export interface LeaseState {
 
   renewal: Renewal | null
   /**
-   * When the last successful write of the lease znode was sent. It is -Infinity if the znode may be
-   * out of date and has to be written again.
+   * The time at which the last successful write of the lease znode was sent. It is -Infinity if the
+   * znode may be out of date and has to be written again.
    */
   renewedMs: number
   /** The earliest time at which the lease znode may be written again to renew the lease. */
@@ -121,17 +132,20 @@ export interface LeaseState {
    * because the lease is a guarantee to stop the NameNode in time.
    */
   hasFreezeFailed: boolean
-  /** When SIGSTOP or SIGKILL is sent to the NameNode again. */
+  /** The time at which SIGSTOP or SIGKILL is sent to the NameNode again. */
   signalMs: number
   waitingClients: WaitingClients | null
   killReason: string
 
   lastId: number
-  /** The wall clock minus the monotonic clock at the previous step. */
+  /**
+   * The wall clock minus the monotonic clock at the previous step. A sudden increase of this
+   * difference shows that the host was suspended.
+   */
   wallAheadMs: number | null
   /**
-   * Why this controller offers no lease. It is empty if a lease is offered, and null if that is not
-   * known yet.
+   * The reason why this controller cannot guarantee to freeze its NameNode in time (offer a lease).
+   * It is empty if the controller does offer a lease, and null if that is not known yet.
    */
   problem: string | null
 }
@@ -290,12 +304,13 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     if (this.#now >= this.#renewAtMs) this.#renew()
   }
 
-  // Gaps in the controller's own running time
+  // The methods below detect that the controller itself did not run for a while.
 
   /**
-   * Detects that the host was suspended, which shows as a jump of the wall clock. The monotonic
-   * clock stands still during a suspension. So afterwards the controller does not know how much
-   * time is left on its lease.
+   * Detects that the host was suspended. The monotonic clock stands still during a suspension, so
+   * the wall clock appears to jump ahead. The lease is measured on the monotonic clock and may have
+   * run out unnoticed. The controller therefore treats it as expired, and ignores the answers to
+   * requests from before the suspension.
    */
   #noticeSuspension(aheadMs: number): void {
     const s = this.state
@@ -308,7 +323,8 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
 
   /**
    * Detects that this controller was stalled for longer than the lease time. It then missed the
-   * moment to freeze its NameNode, and another NameNode may already be active.
+   * moment to freeze its NameNode with SIGSTOP, and the roles may have changed since. So the
+   * controller forgets what it knew of the NameNode's state, and queries it before any freeze.
    */
   #noticeStall(): void {
     const s = this.state
@@ -327,7 +343,7 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     this.state.renewal = null
   }
 
-  // The beginning and the end of a lease
+  // The methods below start the lease when our NameNode takes the active role, and end it again.
 
   #onHeld(identity: ProcessIdentity, stage: RoleStage): void {
     const s = this.state
@@ -351,7 +367,8 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
 
   /**
    * Called when our NameNode is seen active. It may have raised the epoch on the JournalNodes when
-   * it became active. The epochs that they reported before then may therefore be out of date.
+   * it became active, so the epochs that they reported earlier may be out of date. The controller
+   * discards those epochs and asks the JournalNodes again at once.
    */
   #onSeenActive(): void {
     const s = this.state
@@ -421,7 +438,8 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     this.#effects.emit({ kind: 'record', record: { identity, epochs } })
   }
 
-  // Evidence
+  // The methods below extend the lease. They ask the JournalNodes and ZooKeeper to confirm that no
+  // other controller is taking over.
 
   #startRound(): void {
     const s = this.state
@@ -525,9 +543,10 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     const merged = epochs.map((epoch, at) => epoch ?? s.baseline[at] ?? null)
     if (merged.some((epoch, at) => epoch !== s.baseline[at])) this.#setBaseline(merged)
     if (majorityEpoch(epochs) !== undefined) s.isBaselineProof = s.isKnownActive
-    // Our NameNode raised the JournalNodes' epoch when it became active. Until the baseline
-    // contains the new epoch, their answers look like a takeover and cannot extend the lease. A
-    // renewal updates the baseline, so renew again at once.
+    // Our NameNode raised the JournalNodes' epoch when it became active, but the stored epochs
+    // (`baseline`) are still the old ones. Until they are updated, the JournalNodes' answers look
+    // like a takeover and cannot extend the lease. Only a successful write of the lease znode
+    // updates them, so write that znode again at once.
     else if (s.isKnownActive && !s.isBaselineProof) s.renewMs = this.#now
     this.#onEvidence(sentMs)
     if (!s.hasFreezeFailed) this.#reportStanding('')
@@ -544,7 +563,7 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     if (s.phase === 'frozen' && sentMs >= s.frozenMs) this.#thaw('it was not replaced')
   }
 
-  // The NameNode's own state
+  // The methods below ask our NameNode for its HA state, so that a standby is not frozen.
 
   #askOwnState(): void {
     const s = this.state
@@ -562,13 +581,14 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
       if (state === 'active') this.#onSeenActive()
       if (state === 'inactive') this.#release('it is not active')
     } else if (state === 'inactive' && !s.holdsLock && s.phase === 'kept') {
-      // The controller gave up the activation, but the NameNode may still carry out a pending
-      // transitionToActive. A standby must not be frozen, so query its state again before a freeze.
+      // The controller lost the lock while it was making the NameNode active. The NameNode is not
+      // active now, but may still carry out a pending transitionToActive, so the lease is kept. A
+      // standby must not be frozen with SIGSTOP, so query the state again before a freeze.
       s.mustAskFirst = true
     }
   }
 
-  // Freezing (SIGSTOP), resuming (SIGCONT) and killing the NameNode
+  // The methods below freeze (SIGSTOP), resume (SIGCONT) and kill (SIGKILL) the NameNode.
 
   #freeze(): void {
     const s = this.state
@@ -663,7 +683,7 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     )
   }
 
-  // Reports and times
+  // The methods below report events about the lease and compute its deadlines.
 
   /**
    * Emits an event when the controller starts or stops offering its lease, or when the reason
@@ -692,16 +712,17 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
   }
 
   /**
-   * The time by which new evidence should normally have extended the lease. If none has arrived by
-   * then, the controller renews the lease through ZooKeeper.
+   * The time by which an answer from the JournalNodes should normally have extended the lease. If
+   * nothing has extended it by then, the controller renews the lease through ZooKeeper.
    */
   get #evidenceOldMs(): number {
     return this.state.evidenceMs + 1.5 * this.#intervalMs
   }
 
   /**
-   * How long the NameNode may run without evidence that no other controller is taking over. It is
-   * then frozen with SIGSTOP. This is only 7/8 of the lease time, in case the timer fires late.
+   * How long the NameNode may run after the last confirmation that no other controller is taking
+   * over. It is then frozen with SIGSTOP. This is only 7/8 of the lease time, so that the freeze is
+   * still in time if the timer fires late.
    */
   get #freezeAfterMs(): number {
     return (this.#settings.leaseMs * 7) / 8

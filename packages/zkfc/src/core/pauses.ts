@@ -58,7 +58,7 @@ export class Pauses {
     this.#isMoving = isMoving
   }
 
-  /** When the next pause ends, on the monotonic clock. */
+  /** The time at which the next pause of automatic failover ends, on the monotonic clock. */
   get deadline(): number {
     const untilMs = Math.min(...this.state.holding.map(pause => pause.untilMs))
     return untilMs - this.#context.wallAheadMs

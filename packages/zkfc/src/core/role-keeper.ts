@@ -166,7 +166,7 @@ export class RoleKeeper implements SessionUser {
     this.state.isFailoverOpen = false
   }
 
-  // Updating the breadcrumb
+  // The methods below update the breadcrumb, so that it names every NameNode that may be active.
 
   start(): void {
     const { context, elector } = this.#parts

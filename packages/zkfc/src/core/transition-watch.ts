@@ -19,9 +19,9 @@ export interface WatchedTransition {
   readonly to: 'active' | 'standby'
   readonly sinceMs: number
   sample: (ProgressSample & { readonly atMs: number }) | null
-  /** When the txid or the number of files was last seen to change. */
+  /** The time at which the txid or the number of files was last seen to change. */
   advancedMs: number
-  /** When the NameNode was last seen to load edits or to use the CPU. */
+  /** The time at which the NameNode was last seen to load edits or to use the CPU. */
   workedMs: number
   /** The id of the pending request for the NameNode's progress, or 0 if there is none. */
   sampleId: number
@@ -80,7 +80,10 @@ export class TransitionWatch {
     return Math.max(advancedMs + newActiveTimeoutMs, busyUntilMs)
   }
 
-  /** When the controller gives up on the transition. Infinity if the RPC has its own timeout. */
+  /**
+   * The time at which the controller gives up on the NameNode's state transition. Infinity if the
+   * RPC has its own timeout.
+   */
   get giveUpAtMs(): number {
     const hasTimeout =
       this.state.transition?.to === 'active' && this.#settings.isNewActiveTimeoutSet

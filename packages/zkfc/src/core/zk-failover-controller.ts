@@ -32,7 +32,10 @@ import type { SessionUser } from './zk-session.ts'
 
 /*
  * The core of the failover controller (Java: ZKFailoverController). It connects the health monitor,
- * the election and the requests from other processes. Each of these has its own file.
+ * the election and the requests from other processes. Each of these has its own file. The
+ * breadcrumb is the znode ActiveBreadCrumb, which names the NameNode that the next active must
+ * fence. A cede period is the time for which a cedeActive request keeps the controller out of the
+ * election.
  *
  * | the local NameNode                  | the controller                                       |
  * | is healthy and an observer          | stays out of the election                            |
@@ -43,21 +46,24 @@ import type { SessionUser } from './zk-session.ts'
  * | reports an unexpected state twice   | leaves the election for a second and keeps the       |
  * |   in a row                          | breadcrumb (HADOOP-9905)                             |
  *
- * During a pause the controller does none of this, and `role-keeper.ts` manages the lock. The
- * controller catches up when the pause ends.
+ * While an operator has paused automatic failover (`baton pause`), the controller does none of
+ * this, and `role-keeper.ts` manages the election lock. When the pause ends, the controller acts on
+ * the health and state that the NameNode has then.
  *
  * | the controller is stopped             | its active NameNode                                 |
  * | in mode `keep`, or during a pause     | stays active; the session is kept for a restart     |
  * | in mode `handOver`, with a successor  | steps down; the breadcrumb and the lock are removed |
  * | in mode `handOver`, with no successor | stays active, as in mode `keep`                     |
  *
- * The reported state is not checked while a call to the NameNode is pending, or before the first
- * transition. An observer that is moved back to standby joins the election with its next report (in
- * Hadoop, only after a change of health). A thread dump is taken only after leaving the election.
+ * The state that the NameNode reports is not compared with the expected state while a call to the
+ * NameNode is pending, or before its first transition. If an observer is moved back to standby, the
+ * controller joins the election as soon as the NameNode reports that (Hadoop's controller joins
+ * only after a change of health). The controller takes a thread dump of an unhealthy NameNode only
+ * after it has left the election, so that the dump does not delay the failover.
  */
 const BAD_STATE_DELAY_MS = 1000
 
-/** The names of the requests in the RPC protocol. */
+/** Maps each kind of request from another process to its method name in the RPC protocol. */
 const REQUEST_NAMES: Readonly<Record<ServiceRequest['kind'], string>> = {
   cedeRequested: 'cedeActive',
   failoverRequested: 'gracefulFailover',
@@ -74,19 +80,22 @@ const REQUEST_NAMES: Readonly<Record<ServiceRequest['kind'], string>> = {
 interface Quit {
   readonly reason: 'health' | 'badState' | 'observer' | 'cede' | 'stop'
   readonly needFence: boolean
-  /** For a `cede`, the id of the request to answer. */
+  /** If the reason is `cede`, this is the id of the cedeActive request that awaits an answer. */
   readonly request?: number
 }
 
 export interface ControllerState {
   /** The controller stays out of the election until this time. */
   delayUntilMs: number
-  /** Until this time, the next request to cede counts as part of `baton switchover`. */
+  /**
+   * `baton switchover` announces itself before cedeActive is sent. A cedeActive request that
+   * arrives before this time is treated as part of the announced switchover.
+   */
   switchoverUntilMs: number
   quits: Quit[]
   stopping: 'no' | 'keep' | 'handOver'
   /**
-   * True if a stop of the controller has been requested, but has to wait for an activation to end.
+   * True if the controller was asked to stop, but first has to finish making its NameNode active.
    */
   isStopDeferred: boolean
   /**
@@ -94,7 +103,10 @@ export interface ControllerState {
    * take over. This is the id of that query, or 0 if none is pending.
    */
   successorQueryId: number
-  /** The id of the effect that stores the session for a restart, or 0. */
+  /**
+   * The id of the pending request to store the ZooKeeper session on disk, so that the controller
+   * can resume the session after a restart. It is 0 if there is no such request.
+   */
   keepId: number
   ended: boolean
 }
@@ -166,8 +178,8 @@ export class ZkFailoverController
     const isPaused = this.pauses.ours !== undefined
     const { begun, ended } = this.pauses.changesSince(holding)
     if (begun || ended) this.keeper.onPausesChanged(ended)
-    // A pause of automatic failover has begun or ended, which may change the outcome of a failover
-    // that has failed. So try again now, without waiting for the backoff.
+    // An operator has just paused or resumed automatic failover. A failover that failed earlier may
+    // succeed under the new conditions, so try it again now, without waiting for the backoff.
     if (wasPaused !== isPaused) this.elector.retry()
     if (ended && !isPaused) this.#onResumed()
     this.#stopWaitingIfFrozen()
@@ -254,7 +266,7 @@ export class ZkFailoverController
     this.keeper.readers.onTick()
   }
 
-  // Health and state of our NameNode
+  // The methods below react to the health and the HA state that our NameNode reports.
 
   /**
    * The process of our active NameNode, which may be killed if it hangs. It is null if no failover
@@ -305,8 +317,9 @@ export class ZkFailoverController
     const isLeaving = this.state.quits.length > 0 || this.process.state.proof !== null
     if (this.nameNode.isBusy || isLeaving) return
     if (this.pauses.ours === undefined) return this.#onStatus(state)
-    // During a pause, an operator may change the active NameNode by hand. That is not treated as an
-    // error. The election lock then moves to the controller of the active NameNode.
+    // While automatic failover is paused, an operator may change the active NameNode by hand. So
+    // an unexpected state is not an error, and the count of unexpected states is reset. If our
+    // NameNode is now active, this controller tries to take the election lock.
     this.nameNode.expect(this.nameNode.state.expected)
     if (state !== 'active') return
     if (this.elector.isActive) this.process.record()
@@ -326,12 +339,16 @@ export class ZkFailoverController
     this.nameNode.expect(state)
     if (state !== 'active') return
     this.process.record()
-    // An operator may have changed the active NameNode just before a pause ended. So the outcome of
-    // a pause counts as known (settled) only now that our NameNode has reported its state.
+    // While automatic failover was paused, an operator may have changed the active NameNode by
+    // hand. Our NameNode has now reported that it is active. If this controller also holds the
+    // election lock, the roles are known again, so mark the ended pauses as settled.
     if (this.elector.isActive) this.pauses.settle()
   }
 
-  /** Called when a pause ends. Performs the actions that were suppressed during the pause. */
+  /**
+   * Called when a pause of automatic failover ends. Does what the controller was not allowed to do
+   * during the pause, such as leaving the election because its NameNode is unhealthy.
+   */
   #onResumed(): void {
     if (this.state.stopping !== 'no') return
     const { elector, nameNode } = this
@@ -339,7 +356,9 @@ export class ZkFailoverController
     const isUnhealthy = health === 'unhealthy' || health === 'notResponding'
     if (isUnhealthy && elector.session.state.wanted) return this.#quit('health')
     if (elector.isActive) {
-      // The pause is over, so fence any other NameNode that the breadcrumb still names.
+      // This controller holds the election lock, and fencing is allowed again. Unless our NameNode
+      // is active and the breadcrumb names no other, run the steps that follow winning the lock.
+      // They fence the other NameNodes in the breadcrumb and make ours active.
       const isDone = nameNode.isActive && !this.keeper.namesOthers
       if (elector.isQuiet && !isDone) elector.useLock()
     } else if (!elector.contend(nameNode.isActive ? 0 : HEAD_START_MS)) elector.recheckLock()
@@ -384,7 +403,7 @@ export class ZkFailoverController
     this.#quit('badState')
   }
 
-  // The election
+  // The methods below decide whether to join the election, and react to its result.
 
   #recheckElectability(): void {
     const { stopping, quits, delayUntilMs } = this.state
@@ -406,7 +425,8 @@ export class ZkFailoverController
     if (this.pauses.ours === undefined) this.nameNode.becomeStandby()
   }
 
-  // The activation
+  // The methods below support the class `Activation`, which makes our NameNode active, and take
+  // the controller out of the election.
 
   isBreadcrumbUpToDate(isThere: boolean): boolean {
     // A missing breadcrumb normally means that no NameNode needs fencing. That cannot be trusted if
@@ -421,9 +441,10 @@ export class ZkFailoverController
 
   /**
    * Stops waiting for the reply to transitionToActive if the NameNode is frozen with SIGSTOP.
-   * Normally, a canceled activation waits for that reply before the controller opens a new
-   * ZooKeeper session. That would be a deadlock here: a frozen NameNode cannot reply, and the
-   * controller needs the new session to find out whether it may send SIGCONT.
+   * Normally, after an attempt to make the NameNode active is canceled, the controller waits for
+   * that reply before it opens a new ZooKeeper session. That would be a deadlock here: a frozen
+   * NameNode cannot reply, and the controller needs the new session to find out whether it may
+   * send SIGCONT.
    */
   #stopWaitingIfFrozen(): void {
     if (!this.isFrozen || this.activation.isUnderWay) return
@@ -454,14 +475,15 @@ export class ZkFailoverController
   }
 
   /*
-   * Leaves the election. The breadcrumb is deleted in two cases:
+   * Leaves the election. The breadcrumb znode, which tells the next active NameNode's controller to
+   * fence our NameNode, is deleted in two cases:
    *
-   * - The NameNode has confirmed standby (cede or hand-over), and no unanswered transitionToActive
-   *   can still take effect.
-   * - The NameNode refused a connection or was killed, and the process that was recorded while it
-   *   was active is proven to be gone within the time limit.
+   * - Our NameNode has confirmed that it is standby, after cedeActive or while the controller
+   *   stops. In addition, no unanswered transitionToActive can still take effect.
+   * - Our NameNode refused a connection or was killed, and the controller has verified that the
+   *   NameNode's process no longer exists. `ActiveProcess.prove` sets a deadline for that check.
    *
-   * In all other cases the breadcrumb stays, and the next active fences this NameNode.
+   * In all other cases the breadcrumb stays, and our NameNode is fenced in the next failover.
    */
   #quit(reason: Quit['reason'], proof?: InactivityProof, request?: number): void {
     const limitMs = this.#context.now + this.#settings.crumbDeleteMs
@@ -475,8 +497,9 @@ export class ZkFailoverController
   }
 
   /**
-   * Leaves the election because the NameNode is not healthy. If its process may be gone, the
-   * controller first tries briefly to prove that, which makes fencing unnecessary.
+   * Leaves the election because the NameNode is not healthy. If the NameNode may have died, the
+   * controller first checks briefly whether its process still exists. If the process is gone, the
+   * next active NameNode can take over without fencing.
    */
   #leaveUnhealthy(cause: HealthCause): void {
     const isProvable =
@@ -504,7 +527,7 @@ export class ZkFailoverController
     this.#recheckElectability()
   }
 
-  // Calls to our NameNode, and requests from other processes
+  // The methods below handle the results of calls to NameNodes, and requests from other processes.
 
   #onCalled(input: Called): void {
     const ended = this.nameNode.end(input)
@@ -522,7 +545,8 @@ export class ZkFailoverController
   }
 
   #onNameNodeCalled(ended: EndedCall): void {
-    // The NameNode confirmed the call, and no earlier transitionToActive can still take effect.
+    // If the call succeeded and no earlier transitionToActive can still take effect, a NameNode
+    // that was sent to standby is certain to stay there. It then needs no fencing.
     const isClean = ended.outcome.ok && !this.nameNode.state.mayActLate
     const proof = isClean ? 'standbyConfirmed' : undefined
     switch (ended.purpose) {
@@ -534,8 +558,9 @@ export class ZkFailoverController
       case 'cede':
         this.state.delayUntilMs = this.#context.now + (ended.cede?.periodMs ?? 0)
         this.#quit('cede', proof, ended.cede?.request)
-        // A pause began while our NameNode was stepping down, so the other NameNode will not take
-        // over. Treat the switchover as failed, so that our NameNode becomes active again.
+        // An operator paused automatic failover while our NameNode was stepping down, so the other
+        // NameNode will not take over. Treat the switchover as failed, so that our NameNode becomes
+        // active again.
         if (ended.isForSwitchover === true && this.pauses.ours !== undefined) {
           this.keeper.onFailoverFailed()
         }
@@ -595,7 +620,7 @@ export class ZkFailoverController
     this.graceful.onActiveRead(result)
   }
 
-  // Stopping
+  // The methods below stop the controller, which either keeps or hands over the active role.
 
   /**
    * Begins to stop the controller, for example after SIGTERM. In mode `keep`, an active NameNode
@@ -610,16 +635,17 @@ export class ZkFailoverController
 
   /**
    * Continues a requested stop of the controller. If transitionToActive has been sent, the stop
-   * waits until the activation ends, because leaving the election would revoke it.
+   * waits until the attempt to make the NameNode active has ended. Leaving the election earlier
+   * would cancel the attempt and send the NameNode back to standby.
    */
   #continueStop(): void {
     const s = this.state
     const isSent = this.nameNode.has('activate', 'active') || this.nameNode.state.isUnconfirmed
     if (!s.isStopDeferred || (this.activation.isUnderWay && isSent)) return
     s.isStopDeferred = false
-    // While automatic failover is paused, keep the active role even in mode `handOver`. That mode
-    // is also requested when a host shuts down for maintenance, and a pause forbids a failover
-    // then.
+    // While automatic failover is paused, keep the active role even in mode `handOver`. A host that
+    // shuts down for maintenance stops its controller in that mode, and the operator has paused
+    // automatic failover so that such maintenance causes no failover.
     if (s.stopping === 'keep' || this.pauses.ours !== undefined) return this.#keepRole()
     if (!this.#holdsRole) return this.#handOver()
     s.successorQueryId = this.#context.nextId()

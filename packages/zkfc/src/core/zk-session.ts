@@ -15,7 +15,7 @@ export interface ZkSessionState {
   timeoutMs: number
   /** The id of the pending request, or 0 if there is none or its reply was lost. */
   waiting: number
-  /** When to repeat a request that ZooKeeper did not accept. */
+  /** The time at which the controller repeats a request that ZooKeeper did not accept. */
   retryAtMs: number
   /**
    * True if the controller takes part in the election. Only then does it check whether its own
@@ -208,7 +208,7 @@ export class ZkSession {
     return this.state.link === 'connected'
   }
 
-  /** When the server may expire the session, counted from the last contact. */
+  /** The time at which ZooKeeper may expire the session, counted from the last contact. */
   get endsAtMs(): number {
     return this.state.heardMs + this.state.timeoutMs
   }
@@ -232,7 +232,10 @@ export class ZkSession {
     return this.isTrusted && this.#context.now - s.heardMs <= s.timeoutMs / 3
   }
 
-  /** When the next periodic timer is due. If that timer fires late, this process has stalled. */
+  /**
+   * The time at which the next periodic timer is due. If that timer fires late, this process has
+   * stalled.
+   */
   get nextBeatMs(): number {
     const { wanted, link, timeoutMs, beatMs } = this.state
     if (!wanted || link === 'none' || timeoutMs === 0) return Infinity

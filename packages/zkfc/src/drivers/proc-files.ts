@@ -20,7 +20,7 @@ export type ProcessSignal = 'probe' | 'stop' | 'continue' | 'kill'
 export interface ProcStat {
   /** The state letter, as described in `man 5 proc`. */
   readonly state: string
-  /** When the process or thread started, in clock ticks since boot. */
+  /** The time at which the process or thread started, in clock ticks since boot. */
   readonly startTicks: string
   readonly flags: number
   /** The CPU time in user mode and kernel mode together. */

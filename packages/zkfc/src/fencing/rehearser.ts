@@ -18,7 +18,10 @@ import type {
  * in ms since 1970.
  */
 export interface FencingProof extends Omit<Proof, 'workedAtMs'> {
-  /** When a rehearsal last passed. Null if none has passed since the controller started. */
+  /**
+   * The time at which a fencing rehearsal last passed. Null if none has passed since the controller
+   * started.
+   */
   readonly workedAtMs: number | null
 }
 

@@ -27,7 +27,7 @@ export const REFUSED = 'nothing listens there'
 
 export interface NameserviceFacts {
   readonly nameservice: string
-  /** When the components were queried, in ms since 1970. */
+  /** The time at which the components were queried, in ms since 1970. */
   readonly atMs: number
   /** The remedy to show if the current user lacks the permission for a query. */
   readonly adviceOnRights: string

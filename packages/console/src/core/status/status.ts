@@ -11,7 +11,7 @@ import { buildView, type View } from './view.ts'
 
 export interface NameserviceStatus {
   readonly nameservice: string
-  /** When the components were queried, in ms since 1970. */
+  /** The time at which the components were queried, in ms since 1970. */
   readonly atMs: number
   readonly verdict: Verdict
   /** Sorted by severity, the most severe first. */

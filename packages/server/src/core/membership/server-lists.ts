@@ -211,7 +211,7 @@ export class MembershipTracker {
     return readQuorumText(this.#membershipTexts.get(sid) ?? '') ?? this.#own
   }
 
-  // `reconfig`
+  // The methods below track the quorum configurations that `reconfig` txns log and commit.
 
   /** Logged configurations that may not be committed yet, oldest first. */
   get loggedMemberships(): readonly QuorumVerifier[] {
@@ -352,7 +352,8 @@ export class MembershipTracker {
     this.#all = jointly(this.current, this.#olderMemberships)
   }
 
-  // Candidates
+  // The methods below decide whether this server may be the leader while the quorum configuration
+  // changes.
 
   onServing(): void {
     this.#serves = true

@@ -33,8 +33,9 @@ export interface FollowerOptions {
   /** The quorum configurations under which this server's txns were written (`served-lists.ts`). */
   readonly historyMemberships: readonly QuorumVerifier[]
   /**
-   * When this server's ensemble was first formed. The learner compares this with the leader's time,
-   * to detect a leader of another ensemble. If it is undefined, that check is skipped.
+   * The time at which this server's ensemble was first formed. The learner compares this with the
+   * leader's time, to detect a leader of another ensemble. If it is undefined, that check is
+   * skipped.
    */
   readonly founding?: Founding
   /**
@@ -92,7 +93,10 @@ export interface FollowerState {
    * any epoch between these two.
    */
   leaderHistoryEpoch: number
-  /** When the leader's ensemble was first formed, if the leader sent that (see `founding.ts`). */
+  /**
+   * The time at which the leader's ensemble was first formed, if the leader sent that (see
+   * `founding.ts`).
+   */
   leaderFoundedAtMs: number | undefined
   lastLoggedZxid: number
   syncedZxid: number

@@ -122,7 +122,8 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
     return this.state.newEpoch
   }
 
-  // Discovery
+  // The methods below run Zab's discovery phase, in which the follower accepts the leader's new
+  // epoch.
 
   #sendLearnerInfo(): void {
     const { state } = this
@@ -223,7 +224,8 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
     }
   }
 
-  // Synchronization
+  // The methods below run Zab's synchronization phase, in which the follower receives the leader's
+  // history.
 
   #onSyncPacket({ type, zxid, data }: QuorumPacket): void {
     const { state } = this
@@ -325,7 +327,8 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
     this.#effects.emit({ kind: 'serve', committedZxid })
   }
 
-  // Broadcast
+  // The methods below run Zab's broadcast phase: they log, acknowledge and commit the leader's
+  // proposals.
 
   #onProposal({ zxid, data }: QuorumPacket): void {
     const { state } = this
@@ -441,7 +444,7 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
     }
   }
 
-  // Time and leaving
+  // The methods below check the timeouts, change the phase, and stop following the leader.
 
   #onTick(now: number): void {
     if (now >= this.wakeAt) this.#end(`the leader said nothing for ${this.#limitMs} ms`)

@@ -72,8 +72,8 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
   readonly #effects = new Effects<LeaderEffect>()
   #now = 0
   /**
-   * When the leader last checked its learners for timeouts. Each learner has its own deadline, so
-   * the leader checks at short intervals.
+   * The time at which the leader last checked its learners for timeouts. Each learner has its own
+   * deadline, so the leader checks at short intervals.
    */
   #deadlinesCheckedAt = Number.NEGATIVE_INFINITY
 
@@ -138,7 +138,7 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
     return this.state.newEpoch
   }
 
-  // Packets from learners
+  // The methods below handle the packets that followers and observers (learners) send.
 
   #onPacket(id: number, packet: QuorumPacket): void {
     const learner = this.state.learners.get(id)
@@ -315,7 +315,7 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
     this.#send([id], { type: PacketType.upToDate, zxid: NO_ZXID, data: null })
   }
 
-  // The phases
+  // The methods below move the leader to its next Zab phase once a quorum is ready for it.
 
   /** Enters the next phase as soon as a quorum allows it. */
   #advance(): void {
@@ -399,7 +399,7 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
     return isCountedQuorum(this.#options, this.state, when, orPromised)
   }
 
-  // Time
+  // The methods below ping the learners and check the timeouts.
 
   #onTick(): void {
     const { state } = this
@@ -442,7 +442,7 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
     this.#close(id, `server ${learner.sid} did not log ${formatZxid(oldest.zxid)} in time`)
   }
 
-  // Leaving
+  // The methods below remove learners and end this server's leadership.
 
   #updateReceivers(): void {
     Object.assign(this.state, selectReceivers(this.state.learners))

@@ -17,10 +17,11 @@ export interface ControllerView {
    */
   silence: EventOf<'silenceJudged'> | undefined
   /**
-   * Since when the controller has kept its NameNode frozen (SIGSTOP) because the host is cut off.
+   * The time since which the controller has kept its NameNode frozen (SIGSTOP) because the host is
+   * cut off.
    */
   frozenAt: number | undefined
-  /** Since when the controller has had no connection to ZooKeeper. */
+  /** The time since which the controller has had no connection to ZooKeeper. */
   disconnectedAt: number | undefined
   /** The election's parent znode, if ZooKeeper has lost it or it was deleted. */
   missing: { readonly path: string; readonly at: number } | undefined

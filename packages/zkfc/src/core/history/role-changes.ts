@@ -10,7 +10,10 @@ export interface RoleChange {
   readonly nameserviceId: string
   /** The wall-clock time of the first event of this change, in ms since 1970. */
   readonly at: number
-  /** When the change ended. Absent if it is not over, or if the events do not show its end. */
+  /**
+   * The time at which the change of the active NameNode ended. Absent if it is not over, or if the
+   * events do not show its end.
+   */
   readonly endedAt?: number
   /** The NameNode that was active before. Absent if there was none or it is unknown. */
   readonly from?: string
@@ -485,7 +488,10 @@ export function isServingAgain(event: ControllerEvent): boolean {
 interface Outage {
   readonly from: string | undefined
   readonly to: string | undefined
-  /** When the old active NameNode was last active, if its controller stored that time on disk. */
+  /**
+   * The time at which the old active NameNode was last active, if its controller stored that time
+   * on disk.
+   */
   readonly seenAt: number | undefined
   /** True if the controller restarted, so that its events do not show when the outage began. */
   readonly isUnseen: boolean
