@@ -107,7 +107,7 @@ describe("the check of the order across a session's connections", () => {
     expect(connectionOrderProblems(builder.history, [final])).toHaveLength(1)
   })
 
-  test('the checker accepts an unanswered write that takes effect after a later write if the session did not reconnect in between', () => {
+  test('on a single connection, the checker allows a write that got no answer to take effect after the next write of its session', () => {
     const { history } = late(
       start()
         .session('a', 'connected')

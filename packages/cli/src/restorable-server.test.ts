@@ -20,7 +20,7 @@ async function served(events: string[], startError?: Error) {
   return server
 }
 
-test('a restart for restoring data does not count as the end of the server, and a later stop() stops the restarted server', async () => {
+test('replace() stops the server, restores its data and starts it again, and stop() then stops the new server', async () => {
   const events: string[] = []
   const server = await served(events)
   const ended = server.whenEnded()

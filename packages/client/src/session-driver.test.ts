@@ -149,7 +149,7 @@ test('the client closes the connection gracefully on detach, and destroys it aft
   }
 })
 
-test('the log distinguishes a detached session from a closed one', async () => {
+test('detach() logs that the session stays open if the client had connected, and logs "session closed" if it had not', async () => {
   const { runtime, zk } = start()
   const link = runtime.attempts[0]?.accept()
   await turn()

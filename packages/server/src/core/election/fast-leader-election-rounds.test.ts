@@ -125,7 +125,7 @@ describe('a server whose port refuses connections', () => {
     ])
   })
 
-  test('the election waits again for a server that was down and has reconnected', () => {
+  test('once a server that was down has reconnected, a candidate with a majority waits 200 ms for its vote before deciding', () => {
     for (const back of [
       { kind: 'present', sid: 3 },
       { kind: 'notification', from: 3, message: vote(3, 0) },

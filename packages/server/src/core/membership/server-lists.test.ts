@@ -120,7 +120,7 @@ test('a server uses the configuration of a logged reconfig if the last leader us
   expect(listVoters(lists.current)).toEqual([1, 2, 3, 4, 5])
 })
 
-test('a reconfig of an earlier epoch is discarded when the leader serves with another configuration', async () => {
+test('a server discards an uncommitted reconfig from its log when the leader of a later epoch starts serving with the old configuration', async () => {
   const lists = await listsOf(3)
   lists.onLogged(changed(5))
   expect(lists.onLeaderServes(ensemble(3), { epoch: 5, zxid: CHANGED_AT })).toBe(false)
