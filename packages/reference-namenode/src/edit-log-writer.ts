@@ -106,7 +106,7 @@ export class EditLogWriter {
 
   get epoch(): number {
     const { epoch } = this.#journal
-    assert(epoch !== undefined, 'a journal that was recovered has an epoch')
+    assert(epoch !== undefined, 'a recovered journal must have an epoch')
     return epoch
   }
 
@@ -132,7 +132,7 @@ export class EditLogWriter {
     if (this.#failure !== undefined) {
       return { txid: this.lastTxid, safe: Promise.reject(this.#failure) }
     }
-    assert(!this.#isClosing, 'no edit is logged after the writer has started to close')
+    assert(!this.#isClosing, 'an edit must not be logged after the writer has started to close')
     if (ops.length === 0) return this.#last
     const firstTxid = this.#nextTxid
     this.#nextTxid += ops.length
@@ -162,7 +162,7 @@ export class EditLogWriter {
    * Rejects if one of these steps fails.
    */
   async close(): Promise<void> {
-    assert(!this.#isClosing, 'a writer closes once')
+    assert(!this.#isClosing, 'a writer must be closed only once')
     this.#isClosing = true
     if (this.#failure === undefined) {
       const endTxid = this.#nextTxid
@@ -228,7 +228,10 @@ export class EditLogWriter {
 
   async #endSegment(): Promise<void> {
     const step = this.#queue.shift()
-    assert(step !== undefined && step.kind !== 'edit', 'edits were taken before')
+    assert(
+      step !== undefined && step.kind !== 'edit',
+      'the next queued step must be the end of a segment',
+    )
     const { kind, endTxid } = step
     await this.#journal.journal(endTxid, 1, encodeEditLogOp({ kind: 'endLogSegment' }, endTxid))
     await this.#journal.finalizeLogSegment(this.#segmentTxid, endTxid)

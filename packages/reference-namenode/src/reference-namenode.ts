@@ -312,7 +312,7 @@ export class ReferenceNameNode {
   #log(operation: EditOperation): Logged {
     throwIf(refuseNamespaceCall(this.#facts, 'WRITE'))
     const writer = this.#writer
-    assert(writer !== undefined, 'an active NameNode has a writer')
+    assert(writer !== undefined, 'an active NameNode must have an edit log writer')
     writer.admit()
     const ops = this.#tailer.namespace.plan(operation, this.#options.runtime.clock.wallTime())
     this.#tailer.apply(ops)
@@ -369,7 +369,7 @@ export class ReferenceNameNode {
   /** Leaves the active state. New edits are refused immediately, and logged edits are flushed. */
   async #leaveActive(target: RoleState): Promise<void> {
     const writer = this.#writer
-    assert(writer !== undefined, 'an active NameNode has a writer')
+    assert(writer !== undefined, 'an active NameNode must have an edit log writer')
     this.#state = target
     await writer.close()
     this.#writer = undefined

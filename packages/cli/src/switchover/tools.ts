@@ -39,7 +39,7 @@ export async function withTools<T>(
   const runtime = await io.runtime()
   const nameservice = oneNameservice(conf, ns)
   return withWatches(io, conf, nameservice, async ([watch]) => {
-    assert(watch !== undefined, 'a nameservice that is named has its watch')
+    assert(watch !== undefined, 'a nameservice that was selected by name must have a watch')
     const openClient = await ipcClients(io, conf, formatCallerContext(reason))
     const client = openClient()
     try {

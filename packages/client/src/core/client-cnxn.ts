@@ -223,7 +223,7 @@ export class ClientCnxn implements Core<Input, Effect> {
   }
 
   #onStart(): void {
-    assert(this.#phase === 'idle', 'a session is started once')
+    assert(this.#phase === 'idle', 'a session must be started only once')
     this.#dial()
   }
 
@@ -279,7 +279,10 @@ export class ClientCnxn implements Core<Input, Effect> {
     if (this.#phase === 'handshake') return this.#onConnectResponse(payload)
     if (this.#phase === 'login') return this.#onChallenge(payload)
     if (this.#phase === 'dataLossCheck') return this.#onNewestZxid(payload)
-    assert(this.#phase === 'live', 'frames come in the handshake or on a live link')
+    assert(
+      this.#phase === 'live',
+      'a frame must arrive during the handshake or on a live connection',
+    )
     this.#onOutcome(this.conversation.onFrame(payload, this.#link()))
   }
 
@@ -629,7 +632,7 @@ export class ClientCnxn implements Core<Input, Effect> {
 
   /** Enters a final state: stops reconnecting and fails all pending calls. */
   #end(state: 'expired' | 'authFailed' | 'closed', code: number, reason: string): void {
-    assert(this.#phase !== 'ended', 'a session ends once')
+    assert(this.#phase !== 'ended', 'a session must end only once')
     if (this.#isLinked) this.#disconnect(reason, true)
     this.#phase = 'ended'
     this.#state = state

@@ -17,7 +17,7 @@ export class HostProvider {
   #failures = 0
 
   constructor(servers: readonly Address[], random: Random) {
-    assert(servers.length > 0, 'a connect string names at least one server')
+    assert(servers.length > 0, 'a connect string must name at least one server')
     this.#servers = shuffled(servers, random)
     this.#random = random
   }
@@ -28,7 +28,7 @@ export class HostProvider {
 
   next(): Address {
     const server = this.#servers[this.#next]
-    assert(server !== undefined, 'the next server is one of the list')
+    assert(server !== undefined, 'the next server must be in the server list')
     this.#next = (this.#next + 1) % this.#servers.length
     return server
   }
@@ -44,7 +44,7 @@ export class HostProvider {
    * client should leave its current server, because it was removed or to rebalance the clients.
    */
   update(servers: readonly Address[], present: Address | undefined): boolean {
-    assert(servers.length > 0, 'a list names at least one server')
+    assert(servers.length > 0, 'a new server list must name at least one server')
     const before = this.#servers
     const isNew = (server: Address): boolean => !before.some(other => sameAddress(other, server))
     const order = shuffled(servers, this.#random)

@@ -82,7 +82,7 @@ export class RequestQueue {
 
   answered(): void {
     const packet = this.#sent.shift()
-    assert(packet !== undefined, 'only a sent packet is answered')
+    assert(packet !== undefined, 'a reply must belong to a packet that was sent')
     this.#bytes -= packet.bytes.length
   }
 

@@ -31,7 +31,7 @@ export class EventQueue {
   droppedTotal = 0
 
   constructor(lengthMax: number) {
-    assert(lengthMax >= 1, 'a queue of events holds at least one')
+    assert(lengthMax >= 1, 'an event queue must have room for at least one event')
     this.#lengthMax = lengthMax
   }
 
@@ -44,7 +44,7 @@ export class EventQueue {
     this.#waiting.push(queued)
     if (this.#waiting.length <= this.#lengthMax) return
     const gone = this.#waiting.shift()
-    assert(gone !== undefined, 'a full queue has an event to drop')
+    assert(gone !== undefined, 'a full event queue must have an event to drop')
     this.#dropped = { last: gone.event, count: (this.#dropped?.count ?? 0) + 1 }
     this.droppedTotal += 1
     if (this.#takenCount === 0) return
@@ -57,7 +57,10 @@ export class EventQueue {
    * write succeeded, or `giveBack` if it failed.
    */
   take(countMax: number): readonly QueuedEvent[] {
-    assert(this.#takenCount + this.#takenDroppedCount === 0, 'one batch at a time')
+    assert(
+      this.#takenCount + this.#takenDroppedCount === 0,
+      'batches of events must be taken one at a time',
+    )
     const taken = this.#waiting.slice(0, countMax)
     this.#takenCount = taken.length
     return taken

@@ -217,7 +217,7 @@ export class RedisEventSink {
   }
 
   #backOff(): Promise<void> {
-    assert(this.#failureCount > 0, 'a back-off follows only a failure')
+    assert(this.#failureCount > 0, 'a back-off must follow a failure')
     const ceiling = Math.min(BACK_OFF_MS_MAX, BACK_OFF_MS_MIN * 2 ** (this.#failureCount - 1))
     const waitMs = ceiling / 2 + this.#runtime.random.int(Math.ceil(ceiling / 2))
     this.#waiting = new AbortController()

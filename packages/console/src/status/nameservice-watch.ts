@@ -221,7 +221,7 @@ export class NameserviceWatch {
     return Promise.all(
       this.#parts.map(async ({ fencing }, at) => {
         const node = found[at]
-        assert(node !== undefined, 'every NameNode was queried')
+        assert(node !== undefined, 'every NameNode must have been queried')
         // Skip the fencing dry run for a NameNode that does not answer. If its host is down, the
         // dry run would only wait for its timeout.
         const silence = node.status.kind === 'silent' ? 'it does not answer' : undefined

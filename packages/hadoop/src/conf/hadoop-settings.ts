@@ -12,7 +12,7 @@ import { parseDurationMs } from './value-parsers.ts'
 
 function hadoop<T>(key: string, type: ValueType<T>, since = '0.1'): Setting<T> {
   const usual = hadoopDefault(key)
-  assert(usual !== undefined, `Hadoop has a default value for ${key}`)
+  assert(usual !== undefined, `the Hadoop setting ${key} must have a default value`)
   return row(key, type, usual, { since })
 }
 

@@ -332,7 +332,7 @@ export class ClientConnection implements IpcConnection {
 
   /** Closes the connection from this side, and rejects every pending call with `error`. */
   #fail(error: Error): void {
-    assert(!this.ended, 'a connection fails once')
+    assert(!this.ended, 'a connection must not fail after it has ended')
     this.#failure = error
     this.#rejectAll(error)
     this.#link.destroy(error.message)

@@ -96,7 +96,10 @@ export class IpcServer {
   register(protocol: string, implementation: Readonly<Record<string, Handler>>): void {
     const handlers = new Map<string, Handler>()
     for (const [name, handler] of Object.entries(implementation)) {
-      assert(handler.name === name, `${protocol}.${name} is tied to the method of that name`)
+      assert(
+        handler.name === name,
+        `the handler of ${protocol}.${name} must be for the method of that name`,
+      )
       handlers.set(name, handler)
     }
     this.#protocols.set(protocol, handlers)
@@ -104,7 +107,7 @@ export class IpcServer {
 
   /** Starts listening and returns the bound address. Rejects with `NetworkError`. */
   async listen(): Promise<Address> {
-    assert(this.#listener === undefined, 'a server listens once')
+    assert(this.#listener === undefined, 'an IPC server must start listening only once')
     this.#listener = await this.#runtime.network.listen(this.#address, link => this.#accept(link))
     this.#cancelScan = this.#runtime.clock.every(IDLE_SCAN_INTERVAL_MS, () => this.#closeIdle())
     return this.#listener.address

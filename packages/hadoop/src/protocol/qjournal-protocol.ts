@@ -192,7 +192,7 @@ const INTER_NAME = 'org.apache.hadoop.hdfs.qjournal.protocol.InterQJournalProtoc
 function findSchema(method: string, side: 'Request' | 'Response'): DescMessage {
   const name = `${method.charAt(0).toUpperCase()}${method.slice(1)}${side}`
   const schema = pb.file_qjournal.messages.find(message => message.name === name)
-  assert(schema !== undefined, `there is a message ${name}`)
+  assert(schema !== undefined, `the protocol must define the message ${name}`)
   return schema
 }
 

@@ -126,7 +126,7 @@ function buildPlan({ fields }: DescMessage): Plan {
 function selectKind(field: DescField): Kind {
   if (field.message !== undefined) return messageKind(buildPlan(field.message))
   const kind = field.scalar === undefined ? undefined : SCALARS[field.scalar]
-  assert(kind !== undefined, `${field.name} has a supported field type`)
+  assert(kind !== undefined, `the field ${field.name} must have a supported type`)
   return kind
 }
 
@@ -145,7 +145,7 @@ function writeFields({ fields }: Plan, writer: WireWriter, values: Fields): void
   for (const { name, tag, write, isList, isRequired } of fields) {
     const value = values[name]
     if (value === undefined) {
-      assert(!isRequired, `the required field ${name} is set`)
+      assert(!isRequired, `the required field ${name} must be set`)
       continue
     }
     for (const one of isList ? (value as readonly unknown[]) : [value]) {

@@ -195,7 +195,7 @@ class KerberosLogIn {
     const protection = this.#mechanism?.protection
     assert(
       context !== undefined && protection !== undefined,
-      'a login succeeds only after its mechanism has completed',
+      'the SASL mechanism must have completed before a login succeeds',
     )
     if (this.#frames.heldBytes > 0) {
       return this.#fail(this.#error('protocol', 'the server sent unexpected data after the login'))

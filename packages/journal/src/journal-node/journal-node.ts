@@ -83,11 +83,11 @@ export class JournalNode {
     return this.#rpcAddress !== undefined
   }
   get rpcAddress(): Address {
-    assert(this.#rpcAddress !== undefined, 'the JournalNode was started')
+    assert(this.#rpcAddress !== undefined, 'the JournalNode must have been started')
     return this.#rpcAddress
   }
   get httpAddress(): Address {
-    assert(this.#httpServer !== undefined, 'the JournalNode was started')
+    assert(this.#httpServer !== undefined, 'the JournalNode must have been started')
     return this.#httpServer.address
   }
   /** The advertised URL of the web port. Readers use only its scheme and port. */

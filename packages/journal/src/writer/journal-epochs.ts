@@ -111,7 +111,7 @@ export class JournalEpochs {
     run: (address: Address, options: CallOptions) => Promise<number>,
   ): Promise<number | string> {
     const address = this.#peers.all[at]
-    assert(address !== undefined, 'only those of the list are asked')
+    assert(address !== undefined, 'a JournalNode that is queried must be in the list of addresses')
     const connectTimeoutMs = Math.min(limitMs, CONNECT_MS_MAX)
     const options = { rpcTimeoutMs: limitMs, connectTimeoutMs, signal }
     try {

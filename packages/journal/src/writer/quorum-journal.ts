@@ -213,14 +213,14 @@ export class QuorumJournal {
 
   #waiterOf(ticket: number): Waiter {
     const waiter = this.#waiters.get(ticket)
-    assert(waiter !== undefined, 'somebody waits for every ticket')
+    assert(waiter !== undefined, 'every ticket must have a caller that waits for it')
     this.#waiters.delete(ticket)
     return waiter
   }
 
   #call(node: number, call: NodeCall): void {
     const link = this.#links[node]
-    assert(link !== undefined, 'calls are for one of the JournalNodes')
+    assert(link !== undefined, 'a call must be addressed to one of the JournalNodes')
     void link.call(call).then(outcome => this.#run.step({ kind: 'answer', node, outcome }))
   }
 

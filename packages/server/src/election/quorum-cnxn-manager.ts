@@ -186,7 +186,7 @@ export class QuorumCnxnManager {
   /** Binds the election address. Rejects with a `NetworkError`. */
   async start(): Promise<void> {
     const { electionAddress } = this.#options
-    assert(this.#listener === undefined, 'an election port is opened once')
+    assert(this.#listener === undefined, 'the election port must be opened only once')
     const listener = await this.#network.listen(electionAddress, link => this.#onConnection(link))
     this.#listener = listener
     if (this.#stopped) await listener.close()
@@ -240,7 +240,7 @@ export class QuorumCnxnManager {
     if (this.#stopped) return discard(connection, 'this server stops')
     if (this.#unidentified.size >= UNIDENTIFIED_MAX) {
       const [oldest] = this.#unidentified.keys()
-      assert(oldest !== undefined, 'a full table has an oldest entry')
+      assert(oldest !== undefined, 'a full table must have an oldest entry')
       this.#refuse(
         oldest,
         'tooMany',

@@ -210,11 +210,11 @@ describe('the next value of an epoch file', () => {
 
 test('saving an epoch fails if it is lower than the stored epoch, or if another save is still running', async () => {
   const epochs = await open(diskWith({ acceptedEpoch: '7', currentEpoch: '6' }), 1)
-  await expect(epochs.saveAccepted(6)).rejects.toThrow('acceptedEpoch never decreases')
-  await expect(epochs.saveCurrent(5)).rejects.toThrow('never falls')
-  await expect(epochs.saveCurrent(8)).rejects.toThrow('never exceeds acceptedEpoch')
+  await expect(epochs.saveAccepted(6)).rejects.toThrow('acceptedEpoch must not decrease')
+  await expect(epochs.saveCurrent(5)).rejects.toThrow('currentEpoch must not decrease')
+  await expect(epochs.saveCurrent(8)).rejects.toThrow('must not exceed acceptedEpoch')
   const saving = epochs.saveAccepted(8)
-  await expect(epochs.saveCurrent(7)).rejects.toThrow('one epoch is saved at a time')
+  await expect(epochs.saveCurrent(7)).rejects.toThrow('epochs must be saved one at a time')
   await saving
   expect([epochs.accepted, epochs.current]).toEqual([8, 6])
 })

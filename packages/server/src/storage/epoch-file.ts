@@ -106,14 +106,14 @@ export class EpochFiles {
    * together with other servers that have no data.
    */
   async found(): Promise<void> {
-    assert(this.#current === 0, 'only a server without a current epoch can found an ensemble')
+    assert(this.#current === 0, 'a server that founds an ensemble must not have a current epoch')
     await this.#save(() => this.#write(CURRENT, 0))
     this.#blank = false
   }
 
   /** Saves the accepted epoch durably. Saves must not overlap, and the epoch must not decrease. */
   async saveAccepted(epoch: number): Promise<void> {
-    assert(epoch >= this.#accepted, 'acceptedEpoch never decreases')
+    assert(epoch >= this.#accepted, 'acceptedEpoch must not decrease')
     await this.#save(async () => {
       const isNext = epoch > this.#current
       this.#nextIsThere ||= isNext
@@ -131,8 +131,8 @@ export class EpochFiles {
 
   /** Saves the current epoch durably. The epoch's initial history must already be durable. */
   async saveCurrent(epoch: number): Promise<void> {
-    assert(epoch >= this.#current, 'the current epoch never falls')
-    assert(epoch <= this.#accepted, 'currentEpoch never exceeds acceptedEpoch')
+    assert(epoch >= this.#current, 'currentEpoch must not decrease')
+    assert(epoch <= this.#accepted, 'currentEpoch must not exceed acceptedEpoch')
     await this.#save(async () => {
       await this.#put(CURRENT, epoch)
       await this.#disk.syncDirectory(this.#directory)
@@ -156,7 +156,7 @@ export class EpochFiles {
   }
 
   async #save(run: () => Promise<void>): Promise<void> {
-    assert(!this.#saving, 'one epoch is saved at a time')
+    assert(!this.#saving, 'epochs must be saved one at a time')
     this.#saving = true
     try {
       await run()
@@ -286,7 +286,10 @@ export class EpochFiles {
 }
 
 function encodeEpoch(epoch: number): Uint8Array {
-  assert(Number.isInteger(epoch) && epoch >= 0 && epoch <= EPOCH_MAX, 'an epoch is below 2^21')
+  assert(
+    Number.isInteger(epoch) && epoch >= 0 && epoch <= EPOCH_MAX,
+    'an epoch must be a whole number below 2^21',
+  )
   return Buffer.from(String(epoch))
 }
 

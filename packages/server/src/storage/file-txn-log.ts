@@ -236,7 +236,7 @@ export class FileTxnLog {
   rebase(zxid: number): void {
     assert(
       this.#exclusive && this.#file === undefined,
-      'the txn log is rebased only while no write is in progress',
+      'the txn log must not be rebased while a write is in progress',
     )
     this.#appendedZxid = zxid
     this.#syncedZxid = zxid
@@ -301,8 +301,8 @@ export class FileTxnLog {
 
   #groupFor(zxid: number): Group {
     if (this.#failure !== undefined) throw this.#failure
-    assert(!this.#exclusive, 'nothing is appended while the log is rewritten')
-    assert(zxid > this.#appendedZxid, 'zxids grow in the log')
+    assert(!this.#exclusive, 'a txn must not be appended while the log is rewritten')
+    assert(zxid > this.#appendedZxid, 'zxids must increase in the txn log')
     const limit = this.#options.sizeLimitBytes
     const fresh = this.#rollNext || (limit !== undefined && this.#plannedBytes > limit)
     const full = this.#arena.buffer.length - this.#arena.offset < ARENA_REST_BYTES
@@ -329,7 +329,7 @@ export class FileTxnLog {
     if (fresh && this.#fileZxid !== firstZxid) await this.#startFile(firstZxid)
     else if (this.#isInDoubt) await this.#openAgain()
     const file = this.#file
-    assert(file !== undefined, 'a log file is open')
+    assert(file !== undefined, 'a log file must be open')
     this.#isInDoubt = true
     const bytes = arena.buffer.subarray(start, end)
     await this.#preallocate(file, bytes.length)
@@ -351,7 +351,7 @@ export class FileTxnLog {
    */
   async #openAgain(): Promise<void> {
     const before = this.#file
-    assert(before !== undefined, 'a group was being written')
+    assert(before !== undefined, 'a log file must be open before it can be reopened')
     this.#file = await this.#disk.open(before.path, 'write')
     await before.close()
   }

@@ -119,7 +119,7 @@ test('a snapshot is due after between snapCount/2 and snapCount txns, and taking
   const taking = store.takeSnapshot(tree, sessions)
   expect(store.snapshotDue).toBe(false)
   await expect(store.takeSnapshot(tree, sessions)).rejects.toThrow(
-    'one snapshot is written at a time',
+    'snapshots must be written one at a time',
   )
   await taking
   expect(store.snapshotDue).toBe(false)

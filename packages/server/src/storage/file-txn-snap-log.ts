@@ -124,14 +124,14 @@ export class FileTxnSnapLog {
    * Appends a txn in memory; `sync` writes it. Throws if a sync has failed or the store is closed.
    */
   append(header: TxnHeader, txn: Txn): void {
-    assert(!this.#rewriting, 'nothing is appended while the history is replaced')
+    assert(!this.#rewriting, 'a txn must not be appended while the history is replaced')
     this.#logBytes += this.#log.append(header, txn)
     this.#txnCount++
   }
 
   /** Like `append`, for an encoded txn from a PROPOSAL. The bytes are copied. */
   appendEncoded(zxid: number, bytes: Uint8Array): void {
-    assert(!this.#rewriting, 'nothing is appended while the history is replaced')
+    assert(!this.#rewriting, 'a txn must not be appended while the history is replaced')
     this.#logBytes += this.#log.appendEncoded(zxid, bytes)
     this.#txnCount++
   }
@@ -290,8 +290,8 @@ export class FileTxnSnapLog {
    * snapshot is abandoned because the history is being rewritten.
    */
   async takeSnapshot(tree: DataTree, sessions: ReadonlyMap<bigint, number>): Promise<SnapshotInfo> {
-    assert(this.#snapshotting === undefined, 'one snapshot is written at a time')
-    assert(!this.#rewriting, 'no snapshot is taken of a history that is being replaced')
+    assert(this.#snapshotting === undefined, 'snapshots must be written one at a time')
+    assert(!this.#rewriting, 'a snapshot must not be taken while the history is replaced')
     this.#snapshotCount++
     this.#snapshotting = this.#writeSnapshot(tree, sessions)
     try {
@@ -381,7 +381,7 @@ export class FileTxnSnapLog {
       const found = await findDataFiles(this.#runtime.disk, this.#directories)
       const rules = { ...this.#options, mayStayBehind: false, onReplayed: () => {} }
       const loaded = await load(this.#runtime, this.#directories, found, rules)
-      assert(loaded.snapshotPath !== undefined, 'a snapshot is there')
+      assert(loaded.snapshotPath !== undefined, 'a snapshot must exist when the data is reloaded')
       this.#index = loaded.index
       return loaded
     })
@@ -389,7 +389,7 @@ export class FileTxnSnapLog {
 
   /** Runs `run` with exclusive access to the files, after any snapshot or purge has ended. */
   async #rewrite<T>(run: () => Promise<T>): Promise<T> {
-    assert(!this.#rewriting, 'only one truncation or snapshot installation runs at a time')
+    assert(!this.#rewriting, 'truncations and snapshot installations must run one at a time')
     this.#rewriting = true
     try {
       await Promise.allSettled([this.#snapshotting, this.#purging])
@@ -437,7 +437,7 @@ export class FileTxnSnapLog {
    * another purge runs or the history is being replaced.
    */
   async purge(retainCount: number): Promise<readonly string[]> {
-    assert(retainCount >= 1, 'at least one snapshot is kept')
+    assert(retainCount >= 1, 'at least one snapshot must be kept')
     if (this.#rewriting || this.#purging !== undefined) return []
     this.#purging = removeSurplus(this.#runtime.disk, this.#directories, retainCount, logs =>
       this.#index.forget(logs.map(({ path }) => path)),

@@ -69,7 +69,7 @@ export class LogIndex {
   /** Records that a group of txns was written to the last file. */
   grow(written: WrittenGroup): void {
     const extent = this.#extents.at(-1)
-    assert(extent !== undefined, 'a log file was begun')
+    assert(extent !== undefined, 'a log file must have been started')
     const lastMark = extent.marks.at(-1)
     if (lastMark === undefined || written.from - lastMark.offset >= MARK_BYTES) {
       extent.marks.push({ zxid: written.firstZxid, offset: written.from })

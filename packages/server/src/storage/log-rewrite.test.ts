@@ -201,7 +201,7 @@ describe('truncating the log', () => {
     const cut = store.truncate(EPOCH + 2)
     const [first] = history.maker.made
     expect(() => first && store.append({ ...first.header, zxid: LAST + 1 }, first.txn)).toThrow(
-      /nothing is appended/,
+      /must not be appended/,
     )
     await expect(snapshot).rejects.toThrow('aborted')
     await cut

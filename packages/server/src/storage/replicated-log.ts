@@ -59,7 +59,7 @@ export class ReplicatedLog {
   /** Appends a txn that this server prepared. It is durable once `onSynced` reports its zxid. */
   append(request: Request): void {
     const { header, txn } = request
-    assert(header !== undefined && txn !== undefined, 'a prepared write has a txn')
+    assert(header !== undefined && txn !== undefined, 'a prepared write must have a txn')
     this.store.append(header, txn)
     this.store.keepLastTxn(this.recent)
     this.#tail.push({ header, txn, request })
@@ -83,7 +83,7 @@ export class ReplicatedLog {
    */
   deliver(zxid: number): LogEntry {
     const entry = this.#tail.shift()
-    assert(entry?.header.zxid === zxid, 'txns are delivered in the order of the log')
+    assert(entry?.header.zxid === zxid, 'txns must be delivered in the order of the log')
     return entry
   }
 

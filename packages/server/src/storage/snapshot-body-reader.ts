@@ -63,7 +63,7 @@ export class SnapshotBodyReader {
    * `JuteError` if the bytes are malformed.
    */
   push(bytes: Uint8Array): SnapshotBodyResult {
-    assert(this.#part !== 'done', 'no bytes are pushed after the end of the snapshot')
+    assert(this.#part !== 'done', 'bytes must not be pushed after the end of the snapshot')
     const reader = new Reader(this.#rest.join(bytes))
     while (this.#readOne(reader));
     this.#onBody?.(reader.buffer.subarray(0, reader.offset))

@@ -140,7 +140,7 @@ async function isUnwritten(log: LogFile, at: number, limit: number): Promise<boo
   // If a complete record starts inside this one, the length in its header was damaged.
   if (end > limit) return isLast
   const loaded = await log.load(at, end - at)
-  assert(loaded, 'the record lies within the file')
+  assert(loaded, 'the record must lie within the file')
   const bytes = log.bytesAt(at, end - at)
   if (bytes.at(-1) !== END_OF_RECORD) {
     const lastSector = Math.max(sectorOf(end - 1) - at, RECORD_HEAD_BYTES)

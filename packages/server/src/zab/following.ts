@@ -396,7 +396,7 @@ export class Following implements PeerRole {
 
   #receiveSnapshot(zxid: number): void {
     const cnxn = this.#cnxn
-    assert(cnxn !== undefined, 'the connection to the leader is open when a snapshot arrives')
+    assert(cnxn !== undefined, 'the connection to the leader must be open when a snapshot arrives')
     cnxn.pause()
     this.#context.logger.info({ zxid: formatZxid(zxid) }, 'the leader sends its snapshot')
     this.#receiver = new SnapshotReceiver(cnxn, {

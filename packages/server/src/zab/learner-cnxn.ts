@@ -93,7 +93,7 @@ export class LearnerCnxn {
 
   #feed(bytes: Uint8Array): void {
     const raw = this.#raw
-    assert(raw !== undefined, 'the snapshot stream has a reader')
+    assert(raw !== undefined, 'the snapshot stream must have a reader')
     const end = raw(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength))
     if (end === undefined) return
     this.#raw = undefined
@@ -121,7 +121,7 @@ export class LearnerCnxn {
    * this method while the connection is paused, and then call `resumeRaw`.
    */
   readRaw(reader: RawReader): void {
-    assert(this.#paused, 'the decoder is paused after the packet that announces the snapshot')
+    assert(this.#paused, 'the decoder must be paused after the packet that announces the snapshot')
     this.#raw = reader
   }
 
@@ -167,7 +167,7 @@ export class LearnerCnxn {
    * stream ends. Rejects if `write` rejects or the connection closes.
    */
   async stream(write: (send: (bytes: Buffer) => Promise<void>) => Promise<void>): Promise<void> {
-    assert(!this.#streaming, 'only one snapshot is streamed at a time')
+    assert(!this.#streaming, 'snapshots must be streamed one at a time')
     this.flush()
     this.#streaming = true
     try {

@@ -433,7 +433,10 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
 
   #setBaseline(epochs: Epochs): void {
     const { identity } = this.state
-    assert(identity !== null, 'a baseline belongs to a known process')
+    assert(
+      identity !== null,
+      'the process of the NameNode must be known before its epochs are stored',
+    )
     this.state.baseline = epochs
     this.#effects.emit({ kind: 'record', record: { identity, epochs } })
   }
@@ -641,7 +644,7 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
    */
   #signal(signal: LeaseSignal): void {
     const s = this.state
-    assert(s.identity !== null, 'only a known process is signalled')
+    assert(s.identity !== null, 'the process of the NameNode must be known before a signal is sent')
     if (signal !== 'continue') s.signalMs = this.#now + this.#settings.leaseMs / 40
     this.#effects.emit({ kind: 'signal', signal, identity: s.identity })
   }

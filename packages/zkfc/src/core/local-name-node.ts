@@ -215,7 +215,10 @@ export class LocalNameNode {
 
   call(call: NameNodeCall): void {
     const { calls } = this.state
-    assert(calls.length < CALLS_MAX, 'calls to the local NameNode do not pile up')
+    assert(
+      calls.length < CALLS_MAX,
+      'the number of queued calls to the local NameNode must stay within its limit',
+    )
     calls.push(call)
     this.next()
   }

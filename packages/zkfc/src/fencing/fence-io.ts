@@ -159,7 +159,7 @@ export class FenceIo {
   async #run(node: NodeRef, signal: AbortSignal): Promise<{ ok: boolean; text: string }> {
     const { events, fencers, lease, ipc, runtime, targets } = this.#options
     const fencer = fencers.get(node.namenodeId)
-    assert(fencer !== undefined, 'a reload replaces fencers but never removes one')
+    assert(fencer !== undefined, 'a reload may replace a fencer but must not remove it')
     if (signal.aborted) return { ok: false, text: 'the failover was called off' }
     const { methodCount } = fencer
     const target = nodeName(node)

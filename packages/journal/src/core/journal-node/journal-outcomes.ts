@@ -45,7 +45,7 @@ export function onOutcome(
     case 'abandonSegment':
       return leaveCurrent(state, state.current?.nextTxid)
     case 'scanSegment':
-      assert(outcome.kind === 'segment', 'a scan ends with a segment')
+      assert(outcome.kind === 'segment', 'the outcome of a scan must be a segment')
       dropSegment(state, operation.txid)
       if (outcome.segment !== undefined) putSegment(state, outcome.segment)
       return
@@ -65,7 +65,7 @@ export function onOutcome(
     case 'deleteAccepted':
       return void state.accepted.delete(operation.txid)
     case 'purge':
-      assert(outcome.kind === 'purged', 'a purge says what is gone')
+      assert(outcome.kind === 'purged', 'the outcome of a purge must say what was purged')
       for (const txid of outcome.segments) dropSegment(state, txid)
       for (const txid of outcome.decisions) state.accepted.delete(txid)
       return
@@ -78,7 +78,10 @@ export function onOutcome(
     case 'finalizeUpgrade':
       return
     default:
-      assert(outcome.kind === 'stored', 'what changes the directory reads it again')
+      assert(
+        outcome.kind === 'stored',
+        'an operation that changes the journal directory must return the new stored state',
+      )
       j.state = { ...toJournalState(outcome.stored), ipcSerial: state.ipcSerial }
       return j.effects.emit({ kind: 'emptyCache' })
   }
@@ -89,7 +92,7 @@ function onAppended(
   { records, lastTxid, isSynced }: Extract<StorageOperation, { kind: 'append' }>,
 ): void {
   const { current, counts } = state
-  assert(current !== undefined, 'edits are appended to the open segment')
+  assert(current !== undefined, 'a segment must be open when edits are appended')
   const { nextTxid: firstTxid, layoutVersion } = current
   current.nextTxid = lastTxid + 1
   state.highestWrittenTxid = lastTxid
@@ -102,7 +105,10 @@ function onAppended(
 
 function onInstalled(state: JournalState): void {
   const { halfDone } = state
-  assert(halfDone !== undefined, 'what is installed was accepted')
+  assert(
+    halfDone !== undefined,
+    'a recovery must have been accepted before its segment is installed',
+  )
   const { startTxId: firstTxid, endTxId: lastTxid } = halfDone.segmentState
   state.halfDone = undefined
   putSegment(state, { firstTxid, lastTxid, isInProgress: true })
@@ -137,7 +143,7 @@ function onFailed(
       leaveCurrent(j.state, undefined)
       return [refusal]
     case 'append':
-      assert(current !== undefined, 'edits are appended to the open segment')
+      assert(current !== undefined, 'a segment must be open when edits are appended')
       leaveCurrent(j.state, undefined)
       // After a failed append, it is unknown where the segment ends. Close it and scan it again, so
       // that readers can still see the edits that it holds.

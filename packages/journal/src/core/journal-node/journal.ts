@@ -138,7 +138,10 @@ export class Journal implements Core<JournalInput, JournalEffect> {
   #onOutcome(outcome: StorageOutcome): void {
     const running = this.#running
     const operation = running?.operation
-    assert(running !== undefined && operation !== undefined, 'an outcome follows an operation')
+    assert(
+      running !== undefined && operation !== undefined,
+      'a storage operation must be running when an outcome arrives',
+    )
     running.operation = undefined
     running.steps.unshift(j => onOutcome(j, operation, outcome))
     this.#proceed(running)

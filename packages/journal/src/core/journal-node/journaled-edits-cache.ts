@@ -68,14 +68,14 @@ export class JournaledEditsCache {
   #initialTxid = INVALID_TXID
 
   constructor(capacityBytes: number) {
-    assert(capacityBytes > 0, 'a cache has room')
+    assert(capacityBytes > 0, 'the capacity of the edits cache must be positive')
     this.#capacityBytes = capacityBytes
     this.#chunkBytes = Math.min(CHUNK_BYTES_MAX, Math.floor(capacityBytes / CHUNKS_MIN))
   }
 
   /** Copies a batch of edits into the cache. */
   store({ records, firstTxid, lastTxid, layoutVersion }: CachedEdits): void {
-    assert(firstTxid <= lastTxid, 'a batch holds edits')
+    assert(firstTxid <= lastTxid, 'a batch must contain at least one edit')
     const newest = this.#chunks.at(-1)
     const follows = newest !== undefined && newest.lastTxid + 1 === firstTxid
     if (!follows || layoutVersion !== this.#layoutVersion) this.#reset(firstTxid, layoutVersion)
@@ -106,7 +106,7 @@ export class JournaledEditsCache {
     const bytes = new Uint8Array(Math.max(wantedBytes, this.#chunkBytes))
     while (this.#heldBytes + bytes.length > this.#capacityBytes) {
       const oldest = this.#chunks.shift()
-      assert(oldest !== undefined, 'an empty cache has room for a chunk')
+      assert(oldest !== undefined, 'an empty edits cache must have room for a chunk')
       this.#heldBytes -= oldest.bytes.length
     }
     const chunk = { firstTxid, lastTxid: firstTxid - 1, bytes, usedBytes: 0 }
@@ -168,7 +168,7 @@ function findEditOffset({ bytes, usedBytes }: Chunk, txid: number): number {
   const used = bytes.subarray(0, usedBytes)
   for (let at = 0; ;) {
     const op = readOp(used, at)
-    assert(op.kind === 'op', 'a chunk holds whole edits')
+    assert(op.kind === 'op', 'a cached chunk must contain only whole edits')
     if (op.txid === txid) return at
     at = op.end
   }

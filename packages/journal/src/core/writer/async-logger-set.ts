@@ -92,8 +92,8 @@ export class AsyncLoggerSet implements ChannelRequests {
   readonly #asked = new Set<Asked>()
 
   constructor(options: WriterOptions) {
-    assert(options.journalNodes.length > 0, 'a journal has JournalNodes')
-    assert(options.journalId.length > 0, 'a journal has an id')
+    assert(options.journalNodes.length > 0, 'a journal must have at least one JournalNode')
+    assert(options.journalId.length > 0, 'a journal id must not be empty')
     this.options = options
     this.names = options.journalNodes.map(formatAddress)
     this.nodes = options.journalNodes.map((_, node) => node)
@@ -120,7 +120,7 @@ export class AsyncLoggerSet implements ChannelRequests {
    */
   reqInfo(node: number): RequestInfo {
     const { epoch, committedTxid } = this
-    assert(epoch !== undefined, 'a writer has an epoch')
+    assert(epoch !== undefined, 'the writer must have an epoch')
     const ipcSerialNumber = this.#serials[node] ?? 0
     this.#serials[node] = ipcSerialNumber + 1
     return {

@@ -204,7 +204,7 @@ export class LoggerChannel {
    * overflows, the JournalNode is marked as out of sync.
    */
   addEdits(edits: Edits): void {
-    assert(this.canTakeEdits, 'edits go to those in sync')
+    assert(this.canTakeEdits, 'edits must be sent only to a JournalNode that is in sync')
     const bytes = edits.records.length
     if (this.#queuedBytes > 0 && this.#queuedBytes + bytes > this.#editsBytesMax) {
       const message = `more than ${this.#editsBytesMax} bytes of edits are queued for this JournalNode`
@@ -274,7 +274,7 @@ export class LoggerChannel {
   /** Records the outcome of the outstanding call and returns that call. */
   onAnswer(outcome: NodeOutcome): InFlight {
     const answered = this.#inFlight
-    assert(answered !== undefined, 'an answer follows a call')
+    assert(answered !== undefined, 'an answer must belong to a pending call')
     this.#inFlight = undefined
     this.#answerDue = undefined
     switch (answered.kind) {
@@ -369,9 +369,12 @@ function isOfSegment(queued: Queued): boolean {
 function joinEdits(batch: readonly Edits[], bytes: number): Edits {
   const [first] = batch
   const last = batch.at(-1)
-  assert(first !== undefined && last !== undefined, 'a batch has edits')
+  assert(first !== undefined && last !== undefined, 'a batch must contain at least one edit')
   if (first === last) return first
-  assert(first.segmentTxid === last.segmentTxid, 'a batch is of one segment')
+  assert(
+    first.segmentTxid === last.segmentTxid,
+    'all edits of a batch must belong to the same segment',
+  )
   const records = joinBytes(
     batch.map(edits => edits.records),
     bytes,

@@ -38,7 +38,10 @@ export class QuorumCall {
 
   /** Creates a call to `nodes` that requires `need` successful answers. */
   constructor(name: string, nodes: readonly number[], need: number) {
-    assert(need > 0 && need <= nodes.length, 'a quorum is some of those asked')
+    assert(
+      need > 0 && need <= nodes.length,
+      'the size of a quorum must be between 1 and the number of JournalNodes called',
+    )
     this.name = name
     this.#nodes = nodes
     this.#need = need
@@ -54,8 +57,8 @@ export class QuorumCall {
   }
 
   add(node: number, outcome: NodeOutcome): void {
-    assert(this.#nodes.includes(node), 'only who was asked answers')
-    assert(!this.#outcomes.has(node), 'a JournalNode answers a call once')
+    assert(this.#nodes.includes(node), 'an answer must come from a JournalNode that was called')
+    assert(!this.#outcomes.has(node), 'a JournalNode must answer a call only once')
     if (this.#verdict !== 'open') return
     this.#outcomes.set(node, outcome)
     if (outcome.kind === 'ok') this.#successCount += 1

@@ -116,7 +116,7 @@ class Checker {
     for (const { ticket, lastTxid } of this.written) {
       if (this.world.results.get(ticket) !== 'done') continue
       const holders = this.acked.filter(txid => txid >= lastTxid)
-      assert(holders.length >= 2, `an acknowledged txid ${lastTxid}`)
+      assert(holders.length >= 2, `the acknowledged txid ${lastTxid} must be on a majority`)
     }
   }
 
@@ -124,30 +124,33 @@ class Checker {
     const { reqInfo } = request as { reqInfo?: RequestInfo }
     if (reqInfo !== undefined) this.#checkInfo(node, reqInfo)
     if (method === 'startLogSegment') {
-      assert(this.#finalizedCount >= 2, 'the recovered segment is finalized')
+      assert(this.#finalizedCount >= 2, 'a majority must have finalized the recovered segment')
       this.#nextTxids[node] = requestOf({ method, request, timeoutMs: 0 })['txid'] as number
     }
     if (method !== 'journal') return
     const { segmentTxnId, firstTxnId, numTxns, records } = request as JournalRequest
-    assert.equal(firstTxnId, this.#nextTxids[node], `no hole at ${node}`)
+    assert.equal(firstTxnId, this.#nextTxids[node], `the txids sent to ${node} must have no gap`)
     const lastTxid = firstTxnId + numTxns - 1
     const isBegin = firstTxnId === segmentTxnId
     const due = isBegin ? segmentOps(firstTxnId, lastTxid) : ops(firstTxnId, numTxns)
-    assert(Buffer.compare(records, due) === 0, `ops from ${firstTxnId}`)
+    assert(
+      Buffer.compare(records, due) === 0,
+      `the ops from txid ${firstTxnId} must be those written`,
+    )
     if (lastTxid > segmentTxnId) {
       const begun = this.acked.filter(txid => txid >= segmentTxnId)
-      assert(begun.length >= 2, `segment ${segmentTxnId} has begun`)
+      assert(begun.length >= 2, `a majority must have begun segment ${segmentTxnId}`)
     }
     this.#nextTxids[node] = lastTxid + 1
   }
 
   #checkInfo(node: number, { ipcSerialNumber, committedTxId = 0 }: RequestInfo): void {
-    assert(ipcSerialNumber > (this.#serials[node] ?? 0), 'serials grow')
+    assert(ipcSerialNumber > (this.#serials[node] ?? 0), 'IPC serial numbers must increase')
     this.#serials[node] = ipcSerialNumber
-    assert(committedTxId >= (this.#committed[node] ?? 0), 'committed grows')
+    assert(committedTxId >= (this.#committed[node] ?? 0), 'the committed txid must not decrease')
     this.#committed[node] = committedTxId
     const holders = this.acked.filter(txid => txid >= committedTxId)
-    assert(holders.length >= 2, 'committed is on a majority')
+    assert(holders.length >= 2, 'the committed txid must be on a majority')
   }
 }
 

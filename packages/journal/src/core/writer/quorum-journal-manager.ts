@@ -151,7 +151,7 @@ export class QuorumJournalManager implements Core<QuorumInput, QuorumEffect> {
   #onJournal({ ticket, firstTxid, count, records }: InputOf<'journal'>): void {
     if (!this.#isIn('writing', ticket, `txid ${firstTxid} cannot be written`)) return
     const segment = this.#segment
-    assert(segment !== undefined, 'whoever writes has a segment')
+    assert(segment !== undefined, 'the writer must have an open segment')
     const edits = { firstTxid, count, records }
     const why = segment.whyNotNext(edits)
     if (why !== undefined) return this.#refuse(ticket, 'misuse', why)
@@ -175,7 +175,7 @@ export class QuorumJournalManager implements Core<QuorumInput, QuorumEffect> {
     const range = `${firstTxid}-${lastTxid}`
     if (!this.#isIn('writing', ticket, `segment ${range} cannot be finalized`)) return
     const segment = this.#segment
-    assert(segment !== undefined, 'whoever writes has a segment')
+    assert(segment !== undefined, 'the writer must have an open segment')
     const { firstTxid: first, lastTxid: last } = segment
     if (firstTxid !== first || lastTxid !== last || last < first) {
       const what = `segment ${range} cannot be finalized: the open segment has txids ${first}-${last}`
@@ -191,7 +191,7 @@ export class QuorumJournalManager implements Core<QuorumInput, QuorumEffect> {
         endTxId: lastTxid,
       }),
       onAnswers: () => {
-        assert(segment.isSafe, 'who finalized a segment acknowledged its edits before')
+        assert(segment.isSafe, 'the edits of a segment must be acknowledged before it is finalized')
         this.#phase = 'ready'
         this.#segment = undefined
         this.#loggers.endTxid = lastTxid
@@ -264,7 +264,7 @@ export class QuorumJournalManager implements Core<QuorumInput, QuorumEffect> {
 
   #onAnswer({ node, outcome }: InputOf<'answer'>): void {
     const channel = this.#loggers.channels[node]
-    assert(channel !== undefined, 'an answer is of one of the JournalNodes')
+    assert(channel !== undefined, 'an answer must come from one of the JournalNodes')
     const { sync } = channel
     const { kind } = channel.onAnswer(outcome)
     if (this.#end !== undefined) return

@@ -22,7 +22,7 @@ export class QuorumRecovery {
   readonly #onFailed: OnFailed
 
   constructor(q: AsyncLoggerSet, onDone: () => void, onFailed: OnFailed) {
-    assert(q.epoch === undefined, 'a writer has one epoch')
+    assert(q.epoch === undefined, 'a writer must obtain an epoch only once')
     this.#q = q
     this.#onDone = onDone
     this.#onFailed = onFailed

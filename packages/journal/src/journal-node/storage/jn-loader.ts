@@ -172,7 +172,7 @@ export class JournalLoader {
       if (!/^\d{1,16}$/.test(name)) continue
       const txid = Number(name)
       const bytes = await this.#directory.readSmall(`${paxos}/${name}`)
-      assert(bytes !== undefined, 'a listed file is there')
+      assert(bytes !== undefined, 'a file in the directory listing must exist')
       const data = decodePaxosFile(bytes)
       decisions.push({ txid, data: data?.segmentState.startTxId === txid ? data : undefined })
     }

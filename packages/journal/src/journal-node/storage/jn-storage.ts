@@ -204,7 +204,7 @@ export class JNStorage {
 
   /** Runs an operation. Disk and network errors become outcomes; only a bug makes it reject. */
   async perform(operation: StorageOperation): Promise<StorageOutcome> {
-    assert(!this.#isBusy, 'one storage operation is under way at a time')
+    assert(!this.#isBusy, 'storage operations must run one at a time')
     if (this.#failure !== undefined) return failed(new JournalError('io', this.#failure))
     this.#isBusy = true
     this.#operationCount += 1
@@ -307,7 +307,10 @@ export class JNStorage {
    * the directory again, because the journal's state machine needs the new state.
    */
   async #change(operation: DirectoryChange): Promise<StorageOutcome> {
-    assert(this.#writing === undefined, 'nothing is written while the directory changes')
+    assert(
+      this.#writing === undefined,
+      'the open segment must be closed before the journal directory is changed',
+    )
     await this.#committed.flush()
     await this.#changeDirectory(operation)
     try {
@@ -342,7 +345,7 @@ export class JNStorage {
 
   async #append(records: Uint8Array, isSynced: boolean): Promise<StorageOutcome> {
     const writing = this.#writing
-    assert(writing !== undefined, 'a segment is open where edits are appended')
+    assert(writing !== undefined, 'a segment must be open when edits are appended')
     try {
       await writing.append(records, isSynced)
       return DONE
@@ -362,7 +365,10 @@ export class JNStorage {
    * because it describes the old segment and would not match the new one.
    */
   async #createSegment(firstTxid: number, layoutVersion: number): Promise<StorageOutcome> {
-    assert(this.#writing === undefined, 'one segment is written at a time')
+    assert(
+      this.#writing === undefined,
+      'the previous segment must be closed before another is opened',
+    )
     const path = this.#directory.path(inProgressName(firstTxid))
     this.#segments.forget(firstTxid)
     await this.#recovery.deleteAccepted(firstTxid)
@@ -381,7 +387,7 @@ export class JNStorage {
 
   async #closeSegment(): Promise<StorageOutcome> {
     const writing = this.#takeWriting()
-    assert(writing !== undefined, 'a segment is open where one is closed')
+    assert(writing !== undefined, 'a segment must be open before it can be closed')
     await writing.close()
     this.#segments.rememberInOrder(writing.firstTxid)
     return DONE
@@ -410,14 +416,17 @@ export class JNStorage {
    * writer closes it. A segment that was left unfinished keeps its padding, as it does in Hadoop.
    */
   async #finalizeSegment(startTxid: number, endTxid: number): Promise<StorageOutcome> {
-    assert(this.#writing?.firstTxid !== startTxid, 'a segment is closed before it is finalized')
+    assert(
+      this.#writing?.firstTxid !== startTxid,
+      'a segment must be closed before it is finalized',
+    )
     await this.#segments.settle(startTxid, endTxid)
     await this.#segments.finalize(startTxid, endTxid)
     return DONE
   }
 
   async #scanSegment(firstTxid: number): Promise<StorageOutcome> {
-    assert(this.#writing?.firstTxid !== firstTxid, 'a segment is scanned where nobody writes it')
+    assert(this.#writing?.firstTxid !== firstTxid, 'a segment must be closed before it is scanned')
     return { kind: 'segment', segment: await this.#segments.describe(firstTxid) }
   }
 
@@ -429,7 +438,7 @@ export class JNStorage {
   }
 
   async #addFinalized(firstTxid: number, lastTxid: number): Promise<StorageOutcome> {
-    assert(this.#writing?.firstTxid !== firstTxid, 'no segment is replaced while it is written')
+    assert(this.#writing?.firstTxid !== firstTxid, 'a segment must be closed before it is replaced')
     const options = { firstTxid, lastTxid }
     const answer = await addFinalized(this.#directory, this.#segments, options)
     return { kind: 'answer', answer }

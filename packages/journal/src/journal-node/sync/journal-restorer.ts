@@ -245,7 +245,7 @@ async function fetchFrom(
 ): Promise<void> {
   const owner = { journalId: journal.id, namespace: { storageInfo: info } }
   const url = segmentUrl(address.host, web, owner, firstTxid)
-  assert(url !== undefined, 'a JournalNode that told its metrics has a web port')
+  assert(url !== undefined, 'a JournalNode that reported its metrics must have an HTTP address')
   const staged = { firstTxid, lastTxid: isInProgress ? undefined : lastTxid }
   const { restoration } = journal
   const log = (text: string): void => {

@@ -104,7 +104,10 @@ export class JournalSyncers {
   #synchronize(journal: JournalDriver, quorum: Quorum): void {
     const { runtime, config, client } = this.#options
     const { syncIntervalMs: intervalMs, syncedBytesPerSecMax } = config
-    assert(intervalMs !== undefined, 'nothing is synchronized where it is switched off')
+    assert(
+      intervalMs !== undefined,
+      'a journal must not be synchronized while synchronization is disabled',
+    )
     const { clock } = runtime
     const fetch = throttledFetch(this.#options.fetch, clock, syncedBytesPerSecMax)
     const logger = runtime.logger.child({ journal: journal.id })

@@ -445,7 +445,7 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
 
   #onSettled(peerState: PeerState, vote: Vote): void {
     const { state } = this
-    assert(peerState !== 'looking', 'a role that was taken is not LOOKING')
+    assert(peerState !== 'looking', 'a server that has taken a role must not be LOOKING')
     if (state.state === peerState && sameVote(state.proposal, vote)) return
     state.started = true
     state.state = peerState

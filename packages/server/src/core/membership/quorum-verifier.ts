@@ -151,7 +151,7 @@ function byId(servers: Iterable<QuorumServer>): ReadonlyMap<number, QuorumServer
   for (const server of servers) {
     assert(
       !members.has(server.sid),
-      `server.${server.sid} appears only once in a quorum configuration`,
+      `server.${server.sid} must appear only once in a quorum configuration`,
     )
     members.set(server.sid, server)
   }
@@ -170,12 +170,12 @@ function groupsBySid(
   const groupOf = new Map<number, number>()
   for (const [group, sids] of groups) {
     for (const sid of sids) {
-      assert(voters.has(sid), `server ${sid} of group ${group} is a voter`)
-      assert(!groupOf.has(sid), `server ${sid} is in one group`)
+      assert(voters.has(sid), `server ${sid} of group ${group} must be a voter`)
+      assert(!groupOf.has(sid), `server ${sid} must be in only one group`)
       groupOf.set(sid, group)
     }
   }
-  for (const sid of voters) assert(groupOf.has(sid), `voter ${sid} is in a group`)
+  for (const sid of voters) assert(groupOf.has(sid), `voter ${sid} must be in a group`)
   return groupOf
 }
 
@@ -191,7 +191,7 @@ function serverLines(members: ReadonlyMap<number, QuorumServer>): string {
 
 /** The value of a `server.N` line, as Java's `QuorumServer.toString()` prints it. */
 export function serverText(server: QuorumServer | undefined): string {
-  assert(server !== undefined, 'a server that is printed exists')
+  assert(server !== undefined, 'a server that is printed must be in the quorum configuration')
   const { clientAddress, observer } = server
   const places = addressesOf(server).map(({ quorumAddress, electionAddress }) => {
     return `${hostText(quorumAddress.host)}:${quorumAddress.port}:${electionAddress.port}`
@@ -205,7 +205,7 @@ function groupLines(groupOf: ReadonlyMap<number, number>): string {
   const members = new Map<number, number[]>()
   for (const sid of inHashMapOrder([...groupOf.keys()])) {
     const group = groupOf.get(sid)
-    assert(group !== undefined, 'every server in the group map has a group')
+    assert(group !== undefined, 'every server in the group map must have a group')
     members.set(group, [...(members.get(group) ?? []), sid])
   }
   return inHashMapOrder([...members.keys()])

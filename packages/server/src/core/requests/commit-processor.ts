@@ -56,7 +56,7 @@ export class CommitProcessor {
 
   /** Queues a request that needs no txn, such as a read, behind a write of its session. */
   enqueue(queue: SessionQueue, request: Request): void {
-    assert(queue.length > 0, 'a read waits only behind a write')
+    assert(queue.length > 0, 'a read that waits must be queued behind a write')
     queue.push(request)
     queue.readsCount++
     this.#count(request, 1)
@@ -77,7 +77,7 @@ export class CommitProcessor {
     else {
       assert(
         queue.peek() === request,
-        'the requests of a session are delivered in the order in which they were submitted',
+        'the requests of a session must be delivered in the order in which they were submitted',
       )
       this.#dequeue(queue)
       this.#final.apply(header, txn, request)

@@ -91,7 +91,10 @@ export class FinalRequestProcessor {
     if (cnxn === undefined || cnxn.isClosed) return
     if (verdict === undefined) {
       const operation = operationOf(type)
-      assert(operation !== undefined && 'answer' in operation, `operation ${type} has an answer`)
+      assert(
+        operation !== undefined && 'answer' in operation,
+        `operation ${type} must define an answer`,
+      )
       this.answer(cnxn, xid, operation, request.payload)
     } else this.answerWithCode(cnxn, xid, type, verdict)
     this.#onAnswered(cnxn, request)
@@ -101,7 +104,10 @@ export class FinalRequestProcessor {
   apply(header: TxnHeader, txn: Txn, request: Request | undefined): void {
     // Check only that the zxid grows. Missing txns are detected by the txn log and by Zab, which
     // know where each epoch begins.
-    assert(header.zxid > this.tree.lastProcessedZxid, 'txns are applied in zxid order, once')
+    assert(
+      header.zxid > this.tree.lastProcessedZxid,
+      'txns must be applied in zxid order, and only once',
+    )
     if (txn.type === OpCode.closeSession) {
       this.#audit?.onSessionClosing(header.clientId, txn.body?.paths2Delete ?? [], this.tree)
     }

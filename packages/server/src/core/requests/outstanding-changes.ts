@@ -84,7 +84,7 @@ export class OutstandingChanges {
       const { record, replaced } = last
       assert(
         this.#byPath.get(record.path) === record,
-        'a rollback removes the newest record of a path',
+        'a rollback must remove the newest record of a path',
       )
       if (replaced === undefined) this.#byPath.delete(record.path)
       else this.#byPath.set(record.path, replaced)

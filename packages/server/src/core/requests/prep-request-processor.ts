@@ -51,7 +51,7 @@ export class PrepRequestProcessor implements PrepState {
 
   /** Assigns the next zxid to the request, and sets its `header` and `txn`. */
   prepare(request: Request): void {
-    assert(request.txn === undefined, 'a request is prepared once')
+    assert(request.txn === undefined, 'a request must be prepared only once')
     const zxid = ++this.#lastZxid
     const outcome = this.#outcome(request, zxid)
     const txn: Txn = typeof outcome === 'number' ? errorTxn(outcome) : outcome
@@ -101,7 +101,7 @@ export class PrepRequestProcessor implements PrepState {
 
   prepareOne(type: number, record: unknown, context: PrepContext): Outcome {
     const operation = operationOf(type)
-    assert(operation !== undefined && 'prepare' in operation, `operation ${type} is a write`)
+    assert(operation !== undefined && 'prepare' in operation, `operation ${type} must be a write`)
     return operation.prepare(this, record, context, operation)
   }
 

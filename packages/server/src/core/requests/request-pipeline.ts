@@ -197,7 +197,7 @@ export class RequestPipeline {
   }
 
   #order(queue: SessionQueue, request: Request): void {
-    assert(this.role !== undefined, 'requests are submitted only while the server has a role')
+    assert(this.role !== undefined, 'the server must have a role when a request is submitted')
     this.commit.submit(this.role, queue, request)
   }
 

@@ -54,9 +54,10 @@ export function isOrdering({ name }: ServingRole): boolean {
 /** The role of a server without a quorum. It accepts no writes, and all its sessions are local. */
 export const READ_ONLY_ROLE: ServingRole = {
   name: 'read-only',
-  submit: request => assert(false, `operation ${request.type} is refused before it is submitted`),
+  submit: request =>
+    assert(false, `operation ${request.type} must be refused before it is submitted`),
   revalidate: () =>
-    assert(false, 'a read-only server refuses global sessions without revalidation'),
+    assert(false, 'a read-only server must refuse global sessions without revalidating them'),
 }
 
 /** The callbacks through which a role returns its results. */

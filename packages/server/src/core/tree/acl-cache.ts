@@ -52,7 +52,7 @@ export class AclCache {
   /** Returns the entry with the given number, which must exist. */
   get(id: number): AclEntry {
     const found = id === OPEN_ACL_ID ? this.open : this.#byId.get(id)
-    assert(found !== undefined, 'the ACL of every znode is in the cache')
+    assert(found !== undefined, 'the ACL of every znode must be in the cache')
     return found
   }
 
@@ -69,7 +69,7 @@ export class AclCache {
   release(used: AclEntry): void {
     used.uses--
     if (used.uses > 0 || used.id === OPEN_ACL_ID) return
-    assert(used.uses === 0, 'an ACL is released as often as it was acquired')
+    assert(used.uses === 0, 'an ACL must not be released more often than it was acquired')
     this.#byId.delete(used.id)
     const key = toCacheKey(used.list)
     if (this.#byKey.get(key) === used) this.#byKey.delete(key)

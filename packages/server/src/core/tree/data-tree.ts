@@ -231,7 +231,7 @@ export class DataTree {
 
   /** Applies one txn and fires its watches. */
   processTxn(header: TxnHeader, txn: Txn): TxnResult {
-    assert(header.type === txn.type, 'the header names the type of its txn')
+    assert(header.type === txn.type, 'a txn header must have the same type as its txn')
     // Compute the quotas before the first txn is applied, so that their usage follows every change.
     this.#quotas ??= this.quotas
     // Compact the znodes' memory before the txn and not after it. Compaction moves znodes, which

@@ -38,7 +38,7 @@ test('the suffix of a sequential znode has ten digits, and up to eleven characte
 
 test('parentPath and baseName split a path at its last slash', () => {
   expect([parentPath('/a/b'), parentPath('/a'), baseName('/a/b')]).toEqual(['/a', '/', 'b'])
-  expect(() => parentPath('/')).toThrow('has a parent')
+  expect(() => parentPath('/')).toThrow('must have a parent')
   expect(isSystemPath('/zookeeper/config')).toBe(true)
   expect(isSystemPath('/zookeeper/x')).toBe(false)
 })

@@ -53,7 +53,7 @@ export function pathProblem(path: string): string | undefined {
 /** Returns '/a' for '/a/b', and '/' for '/a'. The path must not be the root. */
 export function parentPath(path: string): string {
   const at = path.lastIndexOf('/')
-  assert(at >= 0 && path.length > 1, 'the path has a parent')
+  assert(at >= 0 && path.length > 1, 'the path must have a parent')
   return at === 0 ? '/' : path.slice(0, at)
 }
 

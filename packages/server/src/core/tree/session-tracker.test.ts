@@ -28,14 +28,17 @@ test('with clients active at random times, a session never expires early and exp
         const tick = (): void => {
           for (const session of tracker.expire(now)) {
             const last = heard.get(session.id)
-            assert(last !== undefined, 'only a tracked session expires')
-            assert(now >= last.at + last.timeoutMs, 'nobody is early')
+            assert(last !== undefined, 'a session that expires must have been tracked')
+            assert(now >= last.at + last.timeoutMs, 'a session must not expire before its timeout')
             heard.delete(session.id)
             tracker.remove(session.id)
             counts.expired++
           }
           for (const { at, timeoutMs } of heard.values()) {
-            assert(now < at + timeoutMs + tickMs, 'nobody is late')
+            assert(
+              now < at + timeoutMs + tickMs,
+              'a session must expire within a tick of its timeout',
+            )
           }
         }
         for (const { session: id, kind, passedMs, timeoutMs } of commands) {
@@ -53,7 +56,7 @@ test('with clients active at random times, a session never expires early and exp
             tracker.track(id, longer, now)
             heard.set(id, { at: now, timeoutMs: longer })
           } else if (kind === 'touch' && known !== undefined) {
-            assert(tracker.touch(known, now), 'a session that is there can be touched')
+            assert(tracker.touch(known, now), 'touching a tracked session must succeed')
             heard.set(id, { at: now, timeoutMs: known.timeoutMs })
             counts.touched++
           } else if (kind === 'remove') {

@@ -96,7 +96,10 @@ export class SessionTracker {
 
   /** Creates a tracker for global sessions, or for local sessions if `isLocal` is true. */
   constructor(tickMs: number, isLocal = false) {
-    assert(Number.isSafeInteger(tickMs) && tickMs > 0, 'a tick is a whole number of ms')
+    assert(
+      Number.isSafeInteger(tickMs) && tickMs > 0,
+      'the tick time must be a positive whole number of ms',
+    )
     this.tickMs = tickMs
     this.#isLocal = isLocal
   }

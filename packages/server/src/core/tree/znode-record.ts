@@ -98,7 +98,7 @@ export function getLong(view: DataView, at: number): number {
 }
 
 export function setLong(view: DataView, at: number, value: number): void {
-  assert(Number.isSafeInteger(value), 'a zxid or time fits a double')
+  assert(Number.isSafeInteger(value), 'a zxid or time must be a safe integer')
   view.setInt32(at, Math.floor(value / TWO_32))
   view.setUint32(at + 4, value >>> 0)
 }

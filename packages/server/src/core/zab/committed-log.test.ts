@@ -106,7 +106,7 @@ describe('the committed log', () => {
   test('the committed log refuses a txn whose zxid is not higher than the last one', () => {
     const log = new CommittedLog(10)
     log.append(5, Buffer.alloc(1))
-    expect(() => log.append(5, Buffer.alloc(1))).toThrow('zxids grow')
+    expect(() => log.append(5, Buffer.alloc(1))).toThrow('zxids must increase')
     log.clear()
     expect([countOf(log), bytesOf(log), log.minZxid]).toEqual([0, 0, undefined])
     log.append(1, Buffer.alloc(1))

@@ -30,7 +30,7 @@ export class CommittedLog implements RecentTxns {
   #bytes = 0
 
   constructor(countMax: number, bytesMax = BYTES_MAX) {
-    assert(countMax >= 1, 'at least one txn is kept')
+    assert(countMax >= 1, 'the committed log must keep at least one txn')
     this.#countMax = countMax
     this.#bytesMax = bytesMax
   }
@@ -44,7 +44,7 @@ export class CommittedLog implements RecentTxns {
 
   /** Adds the txn that lies between `start` and `end` in `bytes`. Zxids must increase. */
   append(zxid: number, bytes: Uint8Array, start = 0, end = bytes.length): void {
-    assert(zxid > (this.maxZxid ?? -1), 'zxids grow in the committed log')
+    assert(zxid > (this.maxZxid ?? -1), 'zxids must increase in the committed log')
     if (this.#count === this.#countMax) this.#dropFirst()
     if (this.#count === this.#size) this.#grow()
     this.#put(this.#count++, zxid, bytes, start, end)
@@ -98,7 +98,7 @@ export class CommittedLog implements RecentTxns {
   #at(i: number): CommittedTxn {
     const at = (this.#first + i) % this.#size
     const bytes = this.#buffers[at]
-    assert(bytes !== undefined, 'the requested slot of the committed log holds a txn')
+    assert(bytes !== undefined, 'the requested slot of the committed log must hold a txn')
     return { zxid: this.#zxidAt(i), bytes: bytes.subarray(this.#starts[at], this.#ends[at]) }
   }
 

@@ -127,7 +127,10 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
 
   #sendLearnerInfo(): void {
     const { state } = this
-    assert(state.phase === 'connecting', 'a follower connects to the leader only once per attempt')
+    assert(
+      state.phase === 'connecting',
+      'a follower must connect to the leader only once per attempt',
+    )
     this.#enter('waitingForEpoch')
     const { observer, sid, isFounded } = this.#options
     const info = encode(LearnerInfo, {
@@ -146,7 +149,7 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
     const { state } = this
     assert(
       FOLLOWER_PHASES[state.phase].takes !== 'nothing',
-      'no packet is processed while the quorum configurations are saved or the history is replaced',
+      'a packet must not be processed while the quorum configurations are saved or the history is replaced',
     )
     switch (packet.type) {
       case PacketType.leaderInfo:
@@ -265,7 +268,7 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
     const { state } = this
     assert(
       state.syncPacket !== undefined,
-      'the leader has sent DIFF, TRUNC or SNAP before its history',
+      'the leader must have sent DIFF, TRUNC or SNAP before its history',
     )
     const { type, zxid } = state.syncPacket
     state.syncPacket = undefined

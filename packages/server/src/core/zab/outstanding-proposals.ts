@@ -28,12 +28,15 @@ export class OutstandingProposals {
 
   propose({ zxid, data, list }: LeaderInput & { kind: 'propose' }, now: number): void {
     const state = this.#state
-    assert(state.phase === 'broadcast', 'proposals are made in broadcast only')
-    assert(zxid === state.lastLoggedZxid + 1, 'proposals are numbered without a gap')
+    assert(
+      state.phase === 'broadcast',
+      'the leader must be in the broadcast phase to make a proposal',
+    )
+    assert(zxid === state.lastLoggedZxid + 1, 'proposals must be numbered without a gap')
     state.lastLoggedZxid = zxid
     state.proposals.push({ zxid, data, proposedAt: now })
     if (list !== undefined) {
-      assert(state.change === null, 'only one reconfiguration is in progress at a time')
+      assert(state.change === null, 'a reconfiguration must not begin while another is in progress')
       state.change = { zxid, list }
     }
     this.#send(state.followers, { type: PacketType.proposal, zxid, data })

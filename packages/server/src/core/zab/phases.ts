@@ -6,6 +6,9 @@ export function enterPhase<P extends string>(
   state: { phase: P },
   phase: P,
 ): void {
-  assert(table[state.phase].next.includes(phase), `${phase} does not follow ${state.phase}`)
+  assert(
+    table[state.phase].next.includes(phase),
+    `the phase ${phase} must not follow the phase ${state.phase}`,
+  )
   state.phase = phase
 }
