@@ -46,8 +46,9 @@ test('baton drill refuses to kill the last healthy NameNode', async () => {
 })
 
 test('baton drill can test a switchover even when it is started on a host that runs no NameNode', async () => {
+  const eventCount = rig.events('nn1').length
   rig.startNameNode('nn1')
-  await rig.untilState('nn1', 'standby')
+  await rig.untilHeard('nn1', 'lockHeldByOther', eventCount)
   await rig.untilSettled()
   const { exitCode, stdout, text } = await drill('switchover', 'Y')
   expect(exitCode, text).toBe(0)

@@ -257,10 +257,9 @@ describe.concurrent('on a full disk', () => {
         expect(kinds.filter(({ kind }) => /^(activation|standby|fencing)/.test(kind))).toEqual([])
         expect(await rig.lock.read()).toEqual(lock)
       }
-      expect(rig.controller('nn1').log).toMatch(
-        /could not be written \(ENOSPC.*might lose the lock when it restarts/,
-      )
       expect(rig.fenced).toEqual([])
+      // The planned restart has deleted the lease file, which made some room.
+      await disk.fill(0)
       // A controller that could never store its state still takes over.
       rig.startNameNode('nn2')
       const second = start('nn2')
@@ -268,7 +267,9 @@ describe.concurrent('on a full disk', () => {
       rig.controller('nn1').signal('SIGKILL')
       await rig.nameNode('nn1').kill()
       await rig.untilActive('nn2')
-      expect(second.log).toMatch(/the state file .* could not be written \(ENOSPC/)
+      expect(second.log).toMatch(
+        /the state file .* could not be written \(ENOSPC.*might lose the lock when it restarts/,
+      )
       expect(rig.fenced).toEqual(['nn1'])
     } finally {
       disk.close()

@@ -553,8 +553,18 @@ describe('forbidden requests', () => {
       OUT_OF_SYNC,
       /segment 1 but/,
     ],
-    ['a negative count of ops', batch(editOps(10, 2), { numTxns: -2 }), IO, /-2 txns/],
-    ['no ops and a negative count', batch(new Uint8Array(0), { numTxns: -2 }), IO, /-2 txns/],
+    [
+      'a negative count of ops',
+      batch(editOps(10, 2), { numTxns: -2 }),
+      IO,
+      /invalid txn count: -2/,
+    ],
+    [
+      'no ops and a negative count',
+      batch(new Uint8Array(0), { numTxns: -2 }),
+      IO,
+      /invalid txn count: -2/,
+    ],
   ])('the JournalNode refuses a batch of edits with %s', async (_, request, className, why) => {
     const name = copy()
     await call('finalizeLogSegment', { reqInfo: info(name, 2), startTxId: 6, endTxId: 8 })
