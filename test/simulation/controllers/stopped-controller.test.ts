@@ -84,3 +84,14 @@ test('a NameNode that fails to become standby is killed before another NameNode 
   await untilActive('nn2')
   expect(process.alive).toBe(false)
 })
+
+test('a controller that has left the election still kills its frozen NameNode once it was replaced', async () => {
+  await startWithLease()
+  const { process } = cluster.nameNodes.get('nn1')
+  cluster.isBlind = true
+  cluster.pauseNameNode('nn1', 60_000)
+  cluster.controllers.get('nn1').process.stall(4000)
+  await untilActive('nn2')
+  await cluster.sim.runFor(5000)
+  expect(process.alive).toBe(false)
+})

@@ -248,6 +248,11 @@ export class ActiveStandbyElector {
     this.session.open(resume)
   }
 
+  /** Opens a session without joining the election, unless there is one or one is planned. */
+  ensureSession(): void {
+    if (this.session.state.link === 'none' && this.state.task === 'none') this.#openSession()
+  }
+
   #openSession(): void {
     this.#setTask('none')
     this.session.open()

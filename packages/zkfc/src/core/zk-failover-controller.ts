@@ -183,6 +183,9 @@ export class ZkFailoverController
     if (wasPaused !== isPaused) this.elector.retry()
     if (ended && !isPaused) this.#onResumed()
     this.#stopWaitingIfFrozen()
+    // The lease keeper reads the breadcrumb to learn whether to thaw or kill a frozen NameNode. It
+    // needs a session for that, even if the controller has left the election.
+    if (this.isFrozen && this.state.stopping === 'no') this.elector.ensureSession()
     this.#continueStop()
     this.#endIfStopped()
     return effects

@@ -19,23 +19,12 @@ export class LeaseFile {
     this.path = path
   }
 
-  /** Reads the lease file. Returns undefined if the file does not exist or cannot be used. */
+  /** Returns undefined if there is no valid lease file. Rejects with `DiskError`. */
   async read(): Promise<LeaseRecord | undefined> {
-    const { path } = this
-    try {
-      const bytes = await readFile(this.#runtime.disk, path, FILE_BYTES_MAX)
-      const { identity, epochs } = decodeJson<LeaseRecord>(bytes) ?? {}
-      const isIdentity =
-        typeof identity?.pid === 'number' && typeof identity.startTicks === 'string'
-      return isIdentity && Array.isArray(epochs) ? { identity, epochs } : undefined
-    } catch (error) {
-      if (!(error instanceof DiskError)) throw error
-      const text =
-        `${path} cannot be read (${error.message}). If the NameNode was frozen before this start, ` +
-        'it stays frozen: restart it'
-      this.#runtime.logger.warn({ path }, text)
-      return undefined
-    }
+    const bytes = await readFile(this.#runtime.disk, this.path, FILE_BYTES_MAX)
+    const { identity, epochs } = decodeJson<LeaseRecord>(bytes) ?? {}
+    const isIdentity = typeof identity?.pid === 'number' && typeof identity.startTicks === 'string'
+    return isIdentity && Array.isArray(epochs) ? { identity, epochs } : undefined
   }
 
   /** Writes the lease file. Returns undefined on success, or a message that says why it failed. */

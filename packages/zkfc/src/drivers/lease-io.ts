@@ -1,7 +1,7 @@
 import type { ZooKeeper } from '@baton/client'
 import { HAServiceProtocol } from '@baton/hadoop'
 import type { IpcClient, NamespaceInfo } from '@baton/hadoop'
-import { CoreRunner, sleep, unreachable, within } from '@baton/runtime'
+import { CoreRunner, DiskError, sleep, unreachable, within } from '@baton/runtime'
 import type { Address, Cancel, Runtime } from '@baton/runtime'
 import type { HeldRole } from '../core/held-role.ts'
 import type { ProcessIdentity, ZkResult } from '../core/inputs-and-effects.ts'
@@ -67,6 +67,7 @@ export interface LeaseIoOptions {
 
 const WITHDRAW_MS_MAX = 1000
 const OUTLAST_POLL_MS = 100
+const RELOAD_MS = 5000
 /**
  * How long an activation waits for the lease to be ready. After that, the breadcrumb is written
  * alone and the lease znode is written later.
@@ -82,6 +83,7 @@ export class LeaseIo {
   #fileWritten: Promise<unknown> = Promise.resolve()
   #role: HeldRole | undefined
   #isWithdrawn = false
+  #cancelReload: Cancel | undefined
   /**
    * The pending writes of the breadcrumb that wait until the lease is ready to be written with
    * them. Each has a timer that ends its wait.
@@ -129,9 +131,28 @@ export class LeaseIo {
   /** Reads the lease file after a restart, and goes on enforcing the lease of the previous run. */
   async load(): Promise<void> {
     const { processes } = this.#options
-    const record = await this.#file.read()
+    const record = await this.#readFile()
+    // After a repeated attempt, the keeper may already have begun a lease of its own.
+    if (this.#core.state.phase !== 'off') return
     if (record === undefined || processes.signal(record.identity, 'probe') !== 'done') return
     this.#step({ kind: 'restored', record, isStopped: processes.isStopped(record.identity) })
+  }
+
+  /** If the disk fails, `load` is repeated, because the NameNode may be frozen. */
+  async #readFile(): Promise<LeaseRecord | undefined> {
+    const { runtime, path } = this.#options
+    try {
+      return await this.#file.read()
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error
+      if (this.#runner.isClosed) return undefined
+      const text =
+        `${path} cannot be read (${error.message}). If the NameNode was frozen before this start, ` +
+        'it stays frozen until the file can be read'
+      if (this.#cancelReload === undefined) runtime.logger.warn({ path }, text)
+      this.#cancelReload = runtime.clock.after(RELOAD_MS, () => void this.load())
+      return undefined
+    }
   }
 
   /**
@@ -223,6 +244,7 @@ export class LeaseIo {
    */
   async close(): Promise<void> {
     this.#runner.close()
+    this.#cancelReload?.()
     for (const cancel of this.#waitingWrites.values()) cancel()
     this.#waitingWrites.clear()
     if (this.isFrozen) this.#reportLeftFrozen()
