@@ -49,7 +49,7 @@ export class DeclaredTypes {
 
   constructor() {
     const { config } = ts.readConfigFile(
-      join(ROOT, 'test/config/tsconfig.base.json'),
+      join(ROOT, 'packages/tsconfig.base.json'),
       ts.sys.readFile,
     )
     const { options } = ts.convertCompilerOptionsFromJson(config.compilerOptions, ROOT)

@@ -31,7 +31,7 @@ const bundle = await rollup({
     oneName,
     dts({
       includeExternal: readdirSync(`${root}packages`).map(name => `@baton/${name}`),
-      tsconfig: `${root}test/config/tsconfig.base.json`,
+      tsconfig: `${root}packages/tsconfig.base.json`,
       // Without the `source` condition, imports resolve to the compiled declarations.
       compilerOptions: { customConditions: [] },
     }),

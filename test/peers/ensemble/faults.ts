@@ -8,7 +8,7 @@ import type { CuttableFabric } from '../../harness/cuttable-fabric.ts'
 import type { Ensemble } from '../../harness/ensemble.ts'
 import { FileLimit } from '../../harness/file-limit.ts'
 import type { EnsembleServer } from '../../harness/ensemble-server.ts'
-import type { Dice } from '../differential/random-script.ts'
+import type { Dice } from '../server/differential/random-script.ts'
 
 export interface FaultScene {
   readonly ensemble: Ensemble

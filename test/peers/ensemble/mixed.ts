@@ -3,8 +3,8 @@ import type { WatchedEvent } from '@baton/client'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Teardown, until } from '../../harness/child.ts'
 import type { Ensemble } from '../../harness/ensemble.ts'
-import { Side } from '../differential/side.ts'
-import { setData } from '../differential/operations.ts'
+import { Side } from '../server/differential/side.ts'
+import { setData } from '../server/differential/operations.ts'
 import { clientOf, expectOneTree, startLedBy, treeOf } from './stage.ts'
 
 /**

@@ -13,7 +13,7 @@ import type { EnsembleServer } from '../../harness/ensemble-server.ts'
 import { checkHistory } from '../../linearizability/check-history.ts'
 import { callsOf, isWrite } from '../../linearizability/client-history.ts'
 import type { FinalTree } from '../../linearizability/client-history.ts'
-import { Dice } from '../differential/random-script.ts'
+import { Dice } from '../server/differential/random-script.ts'
 import { RecordedClient, Recorder, statSeen } from './recorded-client.ts'
 
 export const ROOT = '/history'

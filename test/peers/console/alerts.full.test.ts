@@ -1,0 +1,184 @@
+import { chmodSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterEach, beforeEach, expect, test } from 'vitest'
+import { Rig } from '../../e2e/rig.ts'
+import { freePorts, Teardown, until } from '../../harness/child.ts'
+import {
+  JournalNodeProcess,
+  journalWriter,
+  writeSegment,
+} from '../../harness/journal-node-process.ts'
+import { editOps } from '../../harness/edit-ops.ts'
+import { BATON, ROOT, temporaryDirectory } from '../../harness/paths.ts'
+import { Prometheus } from '../../harness/prometheus.ts'
+
+/*
+ * Triggers each alert of deploy/monitoring with a real fault, in a real Prometheus. Also checks
+ * that every query of the dashboard returns data.
+ */
+
+const read = name => readFileSync(join(ROOT, 'deploy/monitoring', name), 'utf8')
+const ALERTS = [...read('baton-alerts.yml').matchAll(/alert: (\w+)/g)].map(([, name]) => name)
+const QUERIES = [...read('grafana-dashboard.json').matchAll(/"expr": "((?:[^"\\]|\\.)*)"/g)].map(
+  ([, text]) =>
+    JSON.parse(`"${text}"`).replaceAll('$nameservice', '.*').replaceAll('$__rate_interval', '1m'),
+)
+const fired = new Set()
+const answered = new Set()
+
+let teardown
+let directory
+beforeEach(() => {
+  teardown = new Teardown()
+  const { path, remove } = temporaryDirectory('alerts')
+  teardown.add(remove)
+  directory = path
+})
+afterEach(() => teardown.run())
+
+const expectAlert = (prometheus, name) =>
+  until(name, async () => {
+    const alerts = await prometheus.alerts()
+    for (const alert of alerts) fired.add(alert)
+    return alerts.includes(name)
+  })
+
+/** Waits until each dashboard query that matches `kind` has a result. */
+async function askAll(prometheus, kind) {
+  for (const query of QUERIES.filter(one => kind.test(one))) {
+    await until(query, () => prometheus.answers(query))
+    answered.add(query)
+  }
+}
+
+test('each Prometheus alert about controllers fires when the fault that it describes happens', async () => {
+  const core = {
+    'ha.health-monitor.check-interval.ms': '3000',
+    // Turns the lease off. Otherwise the standby would take over although the fencing method fails.
+    'baton.zkfc.lease.ms': '0',
+  }
+  const rig = await Rig.create('alerts', { core })
+  teardown.add(() => rig.stop())
+  const [first, second, page] = await freePorts(3)
+  const more = port => [
+    ...['-D', `baton.zkfc.http-address=127.0.0.1:${port}`],
+    ...['-D', 'baton.zkfc.fencing-rehearsal.interval.ms=1000'],
+  ]
+  for (const id of ['nn1', 'nn2']) rig.startNameNode(id)
+  rig.startController('nn1', more(first))
+  await rig.untilActive('nn1')
+  rig.startController('nn2', more(second))
+  await rig.untilHeard('nn2', 'lockHeldByOther')
+  teardown.start({
+    name: 'console',
+    command: [...BATON, '--conf', rig.conf, 'console', '--http', `127.0.0.1:${page}`],
+    logFile: join(directory, 'console.log'),
+  })
+  const targets = { 'baton-zkfc': [first, second], 'baton-console': [page] }
+  const prometheus = await Prometheus.start(directory, teardown, targets)
+  await until('all is well', async () => (await prometheus.alerts()).length === 0)
+
+  const script = join(rig.directory, 'fence.sh')
+  chmodSync(script, 0o644)
+  await expectAlert(prometheus, 'BatonFencingWouldFail')
+  await expectAlert(prometheus, 'BatonStatusError')
+  chmodSync(script, 0o755)
+  expect(await rig.baton(['pause', '--reason', 'disks'])).toMatchObject({ exitCode: 0 })
+  await expectAlert(prometheus, 'BatonPaused')
+  expect(await rig.baton(['resume'])).toMatchObject({ exitCode: 0 })
+
+  chmodSync(script, 0o644)
+  for (const part of [rig.nameNode('nn1'), rig.controller('nn1')]) part.signal('SIGSTOP')
+  await expectAlert(prometheus, 'BatonFencingFails')
+  chmodSync(script, 0o755)
+  rig.controller('nn1').signal('SIGCONT')
+  await rig.untilActive('nn2')
+  await expectAlert(prometheus, 'BatonNameNodeNotWell')
+  await expectAlert(prometheus, 'BatonFailover')
+  await askAll(prometheus, /baton_zkfc/)
+
+  rig.startNameNode('nn1')
+  await rig.untilState('nn1', 'standby')
+  const forced = ['-transitionToActive', '--forceactive', '--forcemanual', 'nn1']
+  expect(await rig.baton(['haadmin', ...forced], 'Y')).toMatchObject({ exitCode: 0 })
+  await expectAlert(prometheus, 'BatonTwoActiveNameNodes')
+  await expectAlert(prometheus, 'BatonStatusCritical')
+
+  await rig.server.kill()
+  await expectAlert(prometheus, 'BatonCoordinationServiceAway')
+  for (const id of ['nn1', 'nn2']) await rig.nameNode(id).kill()
+  await expectAlert(prometheus, 'BatonNoActiveNameNode')
+  await rig.controller('nn2').kill()
+  await expectAlert(prometheus, 'BatonControllerDown')
+})
+
+test('each Prometheus alert about a coordination server fires when the fault that it describes happens', async () => {
+  const [client, metrics, ...peers] = await freePorts(8)
+  const file = join(directory, 'zoo.cfg')
+  const lines = [
+    ...['tickTime=1000', 'initLimit=5', 'syncLimit=5', `dataDir=${directory}/data`],
+    ...[`clientPort=${client}`, 'clientPortAddress=127.0.0.1'],
+    'metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider',
+    ...['metricsProvider.httpHost=127.0.0.1', `metricsProvider.httpPort=${metrics}`],
+  ]
+  const start = name =>
+    teardown.start({
+      name,
+      command: [...BATON, 'server', file],
+      logFile: join(directory, `${name}.log`),
+    })
+  writeFileSync(file, lines.join('\n'))
+  const alone = start('alone')
+  const prometheus = await Prometheus.start(directory, teardown, { 'baton-server': [metrics] })
+  await until('all is well', async () => (await prometheus.alerts()).length === 0)
+  await askAll(prometheus, /baton_server|baton-server/)
+  await alone.kill()
+  // Restarts the server as a member of an ensemble whose two other servers are down.
+  const others = [1, 2, 3].map(
+    id => `server.${id}=127.0.0.1:${peers[2 * id - 2]}:${peers[2 * id - 1]}`,
+  )
+  writeFileSync(file, [...lines, ...others].join('\n'))
+  writeFileSync(join(directory, 'data/myid'), '1\n')
+  const member = start('member')
+  await until('it answers', () => prometheus.answers('up{job="baton-server"} == 1'))
+  await expectAlert(prometheus, 'BatonCoordinationServerDown')
+  expect(member.exitCode).toBeUndefined()
+})
+
+test('each Prometheus alert about JournalNodes fires when the fault that it describes happens', async () => {
+  const nodes = await Promise.all(
+    ['a', 'b', 'c'].map(name =>
+      JournalNodeProcess.create({ directory: join(directory, name), teardown }),
+    ),
+  )
+  await Promise.all(nodes.map(node => node.start()))
+  const writer = journalWriter(
+    nodes.map(({ rpc }) => rpc),
+    'ns1',
+  )
+  teardown.add(() => writer.close())
+  await writer.format(false)
+  await writer.recoverUnfinalizedSegments()
+  await writeSegment(writer, 1, 2)
+  const prometheus = await Prometheus.start(directory, teardown, {
+    'baton-journalnode': nodes.map(({ http }) => http.port),
+  })
+  await until('all is well', async () => (await prometheus.alerts()).length === 0)
+  await askAll(prometheus, /journal_node/)
+
+  const [, , last] = nodes
+  await last.kill()
+  await expectAlert(prometheus, 'BatonJournalNodeDown')
+  await writer.journal(3, 5, editOps(3, 5))
+  await last.start()
+  await expectAlert(prometheus, 'BatonJournalNodeBehind')
+  rmSync(last.directoryOf('ns1'), { recursive: true })
+  await expectAlert(prometheus, 'BatonJournalOutOfUse')
+})
+
+test('the tests in this file cover every Prometheus alert and every query of the dashboard', () => {
+  expect([...fired].sort()).toEqual([...ALERTS].sort())
+  expect(QUERIES.filter(query => !answered.has(query))).toEqual([])
+  const trouble = readFileSync(join(ROOT, 'deploy/trouble.md'), 'utf8')
+  expect(ALERTS.filter(name => !trouble.includes(`| \`${name}\` |`))).toEqual([])
+})

@@ -1,0 +1,158 @@
+import { join } from 'node:path'
+import { serveConsole } from '@baton/console/node'
+import { ConsoleFeed } from '@baton/console/web'
+import { nodeClock } from '@baton/runtime/node'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { PAGE_DIRECTORY } from '../../../packages/cli/src/package/about.ts'
+import { otherThan, Rig } from '../../e2e/rig.ts'
+import { Teardown, until } from '../../harness/child.ts'
+import { startChromium } from '../../harness/chromium.ts'
+import { BATON } from '../../harness/paths.ts'
+
+/* Tests the page of `baton console` in Chromium, with a real cluster. */
+
+const teardown = new Teardown()
+let rig: Rig
+let url = ''
+let browser
+beforeAll(async () => {
+  // The session timeout is so long that no session expires, even on a busy machine.
+  rig = await Rig.start('console', { core: { 'ha.zookeeper.session-timeout.ms': '20000' } })
+  teardown.add(() => rig.stop())
+  const server = teardown.start({
+    name: 'console',
+    command: [...BATON, 'console', '--http', '127.0.0.1:0'],
+    logFile: join(rig.directory, 'logs/console.log'),
+    env: { HADOOP_CONF_DIR: rig.conf },
+  })
+  const found = () => /http:\S+/.exec(server.log)?.[0]
+  url = await until('the console listens', found, { watch: [server] })
+  browser = await startChromium()
+  teardown.add(() => browser.close())
+})
+afterAll(() => teardown.run())
+
+test('the console page shows a failover live, and then lists it with its cause', async () => {
+  const page = await browser.newPage()
+  const complaints: string[] = []
+  page.on('console', message => complaints.push(message.text()))
+  page.on('pageerror', error => complaints.push(String(error)))
+  page.on('request', request => request.url().startsWith(url) || complaints.push(request.url()))
+  await page.goto(url)
+  await page.locator('.verdict.calm').waitFor()
+  const old = await rig.untilSettled()
+  const next = otherThan(old)
+  await page.locator('.part.active', { hasText: `${old} active` }).waitFor()
+  await page.getByText('There has been no failover yet.').waitFor()
+
+  await rig.nameNode(old).kill()
+  await rig.untilActive(next)
+  await page.locator('.part.active', { hasText: `${next} active` }).waitFor()
+  await page.locator('.part.missing', { hasText: `${old} no answer` }).waitFor()
+  // A missing standby is a warning, not an outage.
+  await page.locator('.verdict.wary').waitFor()
+
+  const last = page.locator('.failovers li').first()
+  await last.locator('.move', { hasText: `${old} → ${next}` }).waitFor()
+  await last.locator('.why', { hasText: `${old} did not respond` }).waitFor()
+  const summary = last.locator('summary')
+  await summary.press('Enter')
+  await last.getByText('its NameNode is active').waitFor()
+  const shownAt = await page.locator('.clock').textContent()
+  await expect.poll(() => page.locator('.clock').textContent()).not.toBe(shownAt)
+  expect(await summary.evaluate(element => element === document.activeElement)).toBe(true)
+  expect(complaints).toEqual([])
+})
+
+test("the console's web page escapes text from servers, fits every window width, and reports when it loses its connection to the console process", async () => {
+  const says = '\u202e<img src=x onerror="document.title=1">'.repeat(9)
+  const nameNode = { id: says, address: says, silence: says, state: null, controller: null }
+  const status = {
+    ...{ nameservice: says, atMs: Date.now() },
+    verdict: { outcome: 'noneActive', severity: 'critical', serving: says, survival: says },
+    hostLoss: { text: says },
+    lastActive: { namenodeId: says, untilMs: Date.now() },
+    findings: [{ severity: 'critical', about: says, why: says, remedy: says }],
+    nameNodes: [{ ...nameNode, fencing: null }],
+    coordinationServers: [{ address: says, mode: says }],
+    journalNodes: [{ address: says, lastTxid: null, silence: says }],
+  }
+  const page = await openWith([status], [failover({ from: says, to: says, why: says })], [says])
+  await page.locator('.problem', { hasText: '<img' }).waitFor()
+  expect(await page.locator('img').count()).toBe(0)
+  // Unescaped, U+202E would reverse the text that follows it.
+  const text = await page.evaluate(() => document.title + document.body.textContent)
+  expect(text).toContain('\\u202e<img')
+  expect(text).not.toContain('\u202e')
+  for (const width of [320, 768, 1280, 1600]) {
+    await page.setViewportSize({ width, height: 900 })
+    expect(await page.evaluate(beyondMargin), `at ${width} pixels`).toEqual([])
+  }
+  await served?.close()
+  await page.getByText('The console does not answer.').waitFor()
+})
+
+test('the console draws each failover as a bar whose length is proportional to the time without an active NameNode', async () => {
+  const status = {
+    ...{ nameservice: 'ns', atMs: Date.now(), findings: [], nameNodes: [] },
+    ...{ coordinationServers: [], journalNodes: [], hostLoss: null, lastActive: null },
+    verdict: { outcome: 'ready', severity: null, serving: 'it is well', survival: 'it stays so' },
+  }
+  const lengthsMs = [28_000, 13_000, 700]
+  const page = await openWith(
+    [status],
+    lengthsMs.map((durationMs, at) =>
+      failover({ atMs: at, outage: { durationMs, seenMs: durationMs, text: `${durationMs}` } }),
+    ),
+  )
+  await page.locator('.bar').first().waitFor()
+  const widths = await page
+    .locator('.bar .sure')
+    .evaluateAll(bars => bars.map(bar => bar.getBoundingClientRect().width))
+  const pixelsPerMs = widths[0] / 28_000
+  expect(widths.map(width => Math.round(width / pixelsPerMs / 100) * 100)).toEqual(lengthsMs)
+})
+
+const failover = more => ({
+  ...{ nameservice: 'ns', atMs: 0, from: 'nn1', to: 'nn2', text: '', why: 'it died' },
+  ...{ fencedBy: null, failedCount: 0, isOver: true, outage: null },
+  ...{ phases: [], steps: [], omittedCount: 0 },
+  ...more,
+})
+
+let served: { close(): Promise<void> } | undefined
+
+/** Opens the page on a console that serves the given statuses and failovers. */
+async function openWith(statuses, failovers, problems = []) {
+  const nameservice = statuses[0]?.nameservice
+  const past = failovers.map(one => ({ ...one, nameservice }))
+  const history = { problems, failovers: past, turns: [], heard: [] }
+  const source = { look: async () => statuses, history: async () => history }
+  const feed = new ConsoleFeed(nodeClock, source)
+  const server = await serveConsole({ host: '127.0.0.1', port: 0 }, feed, PAGE_DIRECTORY)
+  served = server
+  teardown.add(() => server.close())
+  const page = await browser.newPage()
+  await page.goto(`http://127.0.0.1:${server.address.port}`)
+  return page
+}
+
+/** Runs in the browser. Returns each text that sticks out of the page's main column. */
+function beyondMargin(): readonly string[] {
+  const main = document.querySelector('main') as Element
+  const { paddingLeft, paddingRight } = getComputedStyle(main)
+  const { left, right } = main.getBoundingClientRect()
+  const found: string[] = []
+  const texts = document.createTreeWalker(main, NodeFilter.SHOW_TEXT)
+  while (texts.nextNode()) {
+    const range = document.createRange()
+    range.selectNodeContents(texts.currentNode)
+    const isBeyond = [...range.getClientRects()].some(
+      box =>
+        box.left < left + Number.parseFloat(paddingLeft) - 1 ||
+        box.right > right - Number.parseFloat(paddingRight) + 1,
+    )
+    if (isBeyond) found.push(texts.currentNode.textContent ?? '')
+  }
+  return found
+}

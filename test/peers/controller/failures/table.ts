@@ -1,0 +1,141 @@
+/*
+ * Runs the failure scenarios in `rows.ts`. Each scenario gets two new clusters, one with Hadoop's
+ * controllers and one with Baton's, and the test compares what happens to them. Most scenarios
+ * spend their time waiting, so several run at once. `test/bench/README.md` has the method and the
+ * results.
+ */
+import { join } from 'node:path'
+import { afterAll, beforeAll, test } from 'vitest'
+import type { ExpectStatic } from 'vitest'
+import { run, Teardown } from '../../../harness/child.ts'
+import { HadoopCluster } from '../../../harness/hadoop-cluster.ts'
+import type { ControllerKind } from '../../../harness/hadoop-cluster.ts'
+import { seconds } from '../../../harness/host-cluster.ts'
+import { jarsOf } from '../../../harness/java.ts'
+import { ROOT } from '../../../harness/paths.ts'
+import { observe } from './outcome.ts'
+import type { Outcome } from './outcome.ts'
+import type { Row } from './rows.ts'
+import { Trial } from './trial.ts'
+import type { Shared } from './trial.ts'
+
+/**
+ * The tolerance for comparing the client's longest wait in two runs of the same scenario. The wait
+ * can vary this much by chance, because the client's request timeout is 5 s and TCP retransmissions
+ * back off.
+ */
+const PAUSE_NOISE_MS = 8_000
+/**
+ * If Baton completes a failover, the client's longest wait may exceed the wait with Hadoop's
+ * controllers by this much.
+ */
+const FAILOVER_MS = 25_000
+const TABLE_HEAD = `
+| failure: longest pause of the client | Hadoop's controllers | Baton's |
+| --- | --- | --- |
+`
+/**
+ * The timeout of one scenario's test. It is long, because scenarios start one at a time, and the
+ * test also waits for the earlier ones to start.
+ */
+const ROW_MS_MAX = 1_200_000
+
+export function testRows(rows: readonly Row[]): void {
+  const teardown = new Teardown()
+  let shared: Shared
+  beforeAll(async () => void (shared = await prepare(teardown)))
+  afterAll(() => teardown.run())
+  const lines = new Map<Row, string>()
+  afterAll(
+    () => void process.stdout.write(TABLE_HEAD + rows.map(row => lines.get(row) ?? '').join('')),
+  )
+
+  for (const row of rows) {
+    test.concurrent(row.name, { timeout: ROW_MS_MAX }, async ({ expect }) => {
+      const [hadoop, baton] = await runRow(row, shared)
+      lines.set(row, `| ${row.name} | ${summary(hadoop)} | ${summary(baton)} |\n`)
+      expectNoWorse(expect, row, { hadoop, baton })
+    })
+  }
+}
+
+function expectNoWorse(
+  { soft }: ExpectStatic,
+  { failover, failoverWithinMs, extraPauseMs = FAILOVER_MS, bothActiveLimitMs = 0 }: Row,
+  { hadoop, baton }: Readonly<Record<'hadoop' | 'baton', Outcome>>,
+): void {
+  soft(hadoop.lostWrites, "lost writes with Hadoop's controllers").toEqual([])
+  soft(baton.lostWrites, 'lost writes').toEqual([])
+  soft(baton.bothActiveMs, 'time with two active NameNodes').toBeLessThanOrEqual(bothActiveLimitMs)
+
+  const mayReplace = failover !== undefined
+  const unjustified = baton.losses.filter(({ isReplaced }) => !(mayReplace && isReplaced))
+  soft(unjustified, 'healthy NameNodes that have ended').toEqual([])
+  soft(baton.leftFrozen, 'frozen NameNodes that clients reach').toEqual([])
+
+  soft(baton.isServing, 'clients are served at the end').toBe(true)
+  const extraMs = mayReplace && baton.failoverMs !== undefined ? extraPauseMs : PAUSE_NOISE_MS
+  soft(baton.longestPauseMs, 'longest pause').toBeLessThan(hadoop.longestPauseMs + extraMs)
+
+  if (failover !== 'required') return
+  soft(baton.activations, 'activations').toBe(1)
+  soft(baton.failoverMs ?? Infinity, 'failover time').toBeLessThan(failoverWithinMs ?? FAILOVER_MS)
+}
+
+/**
+ * Resolves when the clusters of the previous scenario have started. Scenarios start one at a time,
+ * so that enough CPU is left for the clusters that are already running.
+ */
+let lastStart: Promise<unknown> = Promise.resolve()
+
+/**
+ * Runs one failure scenario on two clusters, one with Hadoop's controllers and one with Baton's.
+ * Returns the two outcomes in that order.
+ */
+async function runRow(row: Row, shared: Shared): Promise<readonly [Outcome, Outcome]> {
+  const teardown = new Teardown()
+  const start = (kind: ControllerKind): Promise<Trial> =>
+    Trial.start(teardown, kind, shared, row.setup)
+  const watch = async (trial: Trial): Promise<Outcome> => {
+    const outcome = await observe(trial, row)
+    process.stdout.write(`${row.name} (${trial.kind}): ${outcome.course}\n`)
+    return outcome
+  }
+  try {
+    const started = lastStart.then(() => both(start('java'), start('baton')))
+    lastStart = Promise.allSettled([started])
+    const [hadoop, baton] = await started
+    return await both(watch(hadoop), watch(baton))
+  } finally {
+    await teardown.run()
+  }
+}
+
+/**
+ * Like `Promise.all`, but waits for both promises even if one rejects. Otherwise the teardown could
+ * run while the other task is still starting processes, and miss them.
+ */
+async function both<T>(first: Promise<T>, second: Promise<T>): Promise<readonly [T, T]> {
+  await Promise.allSettled([first, second])
+  return Promise.all([first, second])
+}
+
+async function prepare(teardown: Teardown): Promise<Shared> {
+  const template = await HadoopCluster.createTemplate(teardown)
+  const classes = join(template, 'classes')
+  const source = join(ROOT, 'test/peers/java/TroubledNameNode.java')
+  const javac = ['javac', '-proc:none', '-cp', `${jarsOf('hadoop')}/*`, '-d', classes, source]
+  const { exitCode, text } = await run(javac)
+  if (exitCode !== 0) throw new Error(`cannot compile ${source}: ${text}`)
+  return { template, classes }
+}
+
+/** Formats an outcome as a cell of the results table in `test/bench/README.md`. */
+function summary(outcome: Outcome): string {
+  const pause = seconds(outcome.longestPauseMs)
+  const parts = [outcome.isServing ? pause : `still down after ${pause}`]
+  if (outcome.failoverMs !== undefined) parts.push('failover')
+  parts.push(...outcome.losses.map(({ id, how }) => `${id} ${how}`))
+  if (outcome.bothActiveMs > 0) parts.push(`two active for ${seconds(outcome.bothActiveMs)}`)
+  return parts.join(', ')
+}

@@ -1,0 +1,140 @@
+import { existsSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { Teardown, until } from '../../harness/child.ts'
+import { eventsIn } from '../../harness/controller-events.ts'
+import { EditWriter } from '../../harness/edit-writer.ts'
+import { FrozenDisk } from '../../harness/frozen-disk.ts'
+import { HadoopCluster, otherThan } from '../../harness/hadoop-cluster.ts'
+import type { NameNodeId } from '../../harness/hadoop-cluster.ts'
+import { ROOT, temporaryDirectory } from '../../harness/paths.ts'
+
+/** The number of writing clients. It exceeds the NameNode's `dfs.namenode.handler.count`. */
+const CLIENTS = 12
+const LONG_S = 50
+/**
+ * The time limit of a failover: 12 s to prove the hang, plus the activation of the other NameNode,
+ * plus a margin for a busy machine.
+ */
+const TAKEN_OVER_S = 20
+
+const teardown = new Teardown()
+let cluster: HadoopCluster
+let writer: EditWriter
+/** The file system that holds nn1's name directory, or undefined if mounting is not allowed. */
+let disk: FrozenDisk | undefined
+
+beforeAll(async () => {
+  const { path, remove } = temporaryDirectory('disk')
+  teardown.add(remove)
+  disk = await FrozenDisk.create(path)
+  teardown.add(() => disk?.close())
+  const nn1 = `file://${disk === undefined ? path : disk.path}/name`
+  cluster = await HadoopCluster.start({
+    teardown,
+    nameNodeProgram: join(ROOT, 'test/peers/java/TroubledNameNode.java'),
+    // All other keys have their defaults. Fencing always fails, because a NameNode that its own
+    // controller has killed needs no fencing.
+    hdfs: {
+      'dfs.ha.fencing.methods': 'shell(/bin/false)',
+      'dfs.namenode.name.dir.mycluster.nn1': nn1,
+    },
+  })
+  await cluster.startControllers({ nn1: 'baton', nn2: 'baton' })
+  writer = new EditWriter(cluster.probe, ['nn1', 'nn2'], 'edits', { threads: CLIENTS })
+  teardown.add(() => writer.stop())
+})
+
+afterAll(() => teardown.run())
+
+async function edits(count: number): Promise<void> {
+  const before = writer.acknowledged.length
+  await until(`${count} more edits`, () => writer.acknowledged.length >= before + count)
+}
+
+async function trouble(id: NameNodeId, what: string): Promise<void> {
+  const file = join(cluster.directory, `trouble-${id}`)
+  writeFileSync(file, what)
+  await until(`${id} has begun: ${what}`, () => !existsSync(file), { everyMs: 10 })
+}
+
+const judgements = (id: NameNodeId): readonly string[] =>
+  eventsIn(cluster.controllers.get(id)?.log ?? '').flatMap(event =>
+    event.kind === 'silenceJudged' ? [event.verdict] : [],
+  )
+
+/**
+ * Applies `harm` to the active NameNode, and returns the seconds until the other NameNode is
+ * active. Checks that the old NameNode was killed, and restarts it.
+ */
+async function takenOver(harm: (active: NameNodeId) => unknown): Promise<number> {
+  const old = await cluster.active()
+  await edits(CLIENTS)
+  await harm(old)
+  const startedAt = performance.now()
+  await cluster.untilActive(otherThan(old))
+  const seconds = (performance.now() - startedAt) / 1000
+  await disk?.thaw()
+  expect(await cluster.nameNodes.get(old)?.exited).toBeGreaterThan(0)
+  await edits(CLIENTS)
+  await cluster.startNameNode(old)
+  await cluster.untilStandby(old)
+  return seconds
+}
+
+test('when the active NameNode is stopped with SIGSTOP, its controller kills it, and the standby takes over without fencing', async () => {
+  const old = await cluster.active()
+  const seconds = await takenOver(id => cluster.nameNodes.get(id)?.signal('SIGSTOP'))
+  process.stdout.write(`stopped: ${seconds.toFixed(1)} s\n`)
+  expect(judgements(old)).toEqual(['stopped'])
+  expect(seconds).toBeLessThan(TAKEN_OVER_S)
+})
+
+test("when the active NameNode's threads are deadlocked, its controller kills it, and the standby takes over", async () => {
+  const old = await cluster.active()
+  const seconds = await takenOver(id => trouble(id, 'deadlock 0'))
+  process.stdout.write(`deadlocked: ${seconds.toFixed(1)} s\n`)
+  expect(judgements(old)).toEqual(['deadlock'])
+  expect(seconds).toBeLessThan(TAKEN_OVER_S)
+})
+
+test("the standby takes over when the active NameNode's disk hangs, although the hung disk keeps that NameNode's process from exiting", async context => {
+  if (disk === undefined) return context.skip('nothing may be mounted here')
+  expect(await cluster.active()).toBe('nn1')
+  const seconds = await takenOver(() => disk?.freeze())
+  process.stdout.write(`disk dead: ${seconds.toFixed(1)} s\n`)
+  expect(judgements('nn1').at(-1)).toBe('disk')
+  expect(seconds).toBeLessThan(TAKEN_OVER_S)
+})
+
+test.each(['work', 'collect'])(
+  'an active NameNode that is busy with a long operation or with garbage collection stays active (case: %s)',
+  async what => {
+    const active = await cluster.active()
+    await edits(CLIENTS)
+    const controllers = ['nn1', 'nn2'] as const
+    const moves = (): number =>
+      controllers.flatMap(id =>
+        eventsIn(cluster.controllers.get(id)?.log ?? '').filter(
+          ({ kind }) => kind === 'lockAcquired' || kind === 'electionLeft',
+        ),
+      ).length
+    const before = moves()
+    const judged = judgements(active).length
+    writer.takeLongestGapMs()
+    await trouble(active, `${what} ${LONG_S}`)
+    await sleep(LONG_S * 1000)
+    await edits(CLIENTS)
+    const gap = writer.takeLongestGapMs() / 1000
+    process.stdout.write(`${what}: no edit for ${gap.toFixed(1)} s\n`)
+    expect(judgements(active).slice(judged)).toEqual(what === 'work' ? ['busy'] : [])
+    expect(moves()).toBe(before)
+    expect(await cluster.active()).toBe(active)
+  },
+)
+
+test('no acknowledged edit is lost when hung NameNodes are killed', async () => {
+  await writer.stop()
+  expect(await writer.missingOn(await cluster.active())).toEqual([])
+})

@@ -1,5 +1,0 @@
-import { describe } from 'vitest'
-import { testMixedEnsemble } from './ensemble/mixed.ts'
-
-/** After the leader is killed, a Java server leads, and Baton comes back as its follower. */
-describe('Baton leads two Java servers', () => testMixedEnsemble('jjb', 3))
