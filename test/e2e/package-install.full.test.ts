@@ -360,12 +360,16 @@ testInstall(
     const patience = { timeout: 300_000, interval: 1000 }
     await expect.poll(() => pods.notReady(), patience).toEqual([])
     // The controller's lease covers the failover, because there is no fencing method.
-    await expect.poll(status, patience).toContain('namenode-1 takes over in')
+    await expect.poll(status, patience).toMatch(/namenode-\d takes over in/)
 
-    pods.pod('namenode-0').signal('namenode', 'SIGKILL')
-    await expect.poll(status, patience).toContain('namenode-1 is active. namenode-0 can take over')
+    // Either NameNode can win the first election.
+    const [first, second] = (await status()).includes('namenode-0 is active')
+      ? ['namenode-0', 'namenode-1']
+      : ['namenode-1', 'namenode-0']
+    pods.pod(first).signal('namenode', 'SIGKILL')
+    await expect.poll(status, patience).toContain(`${second} is active. ${first} can take over`)
     for (const name of ['baton-server-3', 'baton-journalnode-0']) await pods.replace(name)
     await expect.poll(() => pods.notReady(), patience).toEqual([])
-    await expect.poll(status, patience).toContain('namenode-0 takes over in')
+    await expect.poll(status, patience).toContain(`${first} takes over in`)
   },
 )
