@@ -17,7 +17,7 @@ const ALL = ['packages/*/src/**/*.test.ts', 'test/**/*.test.ts']
  */
 const SLOW = [
   'packages/**/*-{crash,fuzz}.test.ts',
-  'packages/cli/src/{journal/journal,stored-state/server-data}.test.ts',
+  'packages/cli/src/{journal/journal,server/data/server-data}.test.ts',
   'packages/client/src/zookeeper-node.test.ts',
   'packages/hadoop/src/conf/credentials.test.ts',
   'packages/journal/src/writer/quorum-journal-upgrade.test.ts',

@@ -33,7 +33,7 @@ function startDemo(command: readonly string[]) {
 /** A script for `baton demo --keep` that skips the tour. */
 const KEPT_AT_ONCE = `
 import { runDemo } from '${ROOT}/packages/cli/src/demo/demo.ts'
-import { nodeIo } from '${ROOT}/packages/cli/src/node-io.ts'
+import { nodeIo } from '${ROOT}/packages/cli/src/shared/io/node-io.ts'
 const io = { ...nodeIo(), program: ${JSON.stringify(BATON)} }
 process.exitCode = await runDemo(io, { keep: true, json: false, tour: [] })
 `

@@ -5,7 +5,7 @@ import { createNodeRuntime } from '@baton/runtime/node'
 import { parseZooCfg, withMyId } from '@baton/server'
 import { Ajv } from 'ajv'
 import { expect, test } from 'vitest'
-import { unknownKeyWarnings } from '../../packages/cli/src/known-keys.ts'
+import { unknownKeyWarnings } from '../../packages/cli/src/core/known-keys.ts'
 import { ROOT } from '../harness/paths.ts'
 import {
   MANIFESTS,

@@ -16,16 +16,16 @@ import { ROOT } from '../harness/paths.ts'
 const JSON_SOURCES = {
   check: 'cli/src/check/check',
   demo: 'cli/src/demo/demo-report',
-  ensemble: 'cli/src/membership/',
+  ensemble: 'cli/src/ensemble/',
   haadmin: 'cli/src/haadmin/',
   'history,explain': 'cli/src/history/',
   journal: 'cli/src/journal/',
-  'pause,resume,retry': 'cli/src/acts/',
-  server: 'cli/src/stored-state/server-data',
-  snapshot: 'cli/src/stored-state/snapshot',
+  'pause,resume,retry': 'cli/src/pause/',
+  server: 'cli/src/server/data/server-data',
+  snapshot: 'cli/src/snapshot/',
   status: 'cli/src/status/',
   switchover: 'cli/src/switchover/',
-  txnlog: 'cli/src/stored-state/txnlog',
+  txnlog: 'cli/src/txnlog/',
   zkcli: 'cli/src/zkcli/',
   event: 'zkfc/src/history/event-file',
   notification: 'console/src/notify/',
@@ -48,10 +48,7 @@ export class DeclaredTypes {
   #checker
 
   constructor() {
-    const { config } = ts.readConfigFile(
-      join(ROOT, 'packages/tsconfig.base.json'),
-      ts.sys.readFile,
-    )
+    const { config } = ts.readConfigFile(join(ROOT, 'packages/tsconfig.base.json'), ts.sys.readFile)
     const { options } = ts.convertCompilerOptionsFromJson(config.compilerOptions, ROOT)
     const entryPoints = ['packages/cli/src/bin.ts', ...Object.values(LIBRARIES)]
     const host = ts.createCompilerHost(options)

@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 import { main } from './main.ts'
-import { nodeIo } from './node-io.ts'
+import { nodeIo } from './shared/io/node-io.ts'
 
 const END_CHECK_MS = 200
 

@@ -1,2 +1,2 @@
-export type { CliIo, Signal } from './cli-io.ts'
+export type { CliIo, Signal } from './shared/io/cli-io.ts'
 export { main } from './main.ts'

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { startServer, type RunningServer } from '../test/running-server.ts'
-import { DEPLOY_DIRECTORY, versionText } from './package/about.ts'
+import { DEPLOY_DIRECTORY, versionText } from './shared/about.ts'
 import { run, type Ran } from '../test/test-io.ts'
 
 const NAMES = ['haadmin', 'zkcli', 'zkfc', 'server', 'reference-namenode', 'demo']

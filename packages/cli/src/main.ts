@@ -5,11 +5,15 @@
  */
 import { BUILD, nearest } from '@baton/runtime'
 import { Command, CommanderError } from 'commander'
-import type { CliIo } from './cli-io.ts'
-import { parseGenericOptions, refuseScriptOption, UsageError } from './generic-options.ts'
-import type { GenericOptions } from './generic-options.ts'
-import type { Run } from './own-command.ts'
-import { DEPLOY_DIRECTORY, versionText } from './package/about.ts'
+import type { CliIo } from './shared/io/cli-io.ts'
+import {
+  parseGenericOptions,
+  refuseScriptOption,
+  UsageError,
+} from './shared/command-line/generic-options.ts'
+import type { GenericOptions } from './shared/command-line/generic-options.ts'
+import type { Run } from './shared/command-line/own-command.ts'
+import { DEPLOY_DIRECTORY, versionText } from './shared/about.ts'
 
 const EXIT_USAGE = 1
 
@@ -267,7 +271,7 @@ takes over, as baton.zkfc.on-stop says. After SIGUSR2, a ready standby takes ove
 (nohup), SIGHUP has no effect.
 Exit code: 0; 1 for an error; 2 format denied; 3 no parent znode; 4 fencing missing or wrong;
 5 automatic failover not enabled; 6 ZooKeeper unreachable.`,
-    run: async (io, generic) => (await import('./zkfc-command.ts')).runZkfcCommand(io, generic),
+    run: async (io, generic) => (await import('./zkfc/zkfc.ts')).runZkfcCommand(io, generic),
   },
   {
     name: 'journalnode',
@@ -283,7 +287,7 @@ It reads dfs.journalnode.{edits.dir,rpc-address,rpc-bind-host,http-address,http-
 Web port: /getJournal for NameNodes, /jmx and /prom for dashboards, / for people.
 SIGTERM and SIGINT stop it. Exit code: 0 after a stop; 1 if it could not start.`,
     run: async (io, generic) =>
-      (await import('./journalnode-command.ts')).runJournalNode(io, generic),
+      (await import('./journalnode/journalnode.ts')).runJournalNode(io, generic),
   },
   {
     name: 'journal',
@@ -336,9 +340,9 @@ wrong arguments.`,
     run: async (io, generic, showHelp) => {
       const [word] = generic.rest
       if (word !== 'backup' && word !== 'restore' && word !== 'check') {
-        return (await import('./server-command.ts')).runServer(io, generic)
+        return (await import('./server/server.ts')).runServer(io, generic)
       }
-      return (await import('./stored-state/server-data.ts')).runServerData(io, generic, showHelp)
+      return (await import('./server/data/server-data.ts')).runServerData(io, generic, showHelp)
     },
   },
   {
@@ -356,8 +360,7 @@ Examples:
 Before a change, the command checks that the new server has all data and that a majority is left. The
 servers may also be ZooKeeper's own.
 Exit code: 0; 1 if a change was not made, or one more failure would stop the service; 2 for wrong arguments.`,
-    run: async (...given) =>
-      (await import('./membership/ensemble.ts')).runEnsembleCommand(...given),
+    run: async (...given) => (await import('./ensemble/ensemble.ts')).runEnsembleCommand(...given),
   },
   {
     name: 'txnlog',
@@ -375,7 +378,7 @@ Examples:
 
 The server may be running, and it may be ZooKeeper's own. Its files are not changed. --json works with
 every command. Exit code: 0; 1 if files are damaged or differ; 2 for wrong arguments.`,
-    run: async (...given) => (await import('./stored-state/txnlog.ts')).runTxnLog(...given),
+    run: async (...given) => (await import('./txnlog/txnlog.ts')).runTxnLog(...given),
   },
   {
     name: 'snapshot',
@@ -393,7 +396,7 @@ Examples:
 For a data directory, the txn logs are read too. The server may be running, and it may be ZooKeeper's own.
 Its files are not changed. --json works with every command.
 Exit code: 0; 1 if files are damaged or differ; 2 for wrong arguments.`,
-    run: async (...given) => (await import('./stored-state/snapshot.ts')).runSnapshot(...given),
+    run: async (...given) => (await import('./snapshot/snapshot.ts')).runSnapshot(...given),
   },
   {
     name: 'reference-namenode',
@@ -460,7 +463,7 @@ async function runControllerCommand(
   name: 'pause' | 'resume' | 'retry',
   ...given: Parameters<Run>
 ): Promise<number> {
-  return (await import('./acts/acts.ts')).runAct(name, ...given)
+  return (await import('./pause/pause.ts')).runAct(name, ...given)
 }
 
 /** Runs one command and resolves with the exit code of the process. Never rejects. */

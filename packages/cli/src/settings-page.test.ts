@@ -3,7 +3,7 @@ import type { Setting } from '@baton/runtime/settings'
 import { SERVER_SETTINGS } from '@baton/server'
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { SITE_SETTINGS } from './known-keys.ts'
+import { SITE_SETTINGS } from './core/known-keys.ts'
 
 const PAGE = readFileSync(new URL('../../../deploy/settings.md', import.meta.url), 'utf8')
 const CHANGES = readFileSync(new URL('../../../deploy/changes.md', import.meta.url), 'utf8')

@@ -7,7 +7,7 @@ import { decodeActiveNodeInfo, isKerberosOn, requireOffered } from '@baton/hadoo
 import { formatAddress, parentDirectory, type Address, type Runtime } from '@baton/runtime'
 import { readZkfcConfig, withTicketLogin, zooKeeperAccess } from '@baton/zkfc'
 import type { ZkfcConfig } from '@baton/zkfc'
-import type { CliIo } from '../cli-io.ts'
+import type { CliIo } from '../shared/io/cli-io.ts'
 import { queryStatuses, withWatches } from '../status/watches.ts'
 import { askClocks } from './ask-clocks.ts'
 import type { NamedNode, Running, RunningServer, Site } from '../core/check/facts.ts'

@@ -2,8 +2,8 @@
  * Formats the findings of `baton check` as text, most severe first. Each finding is shown with the
  * files that it concerns and with advice.
  */
-import { linesText } from '../print.ts'
-import { findingLines, wrap, type Colour, type Page } from '../text-page.ts'
+import { linesText } from '../shared/io/print.ts'
+import { findingLines, wrap, type Colour, type Page } from '../shared/io/text-page.ts'
 import type { Files } from '../core/check/facts.ts'
 import { SEVERITIES, type Finding, type Severity } from '../core/check/findings.ts'
 

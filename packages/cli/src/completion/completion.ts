@@ -2,7 +2,7 @@
  * `baton completion`: generates shell completion scripts and the manual page from the help texts.
  */
 import { BUILD } from '@baton/runtime'
-import { DEPLOY_DIRECTORY } from '../package/about.ts'
+import { DEPLOY_DIRECTORY } from '../shared/about.ts'
 import { findRows, completionWords, type CommandHelp, type ProgramHelp } from './help-text.ts'
 import { manualPage } from './manual-page.ts'
 import { bashScript, zshScript } from './scripts.ts'

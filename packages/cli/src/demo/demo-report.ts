@@ -1,7 +1,7 @@
 import type { ControllerEvent } from '@baton/zkfc'
-import type { CliIo } from '../cli-io.ts'
-import { printJson } from '../print.ts'
-import { tableLines } from '../text-page.ts'
+import type { CliIo } from '../shared/io/cli-io.ts'
+import { printJson } from '../shared/io/print.ts'
+import { tableLines } from '../shared/io/text-page.ts'
 
 /**
  * One row of the demo's result table, which describes one fault. A duration is undefined if the

@@ -5,8 +5,8 @@ import {
   SESSION_GONE_MS,
   type NameNodeId,
 } from './demo-cluster.ts'
-import type { Fault } from '../drill/gauge.ts'
-import type { DemoActions } from './demo-hands.ts'
+import type { Fault } from './measure/gauge.ts'
+import type { DemoActions } from './demo-actions.ts'
 
 export interface TourStep extends Pick<Fault, 'name' | 'isPlanned' | 'keepsSessions'> {
   /** Returns the announcement that is printed before the step. */

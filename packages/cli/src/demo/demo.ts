@@ -2,9 +2,9 @@ import { IpcClient } from '@baton/hadoop'
 import { messageOf, type Address, type Runtime } from '@baton/runtime'
 import { describeEvent } from '@baton/zkfc'
 import type { ControllerEvent } from '@baton/zkfc'
-import { INTERRUPTS, type CliIo } from '../cli-io.ts'
-import { EXIT } from '../exit-codes.ts'
-import { ownCommand } from '../own-command.ts'
+import { INTERRUPTS, type CliIo } from '../shared/io/cli-io.ts'
+import { EXIT } from '../shared/command-line/exit-codes.ts'
+import { ownCommand } from '../shared/command-line/own-command.ts'
 import {
   DemoCluster,
   GRACEFUL_FENCE_MS,
@@ -18,16 +18,16 @@ import {
   SESSION_TIMEOUT_MS,
 } from './demo-cluster.ts'
 import type { NameNodeId } from './demo-cluster.ts'
-import { openControlSocket, type SendReply } from './demo-door.ts'
+import { openControlSocket, type SendReply } from './control-socket.ts'
 import { DEMO_DRILLS, type DrillKind } from './demo-drills.ts'
-import { DemoActions } from './demo-hands.ts'
+import { DemoActions } from './demo-actions.ts'
 import { stamped, printResult, type TourResult } from './demo-report.ts'
 import { TOUR, type TourStep } from './demo-tour.ts'
-import type { Fault } from '../drill/gauge.ts'
-import { standInNamespace } from '../drill/stand-in-namespace.ts'
-import { StateWatch } from '../drill/state-watch.ts'
-import { Writer } from '../drill/writer.ts'
-import { RunFailure, until, type Condition } from '../until.ts'
+import type { Fault } from './measure/gauge.ts'
+import { standInNamespace } from './measure/stand-in-namespace.ts'
+import { StateWatch } from './measure/state-watch.ts'
+import { Writer } from './measure/writer.ts'
+import { RunFailure, until, type Condition } from '../shared/processes/until.ts'
 
 /*
  * `baton demo` runs three coordination servers, three JournalNodes, two reference NameNodes and two

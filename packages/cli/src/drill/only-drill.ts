@@ -2,7 +2,7 @@ import { CREATOR_ALL_ACL, CreateMode, wasCreated, ZooKeeper, ZooKeeperError } fr
 import { sleep } from '@baton/runtime'
 import { readZkfcConfig, withTicketLogin, zooKeeperAccess } from '@baton/zkfc'
 import { isKerberosOn, promoteKeys } from '@baton/hadoop'
-import { minuteText } from '../moments.ts'
+import { minuteText } from '../shared/command-line/moments.ts'
 import type { Tools } from '../switchover/tools.ts'
 
 const NAME = 'BatonDrill'

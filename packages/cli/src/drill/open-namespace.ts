@@ -5,11 +5,11 @@ import {
   serviceRpcAddress,
   webUrl,
 } from '@baton/hadoop'
-import { userName } from '../cli-io.ts'
+import { userName } from '../shared/io/cli-io.ts'
 import type { Tools } from '../switchover/tools.ts'
-import { standInNamespace } from './stand-in-namespace.ts'
+import { standInNamespace } from '../demo/measure/stand-in-namespace.ts'
 import { WebHdfs } from './web-hdfs.ts'
-import type { Namespace } from './writer.ts'
+import type { Namespace } from '../demo/measure/writer.ts'
 
 export interface OpenedNamespace {
   readonly namespace: Namespace

@@ -4,7 +4,7 @@
  */
 import { createProcLocalProcesses } from '@baton/zkfc/node'
 import { execa } from 'execa'
-import { signalProcess } from '../own-processes.ts'
+import { signalProcess } from '../shared/processes/own-processes.ts'
 
 export interface Victim {
   readonly pid: number

@@ -1,7 +1,7 @@
 /** Accesses the namespace of real NameNodes by WebHDFS, so that no HDFS client is needed. */
 import { askHttp, HttpError, type HttpAccess } from '@baton/runtime'
-import { RunFailure } from '../until.ts'
-import type { Namespace } from './writer.ts'
+import { RunFailure } from '../shared/processes/until.ts'
+import type { Namespace } from '../demo/measure/writer.ts'
 
 /**
  * The timeout of one WebHDFS write. After it, the drill treats the outcome of the write as unknown

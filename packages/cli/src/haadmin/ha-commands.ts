@@ -14,9 +14,9 @@ import {
 } from '@baton/hadoop'
 import { formatAddress } from '@baton/runtime'
 import { describePause } from '@baton/zkfc'
-import { INTERRUPTS } from '../cli-io.ts'
-import { cliLogger } from '../cli-logger.ts'
-import { printJson } from '../print.ts'
+import { INTERRUPTS } from '../shared/io/cli-io.ts'
+import { cliLogger } from '../shared/io/cli-logger.ts'
+import { printJson } from '../shared/io/print.ts'
 import {
   confirmState,
   HaAdminError,

@@ -2,7 +2,7 @@
 import { getNameNodeIds, isAutomaticFailoverEnabled } from '@baton/hadoop'
 import type { Configuration, HaTarget, RequestSource } from '@baton/hadoop'
 import type { Runtime } from '@baton/runtime'
-import type { CliIo } from '../cli-io.ts'
+import type { CliIo } from '../shared/io/cli-io.ts'
 import { END_STATE, type HaCalls, type Transition } from './ha-calls.ts'
 import { resolveTarget, targetText } from './ha-target.ts'
 import { GUARD_TEXT, usageOf } from './haadmin-usage.ts'

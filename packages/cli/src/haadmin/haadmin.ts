@@ -14,9 +14,12 @@ import {
   RemoteException,
   requireOffered,
 } from '@baton/hadoop'
-import { userName, type CliIo } from '../cli-io.ts'
-import { UsageError, type GenericOptions } from '../generic-options.ts'
-import { missingConfigurationHint, loadConfiguration } from '../load-configuration.ts'
+import { userName, type CliIo } from '../shared/io/cli-io.ts'
+import { UsageError, type GenericOptions } from '../shared/command-line/generic-options.ts'
+import {
+  missingConfigurationHint,
+  loadConfiguration,
+} from '../shared/cluster/load-configuration.ts'
 import { HaCalls } from './ha-calls.ts'
 import { HA_COMMANDS } from './ha-commands.ts'
 import { EXIT_FAILED, HaAdminError, Stop, type HaAdminRun } from './haadmin-run.ts'

@@ -10,8 +10,8 @@ import {
 } from '@baton/hadoop'
 import type { Address } from '@baton/runtime'
 import { ControlClient, type ControllerEvent } from '@baton/zkfc'
-import type { CliIo } from '../cli-io.ts'
-import { ipcClients } from '../ipc-clients.ts'
+import type { CliIo } from '../shared/io/cli-io.ts'
+import { ipcClients } from '../shared/cluster/ipc-clients.ts'
 
 const ANSWER_WITHIN_MS = 2_000
 const LIMITS = { rpcTimeoutMs: ANSWER_WITHIN_MS, connectTimeoutMs: ANSWER_WITHIN_MS }

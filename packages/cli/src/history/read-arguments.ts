@@ -1,5 +1,5 @@
-import { UsageError } from '../generic-options.ts'
-import { parseDuration, parseTime } from '../moments.ts'
+import { UsageError } from '../shared/command-line/generic-options.ts'
+import { parseDuration, parseTime } from '../shared/command-line/moments.ts'
 
 export interface Arguments {
   readonly ns: string | undefined

@@ -1,8 +1,8 @@
 import { durationText } from '@baton/runtime'
 import { describeChange, describeDeed, fencingOutput, withoutActiveText } from '@baton/zkfc'
 import type { ControllerEvent, Finding, RoleChange } from '@baton/zkfc'
-import { table } from '../print.ts'
-import { plain } from '../text-page.ts'
+import { table } from '../shared/io/print.ts'
+import { plain } from '../shared/io/text-page.ts'
 
 export interface Numbered {
   /**

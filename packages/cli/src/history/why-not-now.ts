@@ -4,11 +4,11 @@
  */
 import type { Configuration } from '@baton/hadoop'
 import { whyNot } from '@baton/zkfc'
-import type { CliIo } from '../cli-io.ts'
-import { linesText, printJson } from '../print.ts'
+import type { CliIo } from '../shared/io/cli-io.ts'
+import { linesText, printJson } from '../shared/io/print.ts'
 import { queryStatusOnce } from '../status/watches.ts'
 import { renderJudgement } from '../status/render.ts'
-import { detectPage } from '../text-page.ts'
+import { detectPage } from '../shared/io/text-page.ts'
 import { stoppedControllers, type Collected } from './collect-events.ts'
 import { renderWhyNot } from './render-history.ts'
 

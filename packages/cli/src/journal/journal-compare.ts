@@ -15,8 +15,8 @@ import type {
   Problem,
   Range,
 } from '../core/journal/journal-differences.ts'
-import { printJson, table } from '../print.ts'
-import { EXIT } from '../exit-codes.ts'
+import { printJson, table } from '../shared/io/print.ts'
+import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { askAll, selectJournal, withTools } from './journal-run.ts'
 import type { JournalRun } from './journal-run.ts'
 

@@ -1,7 +1,7 @@
 import type { PeerJournal, SilentPeer } from '@baton/journal'
 import { formatAddress } from '@baton/runtime'
-import { printJson, table } from '../print.ts'
-import { EXIT } from '../exit-codes.ts'
+import { printJson, table } from '../shared/io/print.ts'
+import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { askJournal } from './journal-run.ts'
 import type { JournalRun } from './journal-run.ts'
 

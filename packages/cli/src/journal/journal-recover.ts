@@ -1,9 +1,9 @@
 import { chooseSegment, majorityOf } from '@baton/journal'
 import type { PeerJournal, RecoveryChoice } from '@baton/journal'
 import { formatAddress } from '@baton/runtime'
-import { printJson } from '../print.ts'
-import { EXIT } from '../exit-codes.ts'
-import { InputError } from '../own-command.ts'
+import { printJson } from '../shared/io/print.ts'
+import { EXIT } from '../shared/command-line/exit-codes.ts'
+import { InputError } from '../shared/command-line/own-command.ts'
 import { askJournal } from './journal-run.ts'
 import type { JournalRun } from './journal-run.ts'
 

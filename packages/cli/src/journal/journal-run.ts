@@ -7,9 +7,9 @@ import { askPeer, httpFetch, resolveJournalNodes, peersOf } from '@baton/journal
 import type { JournalPeers, PeerJournal, PeerTools, SegmentFetch, SilentPeer } from '@baton/journal'
 import { NetworkError } from '@baton/runtime'
 import type { Runtime } from '@baton/runtime'
-import type { CliIo } from '../cli-io.ts'
-import { ipcClients } from '../ipc-clients.ts'
-import { InputError } from '../own-command.ts'
+import type { CliIo } from '../shared/io/cli-io.ts'
+import { ipcClients } from '../shared/cluster/ipc-clients.ts'
+import { InputError } from '../shared/command-line/own-command.ts'
 
 export interface JournalOptions {
   readonly ns?: string

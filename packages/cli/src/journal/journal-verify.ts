@@ -3,9 +3,9 @@ import { readEditsDirectories, verifyJournal } from '@baton/journal'
 import type { VerifiedJournal } from '@baton/journal'
 import { parentDirectory } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
-import { printJson } from '../print.ts'
-import { EXIT } from '../exit-codes.ts'
-import { InputError } from '../own-command.ts'
+import { printJson } from '../shared/io/print.ts'
+import { EXIT } from '../shared/command-line/exit-codes.ts'
+import { InputError } from '../shared/command-line/own-command.ts'
 import type { JournalRun } from './journal-run.ts'
 
 /** `baton journal verify`: checks the files of a JournalNode on this machine. */

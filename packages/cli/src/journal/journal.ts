@@ -2,10 +2,19 @@ import { InvalidArgumentError } from 'commander'
 import { ConfigurationError } from '@baton/hadoop'
 import { EditLogError, FetchError, JournalError, QuorumError } from '@baton/journal'
 import { DiskError } from '@baton/runtime'
-import { EXIT } from '../exit-codes.ts'
-import { InputError, oneOf, ownCommand, type Given, type Run } from '../own-command.ts'
-import { missingConfigurationHint, loadConfiguration } from '../load-configuration.ts'
-import { problemOfNameservice } from '../named-nameservice.ts'
+import { EXIT } from '../shared/command-line/exit-codes.ts'
+import {
+  InputError,
+  oneOf,
+  ownCommand,
+  type Given,
+  type Run,
+} from '../shared/command-line/own-command.ts'
+import {
+  missingConfigurationHint,
+  loadConfiguration,
+} from '../shared/cluster/load-configuration.ts'
+import { problemOfNameservice } from '../shared/cluster/named-nameservice.ts'
 import { compare } from './journal-compare.ts'
 import { ls } from './journal-ls.ts'
 import { recover } from './journal-recover.ts'

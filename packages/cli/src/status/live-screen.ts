@@ -1,5 +1,5 @@
-import type { CliIo } from '../cli-io.ts'
-import { shownText } from '../text-page.ts'
+import type { CliIo } from '../shared/io/cli-io.ts'
+import { shownText } from '../shared/io/text-page.ts'
 
 const ENTER = '\x1b[?1049h\x1b[?25l'
 const LEAVE = '\x1b[?25h\x1b[?1049l'

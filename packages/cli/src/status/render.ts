@@ -10,7 +10,15 @@ import type {
   Verdict,
 } from '@baton/console/status'
 import { ageText } from '@baton/runtime'
-import { findingLines, paint, tableLines, wrap, type Colour, type Page } from '../text-page.ts'
+import { FENCES_NOTHING } from '../core/fencing-words.ts'
+import {
+  findingLines,
+  paint,
+  tableLines,
+  wrap,
+  type Colour,
+  type Page,
+} from '../shared/io/text-page.ts'
 
 /** The colour of each severity. Red is reserved for outages and for risks to the data. */
 const SEVERITY_COLOURS: Readonly<Record<Severity, Colour>> = {
@@ -120,8 +128,6 @@ function controllerText({ controller }: NameNodeStatus, { atMs }: NameserviceSta
   if (isAlive) return holds === '' ? 'running' : holds
   return holds === '' ? 'NO ANSWER' : `NO ANSWER, ${holds}`
 }
-
-export const FENCES_NOTHING = 'FENCES NOTHING'
 
 const FENCING_WORDS = {
   proven: 'proven',

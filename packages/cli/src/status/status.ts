@@ -4,14 +4,14 @@
 import type { NameserviceStatus, NameserviceWatch, Outcome } from '@baton/console/status'
 import { requireOffered } from '@baton/hadoop'
 import { sleep } from '@baton/runtime'
-import { INTERRUPTS, type CliIo } from '../cli-io.ts'
-import { loadNearest } from '../load-nearest.ts'
-import { ownCommand } from '../own-command.ts'
-import { linesText, printJson } from '../print.ts'
+import { INTERRUPTS, type CliIo } from '../shared/io/cli-io.ts'
+import { loadNearest } from '../shared/cluster/load-nearest.ts'
+import { ownCommand } from '../shared/command-line/own-command.ts'
+import { linesText, printJson } from '../shared/io/print.ts'
 import { LiveScreen } from './live-screen.ts'
 import { queryStatuses, withWatches } from './watches.ts'
 import { render } from './render.ts'
-import { detectPage } from '../text-page.ts'
+import { detectPage } from '../shared/io/text-page.ts'
 
 const EXIT: Readonly<Record<Outcome, number>> = {
   ready: 0,

@@ -8,9 +8,9 @@ import {
   openWebTickets,
   type Configuration,
 } from '@baton/hadoop'
-import { userName, type CliIo } from '../cli-io.ts'
-import { startInDemo } from '../demo/demo-directory.ts'
-import { problemOfNameservice } from '../named-nameservice.ts'
+import { userName, type CliIo } from '../shared/io/cli-io.ts'
+import { startInDemo } from '../shared/cluster/running-demo.ts'
+import { problemOfNameservice } from '../shared/cluster/named-nameservice.ts'
 
 /**
  * Creates `NameserviceWatch` objects and passes them to `task`. Each such object queries the

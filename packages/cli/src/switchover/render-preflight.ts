@@ -1,5 +1,5 @@
 import { renderFinding } from '../status/render.ts'
-import { paint, plain, type Page } from '../text-page.ts'
+import { paint, plain, type Page } from '../shared/io/text-page.ts'
 import type { Check, Preflight } from '../core/switchover/preflight.ts'
 
 const WORDS = { true: ['ok  ', 'green'], false: ['NO  ', 'red'] } as const

@@ -1,6 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { parseCommand, splitLine, ArgumentError } from './arguments.ts'
+import { ArgumentError } from '../shared/zookeeper/errors.ts'
+import { parseCommand, splitLine } from './arguments.ts'
 
 const TABLE = { s: '', R: '', json: '', v: ['version', ''] }
 

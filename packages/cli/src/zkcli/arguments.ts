@@ -1,7 +1,4 @@
-/** Thrown if a zkcli command line has invalid arguments or options. */
-export class ArgumentError extends Error {
-  override readonly name = 'ArgumentError'
-}
+import { ArgumentError } from '../shared/zookeeper/errors.ts'
 
 /** Maps an option's name to its help text, or to `[value name, help text]` if it takes a value. */
 export type OptionTable = Readonly<Record<string, string | readonly [value: string, help: string]>>

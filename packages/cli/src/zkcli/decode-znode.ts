@@ -1,6 +1,6 @@
 /** Decodes the data that Hadoop, HBase and Kafka store in znodes. */
 import { BinaryReader, WireType } from '@bufbuild/protobuf/wire'
-import { isText } from './show-text.ts'
+import { isText } from '../shared/zookeeper/show-text.ts'
 
 /**
  * The schema of a protobuf message, which maps each field number to the field's name and type. A

@@ -1,6 +1,7 @@
 /** Parses the options that precede a zkcli command, such as `-server`. */
-import type { SessionOptions } from './session.ts'
-import { parseNumber, ArgumentError } from './arguments.ts'
+import type { SessionOptions } from '../shared/zookeeper/session.ts'
+import { ArgumentError } from '../shared/zookeeper/errors.ts'
+import { parseNumber } from './arguments.ts'
 
 const SERVER_DEFAULT = '127.0.0.1:2181'
 const SESSION_TIMEOUT_MS = 30_000

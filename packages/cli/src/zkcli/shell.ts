@@ -7,13 +7,14 @@ import {
   type ZooKeeper,
 } from '@baton/client'
 import type { Runtime } from '@baton/runtime'
-import type { CliIo } from '../cli-io.ts'
-import { BACKLOG_BYTES_MAX } from '../output.ts'
-import { CommandError, type CommandContext } from './command.ts'
+import type { CliIo } from '../shared/io/cli-io.ts'
+import { BACKLOG_BYTES_MAX } from '../shared/io/output.ts'
+import { ArgumentError, CommandError } from '../shared/zookeeper/errors.ts'
+import type { CommandContext } from './shell-command.ts'
 import { LOCAL_COMMANDS, readCommand } from './commands/index.ts'
-import { errorText } from './error-text.ts'
-import { NoServerError, ZkSession, type SessionOptions } from './session.ts'
-import { splitLine, ArgumentError } from './arguments.ts'
+import { errorText } from '../shared/zookeeper/error-text.ts'
+import { NoServerError, ZkSession, type SessionOptions } from '../shared/zookeeper/session.ts'
+import { splitLine } from './arguments.ts'
 
 export const ZKCLI_EXIT = { ok: 0, failed: 1, usage: 2, noServer: 3, interrupted: 130 } as const
 

@@ -3,15 +3,16 @@
  * is none. If standard input is not a terminal, the shell reads one command per line. A failed
  * command does not end the shell, but sets the exit code.
  */
-import type { CliIo } from '../cli-io.ts'
-import type { GenericOptions } from '../generic-options.ts'
-import { clientSetup } from './client-session.ts'
+import type { CliIo } from '../shared/io/cli-io.ts'
+import type { GenericOptions } from '../shared/command-line/generic-options.ts'
+import { clientSetup } from '../shared/zookeeper/client-session.ts'
 import { LOCAL_COMMANDS, readCommand, type Command } from './commands/index.ts'
 import { complete } from './complete.ts'
 import { FRONT_USAGE, isFrontOption, readFront } from './front-options.ts'
-import { NoServerError } from './session.ts'
+import { NoServerError } from '../shared/zookeeper/session.ts'
 import { ZKCLI_EXIT, ZkShell } from './shell.ts'
-import { splitLine, ArgumentError } from './arguments.ts'
+import { ArgumentError } from '../shared/zookeeper/errors.ts'
+import { splitLine } from './arguments.ts'
 
 const DEFAULT_WAS_ASKED =
   'No -server was given, so this host was tried. Pass the servers from ha.zookeeper.quorum in core-site.xml: -server HOST:PORT,…'

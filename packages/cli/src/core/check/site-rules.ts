@@ -23,7 +23,7 @@ import { formatAddress, nearest, type Address } from '@baton/runtime'
 import { BadFencingConfigurationError, FENCING_METHODS_KEY, parseFencingMethods } from '@baton/zkfc'
 import type { Setting } from '@baton/runtime/settings'
 import { ZKFC_KEYS } from '@baton/zkfc/settings'
-import { SITE_SETTINGS } from '../../known-keys.ts'
+import { SITE_SETTINGS } from '../known-keys.ts'
 import type { Site } from './facts.ts'
 import type { Found, Rule } from './findings.ts'
 import {

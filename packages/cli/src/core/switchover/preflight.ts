@@ -1,7 +1,7 @@
 /** The checks that must pass before a switchover. This module does no I/O. */
 import type { Finding, NameNodeStatus, NameserviceStatus } from '@baton/console/status'
 import type { Pause } from '@baton/zkfc'
-import { FENCES_NOTHING } from '../../status/render.ts'
+import { FENCES_NOTHING } from '../fencing-words.ts'
 
 export interface Check {
   readonly name: string

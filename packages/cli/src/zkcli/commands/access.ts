@@ -1,8 +1,9 @@
 /** The zkcli commands for ACLs and authentication. */
 import { ZooKeeperError, type ACL } from '@baton/client'
-import { CommandError, pathArgument, type CommandContext, type CommandTable } from '../command.ts'
-import { formatStat, statRecord } from '../format-stat.ts'
-import { parseAcl, permsText } from '../parse-acl.ts'
+import { CommandError } from '../../shared/zookeeper/errors.ts'
+import { pathArgument, type CommandContext, type CommandTable } from '../shell-command.ts'
+import { formatStat, statRecord } from '../../shared/zookeeper/format-stat.ts'
+import { parseAcl, permsText } from '../../shared/zookeeper/parse-acl.ts'
 import { pathsBelow, versionOption } from './znodes.ts'
 
 export const ACCESS_COMMANDS: CommandTable = {

@@ -1,10 +1,10 @@
 /** The zkcli commands that show and change the ensemble's membership. */
 import { readFile } from 'node:fs/promises'
 import type { Reconfiguration } from '@baton/client'
-import type { CommandTable } from '../command.ts'
-import { CommandError } from '../command.ts'
-import { formatStat, statRecord } from '../format-stat.ts'
-import { ArgumentError, type ParsedCommand } from '../arguments.ts'
+import type { CommandTable } from '../shell-command.ts'
+import { ArgumentError, CommandError } from '../../shared/zookeeper/errors.ts'
+import { formatStat, statRecord } from '../../shared/zookeeper/format-stat.ts'
+import type { ParsedCommand } from '../arguments.ts'
 
 const SERVERS = 'server.N=host:port:port;port,...'
 

@@ -1,7 +1,8 @@
 /** The table of zkcli commands. Names, options and output match zkCli.sh in ZooKeeper 3.9. */
 import { nearest } from '@baton/runtime'
-import type { CommandRow, CommandTable } from '../command.ts'
-import { parseCommand, ArgumentError, type OptionTable, type ParsedCommand } from '../arguments.ts'
+import type { CommandRow, CommandTable } from '../shell-command.ts'
+import { ArgumentError } from '../../shared/zookeeper/errors.ts'
+import { parseCommand, type OptionTable, type ParsedCommand } from '../arguments.ts'
 import { ACCESS_COMMANDS } from './access.ts'
 import { ENSEMBLE_COMMANDS } from './ensemble.ts'
 import { QUOTA_COMMANDS } from './quotas.ts'

@@ -12,8 +12,9 @@ import {
   type MultiOp,
   type ZooKeeper,
 } from '@baton/client'
-import { CommandError, pathArgument, type CommandContext, type CommandTable } from '../command.ts'
-import { parseNumber, ArgumentError, type ParsedCommand } from '../arguments.ts'
+import { ArgumentError, CommandError } from '../../shared/zookeeper/errors.ts'
+import { pathArgument, type CommandContext, type CommandTable } from '../shell-command.ts'
+import { parseNumber, type ParsedCommand } from '../arguments.ts'
 import { pathsBelow } from './znodes.ts'
 
 const ROOT = '/zookeeper/quota'

@@ -1,7 +1,7 @@
 /** The zkcli commands that control the shell itself. */
 import { BUILD } from '@baton/runtime'
-import { versionText } from '../../package/about.ts'
-import type { CommandTable } from '../command.ts'
+import { versionText } from '../../shared/about.ts'
+import type { CommandTable } from '../shell-command.ts'
 import { parseNumber } from '../arguments.ts'
 
 const SHOWN_MAX = 11

@@ -1,7 +1,7 @@
 /** The zkcli commands that add and remove watches. */
 import type { WatcherTypeName, WatchMode } from '@baton/client'
-import { pathArgument, type CommandTable } from '../command.ts'
-import { ArgumentError } from '../arguments.ts'
+import { pathArgument, type CommandTable } from '../shell-command.ts'
+import { ArgumentError } from '../../shared/zookeeper/errors.ts'
 
 const MODES: Readonly<Record<string, WatchMode>> = {
   PERSISTENT: 'persistent',

@@ -1,18 +1,18 @@
 /** Commands that read and change znodes. */
 import { CreateMode, orAbsent, type ReadOptions, type ZooKeeper } from '@baton/client'
+import { ArgumentError, CommandError } from '../../shared/zookeeper/errors.ts'
 import {
   checkedPath,
-  CommandError,
   pathArgument,
   type Answer,
   type CommandContext,
   type CommandTable,
-} from '../command.ts'
+} from '../shell-command.ts'
 import { decodeZnode } from '../decode-znode.ts'
-import { formatStat, statRecord } from '../format-stat.ts'
-import { parseAcl } from '../parse-acl.ts'
-import { hexDump, isText, listText, safeText } from '../show-text.ts'
-import { parseNumber, ArgumentError, type ParsedCommand } from '../arguments.ts'
+import { formatStat, statRecord } from '../../shared/zookeeper/format-stat.ts'
+import { parseAcl } from '../../shared/zookeeper/parse-acl.ts'
+import { hexDump, isText, listText, safeText } from '../../shared/zookeeper/show-text.ts'
+import { parseNumber, type ParsedCommand } from '../arguments.ts'
 
 const STAT = 'also print the stat'
 const WATCH = 'watch for the next change'

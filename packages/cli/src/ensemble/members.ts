@@ -1,0 +1,211 @@
+/** Reads the membership of an ensemble from `/zookeeper/config`, and the state of each server. */
+import { askWord, DEFAULT_PORT, readSrvr, ZooKeeper, ZooKeeperError } from '@baton/client'
+import { formatAddress, type Address, type Runtime } from '@baton/runtime'
+import { readQuorumText } from '@baton/server'
+import type { QuorumVerifier, QuorumServer } from '@baton/server'
+import { InputError } from '../shared/command-line/own-command.ts'
+
+export interface Member {
+  readonly sid: number
+  readonly votes: boolean
+  /** The client address, or undefined if it is unknown. */
+  readonly clients: Address | undefined
+  /**
+   * The server's role: `leader`, `follower` or `observer`. Undefined if the server is not serving
+   * or does not answer.
+   */
+  readonly mode: string | undefined
+  /** The zxid of the server's last write. */
+  readonly zxid: number | undefined
+  readonly problem: string | undefined
+}
+
+export interface Ensemble {
+  readonly list: QuorumVerifier
+  readonly members: readonly Member[]
+}
+
+/**
+ * Describes how to connect to the ensemble's servers. `runtime` provides the network, with TLS if
+ * that is configured. `named` holds the server addresses that the user gave.
+ */
+export interface ServerAccess {
+  readonly runtime: Runtime
+  readonly named: readonly Address[]
+}
+
+export async function askEnsemble(access: ServerAccess, zk: ZooKeeper): Promise<Ensemble> {
+  const { data } = await zk.getConfig()
+  const found = await queryMembers(access, String(data ?? ''))
+  const leader = found.members.find(({ mode }) => mode === 'leader')?.clients
+  if (leader === undefined || formatAddress(leader) === zk.server) return found
+  // During a rolling restart the servers may report different memberships, so prefer the membership
+  // that the leader reports.
+  const reported = await readConfigFrom(access, leader)
+  return reported === undefined || reported.config === found.list.text
+    ? found
+    : await queryMembers(access, reported.config)
+}
+
+async function queryMembers(access: ServerAccess, config: string): Promise<Ensemble> {
+  const list = readQuorumText(config)
+  if (list === undefined) {
+    throw new InputError('the server is standalone, so it has no membership to show or change')
+  }
+  const servers = [...list.servers.values()].sort((one, other) => one.sid - other.sid)
+  const addresses = await findClientAddresses(access, servers)
+  const members = servers.map(server => askMember(access, server, addresses.get(server.sid)))
+  return { list, members: await Promise.all(members) }
+}
+
+/** Finds the client addresses of servers whose configuration lines do not include one. */
+async function findClientAddresses(
+  access: ServerAccess,
+  servers: readonly QuorumServer[],
+): Promise<ReadonlyMap<number, Address>> {
+  const addresses = new Map<number, Address>()
+  const silent = servers.filter(({ clientAddress }) => clientAddress === undefined)
+  const [{ port } = { port: DEFAULT_PORT }] = access.named
+  for (const { sid, quorumAddress } of silent) {
+    const isAlone = servers.every(
+      other => other.sid === sid || other.quorumAddress.host !== quorumAddress.host,
+    )
+    if (isAlone) addresses.set(sid, { host: quorumAddress.host, port })
+  }
+  if (addresses.size === silent.length) return addresses
+  const reported = await Promise.all(access.named.map(address => readConfigFrom(access, address)))
+  for (const [at, answer] of reported.entries()) {
+    const server = silent.find(({ sid }) => sid % SIDS_IN_SESSIONS === answer?.sid)
+    const address = access.named[at]
+    if (server !== undefined && address !== undefined) addresses.set(server.sid, address)
+  }
+  return addresses
+}
+
+/**
+ * The number of different server ids that can be told apart in a session id. The first byte of a
+ * session id holds the id of the server that created the session, so that id is known only modulo
+ * 256.
+ */
+const SIDS_IN_SESSIONS = 256
+const ANSWER_MS_MAX = 3000
+
+async function readConfigFrom(
+  { runtime }: ServerAccess,
+  address: Address,
+): Promise<{ readonly sid: number; readonly config: string } | undefined> {
+  const zk = new ZooKeeper({
+    ...{ runtime, connectString: formatAddress(address) },
+    closeTimeoutMs: ANSWER_MS_MAX,
+  })
+  try {
+    const { data } = await zk.getConfig({ timeoutMs: ANSWER_MS_MAX })
+    const sid = Number(BigInt.asUintN(64, zk.session?.id ?? 0n) >> 56n)
+    return { sid, config: String(data ?? '') }
+  } catch (error) {
+    if (error instanceof ZooKeeperError) return undefined
+    throw error
+  } finally {
+    await zk.close()
+  }
+}
+
+/**
+ * Queries the state of one server with the four-letter command `srvr`. `knownAddress` is used if
+ * the server's `server.N` line has no client address.
+ */
+export async function askMember(
+  { runtime }: ServerAccess,
+  server: QuorumServer,
+  knownAddress: Address | undefined,
+): Promise<Member> {
+  const { sid, observer } = server
+  const clients = configuredClientAddress(server) ?? knownAddress
+  const common = { sid, votes: !observer, clients, mode: undefined, zxid: undefined }
+  if (clients === undefined) {
+    return {
+      ...common,
+      problem: 'unknown address: list the client address of each server in --server',
+    }
+  }
+  const answer = await askWord(runtime, clients, 'srvr')
+  if (answer.kind !== 'text') return { ...common, problem: SILENT }
+  const { mode, zxid, isForbidden } = readSrvr(answer.text)
+  if (mode !== undefined) return { ...common, mode, zxid: Number(zxid), problem: undefined }
+  const problem = isForbidden
+    ? 'srvr is not in its 4lw.commands.whitelist'
+    : 'it has no leader to follow'
+  return { ...common, problem }
+}
+
+export const SILENT = 'it does not answer'
+
+/**
+ * Returns the client address from a server's `server.N` line. A wildcard host such as 0.0.0.0 is
+ * replaced with the host of the server's quorum address.
+ */
+function configuredClientAddress({
+  clientAddress,
+  quorumAddress,
+}: QuorumServer): Address | undefined {
+  if (clientAddress === undefined) return undefined
+  const isAny = /^(?:0\.0\.0\.0|[0:]+)$/.test(clientAddress.host)
+  return isAny ? { host: quorumAddress.host, port: clientAddress.port } : clientAddress
+}
+
+const COUNTER_RANGE = 2 ** 32
+
+/**
+ * Returns by how many transactions the server lags behind the most advanced server. Returns
+ * undefined if its zxid is unknown or is from another epoch, because the lag cannot be computed
+ * then.
+ */
+export function behindBy(member: Member, members: readonly Member[]): number | undefined {
+  const newest = Math.max(...members.map(({ zxid }) => zxid ?? 0))
+  if (member.zxid === undefined) return undefined
+  const isOfOneLeader =
+    Math.floor(newest / COUNTER_RANGE) === Math.floor(member.zxid / COUNTER_RANGE)
+  return isOfOneLeader ? newest - member.zxid : undefined
+}
+
+export function clientAddressText({ clients }: Member): string {
+  return clients === undefined ? '' : formatAddress(clients)
+}
+
+export interface QuorumState {
+  /** True if a majority of the voting servers is running. */
+  readonly hasQuorum: boolean
+  /**
+   * True if a majority of the voting servers would still be running after any one more server
+   * failed.
+   */
+  readonly toleratesAnother: boolean
+}
+
+/**
+ * Determines whether the membership `list` has a quorum, and whether it would keep the quorum after
+ * one more failure. `present` holds the ids of the servers that are leading or following.
+ */
+export function assessQuorum(list: QuorumVerifier, present: ReadonlySet<number>): QuorumState {
+  const without = (sid: number): ReadonlySet<number> =>
+    new Set([...present].filter(other => other !== sid))
+  const hasQuorum = list.containsQuorum(present)
+  const toleratesAnother =
+    hasQuorum && [...list.voters].every(sid => list.containsQuorum(without(sid)))
+  return { hasQuorum, toleratesAnother }
+}
+
+export function servingIds(members: readonly Member[]): ReadonlySet<number> {
+  return new Set(members.filter(({ mode }) => mode !== undefined).map(({ sid }) => sid))
+}
+
+/** Describes in words whether the current or a proposed membership has a quorum. */
+export function describeQuorum(list: QuorumVerifier, present: ReadonlySet<number>): string {
+  const { hasQuorum, toleratesAnother } = assessQuorum(list, present)
+  const voters = list.voters.size
+  const here = [...list.voters].filter(sid => present.has(sid)).length
+  const are = `${here} of ${voters} voting servers ${here === 1 ? 'is' : 'are'} up`
+  if (!hasQuorum) return `${are}: that is not a majority, so nothing can be written.`
+  if (!toleratesAnother) return `${are}. If another one fails, nothing can be written.`
+  return `${are}. The ensemble survives the failure of any one of them.`
+}

@@ -1,0 +1,121 @@
+import { ConfigurationError, requireOffered } from '@baton/hadoop'
+import {
+  httpFetch,
+  JournalNode,
+  moveLiteralDirectories,
+  openWebPorts,
+  readJournalNodeConfig,
+  secureJournalNode,
+} from '@baton/journal'
+import { nodeFigures } from '@baton/journal/node'
+import { BUILD, DiskError, NetworkError } from '@baton/runtime'
+import type { StartHttp, TlsSource } from '@baton/runtime'
+import { createLogger, loadExec, NodeDisk, nodeHttp } from '@baton/runtime/node'
+import { untilSignal, userName, type CliIo } from '../shared/io/cli-io.ts'
+import type { GenericOptions } from '../shared/command-line/generic-options.ts'
+import {
+  missingConfigurationHint,
+  loadConfiguration,
+} from '../shared/cluster/load-configuration.ts'
+import { LOG_LEVEL } from '../core/known-keys.ts'
+import { EXIT } from '../shared/command-line/exit-codes.ts'
+import { logStateOnQuit } from '../shared/processes/state-report.ts'
+
+const EDITS_DIR = 'dfs.journalnode.edits.dir'
+
+/** `baton journalnode`: runs until SIGTERM or SIGINT. */
+export async function runJournalNode(io: CliIo, generic: GenericOptions): Promise<number> {
+  const option = generic.rest.find(arg => arg.startsWith('-'))
+  if (option !== undefined) {
+    io.stderr(`baton journalnode has no option "${option}" (see --help)\n`)
+    return EXIT.problem
+  }
+  const [word] = generic.rest
+  if (word === 'stop') {
+    io.stderr('baton journalnode has no stop command: use systemctl stop, or send SIGTERM\n')
+    return EXIT.problem
+  }
+  // `baton journalnode` takes no arguments, but container start scripts often run "journalnode
+  // start", and Hadoop accepts that. So only warn about the extra word instead of failing.
+  if (word !== undefined) io.stderr(`WARN: baton journalnode ignores the word "${word}"\n`)
+  try {
+    return await serve(io, generic)
+  } catch (error) {
+    const isExpected = [ConfigurationError, NetworkError, DiskError].some(
+      kind => error instanceof kind,
+    )
+    if (!isExpected) throw error
+    io.stderr(`The JournalNode could not start: ${(error as Error).message}\n`)
+    if (error instanceof NetworkError) {
+      io.stderr('Check dfs.journalnode.rpc-address and dfs.journalnode.http-address\n')
+    }
+    return EXIT.problem
+  }
+}
+
+async function serve(io: CliIo, generic: GenericOptions): Promise<number> {
+  const conf = await loadConfiguration(io, generic)
+  // Warn if no configuration was found. Every key has a default, so the JournalNode would otherwise
+  // start silently and store its edits under /tmp, which is the default location.
+  const hint = await missingConfigurationHint(io, generic)
+  if (hint !== '') io.stderr(`WARN: ${hint}`)
+  if (conf.sourceOf(EDITS_DIR) === 'default') {
+    const where = `journals are kept in ${conf.get(EDITS_DIR)} (the Hadoop default)`
+    io.stderr(`WARN: ${EDITS_DIR} is not set: ${where}. Files in /tmp may be deleted at a reboot\n`)
+  }
+  requireOffered(conf, ['rpc', 'rpcServer', 'webServer'])
+  const logger = await createLogger({
+    level: conf.read(LOG_LEVEL),
+    fields: { component: 'journalnode' },
+  })
+  const describeState = await logStateOnQuit(io, 'journalnode')
+  const config = readJournalNodeConfig(conf, text => io.stderr(`WARN: ${text}\n`))
+  const runtime = { ...(await io.runtime(logger)), disk: new NodeDisk(config.editsModes) }
+  await loadExec()
+  for (const directory of await moveLiteralDirectories(conf, runtime.disk)) {
+    logger.warn({ directory }, `the journals of an earlier version were moved to ${directory}`)
+  }
+  const { idleTimeoutMs } = config
+  const makeStart = (tls?: TlsSource): StartHttp => nodeHttp(logger, tls, { idleTimeoutMs })
+  const { startHttp, httpsNetwork } = await openWebPorts({ conf, runtime, config, makeStart })
+  const secured = await secureJournalNode({
+    conf,
+    runtime,
+    config,
+    env: io.env,
+    hostName: io.process.host,
+    startHttp,
+  })
+  const node = new JournalNode({
+    runtime,
+    config,
+    ...secured,
+    fetch: httpFetch({ ...runtime, httpsNetwork, ticketFor: secured.kerberos?.webTicket }),
+    lockText: `${io.process.id}@${io.process.host}`,
+    hostName: io.process.host,
+    user: userName(io),
+    get localAddresses() {
+      return io.localAddresses()
+    },
+    version: BUILD.version,
+    processFigures: nodeFigures(),
+  })
+  describeState(() => describeJournalNode(node))
+  try {
+    await node.start()
+    const signal = await untilSignal(io, ['SIGTERM', 'SIGINT'])
+    logger.info({ signal }, 'stopping')
+    await node.stop()
+  } finally {
+    secured.kerberos?.close()
+  }
+  return EXIT.ok
+}
+
+function describeJournalNode(node: JournalNode): object {
+  const journals = [...node.journals].map(([id, { state, outOfUse }]) => {
+    const { promisedEpoch, writerEpoch, highestWrittenTxid, committedTxid } = state
+    return { id, promisedEpoch, writerEpoch, highestWrittenTxid, committedTxid, outOfUse }
+  })
+  return { serving: node.isServing, journals }
+}

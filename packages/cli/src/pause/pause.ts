@@ -1,0 +1,313 @@
+/** `baton pause`, `baton resume` and `baton retry`, which send requests to the controllers. */
+import { requireOffered } from '@baton/hadoop'
+import { sleep, type Address } from '@baton/runtime'
+import { PAUSE_MS_MAX, type ControlClient, type ControllerReport } from '@baton/zkfc'
+import type { CliIo } from '../shared/io/cli-io.ts'
+import { UsageError } from '../shared/command-line/generic-options.ts'
+import { loadNearest } from '../shared/cluster/load-nearest.ts'
+import { parseDuration, minuteText, parseUpcomingTime } from '../shared/command-line/moments.ts'
+import { SERVICE_FAILED } from '../haadmin/ha-calls.ts'
+import { EXIT } from '../shared/command-line/exit-codes.ts'
+import { ownCommand, type Given, type Run } from '../shared/command-line/own-command.ts'
+import { linesText, printJson } from '../shared/io/print.ts'
+import { queryStatusOnce } from '../status/watches.ts'
+import { renderJudgement } from '../status/render.ts'
+import { detectPage, plain } from '../shared/io/text-page.ts'
+import { Controllers, type Answered, type Controller } from './controllers.ts'
+
+const DEFAULT_FOR = '1h'
+
+type Act = 'pause' | 'resume' | 'retry'
+
+interface Options {
+  readonly ns?: string
+  readonly json?: true
+  readonly reason?: string
+  readonly for?: string
+  readonly until?: string
+}
+
+interface Asked extends Options {
+  readonly namenodeId: string | undefined
+  /** The wall-clock time at which the pause ends. Only `baton pause` uses this field. */
+  readonly untilMs: number
+}
+
+export function runAct(act: Act, ...given: Parameters<Run>): Promise<number> {
+  const own = act === 'pause' ? '[--reason <text>] [--for <time>] [--until <time>]' : ''
+  const usage = `[<namenode>] [--ns <id>] [--json] ${own}`
+  return ownCommand<Options>({ name: act, usage, run: one => carryOut(act, one) })(...given)
+}
+
+async function carryOut(
+  act: Act,
+  { io, runtime, args: [namenodeId], options, ...generic }: Given<Options>,
+): Promise<number> {
+  const untilMs = act === 'pause' ? computePauseEnd(options, runtime.clock.wallTime()) : 0
+  if (act === 'pause' && (options.reason ?? '').trim() === '') {
+    throw new UsageError(
+      'give a reason, so that others know why it is paused: --reason "new disks"',
+    )
+  }
+  const conf = await loadNearest(io, generic)
+  requireOffered(conf, ['rpc'])
+  const controllers = await Controllers.find(io, conf, options.ns)
+  try {
+    const ids = controllers.all.map(one => one.namenodeId)
+    if (namenodeId !== undefined && !ids.includes(namenodeId)) {
+      throw new UsageError(`unknown NameNode ${namenodeId}; the NameNodes are ${ids.join(', ')}`)
+    }
+    return await ACTS[act](io, controllers, { ...options, namenodeId, untilMs })
+  } finally {
+    controllers.close()
+  }
+}
+
+/** Computes the end of the pause from `--for` or `--until`. Throws `UsageError`. */
+function computePauseEnd({ for: length, until }: Options, nowMs: number): number {
+  if (length !== undefined && until !== undefined) {
+    throw new UsageError('give either --for or --until, not both')
+  }
+  const forMs = parseDuration(length ?? DEFAULT_FOR)
+  const untilMs = until === undefined ? forMs && nowMs + forMs : parseUpcomingTime(until, nowMs)
+  if (untilMs === undefined) {
+    throw new UsageError(
+      until === undefined
+        ? `--for is "${length}": expected 90m, 2h or 3d`
+        : `--until is "${until}": expected 14:30 or "2026-12-21 14:30", in UTC`,
+    )
+  }
+  if (untilMs <= nowMs) throw new UsageError('the end of the pause is in the past')
+  if (untilMs > nowMs + PAUSE_MS_MAX) throw new UsageError('a pause can last 7 days at most')
+  return untilMs
+}
+
+const askStatus = (control: ControlClient, address: Address): Promise<Answered['answer']> =>
+  control.getControllerStatus(address)
+
+function reportOf({ answer }: Answered): ControllerReport | undefined {
+  return answer.kind === 'told' ? answer.value : undefined
+}
+
+type CarryOut = (io: CliIo, controllers: Controllers, given: Asked) => Promise<number>
+const ACTS: Readonly<Record<Act, CarryOut>> = { pause, resume, retry }
+
+async function pause(io: CliIo, controllers: Controllers, given: Asked): Promise<number> {
+  const { untilMs, reason = '' } = given
+  const scope = pauseScope(given)
+  const answered = await controllers.ask((control, address) =>
+    control.pause(address, { reason, untilMs, ...scope }),
+  )
+  const whom = given.namenodeId ?? controllers.nameservice
+  const knows = answered.some(({ answer }) => answer.kind === 'told')
+  const head = knows
+    ? `${whom} is paused until ${minuteText(untilMs)} UTC: ${reason}`
+    : `${whom} is NOT paused: no controller accepted the request`
+  const foot = knows
+    ? [
+        'Until then there is no failover, even if the active NameNode dies. `baton resume` ends the pause',
+        ...(isNoneActive(answered) ? [NONE_ACTIVE] : []),
+      ]
+    : []
+  return show(io, given, { head, answered, foot, describeProblem: whyNotPaused })
+}
+
+const NONE_ACTIVE =
+  'BUT NO NAMENODE IS ACTIVE NOW. A failover that has begun continues, unless it needs fencing. ' +
+  'Check `baton status`. If nothing changes, run `baton resume`'
+
+/** Returns true only if every controller has answered that its NameNode is not active. */
+function isNoneActive(answered: readonly Answered[]): boolean {
+  return answered.every(one => (reportOf(one)?.nameNode.reported ?? 'active') !== 'active')
+}
+
+async function resume(io: CliIo, controllers: Controllers, given: Asked): Promise<number> {
+  const before = await controllers.ask(askStatus)
+  const answered = await controllers.ask((control, address) =>
+    control.resume(address, pauseScope(given)),
+  )
+  const left = answered.flatMap(one => reportOf(one)?.pauses ?? [])
+  const whom = given.namenodeId ?? controllers.nameservice
+  const wasPaused = before.some(one => reportOf(one)?.pauses.some(isEndedBy(given)))
+  const head = !answered.some(({ answer }) => answer.kind === 'told')
+    ? `no controller of ${controllers.nameservice} accepted the request`
+    : wasPaused
+      ? `${whom} is not paused any more: failovers are possible again`
+      : `${whom} was not paused${given.namenodeId === undefined ? '' : ' individually'}: nothing has changed`
+  const others = new Set(left.map(({ namenodeId }) => namenodeId ?? 'the whole nameservice'))
+  const foot = others.size === 0 ? [] : [`Still paused: ${[...others].join(', ')}`]
+  return show(io, given, { head, answered, foot, describeProblem: whyNotResumed })
+}
+
+function isEndedBy({ namenodeId }: Asked): (pause: ControllerReport['pauses'][number]) => boolean {
+  return pause => namenodeId === undefined || pause.namenodeId === namenodeId
+}
+
+function pauseScope({ namenodeId }: Asked): { readonly namenodeId?: string } {
+  return namenodeId === undefined ? {} : { namenodeId }
+}
+
+interface Shown {
+  readonly head: string
+  readonly answered: readonly Answered[]
+  readonly foot: readonly string[]
+  /**
+   * Returns the text that tells the operator what follows from the fact that one controller did not
+   * accept the request.
+   */
+  readonly describeProblem: (answered: Answered) => string
+}
+
+function show(
+  io: CliIo,
+  { json }: Asked,
+  { head, answered, foot, describeProblem }: Shown,
+): number {
+  const isComplete = answered.every(({ answer }) => answer.kind === 'told')
+  if (json) {
+    const controllers = answered.map(({ namenodeId, answer }) =>
+      answer.kind === 'told'
+        ? { namenodeId, isTold: true, report: answer.value }
+        : { namenodeId, isTold: false, why: answer.why },
+    )
+    printJson(io, { isComplete, controllers })
+  } else {
+    const lines = answered.map(one => {
+      const { namenodeId, answer } = one
+      if (answer.kind !== 'told')
+        return `  ${namenodeId}: NOT CONFIRMED, ${answer.why}. ${describeProblem(one)}`
+      const problems = answer.value.problems.map(text => `; ${text}`).join('')
+      return `  ${namenodeId}: confirmed${problems}`
+    })
+    io.stdout(linesText([head, ...lines, ...foot].map(plain)))
+  }
+  return isComplete ? EXIT.ok : EXIT.problem
+}
+
+function whyNotPaused({ answer }: Answered): string {
+  if (answer.kind === 'foreign') {
+    return 'It does not support pauses and may cause a failover: stop it until the pause is over'
+  }
+  if (answer.kind === 'refused') return 'It continues as before'
+  return 'It will read the pause from the coordination service as soon as it can reach that service'
+}
+
+function whyNotResumed({ answer }: Answered): string {
+  if (answer.kind === 'foreign') return 'It does not support pauses'
+  if (answer.kind === 'refused') return 'Its pauses are unchanged'
+  return 'It will read the end of the pause from the coordination service. If it cannot, it stays paused until the original end time'
+}
+
+const POLL_INTERVAL_MS = 500
+const FOLLOW_MS = 30_000
+
+/**
+ * Runs `baton retry`: asks the controllers to repeat a failed failover now, waits up to 30 s for
+ * the results, and prints them.
+ */
+async function retry(io: CliIo, controllers: Controllers, given: Asked): Promise<number> {
+  const { clock } = await io.runtime()
+  const chosen = controllers.all.filter(
+    ({ namenodeId }) => given.namenodeId === undefined || given.namenodeId === namenodeId,
+  )
+  const before = await controllers.ask(askStatus, chosen)
+  const answered = await controllers.ask((control, address) => control.retry(address), chosen)
+  // Collect the controllers whose retry of the failover this command must wait for. A controller is
+  // retrying if it accepted the request, or if it refused the request because a retry was already
+  // running.
+  const begun = answered.flatMap(one => {
+    const earlier = before.find(({ namenodeId }) => namenodeId === one.namenodeId)
+    if (one.answer.kind === 'told') return one
+    return earlier !== undefined && isTrying(earlier) ? earlier : []
+  })
+  const endMs = clock.now() + FOLLOW_MS
+  let found: readonly Answered[] = begun
+  while (found.some(isInProgress(begun)) && clock.now() < endMs) {
+    await sleep(clock, POLL_INTERVAL_MS)
+    found = await controllers.ask(askStatus, begun)
+  }
+  const outcomes = answered.map(one => {
+    const isIt = ({ namenodeId }: Controller): boolean => namenodeId === one.namenodeId
+    return {
+      ...describeOutcome(found.find(isIt) ?? one, before.find(isIt)?.answer),
+      hasBegun: begun.some(isIt),
+    }
+  })
+  if (given.json) printJson(io, { controllers: outcomes })
+  else
+    for (const { namenodeId, text } of outcomes) io.stdout(`${plain(`${namenodeId}: ${text}`)}\n`)
+  const isActive = outcomes.some(one => one.isActive)
+  const isOk = before.every(needsNoRetry) || isActive
+  if (!isActive && !isOk && !given.json) {
+    const statuses = await queryStatusOnce(io, controllers.conf, controllers.nameservice)
+    const lines = statuses.flatMap(status => ['', ...renderJudgement(status, detectPage(io))])
+    io.stdout(linesText(lines))
+  }
+  return isOk && !answered.some(isDenied) ? EXIT.ok : EXIT.problem
+}
+
+/**
+ * Returns true if the controller refused the request. A ServiceFailedException does not count,
+ * because it only means that the controller has nothing to retry.
+ */
+function isDenied({ answer }: Answered): boolean {
+  return answer.kind === 'refused' && answer.error.className !== SERVICE_FAILED
+}
+
+/** Returns true if the controller is retrying a failed failover right now. */
+function isTrying(one: Answered): boolean {
+  const report = reportOf(one)
+  return (report?.failure ?? null) !== null && report?.retryAtMs === null
+}
+
+/** Returns true if the NameNode is healthy, has a role and is not paused, so no retry is needed. */
+function needsNoRetry(one: Answered): boolean {
+  const report = reportOf(one)
+  return hasRole(one) && report?.health.state === 'healthy' && report.pauses.length === 0
+}
+
+/**
+ * Returns true if the controller reports the role active or standby. A controller with one of these
+ * roles is not waiting to retry a failed failover.
+ */
+function hasRole(one: Answered): boolean {
+  const role = reportOf(one)?.role
+  return role === 'active' || role === 'standby'
+}
+
+function isInProgress(begun: readonly Answered[]): (now: Answered) => boolean {
+  return now => {
+    const first = begun.find(one => one.namenodeId === now.namenodeId)
+    const [report, earlier] = [reportOf(now), first && reportOf(first)]
+    if (report === undefined || earlier === undefined) return false
+    return !hasRole(now) && report.lastFailover?.atMs === earlier.lastFailover?.atMs
+  }
+}
+
+/**
+ * Describes the result of `baton retry` for one controller. `before` is the status that the
+ * controller reported before the request. If the controller did not accept the request, that status
+ * supplies an additional explanation.
+ */
+function describeOutcome(
+  { namenodeId, answer }: Answered,
+  before: Answered['answer'] | undefined,
+): {
+  readonly namenodeId: string
+  readonly isActive: boolean
+  readonly text: string
+} {
+  if (answer.kind !== 'told') {
+    const why = before?.kind === 'told' ? before.value.why.reason : ''
+    // Do not print the reason twice: while automatic failover is paused, the controller's refusal
+    // already starts with that reason.
+    if (why === '' || answer.why.startsWith(why)) {
+      return { namenodeId, isActive: false, text: answer.why }
+    }
+    const isIdle = answer.kind === 'refused' && answer.error.className === SERVICE_FAILED
+    const what = isIdle ? 'there is no failed failover to repeat' : answer.why
+    return { namenodeId, isActive: false, text: `${what}: ${why}` }
+  }
+  const { role, why } = answer.value
+  return { namenodeId, isActive: role === 'active', text: why.reason }
+}

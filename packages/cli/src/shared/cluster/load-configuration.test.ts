@@ -1,0 +1,68 @@
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import type { CliIo } from '../../index.ts'
+import { run } from '../../../test/test-io.ts'
+
+const HINT =
+  'no configuration was read: give --conf DIR or set HADOOP_CONF_DIR' +
+  ' (a directory with core-site.xml and hdfs-site.xml)\n'
+let directory = ''
+
+beforeAll(async () => {
+  directory = await mkdtemp(join(tmpdir(), 'baton-conf-'))
+  const site = '<configuration></configuration>'
+  await writeFile(join(directory, 'hdfs-site.xml'), site)
+})
+afterAll(() => rm(directory, { recursive: true }))
+
+test('haadmin adds a hint to its error if no configuration was found', async () => {
+  expect(await run(['haadmin', '-getAllServiceState'])).toEqual({
+    rc: 255,
+    stdout: '',
+    stderr: `Failed to get service IDs\n${HINT}`,
+  })
+  const one = await run(['haadmin', '-getServiceState', 'nn1'])
+  expect(one.rc).toBe(255)
+  const text = 'Illegal argument: Unable to determine the name service ID.\n'
+  expect(one.stderr).toBe(text + HINT)
+})
+
+test('zkfc adds a hint to its error if no configuration was found', async () => {
+  const found = await run(['zkfc', '-D', 'baton.log.level=silent'])
+  expect(found.rc).toBe(1)
+  expect(found.stderr).toMatch(/^dfs\.nameservices \(not set\)/)
+  expect(found.stderr.endsWith(HINT)).toBe(true)
+})
+
+test('a JournalNode without a configuration warns at startup and names its edits directory', async () => {
+  const argv = ['journalnode', '-D', 'baton.log.level=silent']
+  for (const name of ['rpc', 'http']) argv.push('-D', `dfs.journalnode.${name}-address=127.0.0.1:0`)
+  const onSignal: CliIo['onSignal'] = (_signals, stop) => {
+    queueMicrotask(() => stop('SIGTERM'))
+    return () => {}
+  }
+  const started = (key: string) => run([...argv, '-D', `${key}=${directory}`], { io: { onSignal } })
+  const { stderr } = await started('hadoop.tmp.dir')
+  expect(stderr).toContain(`WARN: ${HINT}`)
+  const where = 'edits.dir is not set: journals are kept in /tmp/hadoop/dfs/journalnode/'
+  expect(stderr).toContain(where)
+  expect(await started('dfs.journalnode.edits.dir')).toEqual({ rc: 0, stdout: '', stderr: '' })
+})
+
+test('the hint about a missing configuration is not printed if a configuration was found in any supported place', async () => {
+  const argv = ['haadmin', '-getAllServiceState']
+  const bare = { rc: 255, stdout: '', stderr: 'Failed to get service IDs\n' }
+  expect(await run(['--conf', directory, ...argv])).toEqual(bare)
+  expect(await run(['--conf', join(directory, 'hdfs-site.xml'), ...argv])).toEqual(bare)
+  expect(await run(argv, { env: { HADOOP_CONF_DIR: directory } })).toEqual(bare)
+  expect(await run(argv, { io: { defaultConfDirectory: directory } })).toEqual(bare)
+})
+
+test('HADOOP_CONF_DIR takes precedence over the default directory', async () => {
+  const env = { HADOOP_CONF_DIR: '/no/such' }
+  const io = { defaultConfDirectory: directory }
+  const found = await run(['haadmin', '-getAllServiceState'], { env, io })
+  expect(found.stderr).toContain('configuration directory /no/such')
+})

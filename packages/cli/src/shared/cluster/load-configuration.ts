@@ -1,0 +1,100 @@
+import { Configuration } from '@baton/hadoop'
+import type { Disk } from '@baton/runtime'
+import { tmpdir } from 'node:os'
+import { userName, type CliIo } from '../io/cli-io.ts'
+import type { GenericOptions } from '../command-line/generic-options.ts'
+import { unknownKeyWarnings } from '../../core/known-keys.ts'
+
+type Named = Pick<GenericOptions, 'conf' | 'overrides'>
+
+const SITE_FILES = ['core-site.xml', 'hdfs-site.xml']
+const NOTHING_READ =
+  'no configuration was read: give --conf DIR or set HADOOP_CONF_DIR' +
+  ' (a directory with core-site.xml and hdfs-site.xml)\n'
+/**
+ * If the user sets one of these keys with -D, Baton assumes that the whole configuration is given
+ * on the command line. Error messages then omit the hint that no configuration files were found.
+ */
+const SUFFICIENT_KEYS: ReadonlySet<string> = new Set([
+  'dfs.nameservices',
+  'dfs.journalnode.edits.dir',
+])
+
+/**
+ * Loads core-site.xml and hdfs-site.xml. They are read from the directory of `--conf DIR`, else
+ * from HADOOP_CONF_DIR, else from the default directory if it contains one of them. With
+ * `--conf FILE`, that file is read after those two. Warnings are passed to `warn`, or by default
+ * printed on standard error.
+ */
+export async function loadConfiguration(
+  io: CliIo,
+  options: Named,
+  warn = (text: string): void => io.stderr(`WARN: ${text}\n`),
+): Promise<Configuration> {
+  const conf = await readConfiguration(io, options, warn)
+  for (const text of unknownKeyWarnings(conf)) warn(text)
+  return conf
+}
+
+/** Like `loadConfiguration`, but does not warn about misspelled keys. */
+export async function readConfiguration(
+  io: CliIo,
+  options: Named,
+  warn: (text: string) => void,
+): Promise<Configuration> {
+  const { disk } = await io.runtime()
+  return Configuration.load({
+    disk,
+    env: io.env,
+    overrides: options.overrides,
+    systemProperties: {
+      'user.name': userName(io),
+      'user.home': io.env['HOME'] ?? '/',
+      'java.io.tmpdir': tmpdir(),
+    },
+    warn,
+    ...(await findConfiguration(disk, io, options)),
+  })
+}
+
+/**
+ * Returns a hint to append to a configuration error if no configuration was found at all. Otherwise
+ * returns an empty string.
+ */
+export async function missingConfigurationHint(io: CliIo, options: Named): Promise<string> {
+  const { disk } = await io.runtime()
+  const { directory, files } = await findConfiguration(disk, io, options)
+  const given = options.overrides.some(([key]) => SUFFICIENT_KEYS.has(key))
+  return directory === undefined && files === undefined && !given ? NOTHING_READ : ''
+}
+
+export interface ConfigurationPaths {
+  readonly directory?: string
+  readonly files?: readonly string[]
+}
+
+/**
+ * Finds the directory of the Hadoop site files, and the extra file that `--conf FILE` may name. The
+ * result is empty if neither is found.
+ */
+export async function findConfiguration(
+  disk: Disk,
+  io: CliIo,
+  { conf: named }: Named,
+): Promise<ConfigurationPaths> {
+  const fromEnvironment = io.env['HADOOP_CONF_DIR']
+  const otherwise = fromEnvironment === '' ? undefined : fromEnvironment
+  if (named === undefined) {
+    const directory = otherwise ?? (await defaultDirectory(disk, io.defaultConfDirectory))
+    return directory === undefined ? {} : { directory }
+  }
+  if ((await disk.stat(named))?.isDirectory !== false) return { directory: named }
+  return { files: [named], ...(otherwise === undefined ? {} : { directory: otherwise }) }
+}
+
+async function defaultDirectory(disk: Disk, path: string): Promise<string | undefined> {
+  for (const name of SITE_FILES) {
+    if ((await disk.stat(`${path}/${name}`)) !== undefined) return path
+  }
+  return undefined
+}

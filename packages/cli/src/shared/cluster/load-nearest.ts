@@ -1,0 +1,23 @@
+import type { Configuration } from '@baton/hadoop'
+import type { CliIo } from '../io/cli-io.ts'
+import type { GenericOptions } from '../command-line/generic-options.ts'
+import { missingConfigurationHint, loadConfiguration } from './load-configuration.ts'
+import { connectToDemo } from './running-demo.ts'
+
+/**
+ * Like `loadConfiguration`, but falls back to the configuration of a demo that is running on this
+ * machine if no other configuration is found.
+ */
+export async function loadNearest(
+  io: CliIo,
+  options: Pick<GenericOptions, 'conf' | 'overrides'>,
+  warn?: (text: string) => void,
+): Promise<Configuration> {
+  const isNoneRead = (await missingConfigurationHint(io, options)) !== ''
+  const demo = isNoneRead ? await connectToDemo() : undefined
+  if (demo === undefined) return loadConfiguration(io, options, warn)
+  demo.socket.destroy()
+  const conf = demo.configuration
+  io.stderr(`Using the demo that runs on this machine: baton --conf ${conf}\n`)
+  return loadConfiguration(io, { ...options, conf }, warn)
+}

@@ -1,0 +1,82 @@
+/** Shared code of `baton server backup|restore|check`, `baton txnlog` and `baton snapshot`. */
+import { ZooKeeperError } from '@baton/client'
+import { DiskError, NetworkError } from '@baton/runtime'
+import { ConfigError, formatZxid, PersistenceError } from '@baton/server'
+import type { HistoryState } from '@baton/server'
+import type { CliIo } from '../io/cli-io.ts'
+import { EXIT } from '../command-line/exit-codes.ts'
+import { InputError, ownCommand } from '../command-line/own-command.ts'
+import type { Given, OwnCommand, Run } from '../command-line/own-command.ts'
+import { ArgumentError } from '../zookeeper/errors.ts'
+import { hexadecimal } from '../zookeeper/format-stat.ts'
+import { NoServerError } from '../zookeeper/session.ts'
+
+/**
+ * Defines a command that works on a server's stored data. It is like `ownCommand`, but also prints
+ * disk, network and ZooKeeper errors as plain messages, without a stack trace.
+ */
+export function storedCommand<Options extends object>(command: OwnCommand<Options>): Run {
+  const run = (given: Given<Options>): Promise<number> =>
+    command.run(given).catch((error: unknown) => failed(given.io, command.name, error))
+  return ownCommand({ ...command, run })
+}
+
+function failed(io: CliIo, name: string, error: unknown): number {
+  const isExpected = EXPECTED.some(kind => error instanceof kind)
+  if (!isExpected || !(error instanceof Error)) throw error
+  const isForbidden = error instanceof DiskError && error.code === 'EACCES'
+  const hint = isForbidden ? '. Run this as the user of the server' : ''
+  io.stderr(`baton ${name}: ${error.message}${hint}\n`)
+  return error instanceof ConfigError ? EXIT.usage : EXIT.problem
+}
+
+const EXPECTED = [
+  ...[InputError, PersistenceError, DiskError, NetworkError, ConfigError],
+  ...[ZooKeeperError, NoServerError, ArgumentError],
+]
+
+/** Summarizes a server's stored state (its znodes and sessions) for JSON output. */
+export function stateFacts({ tree, sessions, lastZxid, lastTimeMs, problems }: HistoryState) {
+  return {
+    zxid: formatZxid(lastZxid),
+    time: lastTimeMs === undefined ? null : new Date(lastTimeMs).toISOString(),
+    // Subtract 1 because `nodeCount` counts the root znode twice, as "" and as "/".
+    znodes: tree.nodeCount - 1,
+    dataBytes: tree.approximateDataSizeBytes,
+    sessions: sessions.size,
+    // Format the digest of the data tree in the same way as ZooKeeper's `hash` command.
+    digest: hexadecimal(tree.digest.toBigInt()).slice('0x'.length),
+    problems,
+  }
+}
+
+/** Formats a count with a noun, as in `1 znode` or `2 znodes`. */
+export function counted(count: number, name: string): string {
+  return `${count} ${name}${count === 1 ? '' : 's'}`
+}
+
+/**
+ * Summarizes a server's stored state in one line, as in `zxid 0x500000123 of
+ * 2026-12-21T14:05:09.120Z, 8 znodes, 2 sessions`.
+ */
+export function stateText(state: HistoryState): string {
+  const { zxid, time, znodes, sessions } = stateFacts(state)
+  const what = `${counted(znodes, 'znode')}, ${counted(sessions, 'session')}`
+  return `zxid ${zxid}${time === null ? '' : ` of ${time}`}, ${what}`
+}
+
+export function printWarnings(io: Pick<CliIo, 'stderr'>, problems: readonly string[]): void {
+  for (const problem of problems) io.stderr(`WARN: ${problem}\n`)
+}
+
+/**
+ * Prints at most `shownMax` of the lines. If there are more, it also prints how many were omitted.
+ */
+export function printFirst(
+  io: Pick<CliIo, 'stdout'>,
+  lines: readonly string[],
+  shownMax: number,
+): void {
+  for (const line of lines.slice(0, shownMax)) io.stdout(`${line}\n`)
+  if (lines.length > shownMax) io.stdout(`… and ${lines.length - shownMax} more\n`)
+}

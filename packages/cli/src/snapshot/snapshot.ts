@@ -1,0 +1,263 @@
+/**
+ * `baton snapshot`: shows, counts and compares the znodes in a snapshot or a data directory. It
+ * replaces ZooKeeper 3.9's `SnapshotFormatter`, `SnapshotRecursiveSummaryToolkit` and
+ * `SnapshotComparer`.
+ */
+import { isDeepStrictEqual } from 'node:util'
+import { formatZxid, PersistenceError } from '@baton/server'
+import type { DataTree, HistoryPoint, HistoryState } from '@baton/server'
+import { InvalidArgumentError } from 'commander'
+import { EXIT } from '../shared/command-line/exit-codes.ts'
+import { InputError, oneOf, type Given } from '../shared/command-line/own-command.ts'
+import { printJson } from '../shared/io/print.ts'
+import {
+  counted,
+  printFirst,
+  printWarnings,
+  storedCommand,
+} from '../shared/stored-state/command.ts'
+import { aclText, dataFacts, factsText } from '../shared/stored-state/describe.ts'
+import { hexadecimal } from '../shared/zookeeper/format-stat.ts'
+import { withProgress } from '../shared/stored-state/progress.ts'
+import { parseHistoryPoint, readState, identifySource } from '../shared/stored-state/source.ts'
+import { walkSubtree, isSystemPath, parsePath, type Znode } from '../shared/stored-state/znodes.ts'
+
+interface Common {
+  readonly at?: HistoryPoint
+  readonly path?: string
+  readonly json?: true
+}
+
+const READERS = { at: parseHistoryPoint, path: parsePath }
+
+function znodeFacts(node: Znode, withData: boolean) {
+  const { kind, ephemeralOwner, ctime, mtime } = node
+  return {
+    ...dataFacts(node.data, withData),
+    kind,
+    ...(kind === 'ephemeral' ? { session: hexadecimal(ephemeralOwner) } : {}),
+    version: node.version,
+    cversion: node.cversion,
+    aclVersion: node.aversion,
+    children: node.childCount,
+    czxid: formatZxid(node.czxid),
+    mzxid: formatZxid(node.mzxid),
+    pzxid: formatZxid(node.pzxid),
+    ctime: new Date(ctime).toISOString(),
+    mtime: new Date(mtime).toISOString(),
+    acl: aclText(node.acl.list),
+  }
+}
+
+const SHOW = storedCommand<Common & { readonly data?: true }>({
+  name: 'snapshot show',
+  usage:
+    '<snapshot, data directory or zoo.cfg> [--path <znode>] [--at <zxid or time>] [--data] [--json]',
+  help: `
+Prints one line per znode, sorted by path.
+
+Examples:
+  baton snapshot show /backup/zk/snapshot.500000123.gz
+  baton snapshot show /etc/zookeeper/zoo.cfg --path /kafka/controller --data
+  baton snapshot show zoo.cfg --at "2026-12-21 14:05"
+                                           the state at that time (UTC), if the txn logs still cover it
+  baton snapshot show --json zoo.cfg | jq 'select(.kind == "ephemeral")'
+                                           one JSON object per line
+
+Exit code: 0; 1 if the files cannot be read or the znode does not exist; 2 for wrong arguments.`,
+  readers: READERS,
+  run: async run => {
+    const { io, options } = run
+    const { at, path: top = '/', data = false, json } = options
+    const state = await withProgress(run, () => readState(run, run.args[0] ?? '', at))
+    printWarnings(io, state.problems)
+    let count = 0
+    for (const [path, node] of walkSubtree(state.tree, top)) {
+      count++
+      const facts = { path, ...znodeFacts(node, data) }
+      io.stdout(`${json ? JSON.stringify(facts) : factsText(facts)}\n`)
+      if (!(await io.waitForReader())) break
+    }
+    if (count > 0) return EXIT.ok
+    io.stderr(`${top} does not exist at zxid ${formatZxid(state.lastZxid)}\n`)
+    return EXIT.problem
+  },
+})
+
+interface Sum {
+  readonly path: string
+  znodes: number
+  dataBytes: number
+}
+
+const SUMMARY = storedCommand<Common & { readonly depth?: number }>({
+  name: 'snapshot summary',
+  usage:
+    '<snapshot, data directory or zoo.cfg> [--path <znode>] [--depth <levels>] [--at <zxid or time>] [--json]',
+  help: `
+Prints the number of znodes and the bytes of data in each subtree, largest first.
+
+Examples:
+  baton snapshot summary /etc/zookeeper/zoo.cfg
+  baton snapshot summary zoo.cfg --path /kafka --depth 2
+
+Exit code: 0; 1 if the files cannot be read or the znode does not exist; 2 for wrong arguments.`,
+  readers: {
+    ...READERS,
+    depth: text => {
+      if (/^\d{1,3}$/.test(text)) return Number(text)
+      throw new InvalidArgumentError('Expected a whole number.')
+    },
+  },
+  run: async run => {
+    const { io, options } = run
+    const { at, path: top = '/', depth = 1, json } = options
+    const { tree, problems } = await withProgress(run, () => readState(run, run.args[0] ?? '', at))
+    printWarnings(io, problems)
+    if (tree.get(top) === undefined) throw new InputError(`${top} does not exist`)
+    const sums = sumSubtrees(tree, top, depth)
+    if (json) printJson(io, sums)
+    else {
+      for (const { path, znodes, dataBytes } of sums) {
+        io.stdout(`${path}  ${counted(znodes, 'znode')}, ${counted(dataBytes, 'byte')}\n`)
+        if (!(await io.waitForReader())) break
+      }
+    }
+    return EXIT.ok
+  },
+})
+
+function sumSubtrees(tree: DataTree, top: string, depth: number): readonly Sum[] {
+  const sums: Sum[] = []
+  /** The running totals for the subtrees of the current znode's ancestors, from `top` down. */
+  const above: Sum[] = []
+  const levelOf = (path: string): number => path.split('/').filter(part => part !== '').length
+  const topLevel = levelOf(top)
+  for (const [path, node] of walkSubtree(tree, top)) {
+    const level = levelOf(path) - topLevel
+    if (level <= depth) {
+      above.length = level
+      const sum = { path, znodes: 0, dataBytes: 0 }
+      above.push(sum)
+      sums.push(sum)
+    }
+    for (const sum of above) {
+      sum.znodes++
+      sum.dataBytes += node.dataLength
+    }
+  }
+  return sums.sort((a, b) => b.dataBytes - a.dataBytes || b.znodes - a.znodes)
+}
+
+const DIFFERENCES_SHOWN_MAX = 50
+
+interface Difference {
+  readonly path: string
+  readonly what: string
+}
+
+const COMPARE = storedCommand<Common>({
+  name: 'snapshot compare',
+  usage:
+    '<snapshot, data directory or zoo.cfg> <another one> [--path <znode>] [--at <zxid or time>] [--json]',
+  help: `
+Lists the znodes that differ between two servers, or between a server and a backup. If one of them is
+ahead, it is compared as of the other's last txn, provided that its files go back that far. /zookeeper is
+ignored, because each server maintains its own copy.
+
+Examples:
+  baton snapshot compare /var/lib/zookeeper /tmp/zk2/zookeeper
+  baton snapshot compare zoo.cfg /backup/zk/snapshot.500000123.gz --path /kafka
+
+Exit code: 0 the znodes are the same; 1 they differ, or files cannot be read; 2 for wrong arguments.`,
+  readers: READERS,
+  run: run =>
+    withProgress(run, async () => {
+      const { io, args, options } = run
+      const states = await statesAtOneTxn(run)
+      const [one, other] = states
+      const names = args.map((name, at) => `${name} (${formatZxid(states[at]?.lastZxid ?? 0)})`)
+      printWarnings(io, [...one.problems, ...other.problems])
+      if (one.lastZxid !== other.lastZxid) {
+        const what = 'they end with different txns, which may explain the differences'
+        io.stderr(`WARN: ${names.join(' and ')}: ${what}\n`)
+      }
+      const { path: top = '/' } = options
+      if (states.every(({ tree }) => tree.get(top) === undefined)) {
+        throw new InputError(`${top} exists in neither source`)
+      }
+      const differences = [...findDifferences([one.tree, other.tree], names, top)]
+      if (options.json) printJson(io, differences)
+      else {
+        const lines = differences.map(({ path, what }) => `${path}  ${what}`)
+        printFirst(io, lines, DIFFERENCES_SHOWN_MAX)
+        const count = counted(differences.length, 'difference')
+        io.stdout(`${count} between ${names.join(' and ')}\n`)
+      }
+      return differences.length === 0 ? EXIT.ok : EXIT.problem
+    }),
+})
+
+type Pair<T> = readonly [T, T]
+
+async function statesAtOneTxn(run: Given<Common>): Promise<Pair<HistoryState>> {
+  const [first = '', second = ''] = run.args
+  const { at } = run.options
+  // Check that both paths on the command line are valid before loading either. Loading the first
+  // one may take a long time, and a typo in the second should be reported at once.
+  for (const given of run.args) await identifySource(run, given)
+  const [one, other] = [await readState(run, first, at), await readState(run, second, at)]
+  const zxid = Math.min(one.lastZxid, other.lastZxid)
+  const backTo = async (state: HistoryState, given: string): Promise<HistoryState> => {
+    if (state.lastZxid === zxid || (await identifySource(run, given)).kind === 'snapshot')
+      return state
+    try {
+      return await readState(run, given, { zxid })
+    } catch (error) {
+      if (!(error instanceof PersistenceError)) throw error
+      return state
+    }
+  }
+  return [await backTo(one, first), await backTo(other, second)]
+}
+
+function* findDifferences(
+  [one, other]: Pair<DataTree>,
+  names: readonly string[],
+  top: string,
+): Generator<Difference> {
+  for (const [path, node] of walkSubtree(one, top)) {
+    if (isSystemPath(path)) continue
+    const counterpart = other.get(path)
+    if (counterpart === undefined) yield { path, what: `is not in ${names[1]}` }
+    else {
+      const what = howTheyDiffer(node, counterpart)
+      if (what.length > 0) yield { path, what: what.join(', ') }
+    }
+  }
+  for (const [path] of walkSubtree(other, top)) {
+    if (!isSystemPath(path) && one.get(path) === undefined)
+      yield { path, what: `is not in ${names[0]}` }
+  }
+}
+
+function howTheyDiffer(node: Znode, counterpart: Znode): readonly string[] {
+  const [a, b] = [znodeFacts(node, false), znodeFacts(counterpart, false)]
+  const named = Object.entries(a).flatMap(([name, value]) => {
+    const its = b[name as keyof typeof b]
+    return value === its ? [] : [`${name} ${value} and ${its}`]
+  })
+  const hasOtherData =
+    Buffer.compare(node.data ?? Buffer.of(), counterpart.data ?? Buffer.of()) !== 0
+  // The formatted ACLs hide password hashes, so equal texts can stand for different ACLs. Compare
+  // the ACL entries too.
+  const hasOtherHash = a.acl === b.acl && !isDeepStrictEqual(node.acl.list, counterpart.acl.list)
+  return [
+    ...(hasOtherData ? ['different data'] : []),
+    ...named,
+    ...(hasOtherHash ? ['a different password in the ACL'] : []),
+  ]
+}
+
+/** Runs `baton snapshot`. */
+export const runSnapshot = oneOf('snapshot', { show: SHOW, summary: SUMMARY, compare: COMPARE })

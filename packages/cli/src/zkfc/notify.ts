@@ -1,0 +1,94 @@
+/** Sets up a controller's notifications from `baton.zkfc.notify`. */
+import type { Deliver, Notifier } from '@baton/console/node'
+import type { NameserviceStatus } from '@baton/console/status'
+import {
+  ConfigurationError,
+  getIndirect,
+  getNameNodeIds,
+  getNameServiceIds,
+  type Configuration,
+} from '@baton/hadoop'
+import type { Runtime } from '@baton/runtime'
+import type { CliIo } from '../shared/io/cli-io.ts'
+import type { GenericOptions } from '../shared/command-line/generic-options.ts'
+import { NOTIFY } from '../core/known-keys.ts'
+
+const { key: KEY } = NOTIFY
+const STATUS_TIMEOUT_MS = 30_000
+
+interface Notifying {
+  readonly io: CliIo
+  readonly generic: GenericOptions
+  readonly conf: Configuration
+  readonly runtime: Runtime
+  readonly nameservice: string
+}
+
+/**
+ * Creates the notifier that `baton.zkfc.notify` configures. Returns undefined if that key is unset
+ * or invalid, and the controller then runs without notifications.
+ */
+export async function createNotifier(given: Notifying): Promise<Notifier | undefined> {
+  try {
+    const destination = ((await getIndirect(given.conf, KEY, given.runtime.disk)) ?? '').trim()
+    return destination === '' ? undefined : await buildNotifier(destination, given)
+  } catch (error) {
+    if (!(error instanceof ConfigurationError)) throw error
+    given.runtime.logger.warn({ key: KEY }, `failover notifications are disabled: ${error.message}`)
+    return undefined
+  }
+}
+
+async function buildNotifier(
+  destination: string,
+  { io, generic, conf, runtime, nameservice }: Notifying,
+): Promise<Notifier> {
+  const { byHttp, byProgram, Notifier } = await import('@baton/console/node')
+  const environment = Object.fromEntries(
+    Object.entries(io.env).flatMap(([name, value]) => (value === undefined ? [] : [[name, value]])),
+  )
+  const send: Deliver = isUrl(destination)
+    ? byHttp(runtime, parseUrl(conf, destination))
+    : byProgram(runtime.exec, destination, environment)
+  const nodes = Object.fromEntries(
+    getNameServiceIds(conf).map(id => [id, getNameNodeIds(conf, id)] as const),
+  )
+  const look = async (): Promise<NameserviceStatus | undefined> => {
+    // The notifier needs the cluster's status. Get it by running `baton status` as a separate
+    // process, so that a failure of that query cannot affect the controller.
+    const overrides = generic.overrides.flatMap(([key, value]) => ['-D', `${key}=${value}`])
+    const files = generic.confs.flatMap(path => ['--conf', path])
+    const command = [...io.program, ...files, ...overrides, 'status', '--json']
+    const { stdout } = await runtime.exec.run([...command, '-ns', nameservice], {
+      timeoutMs: STATUS_TIMEOUT_MS,
+      env: environment,
+    })
+    return parseStatus(stdout)
+  }
+  return new Notifier({ runtime, nodes, look, send })
+}
+
+function isUrl(text: string): boolean {
+  return /^https?:\/\//i.test(text)
+}
+
+function parseUrl(conf: Configuration, text: string): URL {
+  try {
+    return new URL(text)
+  } catch (error) {
+    if (!(error instanceof TypeError)) throw error
+    // The message leaves out the URL, because webhook URLs often contain a secret.
+    throw new ConfigurationError([`${KEY} (${conf.sourceOf(KEY)}): the value is not a valid URL`])
+  }
+}
+
+/** Parses the output of `baton status --json`. Returns undefined if it is truncated or empty. */
+function parseStatus(stdout: string): NameserviceStatus | undefined {
+  try {
+    const parsed = JSON.parse(stdout) as { readonly nameservices?: readonly NameserviceStatus[] }
+    return parsed.nameservices?.[0]
+  } catch (error) {
+    if (error instanceof SyntaxError) return undefined
+    throw error
+  }
+}

@@ -1,0 +1,125 @@
+import { REDIS_URL } from '@baton/console/settings'
+import { Configuration, ConfigurationError, localIdentity, promoteKeys } from '@baton/hadoop'
+import { JournalEpochs } from '@baton/journal'
+import { createLogger, loadExec, nodeHttp } from '@baton/runtime/node'
+import { loginProperties, runZkfc } from '@baton/zkfc'
+import { createProcLocalProcesses } from '@baton/zkfc/node'
+import { userName, type CliIo } from '../shared/io/cli-io.ts'
+import { UsageError, type GenericOptions } from '../shared/command-line/generic-options.ts'
+import {
+  missingConfigurationHint,
+  loadConfiguration,
+  readConfiguration,
+} from '../shared/cluster/load-configuration.ts'
+import { LOG_LEVEL } from '../core/known-keys.ts'
+import { createNotifier } from './notify.ts'
+import { logStateOnQuit } from '../shared/processes/state-report.ts'
+
+const EXIT_FAILED = 1
+const HELP: ReadonlySet<string> = new Set(['-h', '-help', '--help'])
+
+/**
+ * Runs `baton zkfc`. The failover controller is implemented in `runZkfc`. This function supplies it
+ * with the configuration, streams and signals of the real process.
+ */
+export async function runZkfcCommand(io: CliIo, generic: GenericOptions): Promise<number> {
+  try {
+    const exitCode = await runWith(io, generic)
+    if (exitCode === EXIT_FAILED) io.stderr(await missingConfigurationHint(io, generic))
+    return exitCode
+  } catch (error) {
+    if (!(error instanceof ConfigurationError) && !(error instanceof UsageError)) throw error
+    io.stderr(`${error.message}\n`)
+    return EXIT_FAILED
+  }
+}
+
+async function runWith(io: CliIo, generic: GenericOptions): Promise<number> {
+  const misplaced = generic.rest.find(arg => arg.startsWith('-D'))
+  if (misplaced !== undefined) {
+    throw new UsageError(
+      `${misplaced} comes after ${generic.rest[0]}: write -D key=value before it`,
+    )
+  }
+  const conf = await loadUnlessHelp(io, generic)
+  const { own, nameservice } = await promoteLocalKeys(conf, io)
+  const logger = await createLogger({ level: own.read(LOG_LEVEL), fields: { component: 'zkfc' } })
+  const runtime = await io.runtime(logger)
+  const describeState = await logStateOnQuit(io, 'zkfc')
+  await loadExec()
+  // Load the Redis client only if the controller is configured to store its events in Redis.
+  const sink =
+    own.read(REDIS_URL) === undefined
+      ? undefined
+      : (await import('@baton/console')).createRedisEventSink(own, runtime)
+  const isController = generic.rest.length === 0 && nameservice !== undefined
+  const notifier = isController
+    ? await createNotifier({ io, generic, conf: own, runtime, nameservice })
+    : undefined
+  const listeners = [sink, notifier].flatMap(one => one?.listener ?? [])
+  try {
+    return await runZkfc(generic.rest, {
+      runtime,
+      conf,
+      reload: () => readConfiguration(io, generic, () => {}),
+      hadGenericOptions: hadGenericOptions(generic),
+      env: io.env,
+      user: userName(io),
+      localAddresses: io.localAddresses(),
+      localProcesses: createProcLocalProcesses(),
+      stdout: io.stdout,
+      stderr: io.stderr,
+      readLine: io.readLine,
+      onSignal: io.onSignal,
+      onController: controller => describeState(() => controller.status()),
+      startHttp: nodeHttp(logger),
+      openJournal: (own, nameserviceId) => JournalEpochs.open(own, nameserviceId, runtime.network),
+      listeners,
+      ...(sink && { droppedEvents: () => ({ redis: sink.droppedTotal }) }),
+    })
+  } finally {
+    notifier?.close()
+    await sink?.close()
+  }
+}
+
+/**
+ * Returns the configuration in which the local NameNode's suffixed keys (`key.NS.NN`) override the
+ * plain keys. If the local NameNode cannot be identified, returns the configuration unchanged, and
+ * `runZkfc` reports the error later.
+ */
+async function promoteLocalKeys(
+  conf: Configuration,
+  io: CliIo,
+): Promise<{ readonly own: Configuration; readonly nameservice: string | undefined }> {
+  const { network } = await io.runtime()
+  try {
+    const resolve = (host: string): Promise<readonly string[]> => network.resolve(host)
+    const { nameserviceId, namenodeId } = await localIdentity(conf, io.localAddresses(), resolve)
+    return { own: promoteKeys(conf, nameserviceId, namenodeId), nameservice: nameserviceId }
+  } catch (error) {
+    if (error instanceof ConfigurationError) return { own: conf, nameservice: undefined }
+    throw error
+  }
+}
+
+/**
+ * Loads the Hadoop configuration. If the only argument is `-help`, no files are read, so that the
+ * help works even if the configuration files are invalid.
+ */
+async function loadUnlessHelp(io: CliIo, generic: GenericOptions): Promise<Configuration> {
+  const [arg = ''] = generic.rest
+  const onlyHelp = generic.rest.length === 1 && HELP.has(arg) && !hadGenericOptions(generic)
+  if (onlyHelp) return Configuration.fromEntries([])
+  // -D options on the command line take precedence over environment variables.
+  const overrides = [...loginProperties(io.env), ...generic.overrides]
+  return loadConfiguration(io, { ...generic, overrides })
+}
+
+/**
+ * Returns true if the command line had one of Hadoop's generic options, such as `-D`. Baton's own
+ * option `--conf` does not count.
+ */
+function hadGenericOptions(generic: GenericOptions): boolean {
+  return generic.overrides.length > 0 || generic.ignored.length > 0
+}
