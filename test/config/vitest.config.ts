@@ -23,10 +23,10 @@ const SLOW = [
   'packages/journal/src/writer/quorum-journal-upgrade.test.ts',
   'packages/runtime/src/node/{log-file,node-exec-group}.test.ts',
   'packages/security/src/key-store/read-key-store.test.ts',
-  'packages/server/src/clients/zookeeper-server-connections.test.ts',
+  'packages/server/src/serving/zookeeper-server-connections.test.ts',
   'packages/server/src/quorum-server-{full-disk,last-copy,stuck}.test.ts',
-  'packages/server/src/storage/{backup,log-rewrite,snapshot-stream,torn-tail}.test.ts',
-  'packages/server/src/storage/{file-txn-snap-log-rewritten,txn-log-range}.test.ts',
+  'packages/server/src/storage/*/{backup,log-rewrite,snapshot-stream,torn-tail}.test.ts',
+  'packages/server/src/storage/{file-txn-snap-log-rewritten,txn-log/txn-log-range}.test.ts',
   'packages/zkfc/src/control/pause-by-hand.test.ts',
   'test/simulation/{simulation,*/*}.test.ts',
 ]

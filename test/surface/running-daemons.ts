@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { METRICS } from '../../packages/server/src/clients/metric-table.ts'
+import { METRICS } from '../../packages/server/src/metrics/metric-table.ts'
 import { Rig } from '../e2e/rig.ts'
 import { canConnect, freePorts, until } from '../harness/child.ts'
 import { Ensemble, serversOf } from '../harness/ensemble.ts'

@@ -3,7 +3,7 @@ import { CreateRequest, encode, OpCode, OPEN_ACL_UNSAFE, PacketType } from '@bat
 import type { Runtime } from '@baton/runtime'
 import { describe, expect, test } from 'vitest'
 import { FileTxnSnapLog } from './storage/file-txn-snap-log.ts'
-import { writeSnapshotStream } from './storage/snapshot-stream.ts'
+import { writeSnapshotStream } from './storage/snapshots/snapshot-stream.ts'
 import type { DataTree } from './core/tree/data-tree.ts'
 import { epochOf, zxidOf } from './core/tree/zxid.ts'
 import { withEnsemble, type EnsembleWorld } from '../test/support/ensemble-world.ts'

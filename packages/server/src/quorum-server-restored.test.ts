@@ -2,9 +2,9 @@
 import { CreateRequest, encode, OpCode, OPEN_ACL_UNSAFE } from '@baton/jute'
 import type { Disk } from '@baton/runtime'
 import { expect, test } from 'vitest'
-import { restore, writeBackup } from './storage/backup.ts'
-import { dataDirectories } from './storage/data-files.ts'
-import { readHistory, readSnapshotAlone } from './storage/history-reader.ts'
+import { restore, writeBackup } from './storage/backup/backup.ts'
+import { dataDirectories } from './storage/files/data-files.ts'
+import { readHistory, readSnapshotAlone } from './storage/recovery/history-reader.ts'
 import { withEnsemble, type EnsembleWorld } from '../test/support/ensemble-world.ts'
 
 const PLACE = { dataDir: '/data', dataLogDir: '/data' }

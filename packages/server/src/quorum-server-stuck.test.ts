@@ -9,7 +9,7 @@ import {
   PacketType,
 } from '@baton/jute'
 import { expect, test } from 'vitest'
-import { writeSnapshotStream } from './storage/snapshot-stream.ts'
+import { writeSnapshotStream } from './storage/snapshots/snapshot-stream.ts'
 import { DataTree } from './core/tree/data-tree.ts'
 import { zxidOf } from './core/tree/zxid.ts'
 import { withEnsemble, type EnsembleWorld } from '../test/support/ensemble-world.ts'

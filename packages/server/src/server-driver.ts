@@ -5,16 +5,20 @@
 import { formatAddress, type Address } from '@baton/runtime'
 import type { ServerView } from './admin/admin-commands.ts'
 import type { PeerView } from './admin/peer-view.ts'
-import type { ServerStatus } from './clients/server-status.ts'
-import { ZooKeeperServer, type ZooKeeperServerOptions } from './clients/zookeeper-server.ts'
+import type { ServerStatus } from './metrics/server-status.ts'
+import {
+  ZooKeeperServer,
+  type OpenedOptions,
+  type ZooKeeperServerOptions,
+} from './serving/zookeeper-server.ts'
 import { formatZxid } from './core/tree/zxid.ts'
 import type { CommittedLog } from './core/zab/committed-log.ts'
-import type { OpenedOptions, RunningServer, ServerEnd } from './server.ts'
-import type { SnapshotInfo } from './storage/file-snap.ts'
+import type { RunningServer, ServerEnd } from './server.ts'
+import type { SnapshotInfo } from './storage/snapshots/file-snap.ts'
 import type { Recovered } from './storage/file-txn-snap-log.ts'
-import { makeLogSync } from './storage/log-sync.ts'
+import { makeLogSync } from './serving/log-sync.ts'
 import { ReplicatedLog } from './storage/replicated-log.ts'
-import { SnapshotKeeper } from './storage/snapshot-keeper.ts'
+import { SnapshotKeeper } from './serving/snapshot-keeper.ts'
 
 /** The behavior that differs between a standalone server and a member of an ensemble. */
 interface ServerKind extends Pick<ZooKeeperServerOptions, 'quorum' | 'learners' | 'onTurnEnd'> {

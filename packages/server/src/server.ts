@@ -1,35 +1,8 @@
 /** The interface between a running server, standalone or in an ensemble, and its program. */
-import type { Address, Runtime } from '@baton/runtime'
-import type { ServerConfig } from './config/config.ts'
-import type { ServerProcess } from './storage/directory-lock.ts'
-import type { SaslAcceptor } from './clients/sasl-acceptor.ts'
-import type { ServerNetworks } from './networks.ts'
-import type { ProcessFacts } from './clients/process-facts.ts'
-import type { Auditor } from './core/requests/audit.ts'
+import type { Address } from '@baton/runtime'
 import type { ServerView } from './admin/admin-commands.ts'
-import type { SnapshotInfo } from './storage/file-snap.ts'
-import type { ServerStatus } from './clients/server-status.ts'
-
-export type ServerRuntime = Pick<Runtime, 'clock' | 'random' | 'network' | 'disk' | 'logger'>
-
-export interface ServerOptions {
-  readonly runtime: ServerRuntime
-  readonly config: ServerConfig
-  /**
-   * The pid and host name to write into the directory's lock file. A second server that finds the
-   * directory locked shows them in its error message.
-   */
-  readonly owner?: ServerProcess
-}
-
-/** The options plus the resources that `startServer` has opened. */
-export interface OpenedOptions extends ServerOptions {
-  readonly facts: ProcessFacts
-  /** The audit log, or undefined if auditing is off. */
-  readonly audit: Auditor | undefined
-  readonly saslAcceptor: SaslAcceptor | undefined
-  readonly networks: ServerNetworks
-}
+import type { SnapshotInfo } from './storage/snapshots/file-snap.ts'
+import type { ServerStatus } from './metrics/server-status.ts'
 
 /** How a server ended. `error` is the fatal error, or undefined after `stop`. */
 export interface ServerEnd {

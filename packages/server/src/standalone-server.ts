@@ -8,9 +8,10 @@
  * server waits for space.
  */
 import { CommittedLog } from './core/zab/committed-log.ts'
-import { ServedMembershipsFile } from './membership/served-lists-file.ts'
+import { ServedMembershipsFile } from './storage/quorum-state/served-memberships-file.ts'
 import { ServerDriver } from './server-driver.ts'
-import type { OpenedOptions, RunningServer } from './server.ts'
+import type { RunningServer } from './server.ts'
+import type { OpenedOptions } from './serving/zookeeper-server.ts'
 import { openServerStore, type ServerStore } from './storage/server-store.ts'
 
 const LOG_FAILED =

@@ -9,7 +9,7 @@ import { Follower } from '../../../packages/server/src/core/zab/follower.ts'
 import { Leader } from '../../../packages/server/src/core/zab/leader.ts'
 import { sameVote } from '../../../packages/server/src/core/election/vote.ts'
 import { epochOf, zxidOf } from '../../../packages/server/src/core/tree/zxid.ts'
-import { ZooKeeperServer } from '../../../packages/server/src/clients/zookeeper-server.ts'
+import { ZooKeeperServer } from '../../../packages/server/src/serving/zookeeper-server.ts'
 import { PacketType } from '@baton/jute'
 
 let listener

@@ -4,17 +4,21 @@
  */
 import { formatAddress, type Disk } from '@baton/runtime'
 import type { ServerConfig } from '../config/config.ts'
-import { interestOps } from '../clients/connection-texts.ts'
-import { computeTreeDigest } from '../clients/digest-listing.ts'
-import type { WordSource } from '../clients/four-letter-words.ts'
-import { monitorValues } from '../clients/monitor-values.ts'
-import type { ServerCnxn } from '../clients/server-cnxn.ts'
-import type { ServerStatus } from '../clients/server-status.ts'
-import { CnxnStatistics, type Sizes } from '../clients/statistics.ts'
-import { pathsBySession, sessionsByPath, type Gathering } from '../clients/watch-listing.ts'
+import { interestOps } from '../clients/four-letter-words/connection-texts.ts'
+import { computeTreeDigest } from '../clients/four-letter-words/digest-listing.ts'
+import type { WordSource } from '../clients/four-letter-words/four-letter-words.ts'
+import { monitorValues } from '../metrics/monitor-values.ts'
+import type { ServerCnxn } from '../clients/connections/server-cnxn.ts'
+import type { ServerStatus } from '../metrics/server-status.ts'
+import { CnxnStatistics, type Sizes } from '../metrics/statistics.ts'
+import {
+  pathsBySession,
+  sessionsByPath,
+  type Gathering,
+} from '../clients/four-letter-words/watch-listing.ts'
 import { shortNameOf } from '../core/requests/operations.ts'
 import { counterOf, epochOf, formatZxid } from '../core/tree/zxid.ts'
-import { dataDirectories, listDataFiles } from '../storage/data-files.ts'
+import { dataDirectories, listDataFiles } from '../storage/files/data-files.ts'
 import type { Json } from './json-text.ts'
 import type { PeerView } from './peer-view.ts'
 

@@ -5,10 +5,10 @@
  */
 import { messageOf, oneByOne, textAnswer } from '@baton/runtime'
 import type { Clock, Disk, HttpAnswer, HttpRequest, Logger } from '@baton/runtime'
-import type { Gathering } from '../clients/watch-listing.ts'
+import type { Gathering } from '../clients/four-letter-words/watch-listing.ts'
 import type { ServerConfig } from '../config/config.ts'
-import type { SnapshotInfo } from '../storage/file-snap.ts'
-import { openWholeSnapshot, type WholeSnapshot } from '../storage/whole-snapshot.ts'
+import type { SnapshotInfo } from '../storage/snapshots/file-snap.ts'
+import { openWholeSnapshot, type WholeSnapshot } from '../storage/backup/whole-snapshot.ts'
 import { formatZxid } from '../core/tree/zxid.ts'
 import { RateLimit, checkAccess } from './admin-access.ts'
 import { ADMIN_COMMANDS } from './admin-commands.ts'

@@ -4,9 +4,9 @@
  * serving meanwhile, so the upload may use only a part of the free memory.
  */
 import type { ServerConfig } from '../config/config.ts'
-import { stateOfSnapshot, TREE, type HistoryState } from '../storage/history-reader.ts'
-import { decompressed } from '../storage/snapshot-compression.ts'
-import { SnapshotDecoder } from '../storage/snapshot-reader.ts'
+import { stateOfSnapshot, TREE, type HistoryState } from '../storage/recovery/history-reader.ts'
+import { decompressed } from '../storage/files/snapshot-compression.ts'
+import { SnapshotDecoder } from '../storage/snapshots/snapshot-reader.ts'
 
 export interface MemoryBudget {
   /** The number of bytes that the upload may use. */

@@ -17,7 +17,7 @@ import {
   type ValuesOf,
 } from '@baton/runtime/settings'
 import { ZOOKEEPER_TLS_KEYS } from '@baton/security'
-import { FOUR_LETTER_WORDS } from '../clients/first-bytes.ts'
+import { FOUR_LETTER_WORDS } from '../core/clients/first-bytes.ts'
 import { buildAuthConfig, isAuthListKey, type AuthConfig } from './auth-config.ts'
 import { ConfigError } from './config-error.ts'
 import { isLoopback, standaloneHosts, type Hosts } from './default-hosts.ts'

@@ -28,7 +28,7 @@ import {
 import { configDifference, isSamePlace } from '../core/membership/list-difference.ts'
 import { AuthenticatedNetwork } from '../quorum-auth/authenticated-network.ts'
 import type { QuorumAuth } from '../quorum-auth/quorum-auth.ts'
-import { PeerWarnings } from './peer-warnings.ts'
+import { PeerWarnings } from '../network/peer-warnings.ts'
 import { discard, ElectionPeer, type PeerHost } from './election-peer.ts'
 
 export interface QuorumCnxnManagerOptions {

@@ -2,7 +2,7 @@
 import { messageOf, type Logger } from '@baton/runtime'
 import { LogFile } from '@baton/runtime/node'
 import type { ServerConfig } from '../config/config.ts'
-import type { ProcessFacts } from '../clients/process-facts.ts'
+import type { ProcessFacts } from '../metrics/process-facts.ts'
 import { Auditor, type AuditLog } from '../core/requests/audit.ts'
 
 /**

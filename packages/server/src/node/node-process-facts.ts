@@ -2,7 +2,7 @@ import { readdirSync, readFileSync, statSync, type Dirent } from 'node:fs'
 import { arch, hostname, release, tmpdir, type, userInfo } from 'node:os'
 import { join, resolve } from 'node:path'
 import { getHeapStatistics } from 'node:v8'
-import type { ProcessFacts, Rows } from '../clients/process-facts.ts'
+import type { ProcessFacts, Rows } from '../metrics/process-facts.ts'
 import { makeProcessMetrics } from './process-metrics.ts'
 
 /** Reads process information synchronously. That is fast, because the kernel has it in memory. */

@@ -3,9 +3,9 @@ import { expect, test } from 'vitest'
 import { MemoryDisk } from '../../test/storage/memory-disk.ts'
 import { DIRECTORY, fill, log, open } from '../../test/storage/store.ts'
 import { TxnMaker } from '../../test/tree/txn-maker.ts'
-import { readHistory } from './history-reader.ts'
-import { keepAside } from './keep-aside.ts'
-import { TruncationError } from './persistence-error.ts'
+import { readHistory } from './recovery/history-reader.ts'
+import { keepAside } from './files/keep-aside.ts'
+import { TruncationError } from './files/persistence-error.ts'
 
 /** Writes log.1, log.5 and log.9 with four txns each, and the snapshots 0, 4 and 8. */
 async function storeWithThreeLogs() {

@@ -1,7 +1,7 @@
 import { Simulation } from '@baton/simulation'
 import { expect, test } from 'vitest'
 import { FileTxnSnapLog } from './file-txn-snap-log.ts'
-import { PersistenceError } from './persistence-error.ts'
+import { PersistenceError } from './files/persistence-error.ts'
 import { DataTree } from '../core/tree/data-tree.ts'
 import { dump, TxnMaker } from '../../test/tree/txn-maker.ts'
 import type { MadeTxn } from '../../test/tree/txn-maker.ts'

@@ -13,14 +13,7 @@ import { assert, Fifo } from '@baton/runtime'
 import type { FileTxnSnapLog } from './file-txn-snap-log.ts'
 import type { Txn } from '../core/tree/txn.ts'
 import type { CommittedLog } from '../core/zab/committed-log.ts'
-import type { Request } from '../core/requests/request.ts'
-
-export interface LogEntry {
-  readonly header: TxnHeader
-  readonly txn: Txn
-  /** The original request, if this server proposed the txn. */
-  readonly request: Request | undefined
-}
+import type { LogEntry, Request } from '../core/requests/request.ts'
 
 export interface ReplicatedLogOptions {
   readonly store: FileTxnSnapLog

@@ -1,12 +1,12 @@
 /** Opens and closes a server's store together with the locks on its directories. */
 import { DiskError, type Disk } from '@baton/runtime'
 import type { ServerConfig } from '../config/config.ts'
-import { lockDirectories } from './directory-lock.ts'
+import { lockDirectories } from './files/directory-lock.ts'
 import { FileTxnSnapLog, type Recovered } from './file-txn-snap-log.ts'
-import { FullDisk } from './full-disk.ts'
-import { withRemedy } from './remedy.ts'
-import type { FileTxnSnapLogOptions } from './storage-options.ts'
-import type { ServerOptions } from '../server.ts'
+import { FullDisk } from './files/full-disk.ts'
+import { withRemedy } from './files/remedy.ts'
+import type { FileTxnSnapLogOptions } from './files/storage-options.ts'
+import type { ServerOptions } from '../config/server-options.ts'
 
 export interface ServerStore {
   readonly recovered: Recovered

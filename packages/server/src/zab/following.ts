@@ -17,7 +17,7 @@ import {
 import { assert, CoreRunner, formatAddress, NetworkError, unreachable } from '@baton/runtime'
 import type { Address, Cancel, Connection } from '@baton/runtime'
 import { LearnerCnxn } from './learner-cnxn.ts'
-import { TruncationError } from '../storage/persistence-error.ts'
+import { TruncationError } from '../storage/files/persistence-error.ts'
 import type {
   ForwardedRequest as Forwarded,
   LearnerProposer,

@@ -17,7 +17,7 @@ import {
 import type { QuorumPacket } from '@baton/jute'
 import { CoreRunner, formatAddress, unreachable } from '@baton/runtime'
 import type { Address, Connection } from '@baton/runtime'
-import type { LeaderStatus } from '../clients/server-status.ts'
+import type { LeaderStatus } from '../metrics/server-status.ts'
 import { LearnerCnxn } from './learner-cnxn.ts'
 import type { Proposer } from '../core/requests/proposer.ts'
 import type { Request } from '../core/requests/request.ts'

@@ -5,7 +5,7 @@
  * The next election begins only after the epochs and configurations have been written.
  */
 import type { DiskCompletion, SaveEpoch, SaveMemberships } from '../core/zab/inputs-and-effects.ts'
-import { isDiskFull } from '../storage/full-disk.ts'
+import { isDiskFull } from '../storage/files/full-disk.ts'
 import type { PeerContext } from './peer-context.ts'
 
 export class RoleDisk {

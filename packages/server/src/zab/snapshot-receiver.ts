@@ -6,9 +6,9 @@
  */
 import type { DataTreeOptions } from '../core/tree/data-tree.ts'
 import type { LearnerCnxn } from './learner-cnxn.ts'
-import type { SnapshotState } from '../storage/snapshot-body-reader.ts'
-import { SnapshotStreamReader } from '../storage/snapshot-stream.ts'
-import type { SnapshotWriter } from '../storage/snapshot-writer.ts'
+import type { SnapshotState } from '../storage/snapshots/snapshot-body-reader.ts'
+import { SnapshotStreamReader } from '../storage/snapshots/snapshot-stream.ts'
+import type { SnapshotWriter } from '../storage/snapshots/snapshot-writer.ts'
 
 export interface SnapshotReceiverOptions {
   /** The options for the new tree. */

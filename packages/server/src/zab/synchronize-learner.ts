@@ -6,7 +6,7 @@
 import { PacketType, writeQuorumPacket, Writer } from '@baton/jute'
 import { formatAddress } from '@baton/runtime'
 import type { LearnerCnxn } from './learner-cnxn.ts'
-import { writeSnapshotStream } from '../storage/snapshot-stream.ts'
+import { writeSnapshotStream } from '../storage/snapshots/snapshot-stream.ts'
 import type { QuorumVerifier } from '../core/membership/quorum-verifier.ts'
 import { formatMemberships } from '../core/membership/served-lists.ts'
 import { needsLog, planSync, type SyncPlan, type SyncView } from '../core/zab/learner-sync.ts'

@@ -2,9 +2,9 @@
 import { CreateRequest, encode, OpCode, OPEN_ACL_UNSAFE } from '@baton/jute'
 import { expect, test } from 'vitest'
 import { withEnsemble, type EnsembleWorld } from '../../test/support/ensemble-world.ts'
-import { dataDirectories } from '../storage/data-files.ts'
-import { writeSnapshot } from '../storage/file-snap.ts'
-import { readHistory } from '../storage/history-reader.ts'
+import { dataDirectories } from '../storage/files/data-files.ts'
+import { writeSnapshot } from '../storage/snapshots/file-snap.ts'
+import { readHistory } from '../storage/recovery/history-reader.ts'
 
 const FILES = dataDirectories({ dataDir: '/data', dataLogDir: '/data' })
 

@@ -3,10 +3,16 @@ import { silentLogger } from '@baton/runtime'
 import type { Logger } from '@baton/runtime'
 import { FileTxnSnapLog } from '../../src/storage/file-txn-snap-log.ts'
 import type { Recovered } from '../../src/storage/file-txn-snap-log.ts'
-import { SnapshotDecoder, type LoadedSnapshot } from '../../src/storage/snapshot-reader.ts'
-import type { FileTxnSnapLogOptions } from '../../src/storage/storage-options.ts'
-import { SnapshotStreamReader, writeSnapshotStream } from '../../src/storage/snapshot-stream.ts'
-import type { SnapshotState } from '../../src/storage/snapshot-body-reader.ts'
+import {
+  SnapshotDecoder,
+  type LoadedSnapshot,
+} from '../../src/storage/snapshots/snapshot-reader.ts'
+import type { FileTxnSnapLogOptions } from '../../src/storage/files/storage-options.ts'
+import {
+  SnapshotStreamReader,
+  writeSnapshotStream,
+} from '../../src/storage/snapshots/snapshot-stream.ts'
+import type { SnapshotState } from '../../src/storage/snapshots/snapshot-body-reader.ts'
 import type { DataTree } from '../../src/core/tree/data-tree.ts'
 import type { MadeTxn, TxnMaker } from '../tree/txn-maker.ts'
 import { bytes, encodeTxn } from '../tree/txn-maker.ts'

@@ -13,8 +13,8 @@ import { Request } from '../../src/core/requests/request.ts'
 import type { KeptClaims, ServingRole } from '../../src/core/requests/serving-role.ts'
 import { DataTree } from '../../src/core/tree/data-tree.ts'
 import type { Txn } from '../../src/core/tree/txn.ts'
-import type { ProcessFacts } from '../../src/clients/process-facts.ts'
-import { ZooKeeperServer } from '../../src/clients/zookeeper-server.ts'
+import type { ProcessFacts } from '../../src/metrics/process-facts.ts'
+import { ZooKeeperServer } from '../../src/serving/zookeeper-server.ts'
 import { asClient, ClientSide } from './client-side.ts'
 
 const ADDRESS = { host: 'server', port: 2181 }

@@ -27,9 +27,8 @@ import { COUNTER_MAX, epochOf, zxidOf } from '../tree/zxid.ts'
 import type { ForwardedRequest } from './learner-proposer.ts'
 import { operationOf } from './operations.ts'
 import type { PrepRequestProcessor } from './prep-request-processor.ts'
-import { Request } from './request.ts'
+import { Request, type LogEntry } from './request.ts'
 import type { Deliveries, KeptClaims, ServingRole } from './serving-role.ts'
-import type { LogEntry } from '../../storage/replicated-log.ts'
 
 /** A client's request that a learner has forwarded. */
 export interface RemoteRequest extends ForwardedRequest {

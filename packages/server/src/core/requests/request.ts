@@ -129,3 +129,11 @@ export function bodyOf(payload: Uint8Array): Uint8Array {
 export function toHexString(id: bigint): string {
   return `0x${BigInt.asUintN(64, id).toString(16)}`
 }
+
+/** A txn in the log that is not yet applied to the tree. */
+export interface LogEntry {
+  readonly header: TxnHeader
+  readonly txn: Txn
+  /** The original request, if this server proposed the txn. */
+  readonly request: Request | undefined
+}

@@ -1,0 +1,549 @@
+/**
+ * One client connection (ZooKeeper 3.9 `NIOServerCnxn`). It recognizes four-letter words, splits
+ * the input into frames, and buffers the output.
+ *
+ * A connection starts as `new`, until four bytes have arrived. A four-letter word is answered and
+ * closes it. Otherwise the phases are `handshake` (the connect request is incomplete),
+ * `connecting`, `established` and `closed`. A client may pipeline requests after its connect
+ * request, so during `connecting` further frames wait in the decoder. The replies and watch events
+ * of one turn of the event loop go into one buffer, which is sent in a single write at the end of
+ * the turn.
+ *
+ * During an election, the connection is held: input and output are buffered, and nothing is
+ * answered except four-letter words.
+ *
+ * Limits:
+ * - `jute.maxbuffer` limits the size of a frame.
+ * - When the socket's buffer is full, no further frame is read until the client has caught up.
+ * - The connection is reset if more than `outputQueueBytesMax` of watch events are unread. Replies
+ *   do not count, because reads that waited for a write are all answered at once, however fast the
+ *   client reads.
+ * - `UnreadOutput` limits the unread output of all connections together.
+ */
+import { frame, FrameDecoder, JuteError, Perms, ReplyHeader, Writer, Xid } from '@baton/jute'
+import { WatcherEvent, type ACL, type Id } from '@baton/jute'
+import type { Clock, Connection } from '@baton/runtime'
+import { ipId, permits, type AclRules } from '../../core/tree/acl.ts'
+import type { Session } from '../../core/tree/session-tracker.ts'
+import type { WatchEvent } from '../../core/tree/watch-manager.ts'
+import type { ClientCnxn, SessionQueue } from '../../core/requests/request.ts'
+import { detectForeignProtocol, detectFourLetterWord } from '../../core/clients/first-bytes.ts'
+import type { FourLetterWord, WordAnswer } from '../../core/clients/first-bytes.ts'
+import type { ServerMetrics } from '../../metrics/metrics.ts'
+import { CnxnStatistics } from '../../metrics/statistics.ts'
+
+/** The settings and callbacks that a connection needs from its server. */
+export interface CnxnHost {
+  readonly frameBytesMax: number
+  readonly outputQueueBytesMax: number
+  readonly aclRules: AclRules
+  readonly clock: Pick<Clock, 'now' | 'afterTurn'>
+  readonly metrics: ServerMetrics
+  /** Handles the first frame, which is the connect request. */
+  onConnectRequest(cnxn: ServerCnxn, payload: Buffer): void
+  /** Is called when the createSession txn of this connection has been applied. */
+  onSessionCreated(cnxn: ServerCnxn): void
+  /** Handles each frame after the connect request. */
+  onRequest(cnxn: ServerCnxn, payload: Buffer): void
+  /** Returns the answer to a four-letter word. `argument` is the trace mask that follows `stmk`. */
+  onFourLetterWord(word: FourLetterWord, argument: Buffer): WordAnswer
+  /** Is called when the server closes the connection for a reason that should be logged. */
+  onRejected(cnxn: ServerCnxn, reason: string, fields?: object): void
+  /**
+   * Returns true if this connection must not process its next request until some of the requests in
+   * progress have finished.
+   */
+  mustWait(cnxn: ServerCnxn): boolean
+  /**
+   * Is called when the connection stops reading requests. The server must then call `resume` on the
+   * connection after it has sent replies.
+   */
+  onWaiting(cnxn: ServerCnxn): void
+  /** Is called when the connection has output to flush at the end of this event loop iteration. */
+  onOutput(cnxn: ServerCnxn): void
+  /** Is called when a connection that is paused for an election has new input or output. */
+  onHeld(cnxn: ServerCnxn): void
+  /** Is called after the connection has processed a batch of input. */
+  onTurnEnd(): void
+  /** Is called after output has been passed to the socket. */
+  onSent(cnxn: ServerCnxn): void
+  /** Returns the zxid of the last txn applied to the tree. */
+  lastZxid(): number
+  onClosed(cnxn: ServerCnxn): void
+}
+
+type Phase = 'new' | 'handshake' | 'connecting' | 'established' | 'closed'
+
+const EMPTY = Buffer.alloc(0)
+const WORD_BYTES = 4
+const TRACE_MASK_BYTES = 8
+const OUTPUT_BYTES_MIN = 128
+/**
+ * If a connection has buffered more output than this, it sends the output at once. Less output is
+ * sent at the end of the event loop iteration.
+ */
+const OUTPUT_GATHER_BYTES_MAX = 256 * 1024
+/**
+ * The maximum number of frames that a connection processes in a row. It then lets other connections
+ * run, so that one busy client cannot starve the others.
+ */
+const FRAMES_IN_A_ROW_MAX = 64
+/** The offset of `err` in a reply, after the length, the xid and the zxid. */
+const ERR_OFFSET = 16
+const REPLY_HEADER_BYTES = 20
+const EVENT_STATE_CONNECTED = 3
+
+export class ServerCnxn implements ClientCnxn {
+  readonly remote: Connection['remote']
+  /** Whether the client connected with TLS. */
+  isSecure = false
+  /** The wall time at which the connection was accepted. */
+  readonly openedWallMs: number
+  /** The client's identities. The first one is its IP address. */
+  ids: readonly Id[]
+  session: Session | undefined
+  /** The id of the session that the client wants to resume, until the leader confirms it. */
+  revalidatingId: bigint | undefined
+  queue: SessionQueue | undefined
+  /** True if the client has sent closeSession. The server drops any later request of the client. */
+  isEnding = false
+  /**
+   * Whether the connect request had the `readOnly` byte, which ZooKeeper 3.4 added. The connect
+   * response contains that byte only if the request did.
+   */
+  readOnlyByte = false
+  statistics = new CnxnStatistics()
+  /** The number of output bytes that the client had not yet read when they were last measured. */
+  unreadBytes = 0
+  readonly #connection: Connection
+  readonly #host: CnxnHost
+  readonly #decoder: FrameDecoder
+  #phase: Phase = 'new'
+  #firstBytes: Buffer = EMPTY
+  /**
+   * The unsent part of a long answer to a four-letter word. It is sent when the socket's send
+   * buffer has space again.
+   */
+  #pieces: Iterator<string> | undefined
+  #output: Writer | undefined
+  #outputSizeHint = OUTPUT_BYTES_MIN
+  #replyAt = 0
+  /**
+   * The bytes of watch events that were queued since the socket's send buffer last had space. If
+   * they exceed `outputQueueBytesMax`, the client is disconnected for not reading.
+   */
+  #eventBytes = 0
+  #full = false
+  #waiting = false
+  #decoding = false
+  #framesInARow = 0
+  /**
+   * True while this connection pauses for one event loop iteration, so that the server can serve
+   * other connections.
+   */
+  #isYielding = false
+  #held = false
+
+  constructor(connection: Connection, host: CnxnHost, openedWallMs: number) {
+    this.#connection = connection
+    this.#host = host
+    this.remote = connection.remote
+    this.openedWallMs = openedWallMs
+    this.ids = [ipId(connection.remote.host)]
+    this.#decoder = new FrameDecoder(host.frameBytesMax)
+    connection.onDrain = () => this.#onDrain()
+    connection.onClose = () => this.#onClose()
+    connection.onData = bytes => this.#onData(bytes)
+  }
+
+  /** Whether the session is a local session, which only this server knows. */
+  get isLocal(): boolean {
+    return this.session?.isLocal === true
+  }
+
+  get sessionId(): bigint {
+    return this.session?.id ?? 0n
+  }
+
+  get phase(): Phase {
+    return this.#phase
+  }
+
+  get isClosed(): boolean {
+    return this.#phase === 'closed'
+  }
+
+  get queuedBytes(): number {
+    return this.#connection.queuedBytes
+  }
+
+  #onData(bytes: Uint8Array): void {
+    if (this.#phase === 'closed') return
+    if (this.#phase === 'new') this.#onFirstBytes(bytes)
+    else this.#decode(bytes)
+    this.#host.onTurnEnd()
+  }
+
+  /**
+   * Decides whether the first four bytes are a four-letter word or the length of a frame. The two
+   * cannot be confused, because four letters would be a length far above the limit.
+   */
+  #onFirstBytes(bytes: Uint8Array): void {
+    const all = this.#firstBytes.length === 0 ? bytes : Buffer.concat([this.#firstBytes, bytes])
+    if (all.length < WORD_BYTES) {
+      this.#firstBytes = Buffer.from(all)
+      return
+    }
+    this.#firstBytes = EMPTY
+    const word = detectFourLetterWord(all)
+    if (word === 'stmk' && all.length < WORD_BYTES + TRACE_MASK_BYTES) {
+      this.#firstBytes = Buffer.from(all)
+      return
+    }
+    if (word === undefined) {
+      const protocol = detectForeignProtocol(all)
+      if (protocol !== undefined) {
+        return this.reject(
+          `${protocol} was sent to the client port: it serves ZooKeeper clients only`,
+        )
+      }
+      this.#phase = 'handshake'
+      return this.#decode(all)
+    }
+    this.statistics.receivedCount++
+    const argument = Buffer.from(all.subarray(WORD_BYTES))
+    const text = word === '' ? '' : this.#host.onFourLetterWord(word, argument)
+    if (typeof text !== 'string') return this.#answerInPieces(text)
+    this.#connection.send(Buffer.from(text, 'utf8'))
+    this.close('a four-letter word was answered')
+  }
+
+  /**
+   * Sends a long answer to a four-letter word, one piece per event loop iteration. Pauses while
+   * the socket's buffer is full.
+   */
+  #answerInPieces(pieces: Iterator<string>): void {
+    if (this.#phase === 'closed') return
+    const { value, done } = pieces.next()
+    if (done === true) return this.close('a four-letter word was answered')
+    const isTaken = value === '' || this.#connection.send(Buffer.from(value, 'utf8'))
+    if (isTaken) this.#host.clock.afterTurn(() => this.#answerInPieces(pieces))
+    else this.#pieces = pieces
+  }
+
+  #decode(bytes: Uint8Array): void {
+    if (this.#held) return this.#keepBytes(bytes)
+    this.#decoding = true
+    this.#framesInARow = 0
+    try {
+      this.#decoder.push(bytes, payload => this.#onFrame(payload))
+    } catch (error) {
+      if (!(error instanceof JuteError)) throw error
+      const { frameBytesMax } = this.#host
+      const reason = `the client sent an invalid frame, or one larger than jute.maxbuffer=${frameBytesMax}`
+      this.reject(reason, { error: error.message })
+    }
+    this.#decoding = false
+  }
+
+  /** True if this connection's input and output are paused until a leader election has ended. */
+  get isHeld(): boolean {
+    return this.#held
+  }
+
+  /** Whether the connection has buffered input or output. */
+  get hasPending(): boolean {
+    return this.#output !== undefined || this.#decoder.pendingBytes > 0
+  }
+
+  get pendingBytes(): number {
+    return this.#decoder.pendingBytes + (this.#output?.offset ?? 0)
+  }
+
+  /** Counts the requests that are buffered and not yet decoded. */
+  countPendingRequests(): number {
+    return this.#decoder.countPending()
+  }
+
+  /** Stops processing frames and sending output until `release` is called. */
+  hold(): void {
+    this.#held = true
+  }
+
+  /**
+   * Ends the pause that `hold` started: sends the buffered output and processes the buffered
+   * requests.
+   */
+  release(): void {
+    if (!this.#held || this.#phase === 'closed') return
+    this.#held = false
+    this.flush()
+    if (this.#phase === 'established') this.resume()
+    else if (this.#phase === 'handshake') this.#readOn()
+  }
+
+  #keepBytes(bytes: Uint8Array): void {
+    this.#decoder.keep(bytes)
+    this.#wait()
+    this.#host.onHeld(this)
+  }
+
+  /** Processes one frame. Returns false if the next frame has to wait. */
+  #onFrame(payload: Buffer): boolean {
+    this.statistics.receivedCount++
+    if (this.#phase === 'handshake') {
+      this.#phase = 'connecting'
+      this.#host.onConnectRequest(this, payload)
+    } else {
+      this.#host.onRequest(this, payload)
+    }
+    if (++this.#framesInARow === FRAMES_IN_A_ROW_MAX) this.#yieldToOthers()
+    return this.#mayContinue()
+  }
+
+  #yieldToOthers(): void {
+    this.#isYielding = true
+    this.#host.clock.afterTurn(() => {
+      this.#isYielding = false
+      this.resume()
+      this.#host.onTurnEnd()
+    })
+  }
+
+  #mayContinue(): boolean {
+    if (this.#phase === 'closed') return false
+    const isFree = this.#phase === 'established' && !this.#held && !this.#full && !this.#isYielding
+    if (isFree && !this.#host.mustWait(this)) return true
+    this.#wait()
+    return false
+  }
+
+  #wait(): void {
+    if (this.#waiting) return
+    this.#waiting = true
+    this.#connection.pause()
+    this.#host.onWaiting(this)
+  }
+
+  /**
+   * Continues to process the buffered requests of a paused connection. Does nothing if the
+   * connection still has to wait.
+   */
+  resume(): void {
+    if (this.#phase !== 'established' || this.#held || this.#decoding || !this.#mayContinue())
+      return
+    this.#readOn()
+  }
+
+  #readOn(): void {
+    if (this.#waiting) {
+      this.#waiting = false
+      this.#connection.resume()
+    }
+    if (this.#decoder.pendingBytes > 0) this.#decode(EMPTY)
+  }
+
+  /**
+   * True if the server has stopped reading from this connection, for example because too many
+   * requests are in progress or because the client reads its replies slowly.
+   */
+  get isWaiting(): boolean {
+    return this.#waiting && this.#phase !== 'closed'
+  }
+
+  /**
+   * True if the server has stopped reading from this connection for a reason of its own, such as
+   * too many requests in progress. False if the reason is that the client reads its replies slowly.
+   */
+  get isStalled(): boolean {
+    return this.isWaiting && !this.#full
+  }
+
+  #onDrain(): void {
+    const pieces = this.#pieces
+    this.#pieces = undefined
+    if (pieces !== undefined) return this.#answerInPieces(pieces)
+    this.#full = false
+    this.#eventBytes = 0
+    this.resume()
+    this.#host.onTurnEnd()
+  }
+
+  /** Sends the connect response, and processes the requests that the client has pipelined. */
+  establish(response: Uint8Array): void {
+    if (this.#phase !== 'connecting') return
+    this.#phase = 'established'
+    this.#writer().raw(response)
+    this.statistics.sentCount++
+    this.resume()
+  }
+
+  onAnswered(xid: number, type: number, latencyMs: number): void {
+    const { statistics } = this
+    // Record the xid only for ordinary requests. Pings, `auth` and `setWatches` use fixed negative
+    // xids.
+    if (xid >= 0) statistics.lastCxid = xid
+    statistics.lastType = type
+    statistics.lastZxid = this.#host.lastZxid()
+    statistics.lastAnsweredMs = this.#host.clock.now()
+    statistics.lastLatencyMs = latencyMs
+    statistics.latencies.add(latencyMs)
+    this.#host.metrics.onAnswered(type, latencyMs)
+  }
+
+  /** Sends a connect response that refuses the session, and closes the connection. */
+  refuse(response: Uint8Array, reason: string): void {
+    if (this.#phase === 'closed') return
+    this.#writer().raw(response)
+    this.reject(reason)
+  }
+
+  finishSessionInit(): void {
+    this.#host.onSessionCreated(this)
+  }
+
+  #writer(): Writer {
+    if (this.#output !== undefined) return this.#output
+    this.#host.onOutput(this)
+    return (this.#output = new Writer(this.#outputSizeHint))
+  }
+
+  beginReply(xid: number, zxid: number): Writer {
+    const writer = this.#writer()
+    this.#replyAt = writer.offset
+    writer.int(0)
+    writer.int(xid)
+    writer.long(zxid)
+    writer.int(0)
+    return writer
+  }
+
+  /** Completes the reply that `beginReply` started. An error reply has no body by default. */
+  endReply(error: number, hasBody = error === 0): void {
+    const writer = this.#output
+    if (writer === undefined) return
+    const at = this.#replyAt
+    if (error !== 0) {
+      if (!hasBody) writer.offset = at + REPLY_HEADER_BYTES
+      writer.buffer.writeInt32BE(error, at + ERR_OFFSET)
+      this.#host.metrics.onError(error)
+    }
+    const bytes = writer.offset - at - 4
+    writer.buffer.writeInt32BE(bytes, at)
+    this.statistics.sentCount++
+    this.#host.metrics.onResponse(bytes)
+    if (writer.offset > OUTPUT_GATHER_BYTES_MAX) this.flush()
+  }
+
+  /** Queues a watch event, unless the client lacks permission to read the znode. */
+  process(event: WatchEvent): void {
+    if (this.#phase === 'closed') return
+    const { acl } = event
+    if (acl !== undefined && !this.#maySee(acl)) return
+    event.encoded ??= encodeEvent(event)
+    this.#writer().raw(event.encoded)
+    this.statistics.sentCount++
+    this.#eventBytes += event.encoded.byteLength
+    this.#host.metrics.onEvent(event, event.encoded.byteLength - 4)
+  }
+
+  #maySee(acl: readonly ACL[]): boolean {
+    const { skipAcl, aclSchemes } = this.#host.aclRules
+    return skipAcl || permits(acl, Perms.read, this.ids, aclSchemes)
+  }
+
+  /** Passes the buffered output to the socket. */
+  flush(): void {
+    const output = this.#output
+    if (output === undefined) return
+    if (this.#held && this.#phase !== 'closed') return this.#holdOutput(output.offset)
+    this.#output = undefined
+    if (this.#phase === 'closed') return
+    this.#outputSizeHint = Math.min(
+      OUTPUT_GATHER_BYTES_MAX,
+      Math.max(OUTPUT_BYTES_MIN, output.offset),
+    )
+    const isTaken = this.#connection.send(output.finish())
+    this.#host.onSent(this)
+    if (isTaken) {
+      this.#eventBytes = 0
+      return
+    }
+    this.#full = true
+    this.#wait()
+    const { outputQueueBytesMax } = this.#host
+    if (this.#eventBytes <= outputQueueBytesMax) return
+    this.drop(
+      `the client is not reading, and more than ${outputQueueBytesMax} bytes of watch events are queued`,
+    )
+  }
+
+  /** Resets the connection of a client that does not read, and discards its output. */
+  drop(reason: string): void {
+    if (this.#phase === 'closed') return
+    this.#host.onRejected(this, reason)
+    this.#connection.destroy(reason)
+    this.#end()
+  }
+
+  #holdOutput(bytes: number): void {
+    if (bytes > this.#host.outputQueueBytesMax)
+      this.reject('too much output was queued for the client during an election')
+    else this.#host.onHeld(this)
+  }
+
+  /**
+   * Sends the buffered replies and closes the connection. Unlike `close`, this method sends the
+   * replies even if the connection is paused for an election.
+   */
+  closeAnswered(reason: string): void {
+    this.#held = false
+    this.close(reason)
+  }
+
+  reject(reason: string, fields?: object): void {
+    if (this.#phase === 'closed') return
+    this.#host.onRejected(this, reason, fields)
+    this.close(reason)
+  }
+
+  /**
+   * Sends the buffered output and closes the connection. If the connection is paused for an
+   * election, the output is discarded instead.
+   */
+  close(reason: string): void {
+    if (this.#phase === 'closed') return
+    if (this.#held) this.#output = undefined
+    this.flush()
+    this.#connection.close(reason)
+    this.#end()
+  }
+
+  #onClose(): void {
+    // A client may send its last requests and disconnect at once. Process the frames that were
+    // waiting only because this connection had yielded to others.
+    while (this.#isYielding && !this.#decoding) {
+      this.#isYielding = false
+      this.resume()
+    }
+    if (this.#phase !== 'closed') this.#host.metrics.connectionDropCount++
+    this.#end()
+    this.#host.onTurnEnd()
+  }
+
+  #end(): void {
+    if (this.#phase === 'closed') return
+    this.#phase = 'closed'
+    this.#output = undefined
+    this.#firstBytes = EMPTY
+    this.#host.onClosed(this)
+  }
+}
+
+/** Encodes the frame of a watch event. The result is cached and shared by all its watchers. */
+function encodeEvent({ zxid, type, path }: WatchEvent): Uint8Array {
+  const writer = new Writer(REPLY_HEADER_BYTES + 12 + path.length)
+  ReplyHeader.write(writer, { xid: Xid.notification, zxid, err: 0 })
+  WatcherEvent.write(writer, { type, state: EVENT_STATE_CONNECTED, path })
+  return frame(writer.finish())
+}

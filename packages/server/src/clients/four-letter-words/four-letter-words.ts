@@ -1,0 +1,156 @@
+/**
+ * The four-letter words (ZooKeeper 3.9 `FourLetterCommands`). A client sends one word to the client
+ * port and gets a plain-text answer, and then the connection closes. `4lw.commands.whitelist` lists
+ * the allowed words. The answers use ZooKeeper's exact text, because monitoring tools parse it.
+ */
+import { escapedLine, visibleText } from '@baton/runtime'
+import type { DataTree } from '../../core/tree/data-tree.ts'
+import { toHexString } from '../../core/requests/request.ts'
+import { cnxnText, dumpText, type SessionTimes } from './connection-texts.ts'
+import { computeTreeDigest } from './digest-listing.ts'
+import type { FourLetterWord, WordAnswer } from '../../core/clients/first-bytes.ts'
+import { javaDouble, type ServerMetrics } from '../../metrics/metrics.ts'
+import { monitorValues } from '../../metrics/monitor-values.ts'
+import type { ProcessFacts, Rows } from '../../metrics/process-facts.ts'
+import type { ServerCnxn } from '../connections/server-cnxn.ts'
+import type { ServerStatus } from '../../metrics/server-status.ts'
+import { CnxnStatistics } from '../../metrics/statistics.ts'
+import { listingText, pathsBySession, sessionsByPath } from './watch-listing.ts'
+
+function summary(status: ServerStatus): string {
+  const { metrics } = status
+  const { latencies } = metrics
+  const average = javaDouble(latencies.avg)
+  return [
+    `Latency min/avg/max: ${Math.floor(latencies.min)}/${average}/${Math.floor(latencies.max)}`,
+    `Received: ${metrics.packetsReceivedCount}`,
+    `Sent: ${metrics.packetsSentCount}`,
+    `Connections: ${status.connectionCount}`,
+    `Outstanding: ${status.outstandingCount}`,
+    `Zxid: 0x${status.tree.lastProcessedZxid.toString(16)}`,
+    `Mode: ${status.serverState}`,
+    `Node count: ${status.tree.nodeCount}`,
+    ...(status.quorum?.leader === undefined ? [] : [proposalSizes(metrics)]),
+    '',
+  ].join('\n')
+}
+
+function proposalSizes({ proposals }: ServerMetrics): string {
+  const { lastBytes, minBytes, maxBytes } = proposals
+  return `Proposal sizes last/min/max: ${lastBytes}/${minBytes}/${maxBytes}`
+}
+
+function head(status: ServerStatus): string {
+  const readOnly = 'READ-ONLY mode; serving only read-only clients\n'
+  const mode = status.serverState === 'read-only' ? readOnly : ''
+  return `Zookeeper version: ${status.version}\n${mode}`
+}
+
+function mntr(status: ServerStatus): string {
+  return monitorValues(status)
+    .map(
+      ({ name, value, isDecimal }) =>
+        `zk_${escapedLine(name)}\t${isDecimal ? javaDouble(value) : value}\n`,
+    )
+    .join('')
+}
+
+function keyValueLines(rows: Rows): string {
+  return rows.map(([key, value]) => `${key}=${escapedLine(String(value))}\n`).join('')
+}
+
+function conf({ configuration, quorum }: ServerStatus): string {
+  const lines = keyValueLines(configuration)
+  return quorum === undefined ? lines : `${lines}membership: \n${visibleText(quorum.membership)}`
+}
+
+function* hashText(tree: DataTree): Generator<string> {
+  const found = yield* computeTreeDigest(tree)
+  if (found !== undefined) yield `${found.zxid.toString(16)}: ${found.digest}\n`
+}
+
+/** The server state that the four-letter words read, and that `crst` and `srst` reset. */
+export interface WordSource {
+  readonly status: ServerStatus
+  readonly facts: ProcessFacts
+  readonly tree: DataTree
+  readonly cnxns: readonly ServerCnxn[]
+  readonly sessions: SessionTimes
+  /** ZooKeeper's trace mask. Baton stores and reports it, but does not trace anything. */
+  readonly trace: { mask: bigint }
+}
+
+interface Word {
+  readonly answer: (source: WordSource, argument: Buffer) => WordAnswer
+  /**
+   * The text that the server sends for this four-letter word while it is not serving clients. If
+   * this is undefined, the server sends the word's normal answer even then.
+   */
+  readonly notServing: string | undefined
+}
+
+const NOT_SERVING = 'This ZooKeeper instance is not currently serving requests\n'
+
+function always(answer: Word['answer']): Word {
+  return { answer, notServing: undefined }
+}
+
+function serving(answer: Word['answer'], notServing = NOT_SERVING): Word {
+  return { answer, notServing }
+}
+
+/** The handler of each four-letter word. */
+const words: Readonly<Record<FourLetterWord, Word>> = {
+  conf: serving(({ status }) => conf(status)),
+  cons: serving(({ cnxns }) => `${cnxns.map(cnxn => `${cnxnText(cnxn)}\n`).join('')}\n`),
+  crst: serving(({ cnxns }) => {
+    for (const cnxn of cnxns) cnxn.statistics = new CnxnStatistics()
+    return 'Connection stats reset.\n'
+  }),
+  dirs: serving(({ status }) => {
+    const { dataBytes, logBytes } = status.directories
+    return `datadir_size: ${dataBytes}\nlogdir_size: ${logBytes}\n`
+  }),
+  dump: serving(({ sessions, tree, cnxns }) => dumpText(sessions, tree, cnxns)),
+  envi: always(({ status, facts }) => {
+    const rows: Rows = [['zookeeper.version', status.version], ...facts.environment()]
+    return `Environment:\n${keyValueLines(rows)}`
+  }),
+  gtmk: always(({ trace }) => String(trace.mask)),
+  hash: serving(({ tree }) => hashText(tree)),
+  isro: serving(({ status }) => (status.serverState === 'read-only' ? 'ro' : 'rw'), 'null'),
+  mntr: serving(({ status }) => mntr(status)),
+  ruok: always(() => 'imok'),
+  srst: serving(({ status }) => {
+    status.metrics.reset()
+    return 'Server stats reset.\n'
+  }),
+  srvr: serving(({ status }) => head(status) + summary(status)),
+  stat: serving(({ status, cnxns }) => {
+    const clients = cnxns.map(cnxn => `${cnxnText(cnxn, { isBrief: true })}\n`).join('')
+    return `${head(status)}Clients:\n${clients}\n${summary(status)}`
+  }),
+  stmk: always(({ trace }, mask) => String((trace.mask = mask.readBigInt64BE(0)))),
+  wchc: serving(({ tree }) => listingText(pathsBySession(tree), toHexString, escapedLine)),
+  wchp: serving(({ tree }) => listingText(sessionsByPath(tree), escapedLine, toHexString)),
+  wchs: serving(({ tree: { dataWatches } }) => {
+    const { watcherCount, pathCount, size } = dataWatches
+    return `${watcherCount} connections watching ${pathCount} paths\nTotal watches:${size}\n`
+  }),
+}
+
+/** Answers a four-letter word if `whitelist` contains the word or `*`. */
+export function answerFourLetterWord(
+  word: FourLetterWord,
+  whitelist: ReadonlySet<string>,
+  source: () => WordSource,
+  argument: Buffer,
+): WordAnswer {
+  if (!whitelist.has('*') && !whitelist.has(word)) {
+    return `${word} is not executed because it is not in the whitelist.\n`
+  }
+  const row = words[word]
+  const current = source()
+  const refusal = current.status.isServing ? undefined : row.notServing
+  return refusal ?? row.answer(current, argument)
+}

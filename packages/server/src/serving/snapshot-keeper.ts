@@ -1,0 +1,122 @@
+/**
+ * Takes a snapshot when one is due, and purges old files (ZooKeeper 3.9 `SyncRequestProcessor`,
+ * `DatadirCleanupManager`). A failed snapshot does no harm, because the log still has every txn and
+ * the next snapshot tries again.
+ */
+import { DiskError } from '@baton/runtime'
+import type { Cancel } from '@baton/runtime'
+import type { ServerConfig } from '../config/config.ts'
+import type { SnapshotInfo } from '../storage/snapshots/file-snap.ts'
+import type { FileTxnSnapLog } from '../storage/file-txn-snap-log.ts'
+import type { ServerRuntime } from '../config/server-options.ts'
+import type { ZooKeeperServer } from './zookeeper-server.ts'
+
+export interface SnapshotKeeperOptions {
+  readonly runtime: ServerRuntime
+  readonly config: ServerConfig
+  readonly store: FileTxnSnapLog
+  readonly serving: ZooKeeperServer
+}
+
+const SNAP_RETAIN_MIN = 3
+const HOUR_MS = 3_600_000
+const CHECK_FILES_INTERVAL_MS = 60_000
+const FILES_DELETED =
+  'another program deleted a snapshot or txn log that a restart needs, so a new snapshot is ' +
+  'written. Do not delete these files by age; set autopurge.purgeInterval instead'
+
+export class SnapshotKeeper {
+  readonly #options: SnapshotKeeperOptions
+  /** The snapshot that is being written. This promise never rejects. */
+  #snapshot: Promise<void> | undefined
+  #purging: Promise<void> | undefined
+  #cancelPurge: Cancel = () => {}
+  #cancelCheck: Cancel = () => {}
+  #stopped = false
+
+  constructor(options: SnapshotKeeperOptions) {
+    this.#options = options
+  }
+
+  /**
+   * Starts the timers for purging and for checking the data files. The first purge runs at once,
+   * because a server that is restarted often might otherwise never purge.
+   */
+  start(): void {
+    const { config, runtime } = this.#options
+    this.#cancelCheck = runtime.clock.every(CHECK_FILES_INTERVAL_MS, () => void this.#checkFiles())
+    if (config.purgeIntervalHours <= 0) return
+    const purge = (): void => {
+      this.#purging ??= this.#purge().finally(() => (this.#purging = undefined))
+    }
+    this.#cancelPurge = runtime.clock.every(config.purgeIntervalHours * HOUR_MS, purge)
+    purge()
+  }
+
+  async stop(): Promise<void> {
+    this.#stopped = true
+    this.#cancelPurge()
+    this.#cancelCheck()
+    await this.#snapshot
+    await this.#purging
+  }
+
+  /**
+   * Starts a snapshot if one is due, unless the tree has txns that are not yet synced to the log.
+   */
+  onTurnEnd(): void {
+    const { store, serving } = this.#options
+    if (!store.snapshotDue || this.#snapshot !== undefined || this.#stopped) return
+    if (serving.tree.lastProcessedZxid > store.syncedZxid) return
+    void this.#write().catch((error: Error) => {
+      const fields = { error: error.message }
+      this.#options.runtime.logger.error(fields, 'a snapshot could not be written')
+      serving.metrics.unrecoverableErrorCount++
+    })
+  }
+
+  /** Takes a snapshot on request. Rejects if this server is not serving. */
+  async take(): Promise<SnapshotInfo> {
+    while (this.#snapshot !== undefined) await this.#snapshot
+    const isServing = this.#options.serving.role !== undefined && !this.#stopped
+    if (!isServing) throw new Error('this server is not serving clients')
+    return this.#write()
+  }
+
+  #write(): Promise<SnapshotInfo> {
+    const { store, serving, runtime } = this.#options
+    const begunMs = runtime.clock.now()
+    const written = store.takeSnapshot(serving.tree, serving.sessions.timeouts())
+    const done = (): void => (this.#snapshot = undefined)
+    this.#snapshot = written.then(() => {
+      serving.metrics.snapshotTime.add(runtime.clock.now() - begunMs)
+      done()
+    }, done)
+    return written
+  }
+
+  async #checkFiles(): Promise<void> {
+    const { store, serving, config, runtime } = this.#options
+    try {
+      if ((await store.checkFiles()) || this.#stopped) return
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error
+      return runtime.logger.error({ error: error.message }, 'the data files could not be listed')
+    }
+    runtime.logger.warn({ dataDir: config.dataDir }, FILES_DELETED)
+    // A snapshot that is due is started only at the end of a batch of requests (`endTurn`). An idle
+    // server has no such batches, so call `endTurn` here.
+    serving.endTurn()
+  }
+
+  async #purge(): Promise<void> {
+    const { store, config, runtime } = this.#options
+    const retainCount = Math.max(SNAP_RETAIN_MIN, config.snapRetainCount)
+    try {
+      const removed = await store.purge(retainCount)
+      runtime.logger.info({ removed }, 'old snapshots and logs were removed')
+    } catch (error) {
+      runtime.logger.error({ error: (error as Error).message }, 'purging failed')
+    }
+  }
+}

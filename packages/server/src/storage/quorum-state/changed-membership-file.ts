@@ -1,0 +1,117 @@
+/**
+ * The file `changedServers`, which stores the result of a `reconfig`. Baton does not rewrite
+ * zoo.cfg, so the file has the configuration of zoo.cfg at that time, followed by the new
+ * configuration:
+ *
+ *     server.1=zk1:2888:3888:participant
+ *     …
+ *     version=0
+ *
+ *     server.1=zk1:2888:3888:participant
+ *     …
+ *     version=500000007
+ *
+ * The second configuration applies as long as zoo.cfg matches the first. Once an operator edits
+ * zoo.cfg, zoo.cfg applies again, and the change is made by restarts
+ * (`core/membership/served-lists.ts`).
+ *
+ * After a second `reconfig`, a third configuration follows: the one that the last change replaced.
+ */
+import { readFile, replaceFile } from '@baton/runtime'
+import type { Disk } from '@baton/runtime'
+import { configDifference } from '../../core/membership/list-difference.ts'
+import type { QuorumVerifier } from '../../core/membership/quorum-verifier.ts'
+import { parseMemberships, formatMemberships } from '../../core/membership/served-lists.ts'
+import { VERSION_DIRECTORY } from '../files/data-files.ts'
+import type { FullDisk } from '../files/full-disk.ts'
+import { DamageError } from '../files/persistence-error.ts'
+
+const NAME = 'changedServers'
+const TEXT_BYTES_MAX = 1024 * 1024
+
+export class ChangedMembershipFile {
+  readonly path: string
+  readonly #disk: Disk
+  readonly #fullDisk: FullDisk | undefined
+  readonly #configured: QuorumVerifier
+  /** The configuration that zoo.cfg had at the time of the `reconfig`. */
+  #before: QuorumVerifier | undefined
+  #list: QuorumVerifier | undefined
+  #previous: QuorumVerifier | undefined
+  #written: Promise<void> = Promise.resolve()
+
+  private constructor(disk: Disk, path: string, configured: QuorumVerifier, fullDisk?: FullDisk) {
+    this.path = path
+    this.#disk = disk
+    this.#fullDisk = fullDisk
+    this.#configured = configured
+  }
+
+  /**
+   * Reads the file `changedServers`. `configured` is the quorum configuration in zoo.cfg. Rejects
+   * with `DamageError` if the file is invalid.
+   */
+  static async open(
+    disk: Disk,
+    dataDir: string,
+    configured: QuorumVerifier,
+    fullDisk?: FullDisk,
+  ): Promise<ChangedMembershipFile> {
+    const path = `${dataDir}/${VERSION_DIRECTORY}/${NAME}`
+    const file = new ChangedMembershipFile(disk, path, configured, fullDisk)
+    const bytes = await readFile(disk, file.path, TEXT_BYTES_MAX)
+    if (bytes === undefined) return file
+    const lists = parseMemberships(Buffer.from(bytes).toString().trimEnd())
+    if (lists?.length !== 2 && lists?.length !== 3) {
+      throw new DamageError(
+        file.path,
+        'this file should hold the result of the last reconfig, but cannot be parsed. Write the ' +
+          'current list of servers into zoo.cfg and remove this file',
+      )
+    }
+    ;[file.#before, file.#list, file.#previous] = lists
+    return file
+  }
+
+  /** The newest committed configuration, even if zoo.cfg has been edited since. */
+  get list(): QuorumVerifier | undefined {
+    return this.#list
+  }
+
+  /** The configuration that `list` replaced, if that also came from a `reconfig`. */
+  get previous(): QuorumVerifier | undefined {
+    return this.#previous
+  }
+
+  /** True if zoo.cfg has not been edited since the `reconfig`. */
+  get isInForce(): boolean {
+    const [before, list, configured] = [this.#before, this.#list, this.#configured]
+    if (before === undefined || list === undefined) return false
+    // If the configured version lies between the two stored versions, no operator has edited it.
+    // This server updated `dynamicConfigFile` for an earlier `reconfig`, but failed to update it
+    // for the latest one.
+    if (before.version < configured.version && configured.version < list.version) return true
+    return configDifference(before.text, configured.text) === undefined
+  }
+
+  /**
+   * Stores a quorum configuration. If `as` is `inForce`, the configuration applies until zoo.cfg is
+   * edited. If `as` is `superseded`, it does not apply, because the current zoo.cfg is already
+   * newer. Saves run in order, and the file is durable when the promise resolves.
+   */
+  save(list: QuorumVerifier, as: 'inForce' | 'superseded'): Promise<void> {
+    const before = as === 'inForce' ? this.#configured : list
+    if (list !== this.#list) this.#previous = this.#list
+    this.#before = before
+    this.#list = list
+    const lists = [before, list, this.#previous].filter(one => one !== undefined)
+    const text = `${formatMemberships(lists)}\n`
+    const write = (): Promise<void> => replaceFile(this.#disk, this.path, Buffer.from(text))
+    // Retry while the disk is full. The change cannot be lost meanwhile, because the `reconfig` txn
+    // is in the txn log.
+    this.#written = this.#written.then(
+      () => this.#fullDisk?.retryWhileFull('data', write) ?? write(),
+    )
+    return this.#written
+  }
+}

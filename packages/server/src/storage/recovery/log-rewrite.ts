@@ -1,0 +1,184 @@
+/**
+ * Discards history when the leader says so. TRUNC cuts the log after a zxid, and SNAP replaces
+ * everything with the leader's snapshot.
+ *
+ * Both change several files, and a crash must not leave a mix that looks like a valid history. So
+ * an intent file is written durably first, and that write is the commit point. Before it, the old
+ * history is valid. After it, the next start finishes the job, and every step can be repeated.
+ * Snapshots are deleted before logs, and later files before earlier ones. A Java server, which
+ * ignores the intent file, then finds an older state and no gap.
+ *
+ *   rewrite.intent   "truncate <hex zxid>" or "install <hex zxid>"
+ *
+ * SNAP deletes all older logs and snapshots. They belong to another history, and a later start that
+ * fell back to them would replay new txns on top of it.
+ */
+import { readFile, removeIfThere, replaceFile, unlessMissing, withFile } from '@baton/runtime'
+import type { Disk } from '@baton/runtime'
+import { isEpochStart } from '../../core/tree/zxid.ts'
+import { findDataFiles, logsAfter, mayFollow, snapshotName } from '../files/data-files.ts'
+import type { DataDirectories, DataFile } from '../files/data-files.ts'
+import { asidePath } from '../snapshots/file-snap.ts'
+import { RECORD_HEAD_BYTES, LOG_HEADER_BYTES } from '../txn-log/file-txn-log.ts'
+import type { FullDisk } from '../files/full-disk.ts'
+import { LogFile } from '../txn-log/log-file.ts'
+import type { LogCut } from '../txn-log/log-index.ts'
+import { DamageError } from '../files/persistence-error.ts'
+import { looksComplete } from '../snapshots/snapshot-reader.ts'
+import { zxidOfTxn } from '../txn-log/txn-bytes.ts'
+
+export interface Intent {
+  readonly kind: 'truncate' | 'install'
+  readonly zxid: number
+}
+
+const INTENT_NAME = 'rewrite.intent'
+const INTENT = /^(truncate|install) ([0-9a-f]{1,14})\n$/
+const INTENT_BYTES_MAX = 64
+
+/**
+ * Truncates or replaces the history, after recording that intent in a file for crash recovery.
+ * Resolves to the position at which a log file was cut, if one was. If it rejects, the files may be
+ * partly changed.
+ */
+export async function rewrite(
+  disk: Disk,
+  directories: DataDirectories,
+  intent: Intent,
+  fullDisk?: FullDisk,
+): Promise<LogCut | undefined> {
+  const text = `${intent.kind} ${intent.zxid.toString(16)}\n`
+  const write = (): Promise<void> => replaceFile(disk, intentPath(directories), Buffer.from(text))
+  await (fullDisk?.retryWhileFull('data', write) ?? write())
+  return carryOut(disk, directories, intent)
+}
+
+/** Finishes a TRUNC or SNAP that a crash interrupted. Resolves to that operation, if any. */
+export async function finishRewrite(
+  disk: Disk,
+  directories: DataDirectories,
+): Promise<Intent | undefined> {
+  const path = intentPath(directories)
+  const bytes = await readFile(disk, path, INTENT_BYTES_MAX)
+  if (bytes === undefined) return undefined
+  const [, kind, hex] = INTENT.exec(Buffer.from(bytes).toString()) ?? []
+  if (hex === undefined) {
+    throw new DamageError(
+      path,
+      'this file should describe an unfinished truncation or snapshot installation, but cannot ' +
+        'be parsed',
+    )
+  }
+  const zxid = Number.parseInt(hex, 16)
+  const intent: Intent = { kind: kind === 'install' ? 'install' : 'truncate', zxid }
+  await carryOut(disk, directories, intent)
+  return intent
+}
+
+/** Returns the reason why the files cannot be truncated to `zxid`, or undefined if they can. */
+export async function findTruncationObstacle(
+  disk: Disk,
+  directories: DataDirectories,
+  zxid: number,
+): Promise<string | undefined> {
+  const { snapshots, logs } = await findDataFiles(disk, directories)
+  let base: number | undefined
+  for (const snapshot of snapshots) {
+    if (snapshot.zxid > zxid) break
+    if (await looksComplete(disk, snapshot).catch(unlessMissing)) base = snapshot.zxid
+  }
+  if (base === undefined) return 'no snapshot is that old'
+  if (base === zxid || isEpochStart(zxid)) return undefined
+  const [first] = logsAfter(logs, base)
+  if (first !== undefined && !mayFollow(base, first.zxid)) return 'an older log was deleted'
+  const log = logs.findLast(candidate => candidate.zxid <= zxid)
+  const cut = log && (await findCut(disk, log, zxid).catch(unlessMissing))
+  return cut?.lastZxid === zxid ? undefined : 'the log does not have that txn'
+}
+
+function intentPath({ snapshots }: DataDirectories): string {
+  return `${snapshots}/${INTENT_NAME}`
+}
+
+async function carryOut(
+  disk: Disk,
+  directories: DataDirectories,
+  { kind, zxid }: Intent,
+): Promise<LogCut | undefined> {
+  let cut: LogCut | undefined
+  if (kind === 'truncate') cut = await cutBack(disk, directories, zxid)
+  else await putInPlace(disk, directories, zxid)
+  await removeIfThere(disk, intentPath(directories))
+  await disk.syncDirectory(directories.snapshots)
+  return cut
+}
+
+async function cutBack(
+  disk: Disk,
+  directories: DataDirectories,
+  zxid: number,
+): Promise<LogCut | undefined> {
+  const { snapshots, logs } = await findDataFiles(disk, directories)
+  const isLater = (file: DataFile): boolean => file.zxid > zxid
+  await removeLatestFirst(disk, directories.snapshots, snapshots.filter(isLater))
+  await removeLatestFirst(disk, directories.logs, logs.filter(isLater))
+  const log = logs.findLast(file => file.zxid <= zxid)
+  return log && cutFile(disk, log, zxid).catch(unlessMissing)
+}
+
+async function cutFile(disk: Disk, log: DataFile, zxid: number): Promise<LogCut | undefined> {
+  const { offset, lastZxid } = await findCut(disk, log, zxid)
+  if (offset === undefined) return undefined
+  await withFile(disk, log.path, 'write', async file => {
+    await file.truncate(offset)
+    await file.sync()
+  })
+  return lastZxid === undefined ? undefined : { offset, lastZxid }
+}
+
+/** Finds the offset of the first complete record after `zxid`, and the last zxid before it. */
+function findCut(
+  disk: Disk,
+  log: DataFile,
+  zxid: number,
+): Promise<{ readonly offset: number | undefined; readonly lastZxid: number | undefined }> {
+  return withFile(disk, log.path, 'read', async file => {
+    const reader = new LogFile(file, await file.size())
+    let lastZxid: number | undefined
+    for (let at = LOG_HEADER_BYTES; ;) {
+      const length = reader.loadedRecordAt(at) ?? (await reader.recordAt(at))
+      if (length === undefined) return { offset: undefined, lastZxid }
+      const found = zxidOfTxn(reader.bytesAt(at + RECORD_HEAD_BYTES, length))
+      if (found > zxid) return { offset: at, lastZxid }
+      lastZxid = found
+      at += RECORD_HEAD_BYTES + length + 1
+    }
+  })
+}
+
+async function putInPlace(disk: Disk, directories: DataDirectories, zxid: number): Promise<void> {
+  const name = snapshotName(zxid)
+  const path = `${directories.snapshots}/${name}`
+  const aside = asidePath(directories.snapshots, zxid)
+  if ((await disk.stat(aside)) !== undefined) {
+    await disk.rename(aside, path)
+    await disk.syncDirectory(directories.snapshots)
+  }
+  const { snapshots, logs } = await findDataFiles(disk, directories)
+  const others = snapshots.filter(file => file.name !== name)
+  await removeLatestFirst(disk, directories.snapshots, others)
+  await removeLatestFirst(disk, directories.logs, logs)
+}
+
+/**
+ * Deletes the files, newest first. A missing file is not an error, because a purge may be deleting
+ * some of the files at the same time.
+ */
+async function removeLatestFirst(
+  disk: Disk,
+  directory: string,
+  files: readonly DataFile[],
+): Promise<void> {
+  for (const { path } of files.toReversed()) await removeIfThere(disk, path)
+  await disk.syncDirectory(directory)
+}
