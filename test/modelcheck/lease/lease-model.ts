@@ -15,7 +15,7 @@
  * then the old NameNode must be frozen.
  */
 import { Interner } from '../actors/interner.ts'
-import { LeaseKeeper } from '../../../packages/zkfc/src/core/lease-keeper.ts'
+import { LeaseKeeper } from '../../../packages/zkfc/src/core/lease/lease-keeper.ts'
 
 const LEASE_TICKS = 4
 const JOURNAL_NODES = 3

@@ -3,8 +3,8 @@ import type { CallOptions, CedeActiveRequest, Empty, IpcClient, Method } from '@
 import { formatAddress } from '@baton/runtime'
 import type { Address } from '@baton/runtime'
 import type { EventsPage, EventsRequest } from '../history/event-page.ts'
-import type { ControllerReport } from '../report.ts'
-import type { PauseRequest, ResumeRequest } from './pause-requests.ts'
+import type { ControllerReport } from '../core/controller/report.ts'
+import type { PauseRequest, ResumeRequest } from '../core/pause-requests.ts'
 import { ControlProtocol } from './control-protocol.ts'
 
 /**

@@ -1,7 +1,7 @@
 import { CONTROL_PROTOCOL, defineJsonMethod, type Empty } from '@baton/hadoop'
 import type { EventsPage, EventsRequest } from '../history/event-page.ts'
-import type { ControllerReport } from '../report.ts'
-import type { PauseRequest, ResumeRequest } from './pause-requests.ts'
+import type { ControllerReport } from '../core/controller/report.ts'
+import type { PauseRequest, ResumeRequest } from '../core/pause-requests.ts'
 
 /**
  * Baton's own protocol, served on the controller's RPC port next to ZKFCProtocol. Hadoop's

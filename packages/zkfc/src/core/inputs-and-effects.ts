@@ -1,7 +1,7 @@
 import type { ServiceState, ServiceStatus } from '@baton/hadoop'
-import type { Pause, PauseRecord } from '../control/pause-requests.ts'
-import type { EventDetails, EventKind } from '../events.ts'
-import type { NameNodeSample } from './hang-verdict.ts'
+import type { Pause, PauseRecord } from './pause-requests.ts'
+import type { EventDetails, EventKind } from './events.ts'
+import type { NameNodeSample } from './name-node/hang-verdict.ts'
 
 /*
  * The inputs and effects of the controller's core, as plain values.

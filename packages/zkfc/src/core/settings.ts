@@ -1,6 +1,6 @@
 import type { CONTROLLER_KEYS } from '@baton/hadoop'
 import type { ValuesOf } from '@baton/runtime/settings'
-import type { ZKFC_KEYS } from '../zkfc-settings.ts'
+import type { ZKFC_KEYS } from './zkfc-keys.ts'
 import type { NodeRef } from './inputs-and-effects.ts'
 
 type Configured = ValuesOf<typeof CONTROLLER_KEYS & typeof ZKFC_KEYS>

@@ -2,7 +2,7 @@ import { HAServiceProtocol } from '@baton/hadoop'
 import type { IpcClient } from '@baton/hadoop'
 import { sleep } from '@baton/runtime'
 import type { Address, Clock } from '@baton/runtime'
-import { classifyCallError } from '../drivers/ha-service-client.ts'
+import { classifyCallError } from '../name-node/ha-service-client.ts'
 
 export interface AnswerWatch {
   readonly clock: Pick<Clock, 'now' | 'after'>

@@ -1,4 +1,4 @@
-import { LeaseAttempt } from './lease-attempt.ts'
+import { LeaseAttempt } from '../lease/lease-attempt.ts'
 import { parseFencingMethods } from './fencing-grammar.ts'
 import { BadFencingConfigurationError, FENCING_METHODS_KEY, logFields } from './fence-method.ts'
 import type {
@@ -12,9 +12,9 @@ import type {
   FencingSurroundings,
   RehearsalVerdict,
 } from './fence-method.ts'
-import type { LeaseFence } from './lease-fence.ts'
+import type { LeaseFence } from '../lease/lease-fence.ts'
 
-import { LEASE_METHOD } from './method-names.ts'
+import { LEASE_METHOD } from '../core/fencing/method-names.ts'
 
 /*
  * Runs the configured fencing methods against one NameNode, like Hadoop's NodeFencer.

@@ -1,7 +1,7 @@
 import { messageOf, unlessMissing, withFile } from '@baton/runtime'
 import type { Disk, DiskFile, Runtime } from '@baton/runtime'
-import { decodeJson } from '../stored-json.ts'
-import type { ControllerEvent, EventListener } from '../events.ts'
+import { decodeJson } from '../storage/stored-json.ts'
+import type { ControllerEvent, EventListener } from '../core/events.ts'
 
 /*
  * Appends the controller's events to a file next to its state file, one JSON line each, so that the

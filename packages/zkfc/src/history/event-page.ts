@@ -1,6 +1,6 @@
 import { unlessMissing } from '@baton/runtime'
 import type { Disk, DiskFile } from '@baton/runtime'
-import type { ControllerEvent } from '../events.ts'
+import type { ControllerEvent } from '../core/events.ts'
 import { parseEventLine, OLDER } from './event-file.ts'
 
 /*

@@ -1,7 +1,7 @@
 import { DiskError, readFile, withFile } from '@baton/runtime'
 import type { Cancel, Disk, Runtime } from '@baton/runtime'
 import type { Identity, ServiceState } from '@baton/hadoop'
-import type { LastSeen } from '../events.ts'
+import type { LastSeen } from '../core/events.ts'
 
 /*
  * Records when the controller was last running and when its NameNode last reported active. The

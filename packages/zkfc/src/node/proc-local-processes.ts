@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
 import { readdir, readFile, readlink } from 'node:fs/promises'
-import type { ProcessSignal, ProcReader } from '../drivers/proc-files.ts'
-import { ProcessScan } from '../drivers/local-processes.ts'
-import type { LocalProcesses } from '../drivers/local-processes.ts'
+import type { ProcessSignal, ProcReader } from '../process/proc-files.ts'
+import { ProcessScan } from '../process/local-processes.ts'
+import type { LocalProcesses } from '../process/local-processes.ts'
 import { JavaAttach } from './java-attach.ts'
 
 /**

@@ -1,4 +1,4 @@
-import type { ControllerEvent, EventListener, FailoverStep } from '../events.ts'
+import type { ControllerEvent, EventListener, FailoverStep } from '../core/events.ts'
 
 export interface PhaseTime {
   count: number

@@ -1,8 +1,8 @@
 import { BUILD, prometheusText } from '@baton/runtime'
 import type { Metric, Sample } from '@baton/runtime'
-import type { ControllerReport } from '../report.ts'
+import type { ControllerReport } from '../core/controller/report.ts'
 import type { ControllerCounts } from './controller-counts.ts'
-import { fencesNothing } from '../fencing/method-names.ts'
+import { fencesNothing } from '../core/fencing/method-names.ts'
 import { isActive } from './health.ts'
 
 const HEALTH = ['initializing', 'healthy', 'unhealthy', 'notResponding', 'monitorFailed']

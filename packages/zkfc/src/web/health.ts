@@ -1,4 +1,4 @@
-import type { ControllerReport } from '../report.ts'
+import type { ControllerReport } from '../core/controller/report.ts'
 
 /** The answer to a probe from a load balancer or Kubernetes: 200 or 503, with a short reason. */
 export interface HealthAnswer {

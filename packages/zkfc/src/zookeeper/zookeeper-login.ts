@@ -5,8 +5,8 @@ import { NetworkError, sleep } from '@baton/runtime'
 import type { Cancel, Runtime } from '@baton/runtime'
 import { GssError, LibGssapi, TicketKeeper } from '@baton/security'
 import type { SaslLogin } from '@baton/security'
-import type { ZkfcConfig } from '../config.ts'
-import { StartError } from '../drivers/start-checks.ts'
+import type { ZkfcConfig } from '../config/config.ts'
+import { StartError } from '../daemon/start-checks.ts'
 
 /**
  * True if the configured ACL requires a SASL login: it has a `sasl:` entry, or it has an `auth:`

@@ -1,5 +1,5 @@
 import { SimRandom } from '@baton/simulation'
-import { ZkFailoverController } from '../../src/core/zk-failover-controller.ts'
+import { ZkFailoverController } from '../../src/core/controller/zk-failover-controller.ts'
 import type { CallOutcome, Effect, InputBody } from '../../src/core/inputs-and-effects.ts'
 import { CoreZooKeeper } from './core-zookeeper.ts'
 import { SETTINGS, DATA } from './golden.ts'

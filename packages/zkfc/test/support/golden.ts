@@ -7,8 +7,8 @@ import type {
 } from '../../src/core/inputs-and-effects.ts'
 import type { FailoverSettings } from '../../src/core/settings.ts'
 import type { ZkResult } from '../../src/core/inputs-and-effects.ts'
-import { ZkFailoverController } from '../../src/core/zk-failover-controller.ts'
-import { znodeData } from '../../src/core/active-breadcrumb.ts'
+import { ZkFailoverController } from '../../src/core/controller/zk-failover-controller.ts'
+import { znodeData } from '../../src/core/election/active-breadcrumb.ts'
 import { printEffect } from './print-effect.ts'
 
 /*

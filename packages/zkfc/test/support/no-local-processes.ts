@@ -1,5 +1,5 @@
-import { FREEZE_PROBLEMS } from '../../src/drivers/freeze-problems.ts'
-import type { LocalProcesses } from '../../src/drivers/local-processes.ts'
+import { FREEZE_PROBLEMS } from '../../src/process/freeze-problems.ts'
+import type { LocalProcesses } from '../../src/process/local-processes.ts'
 
 /**
  * Simulates a host without /proc. The controller cannot prove there that a NameNode has exited, so

@@ -4,12 +4,12 @@ import type { Runtime, StartHttp } from '@baton/runtime'
 import { Simulation } from '@baton/simulation'
 import type { SimProcess } from '@baton/simulation'
 import { parseZooCfg, startServer } from '@baton/server'
-import { readZkfcConfig } from '../../src/config.ts'
-import type { ControllerEvent } from '../../src/events.ts'
-import { formatZk } from '../../src/format-zk.ts'
+import { readZkfcConfig } from '../../src/config/config.ts'
+import type { ControllerEvent } from '../../src/core/events.ts'
+import { formatZk } from '../../src/daemon/format-zk.ts'
 import { noLocalProcesses } from './no-local-processes.ts'
-import type { LocalProcesses } from '../../src/drivers/local-processes.ts'
-import { Zkfc } from '../../src/drivers/zkfc.ts'
+import type { LocalProcesses } from '../../src/process/local-processes.ts'
+import { Zkfc } from '../../src/daemon/zkfc.ts'
 import {
   SHARED_EDITS,
   startJournalNodes,

@@ -1,6 +1,6 @@
-import type { Pause } from '../../control/pause-requests.ts'
-import { ALREADY_ACTIVE } from '../../events.ts'
-import type { ControllerEvent, EventOf, HealthState } from '../../events.ts'
+import type { Pause } from '../pause-requests.ts'
+import { ALREADY_ACTIVE } from '../events.ts'
+import type { ControllerEvent, EventOf, HealthState } from '../events.ts'
 import { isFailedTry } from './role-changes.ts'
 
 /** The state of one controller, derived from its events. All times are wall-clock times. */

@@ -1,6 +1,6 @@
 import { durationText } from '@baton/runtime'
-import type { ControllerEvent, EventKind } from '../../events.ts'
-import { fencesNothing, LEASE_METHOD } from '../../fencing/method-names.ts'
+import type { ControllerEvent, EventKind } from '../events.ts'
+import { fencesNothing, LEASE_METHOD } from '../fencing/method-names.ts'
 import { isServingAgain } from './role-changes.ts'
 import type { RoleChange, WithoutActive } from './role-changes.ts'
 

@@ -1,4 +1,4 @@
-import type { ControllerEvent } from '../../events.ts'
+import type { ControllerEvent } from '../events.ts'
 
 /** Merges events from several sources, without duplicates and the oldest first. */
 export function mergeEvents(

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { ALREADY_ACTIVE } from '../../events.ts'
+import { ALREADY_ACTIVE } from '../events.ts'
 import { describeChange } from './describe-change.ts'
 import { roleChanges } from './role-changes.ts'
 import { whyNot } from './why-not.ts'

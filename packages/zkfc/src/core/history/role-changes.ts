@@ -1,5 +1,5 @@
-import type { ControllerEvent, EventKind } from '../../events.ts'
-import { ALREADY_ACTIVE } from '../../events.ts'
+import type { ControllerEvent, EventKind } from '../events.ts'
+import { ALREADY_ACTIVE } from '../events.ts'
 
 /**
  * One change of the active NameNode, as the controllers' events show it. It begins with the first

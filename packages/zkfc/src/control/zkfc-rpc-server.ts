@@ -1,0 +1,260 @@
+import { implement, IpcServer, ServiceException, ZKFCProtocol } from '@baton/hadoop'
+import type { CallContext, IpcServerOptions } from '@baton/hadoop'
+import { DiskError, formatAddress, oneByOne } from '@baton/runtime'
+import type { Address, Runtime } from '@baton/runtime'
+import { ControlProtocol } from './control-protocol.ts'
+import { PAUSE_MS_MAX } from '../core/pause-requests.ts'
+import type { PauseRequest, ResumeRequest } from '../core/pause-requests.ts'
+import type { EventsPage, EventsRequest } from '../history/event-page.ts'
+import type { ControllerReport } from '../core/controller/report.ts'
+import type { EventSender } from '../history/event-sender.ts'
+import type {
+  ServiceAnswerError,
+  ServiceCaller,
+  ServiceRequest,
+} from '../core/inputs-and-effects.ts'
+
+/**
+ * The most RPC requests that may wait for an answer at one time. Hadoop's controller limits them
+ * with three handler threads and a call queue.
+ */
+const REQUESTS_MAX = 64
+/**
+ * The most refused requests that are recorded as events per minute. The limit keeps a client from
+ * flooding the event history.
+ */
+const REFUSALS_MAX = 10
+const MINUTE_MS = 60_000
+/**
+ * The longest user name that is stored in an event. A limit is needed because, with simple
+ * authentication, a caller can send any name.
+ */
+const USER_LENGTH_MAX = 100
+/** The limit on queued reads of the event file. */
+const READS_MAX = 8
+
+export interface ZkfcRpcServerOptions {
+  readonly runtime: Pick<Runtime, 'clock' | 'network' | 'logger'>
+  readonly address: Address
+  /** The ids of all NameNodes of the nameservice. */
+  readonly nodes: readonly string[]
+  readonly logIn: IpcServerOptions['logIn'] | undefined
+  readonly authorize: IpcServerOptions['authorize'] | undefined
+  /** `check` rejects with `ServiceException` if the caller is not an administrator. */
+  readonly access: { check(caller: CallContext): Promise<void> }
+  readonly step: (request: ServiceRequest) => void
+  readonly events: Pick<EventSender, 'send'>
+  readonly report: () => ControllerReport
+  /** Resolves when the pauses have been written to disk, or when that has failed. */
+  readonly whenPausesWritten: () => Promise<void>
+  readonly readEvents: (request: EventsRequest) => Promise<EventsPage>
+}
+
+/**
+ * Serves ZKFCProtocol to controllers and `haadmin`, both Hadoop's and Baton's. The same port also
+ * serves Baton's own control protocol.
+ */
+export class ZkfcRpcServer {
+  readonly #options: ZkfcRpcServerOptions
+  readonly #server: IpcServer
+  readonly #waiting = new Map<number, (error: ServiceAnswerError | undefined) => void>()
+  #lastRequest = 0
+  /** The times of the refusals in the last minute. */
+  #refusedMs: readonly number[] = []
+  #readCount = 0
+  /**
+   * Makes reads of the event file run one at a time. On a hung disk, each read blocks one of Node's
+   * few I/O threads. Those threads also resolve host names, so many parallel reads by monitoring
+   * clients could delay a failover.
+   */
+  readonly #readOneByOne = oneByOne()
+  #open = false
+
+  constructor(options: ZkfcRpcServerOptions) {
+    this.#options = options
+    const { runtime, address, logIn, authorize } = options
+    const guards = { ...(logIn && { logIn }), ...(authorize && { authorize }) }
+    this.#server = new IpcServer(runtime, { address, ...guards })
+    this.#server.register(ZKFCProtocol.name, {
+      cedeActive: implement(ZKFCProtocol.cedeActive, ({ millisToCede }, context) =>
+        this.#serve('cedeActive', context, base => ({
+          kind: 'cedeRequested',
+          periodMs: millisToCede,
+          ...base,
+        })),
+      ),
+      gracefulFailover: implement(ZKFCProtocol.gracefulFailover, (_request, context) =>
+        this.#serve('gracefulFailover', context, base => ({ kind: 'failoverRequested', ...base })),
+      ),
+    })
+    this.#server.register(ControlProtocol.name, {
+      getControllerStatus: implement(ControlProtocol.getControllerStatus, () => options.report()),
+      getEvents: implement(ControlProtocol.getEvents, request => this.#readEvents(request)),
+      pause: implement(ControlProtocol.pause, (request, context) =>
+        this.#act('pause', context, base => {
+          const owner = `${context.user.slice(0, USER_LENGTH_MAX)} at ${context.remote.host}`
+          const subject = this.#subjectOf(request)
+          const pause = checkedPause(request, options.runtime.clock.wallTime())
+          return { kind: 'pauseRequested', pause: { ...pause, ...subject, owner }, ...base }
+        }),
+      ),
+      resume: implement(ControlProtocol.resume, (request, context) =>
+        this.#act('resume', context, base => ({
+          kind: 'resumeRequested',
+          ...this.#subjectOf(request),
+          ...base,
+        })),
+      ),
+      announceSwitchover: implement(ControlProtocol.announceSwitchover, (request, context) =>
+        this.#serve('announceSwitchover', context, base => ({
+          kind: 'switchoverAnnounced',
+          isExpected: request.isExpected === true,
+          ...base,
+        })),
+      ),
+      retry: implement(ControlProtocol.retry, (_request, context) =>
+        this.#act('retry', context, base => ({ kind: 'retryRequested', ...base })),
+      ),
+    })
+  }
+
+  /** Starts listening and resolves to the bound address. */
+  listen(): Promise<Address> {
+    return this.#server.listen()
+  }
+
+  /** Begins to accept requests, once the controller has started. */
+  start(): void {
+    this.#open = true
+  }
+
+  answer(request: number, error: ServiceAnswerError | undefined): void {
+    const settle = this.#waiting.get(request)
+    this.#waiting.delete(request)
+    settle?.(error)
+  }
+
+  close(): Promise<void> {
+    this.#open = false
+    for (const request of [...this.#waiting.keys()]) this.answer(request, SHUTTING_DOWN)
+    return this.#server.close()
+  }
+
+  /**
+   * Carries out a request that changes the controller's state. The reply is the controller's status
+   * report after the change.
+   */
+  async #act(
+    name: string,
+    context: CallContext,
+    makeInput: (base: ServiceCaller) => ServiceRequest,
+  ): Promise<ControllerReport> {
+    await this.#serve(name, context, makeInput)
+    await this.#options.whenPausesWritten()
+    return this.#options.report()
+  }
+
+  async #readEvents({ after, sinceMs }: EventsRequest): Promise<EventsPage> {
+    if (this.#readCount >= READS_MAX) throw new ServiceException(IO_EXCEPTION, 'try again later')
+    this.#readCount += 1
+    try {
+      const request = {
+        ...(typeof after === 'string' ? { after } : {}),
+        ...(typeof sinceMs === 'number' ? { sinceMs } : {}),
+      }
+      return await this.#readOneByOne(() => this.#options.readEvents(request))
+    } catch (error) {
+      if (error instanceof DiskError) throw new ServiceException(IO_EXCEPTION, error.message)
+      throw error
+    } finally {
+      this.#readCount -= 1
+    }
+  }
+
+  async #serve(
+    name: string,
+    context: CallContext,
+    makeInput: (base: ServiceCaller) => ServiceRequest,
+  ): Promise<Record<never, never>> {
+    const user = context.user.slice(0, USER_LENGTH_MAX)
+    const caller = `${user} at ${formatAddress(context.remote)}`
+    try {
+      await this.#options.access.check(context)
+    } catch (error) {
+      if (error instanceof ServiceException) this.#onRefused(name, caller, error)
+      throw error
+    }
+    const { callerContext } = context
+    const request = (this.#lastRequest += 1)
+    const base: ServiceCaller = {
+      request,
+      caller,
+      ...(callerContext === undefined ? {} : { callerContext }),
+    }
+    const error = await this.#ask(request, makeInput(base))
+    if (error !== undefined) throw new ServiceException(error.className, error.message)
+    return {}
+  }
+
+  /**
+   * Returns the NameNode that a pause or resume request names. An unknown id throws, so that a
+   * typing error cannot apply the request to all NameNodes.
+   */
+  #subjectOf({ namenodeId }: ResumeRequest): { readonly namenodeId?: string } {
+    if (namenodeId === undefined) return {}
+    const { nodes } = this.#options
+    if (nodes.includes(namenodeId)) return { namenodeId }
+    return refuse(`unknown NameNode id; the ids of this nameservice are ${nodes.join(', ')}`)
+  }
+
+  #onRefused(request: string, caller: string, { message }: ServiceException): void {
+    const now = this.#options.runtime.clock.now()
+    const recent = this.#refusedMs.filter(at => now - at < MINUTE_MS)
+    this.#refusedMs = recent
+    if (recent.length >= REFUSALS_MAX) return
+    this.#refusedMs = [...recent, now]
+    const cause = message.slice(0, REASON_LENGTH_MAX)
+    this.#options.events.send({ kind: 'requestRefused', request, caller, cause })
+  }
+
+  #ask(request: number, input: ServiceRequest): Promise<ServiceAnswerError | undefined> {
+    if (!this.#open) return Promise.resolve(NOT_STARTED)
+    if (this.#waiting.size >= REQUESTS_MAX) return Promise.resolve(TOO_BUSY)
+    return new Promise(resolve => {
+      this.#waiting.set(request, resolve)
+      this.#options.step(input)
+    })
+  }
+}
+
+const REASON_LENGTH_MAX = 500
+
+function refuse(why: string): never {
+  throw new ServiceException('java.lang.IllegalArgumentException', why)
+}
+
+/** Validates a pause request. Throws `ServiceException` for an invalid field. */
+function checkedPause(
+  { reason, untilMs }: Partial<PauseRequest>,
+  nowMs: number,
+): Pick<PauseRequest, 'reason' | 'untilMs'> {
+  if (typeof reason !== 'string' || reason.trim() === '') return refuse('a pause needs a reason')
+  if (reason.length > REASON_LENGTH_MAX) {
+    return refuse(`the reason is longer than ${REASON_LENGTH_MAX} characters`)
+  }
+  if (typeof untilMs !== 'number' || !Number.isSafeInteger(untilMs)) {
+    return refuse('a pause needs an end time')
+  }
+  if (untilMs <= nowMs)
+    return refuse("the end of the pause is in the past according to this host's clock")
+  if (untilMs > nowMs + PAUSE_MS_MAX) return refuse('a pause can last at most 7 days')
+  return { reason, untilMs }
+}
+
+const IO_EXCEPTION = 'java.io.IOException'
+const SHUTTING_DOWN = { className: IO_EXCEPTION, message: 'this failover controller is stopping' }
+const NOT_STARTED = { className: IO_EXCEPTION, message: 'this failover controller is starting' }
+const TOO_BUSY = {
+  className: IO_EXCEPTION,
+  message: `this failover controller has ${REQUESTS_MAX} pending requests already; try again later`,
+}

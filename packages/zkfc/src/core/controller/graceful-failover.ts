@@ -1,0 +1,317 @@
+import { reasonIn } from './reason.ts'
+import { describePause } from '../events.ts'
+import { decodeBreadcrumb } from '../election/active-breadcrumb.ts'
+import type { ActiveStandbyElector } from '../election/active-standby-elector.ts'
+import type { HealthMonitor } from '../name-node/health-monitor.ts'
+import type { EndedCall, LocalNameNode } from '../name-node/local-name-node.ts'
+import type { Pauses } from '../election/pauses.ts'
+import type {
+  Called,
+  NodeRef,
+  ServiceAnswerError,
+  ServiceRequest,
+  ZkResult,
+} from '../inputs-and-effects.ts'
+import type { FailoverSettings } from '../settings.ts'
+import type { StepContext } from '../step-context.ts'
+
+/*
+ * A graceful failover, run by the target's controller (Java:
+ * ZKFailoverController.doGracefulFailover). T is twice the graceful-fence timeout. The phases are:
+ *
+ * - `reading` finds the active NameNode in ZooKeeper. If there is none, the request fails. If it is
+ *   our own, `checking` follows.
+ * - `ceding` sends cedeActive(T) to the other controllers in turn, to the old active's last. The
+ *   request fails if the call to the old active's controller fails.
+ * - `waiting` waits at most T + 60 s for the election to activate our NameNode.
+ * - `releasing` sends cedeActive(-1) to the controllers that ceded, so that they rejoin.
+ * - `checking` reads our NameNode's state, and reports success only if it is active.
+ *
+ * There are two differences from Hadoop. An unreachable third controller is skipped; if it wins the
+ * lock after all, the failover fails in the ordinary way. And the controllers that ceded are
+ * released after a failure, too. A request that arrives during a failover gets that failover's
+ * result.
+ */
+const ATTEMPT_EXTRA_MS = 60_000
+const WAITERS_MAX = 64
+export const SERVICE_FAILED = 'org.apache.hadoop.ha.ServiceFailedException'
+const IO_EXCEPTION = 'java.io.IOException'
+
+export interface GracefulState {
+  phase: 'idle' | 'reading' | 'ceding' | 'waiting' | 'releasing' | 'checking'
+  requests: number[]
+  callerContext: string | null
+  sinceMs: number
+  dueMs: number
+  /**
+   * The NameNodes whose controllers have not been sent cedeActive yet. The old active NameNode is
+   * the last in the list.
+   */
+  toAsk: string[]
+  oldActive: string
+  ceded: string[]
+  /** The ids of the pending calls to other controllers. */
+  waiting: number[]
+  asking: string
+  failure: ServiceAnswerError | null
+  /**
+   * The result of activating our NameNode, if the activation ended before the old active NameNode's
+   * controller answered cedeActive. Otherwise null.
+   */
+  early: { ok: boolean; text: string } | null
+}
+
+function idle(): GracefulState {
+  return {
+    phase: 'idle',
+    requests: [],
+    callerContext: null,
+    sinceMs: 0,
+    dueMs: Infinity,
+    toAsk: [],
+    oldActive: '',
+    ceded: [],
+    waiting: [],
+    asking: '',
+    failure: null,
+    early: null,
+  }
+}
+
+/** The other components of the controller that a graceful failover uses. */
+interface Parts {
+  readonly health: HealthMonitor
+  readonly nameNode: LocalNameNode
+  readonly elector: ActiveStandbyElector
+  readonly pauses: Pauses
+}
+
+export class GracefulFailover {
+  readonly state: GracefulState = idle()
+  readonly #settings: FailoverSettings
+  readonly #context: StepContext
+  readonly #parts: Parts
+
+  constructor(settings: FailoverSettings, context: StepContext, parts: Parts) {
+    this.#settings = settings
+    this.#context = context
+    this.#parts = parts
+  }
+
+  get deadline(): number {
+    return this.state.dueMs
+  }
+
+  /**
+   * True if the graceful failover has gone so far that other controllers may have left the election
+   * for it. From then on, it continues even if an operator pauses automatic failover.
+   */
+  get isMoving(): boolean {
+    return this.state.phase !== 'idle' && this.state.phase !== 'reading'
+  }
+
+  onTick(): void {
+    const s = this.state
+    if (this.#context.now < s.dueMs || s.phase !== 'waiting') return
+    this.#release(this.#parts.health.isHealthy ? NO_OPPORTUNITY : BECAME_UNHEALTHY)
+  }
+
+  onRequested(input: ServiceRequest): void {
+    const s = this.state
+    const { caller, callerContext } = input
+    const reason = reasonIn(callerContext)
+    this.#context.event({ kind: 'gracefulFailoverRequested', caller, ...reason })
+    if (s.phase !== 'idle') {
+      if (s.requests.length < WAITERS_MAX) s.requests.push(input.request)
+      else
+        this.#context.emit({
+          kind: 'answer',
+          request: input.request,
+          error: failed('too many requests'),
+        })
+      return
+    }
+    s.requests = [input.request]
+    s.callerContext = input.callerContext ?? null
+    s.sinceMs = this.#context.now
+    const name = this.#settings.localName
+    if (!this.#parts.health.isHealthy) {
+      const text = `${name} is not currently healthy. Cannot be failover target`
+      return this.#end(failed(text))
+    }
+    if (this.#parts.nameNode.isObserver) {
+      return this.#end(failed(`${name} is in observer state. Cannot be failover target`))
+    }
+    s.phase = 'reading'
+    const refusal = this.#parts.elector.readActive()
+    if (refusal === undefined) return
+    if (refusal.isBackoff) return this.#end(failed(`Failed to become active. ${refusal.error}`))
+    this.#onUnreadable(refusal.error)
+  }
+
+  #onUnreadable(error: string): void {
+    const message = `Unexpected ZooKeeper issue fetching active node info: ${error}`
+    this.#end({ className: IO_EXCEPTION, message })
+  }
+
+  /** Handles the result of reading the lock. */
+  onActiveRead(result: ZkResult): void {
+    if (this.state.phase !== 'reading') return
+    if (result.ok) return this.#onActiveKnown(result.data ?? new Uint8Array(0))
+    if (result.error !== 'noNode') return this.#onUnreadable(result.error)
+    this.#end(failed('No other node is currently active.'))
+  }
+
+  #onActiveKnown(data: Uint8Array): void {
+    const s = this.state
+    const { local, others } = this.#settings
+    const active = decodeBreadcrumb(data)
+    const known = typeof active === 'string' ? undefined : ownOrOther(active, local, others)
+    if (known === undefined) {
+      return this.#end(failed('Active node does not match any known remote node'))
+    }
+    // We hold the lock, but our NameNode may not be active yet.
+    if (known === local) return this.#check()
+    const { pauses } = this.#parts
+    const pause = pauses.ours ?? pauses.of(known.namenodeId)
+    if (pause !== undefined) return this.#end(failed(describePause(pause)))
+    s.oldActive = known.namenodeId
+    const rest = others.map(node => node.namenodeId).filter(id => id !== s.oldActive)
+    s.toAsk = [...rest, s.oldActive]
+    s.ceded = []
+    s.phase = 'ceding'
+    this.#askNext()
+  }
+
+  #askNext(): void {
+    const s = this.state
+    const next = s.toAsk.shift()
+    if (next === undefined) {
+      s.phase = 'waiting'
+      s.dueMs = this.#context.now + this.#periodMs() + ATTEMPT_EXTRA_MS
+      if (s.early !== null) this.#onAttempt(s.early)
+      else if (!this.#parts.health.isHealthy) this.#release(BECAME_UNHEALTHY)
+      return
+    }
+    s.asking = next
+    this.#cede(next, this.#periodMs())
+  }
+
+  /** Handles the result of a `cedeActive` call to another controller. */
+  onCalled(input: Called): void {
+    const s = this.state
+    if (!s.waiting.includes(input.id)) return
+    s.waiting = s.waiting.filter(id => id !== input.id)
+    if (s.phase === 'ceding') return this.#onCeded(input)
+    if (s.phase === 'releasing' && s.waiting.length === 0) this.#check()
+  }
+
+  #onCeded(input: Called): void {
+    const s = this.state
+    if (input.outcome.ok) {
+      s.ceded.push(s.asking)
+      return this.#askNext()
+    }
+    const text = `cedeActive to the controller of ${s.asking} failed: ${input.outcome.text}`
+    this.#context.event({ kind: 'decision', text })
+    if (s.asking !== s.oldActive || s.early?.ok === true) return this.#askNext()
+    // The other controller may have left the election although the cedeActive call failed. So it is
+    // told to rejoin, like the controllers whose call succeeded.
+    s.ceded.push(s.asking)
+    s.failure = { className: IO_EXCEPTION, message: text }
+    this.#releaseAll()
+  }
+
+  /** Called when an attempt to activate our NameNode has succeeded or failed. */
+  onAttemptEnded(ok: boolean, text: string): void {
+    const s = this.state
+    if (s.phase === 'ceding' && (ok || s.asking === s.oldActive)) s.early = { ok, text }
+    if (s.phase === 'waiting') this.#onAttempt({ ok, text })
+  }
+
+  #onAttempt({ ok, text }: { readonly ok: boolean; readonly text: string }): void {
+    this.#release(ok ? undefined : `Failed to become active. ${text}`)
+  }
+
+  onUnhealthy(): void {
+    if (this.state.phase === 'waiting') this.#release(BECAME_UNHEALTHY)
+  }
+
+  #release(failure: string | undefined): void {
+    this.state.failure = failure === undefined ? null : failed(failure)
+    this.#releaseAll()
+  }
+
+  #releaseAll(): void {
+    const s = this.state
+    s.phase = 'releasing'
+    s.dueMs = Infinity
+    for (const id of s.ceded) this.#cede(id, -1)
+    if (s.waiting.length === 0) this.#check()
+  }
+
+  #cede(namenodeId: string, periodMs: number): void {
+    const s = this.state
+    const id = this.#context.nextId()
+    s.waiting.push(id)
+    const limitMs = this.#periodMs()
+    const caller = s.callerContext === null ? {} : { callerContext: s.callerContext }
+    this.#context.emit({ kind: 'cedeRemote', id, namenodeId, periodMs, limitMs, ...caller })
+  }
+
+  #check(): void {
+    const s = this.state
+    if (s.failure !== null) return this.#end(s.failure)
+    s.phase = 'checking'
+    this.#parts.nameNode.call({ call: 'status', purpose: 'read' })
+  }
+
+  onStateRead({ outcome }: EndedCall): void {
+    if (outcome.ok && outcome.state === 'active') return this.#end(null)
+    this.#end(failed(`${this.#settings.localName} ${NOT_CONFIRMED}`))
+  }
+
+  #end(failure: ServiceAnswerError | null): void {
+    const s = this.state
+    const durationMs = this.#context.now - s.sinceMs
+    const cause = failure === null ? {} : { cause: failure.message }
+    this.#context.event({
+      kind: 'gracefulFailoverEnded',
+      ok: failure === null,
+      durationMs,
+      ...cause,
+    })
+    for (const request of s.requests) {
+      this.#context.emit({
+        kind: 'answer',
+        request,
+        ...(failure === null ? {} : { error: failure }),
+      })
+    }
+    Object.assign(s, idle())
+  }
+
+  #periodMs(): number {
+    return this.#settings.gracefulFenceTimeoutMs * 2
+  }
+}
+
+const BECAME_UNHEALTHY =
+  'Unable to become active. Service became unhealthy while trying to failover.'
+const NO_OPPORTUNITY =
+  'Unable to become active. Local node did not get an opportunity to do so from ZooKeeper, or ' +
+  'the local node took too long to transition to active.'
+const NOT_CONFIRMED = 'was made active but does not report active'
+
+function failed(message: string): ServiceAnswerError {
+  return { className: SERVICE_FAILED, message }
+}
+
+function ownOrOther(
+  active: NodeRef,
+  local: NodeRef,
+  others: readonly NodeRef[],
+): NodeRef | undefined {
+  if (active.nameserviceId !== local.nameserviceId) return undefined
+  return [local, ...others].find(node => node.namenodeId === active.namenodeId)
+}

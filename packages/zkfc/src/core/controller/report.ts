@@ -1,0 +1,331 @@
+import type { Identity } from '@baton/hadoop'
+import { formatAddress } from '@baton/runtime'
+import type { Pause } from '../pause-requests.ts'
+import { toPause } from '../election/pauses.ts'
+import type { TransitionWatch } from '../name-node/transition-watch.ts'
+import type { ZkFailoverController } from './zk-failover-controller.ts'
+import { describeSilence, HANG_PROOFS } from '../events.ts'
+import type {
+  BreadcrumbReader,
+  ControllerEvent,
+  EventListener,
+  EventOf,
+  FailoverStep,
+  HealthState,
+} from '../events.ts'
+import type { FencingProof } from '../../fencing/index.ts'
+import { updateView, createView } from '../history/controller-view.ts'
+import type { ControllerView } from '../history/controller-view.ts'
+import { holderOf } from '../history/role-changes.ts'
+import { explainRole } from '../history/why-not.ts'
+import type { HaServiceTarget } from '../../config/ha-service-target.ts'
+
+/**
+ * The status that a controller reports to `baton status`, the console and other clients. It is
+ * plain JSON without secrets. All times are wall-clock times of its host, in ms since 1970.
+ * Controllers of earlier releases omit the fields from `failure` to `places`, and `lease`.
+ */
+export interface ControllerReport {
+  readonly nameserviceId: string
+  readonly namenodeId: string
+  readonly atMs: number
+  readonly startedAtMs: number
+  readonly health: { readonly state: HealthState; readonly cause: string }
+  /** The state that the NameNode last reported, and the state that the controller expects. */
+  readonly nameNode: { readonly reported: string; readonly expected: string }
+  /** The role in the election. `standby` means that another controller holds the lock. */
+  readonly role: string
+  /** The name of the elector's current task or phase, such as `backoff`. */
+  readonly task: string
+  readonly session: { readonly state: string; readonly id: string | null }
+  /** The NameNode whose controller was last seen holding the lock. Null if none or unknown. */
+  readonly lockHolder: string | null
+  /** Why the NameNode is or is not active, and what the operator can do. */
+  readonly why: { readonly sinceMs: number; readonly reason: string; readonly advice?: string }
+  /**
+   * Present if this controller's breadcrumb names several NameNodes that may be active. It lists
+   * them, and the other controllers that might fence only the first one.
+   */
+  readonly breadcrumb?: {
+    readonly names: readonly string[]
+    readonly readers: readonly BreadcrumbReader[]
+  }
+  /** The pauses of automatic failover that are in effect. */
+  readonly pauses: readonly Pause[]
+  /**
+   * The time at which the controller will try again after a failed activation. Null if it is not
+   * waiting to.
+   */
+  readonly retryAtMs: number | null
+  /** Why the NameNode cannot be activated, or null if nothing has failed. */
+  readonly failure?: FailureReport | null
+  /** The fencing that is running now, or null. */
+  readonly fencing?: FencingReport | null
+  /** Details about a NameNode that is not answering, or null. */
+  readonly silence?: SilenceReport | null
+  /** The transition that the NameNode is carrying out, or null. */
+  readonly transition?: TransitionReport | null
+  /** The address of each NameNode and controller, according to this controller's configuration. */
+  readonly places?: readonly PlaceReport[]
+  /** Problems of the controller itself. */
+  readonly problems: readonly string[]
+  /** The last failover that this controller carried out or attempted. */
+  readonly lastFailover: LastFailover | null
+  /** The rehearsal result of each fencing method against each other NameNode. */
+  readonly fencingProofs: readonly FencingProof[]
+  /** The state of the lease. Null if it is disabled or the shared edits are not on JournalNodes. */
+  readonly lease?: LeaseReport | null
+}
+
+export interface FailureReport {
+  /** The time of the first failed attempt. */
+  readonly sinceMs: number
+  readonly triedCount: number
+  readonly reason: string
+  /** The NameNode that could not be fenced, if that was the cause. */
+  readonly unfenced: string | null
+  /** The last line that a fencing method wrote. */
+  readonly output: string
+}
+
+export interface FencingReport {
+  /** The NameNode that is being fenced. */
+  readonly namenodeId: string
+  readonly sinceMs: number
+}
+
+/**
+ * Describes a running state transition of the NameNode: either to active, or to standby for `baton
+ * switchover`.
+ */
+export interface TransitionReport {
+  readonly to: 'active' | 'standby'
+  readonly runningMs: number
+  /** How long ago the NameNode last showed progress or CPU use in this state transition. */
+  readonly idleMs: number
+  /**
+   * How much longer the controller will wait for the transition, unless the NameNode shows
+   * progress.
+   */
+  readonly leftMs: number
+  /**
+   * True if the operator has configured the transition's timeout. Progress then does not extend it.
+   */
+  readonly isLimitFixed: boolean
+  /** `txid` and `fileCount` are null until the NameNode's web port has reported them. */
+  readonly txid: number | null
+  readonly fileCount: number | null
+}
+
+export interface SilenceReport {
+  readonly sinceMs: number
+  /** Describes the state of the process and what the controller does about it. */
+  readonly text: string
+  readonly pid: number
+  /** True if the NameNode is proven to hang. It is killed if another NameNode is ready. */
+  readonly isProven: boolean
+}
+
+/** The addresses of a NameNode and its controller, each as `host:port`. */
+export interface PlaceReport {
+  readonly namenodeId: string
+  readonly address: string
+  readonly controllerAddress: string
+}
+
+export interface LeaseReport {
+  readonly leaseMs: number
+  /**
+   * A text that identifies the set of JournalNodes. It is equal for two controllers if they are
+   * configured with the same JournalNodes.
+   */
+  readonly quorum: string
+  /**
+   * Why the controller holds no lease for its active NameNode. Empty if it holds one. Null if the
+   * NameNode is not active, or the first attempt is still running.
+   */
+  readonly problem: string | null
+  readonly isFrozen: boolean
+  /**
+   * Present if the controller would be unable to freeze its NameNode with SIGSTOP. This is checked
+   * for a standby too.
+   */
+  readonly freezeProblem?: FreezeProblem
+}
+
+/** Why a controller cannot freeze or kill its NameNode. Both texts begin in lower case. */
+export interface FreezeProblem {
+  readonly cause: string
+  readonly remedy: string
+}
+
+export function describeFreezeProblem({ cause, remedy }: FreezeProblem): string {
+  return `${cause}. To fix this, ${remedy}`
+}
+
+export interface LastFailover {
+  readonly atMs: number
+  readonly ok: boolean
+  readonly from: string | null
+  readonly cause: string
+  readonly durationMs: number
+  readonly steps: readonly FailoverStep[]
+}
+
+/**
+ * The components from which the controller's status report is built. All of them answer from
+ * memory, without I/O.
+ */
+export interface ReportSources {
+  readonly core: ZkFailoverController
+  /** All NameNodes of the nameservice. */
+  readonly targets: readonly Pick<HaServiceTarget, 'ref' | 'address' | 'zkfcAddress'>[]
+  readonly wallTime: () => number
+  /** The monotonic clock of the core. */
+  readonly now: () => number
+  readonly problems: () => readonly string[]
+  readonly fencingProofs: () => readonly FencingProof[]
+  readonly lease: () => LeaseReport | null
+  readonly freezeProblem: () => FreezeProblem | undefined
+}
+
+/** Builds the report from the state of the controller's components and from its events. */
+export class Reporter {
+  /** Register this listener with the controller. It collects the events that the report needs. */
+  readonly listener: EventListener = event => this.#take(event)
+  readonly #identity: Identity
+  readonly #sources: ReportSources
+  readonly #startedAtMs: number
+  #view: ControllerView | undefined
+  #lastFailover: LastFailover | null = null
+
+  constructor(identity: Identity, sources: ReportSources) {
+    this.#identity = identity
+    this.#sources = sources
+    this.#startedAtMs = sources.wallTime()
+  }
+
+  #take(event: ControllerEvent): void {
+    this.#view ??= createView(event)
+    updateView(this.#view, event)
+    if (event.kind === 'lockHeldByOther') {
+      const nodes = this.#sources.targets.map(({ ref }) => ref.namenodeId)
+      this.#view.holder = holderOf(event, { [event.nameserviceId]: nodes })
+    }
+    if (event.kind === 'failoverEnded') this.#lastFailover = reportLastFailover(event)
+  }
+
+  /** Restores the last failover from the events of earlier runs, which are ordered by time. */
+  remember(events: readonly ControllerEvent[]): void {
+    const last = events.findLast(event => event.kind === 'failoverEnded')
+    if (last !== undefined) this.#lastFailover ??= reportLastFailover(last)
+  }
+
+  report(): ControllerReport {
+    const { core, wallTime, problems, fencingProofs } = this.#sources
+    const { nameserviceId, namenodeId } = this.#identity
+    const { health, nameNode, elector } = core
+    const { role } = elector.state
+    const { link, sessionId } = elector.session.state
+    const { names, found } = core.keeper.readers.state
+    const finding = this.#view && explainRole(this.#view)
+    const why = finding ?? { since: this.#startedAtMs, reason: 'its controller starts' }
+    return {
+      ...{ nameserviceId, namenodeId },
+      atMs: wallTime(),
+      startedAtMs: this.#startedAtMs,
+      health: { state: health.state.health, cause: this.#view?.health?.cause ?? '' },
+      nameNode: { reported: nameNode.state.reported, expected: nameNode.state.expected },
+      role,
+      task: elector.phase,
+      session: {
+        state: link,
+        id: link === 'none' || sessionId === 0n ? null : elector.session.name,
+      },
+      lockHolder: elector.isActive ? namenodeId : this.#otherHolder(role),
+      why: {
+        sinceMs: why.since,
+        reason: why.reason,
+        ...('advice' in why && why.advice !== undefined ? { advice: why.advice } : {}),
+      },
+      ...(names.length < 2
+        ? {}
+        : { breadcrumb: { names: names.map(node => node.namenodeId), readers: found } }),
+      pauses: core.pauses.state.holding.map(toPause),
+      retryAtMs: WAITS.has(elector.phase) ? (this.#view?.failure?.nextTryAt ?? null) : null,
+      failure: reportFailure(this.#view),
+      fencing: reportFencing(this.#view),
+      silence: reportSilence(this.#view),
+      transition: reportTransition(nameNode.watch, this.#sources.now()),
+      places: this.#sources.targets.map(({ ref, address, zkfcAddress }) => ({
+        namenodeId: ref.namenodeId,
+        address: formatAddress(address),
+        controllerAddress: formatAddress(zkfcAddress),
+      })),
+      problems: problems(),
+      lastFailover: this.#lastFailover,
+      fencingProofs: fencingProofs(),
+      lease: this.#lease(),
+    }
+  }
+
+  /**
+   * Returns the state of the controller's lease for the status report. If the NameNode cannot be
+   * frozen with SIGSTOP, the reason is added here. It comes from a separate source, because the
+   * lease code does not know the reason if the NameNode's process was never found.
+   */
+  #lease(): LeaseReport | null {
+    const lease = this.#sources.lease()
+    const freezeProblem = this.#sources.freezeProblem()
+    if (lease === null || freezeProblem === undefined || lease.problem === '') return lease
+    const { isActive } = this.#sources.core.elector
+    const problem = isActive ? describeFreezeProblem(freezeProblem) : lease.problem
+    return { ...lease, problem, freezeProblem }
+  }
+
+  #otherHolder(role: string): string | null {
+    return role === 'standby' ? (this.#view?.holder ?? null) : null
+  }
+}
+
+/** The tasks in which the elector waits after a failed activation. */
+const WAITS: ReadonlySet<string> = new Set(['backoff', 'fenceAgain'])
+
+function reportFailure(view: ControllerView | undefined): FailureReport | null {
+  if (view?.failure === undefined) return null
+  const { since: sinceMs, triedCount, reason, unfenced = null, output } = view.failure
+  return { sinceMs, triedCount, reason, unfenced, output }
+}
+
+function reportFencing(view: ControllerView | undefined): FencingReport | null {
+  if (view?.fencing === undefined) return null
+  const { namenodeId, at: sinceMs } = view.fencing
+  return { namenodeId, sinceMs }
+}
+
+function reportTransition(watch: TransitionWatch, now: number): TransitionReport | null {
+  const { transition } = watch.state
+  if (transition === null) return null
+  return {
+    to: transition.to,
+    runningMs: Math.round(now - transition.sinceMs),
+    idleMs: Math.round(now - transition.workedMs),
+    leftMs: Math.max(0, Math.round(watch.limitAtMs - now)),
+    isLimitFixed: watch.giveUpAtMs === Infinity,
+    txid: transition.sample?.txid ?? null,
+    fileCount: transition.sample?.fileCount ?? null,
+  }
+}
+
+function reportSilence(view: ControllerView | undefined): SilenceReport | null {
+  if (view?.silence === undefined) return null
+  const { at, silentMs, pid, verdict } = view.silence
+  const isProven = Object.hasOwn(HANG_PROOFS, verdict)
+  return { sinceMs: at - silentMs, text: describeSilence(view.silence), pid, isProven }
+}
+
+function reportLastFailover(event: EventOf<'failoverEnded'>): LastFailover {
+  const { at, ok, from, cause = '', steps } = event
+  const durationMs = steps.reduce((sum, step) => sum + step.durationMs, 0)
+  return { atMs: at, ok, from: from?.namenodeId ?? null, cause, durationMs, steps }
+}

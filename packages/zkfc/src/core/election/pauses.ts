@@ -1,0 +1,234 @@
+import { PAUSE_MS_MAX } from '../pause-requests.ts'
+import type { Pause, PauseRecord } from '../pause-requests.ts'
+import type { FailoverSettings } from '../settings.ts'
+import type { StepContext } from '../step-context.ts'
+
+/*
+ * Tracks the pauses of automatic failover. During a pause no controller changes which NameNode is
+ * active, even after a crash. `role-keeper.ts` manages the lock, requests to cede or to fail over
+ * are refused, and a stopping controller does not hand over the active role. A failover that is
+ * already running is completed, because stopping it halfway would leave no active NameNode. If only
+ * another NameNode is paused, this controller works as usual but does not take over from that
+ * NameNode.
+ *
+ * Controllers learn of pauses in several ways and in any order. So both the start and the end of a
+ * pause are stored as records with a timestamp, and a newer record replaces an older one. If the
+ * hosts' clocks differ, a pause ends earlier on one host than on another. That is safe, because the
+ * lock still decides which NameNode may be active. If a clock is set back by weeks, for example by
+ * a dead battery, old pauses do not take effect again.
+ */
+export interface PausesState {
+  /** The newest record for the nameservice and for each NameNode, including ended pauses. */
+  records: readonly PauseRecord[]
+  /** The pauses that were in effect when the clock was last checked. */
+  holding: readonly PauseRecord[]
+  /** True once the controller has started. Before that, no events are emitted for pauses. */
+  isReporting: boolean
+}
+
+/**
+ * The most pause records that are accepted from a znode or file. There is at most one record per
+ * NameNode, and no cluster has this many NameNodes.
+ */
+const RECORDS_MAX = 64
+/**
+ * The longest remaining time that a valid pause of automatic failover can have. It is the longest
+ * allowed pause plus one day, in case the clocks of the hosts differ.
+ */
+const LEFT_MS_MAX = PAUSE_MS_MAX + 24 * 3_600_000
+/**
+ * The end time (`untilMs`) that is stored when an operator ends a pause. It is 0, so that it is in
+ * the past even for a host whose clock is wrong.
+ */
+const OVER = 0
+
+export class Pauses {
+  readonly state: PausesState = { records: [], holding: [], isReporting: false }
+  readonly #settings: FailoverSettings
+  readonly #context: StepContext
+  readonly #isMoving: () => boolean
+
+  /**
+   * `isMoving` returns true while a graceful failover is running. Pauses of automatic failover are
+   * ignored during that time, so that the failover can finish.
+   */
+  constructor(settings: FailoverSettings, context: StepContext, isMoving: () => boolean) {
+    this.#settings = settings
+    this.#context = context
+    this.#isMoving = isMoving
+  }
+
+  /** The time at which the next pause of automatic failover ends, on the monotonic clock. */
+  get deadline(): number {
+    const untilMs = Math.min(...this.state.holding.map(pause => pause.untilMs))
+    return untilMs - this.#context.wallAheadMs
+  }
+
+  /** The pause that applies to our own NameNode, if there is one. */
+  get ours(): Pause | undefined {
+    return this.of(this.#settings.local.namenodeId)
+  }
+
+  of(namenodeId: string): Pause | undefined {
+    if (this.#isMoving()) return undefined
+    return this.state.holding.find(pause => (pause.namenodeId ?? namenodeId) === namenodeId)
+  }
+
+  /**
+   * True if a pause of automatic failover has ended, and it is not yet certain which NameNode is
+   * active. That becomes certain when a controller confirms that it holds the election lock and
+   * that its NameNode is active.
+   */
+  get isUnsettled(): boolean {
+    const { records, holding } = this.state
+    return records.some(record => record.isSettled !== true && !holding.includes(record))
+  }
+
+  /**
+   * Marks the pauses that have ended as settled, which means that it is known again which NameNode
+   * is active. Called when this controller holds the election lock and its NameNode is active.
+   */
+  settle(): void {
+    if (!this.isUnsettled || this.ours !== undefined) return
+    const { records, holding } = this.state
+    this.take(
+      records.map(record => (holding.includes(record) ? record : { ...record, isSettled: true })),
+    )
+  }
+
+  get isAnyHolding(): boolean {
+    return this.state.holding.length > 0
+  }
+
+  /**
+   * Compares the pauses in effect with the earlier list `before`, and says whether any pause has
+   * begun or ended.
+   */
+  changesSince(before: readonly PauseRecord[]): {
+    readonly begun: boolean
+    readonly ended: boolean
+  } {
+    const { holding } = this.state
+    return { begun: !isCovered(holding, before), ended: !isCovered(before, holding) }
+  }
+
+  /** Begins a pause at an operator's request. */
+  pause(pause: Pick<Pause, 'namenodeId' | 'reason' | 'owner' | 'untilMs'>): void {
+    this.take([{ ...pause, sinceMs: this.#context.wallMs, changedMs: this.#nextChangeMs }])
+  }
+
+  /**
+   * Ends the pause of the NameNode `namenodeId`, or all pauses if it is undefined. Pauses that have
+   * expired by this host's clock are ended too, because another host's clock may be behind.
+   */
+  resume(namenodeId: string | undefined): void {
+    const changedMs = this.#nextChangeMs
+    const ended = this.state.records.filter(
+      pause =>
+        pause.untilMs !== OVER && (namenodeId === undefined || pause.namenodeId === namenodeId),
+    )
+    this.take(ended.map(pause => ({ ...pause, untilMs: OVER, changedMs })))
+  }
+
+  /**
+   * The timestamp for a new pause record. It is later than that of every known record, even if
+   * another host's clock is ahead.
+   */
+  get #nextChangeMs(): number {
+    const known = this.state.records.map(record => record.changedMs + 1)
+    return Math.max(this.#context.wallMs, ...known)
+  }
+
+  /**
+   * Merges pause records from a request, a file or another controller into the known ones. The
+   * records may arrive in any order and more than once.
+   */
+  take(records: readonly PauseRecord[]): void {
+    const s = this.state
+    const merged = mergeRecords(s.records, records).slice(0, RECORDS_MAX)
+    if (sameRecords(merged, s.records)) return
+    s.records = merged
+    this.#context.emit({ kind: 'keepPauses', records: merged })
+    this.refresh()
+  }
+
+  /**
+   * Starts reporting pauses as events. Pauses from before the controller's restart are reported
+   * again, so that they appear in the log of this run.
+   */
+  begin(): void {
+    const { holding } = this.state
+    this.state.isReporting = true
+    this.#report([], holding)
+  }
+
+  /** Recomputes the pauses in effect, and reports those that have begun or ended. */
+  refresh(): void {
+    const before = this.state.holding
+    const { wallMs } = this.#context
+    const holding = this.state.records.filter(
+      ({ untilMs }) => untilMs > wallMs && untilMs <= wallMs + LEFT_MS_MAX,
+    )
+    this.state.holding = holding
+    if (this.state.isReporting) this.#report(before, holding)
+  }
+
+  #report(before: readonly PauseRecord[], holding: readonly PauseRecord[]): void {
+    for (const pause of holding) {
+      const known = before.find(other => other.namenodeId === pause.namenodeId)
+      if (known?.untilMs === pause.untilMs && known.reason === pause.reason) continue
+      this.#context.event({ kind: 'paused', pause: toPause(pause) })
+    }
+    for (const { namenodeId } of before) {
+      if (holding.some(pause => pause.namenodeId === namenodeId)) continue
+      this.#context.event({
+        kind: 'resumed',
+        ...(namenodeId === undefined ? {} : { of: namenodeId }),
+      })
+    }
+  }
+}
+
+function isCovered(pauses: readonly PauseRecord[], by: readonly PauseRecord[]): boolean {
+  return pauses.every(pause => by.some(other => other.namenodeId === pause.namenodeId))
+}
+
+/** Returns the fields of a record that events and reports show. */
+export function toPause({ namenodeId, reason, owner, sinceMs, untilMs }: PauseRecord): Pause {
+  const scope = namenodeId === undefined ? {} : { namenodeId }
+  return { ...scope, reason, owner, sinceMs, untilMs }
+}
+
+/**
+ * Merges pause records, keeping the newest one for the nameservice and for each NameNode. The
+ * result does not depend on the order of the records.
+ */
+export function mergeRecords(
+  known: readonly PauseRecord[],
+  received: readonly PauseRecord[],
+): readonly PauseRecord[] {
+  const newest = new Map<string, PauseRecord>()
+  for (const record of [...known, ...received]) {
+    const scope = record.namenodeId ?? ''
+    const other = newest.get(scope)
+    if (other === undefined || isNewer(record, other)) newest.set(scope, record)
+  }
+  return [...newest.keys()].sort().flatMap(scope => newest.get(scope) ?? [])
+}
+
+function isNewer(a: PauseRecord, b: PauseRecord): boolean {
+  if (a.changedMs !== b.changedMs) return a.changedMs > b.changedMs
+  // Two records of one pause were changed in the same millisecond. Prefer the record with the later
+  // end, because pausing for too long is safer than ending a pause early.
+  if (a.untilMs !== b.untilMs) return a.untilMs > b.untilMs
+  const [ofA, ofB] = [`${a.owner}\n${a.reason}`, `${b.owner}\n${b.reason}`]
+  return ofA === ofB ? a.isSettled === true && b.isSettled !== true : ofA > ofB
+}
+
+export function sameRecords(a: readonly PauseRecord[], b: readonly PauseRecord[]): boolean {
+  return a.length === b.length && a.every((record, at) => !differ(record, b[at]))
+}
+
+function differ(a: PauseRecord, b: PauseRecord | undefined): boolean {
+  return b === undefined || a.namenodeId !== b.namenodeId || isNewer(a, b) || isNewer(b, a)
+}

@@ -1,0 +1,317 @@
+import type { InputCircumstances, ZkOperation, ZkResult } from '../inputs-and-effects.ts'
+import type { StepContext } from '../step-context.ts'
+
+/*
+ * The ZooKeeper session that owns the lock, and how certain it is that the session is still alive.
+ * One request is pending on it at a time.
+ *
+ * If ZooKeeper rejects a request because of load (`THROTTLEDOP`, `REQUESTTIMEOUT`), the controller
+ * waits for a second, reads back whether the request was applied, and repeats it if necessary.
+ */
+export interface ZkSessionState {
+  handle: number
+  link: 'none' | 'connecting' | 'connected' | 'disconnected' | 'closing'
+  sessionId: bigint
+  timeoutMs: number
+  /** The id of the pending request, or 0 if there is none or its reply was lost. */
+  waiting: number
+  /** The time at which the controller repeats a request that ZooKeeper did not accept. */
+  retryAtMs: number
+  /**
+   * True if the controller takes part in the election. Only then does it check whether its own
+   * process has been stalled.
+   */
+  wanted: boolean
+  heardMs: number
+  /**
+   * True after a disconnect from ZooKeeper or a change of the lock znode. The controller must then
+   * read the lock again before it acts as its owner.
+   */
+  suspect: boolean
+  /**
+   * True if the lock znode has no watch: none was set in this session, or the last one has fired.
+   */
+  unwatched: boolean
+  /**
+   * `beatMs` is the time at which this process last checked whether it had been stalled. `lagMs` is
+   * the time at which it last detected a stall.
+   */
+  beatMs: number
+  lagMs: number
+  /** The wall clock minus the monotonic clock at the last step, or null before the first step. */
+  wallAheadMs: number | null
+}
+
+const BEAT_LAG_MAX_MS = 200
+/**
+ * A forward jump of the wall clock above this limit counts as a stall of this process, and the lock
+ * is read again. A smaller jump is taken for a clock correction.
+ */
+const WALL_JUMP_MAX_MS = 1000
+const RETRY_MS = 1000
+
+export class ZkSession {
+  readonly state: ZkSessionState = {
+    handle: 0,
+    link: 'none',
+    sessionId: 0n,
+    timeoutMs: 0,
+    waiting: 0,
+    retryAtMs: Infinity,
+    wanted: false,
+    heardMs: -Infinity,
+    suspect: false,
+    unwatched: true,
+    beatMs: 0,
+    lagMs: -Infinity,
+    wallAheadMs: null,
+  }
+  readonly #context: StepContext
+
+  constructor(context: StepContext) {
+    this.#context = context
+  }
+
+  /** Records that the controller has joined or left the election. */
+  want(wanted: boolean): void {
+    this.state.wanted = wanted
+    if (wanted) this.state.beatMs = this.#context.now
+  }
+
+  open(resume = false): void {
+    const s = this.state
+    s.handle += 1
+    s.link = 'connecting'
+    s.timeoutMs = 0
+    s.unwatched = true
+    this.forgetRequest()
+    this.#context.emit({ kind: 'openSession', handle: s.handle, resume })
+  }
+
+  /** Closes the session, which releases the lock. The session event `closed` follows. */
+  close(): void {
+    const s = this.state
+    s.link = 'closing'
+    this.forgetRequest()
+    this.#context.emit({ kind: 'clearSession' })
+    this.#context.emit({ kind: 'closeSession', handle: s.handle })
+  }
+
+  identify(sessionId: bigint): void {
+    this.state.sessionId = sessionId
+  }
+
+  /**
+   * Records that the ZooKeeper client has connected. Returns `first` for a new session, `again` for
+   * a reconnect of the same session, and undefined if the event is out of date.
+   */
+  onConnected(timeoutMs = this.state.timeoutMs): 'first' | 'again' | undefined {
+    const s = this.state
+    const { link } = s
+    if (link === 'closing' || link === 'connected') return undefined
+    s.link = 'connected'
+    s.timeoutMs = timeoutMs
+    s.heardMs = Math.max(s.heardMs, this.#context.now)
+    s.beatMs = this.#context.now
+    if (link !== 'connecting') return 'again'
+    s.suspect = false
+    return 'first'
+  }
+
+  onDisconnected(): void {
+    if (this.state.link === 'connected') this.state.link = 'disconnected'
+    this.state.suspect = true
+  }
+
+  onGone(): void {
+    this.state.link = 'none'
+    this.forgetRequest()
+  }
+
+  /** Records that the lock znode was just read or created, so that its owner is known again. */
+  trust(): void {
+    this.state.suspect = false
+  }
+
+  /**
+   * Records that the watch on the lock has fired. A watch fires only once, so it must be set again.
+   */
+  onWatchFired(): void {
+    this.state.unwatched = true
+  }
+
+  /**
+   * Records that the lock's owner is in doubt. The controller must read it again before it acts.
+   */
+  distrust(): void {
+    this.state.suspect = true
+  }
+
+  forgetRequest(): void {
+    this.state.waiting = 0
+    this.state.retryAtMs = Infinity
+  }
+
+  ask(operation: ZkOperation): void {
+    const s = this.state
+    this.forgetRequest()
+    s.waiting = this.#context.nextId()
+    this.#context.emit({ kind: 'zk', handle: s.handle, id: s.waiting, operation })
+  }
+
+  /** Reads the owner of the lock and sets a watch on it. */
+  watchLock(): void {
+    this.state.unwatched = false
+    this.ask({ op: 'exists', path: 'lock', watch: true })
+  }
+
+  /**
+   * Handles a reply from ZooKeeper. Returns true if it answers the pending request and the caller
+   * should act on it. Returns false if it belongs to an abandoned request, if the request will be
+   * repeated, or if the connection was lost.
+   */
+  onReply(id: number, result: ZkResult): boolean {
+    const s = this.state
+    if (id !== s.waiting) return false
+    s.waiting = 0
+    if (result.ok || !NOT_TAKEN.has(result.error)) {
+      return result.ok || result.error !== 'sessionExpired'
+    }
+    // A connection loss is followed by a session event. Other errors are retried after a delay.
+    if (result.error !== 'connectionLoss') s.retryAtMs = this.#context.now + RETRY_MS
+    s.suspect = true
+    return false
+  }
+
+  /**
+   * Returns true when it is time to repeat a request that ZooKeeper did not accept. It returns true
+   * only once for each such request.
+   */
+  takeRetry(): boolean {
+    if (this.#context.now < this.state.retryAtMs) return false
+    this.state.retryAtMs = Infinity
+    return true
+  }
+
+  /** True if `result` shows this session as the owner of the znode. */
+  owns(result: ZkResult): boolean {
+    const { sessionId } = this.state
+    return result.ok && result.owner === sessionId && sessionId !== 0n
+  }
+
+  /** The session id in hexadecimal, as in ZooKeeper's log. */
+  get name(): string {
+    return `0x${BigInt.asUintN(64, this.state.sessionId).toString(16)}`
+  }
+
+  get isConnected(): boolean {
+    return this.state.link === 'connected'
+  }
+
+  /** The time at which ZooKeeper may expire the session, counted from the last contact. */
+  get endsAtMs(): number {
+    return this.state.heardMs + this.state.timeoutMs
+  }
+
+  /**
+   * True if the controller can rely on what it knows about the lock without reading it again. The
+   * session must be connected. Since the last check, there must have been no disconnect, no change
+   * of the lock znode and no stall of this process.
+   */
+  get isTrusted(): boolean {
+    const s = this.state
+    return s.link === 'connected' && !s.suspect && s.heardMs > s.lagMs
+  }
+
+  /**
+   * True if the lock need not be read again (`isTrusted`), and the last contact with ZooKeeper was
+   * at most a third of the session timeout ago.
+   */
+  get hasRecentContact(): boolean {
+    const s = this.state
+    return this.isTrusted && this.#context.now - s.heardMs <= s.timeoutMs / 3
+  }
+
+  /**
+   * The time at which the next periodic timer is due. If that timer fires late, this process has
+   * stalled.
+   */
+  get nextBeatMs(): number {
+    const { wanted, link, timeoutMs, beatMs } = this.state
+    if (!wanted || link === 'none' || timeoutMs === 0) return Infinity
+    return beatMs + Math.min(500, Math.max(50, timeoutMs / 20))
+  }
+
+  /**
+   * Detects stalls of this process. It is called first for every input of the state machine. If an
+   * input comes much later than the timer was set for, the process was stalled or stopped, and
+   * unread replies from ZooKeeper may be as old as that gap. A suspension of the whole host is
+   * detected from the wall clock, because the monotonic clock stands still during it.
+   */
+  observe({ heardMs, wallMs }: InputCircumstances): void {
+    const s = this.state
+    const { now } = this.#context
+    if (now > this.nextBeatMs + BEAT_LAG_MAX_MS) s.lagMs = now
+    if (wallMs !== undefined) {
+      const aheadMs = wallMs - now
+      if (s.wallAheadMs !== null && aheadMs > s.wallAheadMs + WALL_JUMP_MAX_MS) s.lagMs = now
+      s.wallAheadMs = aheadMs
+    }
+    if (now >= this.nextBeatMs || s.timeoutMs === 0 || !s.wanted) s.beatMs = now
+    if (heardMs !== undefined) s.heardMs = heardMs
+  }
+}
+
+/**
+ * A component, such as the activation, that has exclusive use of the ZooKeeper session for a while.
+ * When it has finished, it notifies the elector. The elector then uses the session itself, or
+ * passes it to another component.
+ */
+export interface SessionUser {
+  /** The name of the current phase, for the status report. */
+  readonly phase: string
+  /** True if the breadcrumb may name our NameNode, so that the next controller has to fence it. */
+  readonly ownsBreadcrumb?: boolean
+  start(): void
+  /** Called when `deadline` is reached. */
+  onTick?(): void
+  readonly deadline?: number
+  onReply(result: ZkResult): void
+  /** Called after a reconnect. The reply to any pending request is lost. */
+  onAnswerLost(): void
+  /** Called when the ZooKeeper session has ended, which also releases the election lock. */
+  onSessionGone(cause: string): void
+  /** Called when the controller leaves the election. The component has to stop its work. */
+  abandon?(): void
+}
+
+/** The part of the elector that a `SessionUser` needs. */
+export interface SessionLender {
+  readonly session: ZkSession
+  /** `ownData` is the bytes that identify our NameNode in the lock and breadcrumb znodes. */
+  readonly state: { readonly ownData: Uint8Array }
+  releaseLock(): void
+}
+
+/**
+ * ZooKeeper errors after which a request may or may not have been applied. The controller reads the
+ * znode to find out, and repeats the request if necessary.
+ */
+const NOT_TAKEN: ReadonlySet<string> = new Set([
+  'connectionLoss',
+  'operationTimeout',
+  'sessionMoved',
+  // ZooKeeper returns these two errors under load. Hadoop's controller exits on them; Baton's
+  // retries.
+  'requestTimeout',
+  'throttledOp',
+])
+
+export function isAbsent(result: ZkResult): boolean {
+  return !result.ok && result.error === 'noNode'
+}
+
+/** Returns the error code as Java spells it: `nodeExists` becomes NODEEXISTS. */
+export function codeOf(result: ZkResult): string {
+  return result.ok ? 'OK' : result.error.toUpperCase()
+}

@@ -1,0 +1,485 @@
+import type { Pause } from './pause-requests.ts'
+import type { FenceAttempt, RehearsalOutcome } from '../fencing/fence-method.ts'
+import { fencesNothing, LEASE_METHOD } from './fencing/method-names.ts'
+
+/*
+ * The events of a controller: one for every state change, decision, fencing attempt and failover
+ * step. A listener gets each event once and in order. It must return at once, and an error that it
+ * throws does not affect the controller (see `notifyAll`). Logs, the demo's live view and the
+ * shared history are all built from events, so an event contains only plain JSON values and no
+ * secrets.
+ *
+ * To add a kind, add a member to `EventDetails` and a row to `DESCRIPTIONS`. The compiler requires
+ * both.
+ */
+
+/** Another NameNode as an event names it. `address` is host:port. */
+export interface NodeName {
+  readonly namenodeId: string
+  readonly address: string
+}
+
+/** Another controller that may read only the first of several NameNodes in a breadcrumb. */
+export interface BreadcrumbReader {
+  readonly namenodeId: string
+  /**
+   * True if the controller is Hadoop's. False if it does not answer, so that its kind is unknown.
+   */
+  readonly isForeign: boolean
+  /** The NameNodes that this controller would not fence if it took over. */
+  readonly misses: readonly string[]
+}
+
+/** The last signs of life from an earlier run of a controller, as wall-clock times. */
+export interface LastSeen {
+  /** The time at which the controller was last known to be running. */
+  readonly aliveAtMs: number
+  /** The time at which the controller's NameNode last reported active. Absent if it never did. */
+  readonly activeAtMs?: number
+}
+
+export type HealthState =
+  | 'initializing'
+  | 'healthy'
+  | 'unhealthy'
+  | 'notResponding'
+  | 'monitorFailed'
+
+/** The kinds of event, each with the fields that it adds to `EventBase`. */
+export interface EventDetails {
+  /** `reattached` says whether the controller resumed its old session and kept the role. */
+  controllerStarted: {
+    readonly reattached: boolean
+    readonly rpcAddress: string
+    /** What the previous run of the controller stored on disk. */
+    readonly earlier?: LastSeen
+  }
+  /**
+   * The controller is stopping. In mode `keep`, it must be running again by `returnByWallTime`.
+   * Otherwise its ZooKeeper session expires and a failover begins.
+   */
+  controllerStopping: {
+    readonly mode: 'keep' | 'handOver' | 'abort'
+    readonly returnByWallTime?: number
+  }
+  controllerStopped: { readonly exitCode: number }
+  /**
+   * The NameNode's health has changed. If the cause is that it did not answer, `silentMs` says for
+   * how long.
+   */
+  healthChanged: {
+    readonly from: HealthState
+    readonly to: HealthState
+    readonly silentMs?: number
+  }
+  healthConnectionEnded: {
+    readonly how: 'end' | 'reset' | 'refused' | 'timeout' | 'login' | 'other'
+  }
+  /** The result of checking whether the NameNode's recorded process still exists. */
+  processEvidence: { readonly verdict: 'gone' | 'alive' | 'unknown'; readonly pid?: number }
+  /**
+   * The verdict on a NameNode that does not answer or that waits for its disk. `stopped`, `disk`
+   * and `deadlock` prove a hang. `isEnded` says whether the process is killed, which needs another
+   * NameNode to be ready. `of` says which request or disk wait is pending, `cpuMs` is the CPU time
+   * used during the silence, and `threads` lists the deadlocked threads.
+   */
+  silenceJudged: {
+    readonly verdict: 'stopped' | 'disk' | 'deadlock' | 'busy' | 'idle' | 'unknown'
+    readonly isEnded: boolean
+    readonly of: 'health' | 'namespace' | 'disk'
+    readonly silentMs: number
+    readonly pid: number
+    readonly cpuMs: number
+    readonly threads: readonly string[]
+  }
+  /** The NameNode answers again, after `silentMs`. */
+  silenceEnded: { readonly silentMs: number }
+  /** The NameNode reports a state other than the one that the controller requested. */
+  stateMismatch: {
+    readonly expected: string
+    readonly reported: string
+    readonly consecutiveCount: number
+  }
+  sessionChanged: { readonly state: string; readonly sessionId?: string }
+  sessionReattach: { readonly ok: boolean; readonly sessionId: string }
+  /** The parent znode was lost or deleted. No NameNode can become active until it exists again. */
+  electionZnodeMissing: { readonly path: string }
+  electionJoined: object
+  electionLeft: { readonly needFence: boolean }
+  lockAcquired: object
+  lockLost: object
+  lockHeldByOther: { readonly holder?: NodeName }
+  breadcrumbRead: { readonly names?: NodeName; readonly own: boolean }
+  breadcrumbWritten: object
+  /** The breadcrumb names several NameNodes, of which Hadoop's own controller sees only the first. */
+  breadcrumbMisread: {
+    readonly names: readonly string[]
+    readonly readers: readonly BreadcrumbReader[]
+  }
+  /** The controller has deleted its breadcrumb. `proof` says why its NameNode needs no fencing. */
+  breadcrumbDeleted: { readonly proof: 'standbyConfirmed' | 'processGone' }
+  /**
+   * The controller did not delete its breadcrumb. `isUnanswered` is true if the delete was sent but
+   * no reply came in time, so that the breadcrumb may be gone after all.
+   */
+  breadcrumbKept: { readonly isUnanswered?: true }
+  gracefulFenceStarted: { readonly target: NodeName }
+  gracefulFenceEnded: { readonly target: NodeName; readonly ok: boolean }
+  fencingStarted: { readonly target: NodeName; readonly methodCount: number }
+  fencingAttempt: {
+    readonly target: NodeName
+    readonly attempt: FenceAttempt
+    readonly number: number
+    readonly methodCount: number
+  }
+  fencingEnded: { readonly target: NodeName; readonly ok: boolean }
+  /**
+   * A dry run of a fencing method had a different outcome than the previous one. No event is
+   * emitted while the outcome stays the same.
+   */
+  fencingRehearsed: {
+    readonly target: NodeName
+    readonly method: string
+    readonly outcome: RehearsalOutcome
+  }
+  activationStarted: object
+  activationEnded: { readonly outcome: 'active' | 'failed' | 'unknown' }
+  standbyStarted: object
+  standbyEnded: { readonly ok: boolean }
+  /**
+   * A failover has ended. Its duration is counted from when this controller first noticed a
+   * problem, or received the operator's request.
+   */
+  failoverEnded: {
+    readonly ok: boolean
+    readonly from?: NodeName
+    readonly steps: readonly FailoverStep[]
+  }
+  cedeRequested: { readonly periodMs: number; readonly caller: string }
+  cedeEnded: { readonly ok: boolean; readonly needFence: boolean }
+  gracefulFailoverRequested: { readonly caller: string; readonly reason?: string }
+  gracefulFailoverEnded: { readonly ok: boolean }
+  requestRefused: { readonly request: string; readonly caller: string }
+  /**
+   * A pause of automatic failover has begun. Until it ends, no controller changes the active
+   * NameNode.
+   */
+  paused: { readonly pause: Pause }
+  /**
+   * A pause of automatic failover has ended. `of` is the id of the NameNode that was paused. It is
+   * absent if the whole nameservice was paused.
+   */
+  resumed: { readonly of?: string }
+  retryScheduled: { readonly what: string; readonly delayMs: number; readonly attempt: number }
+  /**
+   * The state of the controller's lease has changed. `frozen`, `thawed` and `ended` mean that the
+   * controller sent its NameNode SIGSTOP, SIGCONT and SIGKILL respectively.
+   */
+  leaseChanged: { readonly what: 'kept' | 'problem' | 'frozen' | 'thawed' | 'ended' }
+  threadDump: { readonly text: string }
+  /** Any other decision of the controller, as a message. */
+  decision: { readonly text: string }
+  /** The history has a gap, because a sink dropped this many events. */
+  eventsDropped: { readonly count: number }
+}
+
+export interface FailoverStep {
+  readonly name:
+    | 'detection'
+    | 'election'
+    | 'gracefulFence'
+    | 'fencing'
+    | 'breadcrumb'
+    | 'activation'
+  readonly durationMs: number
+}
+
+export type EventKind = keyof EventDetails
+
+/**
+ * The end of the message that is logged when a controller wins the lock again and its NameNode is
+ * still active. The history recognizes stored events by this text, so it must not change.
+ */
+export const ALREADY_ACTIVE = 'is active already: it is not told again'
+
+export interface EventBase {
+  /** The wall-clock time in ms since 1970, for display. Durations use the monotonic clock. */
+  readonly at: number
+  readonly nameserviceId: string
+  /** The NameNode whose controller emitted the event. */
+  readonly namenodeId: string
+  /** The cause, as a phrase for the operator. */
+  readonly cause?: string
+  readonly durationMs?: number
+}
+
+export type EventOf<K extends EventKind> = EventBase & { readonly kind: K } & EventDetails[K]
+export type ControllerEvent = { [K in EventKind]: EventOf<K> }[EventKind]
+export type EventListener = (event: ControllerEvent) => void
+
+/** Passes `event` to every listener. If one throws, `onError` is called and the rest still run. */
+export function notifyAll(
+  listeners: readonly EventListener[],
+  event: ControllerEvent,
+  onError: (error: unknown) => void,
+): void {
+  for (const listener of listeners) {
+    try {
+      listener(event)
+    } catch (error) {
+      onError(error)
+    }
+  }
+}
+
+const at = (node: NodeName): string => `${node.namenodeId} (${node.address})`
+const okOr = (ok: boolean, good: string, bad: string): string => (ok ? good : bad)
+
+const HEALTH_WORDS: Readonly<Record<HealthState, string>> = {
+  initializing: 'not yet known',
+  healthy: 'healthy',
+  unhealthy: 'unhealthy',
+  notResponding: 'not responding',
+  monitorFailed: 'unknown: the health monitor failed',
+}
+
+const STOP_WORDS: Readonly<Record<'keep' | 'handOver' | 'abort', string>> = {
+  keep: 'keeps the role for a restart',
+  handOver: 'hands the role over',
+  abort: 'ends at once',
+}
+
+const CONNECTION_WORDS = {
+  end: 'was closed by the NameNode',
+  reset: 'was reset',
+  refused: 'was refused',
+  timeout: 'timed out',
+  login: 'could not log in, though the NameNode answers',
+  other: 'failed',
+} as const
+
+const ACTIVATION_WORDS = {
+  active: 'is active',
+  failed: 'could not become active',
+  unknown: 'was asked to become active and did not answer: its state is unknown',
+} as const
+
+const REHEARSAL_WORDS = {
+  proven: 'would work now',
+  partly: 'would work now, as far as a rehearsal can show',
+  failed: 'would fail now',
+} as const
+
+const LEASE_WORDS = {
+  kept: 'its NameNode will be frozen if this host is cut off, so that another can take over',
+  problem: 'if this host is cut off, another NameNode can take over only by a fencing method',
+  frozen: 'its NameNode is frozen',
+  thawed: 'its NameNode continues',
+  ended: 'its frozen NameNode was killed and has to be started again',
+} as const
+
+const EVIDENCE_WORDS = {
+  gone: 'the process is proven gone',
+  alive: 'the process still exists',
+  unknown: 'it is not known whether the process still exists',
+} as const
+
+function attemptWord({ ok, method }: FenceAttempt): string {
+  if (!ok) return 'failed'
+  return fencesNothing(method) ? 'counts as fenced, though this method does nothing' : 'fenced'
+}
+
+/**
+ * Returns the words that name a fencing attempt in a log line. A configured method is shown with
+ * its number in the list. Waiting for the old controller's lease to expire has no such number.
+ */
+function methodWord({ attempt, number, methodCount }: EventOf<'fencingAttempt'>): string {
+  return attempt.method === LEASE_METHOD
+    ? 'lease of its own controller'
+    : `method ${number}/${methodCount} ${attempt.method}`
+}
+
+const DESCRIPTIONS: { readonly [K in EventKind]: (event: EventOf<K>) => string } = {
+  controllerStarted: e =>
+    `controller started on ${e.rpcAddress}` +
+    (e.reattached ? ' and resumed its session, so it keeps the role' : ''),
+  controllerStopping: e =>
+    `controller is stopping and ${STOP_WORDS[e.mode]}` +
+    (e.returnByWallTime === undefined
+      ? ''
+      : `; it must be back by ${timeOfDay(e.returnByWallTime)}, or another controller takes ` +
+        'over (the limit is set by ha.zookeeper.session-timeout.ms)'),
+  controllerStopped: e => `controller stopped, exit code ${e.exitCode}`,
+  healthChanged: e => `health is ${HEALTH_WORDS[e.to]} (was ${HEALTH_WORDS[e.from]})`,
+  healthConnectionEnded: e => `the health connection ${CONNECTION_WORDS[e.how]}`,
+  processEvidence: e =>
+    EVIDENCE_WORDS[e.verdict] + (e.pid === undefined ? '' : ` (process ${e.pid})`),
+  silenceJudged: describeSilence,
+  silenceEnded: e => `the NameNode responds again after ${seconds(e.silentMs)}`,
+  stateMismatch: e =>
+    `the NameNode reports ${e.reported}, expected ${e.expected} (${e.consecutiveCount} in a row)`,
+  sessionChanged: e =>
+    `ZooKeeper session ${e.state}` + (e.sessionId === undefined ? '' : ` (${e.sessionId})`),
+  sessionReattach: e =>
+    `ZooKeeper session ${e.sessionId} ` + okOr(e.ok, 'was resumed', 'could not be resumed'),
+  electionZnodeMissing: e =>
+    `the coordination service has no ${e.path}: run \`baton zkfc -formatZK\` on one host, and the ` +
+    'controllers continue by themselves',
+  electionJoined: () => 'joined the election',
+  electionLeft: e =>
+    'left the election' +
+    okOr(e.needFence, '; the next active must fence this NameNode', ' cleanly'),
+  lockAcquired: () => 'holds the lock',
+  lockLost: () => 'lost the lock',
+  lockHeldByOther: e =>
+    `the lock is held by ${e.holder === undefined ? 'another controller' : at(e.holder)}`,
+  breadcrumbRead: e => describeBreadcrumb(e.names, e.own),
+  breadcrumbWritten: () => 'wrote its breadcrumb',
+  breadcrumbMisread: e =>
+    `${e.names.join(' and ')} may be active, and the breadcrumb names them all. Hadoop's own controller ` +
+    `sees ${e.names[0]} alone: ${e.readers.map(describeReader).join('; ')}`,
+  breadcrumbDeleted: e =>
+    'deleted its breadcrumb: ' +
+    (e.proof === 'processGone' ? 'the process is proven gone' : 'standby is confirmed'),
+  breadcrumbKept: e =>
+    e.isUnanswered
+      ? 'got no reply in time to the deletion of its breadcrumb: if it still exists, the next active will fence this NameNode'
+      : 'left its breadcrumb in place: the next active will fence this NameNode',
+  gracefulFenceStarted: e => `asks ${at(e.target)} to become standby`,
+  gracefulFenceEnded: e =>
+    `${at(e.target)} ` + okOr(e.ok, 'is standby', 'did not confirm that it is standby'),
+  fencingStarted: e =>
+    `begins to fence ${at(e.target)} by ${e.methodCount === 1 ? 'one method' : `${e.methodCount} methods`}`,
+  fencingAttempt: e =>
+    `fencing ${at(e.target)}, ${methodWord(e)}: ${attemptWord(e.attempt)}, ${e.attempt.cause}`,
+  fencingEnded: e => `${at(e.target)} ` + okOr(e.ok, 'is fenced', 'could not be fenced'),
+  fencingRehearsed: e =>
+    `fencing ${at(e.target)} by ${e.method} ` +
+    (fencesNothing(e.method) ? 'would do nothing' : REHEARSAL_WORDS[e.outcome]),
+  activationStarted: () => 'asks its NameNode to become active',
+  activationEnded: e => `its NameNode ${ACTIVATION_WORDS[e.outcome]}`,
+  standbyStarted: () => 'asks its NameNode to become standby',
+  standbyEnded: e => `its NameNode ` + okOr(e.ok, 'is standby', 'did not confirm standby'),
+  failoverEnded: e => describeFailover(e.ok, e.from, e.steps),
+  cedeRequested: e =>
+    e.periodMs > 0
+      ? `${e.caller} asks to cede the active role for ${e.periodMs} ms`
+      : `${e.caller} ends the cede period`,
+  cedeEnded: e =>
+    okOr(e.ok, 'ceded the active role', 'could not cede the active role') +
+    (e.needFence ? '; the next active must fence this NameNode' : ''),
+  gracefulFailoverRequested: e =>
+    `${e.caller} asks for a failover to this NameNode` + (e.reason ? ` (${e.reason})` : ''),
+  gracefulFailoverEnded: e => `the failover to this NameNode ${okOr(e.ok, 'is done', 'failed')}`,
+  requestRefused: e => `refused ${e.request} of ${e.caller}`,
+  paused: e => describePause(e.pause),
+  resumed: e => `the pause of ${e.of ?? 'the nameservice'} is over: failovers are possible again`,
+  retryScheduled: e => `retries ${e.what} in ${Math.round(e.delayMs)} ms (attempt ${e.attempt})`,
+  leaseChanged: e => LEASE_WORDS[e.what],
+  threadDump: () => 'got a thread dump of the NameNode',
+  decision: e => e.text,
+  eventsDropped: e => `${e.count} events are missing here because they could not be stored`,
+}
+
+/** Formats a wall-clock time in ms since 1970 as `12:34:56 UTC`. */
+export function timeOfDay(wallTime: number): string {
+  const seconds = Math.floor(wallTime / 1000) % 86_400
+  const parts = [Math.floor(seconds / 3600), Math.floor(seconds / 60) % 60, seconds % 60]
+  return `${parts.map(part => String(part).padStart(2, '0')).join(':')} UTC`
+}
+
+/** Describes a pause and how to end it. */
+export function describePause(pause: Pause): string {
+  const whom = pause.namenodeId ?? 'the nameservice'
+  return `${whom} is ${pausedUntil(pause)}. No role moves until then; \`baton resume\` ends it`
+}
+
+/** Formats a time as `2026-12-21 03:00`. */
+const MINUTES = new Intl.DateTimeFormat('sv-SE', {
+  dateStyle: 'short',
+  timeStyle: 'short',
+  timeZone: 'UTC',
+})
+
+export function pausedUntil({ untilMs, owner, reason }: Pause): string {
+  const until = MINUTES.format(untilMs)
+  return `paused until ${until} UTC by ${owner}: ${reason}`
+}
+
+function describeReader({ namenodeId, isForeign, misses }: BreadcrumbReader): string {
+  const what = isForeign ? "is Hadoop's" : "does not answer, and may be Hadoop's"
+  const todo =
+    misses.length === 0
+      ? ''
+      : `. Before that controller takes over, stop ${misses.join(' and ')} by hand`
+  return `the controller of ${namenodeId} ${what}${todo}`
+}
+
+type Silence = EventDetails['silenceJudged']
+
+/** Describes each kind of evidence that a NameNode hangs. */
+export const HANG_PROOFS = {
+  stopped: 'its process was stopped, by a signal or a debugger',
+  disk: 'its edits or requests are waiting for a disk that has stopped responding',
+  deadlock: 'its threads are deadlocked, and requests are waiting for them',
+} as const
+
+const hangs = (proof: string, { isEnded }: Silence): string =>
+  `It hangs, and ${isEnded ? 'is killed' : 'no other NameNode with its controller is ready to take over'}: ${proof}`
+
+const SILENCE_WORDS: Readonly<Record<Silence['verdict'], (silence: Silence) => string>> = {
+  stopped: e => hangs(HANG_PROOFS.stopped, e),
+  disk: e => hangs(HANG_PROOFS.disk, e),
+  deadlock: e => hangs(`${HANG_PROOFS.deadlock} (${e.threads.join(', ')})`, e),
+  busy: e => `It keeps its role because it is busy: it used ${seconds(e.cpuMs)} of processor time`,
+  idle: () => 'There is no proof that it hangs, and no sign that it is busy',
+  unknown: () => 'The controller cannot inspect its process',
+}
+
+const OUTSTANDING_WORDS = {
+  health: 'has not answered',
+  namespace: 'has not answered a request that needs the namespace lock',
+  disk: 'has waited for its disk',
+} as const
+
+const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`
+
+/** Describes the verdict on a NameNode that does not answer, and the reason for it. */
+export function describeSilence(silence: Silence): string {
+  const { of, silentMs, pid, verdict } = silence
+  const who = `the NameNode (process ${pid}) ${OUTSTANDING_WORDS[of]} for ${seconds(silentMs)}`
+  return `${who}. ${SILENCE_WORDS[verdict](silence)}`
+}
+
+function describeBreadcrumb(names: NodeName | undefined, own: boolean): string {
+  if (own) return 'the breadcrumb is its own: nobody to fence'
+  if (names === undefined) return 'there is no breadcrumb: nobody to fence'
+  return `the breadcrumb names ${at(names)} as the last active`
+}
+
+function describeFailover(
+  ok: boolean,
+  from: NodeName | undefined,
+  steps: readonly FailoverStep[],
+): string {
+  const source = from === undefined ? '' : ` from ${at(from)}`
+  const times = steps.map(step => `${step.name} ${Math.round(step.durationMs)} ms`).join(', ')
+  return `failover${source} ${ok ? 'is done' : 'failed'}` + (times === '' ? '' : ` (${times})`)
+}
+
+/** Describes an event in one line: the NameNode, the action, its duration and its cause. */
+export function describeEvent(event: ControllerEvent): string {
+  return `${event.namenodeId}: ${describeDeed(event)}`
+}
+
+/** Like `describeEvent`, but without the NameNode's id. */
+export function describeDeed(event: ControllerEvent): string {
+  const describe = DESCRIPTIONS[event.kind] as (event: ControllerEvent) => string
+  // Omit the duration of a `retryScheduled` event. It is the duration of the failed attempt, and
+  // would make the line confusing: "retries in 600 ms in 24 ms".
+  const timed = event.durationMs !== undefined && event.kind !== 'retryScheduled'
+  const word = event.kind === 'leaseChanged' ? 'after' : 'in'
+  const took = timed ? ` ${word} ${Math.round(event.durationMs)} ms` : ''
+  const why = event.cause === undefined ? '' : `: ${event.cause}`
+  return `${describe(event)}${took}${why}`
+}

@@ -1,0 +1,247 @@
+import { beforeEach, describe, expect, test } from 'vitest'
+import { SETTINGS } from '../../../test/support/golden.ts'
+import type { NameNodeSample } from './hang-verdict.ts'
+import { HealthMonitor } from './health-monitor.ts'
+import type { HealthCause } from './health-monitor.ts'
+import type { Effect, HangInput, HealthInput, ProcessIdentity } from '../inputs-and-effects.ts'
+import { StepContext } from '../step-context.ts'
+
+const IDENTITY: ProcessIdentity = {
+  ...{ pid: 42, startTicks: '7', bootId: 'b', pidNamespace: 'p', networkNamespace: 'n' },
+  ports: [8020],
+}
+const SETTLED_MS = 5000
+const silent = { health: false, namespace: false }
+
+/** A health monitor with a fake active NameNode that the test controls. */
+class Beside {
+  now = 0
+  answers = { health: true, namespace: true }
+  /** Returns a sample of the process. Undefined if the process cannot be inspected. */
+  sample: ((nowMs: number) => Partial<NameNodeSample>) | undefined = () => ({})
+  activeProcess: ProcessIdentity | null = IDENTITY
+  hasSuccessor = true
+  readonly verdicts: string[] = []
+  readonly told: string[] = []
+  endedAt = 0
+  readonly #context = new StepContext()
+  readonly #late: (() => void)[] = []
+  readonly monitor: HealthMonitor
+
+  constructor(changed: Partial<typeof SETTINGS> = {}) {
+    const settings = { ...SETTINGS, hungLimitMs: 12_000, busyLimitMs: 300_000, ...changed }
+    const processOf = (): ProcessIdentity | null => this.activeProcess
+    this.monitor = new HealthMonitor(settings, this.#context, {
+      ...{ onStatus: () => {}, onConnectionEnded: () => {}, onConnectionNew: () => {} },
+      onHealth: (health: string, { how }: HealthCause) => {
+        this.verdicts.push(`${health}: ${how} @${Math.round((this.now - SETTLED_MS) / 1000)}`)
+      },
+      get activeProcess() {
+        return processOf()
+      },
+    })
+    this.#step(() => this.monitor.begin())
+    this.run(SETTLED_MS)
+    this.verdicts.length = 0
+  }
+
+  #step(run: () => void): void {
+    const effects = this.#context.begin(this.now)
+    run()
+    for (const effect of effects) this.#carryOut(effect)
+  }
+
+  #input(input: HealthInput | HangInput): void {
+    this.#step(() => this.monitor.step(input))
+  }
+
+  #answer(question: 'health' | 'namespace', input: HealthInput | HangInput): void {
+    const answer = (): void => this.#input(input)
+    if (this.answers[question]) answer()
+    else this.#late.push(answer)
+  }
+
+  #carryOut(effect: Effect): void {
+    if (effect.kind === 'killProcess') {
+      this.endedAt = this.now
+      this.answers = silent
+    }
+    if (effect.kind === 'event' && effect.event.kind === 'silenceJudged') {
+      this.told.push(`${effect.event.of} ${effect.event.verdict}`)
+    }
+    if (effect.kind === 'event' && effect.event.kind === 'silenceEnded') {
+      this.told.push(`answers after ${Math.round(effect.event.silentMs / 1000)} s`)
+    }
+    if (!('id' in effect)) return
+    const { kind, id } = effect
+    const status = { state: 'active', readyToBecomeActive: true } as const
+    if (kind === 'connectHealth') this.#answer('health', { kind: 'healthConnected', id })
+    if (kind === 'getStatus') this.#answer('health', { kind: 'statusReplied', id, status })
+    if (kind === 'checkHealth') this.#answer('health', { kind: 'healthReplied', id })
+    if (kind === 'askNamespace') this.#answer('namespace', { kind: 'namespaceAnswered', id })
+    if (kind !== 'sampleProcess') return
+    const seen = this.sample?.(this.now)
+    const sample = { isStopped: false, cpuMs: 0, readBytes: 0, diskWaits: [], disks: [], ...seen }
+    const more = { hasSuccessor: this.hasSuccessor, deadlock: sample.deadlock ?? [] }
+    delete sample.deadlock
+    const all = { ...sample, ...(effect.isThorough && more) }
+    this.#input({ kind: 'processSampled', id, ...(seen && { sample: all }) })
+  }
+
+  run(durationMs: number): void {
+    const endMs = this.now + durationMs
+    for (; this.monitor.deadline <= endMs;) {
+      this.now = Math.max(this.now, this.monitor.deadline)
+      this.#step(() => this.monitor.onTick())
+    }
+    this.now = endMs
+  }
+
+  /** Lets the fake NameNode answer the requests that have been waiting. */
+  goOn(): void {
+    this.answers = { health: true, namespace: true }
+    for (const answer of this.#late.splice(0)) answer()
+  }
+
+  setFrozen(isFrozen: boolean): void {
+    this.#step(() => this.monitor.setFrozen(isFrozen))
+  }
+}
+
+let beside: Beside
+beforeEach(() => {
+  beside = new Beside()
+})
+
+describe('killing a hung active NameNode', () => {
+  test('an active NameNode that was stopped by a signal is killed by its controller after 13 s', () => {
+    beside.answers = silent
+    beside.sample = () => ({ isStopped: true })
+    beside.run(12_900)
+    expect(beside.verdicts).toEqual([])
+    beside.run(200)
+    expect(beside.verdicts).toEqual(['notResponding: hung @13'])
+    expect(beside.endedAt).toBe(SETTLED_MS + 13_000)
+    expect(beside.told).toEqual(['health stopped'])
+  })
+
+  test('an active NameNode whose threads are deadlocked is killed, even if it answers health checks', () => {
+    beside.answers = { health: true, namespace: false }
+    beside.sample = () => ({ deadlock: ['a', 'b'] })
+    beside.run(13_100)
+    expect(beside.verdicts).toEqual(['notResponding: hung @13'])
+    expect(beside.told).toEqual(['namespace deadlock'])
+  })
+
+  test('an active NameNode whose disk is dead is killed, even if it answers every request', () => {
+    const disks = [{ name: '8:0', finishedCount: 7, waitingCount: 1 }]
+    beside.sample = () => ({ diskWaits: ['5/1'], disks })
+    beside.run(14_100)
+    expect(beside.verdicts).toEqual(['notResponding: hung @13'])
+    expect(beside.told).toEqual(['disk disk'])
+  })
+
+  test('a hung active NameNode is killed sooner if a shorter health timeout is configured', () => {
+    beside = new Beside({ healthTimeoutMs: 3000, hungLimitMs: 2400 })
+    beside.answers = silent
+    beside.sample = () => ({ isStopped: true })
+    beside.run(3500)
+    expect(beside.verdicts).toEqual(['notResponding: hung @3'])
+  })
+})
+
+describe('an active NameNode that must not be killed', () => {
+  test('an active NameNode whose process is busy stays active, even if it answers no request', () => {
+    beside.answers = silent
+    beside.sample = nowMs => ({ cpuMs: nowMs })
+    beside.run(100_000)
+    beside.goOn()
+    beside.run(10_000)
+    expect(beside.verdicts).toEqual([])
+    expect(beside.told).toEqual(['health busy', 'answers after 99 s'])
+  })
+
+  test('a NameNode that answers health checks stays active even if a request that needs its namespace lock is slow', () => {
+    beside.answers = { health: true, namespace: false }
+    beside.run(100_000)
+    expect(beside.verdicts).toEqual([])
+    expect(beside.told).toEqual(['namespace idle'])
+  })
+
+  test('a NameNode whose disk is slow stays active', () => {
+    const disk = (nowMs: number) => ({ name: '8:0', finishedCount: nowMs, waitingCount: 1 })
+    beside.sample = nowMs => ({
+      diskWaits: [`5/${Math.floor(nowMs / 20_000)}`],
+      disks: [disk(nowMs)],
+    })
+    beside.run(100_000)
+    expect(beside.verdicts).toEqual([])
+    expect(beside.told.slice(0, 2)).toEqual(['disk idle', 'answers after 14 s'])
+  })
+
+  test('an active NameNode whose process was stopped is not killed until another NameNode is ready', () => {
+    beside.answers = silent
+    beside.sample = () => ({ isStopped: true })
+    beside.hasSuccessor = false
+    beside.run(20_000)
+    expect(beside.verdicts).toEqual([])
+    beside.hasSuccessor = true
+    beside.run(5000)
+    expect(beside.verdicts).toEqual(['notResponding: hung @23'])
+  })
+
+  test('a NameNode with one request stuck on a disk is not killed until other requests are stuck too', () => {
+    const disks = [{ name: '8:0', finishedCount: 7, waitingCount: 0 }]
+    beside.sample = () => ({ diskWaits: ['5/1'], requestDiskWaits: ['5/1'], disks })
+    beside.run(100_000)
+    expect(beside.endedAt).toBe(0)
+    beside.answers = silent
+    beside.run(15_000)
+    expect(beside.told.at(-1)).toBe('health disk')
+  })
+
+  test('a hung NameNode is not killed if the standby was ready a moment ago, but is not ready now', () => {
+    beside.answers = silent
+    beside.sample = () => ({ isStopped: true })
+    beside.run(12_000)
+    beside.hasSuccessor = false
+    beside.run(20_000)
+    expect(beside.endedAt).toBe(0)
+  })
+
+  test('a NameNode that its controller stopped with SIGSTOP does not count as dead until a full health timeout after SIGCONT', () => {
+    beside.setFrozen(true)
+    beside.answers = silent
+    beside.sample = () => ({ isStopped: true })
+    beside.run(200_000)
+    beside.setFrozen(false)
+    beside.run(11_000)
+    beside.goOn()
+    beside.run(60_000)
+    expect([...beside.verdicts, ...beside.told]).toEqual([])
+  })
+})
+
+describe('the health timeout', () => {
+  const rows: readonly (readonly [string, (of: Beside) => void, number])[] = [
+    ['shows no activity', () => {}, 46],
+    ['cannot be inspected', of => (of.sample = undefined), 46],
+    ['is not active, or automatic failover is paused', of => (of.activeProcess = null), 46],
+    [
+      'worked until a moment ago',
+      of => (of.sample = nowMs => ({ cpuMs: Math.min(nowMs, 35_000) })),
+      79,
+    ],
+    ['stays busy beyond the busy limit', of => (of.sample = nowMs => ({ cpuMs: nowMs })), 300],
+  ]
+  test.each(rows)(
+    'a NameNode that does not answer counts as dead after the timeout if it %s',
+    (_name, arrange, atSecond) => {
+      beside.answers = silent
+      arrange(beside)
+      beside.run(400_000)
+      expect(beside.verdicts).toEqual([`notResponding: silence @${atSecond}`])
+      expect(beside.endedAt).toBe(0)
+    },
+  )
+})

@@ -1,0 +1,467 @@
+import { unreachable } from '@baton/runtime'
+import type { ServiceStatus } from '@baton/hadoop'
+import type { HealthState } from '../events.ts'
+import { HangWatch } from './hang-watch.ts'
+import type { HangWatchOwner } from './hang-watch.ts'
+import type { TransitionListener } from './local-name-node.ts'
+import type { HangInput, HealthInput, ProcessIdentity } from '../inputs-and-effects.ts'
+import type { FailoverSettings } from '../settings.ts'
+import type { StepContext } from '../step-context.ts'
+
+/*
+ * Monitors the health of the local NameNode (Java: HealthMonitor).
+ *
+ * On one connection it calls `getServiceStatus` and `monitorHealth`, then waits for the check
+ * interval. After the verdict "not responding" it is in the phase `down` between attempts.
+ *
+ *   off -> connecting -> status -> health -> pausing -> status ...
+ *              ^                                 |
+ *              +---- the connection ended -------+
+ *
+ * The NameNode is healthy if it answers both calls, and unhealthy if it throws
+ * HealthCheckFailedException. If the connection ends, the monitor reconnects at once. The NameNode
+ * is not responding if:
+ *
+ * - it refuses a connection, or answers a call with any other error;
+ * - it closes new connections without an answer. A dying listener does that shortly before it
+ *   refuses connections, so the monitor first retries for 200 ms;
+ * - it is silent for the health timeout. While its process is seen working, the timeout restarts,
+ *   up to the busy limit;
+ * - its process is proven to hang. The controller then kills the process.
+ *
+ * A failed login leaves the verdict unchanged: the NameNode is running, and a missing ticket is no
+ * reason to fence it. Silence does not count while this controller has frozen the NameNode, or
+ * while a transition that it requested is within its time limit. A refused connection always
+ * counts. Time in which the controller itself was stalled is not counted as silence either, but
+ * only up to one extra timeout, so that a controller that is always late still reaches a verdict.
+ *
+ * Hadoop's monitor differs in three ways. It notices a crash only at the next poll, it retries a
+ * connect that times out 45 times for 20 s each, and it treats a NameNode that is busy with a
+ * transition as dead.
+ */
+export interface HealthMonitorState {
+  phase: 'off' | 'connecting' | 'status' | 'health' | 'pausing' | 'down'
+  health: HealthState
+  /** The id of the pending connection attempt or RPC to the NameNode. */
+  waiting: number
+  /**
+   * The id of the connection attempt that opened the current connection to the NameNode. It is 0
+   * while there is no connection.
+   */
+  connection: number
+  /** True if the NameNode has not yet answered any call on the current connection. */
+  fresh: boolean
+  /**
+   * The time at which the current phase of the health monitor ends. Depending on the phase, this is
+   * the time of the next health check, of the next connection attempt, or of the timeout.
+   */
+  dueMs: number
+  /** The time since which the NameNode has not responded. */
+  silentSinceMs: number
+  /**
+   * If the NameNode closes a new connection without answering, the monitor reconnects at once, but
+   * only until this time. Infinity means that a working connection has just ended, and the period
+   * of quick reconnects has not begun yet. -Infinity turns quick reconnects off.
+   */
+  retryAtOnceUntilMs: number
+  /** How much the timeout has been extended because the controller itself was stalled. */
+  graceMs: number
+  /** The kind of the last reported connection failure. A repetition is not reported again. */
+  reportedFailure: string
+  /**
+   * Until this time, missing answers do not count against the NameNode, because it is busy with a
+   * state transition that this controller requested.
+   */
+  suspendedUntilMs: number
+  /**
+   * True if this controller has frozen the NameNode with SIGSTOP, so that no answer is expected.
+   */
+  isFrozen: boolean
+}
+
+/**
+ * Why the health monitor considers the NameNode healthy, unhealthy or not responding. Two causes
+ * make the controller check whether the NameNode's process has exited: `refused` (a refused
+ * connection) and `hung` (the controller has killed the hung process).
+ */
+export interface HealthCause {
+  readonly how: 'replied' | 'unhealthy' | 'refused' | 'hung' | 'silence' | 'error'
+  readonly text: string
+}
+
+export interface HealthListener {
+  /** The process of our NameNode, if it is active and may be killed when it hangs. */
+  readonly activeProcess: ProcessIdentity | null
+  readonly isPaused: boolean
+  onHealth(health: HealthState, cause: HealthCause): void
+  onStatus(status: ServiceStatus): void
+  onConnectionEnded(): void
+  /**
+   * Called when the NameNode first answers on a new connection. The NameNode may have restarted
+   * since the previous connection, so its process may be a different one.
+   */
+  onConnectionNew(): void
+}
+
+type ConnectFailure = Extract<HealthInput, { kind: 'healthConnectFailed' }>['how']
+
+/**
+ * For how long the monitor reconnects at once when the NameNode closes connections without an
+ * answer. A process that was killed does that until all its sockets are closed. This takes a few
+ * ms, or tens of ms on an overloaded host.
+ */
+const QUICK_LIMIT_MS = 200
+const QUICK_PAUSE_MS = 10
+/** If a timer fires more than this many ms late, the controller's own process was stalled. */
+const LATE_MAX_MS = 200
+
+const ANSWERS: Readonly<Record<HealthMonitorState['phase'], readonly HealthInput['kind'][]>> = {
+  off: [],
+  connecting: ['healthConnected', 'healthConnectFailed'],
+  status: ['statusReplied', 'healthCallFailed'],
+  health: ['healthReplied', 'healthCallFailed'],
+  pausing: [],
+  down: [],
+}
+
+export class HealthMonitor implements TransitionListener, HangWatchOwner {
+  readonly state: HealthMonitorState = {
+    phase: 'off',
+    health: 'initializing',
+    waiting: 0,
+    connection: 0,
+    fresh: true,
+    dueMs: Infinity,
+    silentSinceMs: 0,
+    retryAtOnceUntilMs: -Infinity,
+    graceMs: 0,
+    reportedFailure: '',
+    suspendedUntilMs: -Infinity,
+    isFrozen: false,
+  }
+  readonly watch: HangWatch
+  readonly #settings: FailoverSettings
+  readonly #context: StepContext
+  readonly #listener: HealthListener
+
+  constructor(settings: FailoverSettings, context: StepContext, listener: HealthListener) {
+    this.#settings = settings
+    this.#context = context
+    this.#listener = listener
+    this.watch = new HangWatch(settings, context, this)
+  }
+
+  get deadline(): number {
+    return this.state.phase === 'off' ? Infinity : Math.min(this.state.dueMs, this.watch.deadline)
+  }
+
+  get activeProcess(): ProcessIdentity | null {
+    return this.state.isFrozen ? null : this.#listener.activeProcess
+  }
+
+  get isPaused(): boolean {
+    return this.#listener.isPaused
+  }
+
+  get isHealthy(): boolean {
+    return this.state.health === 'healthy'
+  }
+
+  begin(): void {
+    this.state.silentSinceMs = this.#context.now
+    this.#connect()
+  }
+
+  step(input: HealthInput | HangInput): void {
+    const s = this.state
+    if (input.kind === 'namespaceAnswered' || input.kind === 'processSampled') {
+      return this.watch.step(input)
+    }
+    if (input.kind === 'healthConnectionEnded') {
+      if (input.id === s.connection && s.connection !== 0) this.#onEnded(input.how)
+      return
+    }
+    if (input.id !== s.waiting || s.waiting === 0 || !ANSWERS[s.phase].includes(input.kind)) return
+    switch (input.kind) {
+      case 'healthConnected':
+        return this.#onConnected(input.id)
+      case 'healthConnectFailed':
+        return this.#onConnectFailed(input.how, input.text)
+      case 'statusReplied':
+        this.#answered()
+        this.#heard()
+        this.#ask('health')
+        if (input.status.state === 'active') this.watch.askNamespace()
+        return this.#listener.onStatus(input.status)
+      case 'healthReplied':
+        this.#heard()
+        this.#enter('healthy', { how: 'replied', text: 'both health calls were answered' })
+        return this.#pause()
+      case 'healthCallFailed':
+        return this.#onCallFailed(input.how, input.text)
+      default:
+        return unreachable(input)
+    }
+  }
+
+  onTick(): void {
+    const s = this.state
+    if (s.phase === 'off') return
+    this.watch.onTick()
+    if (this.#context.now < s.dueMs) return
+    switch (s.phase) {
+      case 'pausing':
+        return this.#ask('status')
+      case 'down':
+        s.silentSinceMs = this.#context.now
+        s.graceMs = 0
+        return this.#connect()
+      case 'connecting':
+      case 'status':
+      case 'health':
+        return this.#onSilence()
+      default:
+        return unreachable(s.phase)
+    }
+  }
+
+  #connect(): void {
+    const s = this.state
+    const leftMs = this.#timeoutAtMs() - this.#context.now
+    const limitMs = Math.max(1, Math.min(this.#settings.connectTimeoutMs, leftMs))
+    s.phase = 'connecting'
+    s.connection = 0
+    s.fresh = true
+    s.waiting = this.#context.nextId()
+    this.watch.onAsked('health')
+    // The code that connects enforces `limitMs` itself. This deadline is only a fallback.
+    s.dueMs = Math.max(
+      this.#context.now + limitMs,
+      s.silentSinceMs + this.#settings.healthTimeoutMs,
+    )
+    this.#context.emit({ kind: 'connectHealth', id: s.waiting, limitMs })
+  }
+
+  #ask(call: 'status' | 'health'): void {
+    const s = this.state
+    s.phase = call
+    s.waiting = this.#context.nextId()
+    s.dueMs = this.#context.now + this.#settings.healthTimeoutMs
+    this.watch.onAsked('health')
+    this.#context.emit({ kind: call === 'status' ? 'getStatus' : 'checkHealth', id: s.waiting })
+  }
+
+  #pause(): void {
+    this.state.phase = 'pausing'
+    this.state.waiting = 0
+    this.state.dueMs = this.#context.now + this.#settings.checkIntervalMs
+  }
+
+  #heard(): void {
+    this.state.silentSinceMs = this.#context.now
+    this.state.graceMs = 0
+    this.state.retryAtOnceUntilMs = -Infinity
+    this.state.reportedFailure = ''
+    this.watch.onAnswered('health')
+  }
+
+  #onConnected(id: number): void {
+    this.state.connection = id
+    this.#ask('status')
+  }
+
+  /**
+   * Reports a new connection to the listener when the NameNode first answers on it. Until then, the
+   * controller keeps the process identity that it recorded on the previous connection.
+   */
+  #answered(): void {
+    if (!this.state.fresh) return
+    this.state.fresh = false
+    this.#listener.onConnectionNew()
+  }
+
+  #onConnectFailed(how: ConnectFailure, text: string): void {
+    this.#reportOnce(how, text)
+    if (how === 'refused') return this.#giveUp({ how: 'refused', text })
+    if (how === 'login') {
+      this.state.silentSinceMs = this.#context.now
+      return this.#connectAfter(this.#settings.connectRetryIntervalMs)
+    }
+    this.#excludeOwnDelay()
+    // This failure does not show whether the NameNode is running, so retry until the health
+    // timeout.
+    if (this.#context.now >= this.#timeoutAtMs()) return this.#giveUp({ how: 'silence', text })
+    if (how === 'reset' && this.#mayAskAtOnce()) return this.#connectAfter(QUICK_PAUSE_MS)
+    this.#connectAfter(this.#settings.connectRetryIntervalMs)
+  }
+
+  #connectAfter(pauseMs: number): void {
+    const s = this.state
+    s.phase = 'connecting'
+    s.waiting = 0
+    s.dueMs = Math.min(this.#context.now + pauseMs, this.#timeoutAtMs())
+  }
+
+  /**
+   * True if the monitor should reconnect at once after the NameNode closed a new connection. If a
+   * working connection has only just ended, the NameNode's process is probably exiting. The next
+   * connection attempt will then be refused, and the controller can check that the process is gone.
+   */
+  #mayAskAtOnce(): boolean {
+    const s = this.state
+    s.retryAtOnceUntilMs = Math.min(s.retryAtOnceUntilMs, this.#context.now + QUICK_LIMIT_MS)
+    return this.#context.now < s.retryAtOnceUntilMs
+  }
+
+  #reportOnce(how: 'end' | 'other' | ConnectFailure, text: string | undefined): void {
+    const s = this.state
+    const cause = text === undefined ? {} : { cause: text }
+    if (s.reportedFailure !== how)
+      this.#context.event({ kind: 'healthConnectionEnded', how, ...cause })
+    s.reportedFailure = how
+  }
+
+  #timeoutAtMs(): number {
+    const s = this.state
+    const { healthTimeoutMs, busyLimitMs } = this.#settings
+    // The monitor gets no event when a NameNode that was frozen with SIGSTOP continues. So while
+    // the NameNode is frozen, the timeout is looked at again after each check interval.
+    if (s.isFrozen) return this.#context.now + this.#settings.checkIntervalMs
+    const busyMs = Math.min(
+      this.watch.state.busyMs + healthTimeoutMs,
+      s.silentSinceMs + busyLimitMs,
+    )
+    return Math.max(s.silentSinceMs + healthTimeoutMs, busyMs, s.suspendedUntilMs)
+  }
+
+  #onEnded(how: 'end' | 'reset' | 'other'): void {
+    const s = this.state
+    s.connection = 0
+    if (s.fresh) {
+      this.#reportOnce(how, undefined)
+      if (how !== 'other' && this.#mayAskAtOnce()) {
+        return this.#connectAfter(QUICK_PAUSE_MS)
+      }
+      const text = `a new connection to the NameNode ended (${how}) before it answered anything`
+      return this.#giveUp({ how: 'error', text })
+    }
+    this.#context.event({ kind: 'healthConnectionEnded', how })
+    this.#listener.onConnectionEnded()
+    // The end of the connection is a response from the NameNode's host, so the timeout for missing
+    // answers starts again.
+    this.#heard()
+    s.retryAtOnceUntilMs = Infinity
+    this.#connect()
+  }
+
+  #onCallFailed(how: 'unhealthy' | 'error', text: string): void {
+    this.#answered()
+    if (how === 'error') return this.#giveUp({ how: 'error', text })
+    this.#heard()
+    this.#enter('unhealthy', { how: 'unhealthy', text })
+    this.#pause()
+  }
+
+  #onSilence(): void {
+    const s = this.state
+    const graceMs = this.#excludeOwnDelay()
+    if (s.phase === 'connecting' && s.waiting === 0 && this.#context.now < this.#timeoutAtMs()) {
+      return this.#connect()
+    }
+    if (graceMs > 0) {
+      // The controller itself was stalled, so the NameNode's answer may be waiting unread in the
+      // socket buffer. Extend the timeout to read it.
+      s.dueMs = this.#context.now + graceMs
+      return
+    }
+    if (this.#context.now < this.#timeoutAtMs()) {
+      s.dueMs = this.#timeoutAtMs()
+      return
+    }
+    const silentMs = Math.round(this.#context.now - s.silentSinceMs)
+    const what = s.phase === 'connecting' ? 'connect' : s.phase
+    this.#giveUp({ how: 'silence', text: `no answer for ${silentMs} ms (${what})` })
+  }
+
+  /**
+   * Keeps a stall of the controller's own process from counting as time in which the NameNode did
+   * not answer. Returns how much longer to wait for the NameNode, or 0.
+   */
+  #excludeOwnDelay(): number {
+    const s = this.state
+    const lateMs = this.#context.now - s.dueMs
+    if (lateMs <= LATE_MAX_MS || s.graceMs >= this.#settings.healthTimeoutMs) return 0
+    const graceMs = Math.min(lateMs, this.#settings.healthTimeoutMs)
+    s.graceMs += graceMs
+    s.silentSinceMs += lateMs
+    return graceMs
+  }
+
+  onTransitionStarted(untilMs: number): void {
+    this.state.suspendedUntilMs = untilMs
+  }
+
+  onTransitionEnded(isAlive: boolean): void {
+    const s = this.state
+    s.suspendedUntilMs = -Infinity
+    if (!isAlive || (s.phase !== 'status' && s.phase !== 'health')) return
+    // The NameNode has finished the state transition. A health call may have been blocked behind
+    // that transition, so it gets a full timeout from now.
+    this.#heard()
+    s.dueMs = Math.max(s.dueMs, this.#context.now + this.#settings.healthTimeoutMs)
+  }
+
+  /**
+   * Records whether this controller has frozen the NameNode (SIGSTOP). A frozen NameNode's silence
+   * is ignored, but its exit is still noticed. After SIGCONT it gets the full timeout to answer.
+   */
+  setFrozen(isFrozen: boolean): void {
+    const s = this.state
+    if (s.isFrozen === isFrozen) return
+    s.isFrozen = isFrozen
+    this.watch.forget()
+    s.silentSinceMs = this.#context.now
+    if (isFrozen || s.waiting === 0) return
+    s.dueMs = this.#context.now + this.#settings.healthTimeoutMs
+    this.watch.onAsked('health')
+  }
+
+  onHung(reason: string, silentMs: number): void {
+    const seconds = Math.round(silentMs / 1000)
+    this.state.silentSinceMs = this.#context.now - silentMs
+    this.#giveUp({ how: 'hung', text: `${reason}, for ${seconds} s. It was killed` })
+  }
+
+  #giveUp(cause: HealthCause): void {
+    const s = this.state
+    this.watch.forget()
+    // If the NameNode already counted as not responding, the next connection attempt follows after
+    // the connect retry interval.
+    const pause =
+      s.health === 'notResponding'
+        ? this.#settings.connectRetryIntervalMs
+        : this.#settings.sleepAfterDisconnectMs
+    s.phase = 'down'
+    s.retryAtOnceUntilMs = -Infinity
+    s.waiting = 0
+    s.connection = 0
+    s.dueMs = this.#context.now + pause
+    this.#context.emit({ kind: 'closeHealth' })
+    this.#enter('notResponding', cause)
+  }
+
+  #enter(health: HealthState, cause: HealthCause): void {
+    const s = this.state
+    if (s.health === health) return
+    const silentMs = Math.round(this.#context.now - s.silentSinceMs)
+    this.#context.event({
+      kind: 'healthChanged',
+      from: s.health,
+      to: health,
+      cause: cause.text,
+      ...(cause.how === 'silence' || cause.how === 'hung' ? { silentMs } : {}),
+    })
+    s.health = health
+    this.#listener.onHealth(health, cause)
+  }
+}

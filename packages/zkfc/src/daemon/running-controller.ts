@@ -1,0 +1,99 @@
+import { CoreRunner } from '@baton/runtime'
+import type { Cancel } from '@baton/runtime'
+import { needsBreadcrumb } from '../core/lease/held-role.ts'
+import type { Effect, Input, InputBody } from '../core/inputs-and-effects.ts'
+import { ZkFailoverController } from '../core/controller/zk-failover-controller.ts'
+import { carryOut } from './effects.ts'
+import { buildFailoverSettings, zooKeeperUnreachable } from './start-checks.ts'
+import { createParts } from './zkfc-parts.ts'
+import type { CoreOwner, StartedWith, ZkfcOptions, ZkfcParts } from './zkfc-parts.ts'
+
+/** Runs the controller's state machine (the core): passes inputs to it and performs its effects. */
+export class RunningController implements CoreOwner {
+  readonly core: ZkFailoverController
+  readonly parts: ZkfcParts
+  readonly onFatal: (text: string) => void
+  readonly onEnded: (exitCode: number) => void
+  /**
+   * Called when it is known whether the election's parent znode exists. `openSession` replaces this
+   * callback in order to wait for that result.
+   */
+  onParentChecked: (exists: boolean) => void = () => {}
+  readonly #runner: CoreRunner<Input, Effect>
+
+  constructor(
+    options: ZkfcOptions,
+    start: StartedWith,
+    { onFatal, onEnded }: Pick<CoreOwner, 'onFatal' | 'onEnded'>,
+  ) {
+    this.onFatal = onFatal
+    this.onEnded = onEnded
+    this.core = new ZkFailoverController(buildFailoverSettings(start.config, start.targets))
+    this.parts = createParts(options, start, this)
+    this.#runner = new CoreRunner({
+      core: this.core,
+      clock: options.runtime.clock,
+      carryOut: effect => carryOut(this.parts, effect),
+      wake: () => this.step({ kind: 'tick' }),
+    })
+  }
+
+  step(input: InputBody): void {
+    const { options, zk, lease, breadcrumb, heartbeat, process } = this.parts
+    const { heardMs } = zk
+    this.#runner.step({
+      ...input,
+      ...(heardMs === undefined ? {} : { heardMs }),
+      wallMs: options.runtime.clock.wallTime(),
+      isFrozen: lease?.keeper.isFrozen === true,
+    })
+    if (input.kind === 'statusReplied') heartbeat.heard(input.status.state)
+    if (input.kind === 'healthConnected') process.onConnected()
+    if (input.kind === 'healthReplied') void process.checkAccess()
+    lease?.keeper.follow()
+    this.parts.unkeptLease.follow()
+    breadcrumb.follow(!this.#runner.isClosed && needsBreadcrumb(this.core))
+  }
+
+  /**
+   * Opens the first session or reattaches to the stored one, and resolves to whether the parent
+   * znode exists. Rejects if `signal` aborts or no server answers.
+   */
+  async openSession(signal: AbortSignal): Promise<boolean> {
+    const { options, start } = this.parts
+    const { clock, random } = options.runtime
+    const { config, resume } = start
+    signal.throwIfAborted()
+    let cancel: Cancel = () => {}
+    return new Promise<boolean>((resolve, reject) => {
+      this.onParentChecked = resolve
+      signal.addEventListener('abort', () => reject(signal.reason as Error), { once: true })
+      cancel = clock.after(config.sessionTimeoutMs, () => reject(zooKeeperUnreachable(config)))
+      const jitterSeed = random.int(2 ** 31)
+      const known = resume === undefined ? {} : { sessionId: resume.id }
+      this.step({ kind: 'start', resume: resume !== undefined, jitterSeed, ...known })
+    }).finally(() => cancel())
+  }
+
+  /**
+   * Stops all components except the event sender. If `isSessionOver` is true, the ZooKeeper session
+   * is closed too, which releases the election lock at once.
+   */
+  async close(isSessionOver: boolean): Promise<void> {
+    const { heartbeat, lease, fence, fencers, zk, nameNode, rpc, ipc, web } = this.parts
+    this.#runner.close()
+    this.parts.breadcrumb.follow(false)
+    heartbeat.stop()
+    await lease?.keeper.close()
+    fence.stop()
+    fencers.stop()
+    if (isSessionOver) await zk.closeNow()
+    else zk.drop()
+    nameNode.closeHealth()
+    nameNode.closeForActive()
+    await rpc.close()
+    ipc.close()
+    // Do not wait for the HTTP port to close. It may still be waiting for a slow DNS lookup.
+    void web?.close()
+  }
+}

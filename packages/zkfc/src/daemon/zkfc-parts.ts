@@ -1,0 +1,221 @@
+import type { SessionCredentials } from '@baton/client'
+import { IpcClient, serviceAuthorization, zkfcBindAddress } from '@baton/hadoop'
+import type { Configuration, Identity, KerberosService } from '@baton/hadoop'
+import type { Runtime, StartHttp } from '@baton/runtime'
+import type { ZkfcConfig } from '../config/config.ts'
+import { needsBreadcrumb } from '../core/lease/held-role.ts'
+import type { InputBody } from '../core/inputs-and-effects.ts'
+import type { ZkFailoverController } from '../core/controller/zk-failover-controller.ts'
+import type { EventListener } from '../core/events.ts'
+import { FenceIo } from '../fencing/fence-io.ts'
+import { ReloadedFencers } from '../fencing/reloaded-fencers.ts'
+import { rpcPorts } from '../config/ha-service-target.ts'
+import { EventFile } from '../history/event-file.ts'
+import { readEventPage } from '../history/event-page.ts'
+import { Heartbeat } from '../history/heartbeat.ts'
+import { Reporter } from '../core/controller/report.ts'
+import { answerWeb } from '../web/answer-web.ts'
+import { ControllerCounts } from '../web/controller-counts.ts'
+import { AdminAccess } from '../control/admin-access.ts'
+import { BreadcrumbGuard } from '../zookeeper/breadcrumb-guard.ts'
+import { EventSender } from '../history/event-sender.ts'
+import { HaServiceClient } from '../name-node/ha-service-client.ts'
+import { createLease } from '../lease/lease.ts'
+import type { JournalQuorum } from '../lease/lease-io.ts'
+import { leasePath } from '../lease/lease-znode.ts'
+import { NameNodeProcess } from '../name-node/name-node-process.ts'
+import { PauseStore } from '../storage/pause-store.ts'
+import type { LocalProcesses } from '../process/local-processes.ts'
+import { RemoteNodes } from '../name-node/remote-nodes.ts'
+import type { SessionKey, SessionStore } from '../storage/session-store.ts'
+import type { Targets } from './start-checks.ts'
+import { nameNodeWeb } from '../name-node/thread-dump.ts'
+import { UnkeptLease } from '../lease/unkept-lease.ts'
+import { WebPort } from '../web/web-port.ts'
+import { CRUMB_NAME, ZkSessionIo } from '../zookeeper/zk-session-io.ts'
+import { ZkfcRpcServer } from '../control/zkfc-rpc-server.ts'
+
+export interface ZkfcOptions {
+  readonly runtime: Runtime
+  /**
+   * The configuration as loaded. The controller itself applies the keys that have its nameservice
+   * or NameNode id as a suffix.
+   */
+  readonly conf: Configuration
+  readonly identity: Identity
+  readonly localProcesses: LocalProcesses
+  readonly listeners?: readonly EventListener[]
+  /** Where the session is stored for a restart. The default is `baton.zkfc.state-dir`. */
+  readonly stateDirectory?: string
+  /** The user name for calls to NameNodes and controllers. This user is also an administrator. */
+  readonly user: string
+  /** Starts the server for `baton.zkfc.http-address`. Without it, that address is not served. */
+  readonly startHttp?: StartHttp
+  /** Returns the number of events that each listener has dropped, by the listener's name. */
+  readonly droppedEvents?: () => Readonly<Record<string, number>>
+  /**
+   * Reads the configuration files again. If this function is absent, fencing always uses the
+   * configuration that was loaded at startup.
+   */
+  readonly reload?: () => Promise<Configuration>
+  /** Opens the JournalNodes of the shared edits. Resolves to undefined if there are none. */
+  readonly openJournal?: (
+    conf: Configuration,
+    nameserviceId: string,
+  ) => Promise<JournalQuorum | undefined>
+  /** The environment for commands that the controller runs, such as `id -Gn`. */
+  readonly env?: Readonly<Record<string, string>>
+}
+
+/** The settings and open resources that exist before the controller is created. */
+export interface StartedWith {
+  readonly config: ZkfcConfig
+  readonly targets: Targets
+  readonly journal: JournalQuorum | undefined
+  /** Undefined if Kerberos is off. */
+  readonly kerberos: KerberosService | undefined
+  /** The common path of all state files, without their extensions. */
+  readonly statePath: string
+  readonly store: SessionStore
+  readonly key: SessionKey
+  /** The stored session to reattach to. */
+  readonly resume: SessionCredentials | undefined
+}
+
+/** The object that runs the controller's state machine, `ZkFailoverController`. */
+export interface CoreOwner {
+  readonly core: ZkFailoverController
+  /** Passes an input to the core, together with the current times. */
+  step(input: InputBody): void
+  onParentChecked(exists: boolean): void
+  onFatal(text: string): void
+  onEnded(exitCode: number): void
+}
+
+/**
+ * Creates and connects the components that do the I/O for the controller's state machine. Each
+ * component gets only the dependencies that it needs. It reports its results by calling `step`, so
+ * it does not need to know which code uses them.
+ */
+export function createParts(options: ZkfcOptions, start: StartedWith, owner: CoreOwner) {
+  const step = (input: InputBody): void => owner.step(input)
+  const { config, targets, journal, kerberos, statePath } = start
+  const { runtime, conf, identity, localProcesses, env = {} } = options
+  const { clock, disk, exec, logger } = runtime
+  const { nameserviceId, namenodeId } = identity
+  const user = kerberos?.shortName ?? options.user
+  const allTargets = [targets.local, ...targets.others]
+  const nodes = allTargets.map(({ ref }) => ref)
+  const nodeIds = nodes.map(node => node.namenodeId)
+
+  // Events and their listeners.
+  const counts = new ControllerCounts()
+  const eventFile = new EventFile(runtime, statePath)
+  const listeners = [eventFile.listener, counts.listener, ...(options.listeners ?? [])]
+  const events = new EventSender(runtime, identity, nodeIds, listeners)
+  const heartbeat = new Heartbeat(runtime, statePath, identity)
+
+  // ZooKeeper.
+  const { parentPath, acl } = config
+  const pauses = new PauseStore({ runtime, path: `${statePath}.pauses`, parentPath, acl, step })
+  const zk = new ZkSessionIo(runtime, config, nodes, step, client => pauses.follow(client))
+
+  // The NameNodes, ours first.
+  const ipc = new IpcClient(runtime, {
+    user,
+    connectTimeoutMs: config.connectTimeoutMs,
+    ...config.frameLimits,
+    ...(kerberos && { logIn: kerberos.logIn }),
+  })
+  const nameNode = new HaServiceClient(ipc, targets.local, step)
+  const { fenceConnectTimeoutMs } = config
+  const remoteNodes = new RemoteNodes(ipc, targets.others, fenceConnectTimeoutMs, step)
+  const process = new NameNodeProcess({
+    ...{ runtime, config, localProcesses, nameNode, remoteNodes, events, step },
+    ports: rpcPorts(targets.local),
+    web: nameNodeWeb(runtime, targets.local, config.webTls, kerberos?.webTicket),
+  })
+
+  // Fencing. The controller's lease is used only if JournalNodes hold the shared edits.
+  const lease =
+    journal && config.leaseMs > 0
+      ? createLease({
+          ...{ runtime, config, targets, ipc, zk, events },
+          ...{ quorum: journal, processes: localProcesses, path: statePath },
+          core: owner.core,
+        })
+      : undefined
+  if (lease !== undefined) zk.writeBreadcrumb = (...write) => lease.keeper.writeBreadcrumb(...write)
+  const breadcrumb = new BreadcrumbGuard({
+    clock,
+    zk,
+    events,
+    path: `${parentPath}/${CRUMB_NAME}`,
+    ownData: () => owner.core.elector.state.ownData,
+    onChanged: () => lease?.keeper.onBreadcrumbChanged(),
+  })
+  const unkeptLease = new UnkeptLease({
+    path: leasePath(parentPath, namenodeId),
+    logger,
+    clientIfUnkept: () =>
+      needsBreadcrumb(owner.core) && lease?.keeper.isKeptOrPending !== true ? zk.client : undefined,
+  })
+  const fencers = new ReloadedFencers({
+    ...{ runtime, conf, reload: options.reload, environment: env, nameserviceId },
+  })
+  const fence = new FenceIo({
+    ...{ runtime, ipc, targets: allTargets, fencers, lease: lease?.fence, step, events },
+    others: targets.others.map(({ ref }) => ref),
+    connectTimeoutMs: fenceConnectTimeoutMs,
+    rehearsalIntervalMs: config.rehearsalIntervalMs,
+    whyLockedOut: () => kerberos?.whyLockedOut(),
+  })
+
+  // The status report, the RPC server and the web port.
+  const reporter = new Reporter(identity, {
+    core: owner.core,
+    targets: allTargets,
+    wallTime: () => clock.wallTime(),
+    now: () => clock.now(),
+    problems: () => [pauses.problem, ...fencers.problems].filter(text => text !== ''),
+    fencingProofs: () => fence.proofs(),
+    lease: () => lease?.keeper.report ?? null,
+    freezeProblem: () => process.freezeProblem,
+  })
+  events.addListener(reporter.listener)
+  const rpc = new ZkfcRpcServer({
+    ...{ runtime, nodes: nodeIds, step, events },
+    address: zkfcBindAddress(conf, nameserviceId, namenodeId),
+    logIn: kerberos?.serverLogIn,
+    authorize: serviceAuthorization({ conf: targets.local.conf, runtime, exec, env }),
+    access: new AdminAccess(user, config.administrators, { exec, env }, logger),
+    report: () => reporter.report(),
+    readEvents: request => readEventPage(disk, eventFile.path, request),
+    whenPausesWritten: () => pauses.whenWritten(),
+  })
+  const { startHttp, droppedEvents } = options
+  const { httpAddress: address } = config
+  const web =
+    startHttp &&
+    address &&
+    new WebPort({
+      ...{ runtime, startHttp, address, nameNode: targets.local },
+      answer: target =>
+        answerWeb(target, () => ({
+          report: reporter.report(),
+          counts,
+          droppedEvents: { file: eventFile.droppedTotal, ...droppedEvents?.() },
+        })),
+    })
+
+  return {
+    ...{ options, start, owner },
+    ...{ events, eventFile, heartbeat },
+    ...{ pauses, zk },
+    ...{ ipc, nameNode, remoteNodes, process },
+    ...{ lease, unkeptLease, breadcrumb, fencers, fence },
+    ...{ reporter, rpc, web },
+  }
+}
+
+export type ZkfcParts = ReturnType<typeof createParts>

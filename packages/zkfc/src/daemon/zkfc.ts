@@ -1,0 +1,270 @@
+import type { Configuration, KerberosService } from '@baton/hadoop'
+import { DiskError, formatAddress, NetworkError } from '@baton/runtime'
+import type { Address, Cancel } from '@baton/runtime'
+import { readZkfcConfig } from '../config/config.ts'
+import { znodeData } from '../core/election/active-breadcrumb.ts'
+import type { LastSeen } from '../core/events.ts'
+import { formatUnattended } from './format-zk.ts'
+import { readEventPage } from '../history/event-page.ts'
+import { keepTickets, untilLogin, withZooKeeperLogin } from '../zookeeper/zookeeper-login.ts'
+import type { JournalQuorum } from '../lease/lease-io.ts'
+import { RunningController } from './running-controller.ts'
+import { SessionStore } from '../storage/session-store.ts'
+import type { SessionKey } from '../storage/session-store.ts'
+import {
+  createFencers,
+  leaseWarning,
+  logIn,
+  loopbackWarning,
+  parentMissing,
+  resolveTargets,
+  sharedEditsWarning,
+  StartError,
+} from './start-checks.ts'
+import type { StartedWith, ZkfcOptions, ZkfcParts } from './zkfc-parts.ts'
+
+export type { ZkfcOptions } from './zkfc-parts.ts'
+
+export type StopMode = 'keep' | 'handOver' | 'abort'
+
+const STOP_EXTRA_MS = 5000
+
+/**
+ * Starts and stops the failover controller. `zkfc-parts.ts` creates its components, and the core,
+ * `ZkFailoverController`, makes all decisions.
+ */
+export class Zkfc {
+  readonly #options: ZkfcOptions
+  /** Aborts the controller's startup. The abort reason is the error with which `start` rejects. */
+  readonly #startAbort = new AbortController()
+  /** Undefined if Kerberos is off. */
+  #kerberos: KerberosService | undefined
+  #stopTickets: Cancel = () => {}
+  #store: SessionStore | undefined
+  #controller: RunningController | undefined
+  /** True if the start is complete. */
+  #hasBegun = false
+  #isOver = false
+  #end: (ended: { exitCode: number; text?: string }) => void = () => {}
+  /** Resolves when the controller has stopped, for whatever reason. */
+  readonly whenEnded: Promise<{ readonly exitCode: number; readonly text?: string }>
+
+  constructor(options: ZkfcOptions) {
+    this.#options = options
+    this.whenEnded = new Promise(resolve => {
+      this.#end = resolve
+    })
+  }
+
+  /**
+   * Runs the start checks in Java's order and enters the election. Rejects with `StartError`
+   * (exit code and message), `ConfigurationError`, `NetworkError` or `SecondInstanceError`.
+   */
+  async start(): Promise<void> {
+    try {
+      const start = await this.#prepare()
+      this.#controller = new RunningController(this.#options, start, {
+        onFatal: text => this.#onFatal(text),
+        onEnded: exitCode => void this.#onEnded(exitCode),
+      })
+      await this.#enterElection(this.#controller)
+    } catch (error) {
+      this.#isOver = true
+      // If the start fails after the controller has reattached to its earlier ZooKeeper session,
+      // leave that session open. Closing it would release the election lock.
+      const isResumed = this.#controller?.parts.start.resume !== undefined
+      await this.#close(!isResumed)
+      this.#controller?.parts.events.close()
+      this.#end({ exitCode: error instanceof StartError ? error.exitCode : 1 })
+      throw error
+    }
+  }
+
+  /** Reads the configuration, logs in, and loads the state of the previous run. */
+  async #prepare(): Promise<StartedWith> {
+    const { runtime, conf, identity, localProcesses } = this.#options
+    const { nameserviceId, namenodeId } = identity
+    const targets = await resolveTargets(conf, identity, runtime)
+    const journal = await this.#openJournal(targets.local.conf)
+    const kerberos = await logIn(targets, runtime, true, journal?.journalNodes)
+    this.#kerberos = kerberos
+    const read = await readZkfcConfig(targets.local.conf, nameserviceId, runtime)
+    await untilLogin(read, kerberos, runtime, this.#startAbort.signal)
+    this.#stopTickets = await keepTickets(read, kerberos, runtime)
+    const config = withZooKeeperLogin(read, kerberos, runtime)
+
+    const { stateDirectory } = this.#options
+    const name = `zkfc-${nameserviceId}-${namenodeId}`
+    const statePath = `${stateDirectory ?? config.stateDirectory}/${name}`
+    const former = `${stateDirectory ?? config.literalStateDirectory}/${name}.session`
+    const store = await SessionStore.open(runtime, `${statePath}.session`, former)
+    this.#store = store
+    const bootId = await localProcesses.bootId()
+    const key: SessionKey = {
+      ...{ cluster: config.sharedEdits, nameserviceId, namenodeId },
+      quorum: `${config.quorum} ${config.parentPath}`,
+      bootId: bootId ?? 'unknown',
+    }
+    // Use the stored ZooKeeper session only if the kernel's boot id is known. Without it, the
+    // controller cannot tell whether the host has rebooted since the session was stored.
+    const stored = bootId === undefined ? undefined : await store.load(key)
+    const resume = stored && { id: stored.sessionId, password: stored.password }
+    return { config, targets, journal, kerberos, statePath, store, key, resume }
+  }
+
+  /** Sets up access to the JournalNodes. A DNS failure is logged and does not prevent the start. */
+  async #openJournal(conf: Configuration): Promise<JournalQuorum | undefined> {
+    const { openJournal, identity, runtime } = this.#options
+    try {
+      return await openJournal?.(conf, identity.nameserviceId)
+    } catch (error) {
+      if (!(error instanceof NetworkError)) throw error
+      const text = `the lease is disabled because the JournalNodes could not be looked up: ${error.message}`
+      runtime.logger.warn({}, text)
+      return undefined
+    }
+  }
+
+  async #enterElection(controller: RunningController): Promise<void> {
+    const { runtime, conf, env = {} } = this.#options
+    const { signal } = this.#startAbort
+    const { parts } = controller
+    const { config, targets, journal } = parts.start
+    await parts.lease?.keeper.load()
+    const earlier = await parts.heartbeat.earlier()
+    controller.step({ kind: 'pausesReceived', records: await parts.pauses.load() })
+    if (config.isUnattended) {
+      // Open the HTTP port early, so that liveness probes succeed while the controller waits for
+      // ZooKeeper.
+      parts.web?.open()
+      const nodes = [targets.local, ...targets.others].map(({ ref }) => ref)
+      await formatUnattended(runtime, config, nodes, signal)
+    }
+    if (!(await controller.openSession(signal))) {
+      throw parentMissing(conf, config, await parts.zk.siblings())
+    }
+    parts.fencers.start(createFencers(targets, runtime, env))
+    const warnings = [
+      loopbackWarning(targets),
+      sharedEditsWarning(config),
+      leaseWarning(config, journal !== undefined),
+    ]
+    for (const text of warnings) if (text !== undefined) runtime.logger.warn({}, text)
+    const rpcAddress = await parts.rpc.listen()
+    signal.throwIfAborted()
+    this.#begin(controller, rpcAddress, earlier)
+  }
+
+  #begin(controller: RunningController, address: Address, earlier: LastSeen | undefined): void {
+    const { parts } = controller
+    this.#hasBegun = true
+    parts.fence.start()
+    const rpcAddress = formatAddress(address)
+    // It is not known yet whether the controller keeps the active role from before its restart. A
+    // later `sessionReattach` event reports that.
+    const reattached = false
+    const seen = earlier === undefined ? {} : { earlier }
+    parts.events.send({ kind: 'controllerStarted', reattached, rpcAddress, ...seen })
+    parts.heartbeat.begin()
+    const data = znodeData({ ...parts.start.targets.local.ref, zkfcPort: address.port })
+    controller.step({ kind: 'begin', appData: data })
+    parts.rpc.start()
+    parts.web?.open()
+    void this.#rememberLastFailover(parts)
+  }
+
+  /**
+   * Reads the last failover from the event file in the background, so that the status report can
+   * show a failover from before the controller's restart.
+   */
+  async #rememberLastFailover({ reporter, eventFile }: ZkfcParts): Promise<void> {
+    const { disk, logger } = this.#options.runtime
+    try {
+      reporter.remember((await readEventPage(disk, eventFile.path, {})).events)
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error
+      logger.warn({ path: error.path }, `earlier events cannot be read: ${error.message}`)
+    }
+  }
+
+  /**
+   * Stops the controller. The default mode is the value of `baton.zkfc.on-stop`.
+   *
+   * - `keep` keeps the role for a restart if the NameNode is active and healthy. Otherwise the
+   *   controller leaves the election.
+   * - `handOver` sends the NameNode to standby, deletes the breadcrumb and closes the session, in
+   *   that order. It acts like `keep` if no successor is ready.
+   * - `abort` stops as if the process had been killed.
+   */
+  async stop(wanted?: StopMode): Promise<{ readonly exitCode: number; readonly text?: string }> {
+    const controller = this.#controller
+    if (controller === undefined || !this.#hasBegun) {
+      this.#startAbort.abort(new StartError(0, 'stopped before the start was complete'))
+      return this.whenEnded
+    }
+    if (this.#isOver) return this.whenEnded
+    const { config } = controller.parts.start
+    const mode = wanted ?? config.onStop
+    if (mode === 'abort') {
+      controller.parts.events.send({ kind: 'controllerStopping', mode })
+      await this.#finish(0)
+      return this.whenEnded
+    }
+    const limitMs = config.gracefulFenceTimeoutMs + config.sessionTimeoutMs + STOP_EXTRA_MS
+    const onLate = (): void => void this.#finish(1, 'stopping took too long')
+    const cancel = this.#options.runtime.clock.after(limitMs, onLate)
+    controller.step({ kind: 'stop', mode })
+    const ended = await this.whenEnded
+    cancel()
+    return ended
+  }
+
+  /**
+   * Finishes stopping the controller. After a stop in mode `handOver`, the controller may never be
+   * restarted, but the next controller may still rely on its lease. So it keeps enforcing the lease
+   * for as long as that is possible, and only then exits.
+   */
+  async #onEnded(exitCode: number): Promise<void> {
+    const { core, parts } = this.#controller ?? {}
+    if (core?.state.stopping === 'handOver' && parts?.lease !== undefined) {
+      await parts.lease.keeper.outlast(parts.start.config.gracefulFenceTimeoutMs)
+    }
+    await this.#finish(exitCode)
+  }
+
+  #onFatal(text: string): void {
+    const message = `ZK Failover Controller failed: ${text}`
+    if (!this.#hasBegun) return this.#startAbort.abort(new StartError(1, message))
+    this.#options.runtime.logger.error({}, message)
+    void this.#finish(1, message)
+  }
+
+  /** Stops all components. A session that the core has not closed stays open. */
+  async #finish(exitCode: number, text?: string): Promise<void> {
+    if (this.#isOver) return
+    this.#isOver = true
+    await this.#close(false)
+    const events = this.#controller?.parts.events
+    events?.send({ kind: 'controllerStopped', exitCode })
+    events?.close()
+    this.#end(text === undefined ? { exitCode } : { exitCode, text })
+  }
+
+  async #close(isSessionOver: boolean): Promise<void> {
+    this.#kerberos?.close()
+    this.#stopTickets()
+    await this.#controller?.close(isSessionOver)
+    await this.#store?.close()
+  }
+
+  /** Returns the controller's state in the election. */
+  status(): Readonly<Record<'role' | 'task' | 'expected' | 'session', string>> {
+    const core = this.#controller?.core
+    return {
+      role: core?.elector.state.role ?? 'init',
+      task: core?.elector.phase ?? 'none',
+      expected: core?.nameNode.state.expected ?? 'initializing',
+      session: core?.elector.session.state.link ?? 'none',
+    }
+  }
+}

@@ -1,0 +1,88 @@
+import type { Identity } from '@baton/hadoop'
+import { CoreRunner, messageOf } from '@baton/runtime'
+import type { Logger, Runtime } from '@baton/runtime'
+import type { CoreEvent } from '../core/inputs-and-effects.ts'
+import { describeEvent, notifyAll } from '../core/events.ts'
+import type { ControllerEvent, EventDetails, EventKind, EventListener } from '../core/events.ts'
+import { RoleNews } from '../core/history/role-news.ts'
+import type { NewsLine } from '../core/history/role-news.ts'
+
+type Level = 'debug' | 'info' | 'warn' | 'error'
+
+/** The kinds of event that are not logged at the level `info`. */
+const LEVELS: Readonly<Partial<Record<EventKind, Level>>> = {
+  healthConnectionEnded: 'warn',
+  stateMismatch: 'warn',
+  lockLost: 'warn',
+  breadcrumbKept: 'warn',
+  breadcrumbMisread: 'warn',
+  requestRefused: 'warn',
+  paused: 'warn',
+  retryScheduled: 'warn',
+  eventsDropped: 'warn',
+}
+
+const LEASE_LEVELS: Readonly<Record<EventDetails['leaseChanged']['what'], Level>> = {
+  kept: 'info',
+  problem: 'warn',
+  frozen: 'error',
+  thawed: 'info',
+  ended: 'error',
+}
+
+/** Adds the time and the NameNode's id to each event, logs it, and passes it to the listeners. */
+export class EventSender {
+  readonly #runtime: Pick<Runtime, 'clock'>
+  readonly #logger: Logger
+  readonly #identity: Identity
+  readonly #listeners: EventListener[]
+  readonly #news: CoreRunner<ControllerEvent | 'tick', NewsLine>
+
+  /** `nodes` are the ids of all NameNodes of the nameservice. */
+  constructor(
+    runtime: Pick<Runtime, 'clock' | 'logger'>,
+    identity: Identity,
+    nodes: readonly string[],
+    listeners: readonly EventListener[],
+  ) {
+    this.#runtime = runtime
+    this.#logger = runtime.logger
+    this.#identity = identity
+    this.#news = new CoreRunner({
+      core: new RoleNews({ [identity.nameserviceId]: nodes }),
+      clock: runtime.clock,
+      carryOut: ({ level, text }) => this.#logger[level]({}, text),
+      wake: () => this.#news.step('tick'),
+    })
+    this.#listeners = [...listeners, event => this.#news.step(event)]
+  }
+
+  addListener(listener: EventListener): void {
+    this.#listeners.push(listener)
+  }
+
+  /** Stops the timer that repeats log lines, such as the warning that no NameNode is active. */
+  close(): void {
+    this.#news.close()
+  }
+
+  send(details: CoreEvent): void {
+    const { nameserviceId, namenodeId } = this.#identity
+    const at = this.#runtime.clock.wallTime()
+    const event: ControllerEvent = { at, nameserviceId, namenodeId, ...details }
+    this.#logger[logLevelOf(event)]({ event }, describeEvent(event))
+    notifyAll(this.#listeners, event, error => {
+      const text = messageOf(error)
+      this.#logger.error({ kind: event.kind, error: text }, 'an event listener threw')
+    })
+  }
+}
+
+function logLevelOf(event: ControllerEvent): Level {
+  if ('ok' in event && event.ok === false) return 'warn'
+  if (event.kind === 'fencingRehearsed' && event.outcome === 'failed') return 'warn'
+  if (event.kind === 'activationEnded' && event.outcome !== 'active') return 'error'
+  if (event.kind === 'healthChanged' && event.to !== 'healthy') return 'warn'
+  if (event.kind === 'leaseChanged') return LEASE_LEVELS[event.what]
+  return LEVELS[event.kind] ?? 'info'
+}

@@ -1,0 +1,91 @@
+import { expect, test } from 'vitest'
+import {
+  configuration,
+  FakeExec,
+  fencingRuntime,
+  never,
+  NN1,
+} from '../../test/fencing/fake-exec.ts'
+import { NodeFencer } from '../fencing/index.ts'
+
+/** Simulates ssh to a dead host: it runs until it is canceled. Every other command fails. */
+const deadHost = new FakeExec(({ command, options }) => {
+  if (command[0] !== 'ssh') return { exitCode: 1 }
+  return new Promise(resolve => {
+    options.signal?.addEventListener('abort', () => resolve({ exitCode: 255 }))
+  })
+})
+
+const lease = ok => ({
+  calls: 0,
+  tryFence() {
+    this.calls += 1
+    return Promise.resolve({
+      ok,
+      cause: ok ? 'frozen' : 'no lease',
+      output: '',
+      timedOut: false,
+    })
+  },
+})
+
+async function fence(methods, fenceByLease) {
+  const conf = configuration({ 'dfs.ha.fencing.methods': methods })
+  const fencer = NodeFencer.create(conf, fencingRuntime(deadHost))
+  const { ok, attempts } = await fencer.fence(NN1, { signal: never(), lease: fenceByLease })
+  return [ok, attempts.map(({ method }) => method)]
+}
+
+test.each([
+  [
+    "fencing succeeds through the old NameNode's expired lease while sshfence still waits for a dead host",
+    'sshfence',
+    true,
+    ['sshfence', 'lease'],
+  ],
+  [
+    'a fencing script after sshfence is still run before the expired lease counts as fencing',
+    'sshfence\nshell(x)',
+    true,
+    ['sshfence', 'shell(x)', 'lease'],
+  ],
+  [
+    'fencing succeeds through the expired lease after the only fencing script has failed',
+    'shell(x)',
+    true,
+    ['shell(x)', 'lease'],
+  ],
+  [
+    'fencing succeeds through the expired lease if no fencing method is configured',
+    '',
+    true,
+    ['lease'],
+  ],
+])('%s', async (_, methods, ok, order) => {
+  expect(await fence(methods, lease(true))).toEqual([ok, order])
+})
+
+test('fencing fails if all methods fail and there is no lease', async () => {
+  expect(await fence('shell(x)', lease(false))).toEqual([false, ['shell(x)', 'lease']])
+})
+
+test("the expiry of the old controller's lease does not count as fencing if always-fail.sh is a configured fencing method", async () => {
+  const fenceByLease = lease(true)
+  const path = '/usr/lib/baton/always-fail.sh'
+  expect(await fence(`shell(${path})`, fenceByLease)).toEqual([false, [`shell(${path})`]])
+  expect(fenceByLease.calls).toBe(0)
+})
+
+test('if the old active NameNode answers again during fencing, sshfence is canceled and no fencing script is started', async () => {
+  const conf = configuration({ 'dfs.ha.fencing.methods': 'sshfence\nshell(x)' })
+  const answered = new AbortController()
+  const runCount = deadHost.runs.length
+  const fenced = NodeFencer.create(conf, fencingRuntime(deadHost)).fence(NN1, {
+    signal: never(),
+    answersAgain: answered.signal,
+  })
+  await expect.poll(() => deadHost.runs.length).toBeGreaterThan(runCount)
+  answered.abort()
+  const { ok, attempts } = await fenced
+  expect([ok, attempts.map(({ method }) => method)]).toEqual([false, ['sshfence']])
+})

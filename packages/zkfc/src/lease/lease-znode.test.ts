@@ -1,0 +1,113 @@
+import { MultiError, OpCode } from '@baton/client'
+import { expect, test } from 'vitest'
+import { znodeData } from '../core/election/active-breadcrumb.ts'
+import { LeaseZnode } from './lease-znode.ts'
+
+const NN1 = { nameserviceId: 'ns', namenodeId: 'nn1', host: 'h1', port: 8020, zkfcPort: 8019 }
+const NN2 = { ...NN1, namenodeId: 'nn2', host: 'h2' }
+const OFFER = { leaseMs: 4000, quorum: 'j1;j2;j3/ns' }
+const LOCK = '/ha/ActiveStandbyElectorLock'
+const CRUMB = '/ha/ActiveBreadCrumb'
+const LEASE = '/ha/BatonLease-nn1'
+
+/**
+ * Creates a fake ZooKeeper session for nn1's controller. Requests wait until the test calls
+ * `answer`, and are then answered in order.
+ */
+function openSession({ lock = [NN1], crumb = [NN1], isLeaseRefused = false } = {}) {
+  const nodes = new Map()
+  let zxid = 1
+  const put = (path, data) => nodes.set(path, { data, stat: { mzxid: zxid } })
+  if (lock.length > 0) put(LOCK, znodeData(lock[0]))
+  if (crumb.length > 0) put(CRUMB, znodeData(crumb[0], crumb.slice(1)))
+  const run = ({ kind, path, data, ops }) => {
+    zxid += 1
+    if (kind === 'multi') {
+      if (isLeaseRefused) return [Object.create(MultiError.prototype)]
+      expect(ops.map(({ type }) => type)).toEqual([OpCode.setData, OpCode.setData])
+      for (const { body } of ops) put(body.path, body.data)
+      return []
+    }
+    if (isLeaseRefused && path === LEASE) return [{ codeName: 'noAuth', path }]
+    if (kind === 'exists') return [undefined, nodes.get(path)?.stat]
+    if (kind !== 'create' && !nodes.has(path)) return [{ codeName: 'noNode' }]
+    if (kind === 'create' && nodes.has(path)) return [{ codeName: 'nodeExists' }]
+    if (kind === 'delete') nodes.delete(path)
+    if (kind === 'create' || kind === 'setData') put(path, data)
+    return [undefined, nodes.get(path)]
+  }
+  const waiting = []
+  const client = {
+    state: 'connected',
+    submit: (request, reply) => waiting.push(() => reply(...run(request))),
+  }
+  const answer = result => {
+    while (waiting.length > 0) waiting.shift()()
+    return result
+  }
+  const options = { parentPath: '/ha', acl: [], namenodeId: 'nn1', client: () => client }
+  const znode = new LeaseZnode(options)
+  const renew = offer => answer(new Promise(resolve => znode.renew(offer, resolve)))
+  const write = { kind: 'setData', path: CRUMB, data: znodeData(NN1), version: 0 }
+  const writeBoth = () =>
+    answer(new Promise(resolve => znode.writeWithBreadcrumb(client, write, OFFER, resolve)))
+  const rewriteCrumb = () => run(write)
+  return {
+    znode,
+    nodes,
+    answer,
+    renew,
+    writeBoth,
+    rewriteCrumb,
+    read: () => answer(znode.read('nn1')),
+  }
+}
+
+test.each([
+  ['lock and breadcrumb are ours', {}, 'renewed'],
+  ['the lock is free and the breadcrumb is ours', { lock: [] }, 'renewed'],
+  ['the lock is ours and the breadcrumb was deleted', { crumb: [] }, 'renewed'],
+  ['another controller holds the lock', { lock: [NN2] }, 'unknown'],
+  ['there is neither lock nor breadcrumb', { lock: [], crumb: [] }, 'unknown'],
+  ['the breadcrumb names another NameNode before ours', { crumb: [NN2, NN1] }, 'unknown'],
+  ['the breadcrumb names only another NameNode', { crumb: [NN2] }, 'replaced'],
+  ['the ACL forbids the write', { isLeaseRefused: true }, 'refused'],
+])(
+  'renewing the lease shows whether another controller may be taking over when %s',
+  async (_, tree, outcome) => {
+    expect(await openSession(tree).renew(OFFER)).toMatchObject({ outcome })
+  },
+)
+
+test.each(['renew', 'writeBoth'])(
+  'a lease written by %s is valid until the breadcrumb changes',
+  async how => {
+    const session = openSession()
+    await session[how](OFFER)
+    expect(await session.read()).toMatchObject(OFFER)
+    session.rewriteCrumb()
+    expect(await session.read()).toContain('has offered no lease since')
+  },
+)
+
+test('a controller that can no longer guarantee to stop its NameNode writes empty data to its lease znode at the next renewal', async () => {
+  const { renew, read } = openSession()
+  await renew(OFFER)
+  expect(await renew(undefined)).toEqual({ outcome: 'renewed' })
+  expect(await read()).toContain('has offered no lease')
+})
+
+test('the breadcrumb is still written if ZooKeeper refuses the write of the lease znode', async () => {
+  const { writeBoth, nodes } = openSession({ crumb: [NN2], isLeaseRefused: true })
+  expect(await writeBoth()).toMatchObject({ ok: true })
+  expect(nodes.get(CRUMB).data).toEqual(znodeData(NN1))
+})
+
+test('a pending renewal does not recreate a lease znode that the controller has deleted', async () => {
+  const { znode, nodes, renew, answer } = openSession()
+  await renew(OFFER)
+  znode.renew(OFFER, () => {})
+  expect(await answer(znode.withdraw())).toBe(true)
+  expect(await renew(OFFER)).toEqual({ outcome: 'unknown' })
+  expect(nodes.has(LEASE)).toBe(false)
+})

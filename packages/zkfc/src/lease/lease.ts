@@ -1,0 +1,91 @@
+import { HAServiceProtocol, IpcError, NamenodeProtocol, RemoteException } from '@baton/hadoop'
+import type { IpcClient, NamespaceInfo } from '@baton/hadoop'
+import type { Runtime } from '@baton/runtime'
+import type { ZkfcConfig } from '../config/config.ts'
+import { deriveHeldRole } from '../core/lease/held-role.ts'
+import type { ZkFailoverController } from '../core/controller/zk-failover-controller.ts'
+import { LeaseFence } from './lease-fence.ts'
+import type { HaServiceTarget } from '../config/ha-service-target.ts'
+import type { EventSender } from '../history/event-sender.ts'
+import { LeaseIo } from './lease-io.ts'
+import type { JournalQuorum } from './lease-io.ts'
+import { LeaseZnode } from './lease-znode.ts'
+import type { LocalProcesses } from '../process/local-processes.ts'
+import type { Targets } from '../daemon/start-checks.ts'
+import type { ZkSessionIo } from '../zookeeper/zk-session-io.ts'
+
+/**
+ * The two components that implement the controller's lease. `keeper` freezes our own NameNode with
+ * SIGSTOP before our lease expires. `fence` is used in a takeover, and waits until the lease of the
+ * old active NameNode's controller has expired.
+ */
+export interface Lease {
+  readonly keeper: LeaseIo
+  readonly fence: LeaseFence
+}
+
+export interface LeaseSurroundings {
+  readonly runtime: Runtime
+  readonly core: ZkFailoverController
+  readonly config: ZkfcConfig
+  readonly targets: Targets
+  readonly quorum: JournalQuorum
+  readonly processes: LocalProcesses
+  readonly ipc: IpcClient
+  readonly zk: Pick<ZkSessionIo, 'client'>
+  /** The path of the state file, without its extension. */
+  readonly path: string
+  readonly events: Pick<EventSender, 'send'>
+}
+
+export function createLease(surroundings: LeaseSurroundings): Lease {
+  const { runtime, core, config, targets, quorum, ipc, zk, path, processes, events } = surroundings
+  const { parentPath, acl, leaseMs } = config
+  const { namenodeId } = targets.local.ref
+  const znode = new LeaseZnode({ parentPath, acl, namenodeId, client: () => zk.client })
+  const keeper = new LeaseIo({
+    ...{ runtime, leaseMs, quorum, znode, processes, ipc, events },
+    path: `${path}.lease`,
+    own: targets.local.address,
+    others: targets.others.map(({ address }) => address),
+    role: () => deriveHeldRole(core),
+    isPaused: () => core.isPaused,
+  })
+  const fence = new LeaseFence({
+    clock: runtime.clock,
+    readLease: id => znode.read(id),
+    namespace: () => fetchNamespace(targets.local, ipc),
+    quorumName: quorum.name,
+    raise: (namespace, signal) =>
+      quorum.raise(ipc, namespace, {
+        limitMs: config.getJournalStateMs,
+        newEpochLimitMs: config.newEpochMs,
+        signal,
+      }),
+  })
+  return { keeper, fence }
+}
+
+const OWN_NAMENODE_MS_MAX = 5000
+
+/**
+ * Returns the namespace of our NameNode, or a message saying why that NameNode cannot take over.
+ */
+async function fetchNamespace(
+  { address }: HaServiceTarget,
+  ipc: IpcClient,
+): Promise<NamespaceInfo | string> {
+  const limits = { rpcTimeoutMs: OWN_NAMENODE_MS_MAX, connectTimeoutMs: OWN_NAMENODE_MS_MAX }
+  try {
+    const status = await ipc.call(address, HAServiceProtocol.getServiceStatus, {}, limits)
+    if (!status.readyToBecomeActive && status.state !== 'active') {
+      return `our own NameNode is not ready: ${status.notReadyReason ?? 'it does not say why'}`
+    }
+    const { info } = await ipc.call(address, NamenodeProtocol.versionRequest, {}, limits)
+    return info
+  } catch (error) {
+    if (error instanceof RemoteException) return `our own NameNode says: ${error.shortMessage}`
+    if (error instanceof IpcError) return `our own NameNode does not answer: ${error.message}`
+    throw error
+  }
+}

@@ -1,0 +1,174 @@
+import type { Runtime } from '@baton/runtime'
+import type { ZkfcConfig } from '../config/config.ts'
+import type { Effect, InputBody, ProcessIdentity } from '../core/inputs-and-effects.ts'
+import { describeFreezeProblem } from '../core/controller/report.ts'
+import type { FreezeProblem } from '../core/controller/report.ts'
+import type { EventSender } from '../history/event-sender.ts'
+import { FREEZE_PROBLEMS } from '../process/freeze-problems.ts'
+import type { HaServiceClient } from './ha-service-client.ts'
+import type { Inspection, LocalProcesses } from '../process/local-processes.ts'
+import type { RemoteNodes } from './remote-nodes.ts'
+import { fetchProgress, fetchThreadDump, fetchTxid } from './thread-dump.ts'
+import type { NameNodeWeb } from './thread-dump.ts'
+
+export interface NameNodeProcessOptions {
+  readonly runtime: Pick<Runtime, 'clock' | 'network' | 'logger'>
+  readonly localProcesses: LocalProcesses
+  readonly nameNode: HaServiceClient
+  /** All RPC ports of the NameNode. Its process has to own every one of them. */
+  readonly ports: readonly number[]
+  readonly web: NameNodeWeb
+  readonly remoteNodes: RemoteNodes
+  readonly config: Pick<
+    ZkfcConfig,
+    'leaseMs' | 'hungLimitMs' | 'healthTimeoutMs' | 'threadDumpTimeoutMs' | 'threadDumpBytesMax'
+  >
+  readonly events: Pick<EventSender, 'send'>
+  readonly step: (input: InputBody) => void
+}
+
+/**
+ * The delay before a failed search for the NameNode's process is repeated. It is long because a
+ * search reads all open files of this user's processes.
+ */
+const RECHECK_MS = 30_000
+
+/** Finds, samples and kills the process of the local NameNode when the controller requests it. */
+export class NameNodeProcess {
+  readonly #options: NameNodeProcessOptions
+  #freezeProblem: FreezeProblem | undefined
+  /**
+   * The result of the last search for the NameNode's process. It is not used until the next reply
+   * to a health check shows that the NameNode did not exit during the search.
+   */
+  #inspection: Inspection | undefined
+  /** The NameNode process that answers on the current health check connection, once it is found. */
+  #identity: ProcessIdentity | undefined
+  #connectionCount = 0
+  #checkAtMs = -Infinity
+  #lastWarning = ''
+
+  constructor(options: NameNodeProcessOptions) {
+    this.#options = options
+  }
+
+  /**
+   * Why the controller would be unable to freeze its NameNode with SIGSTOP. Undefined if the last
+   * check found no problem.
+   */
+  get freezeProblem(): FreezeProblem | undefined {
+    return this.#freezeProblem
+  }
+
+  /**
+   * Called when a new connection for health checks opens. The NameNode may have restarted, so its
+   * process has to be found and checked again.
+   */
+  onConnected(): void {
+    this.#connectionCount += 1
+    this.#inspection = undefined
+    this.#identity = undefined
+    this.#checkAtMs = -Infinity
+  }
+
+  /**
+   * Checks whether the controller could freeze its NameNode with SIGSTOP, so that operators learn
+   * of a problem while the NameNode is still a standby. Call this after each reply to a health
+   * check. The result of a check is used only after the next reply, which shows that the NameNode
+   * is still running. Otherwise a NameNode that exited during the check would be reported as a
+   * process that this user may not inspect.
+   */
+  async checkAccess(): Promise<void> {
+    const { runtime, localProcesses, nameNode, ports } = this.#options
+    const previous = this.#inspection
+    this.#inspection = undefined
+    if (previous !== undefined) return this.#accept(previous)
+    if (runtime.clock.now() < this.#checkAtMs) return
+    this.#checkAtMs = Infinity
+    const connectionCount = this.#connectionCount
+    const inspection = (await nameNode.sharesHost(runtime.network))
+      ? await localProcesses.inspect(ports)
+      : { problem: FREEZE_PROBLEMS.otherHost }
+    if (connectionCount === this.#connectionCount) this.#inspection = inspection
+  }
+
+  async #accept({ identity, problem }: Inspection): Promise<void> {
+    const { runtime, localProcesses, config } = this.#options
+    this.#freezeProblem = problem
+    this.#identity = identity
+    if (problem !== undefined) {
+      this.#checkAtMs = runtime.clock.now() + RECHECK_MS
+      if (config.leaseMs === 0 && config.hungLimitMs === 0) return
+      return this.#warn(
+        `cannot freeze or kill the NameNode: ${describeFreezeProblem(problem)}. Until this is corrected, a ` +
+          'failover needs a working fencing method if this host is lost or the NameNode hangs',
+      )
+    }
+    if (identity === undefined || config.hungLimitMs === 0) return
+    if ((await localProcesses.sample?.(identity, false)) !== undefined) return
+    this.#warn(
+      `cannot watch the NameNode's process: the statistics in /proc/${identity.pid} are not ` +
+        `readable. If the NameNode hangs or is busy for ${config.healthTimeoutMs} ms, it is fenced`,
+    )
+  }
+
+  #warn(text: string): void {
+    if (text !== this.#lastWarning) this.#options.runtime.logger.warn({}, text)
+    this.#lastWarning = text
+  }
+
+  /**
+   * Identifies the NameNode's process before the NameNode is made active. The activation waits for
+   * the result. To save time, a process that was already found while the NameNode was a standby is
+   * not searched for again.
+   */
+  async record(id: number): Promise<void> {
+    const { runtime, nameNode, localProcesses, ports, step } = this.#options
+    const shared = await nameNode.sharesHost(runtime.network)
+    const identity = shared ? (this.#identity ?? (await localProcesses.listener(ports))) : undefined
+    if (identity === undefined) this.#checkAtMs = -Infinity
+    step({ kind: 'processRecorded', id, ...(identity === undefined ? {} : { identity }) })
+  }
+
+  async proveGone(id: number, identity: ProcessIdentity): Promise<void> {
+    const { localProcesses, ports, step } = this.#options
+    step({ kind: 'evidence', id, verdict: await localProcesses.gone(identity, ports) })
+  }
+
+  async sample(effect: Extract<Effect, { kind: 'sampleProcess' }>): Promise<void> {
+    const { id, identity, isThorough } = effect
+    const { localProcesses, remoteNodes, web, step } = this.#options
+    const others = isThorough ? remoteNodes.isAnyReady() : undefined
+    const sample = await localProcesses.sample?.(identity, isThorough)
+    if (sample === undefined) return step({ kind: 'processSampled', id })
+    const txid = sample.isStopped ? undefined : await fetchTxid(web)
+    const more = {
+      ...(others && { hasSuccessor: await others }),
+      ...(txid !== undefined && { txid }),
+    }
+    step({ kind: 'processSampled', id, sample: { ...sample, ...more } })
+  }
+
+  /**
+   * Kills the NameNode's process with SIGKILL. The signal is sent synchronously, because the
+   * controller checks directly afterwards whether the process is gone.
+   */
+  end(identity: ProcessIdentity): void {
+    const { localProcesses, events } = this.#options
+    if (localProcesses.signal(identity, 'kill') !== 'refused') return
+    const text = `process ${identity.pid} hangs, but this controller cannot kill it, so it has to be fenced`
+    events.send({ kind: 'decision', text })
+  }
+
+  async sampleProgress(id: number): Promise<void> {
+    const { web, step } = this.#options
+    step({ kind: 'progressSampled', id, sample: await fetchProgress(web) })
+  }
+
+  async dumpThreads(): Promise<void> {
+    const { config, web, events } = this.#options
+    const limits = { timeoutMs: config.threadDumpTimeoutMs, bytesMax: config.threadDumpBytesMax }
+    const text = await fetchThreadDump(web, limits)
+    if (text !== undefined) events.send({ kind: 'threadDump', text })
+  }
+}

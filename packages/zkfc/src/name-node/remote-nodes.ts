@@ -1,0 +1,132 @@
+import { HAServiceProtocol } from '@baton/hadoop'
+import type { CallOptions, IpcClient } from '@baton/hadoop'
+import type { Address } from '@baton/runtime'
+import { ControlClient, type ControllerAnswer } from '../control/control-client.ts'
+import type { Pause } from '../core/pause-requests.ts'
+import type { CallOutcome, Effect, InputBody } from '../core/inputs-and-effects.ts'
+import { addressOf } from '../config/ha-service-target.ts'
+import type { HaServiceTarget } from '../config/ha-service-target.ts'
+import type { ControllerReport } from '../core/controller/report.ts'
+import { isReadyStandby, classifyCallError, fetchServiceStatus } from './ha-service-client.ts'
+
+const READY_LIMIT_MS = 1000
+
+/** Calls the other NameNodes and their controllers, and passes each result to this controller. */
+export class RemoteNodes {
+  readonly #ipc: IpcClient
+  readonly #targets: readonly HaServiceTarget[]
+  readonly #connectTimeoutMs: number
+  readonly #step: (input: InputBody) => void
+
+  constructor(
+    ipc: IpcClient,
+    targets: readonly HaServiceTarget[],
+    connectTimeoutMs: number,
+    step: (input: InputBody) => void,
+  ) {
+    this.#ipc = ipc
+    this.#targets = targets
+    this.#connectTimeoutMs = connectTimeoutMs
+    this.#step = step
+  }
+
+  /** Asks another controller to cede, which takes it out of the election for a period. */
+  cede(effect: Extract<Effect, { kind: 'cedeRemote' }>): void {
+    const { id, namenodeId, periodMs, limitMs, callerContext } = effect
+    const control = new ControlClient(this.#ipc, { ...this.#limits(limitMs), callerContext })
+    this.#callController(id, namenodeId, async address => {
+      const answer = await control.cedeActive(address, { millisToCede: periodMs })
+      return answer.kind === 'told' ? { ok: true } : classifyCallError(answer.error)
+    })
+  }
+
+  /** Queries the HA state of another NameNode. */
+  askState({ id, node, limitMs }: Extract<Effect, { kind: 'askState' }>): void {
+    const address = addressOf(node, this.#targets)
+    const outcome = this.#ipc
+      .call(address, HAServiceProtocol.getServiceStatus, {}, this.#limits(limitMs))
+      .then(({ state }) => ({ ok: true, state }) as const, classifyCallError)
+    this.#report(id, outcome)
+  }
+
+  /** Checks whether another NameNode's controller is Baton's. */
+  askController({ id, node, limitMs }: Extract<Effect, { kind: 'askController' }>): void {
+    const control = new ControlClient(this.#ipc, this.#limits(limitMs))
+    this.#callController(id, node.namenodeId, async address =>
+      whoseController(await control.getControllerStatus(address)),
+    )
+  }
+
+  async findSuccessor(id: number): Promise<void> {
+    this.#step({ kind: 'successorFound', id, isReady: await this.isAnyReady() })
+  }
+
+  /**
+   * True if another NameNode and its controller can take over now. The NameNode must be a standby
+   * that has left safe mode, and its controller must be waiting for the election lock. The check
+   * takes about a second at most.
+   */
+  async isAnyReady(): Promise<boolean> {
+    const answers = await Promise.all(this.#targets.map(target => this.#isReady(target)))
+    return answers.includes(true)
+  }
+
+  async #isReady({ address, zkfcAddress }: HaServiceTarget): Promise<boolean> {
+    const control = new ControlClient(this.#ipc, this.#limits(READY_LIMIT_MS))
+    const [status, controller] = await Promise.all([
+      fetchServiceStatus(this.#ipc, address, READY_LIMIT_MS),
+      control.getControllerStatus(zkfcAddress),
+    ])
+    if (!isReadyStandby(status) || controller.kind === 'silent') return false
+    // Hadoop's controller cannot report its state. Its error reply shows that it is running, so it
+    // counts as ready.
+    return controller.kind !== 'told' || this.#isWaitingForLock(controller.value)
+  }
+
+  /**
+   * True if another controller is a standby that would take the lock. That is not the case if it is
+   * stopping, has ceded or has an unhealthy NameNode, because it has then left the election.
+   */
+  #isWaitingForLock({ namenodeId, role, session, pauses }: ControllerReport): boolean {
+    const isOfThirdNameNode = (pause: Pause): boolean =>
+      pause.namenodeId !== namenodeId &&
+      this.#targets.some(({ ref }) => ref.namenodeId === pause.namenodeId)
+    return role === 'standby' && session.state === 'connected' && pauses.every(isOfThirdNameNode)
+  }
+
+  #callController(
+    id: number,
+    namenodeId: string,
+    call: (address: Address) => Promise<CallOutcome>,
+  ): void {
+    const target = this.#targets.find(({ ref }) => ref.namenodeId === namenodeId)
+    if (target !== undefined) return this.#report(id, call(target.zkfcAddress))
+    const text = `no controller address is configured for ${namenodeId}`
+    this.#step({ kind: 'called', id, outcome: { ok: false, how: 'notConnected', text } })
+  }
+
+  #report(id: number, called: Promise<CallOutcome>): void {
+    void called.then(outcome => this.#step({ kind: 'called', id, outcome }))
+  }
+
+  #limits(limitMs: number): CallOptions {
+    return { rpcTimeoutMs: limitMs, connectTimeoutMs: Math.min(limitMs, this.#connectTimeoutMs) }
+  }
+}
+
+/**
+ * Determines from a status reply whether a controller is Baton's or Hadoop's. A refused request,
+ * for example for lack of a Kerberos ticket, leaves that unknown.
+ */
+function whoseController(answer: ControllerAnswer<unknown>): CallOutcome {
+  switch (answer.kind) {
+    case 'told':
+      return { ok: true }
+    case 'foreign':
+      return { ok: false, how: 'remote', text: answer.why }
+    case 'refused':
+      return { ok: false, how: 'noAnswer', text: answer.why }
+    case 'silent':
+      return classifyCallError(answer.error)
+  }
+}

@@ -1,0 +1,132 @@
+import type { FreezeProblem } from '../core/controller/report.ts'
+import { ifReadable, numbersOf } from './proc-files.ts'
+import type { ProcReader } from './proc-files.ts'
+
+const SAME_CONTAINER =
+  'run the controller in the same container as the NameNode, or let both share their namespaces ' +
+  '(shareProcessNamespace: true in a Kubernetes pod, --pid and --network in Docker)'
+
+/**
+ * The reasons why a controller may be unable to freeze its NameNode with SIGSTOP. They are also
+ * listed in `deploy/trouble.md`.
+ */
+export const FREEZE_PROBLEMS = {
+  otherHost: {
+    cause: 'the NameNode runs on another host',
+    remedy: 'run the controller on the host of its NameNode',
+  },
+  noProc: {
+    cause: 'the controller cannot read /proc/net/tcp, /proc/self/ns or /proc/sys/kernel',
+    remedy: 'mount the whole of /proc for the controller (no ProcSubset=pid in its systemd unit)',
+  },
+  foreignProc: {
+    cause: '/proc shows the process ids of another PID namespace than that of the controller',
+    remedy: 'mount a new /proc in the container of the controller',
+  },
+  otherNetworkNamespace: {
+    cause: 'the NameNode runs in another network namespace than the controller',
+    remedy: SAME_CONTAINER,
+  },
+  otherPidNamespace: {
+    cause: 'the NameNode runs in another PID namespace than the controller',
+    remedy: SAME_CONTAINER,
+  },
+  processOne: {
+    cause:
+      'the NameNode is process 1 of its container, for which Linux ignores SIGSTOP and SIGKILL',
+    remedy:
+      'start the NameNode under an init process (--init in Docker, shareProcessNamespace: true ' +
+      'in Kubernetes)',
+  },
+  hidden: {
+    cause:
+      "/proc is mounted with hidepid and does not show the NameNode's process, so the NameNode " +
+      'runs with another group or in another PID namespace',
+    remedy: "run the controller with the NameNode's user and group, and in the same container",
+  },
+  otherUser: (own: string, nameNode: string) => ({
+    cause: `the NameNode runs as user ${nameNode}, but the controller runs as user ${own}`,
+    remedy: `run the controller as the same user (systemctl edit baton-zkfc: User=${nameNode})`,
+  }),
+  otherGroup: (own: string, nameNode: string) => ({
+    cause:
+      `the NameNode runs with group ${nameNode}, but the controller runs with group ${own}, so ` +
+      "Linux hides the NameNode's open files from it",
+    remedy: `run the controller with the same group (systemctl edit baton-zkfc: Group=${nameNode})`,
+  }),
+  protectedProcess: (pid: number) => ({
+    cause: `Linux hides the open files of the NameNode's process ${pid}, although user and group match`,
+    remedy:
+      'start the NameNode without capabilities or a setuid program, allow the access in SELinux ' +
+      'or AppArmor, or run the controller as root',
+  }),
+  severalOwners: (pids: readonly number[]) => ({
+    cause: `the NameNode's RPC ports are held by more than one process (${pids.join(', ')})`,
+    remedy: 'stop the other process that listens on one of these ports',
+  }),
+  tooManyFiles: {
+    cause: "this host has too many processes or open files to search for the NameNode's process",
+    remedy: 'run fewer other programs on this host',
+  },
+  signalRefused: (pid: number) => ({
+    cause: `Linux does not let the controller send signals to the NameNode's process ${pid}`,
+    remedy:
+      "run the controller as the NameNode's user, and allow the signals in SELinux or AppArmor",
+  }),
+  ended: (pid: number) => ({
+    cause: `the NameNode's process ${pid} has ended`,
+    remedy: 'start the NameNode again',
+  }),
+} satisfies Record<string, FreezeProblem | ((...details: never[]) => FreezeProblem)>
+
+/** Matches the command line of Hadoop's NameNode and of `baton reference-namenode`. */
+const NAMENODE_COMMAND = /\0(-Dproc_namenode|[\w.]+\.NameNode|reference-namenode)\0/
+
+/**
+ * Explains why the controller cannot find the process that owns the NameNode's listening socket.
+ * `socketUid` is the user who created the socket. Linux shows the open files of a process only to
+ * the same user with the same group. But everybody can read its command line, user and group, so
+ * this function looks for a NameNode by its command line. That guess is used only in a message, and
+ * never to choose a process for a signal.
+ */
+export async function explainUnseenOwner(
+  proc: ProcReader,
+  pids: readonly number[],
+  socketUid: number,
+): Promise<FreezeProblem> {
+  const read = async (path: string): Promise<string> =>
+    (await ifReadable(() => proc.read(path))) ?? ''
+  const own = await read('/proc/self/status')
+  const [ownUid = 0] = numbersOf('Uid', own)
+  const [ownGid = 0] = numbersOf('Gid', own)
+  const otherUser = async (): Promise<FreezeProblem> => {
+    const users = await read('/etc/passwd')
+    return FREEZE_PROBLEMS.otherUser(nameIn(users, ownUid), nameIn(users, socketUid))
+  }
+  if (ownUid !== socketUid && ownUid !== 0) return otherUser()
+  for (const pid of pids) {
+    if (!NAMENODE_COMMAND.test(await read(`/proc/${pid}/cmdline`))) continue
+    const status = await read(`/proc/${pid}/status`)
+    if (numbersOf('Uid', status)[0] !== socketUid) continue
+    // Skip a NameNode process whose /proc entries are readable. If it owned the socket, the earlier
+    // search would have found it. So it must be the NameNode of another nameservice.
+    if ((await ifReadable(() => proc.link(`/proc/${pid}/ns/pid`))) !== undefined) continue
+    if (numbersOf('NSpid', status).length > 1) return FREEZE_PROBLEMS.otherPidNamespace
+    // Root in a container may lack the capability to look at other users' processes.
+    if (ownUid !== socketUid) return otherUser()
+    const [gid = ownGid] = numbersOf('Gid', status)
+    if (gid === ownGid) return FREEZE_PROBLEMS.protectedProcess(pid)
+    const groups = await read('/etc/group')
+    return FREEZE_PROBLEMS.otherGroup(nameIn(groups, ownGid), nameIn(groups, gid))
+  }
+  const isHiding = ownUid !== 0 && / \/proc .*\bhidepid=/.test(await read('/proc/self/mountinfo'))
+  return isHiding ? FREEZE_PROBLEMS.hidden : FREEZE_PROBLEMS.otherPidNamespace
+}
+
+/**
+ * Returns the name of a user or group id, from the text of /etc/passwd or /etc/group. An id that is
+ * not in the file, such as one from LDAP, is returned as a number.
+ */
+function nameIn(accounts: string, id: number): string {
+  return new RegExp(`^([^:\\n]+):[^:\\n]*:${id}:`, 'm').exec(accounts)?.[1] ?? String(id)
+}

@@ -1,0 +1,425 @@
+import type { ProcessIdentity } from '../core/inputs-and-effects.ts'
+import { describeFreezeProblem } from '../core/controller/report.ts'
+import type { FreezeProblem } from '../core/controller/report.ts'
+import { explainUnseenOwner, FREEZE_PROBLEMS } from './freeze-problems.ts'
+import { codeOf, hasSignal, ifReadable, isMissing, numbersOf, parseStat } from './proc-files.ts'
+import type { ProcessSignal, ProcReader, ProcStat } from './proc-files.ts'
+import { ProcessSampler } from './process-look.ts'
+import type { DumpJavaThreads, ProcessSample } from './process-look.ts'
+import { hasUnreadBytes } from './waiting-requests.ts'
+
+/*
+ * Inspects and signals the NameNode's process through /proc.
+ *
+ * Only a proof that the process is gone lets a controller delete its breadcrumb without the
+ * NameNode having confirmed standby. So every doubt gives `unknown`: an unreadable file, a second
+ * owner of the port, another namespace, or a scan that hit its limit.
+ *
+ * Pids are reused, so a process is identified by its pid and start time, within this controller's
+ * PID and network namespaces and one boot of the host. While the NameNode is active, the controller
+ * records which process owns its listening socket. Later it checks that this process is gone and
+ * that the ports have no listener. Both facts come from the kernel. A test connection would be
+ * refused by a firewall or a full backlog, and would be accepted by a proxy.
+ */
+
+export type Evidence = 'gone' | 'alive' | 'unknown'
+
+/** The result of a search for the NameNode's process. At least one field is present. */
+export interface Inspection {
+  /** Absent if the process was not found. */
+  readonly identity?: ProcessIdentity
+  /**
+   * Why the process was not found, or cannot be frozen with SIGSTOP. Absent if it can be frozen.
+   */
+  readonly problem?: FreezeProblem
+}
+
+export interface LocalProcesses {
+  /**
+   * Finds the process that listens on *all* of `ports`. Resolves to undefined if there is none,
+   * there are several, or a file cannot be read. Never rejects.
+   */
+  listener(ports: readonly number[]): Promise<ProcessIdentity | undefined>
+  /**
+   * Finds the process that listens on all of `ports`. If the process cannot be found, or cannot be
+   * frozen with SIGSTOP, the result says why. Never rejects.
+   */
+  inspect(ports: readonly number[]): Promise<Inspection>
+  /**
+   * Checks whether the process is gone. Never rejects.
+   *
+   * - `gone`: the process has exited, and nothing listens on `ports` or on the recorded ports. A
+   *   killed process also counts if none of its threads can run user code again.
+   * - `alive`: the process exists, or another process listens. A process that was just killed may
+   *   be `alive` for a few more milliseconds, so callers should retry.
+   * - `unknown`: any other case.
+   */
+  gone(identity: ProcessIdentity, ports: readonly number[]): Promise<Evidence>
+  /** Returns the kernel's boot id, or undefined if it cannot be read. */
+  bootId(): Promise<string | undefined>
+  /**
+   * Sends a signal to the recorded process, never to another that has reused its pid. Returns
+   * `gone` if the process has exited, and `refused` if permission is missing or the process cannot
+   * be identified. `probe` sends no signal. This is synchronous, because a dead disk may block all
+   * threads for asynchronous I/O.
+   */
+  signal(identity: ProcessIdentity, signal: ProcessSignal): 'done' | 'gone' | 'refused'
+  /**
+   * True if all threads of the process are stopped and cannot run user code until SIGCONT. A thread
+   * that waits for a disk counts as stopped if the kernel will stop it when the wait ends. The
+   * result may still be false just after SIGSTOP, because threads need a moment to stop. It is also
+   * false if the process has exited.
+   */
+  isStopped(identity: ProcessIdentity): boolean
+  /**
+   * Returns a message that says why SIGSTOP or SIGKILL would not work on the process, and how to
+   * fix that. Returns undefined if the signals will work.
+   */
+  whyCannotFreeze(identity: ProcessIdentity): string | undefined
+  /** True if requests from other hosts wait unread in the sockets of the process. Never rejects. */
+  hasWaitingRequests(identity: ProcessIdentity): Promise<boolean>
+  /**
+   * Samples the state of the process. `withThreads` adds a check for deadlocks. Resolves to
+   * undefined if the process has exited or cannot be inspected, and never rejects. The method is
+   * absent where processes cannot be sampled at all.
+   */
+  sample?(identity: ProcessIdentity, withThreads: boolean): Promise<ProcessSample | undefined>
+}
+
+/** A scan of /proc gives up after this many processes or file descriptors. */
+const PROCESSES_MAX = 50_000
+const DESCRIPTORS_MAX = 2_000_000
+const BOOT_ID = '/proc/sys/kernel/random/boot_id'
+const LISTEN_STATE = '0A'
+/** The flag `PF_EXITING`, which marks a thread that has begun to exit. */
+const EXITING = 0x4
+const SIGKILL = 9
+const SIGSTOP = 19
+const TCP_TABLES = ['/proc/net/tcp', '/proc/net/tcp6'] as const
+
+interface ListeningSocket {
+  readonly inode: string
+  /** The user who created the socket. */
+  readonly uid: number
+}
+
+/** The LISTEN sockets of each requested port. */
+type Listeners = ReadonlyMap<number, readonly ListeningSocket[]>
+
+/**
+ * The state of a process as /proc shows it. `ending` means that the process got SIGKILL, and that
+ * none of its remaining `threads` can run user code again. A large process stays in that state for
+ * seconds while it releases its memory. If a thread waits for a dead disk, the process and its
+ * sockets can stay in that state indefinitely.
+ */
+type Found =
+  | { readonly state: 'running'; readonly startTicks: string }
+  | { readonly state: 'ending'; readonly startTicks: string; readonly threads: readonly string[] }
+  | { readonly state: 'ended' | 'unreadable' }
+
+export class ProcessScan implements LocalProcesses {
+  readonly #proc: ProcReader
+  readonly #sampler: ProcessSampler
+
+  constructor(proc: ProcReader, dumpJavaThreads: DumpJavaThreads) {
+    this.#proc = proc
+    this.#sampler = new ProcessSampler(proc, dumpJavaThreads)
+  }
+
+  async listener(ports: readonly number[]): Promise<ProcessIdentity | undefined> {
+    return (await this.inspect(ports)).identity
+  }
+
+  async inspect(ports: readonly number[]): Promise<Inspection> {
+    const listeners = await this.#listeners(ports)
+    const here = await this.#surroundings()
+    const names = await ifReadable(() => this.#proc.list('/proc'))
+    if (listeners === undefined || here === undefined || names === undefined) {
+      return { problem: FREEZE_PROBLEMS.noProc }
+    }
+    const sockets = [...listeners.values()].flat()
+    const [socket] = sockets
+    // The caller has reached the NameNode on this host, but no socket here listens on the port. So
+    // the port is forwarded to another network namespace.
+    if (socket === undefined || [...listeners.values()].some(found => found.length === 0)) {
+      return { problem: FREEZE_PROBLEMS.otherNetworkNamespace }
+    }
+    const pids = names.filter(name => /^\d+$/.test(name)).map(Number)
+    const owners = await this.#owners(pids, sockets)
+    if (owners === undefined) return { problem: FREEZE_PROBLEMS.tooManyFiles }
+    const [pid] = owners
+    if (pid === undefined)
+      return { problem: await explainUnseenOwner(this.#proc, pids, socket.uid) }
+    const found = await this.#find(pid)
+    const there = await this.#namespaces(String(pid))
+    if (found.state !== 'running' || there === undefined)
+      return { problem: FREEZE_PROBLEMS.ended(pid) }
+    // The pid may have been reused since the scan. Check again that the process holds the sockets,
+    // so that the start time that was just read belongs to their owner.
+    const isSoleOwner = owners.length === 1 && (await this.#holdsAll(`/proc/${pid}/fd`, sockets))
+    if (!isSoleOwner) return { problem: FREEZE_PROBLEMS.severalOwners(owners) }
+    // Reject a process in another PID namespace, such as a container. Its pid there differs from
+    // the pid that this controller sees.
+    if (there.pidNamespace !== here.pidNamespace)
+      return { problem: FREEZE_PROBLEMS.otherPidNamespace }
+    if (there.networkNamespace !== here.networkNamespace) {
+      return { problem: FREEZE_PROBLEMS.otherNetworkNamespace }
+    }
+    const identity = { pid, startTicks: found.startTicks, ...here, ports: [...ports] }
+    const problem = this.#freezeProblem(identity)
+    return problem === undefined ? { identity } : { identity, problem }
+  }
+
+  async gone(identity: ProcessIdentity, ports: readonly number[]): Promise<Evidence> {
+    const here = await this.#surroundings()
+    if (here === undefined) return 'unknown'
+    if (here.bootId !== identity.bootId) return 'unknown'
+    if (here.pidNamespace !== identity.pidNamespace) return 'unknown'
+    if (here.networkNamespace !== identity.networkNamespace) return 'unknown'
+    const found = await this.#find(identity.pid)
+    if (found.state === 'unreadable') return 'unknown'
+    if (found.state === 'running' && found.startTicks === identity.startTicks) return 'alive'
+    // Read the listening sockets only after the old process was seen to be gone. In this order, a
+    // new process that has taken over the ports is noticed.
+    const listeners = await this.#listeners([...new Set([...ports, ...identity.ports])])
+    if (listeners === undefined) return 'unknown'
+    const sockets = [...listeners.values()].flat()
+    if (sockets.length === 0) return 'gone'
+    if (found.state !== 'ending' || found.startTicks !== identity.startTicks) return 'alive'
+    // A killed process may still hold its sockets, but it cannot answer on them. To check that the
+    // sockets are its own, read the file descriptors of one of its remaining threads. The main
+    // thread may have exited, and then shows none.
+    const folder = `/proc/${identity.pid}/task/${found.threads[0] ?? ''}/fd`
+    return (await this.#holdsAll(folder, sockets)) ? 'gone' : 'alive'
+  }
+
+  async #holdsAll(folder: string, sockets: readonly ListeningSocket[]): Promise<boolean> {
+    const descriptors = (await ifReadable(() => this.#proc.list(folder))) ?? []
+    return (await this.#countOpen(folder, descriptors, sockets)) === sockets.length
+  }
+
+  sample(identity: ProcessIdentity, withThreads: boolean): Promise<ProcessSample | undefined> {
+    return this.#sampler.sample(identity, withThreads)
+  }
+
+  signal(identity: ProcessIdentity, signal: ProcessSignal): 'done' | 'gone' | 'refused' {
+    const found = this.#findNow(identity)
+    if (typeof found === 'string') return found
+    if (signal !== 'probe' && this.#whySignalsMiss(identity.pid) !== undefined) return 'refused'
+    try {
+      this.#proc.signal(identity.pid, signal)
+      return 'done'
+    } catch (error) {
+      const code = codeOf(error)
+      if (code === undefined) throw error
+      return code === 'ESRCH' ? 'gone' : 'refused'
+    }
+  }
+
+  isStopped(identity: ProcessIdentity): boolean {
+    if (typeof this.#findNow(identity) === 'string') return false
+    const states = this.#attemptNow(() => this.#threadStatesNow(identity.pid)) ?? []
+    if (states.length === 0 || !states.every(state => 'TtD'.includes(state))) return false
+    // Once one thread has stopped for SIGSTOP (state T), the kernel has marked all others to stop
+    // too. That does not hold for a thread that a debugger has stopped (state t).
+    if (states.includes('T') || !states.includes('D')) return true
+    // A thread in a disk wait (D) has not handled the pending SIGSTOP yet. That is safe only if it
+    // is the only thread, because any other thread could wake up and continue.
+    const status = this.#statusNow(identity.pid)
+    return states.length === 1 && hasSignal('ShdPnd', SIGSTOP, status)
+  }
+
+  /** The state letters of the threads that have not ended. */
+  #threadStatesNow(pid: number): readonly string[] {
+    return this.#proc.listNow(`/proc/${pid}/task`).flatMap(thread => {
+      try {
+        const state = parseStat(this.#proc.readNow(`/proc/${pid}/task/${thread}/stat`))?.state
+        return state === 'Z' || state === 'X' ? [] : (state ?? 'unknown')
+      } catch (error) {
+        if (isMissing(error)) return []
+        throw error
+      }
+    })
+  }
+
+  whyCannotFreeze(identity: ProcessIdentity): string | undefined {
+    const problem = this.#freezeProblem(identity)
+    return problem && describeFreezeProblem(problem)
+  }
+
+  #freezeProblem(identity: ProcessIdentity): FreezeProblem | undefined {
+    const problem = this.#whySignalsMiss(identity.pid)
+    if (problem !== undefined) return problem
+    const outcome = this.signal(identity, 'probe')
+    if (outcome === 'done') return undefined
+    return FREEZE_PROBLEMS[outcome === 'gone' ? 'ended' : 'signalRefused'](identity.pid)
+  }
+
+  /**
+   * Checks whether kill() on `pid` would report success without stopping the process, or would
+   * signal a different process. Returns the reason if so, and otherwise undefined.
+   */
+  #whySignalsMiss(pid: number): FreezeProblem | undefined {
+    // `NSpid` lists one pid for each PID namespace, from the namespace that /proc belongs to down
+    // to that of the process. More than one pid for this process means that /proc belongs to an
+    // outer namespace, so its pids are not valid for kill().
+    if (numbersOf('NSpid', this.#statusNow('self')).length > 1) return FREEZE_PROBLEMS.foreignProc
+    return pid === 1 ? FREEZE_PROBLEMS.processOne : undefined
+  }
+
+  /** The text of `/proc/PID/status`, or an empty text if it cannot be read. */
+  #statusNow(pid: number | 'self'): string {
+    return this.#attemptNow(() => this.#proc.readNow(`/proc/${pid}/status`)) ?? ''
+  }
+
+  #attemptNow<T>(read: () => T): T | undefined {
+    try {
+      return read()
+    } catch (error) {
+      if (codeOf(error) !== undefined) return undefined
+      throw error
+    }
+  }
+
+  /** Reads the stat of the process. Returns `gone` if it has exited or its pid has been reused. */
+  #findNow({ pid, startTicks, bootId }: ProcessIdentity): ProcStat | 'gone' | 'refused' {
+    try {
+      const stat = parseStat(this.#proc.readNow(`/proc/${pid}/stat`))
+      if (stat === undefined) return 'refused'
+      const isSameBoot = this.#proc.readNow(BOOT_ID).trim() === bootId
+      if (!isSameBoot || stat.startTicks !== startTicks) return 'gone'
+      // A process that has exited stays in /proc until its parent collects the exit code.
+      return stat.state === 'Z' && this.#threadStatesNow(pid).length === 0 ? 'gone' : stat
+    } catch (error) {
+      if (codeOf(error) === undefined) throw error
+      return isMissing(error) ? 'gone' : 'refused'
+    }
+  }
+
+  async hasWaitingRequests({ ports }: ProcessIdentity): Promise<boolean> {
+    const tables = await Promise.all(TCP_TABLES.map(table => this.#table(table)))
+    return tables.some(text => hasUnreadBytes(text ?? '', ports))
+  }
+
+  async bootId(): Promise<string | undefined> {
+    const text = await ifReadable(() => this.#proc.read(BOOT_ID))
+    return text?.trim() || undefined
+  }
+
+  /**
+   * Finds the listening sockets on `ports` in /proc/net. Returns undefined if a table cannot be
+   * read. A kernel without IPv6 has no tcp6 table.
+   */
+  async #listeners(ports: readonly number[]): Promise<Listeners | undefined> {
+    const found = new Map<number, ListeningSocket[]>(ports.map(port => [port, []]))
+    for (const table of TCP_TABLES) {
+      const text = await this.#table(table)
+      if (text === undefined) return undefined
+      for (const line of text.split('\n')) {
+        const fields = line.trim().split(/\s+/)
+        if (fields[3] !== LISTEN_STATE) continue
+        // Compare only the port of the socket, not its IP address. The NameNode may be bound to any
+        // address of this host.
+        const port = Number.parseInt(fields[1]?.split(':').at(-1) ?? '', 16)
+        found.get(port)?.push({ inode: fields[9] ?? '', uid: Number(fields[7]) })
+      }
+    }
+    return found
+  }
+
+  async #table(path: string): Promise<string | undefined> {
+    try {
+      return await this.#proc.read(path)
+    } catch (error) {
+      return path.endsWith('6') && isMissing(error) ? '' : undefined
+    }
+  }
+
+  /**
+   * Returns the processes that have any of the sockets open, among those that this user may
+   * inspect. Returns undefined if there are too many processes or file descriptors to scan.
+   */
+  async #owners(
+    pids: readonly number[],
+    sockets: readonly ListeningSocket[],
+  ): Promise<readonly number[] | undefined> {
+    if (pids.length > PROCESSES_MAX) return undefined
+    const owners: number[] = []
+    let descriptorCount = 0
+    for (const pid of pids) {
+      const folder = `/proc/${pid}/fd`
+      const descriptors = (await ifReadable(() => this.#proc.list(folder))) ?? []
+      descriptorCount += descriptors.length
+      if (descriptorCount > DESCRIPTORS_MAX) return undefined
+      if ((await this.#countOpen(folder, descriptors, sockets)) > 0) owners.push(pid)
+    }
+    return owners
+  }
+
+  /** Counts how many of the sockets are among the descriptors in `folder`. */
+  async #countOpen(
+    folder: string,
+    descriptors: readonly string[],
+    sockets: readonly ListeningSocket[],
+  ): Promise<number> {
+    const missing = new Set(sockets.map(({ inode }) => `socket:[${inode}]`))
+    for (const descriptor of descriptors) {
+      missing.delete((await ifReadable(() => this.#proc.link(`${folder}/${descriptor}`))) ?? '')
+      if (missing.size === 0) break
+    }
+    return sockets.length - missing.size
+  }
+
+  /**
+   * Reads the state of a process from /proc. The state is `ended` if the process does not exist, or
+   * is only a zombie without running threads.
+   */
+  async #find(pid: number): Promise<Found> {
+    try {
+      const stat = parseStat(await this.#proc.read(`/proc/${pid}/stat`))
+      if (stat === undefined) return { state: 'unreadable' }
+      const { startTicks } = stat
+      const threads: string[] = []
+      // The main thread may exit before the others, and the process then continues without it.
+      for (const thread of await this.#proc.list(`/proc/${pid}/task`)) {
+        const state = await this.#threadState(`/proc/${pid}/task/${thread}`)
+        if (state === 'running') return { state, startTicks }
+        if (state === 'ending') threads.push(thread)
+      }
+      return threads.length === 0 ? { state: 'ended' } : { state: 'ending', startTicks, threads }
+    } catch (error) {
+      return { state: isMissing(error) ? 'ended' : 'unreadable' }
+    }
+  }
+
+  async #threadState(path: string): Promise<'running' | 'ending' | 'ended'> {
+    try {
+      const stat = parseStat(await this.#proc.read(`${path}/stat`))
+      if (stat?.state === 'Z' || stat?.state === 'X') return 'ended'
+      const isEnding =
+        ((stat?.flags ?? 0) & EXITING) !== 0 ||
+        hasSignal('SigPnd', SIGKILL, await this.#proc.read(`${path}/status`))
+      return isEnding ? 'ending' : 'running'
+    } catch (error) {
+      if (isMissing(error)) return 'ended'
+      throw error
+    }
+  }
+
+  async #surroundings(): Promise<
+    Pick<ProcessIdentity, 'bootId' | 'pidNamespace' | 'networkNamespace'> | undefined
+  > {
+    const bootId = await this.bootId()
+    const namespaces = await this.#namespaces('self')
+    return bootId === undefined || namespaces === undefined ? undefined : { bootId, ...namespaces }
+  }
+
+  async #namespaces(
+    pid: string,
+  ): Promise<Pick<ProcessIdentity, 'pidNamespace' | 'networkNamespace'> | undefined> {
+    const pidNamespace = await ifReadable(() => this.#proc.link(`/proc/${pid}/ns/pid`))
+    const networkNamespace = await ifReadable(() => this.#proc.link(`/proc/${pid}/ns/net`))
+    if (pidNamespace === undefined || networkNamespace === undefined) return undefined
+    return { pidNamespace, networkNamespace }
+  }
+}

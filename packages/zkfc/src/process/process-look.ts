@@ -1,0 +1,165 @@
+import type { ProcessIdentity } from '../core/inputs-and-effects.ts'
+import type { NameNodeSample } from '../core/name-node/hang-verdict.ts'
+import { deadlockIn } from './java-deadlock.ts'
+import { codeOf, hasSignal, isMissing, parseStat } from './proc-files.ts'
+import type { ProcReader } from './proc-files.ts'
+
+/** One sample of the NameNode's process, read from /proc. */
+export type ProcessSample = Omit<NameNodeSample, 'atMs' | 'txid'>
+
+/**
+ * Takes a thread dump of a JVM, in the format of `jstack`. Resolves to undefined if the JVM does
+ * not answer in time, and rejects if a system call fails.
+ */
+export type DumpJavaThreads = (pid: number) => Promise<string | undefined>
+
+/**
+ * The length of a clock tick in /proc (1 / `USER_HZ`). It is the same on every Linux that runs
+ * Node.
+ */
+const TICK_MS = 10
+const SIGQUIT = 3
+/** A NameNode locks each of its storage directories by a file of this name. */
+const STORAGE_LOCK = '/in_use.lock'
+/*
+ * These patterns recognize the threads that write edits and serve RPCs, by the shortened thread
+ * name in `/proc/PID/task/TID/stat`. Some builds of Java 8 name every thread `java`, so that name
+ * counts too. Other threads are ignored. A thread that writes metrics, for example, can wait for a
+ * disk without delaying any client.
+ */
+const EDIT_LOG_THREAD = /^\d+ \(FSEditLog/
+const REQUEST_THREAD = /^\d+ \((IPC Ser|java\))/
+
+/**
+ * Samples a process through `/proc`, which works even when a disk is dead. It opens none of the
+ * process's files and waits for none of its threads.
+ */
+export class ProcessSampler {
+  readonly #proc: ProcReader
+  readonly #dumpJavaThreads: DumpJavaThreads
+  /**
+   * The disks that hold the NameNode's storage directories. They are cached, because finding them
+   * reads every open file descriptor of the process.
+   */
+  #known: { readonly startTicks: string; readonly disks: ReadonlySet<string> } | undefined
+
+  constructor(proc: ProcReader, dumpJavaThreads: DumpJavaThreads) {
+    this.#proc = proc
+    this.#dumpJavaThreads = dumpJavaThreads
+  }
+
+  /** Implements `LocalProcesses.sample`. */
+  async sample(
+    identity: ProcessIdentity,
+    withThreads: boolean,
+  ): Promise<ProcessSample | undefined> {
+    const sample = this.#attempt(() => this.#sample(identity))
+    if (sample === undefined || !withThreads || sample.isStopped) return sample
+    const deadlock = await this.#deadlock(identity.pid)
+    return deadlock === undefined ? sample : { ...sample, deadlock }
+  }
+
+  #sample(identity: ProcessIdentity): ProcessSample | undefined {
+    const { pid, startTicks } = identity
+    const stat = parseStat(this.#proc.readNow(`/proc/${pid}/stat`))
+    if (stat?.startTicks !== startTicks) return undefined
+    const disks = this.#disksOf(identity)
+    const counts = disks.size === 0 ? '' : this.#proc.readNow('/proc/diskstats')
+    const waits = this.#diskWaits(pid)
+    return {
+      isStopped: stat.state === 'T' || stat.state === 't',
+      cpuMs: stat.cpuTicks * TICK_MS,
+      readBytes: numberAfter('read_bytes', this.#proc.readNow(`/proc/${pid}/io`)),
+      diskWaits: waits.map(({ name }) => name),
+      requestDiskWaits: waits.filter(({ isRequest }) => isRequest).map(({ name }) => name),
+      disks: counts.split('\n').flatMap(line => diskIn(line, disks)),
+    }
+  }
+
+  #diskWaits(pid: number): readonly { readonly name: string; readonly isRequest: boolean }[] {
+    return this.#proc.listNow(`/proc/${pid}/task`).flatMap(thread => {
+      const path = `/proc/${pid}/task/${thread}`
+      const stat = this.#ifThere(() => this.#proc.readNow(`${path}/stat`)) ?? ''
+      const isRequest = REQUEST_THREAD.test(stat)
+      if (parseStat(stat)?.state !== 'D' || !(isRequest || EDIT_LOG_THREAD.test(stat))) return []
+      const status = this.#ifThere(() => this.#proc.readNow(`${path}/status`))
+      if (status === undefined) return []
+      // The thread's count of context switches changes whenever it wakes up. So the same thread id
+      // and count in two samples mean that the thread is still in the same disk wait.
+      return { name: `${thread}/${numberAfter('voluntary_ctxt_switches', status)}`, isRequest }
+    })
+  }
+
+  /** Returns the device numbers, such as `8:0`, of the disks under the storage directories. */
+  #disksOf({ pid, startTicks }: ProcessIdentity): ReadonlySet<string> {
+    if (this.#known?.startTicks === startTicks) return this.#known.disks
+    const mounts = this.#proc.readNow(`/proc/${pid}/mountinfo`)
+    const disks = this.#proc.listNow(`/proc/${pid}/fd`).flatMap(descriptor => {
+      const path = this.#ifThere(() => this.#proc.linkNow(`/proc/${pid}/fd/${descriptor}`))
+      if (path?.endsWith(STORAGE_LOCK) !== true) return []
+      const info = this.#ifThere(() => this.#proc.readNow(`/proc/${pid}/fdinfo/${descriptor}`))
+      const mount = numberAfter('mnt_id', info ?? '')
+      return new RegExp(`^${mount} \\d+ (\\d+:\\d+) `, 'm').exec(mounts)?.[1] ?? []
+    })
+    this.#known = { startTicks, disks: new Set(disks) }
+    return this.#known.disks
+  }
+
+  async #deadlock(pid: number): Promise<readonly string[] | undefined> {
+    if (this.#attempt(() => this.#isJavaWithDumps(pid)) !== true) return undefined
+    try {
+      const dump = await this.#dumpJavaThreads(pid)
+      return dump === undefined ? undefined : deadlockIn(dump)
+    } catch (error) {
+      // The JVM may refuse to attach. The rest of the sample is still valid.
+      if (codeOf(error) === undefined) throw error
+      return undefined
+    }
+  }
+
+  /**
+   * True if the process is a JVM that has a handler for SIGQUIT. Requesting a thread dump sends
+   * that signal, which would kill a process without a handler.
+   */
+  #isJavaWithDumps(pid: number): boolean {
+    // The kernel appends " (deleted)" to the path after a JDK update has replaced the executable.
+    const isJava = /\/java( \(deleted\))?$/.test(this.#proc.linkNow(`/proc/${pid}/exe`))
+    return isJava && hasSignal('SigCgt', SIGQUIT, this.#proc.readNow(`/proc/${pid}/status`))
+  }
+
+  /** Runs a read from /proc. Returns undefined if the read fails with any system error. */
+  #attempt<T>(read: () => T): T | undefined {
+    try {
+      return read()
+    } catch (error) {
+      if (codeOf(error) === undefined) throw error
+      return undefined
+    }
+  }
+
+  /** Runs a read from /proc. Returns undefined if the thread or file no longer exists. */
+  #ifThere<T>(read: () => T): T | undefined {
+    try {
+      return read()
+    } catch (error) {
+      if (!isMissing(error)) throw error
+      return undefined
+    }
+  }
+}
+
+function numberAfter(name: string, text: string): number {
+  return Number(new RegExp(`^${name}:\\s*(\\d+)`, 'm').exec(text)?.[1] ?? NaN)
+}
+
+/**
+ * Parses a line of /proc/diskstats. It uses the fields 1, 5, 9, 12 and 16, which the kernel's
+ * `Documentation/admin-guide/iostats.rst` describes.
+ */
+function diskIn(line: string, wanted: ReadonlySet<string>): ProcessSample['disks'] {
+  const [major, minor, , ...counts] = line.trim().split(/\s+/)
+  const name = `${major}:${minor}`
+  if (!wanted.has(name)) return []
+  const at = (field: number): number => Number(counts[field - 1] ?? 0)
+  return [{ name, finishedCount: at(1) + at(5) + at(12) + at(16), waitingCount: at(9) }]
+}

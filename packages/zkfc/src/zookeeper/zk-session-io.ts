@@ -1,0 +1,296 @@
+import { CreateMode, EventType, trackEnsemble, ZooKeeper, ZooKeeperError } from '@baton/client'
+import type {
+  OperationOf,
+  SessionCredentials,
+  SessionState,
+  Stat,
+  WatchedEvent,
+} from '@baton/client'
+import { parentDirectory, unreachable } from '@baton/runtime'
+import type { Cancel, Runtime } from '@baton/runtime'
+import { zooKeeperAccess } from '../config/config.ts'
+import type { ZkfcConfig } from '../config/config.ts'
+import type {
+  InputBody,
+  NodeRef,
+  ZkOperation,
+  ZkPath,
+  ZkResult,
+} from '../core/inputs-and-effects.ts'
+import { ZnodeSpelling } from './znode-spelling.ts'
+
+export const LOCK_NAME = 'ActiveStandbyElectorLock'
+export const CRUMB_NAME = 'ActiveBreadCrumb'
+
+const FOLLOW_AFTER_MS = 10_000
+
+export type SessionRuntime = Pick<Runtime, 'clock' | 'random' | 'network' | 'logger'>
+
+/**
+ * Sends the elector's requests on one ZooKeeper session at a time, and passes replies and events to
+ * the core in the order in which they arrive.
+ */
+export class ZkSessionIo {
+  /**
+   * Sends a write of the breadcrumb. If a lease is used, this function is replaced by one that
+   * writes the lease znode in the same `multi`.
+   */
+  writeBreadcrumb: (client: ZooKeeper, write: BreadcrumbWrite, reply: Reply) => void = submitTo
+  readonly #runtime: SessionRuntime
+  readonly #config: ZkfcConfig
+  readonly #spelling: ZnodeSpelling
+  readonly #step: (input: InputBody) => void
+  readonly #onConnected: (client: ZooKeeper) => void
+  #client: ZooKeeper | undefined
+  #handle = 0
+  #stopFollowing: Cancel = () => {}
+
+  /**
+   * `nodes` are all NameNodes of the nameservice. `onConnected` is called on each new connection to
+   * ZooKeeper before the election learns of it. Any requests that `onConnected` sends therefore
+   * reach ZooKeeper before the election's requests.
+   */
+  constructor(
+    runtime: SessionRuntime,
+    config: ZkfcConfig,
+    nodes: readonly NodeRef[],
+    step: (input: InputBody) => void,
+    onConnected: (client: ZooKeeper) => void,
+  ) {
+    this.#onConnected = onConnected
+    this.#runtime = runtime
+    this.#config = config
+    this.#spelling = new ZnodeSpelling(runtime, nodes)
+    this.#step = step
+  }
+
+  /**
+   * The time of the last contact with ZooKeeper. It is the time at which the client sent the newest
+   * request that the server has answered.
+   */
+  get heardMs(): number | undefined {
+    const heard = this.#client?.lastAcknowledgedSendMs
+    return heard === undefined || heard === -Infinity ? undefined : heard
+  }
+
+  /** The client of the current session. */
+  get client(): ZooKeeper | undefined {
+    return this.#client
+  }
+
+  get session(): SessionCredentials | undefined {
+    return this.#client?.session
+  }
+
+  get timeoutMs(): number {
+    return this.#client?.negotiatedTimeoutMs ?? 0
+  }
+
+  open(handle: number, session: SessionCredentials | undefined): void {
+    this.#handle = handle
+    const client: ZooKeeper = new ZooKeeper({
+      runtime: this.#runtime,
+      ...zooKeeperAccess(this.#config),
+      sessionTimeoutMs: this.#config.sessionTimeoutMs,
+      ...(session === undefined ? {} : { session }),
+      onState: state => this.#onState(handle, client, state),
+    })
+    this.#client = client
+    this.#followEnsemble(client)
+  }
+
+  /**
+   * Starts watching for reconfigurations of the ensemble. This is delayed, so that the election's
+   * requests are sent first.
+   */
+  #followEnsemble(client: ZooKeeper): void {
+    const { clock, logger } = this.#runtime
+    const { quorum: connectString } = this.#config
+    const onServers = (servers: string): void => {
+      const text = `the membership of the coordination service has changed: ${servers}`
+      logger.info({ configured: connectString }, text)
+    }
+    this.#stopFollowing()
+    this.#stopFollowing = clock.after(FOLLOW_AFTER_MS, () => {
+      this.#stopFollowing = trackEnsemble(client, { connectString, onServers })
+    })
+  }
+
+  /**
+   * Closes the ZooKeeper session. The controller's state machine gets the event `closed` when the
+   * server has replied, or when the request has timed out.
+   */
+  close(handle: number): void {
+    const client = this.#client
+    if (client === undefined || handle !== this.#handle) return
+    void client.close().then(() => this.#step({ kind: 'session', handle, state: 'closed' }))
+  }
+
+  /** Lists the nameservices that have a parent znode. Empty if ZooKeeper refuses the request. */
+  async siblings(): Promise<readonly string[]> {
+    try {
+      const found = await this.#client?.getChildren(parentDirectory(this.#config.parentPath))
+      return found?.children ?? []
+    } catch (error) {
+      if (error instanceof ZooKeeperError) return []
+      throw error
+    }
+  }
+
+  /**
+   * Disconnects from ZooKeeper but leaves the session open for a restarted controller. It pings the
+   * server first, so that the full session timeout is available for the restart.
+   */
+  async leaveStanding(): Promise<boolean> {
+    const client = this.#client
+    if (client === undefined) return false
+    const answered = await client.ping().then(
+      () => true,
+      error => {
+        if (error instanceof ZooKeeperError) return false
+        throw error
+      },
+    )
+    this.#handle = 0
+    client.detach()
+    return answered
+  }
+
+  /** Closes the session without notifying the core. */
+  async closeNow(): Promise<void> {
+    this.#handle = 0
+    await this.#client?.close()
+  }
+
+  /**
+   * Drops the connection to ZooKeeper without closing the session, as if this process were killed.
+   */
+  drop(): void {
+    this.#handle = 0
+    this.#client?.detach()
+  }
+
+  submit(handle: number, id: number, operation: ZkOperation): void {
+    const client = this.#client
+    if (client === undefined || handle !== this.#handle) return
+    const step = (result: ZkResult): void => this.#step({ kind: 'zkReplied', handle, id, result })
+    this.#send(client, operation, result => {
+      if (!result.ok || result.data === undefined) return step(result)
+      const data = this.#spelling.ours(result.data)
+      if (data instanceof Uint8Array) return step({ ...result, data })
+      void data.then(found => step({ ...result, data: found }))
+    })
+  }
+
+  createBreadcrumb(data: Uint8Array, reply: Reply): void {
+    if (this.#client === undefined) return
+    this.#send(this.#client, { op: 'create', path: 'crumb', data }, reply)
+  }
+
+  #send(client: ZooKeeper, operation: ZkOperation, reply: Reply): void {
+    const request = this.#request(operation, this.#handle)
+    const isWrite = request.kind === 'create' || request.kind === 'setData'
+    if (isWrite && operation.path === 'crumb') this.writeBreadcrumb(client, request, reply)
+    else submitTo(client, request, reply)
+  }
+
+  #request(operation: ZkOperation, handle: number): Request {
+    const path = this.#path(operation.path)
+    const { acl } = this.#config
+    switch (operation.op) {
+      case 'exists': {
+        const watch = operation.watch ? this.#watch(handle) : undefined
+        return { kind: 'exists', path, watch }
+      }
+      case 'getData':
+        return { kind: 'getData', path }
+      case 'create': {
+        const mode = operation.path === 'lock' ? CreateMode.ephemeral : CreateMode.persistent
+        return { kind: 'create', path, data: operation.data, acl, mode }
+      }
+      case 'setData':
+        return { kind: 'setData', path, data: operation.data, version: operation.version }
+      case 'delete':
+        return { kind: 'delete', path, version: operation.version }
+      case 'sync':
+        return { kind: 'sync', path }
+      default:
+        return unreachable(operation)
+    }
+  }
+
+  /**
+   * Returns the watcher for a session. It is the same function for all of the session's watches, so
+   * that the ZooKeeper client reports each event only once.
+   */
+  #watch(handle: number): (event: WatchedEvent) => void {
+    if (this.#watcher?.handle !== handle) {
+      const run = (event: WatchedEvent): void => {
+        const deleted = event.type === EventType.nodeDeleted
+        this.#step({
+          kind: 'watchFired',
+          handle,
+          event: deleted ? 'nodeDeleted' : 'nodeChanged',
+        })
+      }
+      this.#watcher = { handle, run }
+    }
+    return this.#watcher.run
+  }
+  #watcher: { handle: number; run: (event: WatchedEvent) => void } | undefined
+
+  #path(path: ZkPath): string {
+    const { parentPath } = this.#config
+    const names: Readonly<Record<ZkPath, string>> = {
+      parent: parentPath,
+      lock: `${parentPath}/${LOCK_NAME}`,
+      crumb: `${parentPath}/${CRUMB_NAME}`,
+    }
+    return names[path]
+  }
+
+  #onState(handle: number, client: ZooKeeper, state: SessionState): void {
+    // Stop watching for reconfigurations of the ensemble. The timer for that would otherwise keep
+    // the process from exiting, and so delay its restart.
+    if (state === 'closed' && client === this.#client) this.#stopFollowing()
+    // Two states are not passed on: `close()` reports `closed` itself, and the elector does not
+    // need `connecting`.
+    if (state === 'connecting' || state === 'closed' || handle !== this.#handle) return
+    const session = client.session
+    if (state === 'connected') this.#onConnected(client)
+    this.#step({
+      kind: 'session',
+      handle,
+      state,
+      ...(session === undefined ? {} : { sessionId: session.id }),
+      ...(state === 'connected' ? { timeoutMs: client.negotiatedTimeoutMs } : {}),
+      ...(client.hasLostData ? { dataLoss: client.stateReason } : {}),
+    })
+  }
+}
+
+type Request = OperationOf<ZkOperation['op']>
+type Reply = (result: ZkResult) => void
+export type BreadcrumbWrite = OperationOf<'create' | 'setData'>
+
+export function submitTo(client: ZooKeeper, request: Request, reply: Reply): void {
+  client.submit(request, (error, value) => {
+    if (error !== undefined) return reply({ ok: false, error: error.codeName })
+    if (request.kind === 'exists' && value === undefined) {
+      return reply({ ok: false, error: 'noNode' })
+    }
+    reply({ ok: true, ...found(value) })
+  })
+}
+
+function found(value: unknown): Omit<Extract<ZkResult, { ok: true }>, 'ok'> {
+  if (typeof value !== 'object' || value === null) return {}
+  const { data, stat } = value as { data?: Uint8Array | null; stat?: Stat }
+  const of = stat ?? ('ephemeralOwner' in value ? (value as Stat) : undefined)
+  return {
+    ...(data === undefined || data === null ? {} : { data }),
+    ...(of === undefined
+      ? {}
+      : { version: of.version, owner: of.ephemeralOwner, childVersion: of.cversion }),
+  }
+}
