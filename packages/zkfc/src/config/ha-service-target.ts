@@ -20,6 +20,12 @@ export interface HaServiceTarget extends HaTarget {
   readonly web: string
 }
 
+/** The NameNodes of the nameservice. */
+export interface Targets {
+  readonly local: HaServiceTarget
+  readonly others: readonly HaServiceTarget[]
+}
+
 /**
  * Returns the address at which to call the NameNode `node`. If it is one of the configured
  * `targets`, that is the configured address. Otherwise it is the host and port in `node`.

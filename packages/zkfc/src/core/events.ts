@@ -1,5 +1,5 @@
 import type { Pause } from './pause-requests.ts'
-import type { FenceAttempt, RehearsalOutcome } from '../fencing/fence-method.ts'
+import type { FenceAttempt, RehearsalOutcome } from './fencing/fence-results.ts'
 import { fencesNothing, LEASE_METHOD } from './fencing/method-names.ts'
 
 /*

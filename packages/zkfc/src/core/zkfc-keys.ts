@@ -3,8 +3,7 @@
  * `@baton/hadoop`.
  */
 import { bytes, each, flag, lenientFlag, ms, row, text, word } from '@baton/runtime/settings'
-import type { Setting, ValueType } from '@baton/runtime/settings'
-import { FENCING_METHODS } from '../fencing/methods.ts'
+import type { ValueType } from '@baton/runtime/settings'
 
 const onStop: ValueType<'keep' | 'handOver'> = {
   unit: 'keep, hand-over',
@@ -70,10 +69,3 @@ export const HTTP_ADDRESS = row('baton.zkfc.http-address', text, undefined, {
   unit: 'port, or host:port',
   since: '0.2',
 })
-
-export const ZKFC_SETTINGS: readonly Setting[] = [
-  ...Object.values(ZKFC_KEYS),
-  STATE_DIRECTORY,
-  HTTP_ADDRESS,
-  ...FENCING_METHODS.flatMap(({ keys }) => Object.values(keys)),
-]

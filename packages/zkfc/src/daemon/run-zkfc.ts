@@ -5,7 +5,8 @@ import { readZkfcConfig } from '../config/config.ts'
 import { formatZk } from './format-zk.ts'
 import { Zkfc } from './zkfc.ts'
 import type { ZkfcOptions } from './zkfc.ts'
-import { asStartError, logIn, resolveTargets, StartError } from './start-checks.ts'
+import { asStartError, logIn, resolveTargets } from './start-checks.ts'
+import { StartError } from '../config/start-error.ts'
 import { whyNoLogin, withZooKeeperLogin } from '../zookeeper/zookeeper-login.ts'
 
 /** The usage text of `hdfs zkfc`, unchanged. */

@@ -15,10 +15,11 @@ import { formatAddress, NetworkError, parentDirectory } from '@baton/runtime'
 import type { Address, Runtime } from '@baton/runtime'
 import { BadFencingConfigurationError, NodeFencer } from '../fencing/index.ts'
 import { createOtherTargets, createTarget } from '../config/ha-service-target.ts'
-import type { HaServiceTarget } from '../config/ha-service-target.ts'
+import type { HaServiceTarget, Targets } from '../config/ha-service-target.ts'
 import type { FailoverSettings } from '../core/settings.ts'
 import type { ZkfcConfig } from '../config/config.ts'
 import { LOCK_NAME } from '../zookeeper/zk-session-io.ts'
+import { StartError } from '../config/start-error.ts'
 
 /*
  * The start checks, in Java's order, and their exit codes (ZKFailoverController.doRun):
@@ -30,19 +31,6 @@ import { LOCK_NAME } from '../zookeeper/zk-session-io.ts'
  * | 5    | automatic failover is not enabled                                       |
  * | 6    | ZooKeeper cannot be reached                                             |
  */
-export class StartError extends Error {
-  override readonly name = 'StartError'
-  readonly exitCode: number
-  constructor(exitCode: number, message: string) {
-    super(message)
-    this.exitCode = exitCode
-  }
-}
-
-export interface Targets {
-  readonly local: HaServiceTarget
-  readonly others: readonly HaServiceTarget[]
-}
 
 export async function resolveTargets(
   conf: Configuration,

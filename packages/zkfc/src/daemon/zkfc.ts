@@ -19,8 +19,8 @@ import {
   parentMissing,
   resolveTargets,
   sharedEditsWarning,
-  StartError,
 } from './start-checks.ts'
+import { StartError } from '../config/start-error.ts'
 import type { StartedWith, ZkfcOptions, ZkfcParts } from './zkfc-parts.ts'
 
 export type { ZkfcOptions } from './zkfc-parts.ts'

@@ -13,7 +13,7 @@ import { addressOf } from '../config/ha-service-target.ts'
 import type { HaServiceTarget } from '../config/ha-service-target.ts'
 import { ANSWERS_AGAIN } from './node-fencer.ts'
 import { Rehearser } from './rehearser.ts'
-import type { FencingProof } from './rehearser.ts'
+import type { FencingProof } from '../core/fencing/rehearsals.ts'
 import type { ReloadedFencers } from './reloaded-fencers.ts'
 import { TargetIps } from './target-ips.ts'
 

@@ -1,5 +1,13 @@
 import type { ExecOptions, ExecResult, Logger, Network, Runtime } from '@baton/runtime'
 import { readSetting, type Setting } from '@baton/runtime/settings'
+import type {
+  FenceAttempt,
+  FenceRequest,
+  FenceRole,
+  FenceTarget,
+  MethodVerdict,
+  RehearsalVerdict,
+} from '../core/fencing/fence-results.ts'
 
 export const FENCING_METHODS_KEY = 'dfs.ha.fencing.methods'
 
@@ -15,41 +23,6 @@ export interface FencingConfiguration {
   /** The value as written, without `${}` substitution. */
   getRaw(key: string): string | undefined
   keys(): Iterable<string>
-}
-
-/** The NameNode to fence. `port` is its service RPC port if it has one, or else its RPC port. */
-export interface FenceTarget {
-  readonly nameserviceId: string
-  readonly namenodeId: string
-  readonly host: string
-  readonly port: number
-  /** The address as Java prints it: `host/1.2.3.4:8020`, or `host/<unresolved>:8020`. */
-  readonly addressText: string
-}
-
-/**
- * The target's role in the failover. A controller fences only the old active NameNode (`zkfc`).
- * A manual `haadmin -failover` runs each method for both the new active NameNode (`becomingActive`)
- * and the old one (`becomingStandby`), as Hadoop does since HDFS-14090.
- */
-export type FenceRole = 'zkfc' | 'becomingActive' | 'becomingStandby'
-
-/** The record of one run of one fencing method, for the log and the event history. */
-export interface FenceAttempt {
-  /**
-   * The name of the fencing method, such as `sshfence(hdfs)` or `shell(PROGRAM …)`. The arguments
-   * of a shell command are left out, because they may contain a password.
-   */
-  readonly method: string
-  readonly target: string
-  readonly ok: boolean
-  /** A readable explanation of the success or failure. */
-  readonly cause: string
-  /** The program's output, cut to 8 KiB. */
-  readonly output: string
-  readonly durationMs: number
-  readonly exitCode?: number
-  readonly timedOut: boolean
 }
 
 export interface FenceResult {
@@ -89,15 +62,6 @@ export interface MethodSetup {
   readonly surroundings: FencingSurroundings
 }
 
-/** The result of a method. `NodeFencer` adds the method's name, the target and the duration. */
-export type MethodVerdict = Pick<FenceAttempt, 'ok' | 'cause' | 'output' | 'exitCode' | 'timedOut'>
-
-export interface FenceRequest {
-  readonly target: FenceTarget
-  readonly role: FenceRole
-  readonly signal: AbortSignal
-}
-
 /** A validated fencing method. Its calls never reject: a failure is reported in the result. */
 export interface FenceMethod {
   /** The name for events and status. It omits a command's arguments, which may hold a password. */
@@ -116,29 +80,6 @@ export interface FenceMethod {
   tryFence(request: FenceRequest): Promise<MethodVerdict>
   /** Tests whether the method could fence the target now, without harming it. Never rejects. */
   rehearse(target: FenceTarget, signal: AbortSignal): Promise<RehearsalVerdict>
-}
-
-/**
- * The outcome of a rehearsal (a dry run) of a fencing method. `partly` means that the harmless
- * checks passed, and that a full test was skipped because it might have fenced the target.
- */
-export type RehearsalOutcome = 'proven' | 'partly' | 'failed'
-
-/**
- * The time limit for the dry run of one fencing method. It is long, because an attempt to connect
- * to a dead host takes a long time to fail.
- */
-export const REHEARSAL_LIMIT_MS = 60_000
-
-export interface RehearsalVerdict {
-  readonly outcome: RehearsalOutcome
-  /** A readable description of what was tested, or of why the method would fail. */
-  readonly text: string
-  /**
-   * The longest time that the fencing method may run. Present only for a method, such as a script,
-   * that a failover always waits for.
-   */
-  readonly limitMs?: number
 }
 
 const OUTPUT_LENGTH_MAX = 8 * 1024

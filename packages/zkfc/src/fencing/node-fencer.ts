@@ -2,19 +2,17 @@ import { LeaseAttempt } from '../lease/lease-attempt.ts'
 import { parseFencingMethods } from './fencing-grammar.ts'
 import { BadFencingConfigurationError, FENCING_METHODS_KEY, logFields } from './fence-method.ts'
 import type {
-  FenceAttempt,
   FenceMethod,
   FenceResult,
-  FenceRole,
-  FenceTarget,
   FencingConfiguration,
   FencingRuntime,
   FencingSurroundings,
-  RehearsalVerdict,
 } from './fence-method.ts'
+import type { FenceAttempt, FenceRole, FenceTarget } from '../core/fencing/fence-results.ts'
 import type { LeaseFence } from '../lease/lease-fence.ts'
 
 import { LEASE_METHOD } from '../core/fencing/method-names.ts'
+import type { MethodRehearsal } from '../core/fencing/fence-results.ts'
 
 /*
  * Runs the configured fencing methods against one NameNode, like Hadoop's NodeFencer.
@@ -46,15 +44,6 @@ export interface FenceOptions {
   readonly lease?: Pick<LeaseFence, 'tryFence'> | undefined
   /** Called when an attempt has ended. `number` is the method's position, starting at 1. */
   readonly onAttempt?: (attempt: FenceAttempt, number: number) => void
-}
-
-/** The result of rehearsing one method. */
-export interface MethodRehearsal extends RehearsalVerdict {
-  /**
-   * The display name of the fencing method. If an earlier method in the list has the same name, the
-   * method's position in the list is appended.
-   */
-  readonly method: string
 }
 
 export class NodeFencer {

@@ -3,27 +3,15 @@ import type { Clock } from '@baton/runtime'
 import { nodeName } from '../core/election/active-breadcrumb.ts'
 import type { NodeRef } from '../core/inputs-and-effects.ts'
 import type { EventSender } from '../history/event-sender.ts'
-import type { FenceTarget } from './fence-method.ts'
+import type { FenceTarget } from '../core/fencing/fence-results.ts'
 import type { ReloadedFencers } from './reloaded-fencers.ts'
 import { Rehearsals } from '../core/fencing/rehearsals.ts'
 import type {
   NodeRehearsal,
-  Proof,
+  FencingProof,
   RehearsalEffect,
   RehearsalInput,
 } from '../core/fencing/rehearsals.ts'
-
-/**
- * The result of the last rehearsal (dry run) of one fencing method against one NameNode. Times are
- * in ms since 1970.
- */
-export interface FencingProof extends Omit<Proof, 'workedAtMs'> {
-  /**
-   * The time at which a fencing rehearsal last passed. Null if none has passed since the controller
-   * started.
-   */
-  readonly workedAtMs: number | null
-}
 
 export interface RehearserOptions {
   readonly clock: Clock

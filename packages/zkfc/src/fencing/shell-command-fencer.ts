@@ -8,19 +8,17 @@ import {
   lineLogger,
   logFields,
   readFencing,
-  REHEARSAL_LIMIT_MS,
   verdictOn,
 } from './fence-method.ts'
+import { REHEARSAL_LIMIT_MS } from '../core/fencing/fence-results.ts'
+import type { FenceMethod, FencingRuntime, MethodSetup } from './fence-method.ts'
 import type {
-  FenceMethod,
   FenceRequest,
   FenceRole,
   FenceTarget,
-  FencingRuntime,
-  MethodSetup,
   MethodVerdict,
   RehearsalVerdict,
-} from './fence-method.ts'
+} from '../core/fencing/fence-results.ts'
 import {
   addressVariables,
   FALLBACK_ENVIRONMENT,

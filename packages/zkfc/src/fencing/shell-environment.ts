@@ -1,5 +1,6 @@
 import { hadoopDefault, keysWithDefault, secretKeys } from '@baton/hadoop'
-import type { FenceRole, FenceTarget, FencingConfiguration } from './fence-method.ts'
+import type { FencingConfiguration } from './fence-method.ts'
+import type { FenceRole, FenceTarget } from '../core/fencing/fence-results.ts'
 
 /*
  * Builds the environment of a shell fencing command as Hadoop's ShellCommandFencer does. It holds

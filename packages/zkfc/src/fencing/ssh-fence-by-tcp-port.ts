@@ -9,20 +9,17 @@ import {
   lineLogger,
   logFields,
   readFencing,
-  REHEARSAL_LIMIT_MS,
   verdictOn,
 } from './fence-method.ts'
+import { REHEARSAL_LIMIT_MS } from '../core/fencing/fence-results.ts'
+import type { FenceMethod, FencingConfiguration, FencingLine, MethodSetup } from './fence-method.ts'
 import type {
-  FenceMethod,
   FenceRequest,
   FenceRole,
   FenceTarget,
-  FencingConfiguration,
-  FencingLine,
-  MethodSetup,
   MethodVerdict,
   RehearsalVerdict,
-} from './fence-method.ts'
+} from '../core/fencing/fence-results.ts'
 import {
   isVerdictName,
   REMOTE_REHEARSAL,

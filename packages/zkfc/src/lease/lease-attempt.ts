@@ -1,4 +1,4 @@
-import type { FenceAttempt } from '../fencing/fence-method.ts'
+import type { FenceAttempt } from '../core/fencing/fence-results.ts'
 
 /**
  * Makes one attempt to fence a NameNode by waiting for the lease of its controller to expire. By

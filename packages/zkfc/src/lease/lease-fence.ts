@@ -2,7 +2,7 @@ import type { NamespaceInfo } from '@baton/hadoop'
 import { sleep } from '@baton/runtime'
 import type { Clock } from '@baton/runtime'
 import { LEASE_MARGIN_MS } from '../core/lease/lease-keeper.ts'
-import type { FenceRequest, MethodVerdict } from '../fencing/fence-method.ts'
+import type { FenceRequest, MethodVerdict } from '../core/fencing/fence-results.ts'
 
 /*
  * Fences a NameNode whose host does not answer, by waiting for its controller's lease to expire

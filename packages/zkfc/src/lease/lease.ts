@@ -11,7 +11,7 @@ import { LeaseIo } from './lease-io.ts'
 import type { JournalQuorum } from './lease-io.ts'
 import { LeaseZnode } from './lease-znode.ts'
 import type { LocalProcesses } from '../process/local-processes.ts'
-import type { Targets } from '../daemon/start-checks.ts'
+import type { Targets } from '../config/ha-service-target.ts'
 import type { ZkSessionIo } from '../zookeeper/zk-session-io.ts'
 
 /**

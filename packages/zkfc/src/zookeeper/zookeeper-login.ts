@@ -6,7 +6,7 @@ import type { Cancel, Runtime } from '@baton/runtime'
 import { GssError, LibGssapi, TicketKeeper } from '@baton/security'
 import type { SaslLogin } from '@baton/security'
 import type { ZkfcConfig } from '../config/config.ts'
-import { StartError } from '../daemon/start-checks.ts'
+import { StartError } from '../config/start-error.ts'
 
 /**
  * True if the configured ACL requires a SASL login: it has a `sasl:` entry, or it has an `auth:`

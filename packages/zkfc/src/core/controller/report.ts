@@ -1,5 +1,5 @@
 import type { Identity } from '@baton/hadoop'
-import { formatAddress } from '@baton/runtime'
+import { formatAddress, type Address } from '@baton/runtime'
 import type { Pause } from '../pause-requests.ts'
 import { toPause } from '../election/pauses.ts'
 import type { TransitionWatch } from '../name-node/transition-watch.ts'
@@ -13,12 +13,12 @@ import type {
   FailoverStep,
   HealthState,
 } from '../events.ts'
-import type { FencingProof } from '../../fencing/index.ts'
+import type { FencingProof } from '../fencing/rehearsals.ts'
 import { updateView, createView } from '../history/controller-view.ts'
 import type { ControllerView } from '../history/controller-view.ts'
 import { holderOf } from '../history/role-changes.ts'
 import { explainRole } from '../history/why-not.ts'
-import type { HaServiceTarget } from '../../config/ha-service-target.ts'
+import type { NodeRef } from '../inputs-and-effects.ts'
 
 /**
  * The status that a controller reports to `baton status`, the console and other clients. It is
@@ -179,7 +179,11 @@ export interface LastFailover {
 export interface ReportSources {
   readonly core: ZkFailoverController
   /** All NameNodes of the nameservice. */
-  readonly targets: readonly Pick<HaServiceTarget, 'ref' | 'address' | 'zkfcAddress'>[]
+  readonly targets: readonly {
+    readonly ref: NodeRef
+    readonly address: Address
+    readonly zkfcAddress: Address
+  }[]
   readonly wallTime: () => number
   /** The monotonic clock of the core. */
   readonly now: () => number

@@ -10,9 +10,9 @@
  * never sets that variable, because a script that only checked would then count as having fenced.
  */
 import { Effects, type Core } from '@baton/runtime'
-import { REHEARSAL_LIMIT_MS } from '../../fencing/fence-method.ts'
-import type { RehearsalOutcome } from '../../fencing/fence-method.ts'
-import type { MethodRehearsal } from '../../fencing/node-fencer.ts'
+import { REHEARSAL_LIMIT_MS } from './fence-results.ts'
+import type { RehearsalOutcome } from './fence-results.ts'
+import type { MethodRehearsal } from './fence-results.ts'
 
 /**
  * The time limit of one round of rehearsals (dry runs of the fencing methods). It is long enough
@@ -33,6 +33,18 @@ const JITTER = 0.1
  * The result of a fencing dry run counts as outdated after this many scheduled runs were missed.
  */
 const ROUNDS_MISSED_MAX = 3
+
+/**
+ * The result of the last rehearsal (dry run) of one fencing method against one NameNode. Times are
+ * in ms since 1970.
+ */
+export interface FencingProof extends Omit<Proof, 'workedAtMs'> {
+  /**
+   * The time at which a fencing rehearsal last passed. Null if none has passed since the controller
+   * started.
+   */
+  readonly workedAtMs: number | null
+}
 
 export type RehearsalInput =
   | { readonly kind: 'begin'; readonly jitterSeed: number }

@@ -1,0 +1,77 @@
+/** The requests to a fencing method and its results, as plain values. */
+
+/** The NameNode to fence. `port` is its service RPC port if it has one, or else its RPC port. */
+export interface FenceTarget {
+  readonly nameserviceId: string
+  readonly namenodeId: string
+  readonly host: string
+  readonly port: number
+  /** The address as Java prints it: `host/1.2.3.4:8020`, or `host/<unresolved>:8020`. */
+  readonly addressText: string
+}
+
+/**
+ * The target's role in the failover. A controller fences only the old active NameNode (`zkfc`).
+ * A manual `haadmin -failover` runs each method for both the new active NameNode (`becomingActive`)
+ * and the old one (`becomingStandby`), as Hadoop does since HDFS-14090.
+ */
+export type FenceRole = 'zkfc' | 'becomingActive' | 'becomingStandby'
+
+export interface FenceRequest {
+  readonly target: FenceTarget
+  readonly role: FenceRole
+  readonly signal: AbortSignal
+}
+
+/** The record of one run of one fencing method, for the log and the event history. */
+export interface FenceAttempt {
+  /**
+   * The name of the fencing method, such as `sshfence(hdfs)` or `shell(PROGRAM …)`. The arguments
+   * of a shell command are left out, because they may contain a password.
+   */
+  readonly method: string
+  readonly target: string
+  readonly ok: boolean
+  /** A readable explanation of the success or failure. */
+  readonly cause: string
+  /** The program's output, cut to 8 KiB. */
+  readonly output: string
+  readonly durationMs: number
+  readonly exitCode?: number
+  readonly timedOut: boolean
+}
+
+/** The result of a method. `NodeFencer` adds the method's name, the target and the duration. */
+export type MethodVerdict = Pick<FenceAttempt, 'ok' | 'cause' | 'output' | 'exitCode' | 'timedOut'>
+
+/**
+ * The outcome of a rehearsal (a dry run) of a fencing method. `partly` means that the harmless
+ * checks passed, and that a full test was skipped because it might have fenced the target.
+ */
+export type RehearsalOutcome = 'proven' | 'partly' | 'failed'
+
+/**
+ * The time limit for the dry run of one fencing method. It is long, because an attempt to connect
+ * to a dead host takes a long time to fail.
+ */
+export const REHEARSAL_LIMIT_MS = 60_000
+
+export interface RehearsalVerdict {
+  readonly outcome: RehearsalOutcome
+  /** A readable description of what was tested, or of why the method would fail. */
+  readonly text: string
+  /**
+   * The longest time that the fencing method may run. Present only for a method, such as a script,
+   * that a failover always waits for.
+   */
+  readonly limitMs?: number
+}
+
+/** The result of rehearsing one method. */
+export interface MethodRehearsal extends RehearsalVerdict {
+  /**
+   * The display name of the fencing method. If an earlier method in the list has the same name, the
+   * method's position in the list is appended.
+   */
+  readonly method: string
+}
