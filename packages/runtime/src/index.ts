@@ -1,5 +1,6 @@
 export * from './address.ts'
 export * from './assert.ts'
+export * from './phases.ts'
 export * from './build.ts'
 export * from './bytes.ts'
 export * from './clock.ts'

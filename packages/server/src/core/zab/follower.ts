@@ -24,7 +24,7 @@ import {
   ZAB_PROTOCOL_VERSION,
 } from '@baton/jute'
 import type { QuorumPacket } from '@baton/jute'
-import { assert, Effects, unreachable } from '@baton/runtime'
+import { assert, enterPhase, Effects, unreachable } from '@baton/runtime'
 import type { Core } from '@baton/runtime'
 import {
   hasForeignHistory,
@@ -37,7 +37,6 @@ import {
 import type { FollowerOptions, FollowerPhase, FollowerState } from './follower-state.ts'
 import { foundingToKeep, hasForeignFounding } from './founding.ts'
 import type { FollowerEffect, FollowerInput, History } from './inputs-and-effects.ts'
-import { enterPhase } from './phases.ts'
 import { jointMemberships, parseMemberships } from '../membership/served-lists.ts'
 import { counterOf, epochOf, formatZxid, zxidOf } from '../tree/zxid.ts'
 

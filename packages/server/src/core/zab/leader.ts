@@ -30,7 +30,7 @@ import {
   ZAB_PROTOCOL_VERSION,
 } from '@baton/jute'
 import type { QuorumPacket } from '@baton/jute'
-import { Effects, unreachable } from '@baton/runtime'
+import { Effects, unreachable, enterPhase } from '@baton/runtime'
 import type { Core } from '@baton/runtime'
 import type { History, LeaderEffect, LeaderInput, OutgoingPacket } from './inputs-and-effects.ts'
 import {
@@ -61,7 +61,6 @@ import type {
   LearnerState,
 } from './leader-state.ts'
 import { OutstandingProposals } from './outstanding-proposals.ts'
-import { enterPhase } from './phases.ts'
 import { withoutVersion } from '../membership/served-lists.ts'
 import { counterOf, EPOCH_MAX, epochOf, formatZxid, NO_ZXID, zxidOf } from '../tree/zxid.ts'
 

@@ -1,8 +1,11 @@
-import { assert } from '@baton/runtime'
+import { assert } from './assert.ts'
+
+/** The phases of a state machine, each with the phases that may follow it. */
+export type PhaseTable<P extends string> = Readonly<Record<P, { readonly next: readonly P[] }>>
 
 /** Moves to `phase`, and asserts that `table` allows this transition. */
 export function enterPhase<P extends string>(
-  table: Readonly<Record<P, { readonly next: readonly P[] }>>,
+  table: PhaseTable<P>,
   state: { phase: P },
   phase: P,
 ): void {
