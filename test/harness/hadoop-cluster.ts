@@ -183,11 +183,19 @@ export class HadoopCluster {
 
   /**
    * Formats a namespace on Baton's JournalNodes. Returns a folder that later clusters can copy
-   * through the option `template`.
+   * through the option `template`. `formatter` selects the program that formats.
    */
-  static async createTemplate(teardown: Teardown): Promise<string> {
+  static async createTemplate(
+    teardown: Teardown,
+    formatter: Pick<ClusterOptions, 'nameNodeProgram' | 'classPath' | 'javaFlags'> = {},
+  ): Promise<string> {
     const journalNodes = ['baton', 'baton', 'baton'] as const
-    const cluster = await HadoopCluster.#create({ teardown, journalNodes, connectString: '' })
+    const cluster = await HadoopCluster.#create({
+      ...formatter,
+      teardown,
+      journalNodes,
+      connectString: '',
+    })
     await cluster.#format()
     await Promise.all([...cluster.journalNodes.values()].map(node => node.stop()))
     return cluster.directory
@@ -244,15 +252,19 @@ export class HadoopCluster {
   }
 
   /**
-   * Formats the election znode and starts both controllers. Waits until nn1 is active and nn2's
-   * controller watches the lock.
+   * Formats the election znode and starts both controllers. Waits until `first` is active and the
+   * other controller watches the lock.
    */
-  async startControllers(kinds: Readonly<Record<NameNodeId, ControllerKind>>): Promise<void> {
+  async startControllers(
+    kinds: Readonly<Record<NameNodeId, ControllerKind>>,
+    first: NameNodeId = 'nn1',
+  ): Promise<void> {
+    const second = otherThan(first)
     await this.formatZooKeeper(kinds.nn1)
-    this.startController(kinds.nn1, 'nn1')
-    await this.untilActive('nn1')
-    this.startController(kinds.nn2, 'nn2')
-    await this.untilWatches('nn2')
+    this.startController(kinds[first], first)
+    await this.untilActive(first)
+    this.startController(kinds[second], second)
+    await this.untilWatches(second)
   }
 
   /** Waits until a NameNode is active, and returns it. Fails if both are active. */

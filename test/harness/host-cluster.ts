@@ -28,13 +28,32 @@ export interface Takeover {
 
 export interface HostClusterOptions extends Pick<
   ClusterOptions,
-  'hdfs' | 'core' | 'files' | 'nameNodeProgram' | 'classPath' | 'template' | 'launcher'
+  | 'hdfs'
+  | 'core'
+  | 'files'
+  | 'nameNodeProgram'
+  | 'classPath'
+  | 'template'
+  | 'launcher'
+  | 'javaFlags'
 > {
   /**
    * If true, the coordination servers and JournalNodes run on hosts 3 to 5 instead of sharing hosts
    * with the NameNodes.
    */
   readonly hasServerHosts?: boolean
+  /**
+   * The number of further hosts, on which the cluster itself starts nothing. With such hosts, all
+   * hosts are behind a gateway (see `NamespaceFabric.useGateway`).
+   */
+  readonly spareHosts?: number
+  /** Additional lines for the zoo.cfg of the coordination servers. */
+  readonly serverLines?: readonly string[]
+  /**
+   * If true, nn2 becomes active and its host leads the ensemble. By default nn1 becomes active and
+   * another host leads the ensemble.
+   */
+  readonly isLeaderBesideActive?: boolean
 }
 
 /**
@@ -47,13 +66,15 @@ export class HostCluster {
   readonly fabric: NamespaceFabric
   readonly ensemble: Ensemble
   readonly hadoop: HadoopCluster
-  /** The numbers of all hosts. */
+  /** The numbers of all hosts, without the spare hosts, which have the next numbers. */
   readonly hosts: readonly number[]
+  /** Wraps a command so that it runs on a host and can resolve the names of all hosts. */
+  readonly command: Fabric['command']
   readonly #ssh: SshServers
   #controllers: ControllerKind
 
   private constructor(
-    parts: Pick<HostCluster, 'fabric' | 'ensemble' | 'hadoop' | 'hosts'>,
+    parts: Pick<HostCluster, 'fabric' | 'ensemble' | 'hadoop' | 'hosts' | 'command'>,
     ssh: SshServers,
     controllers: ControllerKind,
   ) {
@@ -61,6 +82,7 @@ export class HostCluster {
     this.ensemble = parts.ensemble
     this.hadoop = parts.hadoop
     this.hosts = parts.hosts
+    this.command = parts.command
     this.#ssh = ssh
     this.#controllers = controllers
   }
@@ -72,20 +94,28 @@ export class HostCluster {
   static async start(
     teardown: Teardown,
     controllers: ControllerKind,
-    { hasServerHosts = false, ...options }: HostClusterOptions = {},
+    {
+      hasServerHosts = false,
+      spareHosts = 0,
+      serverLines = [],
+      isLeaderBesideActive = false,
+      ...options
+    }: HostClusterOptions = {},
   ): Promise<HostCluster> {
     const { path: directory, remove } = temporaryDirectory('hosts')
     teardown.add(remove)
     const hosts = hasServerHosts ? [1, 2, 3, 4, 5] : [1, 2, 3]
-    const fabric = await NamespaceFabric.create(hosts.length)
+    const fabric = await NamespaceFabric.create(hosts.length + spareHosts)
     teardown.add(() => fabric.close())
-    const named = withNames(fabric, hosts, directory)
+    if (spareHosts > 0) await fabric.useGateway()
+    const named = withNames(fabric, hosts.length + spareHosts, directory)
     const serverFabric = hasServerHosts ? shifted(named, IDS.length) : named
     const ensemble = await Ensemble.start({
       servers: serversOf('bbb'),
       teardown,
       fabric: serverFabric,
       directory: join(directory, 'ensemble'),
+      extra: serverLines,
     })
     const ssh = await SshServers.create(teardown, fabric, directory)
     for (const id of IDS) await ssh.start(id)
@@ -103,9 +133,15 @@ export class HostCluster {
       },
       journalNodes: ['baton', 'baton', 'baton'],
     })
-    const cluster = new HostCluster({ fabric, ensemble, hadoop, hosts }, ssh, controllers)
-    await cluster.haveLeader('nn1', false)
-    await hadoop.startControllers({ nn1: controllers, nn2: controllers })
+    const cluster = new HostCluster(
+      { fabric, ensemble, hadoop, hosts, command: named.command },
+      ssh,
+      controllers,
+    )
+    // The server with the lowest id rarely wins an election, so the leader cannot be beside nn1.
+    const active = isLeaderBesideActive ? 'nn2' : 'nn1'
+    await cluster.haveLeader(active, isLeaderBesideActive)
+    await hadoop.startControllers({ nn1: controllers, nn2: controllers }, active)
     return cluster
   }
 
@@ -260,7 +296,8 @@ export class HostCluster {
  * Gives each host an /etc/hosts with the names of all hosts. The hosts cannot reach a DNS server,
  * so each of Hadoop's frequent lookups would otherwise block for seconds.
  */
-function withNames(fabric: NamespaceFabric, hosts: readonly number[], directory: string): Fabric {
+function withNames(fabric: NamespaceFabric, count: number, directory: string): Fabric {
+  const hosts = Array.from({ length: count }, (_, at) => at + 1)
   const names = hosts.map(host => `${fabric.clientAddress(host).host} host${host}`)
   const files = {
     hosts: [`127.0.0.1 localhost ${hostname()}`, ...names],

@@ -64,17 +64,37 @@ export function jarsOf(peer: JavaPeer): string {
   const [file = '', release] = peer.split('@')
   const pom = join(ROOT, 'test/peers/maven', `${file}.xml`)
   const version = createHash('sha256').update(readFileSync(pom)).digest('hex').slice(0, 12)
-  const cache = peersCache()
-  const folder = join(cache, `${peer}-${version}`)
+  return cached(`${peer}-${version}`, folder => {
+    process.stderr.write(`Fetching ${peer} from Maven into ${peersCache()}\n`)
+    const other = release === undefined ? [] : [`-D${file}.version=${release}`]
+    const args = ['-q', '-B', '-f', pom, `-DoutputDirectory=${folder}`, ...other]
+    execaSync('mvn', args, { stdio: ['ignore', 'inherit', 'inherit'] })
+  })
+}
+
+/**
+ * Compiles a program in `test/peers/java` against Hadoop's jars, and returns the folder with its
+ * classes. The classes are kept in the user's cache.
+ */
+export function classesOf(program: string): string {
+  const source = join(ROOT, 'test/peers/java', `${program}.java`)
+  const jars = `${jarsOf('hadoop')}/*`
+  const version = createHash('sha256').update(readFileSync(source)).update(jars).digest('hex')
+  return cached(`${program}-${version.slice(0, 12)}`, folder => {
+    const quick = QUICK_JAVA.map(flag => `-J${flag}`)
+    execaSync('javac', [...quick, '-proc:none', '-cp', jars, '-d', folder, source])
+  })
+}
+
+/** Returns the folder `name` in the user's cache. If it is missing, `fill` creates its content. */
+function cached(name: string, fill: (folder: string) => void): string {
+  const folder = join(peersCache(), name)
   if (existsSync(folder)) return folder
-  process.stderr.write(`Fetching ${peer} from Maven into ${folder}\n`)
-  mkdirSync(cache, { recursive: true })
+  mkdirSync(peersCache(), { recursive: true })
   const aside = mkdtempSync(`${folder}.`)
   try {
-    const other = release === undefined ? [] : [`-D${file}.version=${release}`]
-    const args = ['-q', '-B', '-f', pom, `-DoutputDirectory=${aside}`, ...other]
-    execaSync('mvn', args, { stdio: ['ignore', 'inherit', 'inherit'] })
-    // Another test run may have fetched the same jars meanwhile.
+    fill(aside)
+    // Another test run may have created the same folder meanwhile.
     if (!existsSync(folder)) renameSync(aside, folder)
   } finally {
     rmSync(aside, { recursive: true, force: true })

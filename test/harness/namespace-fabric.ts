@@ -14,6 +14,8 @@ const ELECTION_PORT = 3888
 const LOSS_BURST_MS = 8
 /** The last byte of the test process's IP address in the servers' network. */
 const TESTS = 254
+/** The addresses by which the hosts know the router after `useGateway`. */
+const GATEWAY = { ip: '169.254.77.1', mac: '02:00:00:00:00:01' }
 
 /**
  * Puts each server into its own network namespace. A router in a further namespace connects them,
@@ -72,6 +74,19 @@ export class NamespaceFabric implements CuttableFabric {
 
   command(sid: number, command: readonly string[]): readonly string[] {
     return this.#homes[sid - 1]?.command(command) ?? command
+  }
+
+  /**
+   * Makes every host send its packets to the router as a gateway. Otherwise the hosts look each
+   * other up with ARP, and some time after a cut they fail fast with "No route to host". Behind a
+   * gateway, the packets to a dead host vanish without any error.
+   */
+  async useGateway(): Promise<void> {
+    for (const [at, home] of this.#homes.entries()) {
+      await this.#in(home, `neigh add ${GATEWAY.ip} lladdr ${GATEWAY.mac} dev up0 nud permanent`)
+      const source = this.#host(at + 1)
+      await this.#in(home, `route replace default via ${GATEWAY.ip} dev up0 onlink src ${source}`)
+    }
   }
 
   /** Drops the packets from `from` to `to`. If `port` is given, only those for that TCP port. */
@@ -192,7 +207,7 @@ export class NamespaceFabric implements CuttableFabric {
     const ours = `bt${this.#net}s${last}`
     const where = home === undefined ? '' : ` netns ${home.pid}`
     await ip(`link add ${theirs}${where} type veth peer name ${ours} netns ${this.#hub.pid}`)
-    await this.#in(this.#hub, `link set ${ours} up`)
+    await this.#in(this.#hub, `link set ${ours} address ${GATEWAY.mac} up`)
     await this.#in(this.#hub, `route add ${this.#host(last)}/32 dev ${ours}`)
     // The router's end of the link has no IP address. With proxy ARP, it answers for all hosts
     // behind the router.

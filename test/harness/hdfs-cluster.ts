@@ -1,0 +1,108 @@
+import { join } from 'node:path'
+import { Application } from './application.ts'
+import { until } from './child.ts'
+import type { Child, Teardown } from './child.ts'
+import type { ControllerKind, HadoopCluster, NameNodeId } from './hadoop-cluster.ts'
+import { HostCluster } from './host-cluster.ts'
+import type { HostClusterOptions } from './host-cluster.ts'
+import { classesOf, javaCommand, QUICK_JAVA } from './java.ts'
+import { nameNodeBean } from './name-node-beans.ts'
+
+const DATA_NODES = ['dn1', 'dn2', 'dn3'] as const
+
+export type HdfsClusterOptions = Omit<HostClusterOptions, 'spareHosts'>
+
+/**
+ * A complete HDFS: a `HostCluster`, one more host with three DataNodes, and one more host for
+ * applications. Packets to a host that is off or cut off vanish, as they do behind a router.
+ */
+export class HdfsCluster {
+  readonly hosts: HostCluster
+  readonly hadoop: HadoopCluster
+  /** The numbers of the two additional hosts. */
+  readonly dataNodeHost: number
+  readonly applicationHost: number
+  /** The process that runs all DataNodes. */
+  readonly dataNodes: Child
+  readonly #teardown: Teardown
+
+  private constructor(teardown: Teardown, hosts: HostCluster) {
+    this.#teardown = teardown
+    this.hosts = hosts
+    this.hadoop = hosts.hadoop
+    this.dataNodeHost = hosts.hosts.length + 1
+    this.applicationHost = hosts.hosts.length + 2
+    const address = hosts.fabric.clientAddress(this.dataNodeHost).host
+    const directories = DATA_NODES.map(name => join(this.hadoop.directory, 'data', name))
+    const args = [address, ...directories]
+    this.dataNodes = this.#startJava('DataNodes', 'datanodes', this.dataNodeHost, args)
+  }
+
+  /** Starts the cluster, and waits until all DataNodes have registered with both NameNodes. */
+  static async start(
+    teardown: Teardown,
+    controllers: ControllerKind,
+    options: HdfsClusterOptions = {},
+  ): Promise<HdfsCluster> {
+    // By default, a restarted NameNode stays in safe mode for 30 s after the block reports.
+    const hdfs = { 'dfs.namenode.safemode.extension': '0', ...options.hdfs }
+    const hosts = await HostCluster.start(teardown, controllers, {
+      ...options,
+      hdfs,
+      spareHosts: 2,
+    })
+    const cluster = new HdfsCluster(teardown, hosts)
+    await cluster.untilHasDataNodes('nn1')
+    await cluster.untilHasDataNodes('nn2')
+    return cluster
+  }
+
+  /** Waits until the NameNode counts all DataNodes as live, and has left safe mode. */
+  async untilHasDataNodes(id: NameNodeId): Promise<void> {
+    const { host, http } = this.hadoop.ports[id]
+    const hasAll = async (): Promise<boolean> => {
+      const bean = await nameNodeBean(http, 'FSNamesystemState', host)
+      return bean['NumLiveDataNodes'] === DATA_NODES.length && bean['FSState'] === 'Operational'
+    }
+    await until(`${id} has all DataNodes`, hasAll, { everyMs: 250, watch: [this.dataNodes] })
+  }
+
+  /** Drops the packets between the DataNodes and a NameNode's host, until `hosts.fabric.heal()`. */
+  async blockDataNodes(id: NameNodeId): Promise<void> {
+    const { fabric } = this.hosts
+    fabric.cut(this.dataNodeHost, this.hosts.hostOf(id))
+    fabric.cut(this.hosts.hostOf(id), this.dataNodeHost)
+    await fabric.untilCut()
+  }
+
+  /**
+   * Starts an application that writes below `/NAME`, and waits until it works. `settings` override
+   * the cluster's configuration. Each application has its own JVM, because Hadoop's clients in one
+   * JVM share their connections and some of their timeouts.
+   */
+  async startApplication(
+    name: string,
+    settings: Readonly<Record<string, string>> = {},
+  ): Promise<Application> {
+    const args = [`/${name}`, ...Object.entries(settings).map(pair => pair.join('='))]
+    const child = this.#startJava('Application', `application-${name}`, this.applicationHost, args)
+    const application = new Application(child)
+    await application.untilWorks()
+    return application
+  }
+
+  #startJava(program: string, name: string, host: number, args: readonly string[]): Child {
+    const { configuration, directory } = this.hadoop
+    const java = javaCommand('hadoop', program, {
+      flags: ['-Xms16m', '-Xmx192m', ...QUICK_JAVA, `-Dhadoop.log.dir=${directory}`],
+      classPath: [configuration, classesOf(program)],
+    })
+    return this.#teardown.start({
+      name,
+      command: this.hosts.command(host, [...java, ...args]),
+      logFile: join(directory, 'logs', `${name}.log`),
+      cwd: directory,
+      stdin: 'pipe',
+    })
+  }
+}

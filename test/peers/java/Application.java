@@ -1,0 +1,147 @@
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.apache.hadoop.conf.Configuration;
+import org.apache.hadoop.fs.FSDataInputStream;
+import org.apache.hadoop.fs.FSDataOutputStream;
+import org.apache.hadoop.fs.FileSystem;
+import org.apache.hadoop.fs.Path;
+import org.apache.hadoop.hdfs.HdfsConfiguration;
+
+/**
+ * Application ROOT [KEY=VALUE]...: uses HDFS through Hadoop's own client, and never repeats a call
+ * itself. Three threads create directories, write small files, and append to a log with hflush.
+ * For each line on standard input, the program reads back everything that HDFS has acknowledged.
+ *
+ * It prints these lines, with times in milliseconds since 1970:
+ *
+ *   done WORK START END
+ *   failed WORK START END MESSAGE
+ *   lost WORK NUMBER MESSAGE
+ *   verified COUNT
+ */
+public class Application {
+  private static final int RECORD_BYTES = 4096;
+
+  private interface Step {
+    void run(int number) throws IOException;
+  }
+
+  /** One kind of work: a thread that repeats `write`, and remembers the steps that succeeded. */
+  private static final class Work extends Thread {
+    private final List<Integer> acknowledged = new CopyOnWriteArrayList<>();
+    private final int restMs;
+    private final Step write;
+    private final Step check;
+
+    Work(String name, int restMs, Step write, Step check) {
+      super(name);
+      this.restMs = restMs;
+      this.write = write;
+      this.check = check;
+      setDaemon(true);
+    }
+
+    @Override
+    public void run() {
+      for (int number = 0; ; number++) {
+        long start = System.currentTimeMillis();
+        try {
+          write.run(number);
+          acknowledged.add(number);
+          print("done", getName(), start, System.currentTimeMillis());
+        } catch (IOException | RuntimeException error) {
+          print("failed", getName(), start, System.currentTimeMillis(), error);
+        }
+        try {
+          Thread.sleep(restMs);
+        } catch (InterruptedException interrupted) {
+          return;
+        }
+      }
+    }
+
+    /** Checks every acknowledged step, and returns their number. */
+    int verify() {
+      List<Integer> numbers = List.copyOf(acknowledged);
+      for (int number : numbers) {
+        try {
+          check.run(number);
+        } catch (IOException error) {
+          print("lost", getName(), number, error);
+        }
+      }
+      return numbers.size();
+    }
+  }
+
+  public static void main(String[] args) throws Exception {
+    Configuration conf = new HdfsConfiguration();
+    for (int at = 1; at < args.length; at++) {
+      String[] pair = args[at].split("=", 2);
+      conf.set(pair[0], pair[1]);
+    }
+    FileSystem fs = FileSystem.get(conf);
+    Path root = new Path(args[0]);
+    List<Work> works = List.of(directories(fs, root), files(fs, root), log(fs, root));
+    works.forEach(Thread::start);
+    BufferedReader input = new BufferedReader(new InputStreamReader(System.in));
+    while (input.readLine() != null) print("verified", works.stream().mapToInt(Work::verify).sum());
+  }
+
+  private static Work directories(FileSystem fs, Path root) {
+    Step write = number -> {
+      if (!fs.mkdirs(new Path(root, "directory-" + number))) throw new IOException("mkdirs failed");
+    };
+    Step check = number -> fs.getFileStatus(new Path(root, "directory-" + number));
+    return new Work("directories", 200, write, check);
+  }
+
+  private static Work files(FileSystem fs, Path root) {
+    Step check = number -> expectRecord(fs, new Path(root, "file-" + number), 0, number);
+    Step write = number -> {
+      try (FSDataOutputStream out = fs.create(new Path(root, "file-" + number))) {
+        out.write(record(number));
+        out.hflush();
+      }
+    };
+    return new Work("files", 2000, write, check);
+  }
+
+  /** The log stays open, like the write-ahead log of a database. */
+  private static Work log(FileSystem fs, Path root) throws IOException {
+    Path path = new Path(root, "log");
+    FSDataOutputStream out = fs.create(path);
+    Step write = number -> {
+      out.write(record(number));
+      out.hflush();
+    };
+    Step check = number -> expectRecord(fs, path, (long) number * RECORD_BYTES, number);
+    return new Work("log", 1000, write, check);
+  }
+
+  private static byte[] record(int number) {
+    byte[] bytes = new byte[RECORD_BYTES];
+    new Random(number).nextBytes(bytes);
+    return bytes;
+  }
+
+  private static void expectRecord(FileSystem fs, Path path, long offset, int number)
+      throws IOException {
+    byte[] found = new byte[RECORD_BYTES];
+    try (FSDataInputStream in = fs.open(path)) {
+      in.readFully(offset, found);
+    }
+    if (!Arrays.equals(found, record(number))) throw new IOException(path + " has wrong bytes");
+  }
+
+  private static void print(Object... words) {
+    StringBuilder line = new StringBuilder();
+    for (Object word : words) line.append(word.toString().split("\n")[0]).append(' ');
+    System.out.println(line.toString().trim());
+  }
+}
