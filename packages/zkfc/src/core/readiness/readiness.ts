@@ -1,0 +1,113 @@
+/*
+ * The definition of "ready", which the controller, `baton status`, `baton switchover` and the web
+ * page share. A NameNode is ready if none of these obstacles applies to it:
+ *
+ * | obstacle        | the NameNode                                                           |
+ * | safeMode        | is in a safe mode that it never leaves by itself, such as a manual one |
+ * | noDataNodes     | gets no heartbeats, although another NameNode does                     |
+ * | startupSafeMode | is waiting for block reports after its start                           |
+ * | fewDataNodes    | gets heartbeats from less than half as many DataNodes as another one   |
+ * | lag             | lacks more than `LAG_TXNS_MAX` edits                                   |
+ *
+ * A fact that is unknown is never an obstacle. Contact with the DataNodes is judged by comparing
+ * the NameNodes, so it is no obstacle in a cluster whose DataNodes are all down or do not exist.
+ */
+import type { ServiceStatus } from '@baton/hadoop'
+
+/** What a NameNode reports about itself. A field is undefined if its query failed. */
+export interface ServingFacts {
+  readonly id: string
+  readonly status: ServiceStatus | undefined
+  /** The NameNode's safe mode message, or an empty text if it is not in safe mode. */
+  readonly safeMode: string | undefined
+  readonly dataNodes: DataNodeContact | undefined
+  readonly lastTxid: number | undefined
+}
+
+export interface DataNodeContact {
+  /** The DataNodes that the NameNode has not declared dead. By default that takes 10.5 minutes. */
+  readonly liveCount: number
+  /** The live DataNodes that are not stale, because they have sent a heartbeat recently. */
+  readonly heardCount: number
+}
+
+export interface Obstacle {
+  readonly kind: 'safeMode' | 'noDataNodes' | 'startupSafeMode' | 'fewDataNodes' | 'lag'
+  /** A short sentence, such as "no DataNode reaches nn2". */
+  readonly text: string
+}
+
+/**
+ * A standby that lacks more edits than this needs about a minute or more to become active. The
+ * limit is far above the normal lag: unless it tails in-progress edits, every standby lacks the
+ * edits since the last roll of the edit log.
+ */
+export const LAG_TXNS_MAX = 1_000_000
+
+/**
+ * Matches the message of startup safe mode (`BlockManagerSafeMode.getSafeModeTip`). If an
+ * administrator or a full disk has turned safe mode on as well, Hadoop reports only that cause.
+ */
+const STARTUP_SAFE_MODE = /The reported blocks|The number of live datanodes/
+
+/** Returns why `node` is not ready, or undefined if it is. `all` are the NameNodes to compare. */
+export function findObstacle(
+  node: ServingFacts,
+  all: readonly ServingFacts[],
+): Obstacle | undefined {
+  const { id, dataNodes, lastTxid } = node
+  const safeMode = safeModeMessage(node)
+  if (safeMode !== '' && !STARTUP_SAFE_MODE.test(safeMode)) {
+    return { kind: 'safeMode', text: `${id} is in safe mode` }
+  }
+  const mostHeard = Math.max(0, ...all.map(other => other.dataNodes?.heardCount ?? 0))
+  const heard = dataNodes?.heardCount ?? mostHeard
+  if (heard === 0 && mostHeard > 0) {
+    return { kind: 'noDataNodes', text: `no DataNode reaches ${id}` }
+  }
+  if (safeMode !== '') return { kind: 'startupSafeMode', text: `${id} is in startup safe mode` }
+  if (heard < mostHeard / 2) {
+    return { kind: 'fewDataNodes', text: `only ${heard} of ${mostHeard} DataNodes reach ${id}` }
+  }
+  const newestTxid = Math.max(0, ...all.map(other => other.lastTxid ?? 0))
+  const behindTxns = newestTxid - (lastTxid ?? newestTxid)
+  if (behindTxns > LAG_TXNS_MAX) return { kind: 'lag', text: `${id} lacks ${behindTxns} edits` }
+  return undefined
+}
+
+/** A standby also reports safe mode through HAServiceProtocol, which needs no web port. */
+function safeModeMessage({ status, safeMode = '' }: ServingFacts): string {
+  const isRefusing = status?.state === 'standby' && !status.readyToBecomeActive
+  return isRefusing ? (status.notReadyReason ?? 'it is not ready') : safeMode
+}
+
+/**
+ * True if clients could not use the NameNode after its activation. A lag only delays the
+ * activation, because the NameNode first loads the edits that it lacks.
+ */
+export function preventsServing(obstacle: Obstacle | undefined): boolean {
+  return obstacle !== undefined && obstacle.kind !== 'lag'
+}
+
+/**
+ * Returns why the active NameNode cannot serve blocks, if a failover may cure that. Safe mode that
+ * an administrator has entered is never such a reason.
+ */
+export function findReasonToHandOver(
+  active: ServingFacts,
+  all: readonly ServingFacts[],
+): Obstacle | undefined {
+  const obstacle = findObstacle(active, all)
+  const isCurable = obstacle?.kind === 'noDataNodes' || obstacle?.kind === 'startupSafeMode'
+  return isCurable ? obstacle : undefined
+}
+
+/**
+ * True if `node` is a ready standby that is known to get heartbeats. Taking the role from a running
+ * NameNode needs this evidence: after a cold start, a standby whose image has no blocks leaves safe
+ * mode before any DataNode has registered.
+ */
+export function isProvenToServe(node: ServingFacts, all: readonly ServingFacts[]): boolean {
+  const isHeard = (node.dataNodes?.heardCount ?? 0) > 0
+  return node.status?.state === 'standby' && isHeard && findObstacle(node, all) === undefined
+}

@@ -1,0 +1,63 @@
+/** Finds out from a NameNode's JMX beans how many DataNodes send it heartbeats. */
+import { DATANODE_KEYS } from '@baton/hadoop'
+import type { Configuration } from '@baton/hadoop'
+import { askHttp, HttpError } from '@baton/runtime'
+import type { DataNodeContact } from '../core/readiness/readiness.ts'
+import type { NameNodeWeb } from './thread-dump.ts'
+
+/**
+ * The attribute `LiveNodes` has about 700 bytes for each DataNode. Above this number of DataNodes,
+ * it is read only to confirm that most of them are stale.
+ */
+const LISTED_COUNT_MAX = 200
+const LIMITS = { withinMs: 2000, bytesMax: 16 * 1024 * 1024 }
+
+/** Returns the time without a heartbeat after which a NameNode counts a DataNode as stale. */
+export function readStaleIntervalMs(conf: Configuration): number {
+  const { staleIntervalMs, heartbeatIntervalMs } = DATANODE_KEYS
+  // Hadoop's `DatanodeManager` also enforces a minimum of three heartbeats.
+  return Math.max(conf.read(staleIntervalMs), 3 * conf.read(heartbeatIntervalMs))
+}
+
+/**
+ * Resolves to undefined if the web port does not give the numbers. `NumStaleDataNodes` is cheap,
+ * but the NameNode updates it only every five minutes, and not at all in startup safe mode
+ * (`HeartbeatManager.heartbeatCheck`). `lastContact` in `LiveNodes` is always current. None of
+ * these attributes needs the namespace lock.
+ */
+export async function fetchDataNodeContact(
+  web: NameNodeWeb,
+  staleIntervalMs: number,
+): Promise<DataNodeContact | undefined> {
+  const liveCount = await fetchAttribute(web, 'FSNamesystemState', 'NumLiveDataNodes')
+  if (typeof liveCount !== 'number') return undefined
+  if (liveCount === 0) return { liveCount, heardCount: 0 }
+  if (liveCount > LISTED_COUNT_MAX) {
+    const staleCount = await fetchAttribute(web, 'FSNamesystemState', 'NumStaleDataNodes')
+    if (typeof staleCount !== 'number') return undefined
+    if (staleCount <= liveCount / 2) return { liveCount, heardCount: liveCount - staleCount }
+  }
+  const list = await fetchAttribute(web, 'NameNodeInfo', 'LiveNodes')
+  const silences = [...String(list).matchAll(/"lastContact":\s*(-?\d+)/g)]
+  if (silences.length === 0) return undefined
+  const heard = silences.filter(([, seconds]) => Number(seconds) * 1000 <= staleIntervalMs)
+  return { liveCount: silences.length, heardCount: heard.length }
+}
+
+/** Reads one attribute of one of the NameNode's beans. Resolves to undefined if that fails. */
+export async function fetchAttribute(
+  { access, url }: NameNodeWeb,
+  bean: 'FSNamesystemState' | 'NameNodeInfo',
+  attribute: string,
+): Promise<unknown> {
+  const query = `get=Hadoop:service=NameNode,name=${bean}::${attribute}`
+  try {
+    const { status, text } = await askHttp(access, `${url}/jmx?${query}`, LIMITS)
+    if (status !== 200) return undefined
+    const answer = JSON.parse(text) as { readonly beans?: Record<string, unknown>[] } | null
+    return answer?.beans?.[0]?.[attribute]
+  } catch (error) {
+    if (error instanceof HttpError || error instanceof SyntaxError) return undefined
+    throw error
+  }
+}
