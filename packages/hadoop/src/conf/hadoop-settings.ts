@@ -29,6 +29,12 @@ const duration: ValueType<number> = {
   },
 }
 
+/** A duration such as `500ms`. A number without a unit is in seconds. */
+const seconds: ValueType<number> = {
+  unit: 's',
+  read: text => parseDurationMs(/\d$/.test(text) ? `${text}s` : text),
+}
+
 /**
  * The type of a setting that limits a transfer rate, in bytes per second. The value is parsed like
  * Java's `getLongBytes` (`100m` is 100 MiB). A value of 0 or less means no limit.
@@ -77,6 +83,16 @@ export const CONTROLLER_KEYS = {
   newActiveTimeoutMs: hadoop('ha.failover-controller.new-active.rpc-timeout.ms', ms(1)),
   gracefulFenceTimeoutMs: hadoop('ha.failover-controller.graceful-fence.rpc-timeout.ms', ms(1)),
   threadDumpTimeoutMs: hadoop('dfs.ha.zkfc.nn.http.timeout.ms', ms()),
+}
+
+/** The keys that decide when a NameNode counts a DataNode as stale. */
+export const DATANODE_KEYS = {
+  staleIntervalMs: hadoop(
+    'dfs.namenode.stale.datanode.interval',
+    whole(1, Number.MAX_SAFE_INTEGER, 'ms'),
+    '0.2',
+  ),
+  heartbeatIntervalMs: hadoop('dfs.heartbeat.interval', seconds, '0.2'),
 }
 
 export const COMMON_KEYS = {
@@ -249,6 +265,7 @@ const GROUPS: readonly Settings[] = [
     COMMON_KEYS,
     FRAME_KEYS,
     CONTROLLER_KEYS,
+    DATANODE_KEYS,
     HAADMIN_KEYS,
     SSH_KEYS,
     QJOURNAL_TIMEOUT_KEYS,

@@ -7,6 +7,7 @@ export * from './ha-util.ts'
 export {
   COMMON_KEYS,
   CONTROLLER_KEYS,
+  DATANODE_KEYS,
   FRAME_KEYS,
   HAADMIN_KEYS,
   HADOOP_SETTINGS,

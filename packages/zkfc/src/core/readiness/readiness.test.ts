@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest'
 import { findObstacle, type ServingFacts } from './readiness.ts'
 
-const STARTUP = 'Safe mode is ON. The reported blocks 0 needs additional 7 blocks to reach the threshold'
+const STARTUP =
+  'Safe mode is ON. The reported blocks 0 needs additional 7 blocks to reach the threshold'
 const MANUAL = 'Safe mode is ON. It was turned on manually.'
 const heard = (heardCount: number) => ({ dataNodes: { liveCount: 10, heardCount } })
 const refusing = (tip: string) => ({
@@ -25,9 +26,24 @@ test.each([
   ['gets no heartbeats, and nothing is known of the active NameNode', heard(0), UNKNOWN, undefined],
   ['has a web port that does not answer', UNKNOWN, {}, undefined],
   ['waits for block reports', { safeMode: STARTUP }, {}, 'startupSafeMode'],
-  ['reports startup safe mode only by RPC', { ...UNKNOWN, ...refusing(STARTUP) }, {}, 'startupSafeMode'],
-  ['waits for block reports without any DataNode', { safeMode: STARTUP, ...heard(0) }, {}, 'noDataNodes'],
-  ['is in manual safe mode without any DataNode', { safeMode: MANUAL, ...heard(0) }, {}, 'safeMode'],
+  [
+    'reports startup safe mode only by RPC',
+    { ...UNKNOWN, ...refusing(STARTUP) },
+    {},
+    'startupSafeMode',
+  ],
+  [
+    'waits for block reports without any DataNode',
+    { safeMode: STARTUP, ...heard(0) },
+    {},
+    'noDataNodes',
+  ],
+  [
+    'is in manual safe mode without any DataNode',
+    { safeMode: MANUAL, ...heard(0) },
+    {},
+    'safeMode',
+  ],
 ])('the readiness of a standby that %s', (_, ofStandby, ofActive, kind) => {
   const standby = nameNode('nn2', 'standby', ofStandby)
   const all = [nameNode('nn1', 'active', ofActive), standby]
