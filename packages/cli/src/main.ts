@@ -72,6 +72,21 @@ check.`,
     run: async (...given) => (await import('./check/check.ts')).runCheck(...given),
   },
   {
+    name: 'client-config',
+    usage: '[-ns <nameserviceId>] [--json]',
+    description: 'print the settings with which HDFS clients follow a failover quickly',
+    help: `
+Examples:
+  baton client-config                      as Hadoop XML, with a reason for each setting
+  baton client-config -ns mycluster --json one object of keys and values
+
+The command changes no file. Copy the settings to the hosts of your applications. The short timeouts
+are not for daemons or for long administrative calls; deploy/clients.md explains why.
+Exit code: 0; 2 for wrong arguments or configuration.`,
+    run: async (...given) =>
+      (await import('./client-config/client-config.ts')).runClientConfig(...given),
+  },
+  {
     name: 'console',
     usage:
       '[--http <host:port>] [--https <host:port>] [--cert <file>] [--key <file>]' +

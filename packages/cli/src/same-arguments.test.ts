@@ -12,6 +12,7 @@ const configuration = [
 const COMMANDS = [
   ['status', 3],
   ['check', 3],
+  ['client-config', 2],
   ['console', 2],
   ['switchover', 2],
   ['drill switchover', 2],
@@ -30,7 +31,7 @@ test.each(COMMANDS)(
     expect(stderr).toMatch(/dfs\.nameservices = "mycluster" .*does not name other \(-ns\)/)
     expect(rc).toBe(code)
     const wrong = await run([...configuration, ...command.split(' '), '--jsonn'])
-    expect(wrong.stderr).toMatch(/^baton \w+: unknown option '--jsonn'.* \(see --help\)\n$/)
+    expect(wrong.stderr).toMatch(/^baton [\w-]+: unknown option '--jsonn'.* \(see --help\)\n$/)
     expect(wrong.rc).toBe(code)
   },
 )

@@ -17,6 +17,7 @@ import {
   type Finding,
   type Severity,
 } from '../core/check/findings.ts'
+import { clientWaits, renderClientWaits } from './client-advice.ts'
 import { keytabFindings } from './keytabs.ts'
 import { readFiles } from './read-files.ts'
 import { nameNodesOf } from '../core/check/name-nodes.ts'
@@ -58,8 +59,10 @@ export const runCheck = ownCommand<Options>({
     const found = await checkFiles(io, files)
     const asked = offline ? [] : await checkRunningDaemons(io, files)
     const findings = merged([...found, ...asked])
-    if (json) printJson(io, toJson(files, findings))
-    else io.stdout(render(files, findings, detectPage(io)))
+    const clients = await clientWaits(files)
+    const page = detectPage(io)
+    if (json) printJson(io, { ...toJson(files, findings), clients })
+    else io.stdout(renderClientWaits(clients, page) + render(files, findings, page))
     return Math.max(0, ...findings.map(({ severity }) => EXIT[severity]))
   },
 })
