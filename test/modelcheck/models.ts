@@ -21,6 +21,7 @@ import { ElectionModel } from './election/election-model.ts'
 import { ELECTION_STARTS } from './election/election-starts.ts'
 import { explorationInWords, explore } from './engine/explore.ts'
 import { LeaseModel } from './lease/lease-model.ts'
+import { TAKEOVER_STARTS, TakeoverModel } from './lease/takeover-model.ts'
 import { allHistories } from './zab/zab-histories.ts'
 import { ZabModel } from './zab/zab-model.ts'
 import { FRESH, LIST_STARTS, LISTS, SERVED_LISTS, SERVED_STARTS, STARTS } from './zab/zab-starts.ts'
@@ -39,6 +40,7 @@ const TOGETHER_MAX = 250
 const STARTS_OF = {
   election: () => ELECTION_STARTS,
   lease: () => [[]],
+  takeover: () => TAKEOVER_STARTS,
   zab: () => [...STARTS, FRESH],
   lists: () => LIST_STARTS,
   reconfig: () => SERVED_STARTS,
@@ -84,22 +86,24 @@ export function runModel({ model, starts, serverCount = 3, isWhole = false, ...m
   const bounds = { ...NO_FAULTS, ...more.bounds }
   const chosen = STARTS_OF[model]().filter((_, at) => starts.includes(at))
   const { txns: txnsMax, changes: changesMax, wipes: wipesMax, recent: recentCount } = bounds
+  const others = {
+    lease: () => new LeaseModel({ waitTicks: bounds.waitTicks ?? 5 }),
+    takeover: () => new TakeoverModel({ starts: chosen }),
+    election: () => new ElectionModel({ serverCount, bounds, starts: chosen }),
+  }
   const explored =
-    model === 'lease'
-      ? new LeaseModel({ waitTicks: bounds.waitTicks ?? 5 })
-      : model === 'election'
-        ? new ElectionModel({ serverCount, bounds, starts: chosen })
-        : new ZabModel({
-            serverCount,
-            bounds,
-            starts: chosen.flat(),
-            isWhole,
-            txnsMax,
-            changesMax,
-            wipesMax,
-            recentCount,
-            lists: LISTS_OF[model],
-          })
+    others[model]?.() ??
+    new ZabModel({
+      serverCount,
+      bounds,
+      starts: chosen.flat(),
+      isWhole,
+      txnsMax,
+      changesMax,
+      wipesMax,
+      recentCount,
+      lists: LISTS_OF[model],
+    })
   const found = explore(explored, { statesMax, timeMsMax })
   return { ...found, text: `${explorationInWords(found)}\n(${explored.distinctCount})` }
 }

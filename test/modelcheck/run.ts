@@ -29,6 +29,7 @@ const WHOLE = {
  */
 const STAGES = [
   ['lease', WHOLE],
+  ['takeover', WHOLE],
   ['election', { ...WHOLE, faults: 2 }],
   ['zab', { ...WHOLE, faults: 2 }],
   ['zab', { ...WHOLE, faults: 3, txns: 1 }],

@@ -121,7 +121,21 @@ export interface AcceptRecoveryRequest extends WriterRequestBase {
   /** The URL from which the segment can be downloaded. */
   readonly fromURL: string
 }
-export interface GetJournalStateResponse {
+export interface GetJournalStateRequest extends JournalRequestBase {
+  /**
+   * Baton's controller sets this if the answer may extend its lease. Only Baton's JournalNode knows
+   * the field.
+   */
+  readonly isLeaseProbe?: boolean
+}
+export interface LeaseProbeAge {
+  /**
+   * The time since the JournalNode last answered a lease probe, or since it opened the journal.
+   * Only Baton's JournalNode sends the field.
+   */
+  readonly leaseProbeAgeMs?: number
+}
+export interface GetJournalStateResponse extends LeaseProbeAge {
   readonly lastPromisedEpoch: number
   readonly httpPort: number
   /**
@@ -139,7 +153,7 @@ export interface NewEpochRequest extends JournalRequestBase {
   readonly nsInfo: NamespaceInfo
   readonly epoch: number
 }
-export interface NewEpochResponse {
+export interface NewEpochResponse extends LeaseProbeAge {
   /** The first txid of the newest segment. Absent if there is no segment. */
   readonly lastSegmentTxId?: number
 }
@@ -225,7 +239,7 @@ export const QJournalProtocol = {
   ),
   doRollback: methodWithoutResponse<DoRollbackRequest>('doRollback'),
   discardSegments: methodWithoutResponse<DiscardSegmentsRequest>('discardSegments'),
-  getJournalState: methodWithResponse<JournalRequestBase, GetJournalStateResponse>(
+  getJournalState: methodWithResponse<GetJournalStateRequest, GetJournalStateResponse>(
     'getJournalState',
   ),
   format: methodWithoutResponse<FormatRequest>('format'),
