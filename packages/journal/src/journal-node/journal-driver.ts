@@ -61,6 +61,7 @@ export class JournalDriver {
   #opened: OpenedJournal
   #run: CoreRunner<JournalInput, JournalEffect>
   #openedMs: number
+  #leaseProbedMs = -Infinity
   readonly #waiting = new Map<number, Waiting>()
   #ticket = 0
   #idle: (() => void) | undefined
@@ -109,6 +110,17 @@ export class JournalDriver {
    */
   get openedMs(): number {
     return this.#openedMs
+  }
+  /**
+   * The time since this journal last answered a lease probe of a controller. A controller that takes
+   * over relies on it, so it must never be too large. An earlier process may have answered a probe
+   * just before the journal was opened, so the age is at most the time since then.
+   */
+  get leaseProbeAgeMs(): number {
+    return Math.floor(this.#parts.clock.now() - Math.max(this.#leaseProbedMs, this.#openedMs))
+  }
+  noteLeaseProbe(): void {
+    this.#leaseProbedMs = this.#parts.clock.now()
   }
   get cache(): JournaledEditsCache | undefined {
     return this.#parts.cache

@@ -51,10 +51,11 @@ export function registerJournalProtocols(server: IpcServer, node: CalledNode): v
     isFormatted: ask(node, methods.isFormatted, ({ state }) => ({
       isFormatted: state.info !== undefined,
     })),
-    getJournalState: ask(node, methods.getJournalState, journal => {
+    getJournalState: ask(node, methods.getJournalState, (journal, request) => {
       formatted(journal)
-      const lastPromisedEpoch = journal.state.promisedEpoch
-      return { lastPromisedEpoch, ...endPoint(node) }
+      if (request.isLeaseProbe === true) journal.noteLeaseProbe()
+      const { state, leaseProbeAgeMs } = journal
+      return { lastPromisedEpoch: state.promisedEpoch, leaseProbeAgeMs, ...endPoint(node) }
     }),
     getJournalCTime: ask(node, methods.getJournalCTime, journal => ({
       resultCTime: formatted(journal).cTime,
@@ -66,7 +67,12 @@ export function registerJournalProtocols(server: IpcServer, node: CalledNode): v
       journaledEdits(journal, request.sinceTxId, request.maxTxns),
     ),
     format: pass(node, 'format', methods.format),
-    newEpoch: pass(node, 'newEpoch', methods.newEpoch),
+    newEpoch: implement(methods.newEpoch, async (request, context) => {
+      const journal = await journalInUse(node, request.jid.identifier, request.nameServiceId)
+      const response = await call<object>(journal, 'newEpoch', request, context)
+      // The age is read after the promise, so it covers every probe that saw the old epoch.
+      return { ...response, leaseProbeAgeMs: journal.leaseProbeAgeMs }
+    }),
     doPreUpgrade: pass(node, 'doPreUpgrade', methods.doPreUpgrade),
     doUpgrade: pass(node, 'doUpgrade', methods.doUpgrade),
     doFinalize: pass(node, 'doFinalize', methods.doFinalize),

@@ -3,8 +3,14 @@
  * majority fences all earlier writers (Java `QuorumJournalManager.createNewUniqueEpoch`).
  */
 import { IpcError, QJournalProtocol, RemoteException } from '@baton/hadoop'
-import type { CallOptions, Configuration, IpcClient, NamespaceInfo } from '@baton/hadoop'
-import { assert, formatAddress } from '@baton/runtime'
+import type {
+  Configuration,
+  GetJournalStateResponse,
+  IpcClient,
+  Method,
+  NamespaceInfo,
+} from '@baton/hadoop'
+import { formatAddress } from '@baton/runtime'
 import type { Address, Network } from '@baton/runtime'
 import { resolveJournalNodes, peersOf } from '../journal-node/sync/quorum-members.ts'
 import type { JournalPeers } from '../journal-node/sync/quorum-members.ts'
@@ -13,6 +19,18 @@ import { majorityOf } from '../core/writer/quorum-call.ts'
 interface CallLimits {
   readonly limitMs: number
   readonly signal?: AbortSignal
+}
+
+interface Failure {
+  readonly ok: false
+  readonly reason: string
+}
+type Answer<T> = { readonly ok: true; readonly value: T } | Failure
+
+interface ProbeAges {
+  readonly ok: true
+  /** One entry for each JournalNode of a majority. Hadoop's JournalNodes report no age. */
+  readonly probeAgesMs: readonly (number | undefined)[]
 }
 
 /**
@@ -54,49 +72,53 @@ export class JournalEpochs {
   }
 
   /**
-   * Asks each JournalNode for its promised epoch. For each one that answers within the time limit,
-   * calls `onTold` with its index and its epoch.
+   * Sends a lease probe, which asks each JournalNode for its promised epoch. For each one that
+   * answers within the time limit, calls `onAnswer` with its index and its epoch.
    */
-  ask(ipc: IpcClient, limits: CallLimits, onTold: (at: number, epoch: number) => void): void {
-    for (const at of this.#peers.all.keys()) {
-      void this.#promisedBy(ipc, at, limits).then(epoch => {
-        if (typeof epoch === 'number') onTold(at, epoch)
-      })
+  probe(ipc: IpcClient, limits: CallLimits, onAnswer: (at: number, epoch: number) => void): void {
+    const request = { ...this.#journal, isLeaseProbe: true }
+    const calls = this.#callAll(ipc, QJournalProtocol.getJournalState, request, limits)
+    for (const [at, call] of calls.entries()) {
+      void call.then(answer => answer.ok && onAnswer(at, answer.value.lastPromisedEpoch))
     }
   }
 
+  /** Asks a majority of the JournalNodes how long ago they answered the last lease probe. */
+  async readProbeAges(ipc: IpcClient, limits: CallLimits): Promise<ProbeAges | Failure> {
+    const states = await this.#readStates(ipc, limits)
+    if (!states.ok) return states
+    return { ok: true, probeAgesMs: states.value.map(({ leaseProbeAgeMs }) => leaseProbeAgeMs) }
+  }
+
   /**
-   * Makes a majority of the JournalNodes promise a higher epoch, and returns that epoch. Rejects
-   * with an `Error` that lists the failures. A JournalNode scans its open segment before it answers
-   * `newEpoch`, which can be slow, so `newEpochLimitMs` can give that call a longer timeout.
+   * Makes a majority of the JournalNodes promise a higher epoch. A JournalNode scans its open
+   * segment before it answers `newEpoch`, which can be slow, so that call has a timeout of its own.
    */
   async raise(
     ipc: IpcClient,
-    namespace: NamespaceInfo,
-    limits: CallLimits & { readonly newEpochLimitMs?: number },
-  ): Promise<number> {
-    const { newEpochLimitMs = limits.limitMs } = limits
-    const nodes = [...this.#peers.all.keys()]
-    const promised = await this.#ofMajority(nodes.map(at => this.#promisedBy(ipc, at, limits)))
-    const epoch = Math.max(...promised) + 1
-    await this.#ofMajority(
-      nodes.map(at => {
-        return this.#call(at, { ...limits, limitMs: newEpochLimitMs }, async (address, options) => {
-          const ask = { ...this.#journal, nsInfo: namespace, epoch }
-          await ipc.call(address, QJournalProtocol.newEpoch, ask, options)
-          return epoch
-        })
-      }),
+    nsInfo: NamespaceInfo,
+    limits: CallLimits & { readonly newEpochLimitMs: number },
+  ): Promise<(ProbeAges & { readonly epoch: number }) | Failure> {
+    const states = await this.#readStates(ipc, limits)
+    if (!states.ok) return states
+    const epoch = Math.max(...states.value.map(({ lastPromisedEpoch }) => lastPromisedEpoch)) + 1
+    const request = { ...this.#journal, nsInfo, epoch }
+    const longer = { ...limits, limitMs: limits.newEpochLimitMs }
+    const promised = await awaitMajority(
+      this.#callAll(ipc, QJournalProtocol.newEpoch, request, longer),
     )
-    return epoch
+    if (!promised.ok) return promised
+    const probeAgesMs = promised.value.map(({ leaseProbeAgeMs }) => leaseProbeAgeMs)
+    return { ok: true, epoch, probeAgesMs }
   }
 
-  #promisedBy(ipc: IpcClient, at: number, limits: CallLimits): Promise<number | string> {
-    return this.#call(at, limits, async (address, options) => {
-      const { getJournalState } = QJournalProtocol
-      const state = await ipc.call(address, getJournalState, this.#journal, options)
-      return state.lastPromisedEpoch
-    })
+  #readStates(
+    ipc: IpcClient,
+    limits: CallLimits,
+  ): Promise<Answer<readonly GetJournalStateResponse[]>> {
+    return awaitMajority(
+      this.#callAll(ipc, QJournalProtocol.getJournalState, this.#journal, limits),
+    )
   }
 
   get #journal(): { jid: { identifier: string }; nameServiceId: string | undefined } {
@@ -104,42 +126,41 @@ export class JournalEpochs {
     return { jid: { identifier }, nameServiceId }
   }
 
-  /** Calls one JournalNode. Returns the result, or a message if the call failed. */
-  async #call(
-    at: number,
+  #callAll<Request, Response>(
+    ipc: IpcClient,
+    method: Method<Request, Response>,
+    request: Request,
     { limitMs, signal }: CallLimits,
-    run: (address: Address, options: CallOptions) => Promise<number>,
-  ): Promise<number | string> {
-    const address = this.#peers.all[at]
-    assert(address !== undefined, 'a JournalNode that is queried must be in the list of addresses')
+  ): readonly Promise<Answer<Response>>[] {
     const connectTimeoutMs = Math.min(limitMs, CONNECT_MS_MAX)
     const options = { rpcTimeoutMs: limitMs, connectTimeoutMs, signal }
-    try {
-      return await run(address, options)
-    } catch (error) {
-      if (error instanceof RemoteException)
-        return `${formatAddress(address)}: ${error.shortMessage}`
-      if (error instanceof IpcError) return `${formatAddress(address)}: ${error.message}`
-      throw error
-    }
-  }
-
-  /** Resolves once a majority has succeeded, and rejects once that has become impossible. */
-  #ofMajority(answers: readonly Promise<number | string>[]): Promise<readonly number[]> {
-    const needed = majorityOf(answers.length)
-    return new Promise((resolve, reject) => {
-      const values: number[] = []
-      const failures: string[] = []
-      for (const answer of answers) {
-        answer.then(result => {
-          if (typeof result === 'number') values.push(result)
-          else failures.push(result)
-          if (values.length === needed) resolve([...values])
-          if (failures.length === answers.length - needed + 1) {
-            reject(new Error(`no majority of the JournalNodes: ${failures.join('; ')}`))
-          }
-        }, reject)
+    return this.#peers.all.map(async (address): Promise<Answer<Response>> => {
+      try {
+        return { ok: true, value: await ipc.call(address, method, request, options) }
+      } catch (error) {
+        if (!(error instanceof RemoteException || error instanceof IpcError)) throw error
+        const text = error instanceof RemoteException ? error.shortMessage : error.message
+        return { ok: false, reason: `${formatAddress(address)}: ${text}` }
       }
     })
   }
+}
+
+/** Resolves once a majority of the calls has succeeded, or once that has become impossible. */
+function awaitMajority<T>(calls: readonly Promise<Answer<T>>[]): Promise<Answer<readonly T[]>> {
+  const needed = majorityOf(calls.length)
+  return new Promise((resolve, reject) => {
+    const values: T[] = []
+    const reasons: string[] = []
+    for (const call of calls) {
+      call.then(answer => {
+        if (answer.ok) values.push(answer.value)
+        else reasons.push(answer.reason)
+        if (values.length === needed) resolve({ ok: true, value: [...values] })
+        if (reasons.length === calls.length - needed + 1) {
+          resolve({ ok: false, reason: `no majority of the JournalNodes: ${reasons.join('; ')}` })
+        }
+      }, reject)
+    }
+  })
 }

@@ -50,7 +50,7 @@ export class RunningController implements CoreOwner {
     if (input.kind === 'statusReplied') heartbeat.heard(input.status.state)
     if (input.kind === 'healthConnected') process.onConnected()
     if (input.kind === 'healthReplied') void process.checkAccess()
-    lease?.keeper.follow()
+    lease?.follow()
     this.parts.unkeptLease.follow()
     breadcrumb.follow(!this.#runner.isClosed && needsBreadcrumb(this.core))
   }

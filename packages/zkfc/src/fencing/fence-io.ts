@@ -39,6 +39,11 @@ export interface FenceIoOptions {
 }
 
 const UNREACHABLE: ReadonlySet<string> = new Set(['connectTimeout', 'unreachable'])
+const HOST_IS_GONE = {
+  ok: false,
+  text: 'its host does not answer, and its lease has run out',
+  unresolved: false,
+}
 
 /**
  * Performs the two stages of fencing for the controller: graceful fencing (transitionToStandby) and
@@ -82,9 +87,12 @@ export class FenceIo {
     return this.#rehearser.proofs()
   }
 
-  /** Asks the old active NameNode once to step down. `limitMs` covers the connect and the call. */
+  /**
+   * Asks the old active NameNode once to step down. `limitMs` covers the connect and the call. The
+   * request is given up early if the lease shows meanwhile that the NameNode's host is gone.
+   */
   graceful(id: number, node: NodeRef, limitMs: number): void {
-    const { ipc, connectTimeoutMs, step, runtime, targets } = this.#options
+    const { ipc, connectTimeoutMs, step, runtime, targets, lease } = this.#options
     const abort = this.#begin(id)
     this.#refreshed = this.#options.fencers.refresh()
     const cancelLimit = runtime.clock.after(limitMs, () => abort.abort())
@@ -95,17 +103,24 @@ export class FenceIo {
     }
     const address = addressOf(node, targets)
     const request = { source: 'zkfc' } as const
+    let isGone = false
+    void lease?.isGone(node, abort.signal).then(result => {
+      isGone = result
+      if (isGone) abort.abort()
+    })
     void ipc
       .call(address, HAServiceProtocol.transitionToStandby, request, options)
       .then(
         () => ({ ok: true, text: 'it confirmed standby', unresolved: false }),
         (error: unknown) => {
-          this.#wasUnreachable = error instanceof IpcError && UNREACHABLE.has(error.code)
-          return gracefulFailure(error, limitMs)
+          this.#wasUnreachable =
+            isGone || (error instanceof IpcError && UNREACHABLE.has(error.code))
+          return isGone ? HOST_IS_GONE : gracefulFailure(error, limitMs)
         },
       )
       .then(result => {
         cancelLimit()
+        abort.abort()
         this.#end(id)
         step({ kind: 'fenced', id, ...result })
       })
@@ -177,7 +192,7 @@ export class FenceIo {
     const { ok, attempts } = await fencer.fence(fenceTarget, {
       signal,
       answersAgain,
-      lease,
+      lease: lease && { tryFence: request => lease.tryFence(node, request.signal) },
       onAttempt: (attempt, number) => {
         const count = Math.max(number, methodCount)
         events.send({ kind: 'fencingAttempt', target, attempt, number, methodCount: count })

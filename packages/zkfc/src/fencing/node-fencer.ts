@@ -9,7 +9,6 @@ import type {
   FencingSurroundings,
 } from './fence-method.ts'
 import type { FenceAttempt, FenceRole, FenceTarget } from '../core/fencing/fence-results.ts'
-import type { LeaseFence } from '../lease/lease-fence.ts'
 
 import { LEASE_METHOD } from '../core/fencing/method-names.ts'
 import type { MethodRehearsal } from '../core/fencing/fence-results.ts'
@@ -41,7 +40,7 @@ export interface FenceOptions {
    * Fences the NameNode by waiting until the lease of its controller has expired. This makes the
    * fencing succeed even if no configured method does.
    */
-  readonly lease?: Pick<LeaseFence, 'tryFence'> | undefined
+  readonly lease?: Pick<FenceMethod, 'tryFence'> | undefined
   /** Called when an attempt has ended. `number` is the method's position, starting at 1. */
   readonly onAttempt?: (attempt: FenceAttempt, number: number) => void
 }

@@ -1,20 +1,29 @@
 import type { NamespaceInfo } from '@baton/hadoop'
 import { sleep } from '@baton/runtime'
 import type { Clock } from '@baton/runtime'
-import { LEASE_MARGIN_MS } from '../core/lease/lease-keeper.ts'
-import type { FenceRequest, MethodVerdict } from '../core/fencing/fence-results.ts'
+import { LEASE_MARGIN_MS, remainingLeaseMs } from '../core/lease/lease-expiry.ts'
+import type { MethodVerdict } from '../core/fencing/fence-results.ts'
+import type { NodeRef } from '../core/inputs-and-effects.ts'
+import type { Failure, ProbeAges, RaisedEpoch } from './journal-quorum.ts'
+import type { FoundLease } from './lease-znode.ts'
+import { SILENCE_CHECK_MS } from './silent-host.ts'
 
 /*
  * Fences a NameNode whose host does not answer, by waiting for its controller's lease to expire
- * (`core/lease-keeper.ts`). That controller keeps asking for evidence that its NameNode has not
- * been replaced. If it gets none for the lease time, it freezes its NameNode with SIGSTOP.
+ * (`core/lease/lease-keeper.ts`). That controller keeps asking for evidence that its NameNode has
+ * not been replaced. If it gets none for the lease time, it freezes its NameNode with SIGSTOP.
  *
  * This runs while the local controller holds the lock, after the request to step down has failed:
  * 1. Check that the lease belongs to the current breadcrumb and names the same JournalNodes, and
  *    that the local NameNode is ready to take over.
  * 2. Raise the epoch at a majority of the JournalNodes. From then on, the old controller cannot get
  *    new evidence.
- * 3. Wait for the lease time plus a margin. The old NameNode now counts as fenced.
+ * 3. Wait until the last evidence has expired (`core/lease/lease-expiry.ts`). The old NameNode now
+ *    counts as fenced.
+ *
+ * The time for which the old controller has already been silent shortens the wait only if its whole
+ * host is silent too. On a host that answers, the controller may have crashed and left its NameNode
+ * running. `sshfence` can reach such a host, and gets the whole lease time to kill that NameNode.
  *
  * As after any fence, the core reads the lock again before it activates the local NameNode. If the
  * fence is aborted after step 2, the old NameNode can no longer write, and the next attempt starts
@@ -22,19 +31,16 @@ import type { FenceRequest, MethodVerdict } from '../core/fencing/fence-results.
  */
 export interface LeaseFenceOptions {
   readonly clock: Pick<Clock, 'now' | 'after'>
-  /** Reads a NameNode's lease. Resolves with the reason if it has no valid lease. */
-  readonly readLease: (
-    namenodeId: string,
-  ) => Promise<{ readonly leaseMs: number; readonly quorum: string } | string>
-  /** Gets the namespace from the local NameNode, or the reason why it cannot take over. */
-  readonly namespace: () => Promise<NamespaceInfo | string>
+  readonly readLease: (namenodeId: string) => Promise<FoundLease | Failure>
+  /** Returns the time at which this controller first saw this version of a NameNode's lease. */
+  readonly firstSeenMs: (namenodeId: string, zxid: number) => number | undefined
+  /** Gets the namespace from the local NameNode. Fails if that NameNode cannot take over. */
+  readonly namespace: () => Promise<{ readonly ok: true; readonly info: NamespaceInfo } | Failure>
   /** Identifies the JournalNodes in this host's configuration. */
   readonly quorumName: string
-  /**
-   * Raises the promised epoch on the JournalNodes and resolves with the new epoch. Rejects with the
-   * reason if no majority accepts it.
-   */
-  readonly raise: (namespace: NamespaceInfo, signal: AbortSignal) => Promise<number>
+  readonly readProbeAges: (signal: AbortSignal) => Promise<ProbeAges | Failure>
+  readonly raise: (namespace: NamespaceInfo, signal: AbortSignal) => Promise<RaisedEpoch | Failure>
+  readonly isHostSilent: (node: NodeRef, signal: AbortSignal) => Promise<boolean>
 }
 
 export class LeaseFence {
@@ -45,36 +51,66 @@ export class LeaseFence {
   }
 
   /**
-   * Fences the target NameNode by waiting until the lease of its controller has expired. Never
-   * rejects: a failure is reported in the result.
+   * Resolves to true as soon as it is useless to wait for `node` to step down, because its host is
+   * silent and its lease has run out. This changes nothing and proves nothing: `tryFence` must
+   * follow. It runs while the request to step down is still trying to connect.
    */
-  async tryFence({ target, signal }: FenceRequest): Promise<MethodVerdict> {
-    const { readLease, quorumName } = this.#options
-    const lease = await readLease(target.namenodeId)
-    if (typeof lease === 'string') return failed(lease)
-    if (lease.quorum !== quorumName) {
-      return failed(
-        `its lease names other JournalNodes (${lease.quorum}) than this host uses (${quorumName})`,
-      )
-    }
+  async isGone(node: NodeRef, signal: AbortSignal): Promise<boolean> {
+    const lease = await this.#readLease(node)
+    if (!lease.ok || !lease.offer.marksProbes) return false
+    const ages = await this.#options.readProbeAges(signal)
+    return ages.ok && this.#expiresEarly(node, lease, ages, signal)
+  }
+
+  /**
+   * Fences `node` by waiting until the lease of its controller has expired. Never rejects: a
+   * failure is reported in the result.
+   */
+  async tryFence(node: NodeRef, signal: AbortSignal): Promise<MethodVerdict> {
+    const { clock } = this.#options
+    const lease = await this.#readLease(node)
+    if (!lease.ok) return failed(lease.reason)
     const namespace = await this.#options.namespace()
-    if (typeof namespace === 'string') return failed(namespace)
+    if (!namespace.ok) return failed(namespace.reason)
     if (signal.aborted) return failed('called off')
-    const epoch = await this.#raise(namespace, signal)
-    if (typeof epoch === 'string') return failed(epoch)
-    await sleep(this.#options.clock, lease.leaseMs + LEASE_MARGIN_MS, signal)
+    const raised = await this.#options.raise(namespace.info, signal)
+    if (!raised.ok) return failed(raised.reason)
+    const latestMs = clock.now() + lease.offer.leaseMs + LEASE_MARGIN_MS
+    const hasExpired = await this.#expiresEarly(node, lease, raised, signal)
+    if (!hasExpired) await sleep(clock, Math.max(0, latestMs - clock.now()), signal)
     if (signal.aborted) return failed('called off')
-    const cause = `epoch ${epoch} keeps it from writing, and its lease has expired, so it is frozen or down`
+    const cause = `epoch ${raised.epoch} keeps it from writing, and its lease has expired, so it is frozen or down`
     return { ok: true, cause, output: '', timedOut: false }
   }
 
-  async #raise(namespace: NamespaceInfo, signal: AbortSignal): Promise<number | string> {
-    try {
-      return await this.#options.raise(namespace, signal)
-    } catch (error) {
-      if (error instanceof Error) return error.message
-      throw error
-    }
+  async #readLease({ namenodeId }: NodeRef): Promise<FoundLease | Failure> {
+    const { readLease, quorumName } = this.#options
+    const lease = await readLease(namenodeId)
+    if (!lease.ok || lease.offer.quorum === quorumName) return lease
+    const reason = `its lease names other JournalNodes (${lease.offer.quorum}) than this host uses (${quorumName})`
+    return { ok: false, reason }
+  }
+
+  /**
+   * Waits for the rest of the lease, and resolves to true if the host is silent at its end. Resolves
+   * to false at once if the old controller is not known to have been silent.
+   */
+  async #expiresEarly(
+    node: NodeRef,
+    { offer, zxid }: FoundLease,
+    { probeAgesMs }: ProbeAges,
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    const { clock, firstSeenMs, isHostSilent } = this.#options
+    const nowMs = clock.now()
+    const renewalAgeMs = nowMs - (firstSeenMs(node.namenodeId, zxid) ?? nowMs)
+    const waitMs = remainingLeaseMs({ ...offer, renewalAgeMs, probeAgesMs })
+    if (waitMs >= offer.leaseMs + LEASE_MARGIN_MS) return false
+    const expiryMs = nowMs + waitMs
+    await sleep(clock, Math.max(0, waitMs - SILENCE_CHECK_MS), signal)
+    if (signal.aborted || !(await isHostSilent(node, signal))) return false
+    await sleep(clock, Math.max(0, expiryMs - clock.now()), signal)
+    return !signal.aborted
   }
 }
 

@@ -1,11 +1,12 @@
 import type { ZooKeeper } from '@baton/client'
 import { HAServiceProtocol } from '@baton/hadoop'
-import type { IpcClient, NamespaceInfo } from '@baton/hadoop'
+import type { IpcClient } from '@baton/hadoop'
 import { CoreRunner, DiskError, sleep, unreachable, within } from '@baton/runtime'
 import type { Address, Cancel, Runtime } from '@baton/runtime'
 import type { HeldRole } from '../core/lease/held-role.ts'
 import type { ProcessIdentity, ZkResult } from '../core/inputs-and-effects.ts'
-import { isSameProcess, LEASE_MARGIN_MS, LeaseKeeper } from '../core/lease/lease-keeper.ts'
+import { LEASE_MARGIN_MS } from '../core/lease/lease-expiry.ts'
+import { isSameProcess, LeaseKeeper } from '../core/lease/lease-keeper.ts'
 import type {
   LeaseEffect,
   LeaseInput,
@@ -16,36 +17,12 @@ import type {
 import type { LeaseReport } from '../core/controller/report.ts'
 import type { EventSender } from '../history/event-sender.ts'
 import { classifyCallError } from '../name-node/ha-service-client.ts'
+import type { JournalQuorum } from './journal-quorum.ts'
 import { LeaseFile } from './lease-file.ts'
 import type { LeaseOffer, LeaseZnode } from './lease-znode.ts'
 import type { LocalProcesses } from '../process/local-processes.ts'
 import { submitTo } from '../zookeeper/zk-session-io.ts'
 import type { BreadcrumbWrite } from '../zookeeper/zk-session-io.ts'
-
-/** Access to the epochs of the JournalNodes that hold the shared edits. */
-export interface JournalQuorum {
-  readonly journalNodes: readonly Address[]
-  /** Identifies the set of JournalNodes. It is equal on all hosts that configure the same ones. */
-  readonly name: string
-  ask(
-    ipc: IpcClient,
-    limits: { readonly limitMs: number },
-    onAnswer: (journalNode: number, epoch: number) => void,
-  ): void
-  /**
-   * Raises the promised epoch on a majority of the JournalNodes. Rejects with an `Error` that says
-   * why there is no majority.
-   */
-  raise(
-    ipc: IpcClient,
-    namespace: NamespaceInfo,
-    limits: {
-      readonly limitMs: number
-      readonly newEpochLimitMs: number
-      readonly signal: AbortSignal
-    },
-  ): Promise<number>
-}
 
 export interface LeaseIoOptions {
   readonly runtime: Pick<Runtime, 'clock' | 'disk' | 'logger'>
@@ -125,7 +102,7 @@ export class LeaseIo {
   }
 
   get #offer(): LeaseOffer {
-    return { leaseMs: this.#options.leaseMs, quorum: this.#options.quorum.name }
+    return { leaseMs: this.#options.leaseMs, quorum: this.#options.quorum.name, marksProbes: true }
   }
 
   /** Reads the lease file after a restart, and goes on enforcing the lease of the previous run. */
@@ -277,7 +254,7 @@ export class LeaseIo {
       case 'askEpochs':
         // The timeout also causes a new connection to be opened. After a network outage, the old
         // one could otherwise wait a long time for TCP's next retransmission.
-        return quorum.ask(ipc, { limitMs: leaseMs }, (journalNode, epoch) =>
+        return quorum.probe(ipc, { limitMs: leaseMs }, (journalNode, epoch) =>
           this.#step({ kind: 'epochAnswered', id: effect.id, journalNode, epoch }),
         )
       case 'askOwnState':

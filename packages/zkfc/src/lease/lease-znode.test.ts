@@ -84,9 +84,9 @@ test.each(['renew', 'writeBoth'])(
   async how => {
     const session = openSession()
     await session[how](OFFER)
-    expect(await session.read()).toMatchObject(OFFER)
+    expect(await session.read()).toMatchObject({ offer: OFFER })
     session.rewriteCrumb()
-    expect(await session.read()).toContain('has offered no lease since')
+    expect((await session.read()).reason).toContain('has offered no lease since')
   },
 )
 
@@ -94,7 +94,7 @@ test('a controller that can no longer guarantee to stop its NameNode writes empt
   const { renew, read } = openSession()
   await renew(OFFER)
   expect(await renew(undefined)).toEqual({ outcome: 'renewed' })
-  expect(await read()).toContain('has offered no lease')
+  expect((await read()).reason).toContain('has offered no lease')
 })
 
 test('the breadcrumb is still written if ZooKeeper refuses the write of the lease znode', async () => {

@@ -4,6 +4,7 @@ import { decodeJson, encodeJson } from '../storage/stored-json.ts'
 import { nameOf, namedIn } from '../core/election/active-breadcrumb.ts'
 import type { ZkResult } from '../core/inputs-and-effects.ts'
 import type { RenewalResult } from '../core/lease/lease-messages.ts'
+import type { Failure } from './journal-quorum.ts'
 import { CRUMB_NAME, LOCK_NAME, submitTo } from '../zookeeper/zk-session-io.ts'
 import type { BreadcrumbWrite } from '../zookeeper/zk-session-io.ts'
 
@@ -25,6 +26,19 @@ export interface LeaseOffer {
   readonly leaseMs: number
   /** Identifies the set of JournalNodes whose promised epochs the controller polls. */
   readonly quorum: string
+  /**
+   * True if the controller marks these polls as lease probes. The leases of older releases lack the
+   * field.
+   */
+  readonly marksProbes: boolean
+}
+
+/** A valid lease of another NameNode. */
+export interface FoundLease {
+  readonly ok: true
+  readonly offer: LeaseOffer
+  /** The `mzxid` of the lease znode, which changes with every renewal. */
+  readonly zxid: number
 }
 
 interface StoredOffer extends LeaseOffer {
@@ -180,15 +194,13 @@ export class LeaseZnode {
     })
   }
 
-  /**
-   * Reads the lease of another NameNode. If it has no valid lease, resolves with the reason as
-   * text.
-   */
-  read(namenodeId: string): Promise<LeaseOffer | string> {
+  /** Reads the lease of another NameNode. Fails if it has no valid lease. */
+  read(namenodeId: string): Promise<FoundLease | Failure> {
     const client = this.#options.client()
     const none = `the controller of ${namenodeId} has offered no lease`
     return new Promise(resolve => {
-      if (client === undefined) return resolve('there is no session with the coordination service')
+      const fail = (reason: string): void => resolve({ ok: false, reason })
+      if (client === undefined) return fail('there is no session with the coordination service')
       let crumbZxid: number | undefined
       client.submit({ kind: 'exists', path: this.#crumbPath, watch: undefined }, (_error, stat) => {
         crumbZxid = stat?.mzxid
@@ -197,12 +209,14 @@ export class LeaseZnode {
         { kind: 'getData', path: leasePath(this.#options.parentPath, namenodeId) },
         (error, found) => {
           if (error !== undefined && error.codeName !== 'noNode') {
-            return resolve(`its lease cannot be read (${error.codeName})`)
+            return fail(`its lease cannot be read (${error.codeName})`)
           }
           const offer = decodeOffer(found?.data ?? undefined)
-          if (offer === undefined) return resolve(none)
-          const isValid = offer.crumb === String(crumbZxid) || found?.stat.mzxid === crumbZxid
-          resolve(isValid ? offer : `${none} since that NameNode became active`)
+          if (found === undefined || offer === undefined) return fail(none)
+          const zxid = found.stat.mzxid
+          const isValid = offer.crumb === String(crumbZxid) || zxid === crumbZxid
+          if (!isValid) return fail(`${none} since that NameNode became active`)
+          resolve({ ok: true, offer, zxid })
         },
       )
     })
@@ -240,8 +254,8 @@ function failure({ codeName, path }: ZooKeeperError): RenewalResult {
  * controller.
  */
 function decodeOffer(data: Uint8Array | undefined): StoredOffer | undefined {
-  const { leaseMs, quorum, crumb } = decodeJson<StoredOffer>(data) ?? {}
+  const { leaseMs, quorum, crumb, marksProbes } = decodeJson<StoredOffer>(data) ?? {}
   if (typeof leaseMs !== 'number' || !(leaseMs > 0)) return undefined
   if (typeof quorum !== 'string' || typeof crumb !== 'string') return undefined
-  return { leaseMs, quorum, crumb }
+  return { leaseMs, quorum, crumb, marksProbes: marksProbes === true }
 }

@@ -5,11 +5,14 @@ import type { ZkfcConfig } from '../config/config.ts'
 import { deriveHeldRole } from '../core/lease/held-role.ts'
 import type { ZkFailoverController } from '../core/controller/zk-failover-controller.ts'
 import { LeaseFence } from './lease-fence.ts'
+import { addressOf } from '../config/ha-service-target.ts'
 import type { HaServiceTarget } from '../config/ha-service-target.ts'
 import type { EventSender } from '../history/event-sender.ts'
 import { LeaseIo } from './lease-io.ts'
-import type { JournalQuorum } from './lease-io.ts'
-import { LeaseZnode } from './lease-znode.ts'
+import type { Failure, JournalQuorum } from './journal-quorum.ts'
+import { LeaseWatch } from './lease-watch.ts'
+import { leasePath, LeaseZnode } from './lease-znode.ts'
+import { isHostSilent } from './silent-host.ts'
 import type { LocalProcesses } from '../process/local-processes.ts'
 import type { Targets } from '../config/ha-service-target.ts'
 import type { ZkSessionIo } from '../zookeeper/zk-session-io.ts'
@@ -22,6 +25,8 @@ import type { ZkSessionIo } from '../zookeeper/zk-session-io.ts'
 export interface Lease {
   readonly keeper: LeaseIo
   readonly fence: LeaseFence
+  /** Call this after each input that the controller has handled. */
+  follow(): void
 }
 
 export interface LeaseSurroundings {
@@ -44,48 +49,66 @@ export function createLease(surroundings: LeaseSurroundings): Lease {
   const { namenodeId } = targets.local.ref
   const znode = new LeaseZnode({ parentPath, acl, namenodeId, client: () => zk.client })
   const keeper = new LeaseIo({
-    ...{ runtime, leaseMs, quorum, znode, processes, ipc, events },
+    runtime,
+    leaseMs,
+    quorum,
+    znode,
+    processes,
+    ipc,
+    events,
     path: `${path}.lease`,
     own: targets.local.address,
     others: targets.others.map(({ address }) => address),
     role: () => deriveHeldRole(core),
     isPaused: () => core.isPaused,
   })
+  const watches = new Map(
+    targets.others.map(({ ref: { namenodeId: id } }) => [
+      id,
+      new LeaseWatch(runtime.clock, leasePath(parentPath, id)),
+    ]),
+  )
+  const limitMs = config.getJournalStateMs
   const fence = new LeaseFence({
     clock: runtime.clock,
     readLease: id => znode.read(id),
+    firstSeenMs: (id, zxid) => watches.get(id)?.firstSeenMs(zxid),
     namespace: () => fetchNamespace(targets.local, ipc),
     quorumName: quorum.name,
+    readProbeAges: signal => quorum.readProbeAges(ipc, { limitMs, signal }),
     raise: (namespace, signal) =>
-      quorum.raise(ipc, namespace, {
-        limitMs: config.getJournalStateMs,
-        newEpochLimitMs: config.newEpochMs,
-        signal,
-      }),
+      quorum.raise(ipc, namespace, { limitMs, newEpochLimitMs: config.newEpochMs, signal }),
+    isHostSilent: (node, signal) => {
+      const { host, port } = addressOf(node, targets.others)
+      return isHostSilent(runtime, host, [port, node.zkfcPort], signal)
+    },
   })
-  return { keeper, fence }
+  const follow = (): void => {
+    keeper.follow()
+    for (const watch of watches.values()) watch.follow(zk.client)
+  }
+  return { keeper, fence, follow }
 }
 
 const OWN_NAMENODE_MS_MAX = 5000
 
-/**
- * Returns the namespace of our NameNode, or a message saying why that NameNode cannot take over.
- */
+/** Returns the namespace of our NameNode. Fails if that NameNode cannot take over. */
 async function fetchNamespace(
   { address }: HaServiceTarget,
   ipc: IpcClient,
-): Promise<NamespaceInfo | string> {
+): Promise<{ readonly ok: true; readonly info: NamespaceInfo } | Failure> {
+  const fail = (what: string): Failure => ({ ok: false, reason: `our own NameNode ${what}` })
   const limits = { rpcTimeoutMs: OWN_NAMENODE_MS_MAX, connectTimeoutMs: OWN_NAMENODE_MS_MAX }
   try {
     const status = await ipc.call(address, HAServiceProtocol.getServiceStatus, {}, limits)
     if (!status.readyToBecomeActive && status.state !== 'active') {
-      return `our own NameNode is not ready: ${status.notReadyReason ?? 'it does not say why'}`
+      return fail(`is not ready: ${status.notReadyReason ?? 'it does not say why'}`)
     }
     const { info } = await ipc.call(address, NamenodeProtocol.versionRequest, {}, limits)
-    return info
+    return { ok: true, info }
   } catch (error) {
-    if (error instanceof RemoteException) return `our own NameNode says: ${error.shortMessage}`
-    if (error instanceof IpcError) return `our own NameNode does not answer: ${error.message}`
+    if (error instanceof RemoteException) return fail(`says: ${error.shortMessage}`)
+    if (error instanceof IpcError) return fail(`does not answer: ${error.message}`)
     throw error
   }
 }

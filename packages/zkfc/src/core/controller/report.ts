@@ -141,6 +141,11 @@ export interface LeaseReport {
    */
   readonly quorum: string
   /**
+   * True if the controller marks its lease probes, so that a successor can see how long it has been
+   * silent. Older releases lack the field.
+   */
+  readonly marksProbes?: boolean
+  /**
    * Why the controller holds no lease for its active NameNode. Empty if it holds one. Null if the
    * NameNode is not active, or the first attempt is still running.
    */

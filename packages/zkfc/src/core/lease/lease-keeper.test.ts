@@ -1,6 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { LEASE_MARGIN_MS, LeaseKeeper } from './lease-keeper.ts'
+import { LEASE_MARGIN_MS } from './lease-expiry.ts'
+import { LeaseKeeper } from './lease-keeper.ts'
 
 const LEASE_MS = 4000
 const IDENTITY = { pid: 7, startTicks: '1', bootId: 'b' }

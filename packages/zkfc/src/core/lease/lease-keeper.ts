@@ -1,10 +1,11 @@
-import { assert, Effects, unreachable } from '@baton/runtime'
-import type { Core } from '@baton/runtime'
+import { assert, Effects, enterPhase, unreachable } from '@baton/runtime'
+import type { Core, PhaseTable } from '@baton/runtime'
 import type { RoleStage } from './held-role.ts'
 import type { ProcessIdentity } from '../inputs-and-effects.ts'
 import { reasonToKill } from '../kill-decision.ts'
 import type { FrozenFacts } from '../kill-decision.ts'
 import { isUnchangedAtMajority, majorityEpoch, newerEpochAtMajority } from './lease-epochs.ts'
+import { LEASE_MARGIN_MS } from './lease-expiry.ts'
 import type { Epochs } from './lease-epochs.ts'
 import type {
   LeaseEffect,
@@ -24,8 +25,7 @@ import type { WaitingClients } from './waiting-clients.ts'
  * Keeps the lease of an active NameNode. The lease is this controller's guarantee to freeze its
  * NameNode with SIGSTOP before another NameNode can take over without a fencing method. The
  * controller that takes over (the successor) runs `fencing/lease-fence.ts`: it takes the lock,
- * raises the epoch at a majority of the JournalNodes, and then waits for the lease time plus a
- * margin.
+ * raises the epoch at a majority of the JournalNodes, and then waits until the lease has expired.
  *
  * The controller keeps asking the JournalNodes and ZooKeeper whether a successor is taking over.
  * In this file, "evidence" is an answer which shows that none is. Each such answer lets the
@@ -39,13 +39,6 @@ import type { WaitingClients } from './waiting-clients.ts'
  *   other controller holds the lock or has written the breadcrumb. During a takeover, at least one
  *   of those znodes always names the successor. A ping or a read alone would prove nothing, because
  *   a ZooKeeper server that is cut off from its ensemble still answers both.
- *
- * | phase     | meaning                                                                         |
- * | off       | The NameNode is not active.                                                     |
- * | preparing | The keeper reads the epochs and writes the lease file. No lease is offered yet. |
- * | kept      | The NameNode runs, and the keeper collects evidence.                            |
- * | frozen    | The lease ran out. The NameNode gets SIGCONT whenever new evidence arrives.     |
- * | killing   | `kill-decision.ts` has found a reason to kill the frozen NameNode.              |
  *
  * After a restart or a long stall of the controller, the lease has already run out. Meanwhile the
  * NameNode may have stepped down, or even become active again with a newer epoch, and once it is
@@ -62,8 +55,24 @@ export interface LeaseSettings {
   readonly journalNodeCount: number
 }
 
+type LeasePhase = 'off' | 'preparing' | 'kept' | 'frozen' | 'killing'
+
+/** From every phase, the keeper returns to `off` when the NameNode has stepped down or exited. */
+const PHASES: PhaseTable<LeasePhase> = {
+  /** The NameNode is not active. A restarted controller goes on with the lease of its last run. */
+  off: { next: ['preparing', 'kept'] },
+  /** The keeper reads the epochs and writes the lease file. No lease is offered yet. */
+  preparing: { next: ['preparing', 'kept'] },
+  /** The NameNode runs, and the keeper collects evidence. */
+  kept: { next: ['preparing', 'frozen'] },
+  /** The lease ran out. The NameNode gets SIGCONT when new evidence arrives. */
+  frozen: { next: ['kept', 'killing'] },
+  /** `kill-decision.ts` has found a reason to kill the frozen NameNode. */
+  killing: { next: [] },
+}
+
 export interface LeaseState {
-  phase: 'off' | 'preparing' | 'kept' | 'frozen' | 'killing'
+  phase: LeasePhase
   identity: ProcessIdentity | null
   /**
    * How far the controller had got in making our NameNode active, at the last moment at which it
@@ -165,12 +174,6 @@ interface Renewal {
    */
   readonly epochs: Epochs
 }
-
-/**
- * The controller that takes over waits this much longer than the lease time, to allow for clocks
- * that run at different rates.
- */
-export const LEASE_MARGIN_MS = 1000
 
 /**
  * How many rounds of epoch requests to the JournalNodes are remembered. An answer to an older round
@@ -349,7 +352,7 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     const s = this.state
     if (s.identity === null || !isSameProcess(s.identity, identity)) {
       this.#reset()
-      s.phase = 'preparing'
+      enterPhase(PHASES, s, 'preparing')
       s.identity = identity
       s.epochs = this.#noEpochs()
       s.roundMs = this.#now
@@ -381,7 +384,7 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
 
   #onRestored({ identity, epochs }: LeaseRecord, isStopped: boolean): void {
     const s = this.state
-    s.phase = 'kept'
+    enterPhase(PHASES, s, 'kept')
     s.identity = identity
     s.wasOffered = true
     s.epochs = this.#noEpochs()
@@ -401,14 +404,14 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     if (problem !== undefined) return this.#prepareAgainLater(problem)
     // No other controller can rely on the lease before the lease znode is written. So it is safe to
     // count the lease time from now.
-    s.phase = 'kept'
+    enterPhase(PHASES, s, 'kept')
     s.evidenceMs = this.#now
   }
 
   #prepareAgainLater(problem: string): void {
     const s = this.state
     if (s.phase === 'frozen') this.#thaw('no other controller can rely on its lease')
-    s.phase = 'preparing'
+    enterPhase(PHASES, s, 'preparing')
     s.epochs = this.#noEpochs()
     s.roundMs = this.#now + PREPARE_AGAIN_MS
     this.#dropRequests()
@@ -595,7 +598,7 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
 
   #freeze(): void {
     const s = this.state
-    s.phase = 'frozen'
+    enterPhase(PHASES, s, 'frozen')
     s.frozenMs = this.#now
     s.isFreezeVerified = false
     s.waitingClients = null
@@ -605,7 +608,7 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
 
   #thaw(reason: string): void {
     const s = this.state
-    s.phase = 'kept'
+    enterPhase(PHASES, s, 'kept')
     s.signalMs = Infinity
     this.#signal('continue')
     if (s.isFreezeVerified) this.#report('thawed', reason, this.#frozenForMs)
@@ -631,7 +634,7 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     const newerEpoch = s.isBaselineProof ? newerEpochAtMajority(s.baseline, s.epochs) : undefined
     const reason = reasonToKill({ isPaused: this.#isPaused, frozen: { ...news, newerEpoch } })
     if (reason === undefined) return
-    s.phase = 'killing'
+    enterPhase(PHASES, s, 'killing')
     s.killReason = reason
     s.roundMs = Infinity
     this.#dropRequests()

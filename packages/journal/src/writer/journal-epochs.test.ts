@@ -1,0 +1,43 @@
+import { IpcClient } from '@baton/hadoop'
+import { sleep } from '@baton/runtime'
+import { expect, test } from 'vitest'
+import { NAMESPACE } from '../../test/journal-world.ts'
+import { QuorumCluster } from '../../test/quorum-cluster.ts'
+import { JournalEpochs } from './journal-epochs.ts'
+
+const NAMES = ['jn1', 'jn2', 'jn3']
+const LIMITS = { limitMs: 1000, newEpochLimitMs: 1000 }
+const epochs = new JournalEpochs({ all: NAMES.map(host => ({ host, port: 8485 })), journalId: 'j' })
+
+async function asController(cluster, work) {
+  let result
+  cluster.sim.host('controller').spawn('zkfc', async runtime => {
+    result = await work(new IpcClient(runtime, { user: 'hdfs' }), runtime.clock)
+  })
+  await cluster.sim.runUntil(() => result !== undefined)
+  return result.probeAgesMs.map(ms => Math.round(ms / 1000))
+}
+
+test('the JournalNodes report the age of the last lease probe, which other requests do not reset', async () => {
+  const cluster = new QuorumCluster({ seed: 1 })
+  await cluster.activeWriter()
+  await cluster.sim.runFor(60_000)
+  const seconds = await asController(cluster, async (ipc, clock) => {
+    epochs.probe(ipc, LIMITS, () => {})
+    await sleep(clock, 3000)
+    await epochs.readProbeAges(ipc, LIMITS)
+    await sleep(clock, 4000)
+    return epochs.raise(ipc, NAMESPACE, LIMITS)
+  })
+  expect(seconds).toEqual([7, 7])
+})
+
+test('a restarted JournalNode assumes that it answered a lease probe just before the restart', async () => {
+  const cluster = new QuorumCluster({ seed: 2 })
+  await cluster.activeWriter()
+  await cluster.sim.runFor(60_000)
+  cluster.kill('jn1')
+  await cluster.restart('jn2')
+  const seconds = await asController(cluster, ipc => epochs.raise(ipc, NAMESPACE, LIMITS))
+  expect(seconds.sort()).toEqual([0, 60])
+})

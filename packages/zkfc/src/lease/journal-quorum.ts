@@ -1,0 +1,46 @@
+import type { IpcClient, NamespaceInfo } from '@baton/hadoop'
+import type { Address } from '@baton/runtime'
+
+export interface Failure {
+  readonly ok: false
+  readonly reason: string
+}
+
+export interface ProbeAges {
+  readonly ok: true
+  /**
+   * For each JournalNode of a majority, the time since it last answered a lease probe. Hadoop's
+   * JournalNodes do not report that.
+   */
+  readonly probeAgesMs: readonly (number | undefined)[]
+}
+
+/** An epoch that a majority has promised, with the ages that they reported at that moment. */
+export interface RaisedEpoch extends ProbeAges {
+  readonly epoch: number
+}
+
+interface Limits {
+  readonly limitMs: number
+  readonly signal?: AbortSignal
+}
+
+/** Access to the epochs of the JournalNodes that hold the shared edits. */
+export interface JournalQuorum {
+  readonly journalNodes: readonly Address[]
+  /** Identifies the set of JournalNodes. It is equal on all hosts that configure the same ones. */
+  readonly name: string
+  /** Sends a lease probe, which asks each JournalNode for its promised epoch. */
+  probe(
+    ipc: IpcClient,
+    limits: Limits,
+    onAnswer: (journalNode: number, epoch: number) => void,
+  ): void
+  readProbeAges(ipc: IpcClient, limits: Limits): Promise<ProbeAges | Failure>
+  /** Raises the promised epoch on a majority of the JournalNodes. */
+  raise(
+    ipc: IpcClient,
+    namespace: NamespaceInfo,
+    limits: Limits & { readonly newEpochLimitMs: number },
+  ): Promise<RaisedEpoch | Failure>
+}
