@@ -27,6 +27,10 @@ const COMMANDS: readonly (readonly [RegExp, Run])[] = [
   [/kill its process \(kill -9\)/, host => host.running('namenode').kill()],
   [/stop the NameNode process of \w+/, host => host.running('namenode').stop()],
   [/started again/, host => host.start('namenode')],
+  [
+    /let the DataNodes connect to ([\d.]+)/,
+    ({ hosts }, [address = '']) => (hosts.host(address).blocksDataNodes = false),
+  ],
   [/hdfs dfsadmin -safemode leave/, host => host.hosts.leaveSafeMode()],
   [/baton (resume|retry|switchover|zkfc -formatZK)/, (host, [args = '']) => host.baton(args, 'Y')],
   [
@@ -49,7 +53,7 @@ const FOR_OTHERS = / \(Hadoop's own: [^)]*\)| If it is intended: .*/g
  */
 export function actionsFor(advice: string, hosts: Hosts, operatorHost: Host): readonly Action[] {
   const text = advice.replaceAll(FOR_OTHERS, '')
-  return [...commandsIn(text, hosts, operatorHost), ...correctionsIn(text, hosts, operatorHost)]
+  return [...correctionsIn(text, hosts, operatorHost), ...commandsIn(text, hosts, operatorHost)]
 }
 
 function commandsIn(text: string, hosts: Hosts, operatorHost: Host): readonly Action[] {

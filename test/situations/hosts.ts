@@ -9,6 +9,7 @@ import type { Child, ChildOptions, Ended, Teardown } from '../harness/child.ts'
 import { eventsIn } from '../harness/controller-events.ts'
 import { BATON, temporaryDirectory } from '../harness/paths.ts'
 import { writeSite } from '../harness/site.ts'
+import { startDataNodes } from './data-nodes.ts'
 
 /*
  * A small cluster of three hosts. Each host is a loopback address with its own files and processes.
@@ -54,6 +55,7 @@ export class Hosts {
   readonly directory: string
   readonly all: readonly Host[]
   readonly #teardown: Teardown
+  #hasDataNodes = false
 
   private constructor(directory: string, ports: readonly number[], teardown: Teardown) {
     this.directory = directory
@@ -108,6 +110,14 @@ export class Hosts {
     for (const host of this.nameNodes) await host.setSafeMode(false)
   }
 
+  /** Starts the DataNodes, which then run until the end of the test. */
+  startDataNodes(): void {
+    if (this.#hasDataNodes) return
+    this.#hasDataNodes = true
+    const reachable = () => this.nameNodes.filter(host => !host.blocksDataNodes)
+    this.#teardown.add(startDataNodes(() => reachable().map(host => host.rpcAddress)))
+  }
+
   get nameNodes(): readonly Host[] {
     return this.all.slice(0, 2)
   }
@@ -146,6 +156,8 @@ export class Host {
    * values below, the simulated operator does not correct them.
    */
   usual: ReadonlyMap<string, string> = new Map()
+  /** True if the firewall of this host keeps the DataNodes from its NameNode. */
+  blocksDataNodes = false
   /**
    * The wrong configuration values that the current test case has written to this host's files, by
    * key.
@@ -174,6 +186,10 @@ export class Host {
 
   port(usual: UsualPort): number {
     return this.#ports.get(usual) ?? 0
+  }
+
+  get rpcAddress(): { readonly host: string; readonly port: number } {
+    return { host: this.address, port: this.port(8020) }
   }
 
   async listens(port: UsualPort): Promise<boolean> {
@@ -205,6 +221,18 @@ export class Host {
     const hasNoticed = (): boolean =>
       controller.exitCode !== undefined || health() !== 'notResponding'
     await until(`the controller on ${this.name} notices its NameNode`, hasNoticed)
+  }
+
+  /** Restarts the standby NameNode, and waits until its controller watches the lock again. */
+  async restartNameNode(): Promise<void> {
+    const controller = this.running('baton-zkfc')
+    const count = (kind: string): number =>
+      eventsIn(controller.log).filter(event => event.kind === kind).length
+    const [leftCount, watchCount] = [count('electionLeft'), count('lockHeldByOther')]
+    await this.running('namenode').stop()
+    await until('the controller has left the election', () => count('electionLeft') > leftCount)
+    await this.start('namenode')
+    await until('the controller watches the lock', () => count('lockHeldByOther') > watchCount)
   }
 
   /**
@@ -273,12 +301,45 @@ export class Host {
 
   async setSafeMode(isOn: boolean): Promise<void> {
     const client = new IpcClient(createNodeRuntime(), { user: userInfo().username })
-    const to = { host: this.address, port: this.port(8020) }
+    const to = this.rpcAddress
     try {
       await client.call(to, NamespaceProtocol.setSafeMode, { on: isOn }, { rpcTimeoutMs: 5_000 })
     } finally {
       client.close()
     }
+  }
+
+  /** Writes at least `count` edits to this host's NameNode, by creating deep directories. */
+  async writeEdits(count: number): Promise<void> {
+    const client = new IpcClient(createNodeRuntime(), { user: userInfo().username })
+    const depth = 60
+    try {
+      for (let done = 0; done < count; done += depth) {
+        const path = `/${done}${'/d'.repeat(depth - 1)}`
+        await client.call(this.rpcAddress, NamespaceProtocol.mkdir, { path }, { rpcTimeoutMs: 0 })
+      }
+    } finally {
+      client.close()
+    }
+  }
+
+  /**
+   * Makes this host's coordination server the leader. It wins an election against a server that has
+   * missed a write.
+   */
+  async leadEnsemble(): Promise<void> {
+    const [current, outdated] = this.hosts.all.filter(host => host !== this)
+    if (current === undefined || outdated === undefined) throw new Error('a host is missing')
+    const writes = async (): Promise<boolean> => {
+      const server = `${this.address}:${this.port(2181)}`
+      return (await this.baton(`zkcli -server ${server} set /hadoop-ha x`)).exitCode === 0
+    }
+    await outdated.signal('baton-server', 'SIGKILL')
+    await until('the other two servers have committed a write', writes)
+    await current.signal('baton-server', 'SIGKILL')
+    await outdated.start('baton-server')
+    await until(`${this.name} leads the ensemble`, writes)
+    await current.start('baton-server')
   }
 
   /** Deletes the data of the coordination server, which must not be running. */

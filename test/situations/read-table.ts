@@ -20,6 +20,8 @@ export interface Situation {
 /** The output of Baton's commands that the operator sees in one test case. */
 export interface Says {
   readonly status: readonly string[]
+  /** The prediction for the loss of a host. It is empty if the test case does not check it. */
+  readonly estimate: readonly string[]
   readonly advice: readonly string[]
   readonly history: readonly string[]
 }
@@ -38,13 +40,18 @@ export function readTable(): readonly Situation[] {
       isAlways: title.endsWith(ALWAYS),
       given: of('given'),
       do: of('do'),
-      says: { status: of('status'), advice: of('advice'), history: of('history') },
+      says: {
+        status: of('status'),
+        estimate: of('estimate'),
+        advice: of('advice'),
+        history: of('history'),
+      },
     }
   })
 }
 
 const INDENT = 11
-const WORDS = ['status', 'advice', 'history'] as const
+const WORDS = ['status', 'estimate', 'advice', 'history'] as const
 
 /**
  * Formats the output `found` as in `situations.txt`. A line that matches its pattern in `expected`

@@ -72,7 +72,7 @@ export class Stage {
     await this.#options.onShown?.(shown)
     const { actions, last } = await this.#follow()
     const history = await this.#newChanges(oldCount, expected)
-    return { says: { ...this.#summarize(shown), history }, actions, last }
+    return { says: { ...this.#summarize(shown, expected), history }, actions, last }
   }
 
   async readStatus(): Promise<Shown> {
@@ -81,11 +81,13 @@ export class Stage {
     return { exitCode, text, advice, isHealthy: exitCode === 0 && advice.length === 0 }
   }
 
-  #summarize({ exitCode, text, advice }: Shown): Omit<Says, 'history'> {
+  #summarize({ exitCode, text, advice }: Shown, expected: Says): Omit<Says, 'history'> {
     const { hosts } = this
     const [first = ''] = text.split('\n')
     const status = `${exitCode}  ${hosts.named(first.replace(/^mycluster: /, ''))}`
-    return { status: [status], advice: advice.map(line => hosts.named(line)) }
+    const [, prediction = ''] = /loses power or network: (.*)$/m.exec(text) ?? []
+    const estimate = expected.estimate.map(() => prediction)
+    return { status: [status], estimate, advice: advice.map(line => hosts.named(line)) }
   }
 
   /** Brings the cluster into a healthy state in which nn1 is active. */
@@ -109,7 +111,7 @@ export class Stage {
     const endAt = Date.now() + this.#options.patienceMs
     for (;;) {
       const shown = await this.readStatus()
-      const found = { ...this.#summarize(shown), history: expected.history }
+      const found = { ...this.#summarize(shown, expected), history: expected.history }
       if (isAsExpected(found, expected) || Date.now() > endAt) return shown
       await sleep(POLL_EVERY_MS)
     }
@@ -206,6 +208,11 @@ async function doAt(host: Host, what: string): Promise<void> {
   if (key !== undefined) return host.set(key, value)
   if (what === 'no power') return host.cutPower()
   if (what === 'lose the data of baton-server') return host.loseCoordinationData()
+  if (what === 'start the DataNodes') return host.hosts.startDataNodes()
+  if (what === 'block the DataNodes') return void (host.blocksDataNodes = true)
+  if (what === 'lead the ensemble') return host.leadEnsemble()
+  const [, editCount] = /^write (\d+) edits$/.exec(what) ?? []
+  if (editCount !== undefined) return host.writeEdits(Number(editCount))
   if (what === 'safe mode') return host.setSafeMode(true)
   if (what === 'the NameNode gives up') return host.untilNameNodeEnds()
   const [verb = '', ...names] = what.split(/,? /)
@@ -214,6 +221,7 @@ async function doAt(host: Host, what: string): Promise<void> {
     names.join() === 'all' ? DAEMONS.toReversed() : names.map(name => host.daemon(name))
   for (const daemon of daemons) {
     if (verb === 'start') await host.start(daemon)
+    else if (verb === 'restart' && daemon === 'namenode') await host.restartNameNode()
     else if (verb === 'restart') await host.restart(daemon)
     else if (verb === 'kill' || verb === 'hang') await host.signal(daemon, SIGNALS[verb])
     else throw new Error(`nobody knows how to "${what}"`)

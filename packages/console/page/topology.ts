@@ -129,15 +129,16 @@ function talk(to: 'left' | 'right', what: string, left: Column, right: Column): 
 }
 
 function nameNode(node: NameNodeStatus): Part {
-  const { id: name, address, state, silence, isHealthy, isInSafeMode } = node
+  const { id: name, address, state, silence, isHealthy, isInSafeMode, obstacle } = node
   if (state === null) {
     return { grade: 'missing', name, state: 'no answer', address, facts: [silence] }
   }
-  const isServing = isHealthy !== false && isInSafeMode !== true
+  const isServing = isHealthy !== false && !obstacle
   const { lastTxid, behindTxns } = node
   const facts = [
     isHealthy === false ? 'not healthy' : undefined,
     isInSafeMode === true ? 'in safe mode' : undefined,
+    obstacle?.kind.endsWith('DataNodes') ? obstacle.text : undefined,
     lastTxid === null ? undefined : `txid ${txidText(lastTxid, behindTxns ?? 0)}`,
     fencingText(node),
   ]

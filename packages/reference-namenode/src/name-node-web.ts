@@ -1,31 +1,34 @@
 import { jmxText } from '@baton/journal'
 import type { HttpAnswer } from '@baton/runtime'
 
-/** Two attributes of Hadoop's JMX bean `NameNodeInfo`. */
-export interface NameNodeInfo {
-  /** The reason for safe mode, or an empty string if safe mode is off. */
-  readonly Safemode: string
-  /** A JSON text with the field `LastAppliedOrWrittenTxId`. */
-  readonly JournalTransactionInfo: string
+/** The attributes of Hadoop's JMX beans that the reference NameNode reports, by bean. */
+export interface NameNodeBeans {
+  readonly NameNodeInfo: {
+    /** The reason for safe mode, or an empty string if safe mode is off. */
+    readonly Safemode: string
+    /** A JSON text with the field `LastAppliedOrWrittenTxId`. */
+    readonly JournalTransactionInfo: string
+    /** A JSON text with the field `lastContact` for each DataNode. */
+    readonly LiveNodes: string
+  }
+  readonly FSNamesystemState: { readonly NumLiveDataNodes: number }
 }
 
-const BEAN = 'Hadoop:service=NameNode,name=NameNodeInfo'
-
 /**
- * Answers a GET request for `/jmx`. The only JMX bean is `NameNodeInfo`. The query `qry=BEAN`
- * returns the whole bean, and `get=BEAN::ATTRIBUTE` returns one attribute. `target` is the path and
- * query of the request.
+ * Answers a GET request for `/jmx`. The query `qry=BEAN` returns a whole bean, and
+ * `get=BEAN::ATTRIBUTE` returns one attribute. `target` is the path and query of the request.
  */
-export function answerWeb(info: NameNodeInfo, target: string): HttpAnswer {
+export function answerWeb(all: NameNodeBeans, target: string): HttpAnswer {
   const base = 'http://namenode'
   const url = URL.canParse(target, base) ? new URL(target, base) : undefined
   if (url?.pathname !== '/jmx') return json({ message: 'not found: only /jmx is available' }, 404)
-  const [name, attribute] = url.searchParams.get('get')?.split('::') ?? []
-  const isAsked = [name, url.searchParams.get('qry') ?? BEAN].includes(BEAN)
-  const entries = Object.entries(info).filter(
-    ([key]) => attribute === undefined || key === attribute,
-  )
-  const beans = isAsked ? [{ name: BEAN, ...Object.fromEntries(entries) }] : []
+  const query = url.searchParams.get('get') ?? url.searchParams.get('qry')
+  const [asked, attribute] = query?.split('::') ?? []
+  const beans = Object.entries(all).flatMap(([bean, values]: [string, object]) => {
+    const name = `Hadoop:service=NameNode,name=${bean}`
+    const entries = Object.entries(values).filter(([key]) => key === (attribute ?? key))
+    return name === (asked ?? name) ? [{ name, ...Object.fromEntries(entries) }] : []
+  })
   return json({ beans }, 200)
 }
 

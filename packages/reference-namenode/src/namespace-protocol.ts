@@ -1,5 +1,5 @@
 /** The RPC protocol with which clients read and write the reference NameNode's namespace. */
-import { defineMethod, emptyShape, javaShape } from '@baton/hadoop'
+import { defineJsonMethod, defineMethod, emptyShape, javaShape } from '@baton/hadoop'
 import {
   AppendRequestSchema,
   AppendResponseSchema,
@@ -82,6 +82,8 @@ export const NamespaceProtocol = {
     javaShape<ReadRequest>(ReadRequestSchema),
     javaShape<ReadResponse>(ReadResponseSchema),
   ),
+  /** Reports that the DataNode `name` is alive. It stands in for Hadoop's DatanodeProtocol. */
+  sendHeartbeat: defineJsonMethod<{ readonly name: string }, object>(NAME, 'sendHeartbeat'),
   setSafeMode: defineMethod(
     NAME,
     'setSafeMode',

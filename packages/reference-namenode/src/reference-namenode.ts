@@ -19,6 +19,7 @@ import {
   NAMENODE_RPC_PORT_DEFAULT,
   promoteKeys,
   serviceRpcAddress,
+  STAND_IN_KEYS,
   type CallContext,
   type Configuration,
   type RequestSource,
@@ -38,8 +39,10 @@ import { EditLogTailer } from './edit-log-tailer.ts'
 import type { EditLogWriter, Logged } from './edit-log-writer.ts'
 import { JournalFollower } from './journal-follower.ts'
 import { READ_COUNT_MAX, type EditOperation } from './core/namespace.ts'
-import { answerWeb, type NameNodeInfo } from './name-node-web.ts'
+import { answerWeb, type NameNodeBeans } from './name-node-web.ts'
+import { DataNodes } from './core/data-nodes.ts'
 import {
+  MANUAL_SAFE_MODE_TIP,
   notReadyReason,
   refuseHealth,
   refuseNamespaceCall,
@@ -119,7 +122,8 @@ export class ReferenceNameNode {
   #resolveEnded: (ended: Ended) => void = () => {}
   #ended = false
   #state: RoleState = 'standby'
-  #safeMode: boolean
+  #isManualSafeMode: boolean
+  readonly #dataNodes: DataNodes
   /** The transition to active that is in progress, if any. */
   #takeOver: TakeOver | undefined
   #writer: EditLogWriter | undefined
@@ -164,14 +168,15 @@ export class ReferenceNameNode {
       tailer: this.#tailer,
       clock: runtime.clock,
       logger: this.#logger,
-      intervalMs: options.tailIntervalMs ?? TAIL_INTERVAL_MS,
+      intervalMs: options.tailIntervalMs ?? tailIntervalMs(conf),
       onDamaged: ({ message }) => {
         void this.#end({ exitCode: 1, reason: `standby cannot follow the edits: ${message}` })
       },
     })
     this.#automaticFailover = isAutomaticFailoverEnabled(conf, nameserviceId)
     this.#notActiveInSafeMode = conf.getBoolean(NOT_ACTIVE_IN_SAFE_MODE, false)
-    this.#safeMode = options.safeMode ?? false
+    this.#isManualSafeMode = options.safeMode ?? false
+    this.#dataNodes = new DataNodes(conf.read(STAND_IN_KEYS.dataNodesMin))
     this.whenEnded = new Promise(resolve => {
       this.#resolveEnded = resolve
     })
@@ -190,7 +195,7 @@ export class ReferenceNameNode {
 
   /** Enters or leaves safe mode, like `hdfs dfsadmin -safemode`. */
   setSafeMode(on: boolean): void {
-    this.#safeMode = on
+    this.#isManualSafeMode = on
   }
 
   /**
@@ -211,7 +216,9 @@ export class ReferenceNameNode {
   get #facts(): StateFacts {
     return {
       state: this.#state,
-      safeMode: this.#safeMode,
+      safeModeTip: this.#isManualSafeMode
+        ? MANUAL_SAFE_MODE_TIP
+        : this.#dataNodes.startupSafeModeTip,
       notActiveInSafeMode: this.#notActiveInSafeMode,
       automaticFailover: this.#automaticFailover,
     }
@@ -239,6 +246,10 @@ export class ReferenceNameNode {
       append: implement(NamespaceProtocol.append, request => this.#append(request)),
       ls: implement(NamespaceProtocol.ls, request => this.#ls(request)),
       read: implement(NamespaceProtocol.read, request => this.#read(request)),
+      sendHeartbeat: implement(NamespaceProtocol.sendHeartbeat, ({ name }) => {
+        this.#dataNodes.onHeartbeat(String(name), this.#options.runtime.clock.now())
+        return {}
+      }),
       setSafeMode: implement(NamespaceProtocol.setSafeMode, ({ on }, context) => {
         this.#requireSuperuser(context, 'setSafeMode')
         this.setSafeMode(on)
@@ -394,7 +405,7 @@ export class ReferenceNameNode {
     if (startHttp === undefined || conf.sourceOf(key) === 'default') return
     const address = httpAddress(conf, nameserviceId, namenodeId)
     try {
-      this.#web = await startHttp(address, async target => answerWeb(this.#info, target))
+      this.#web = await startHttp(address, async target => answerWeb(this.#beans, target))
     } catch (error) {
       if (!(error instanceof NetworkError)) throw error
       // Log a warning instead of failing the startup. The NameNode works without its web server,
@@ -404,11 +415,16 @@ export class ReferenceNameNode {
     }
   }
 
-  get #info(): NameNodeInfo {
+  get #beans(): NameNodeBeans {
     const txid = String(this.#writer?.lastTxid ?? this.#tailer.lastTxid)
+    const { safeModeTip } = this.#facts
     return {
-      Safemode: this.#safeMode ? 'Safe mode is ON. It was turned on by hand.' : '',
-      JournalTransactionInfo: JSON.stringify({ LastAppliedOrWrittenTxId: txid }),
+      NameNodeInfo: {
+        Safemode: safeModeTip === undefined ? '' : `Safe mode is ON. ${safeModeTip}`,
+        JournalTransactionInfo: JSON.stringify({ LastAppliedOrWrittenTxId: txid }),
+        LiveNodes: this.#dataNodes.listLive(this.#options.runtime.clock.now()),
+      },
+      FSNamesystemState: { NumLiveDataNodes: this.#dataNodes.liveCount },
     }
   }
 
@@ -435,6 +451,13 @@ const TRANSITION_METHODS = {
   standby: HAServiceProtocol.transitionToStandby,
   observer: HAServiceProtocol.transitionToObserver,
 } as const
+
+/** Hadoop's default period of 60 s would be too slow for a demo, so only a set value counts. */
+function tailIntervalMs(conf: Configuration): number {
+  const { tailPeriodMs } = STAND_IN_KEYS
+  const isSet = conf.sourceOf(tailPeriodMs.key) !== 'default'
+  return Math.max(TAIL_INTERVAL_MS, isSet ? conf.read(tailPeriodMs) : 0)
+}
 
 function throwIf(refusal: Error | undefined): void {
   if (refusal !== undefined) throw refusal

@@ -12,13 +12,15 @@ const QUIET = new Set(['standbyStarted', 'activationStarted', 'electionJoined'])
  * The commands of a scenario. They run on the simulated cluster with all its checkers. Every
  * scenario begins with nn1 active and nn2 standby. Fencing works, and a dead NameNode is not
  * restarted. A command's output is the controllers' events, without durations. The controllers
- * offer leases if the scenario has the line "The controllers offer leases.".
+ * offer leases if the scenario has the line "The controllers offer leases.". With the line "There
+ * are three NameNodes.", nn3 is a second standby.
  */
 export async function openControllers(text) {
   const told = []
   const cluster = new Cluster({
     seed: 'scenario',
-    nodes: ['nn1', 'nn2'],
+    nodes: text.includes('\nThere are three NameNodes.\n') ? ['nn1', 'nn2', 'nn3'] : ['nn1', 'nn2'],
+    entries: [['dfs.ha.nn.not-become-active-in-safemode', 'false']],
     first: 'nn1',
     lease: text.includes('\nThe controllers offer leases.\n'),
     fenceMode: () => 'really',
@@ -48,6 +50,7 @@ export async function openControllers(text) {
      * detect a hang and kill its NameNode, so the other controller has to fence that NameNode.
      */
     blind: () => void (cluster.isBlind = true),
+    'safe-mode': ([id]) => runningNameNodes.get(id).setSafeMode(true),
     fences: ([mode]) => void (cluster.fenceMode = () => mode),
     lose: ([id]) => (id === 'server' ? cluster.loseData() : sim.host(id).disk.wipe()),
     format: () => cluster.format(formatZkMain),

@@ -116,9 +116,10 @@ function formatTable(columns: readonly Column[], status: NameserviceStatus): rea
   ])
 }
 
-function stateText({ state, isInSafeMode }: NameNodeStatus): string {
+function stateText({ state, isInSafeMode, isReady }: NameNodeStatus): string {
   if (state === null) return 'NO ANSWER'
-  return isInSafeMode === true ? `${state}, safe mode` : state
+  if (isInSafeMode === true) return `${state}, safe mode`
+  return state === 'standby' && isReady === false ? 'standby, not ready' : state
 }
 
 function controllerText({ controller }: NameNodeStatus, { atMs }: NameserviceStatus): string {

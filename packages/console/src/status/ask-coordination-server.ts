@@ -33,7 +33,11 @@ export async function askCoordinationServer(
 
 function answerIn(text: string): ServerAnswer {
   const { mode, zxid, isNotServing, isForbidden } = readSrvr(text)
-  if (mode !== undefined && zxid !== undefined) return { kind: 'told', value: { mode, zxid } }
+  if (mode !== undefined && zxid !== undefined) {
+    const isBaton = /^Zookeeper version: [\d.]+-baton-/.test(text)
+    const hostTimeoutMs = Number(/^Host timeout: (\d+) ms/m.exec(text)?.[1] ?? 0)
+    return { kind: 'told', value: { mode, zxid, isBaton, hostTimeoutMs } }
+  }
   if (isNotServing) return { kind: 'told', value: null }
   const why = isForbidden ? 'srvr is not in its 4lw.commands.whitelist' : 'it does not answer srvr'
   return { kind: 'withheld', why }

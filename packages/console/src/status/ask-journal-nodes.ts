@@ -68,7 +68,7 @@ async function askJournal(
 ): Promise<JournalFacts> {
   const request = { jid: { identifier: journalId }, ...(nameServiceId && { nameServiceId }) }
   const { getJournalState, getEditLogManifest } = QJournalProtocol
-  const [{ lastPromisedEpoch: epoch }, { logs }] = await Promise.all([
+  const [state, { logs }] = await Promise.all([
     client.call(address, getJournalState, request, CALL_LIMITS),
     wholeManifest((sinceTxId, inProgressOk) =>
       client.call(
@@ -80,5 +80,6 @@ async function askJournal(
     ),
   ])
   const lastTxid = Math.max(0, ...logs.map(({ endTxId }) => endTxId))
-  return { lastTxid, epoch, isBehind: false }
+  const reportsLeaseProbes = state.leaseProbeAgeMs !== undefined
+  return { lastTxid, epoch: state.lastPromisedEpoch, isBehind: false, reportsLeaseProbes }
 }

@@ -1,9 +1,11 @@
 /** Queries a NameNode through HAServiceProtocol and its web port. */
 import { HAServiceProtocol, RemoteException, type IpcClient } from '@baton/hadoop'
-import type { HttpAccess } from '@baton/runtime'
-import type { HaServiceTarget } from '@baton/zkfc'
+import type { Clock, HttpAccess } from '@baton/runtime'
+import { fetchDataNodeContact, readStaleIntervalMs } from '@baton/zkfc'
+import type { DataNodeContact, HaServiceTarget } from '@baton/zkfc'
 import { toAnswer, CALL_LIMITS, NotInAnswer } from './answer-of.ts'
 import { askBean } from './ask-bean.ts'
+import { atMostEvery } from './at-most-every.ts'
 import type { NameNodeFacts } from '../core/status/facts.ts'
 import type { LastAnswers } from './last-answers.ts'
 
@@ -33,6 +35,22 @@ export async function askNameNode(
     lastAnswers.orLastSilence(`safe mode of ${id}`, toAnswer(askInfo(tools, target, 'Safemode'))),
   ])
   return { status, health, lastTxid, safeMode }
+}
+
+/** The list of DataNodes can be large, so a status that is polled every second reuses it. */
+const DATANODES_EVERY_MS = 5_000
+
+/** Returns a function that queries the NameNode's contact with the DataNodes. */
+export function dataNodeReader(
+  { web, lastAnswers }: NameNodeTools,
+  target: HaServiceTarget,
+  clock: Pick<Clock, 'now'>,
+): () => Promise<DataNodeContact | undefined> {
+  const staleIntervalMs = readStaleIntervalMs(target.conf)
+  const ask = atMostEvery(clock, DATANODES_EVERY_MS, () =>
+    fetchDataNodeContact({ access: web, url: target.web }, staleIntervalMs),
+  )
+  return () => lastAnswers.orLast(`DataNodes of ${target.ref.namenodeId}`, ask(), () => true)
 }
 
 export function askState(

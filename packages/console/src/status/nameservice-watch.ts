@@ -22,11 +22,12 @@ import {
   stateDirectories,
   withTicketLogin,
 } from '@baton/zkfc'
-import type { EventsPage, EventsRequest, HaServiceTarget } from '@baton/zkfc'
+import type { DataNodeContact, EventsPage, EventsRequest, HaServiceTarget } from '@baton/zkfc'
 import { toControllerAnswer, CALL_LIMITS } from './answer-of.ts'
 import { askCoordinationServer } from './ask-coordination-server.ts'
 import { askJournalNodes } from './ask-journal-nodes.ts'
-import { askIsSaving, askNameNode, askState, type NameNodeTools } from './ask-name-node.ts'
+import { askIsSaving, askNameNode, askState, dataNodeReader } from './ask-name-node.ts'
+import type { NameNodeTools } from './ask-name-node.ts'
 import { changedEnsemble } from './changed-ensemble.ts'
 import { ElectionWatch } from './election-watch.ts'
 import type {
@@ -40,6 +41,7 @@ import type {
 import { FencingRehearsal } from './fencing-rehearsal.ts'
 import { adviceOnRights } from './advice-on-rights.ts'
 import { lastActiveReader } from './last-active.ts'
+import { sharedHostFinder } from './shared-hosts.ts'
 import { LastAnswers } from './last-answers.ts'
 import { buildStatus, type NameserviceStatus } from '../core/status/status.ts'
 import { collectProofs, valueOf } from '../core/status/answers.ts'
@@ -76,6 +78,8 @@ export class NameserviceWatch {
   readonly #parts: readonly Part[]
   readonly #coordination: Coordination | undefined
   readonly #journal: JournalPeers | undefined
+  readonly #askDataNodes: readonly (() => Promise<DataNodeContact | undefined>)[]
+  readonly #findNameNodesOn: (host: string) => Promise<readonly string[]>
   readonly #lastActive: () => Promise<LastActive | undefined>
 
   private constructor(
@@ -96,6 +100,9 @@ export class NameserviceWatch {
     })
     const web = { ...runtime, httpsNetwork, ticketFor: webTicket }
     this.#tools = { client, web, lastAnswers: new LastAnswers(runtime.clock) }
+    const targets = parts.map(({ target }) => target)
+    this.#askDataNodes = targets.map(target => dataNodeReader(this.#tools, target, runtime.clock))
+    this.#findNameNodesOn = sharedHostFinder(runtime, targets)
     this.#control = new ControlClient(client, CALL_LIMITS)
     this.#lastActive = lastActiveReader({
       ...{ runtime, nameservice: options.nameservice, nodes: this.nameNodeIds },
@@ -191,7 +198,9 @@ export class NameserviceWatch {
     const ask = async (server: Address): Promise<CoordinationServerFacts> => {
       const address = formatAddress(server)
       const asked = askCoordinationServer(withTls(runtime, tls), server)
-      return { address, answer: await lastAnswers.orLastSilence(address, asked) }
+      const answer = await lastAnswers.orLastSilence(address, asked)
+      if (valueOf(answer)?.mode !== 'leader') return { address, answer }
+      return { address, answer, sharesHostWith: await this.#findNameNodesOn(server.host) }
     }
     const [election, configured] = await Promise.all([
       lastAnswers.orLastSilence('election', askElection()),
@@ -212,7 +221,7 @@ export class NameserviceWatch {
   }
 
   async #askNameNodes(): Promise<readonly NameNodeFacts[]> {
-    const first = await Promise.all(this.#parts.map(part => this.#askNameNode(part)))
+    const first = await Promise.all(this.#parts.map((part, at) => this.#askNameNode(part, at)))
     const active = first.flatMap((node, at) => (isActive(node) ? [at] : []))
     const found = active.length < 2 ? first : await this.#askActiveAgain(first, active)
     // Only the HDFS superuser may call monitorHealth. So if a NameNode answered that call, this
@@ -239,11 +248,12 @@ export class NameserviceWatch {
     )
   }
 
-  async #askNameNode({ target }: Part): Promise<Asked> {
+  async #askNameNode({ target }: Part, at: number): Promise<Asked> {
     const { lastAnswers } = this.#tools
     const id = target.ref.namenodeId
-    const [own, controller] = await Promise.all([
+    const [own, dataNodes, controller] = await Promise.all([
       askNameNode(this.#tools, target),
+      this.#askDataNodes[at]?.(),
       this.#coordination &&
         lastAnswers.orLastSilence(
           `controller of ${id}`,
@@ -257,6 +267,7 @@ export class NameserviceWatch {
       host: target.address.host,
       startCommand: this.#options.startCommand?.(id),
       ...own,
+      dataNodes,
       controller: controller === undefined ? undefined : { address, answer: controller },
     }
   }

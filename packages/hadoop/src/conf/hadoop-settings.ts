@@ -95,6 +95,12 @@ export const DATANODE_KEYS = {
   heartbeatIntervalMs: hadoop('dfs.heartbeat.interval', seconds, '0.2'),
 }
 
+/** The keys that only the reference NameNode reads. */
+export const STAND_IN_KEYS = {
+  dataNodesMin: hadoop('dfs.namenode.safemode.min.datanodes', whole(), '0.2'),
+  tailPeriodMs: hadoop('dfs.ha.tail-edits.period', seconds, '0.2'),
+}
+
 export const COMMON_KEYS = {
   /**
    * The controller's RPC port. The key can end in `.<nameservice>` or `.<nameservice>.<namenode>`.
@@ -266,6 +272,7 @@ const GROUPS: readonly Settings[] = [
     FRAME_KEYS,
     CONTROLLER_KEYS,
     DATANODE_KEYS,
+    STAND_IN_KEYS,
     HAADMIN_KEYS,
     SSH_KEYS,
     QJOURNAL_TIMEOUT_KEYS,

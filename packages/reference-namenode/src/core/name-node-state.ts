@@ -13,7 +13,8 @@ export type RoleState = Exclude<ServiceState, 'initializing'>
 
 export interface StateFacts {
   readonly state: RoleState
-  readonly safeMode: boolean
+  /** The reason for safe mode, or undefined if safe mode is off. */
+  readonly safeModeTip: string | undefined
   /** The value of `dfs.ha.nn.not-become-active-in-safemode`. */
   readonly notActiveInSafeMode: boolean
   readonly automaticFailover: boolean
@@ -25,7 +26,7 @@ const HEALTH_CHECK_FAILED = 'org.apache.hadoop.ha.HealthCheckFailedException'
 const STANDBY = 'org.apache.hadoop.ipc.StandbyException'
 const SAFE_MODE = 'org.apache.hadoop.hdfs.server.namenode.SafeModeException'
 
-const SAFE_MODE_TIP =
+export const MANUAL_SAFE_MODE_TIP =
   'It was turned on manually. Use "hdfs dfsadmin -safemode leave" to turn safe mode off.'
 
 /**
@@ -67,8 +68,8 @@ export function refuseTransition(
   facts: StateFacts,
   target: RoleState,
 ): ServiceException | undefined {
-  const { state, safeMode, notActiveInSafeMode } = facts
-  const held = safeMode && notActiveInSafeMode
+  const { state, safeModeTip, notActiveInSafeMode } = facts
+  const held = safeModeTip !== undefined && notActiveInSafeMode
   const notFromTo = new ServiceException(
     SERVICE_FAILED,
     `Cannot transition from '${state}' to '${target}'`,
@@ -88,7 +89,7 @@ export function refuseTransition(
 
 /** Returns the error for a failed health check, or undefined if the NameNode is healthy. */
 export function refuseHealth(facts: StateFacts): ServiceException | undefined {
-  if (!facts.notActiveInSafeMode || !facts.safeMode) return undefined
+  if (!facts.notActiveInSafeMode || facts.safeModeTip === undefined) return undefined
   const message = 'The NameNode is configured to report UNHEALTHY to ZKFC in Safemode.'
   return new ServiceException(HEALTH_CHECK_FAILED, message)
 }
@@ -96,8 +97,8 @@ export function refuseHealth(facts: StateFacts): ServiceException | undefined {
 /** Returns the reason why the NameNode cannot become active, or undefined if it is ready. */
 export function notReadyReason(facts: StateFacts): string | undefined {
   if (facts.state === 'observer') return 'State is observer'
-  if (facts.state === 'active' || !facts.safeMode) return undefined
-  return `The NameNode is in safemode. ${SAFE_MODE_TIP}`
+  if (facts.state === 'active' || facts.safeModeTip === undefined) return undefined
+  return `The NameNode is in safemode. ${facts.safeModeTip}`
 }
 
 /**
@@ -115,6 +116,6 @@ export function refuseNamespaceCall(
       ' Visit https://s.apache.org/sbnn-error'
     return new ServiceException(STANDBY, message)
   }
-  if (category === 'READ' || !facts.safeMode) return undefined
-  return new ServiceException(SAFE_MODE, `Name node is in safe mode.\n${SAFE_MODE_TIP}`)
+  if (category === 'READ' || facts.safeModeTip === undefined) return undefined
+  return new ServiceException(SAFE_MODE, `Name node is in safe mode.\n${facts.safeModeTip}`)
 }

@@ -244,6 +244,8 @@ export interface InputCircumstances {
   readonly wallMs?: number
   /** True if this controller has frozen the NameNode's process with SIGSTOP. */
   readonly isFrozen?: boolean
+  /** True if our NameNode is not ready, and another standby is (`readiness/succession.ts`). */
+  readonly isOutranked?: boolean
 }
 
 export type Input = InputBody & InputCircumstances

@@ -9,6 +9,8 @@ export class StepContext {
   now = 0
   /** The wall clock minus the monotonic clock. */
   wallAheadMs = 0
+  /** True if another standby should get the first chance to take a released lock. */
+  isOutranked = false
   readonly #effects = new Effects<Effect>()
   #lastId = 0
 

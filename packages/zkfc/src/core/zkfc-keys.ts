@@ -55,6 +55,11 @@ export const ZKFC_KEYS = {
        * taking over, it freezes its active NameNode with SIGSTOP. 0 disables the lease.
        */
       leaseMs: row('baton.zkfc.lease.ms', lease, 4000),
+      /**
+       * An active NameNode that cannot serve blocks for this long, while a standby can, hands its
+       * role over. 0 disables that.
+       */
+      handoverAfterMs: row('baton.zkfc.handover.after.ms', ms(), 60_000),
       /** The interval between dry runs of the fencing methods. With 0, they run only at startup. */
       rehearsalIntervalMs: row('baton.zkfc.fencing-rehearsal.interval.ms', ms(), 300_000),
     },

@@ -46,6 +46,7 @@ export class RunningController implements CoreOwner {
       ...(heardMs === undefined ? {} : { heardMs }),
       wallMs: options.runtime.clock.wallTime(),
       isFrozen: lease?.keeper.isFrozen === true,
+      isOutranked: this.parts.readiness.isOutranked,
     })
     if (input.kind === 'statusReplied') heartbeat.heard(input.status.state)
     if (input.kind === 'healthConnected') process.onConnected()
@@ -84,6 +85,7 @@ export class RunningController implements CoreOwner {
     this.#runner.close()
     this.parts.breadcrumb.follow(false)
     heartbeat.stop()
+    this.parts.readiness.stop()
     await lease?.keeper.close()
     fence.stop()
     fencers.stop()

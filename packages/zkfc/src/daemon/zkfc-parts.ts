@@ -26,6 +26,7 @@ import { leasePath } from '../lease/lease-znode.ts'
 import { NameNodeProcess } from '../name-node/name-node-process.ts'
 import { PauseStore } from '../storage/pause-store.ts'
 import type { LocalProcesses } from '../process/local-processes.ts'
+import { ReadinessWatch } from '../name-node/readiness-watch.ts'
 import { RemoteNodes } from '../name-node/remote-nodes.ts'
 import type { SessionKey, SessionStore } from '../storage/session-store.ts'
 import type { Targets } from '../config/ha-service-target.ts'
@@ -129,11 +130,25 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
   })
   const nameNode = new HaServiceClient(ipc, targets.local, step)
   const { fenceConnectTimeoutMs } = config
-  const remoteNodes = new RemoteNodes(ipc, targets.others, fenceConnectTimeoutMs, step)
+  const remoteNodes = new RemoteNodes(ipc, targets.others, fenceConnectTimeoutMs, step, id =>
+    readiness.cannotServe(id),
+  )
+  const nameNodePort = nameNodeWeb(runtime, targets.local, config.webTls, kerberos?.webTicket)
+  const readiness: ReadinessWatch = new ReadinessWatch({
+    clock,
+    ipc,
+    events,
+    local: targets.local,
+    others: targets.others,
+    webAccess: nameNodePort.access,
+    handoverAfterMs: config.handoverAfterMs,
+    report: () => reporter.report(),
+    wouldTakeOver: target => remoteNodes.wouldTakeOver(target),
+  })
   const process = new NameNodeProcess({
     ...{ runtime, config, localProcesses, nameNode, remoteNodes, events, step },
     ports: rpcPorts(targets.local),
-    web: nameNodeWeb(runtime, targets.local, config.webTls, kerberos?.webTicket),
+    web: nameNodePort,
   })
 
   // Fencing. The controller's lease is used only if JournalNodes hold the shared edits.
@@ -212,7 +227,7 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     ...{ options, start, owner },
     ...{ events, eventFile, heartbeat },
     ...{ pauses, zk },
-    ...{ ipc, nameNode, remoteNodes, process },
+    ...{ ipc, nameNode, remoteNodes, process, readiness },
     ...{ lease, unkeptLease, breadcrumb, fencers, fence },
     ...{ reporter, rpc, web },
   }

@@ -169,6 +169,7 @@ export class Zkfc {
     const data = znodeData({ ...parts.start.targets.local.ref, zkfcPort: address.port })
     controller.step({ kind: 'begin', appData: data })
     parts.rpc.start()
+    parts.readiness.start()
     parts.web?.open()
     void this.#rememberLastFailover(parts)
   }

@@ -42,10 +42,11 @@ async function replaceByJavaController(world: World): Promise<void> {
   await world.sim.runUntil(() => isListening)
 }
 
-const CASES: readonly (readonly [string, boolean, (world: World) => unknown])[] = [
+const CASES: readonly (readonly [string, boolean, (world: World) => unknown, boolean?])[] = [
   ['the other NameNode and its controller both run', true, () => {}],
   ["the other controller is Hadoop's", true, replaceByJavaController],
   ['a third NameNode is paused', true, world => pause(world, { namenodeId: 'nn3' })],
+  ['no DataNode reaches the other NameNode', false, () => {}, true],
   ['the other NameNode is dead', false, world => world.nameNodes.get('nn2')?.process.kill()],
   ['the other controller is dead', false, world => world.controllers.get('nn2')?.process.kill()],
   ['the other controller hangs', false, world => world.controllers.get('nn2')?.process.pause()],
@@ -81,7 +82,7 @@ const CASES: readonly (readonly [string, boolean, (world: World) => unknown])[] 
 
 test.each(CASES)(
   'if %s, the check whether another NameNode can take over returns %s',
-  async (_title, expected, prepare) => {
+  async (_title, expected, prepare, isBlind = false) => {
     const world = new World({ nodes: ['nn1', 'nn2', 'nn3'] })
     await world.startAll('nn1')
     world.nameNodes.get('nn3')?.process.kill()
@@ -89,7 +90,13 @@ test.each(CASES)(
     const isReady = await onNn1(world, async (ipc, runtime) => {
       const identity = { nameserviceId: 'mycluster', namenodeId: 'nn1' }
       const { others } = await resolveTargets(world.conf('nn1'), identity, runtime)
-      return new RemoteNodes(ipc, others, 2000, () => {}).isAnyReady()
+      return new RemoteNodes(
+        ipc,
+        others,
+        2000,
+        () => {},
+        () => isBlind,
+      ).isAnyReady()
     })
     expect(isReady).toBe(expected)
   },

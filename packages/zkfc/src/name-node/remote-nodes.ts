@@ -17,17 +17,20 @@ export class RemoteNodes {
   readonly #targets: readonly HaServiceTarget[]
   readonly #connectTimeoutMs: number
   readonly #step: (input: InputBody) => void
+  readonly #cannotServe: (namenodeId: string) => boolean
 
   constructor(
     ipc: IpcClient,
     targets: readonly HaServiceTarget[],
     connectTimeoutMs: number,
     step: (input: InputBody) => void,
+    cannotServe: (namenodeId: string) => boolean,
   ) {
     this.#ipc = ipc
     this.#targets = targets
     this.#connectTimeoutMs = connectTimeoutMs
     this.#step = step
+    this.#cannotServe = cannotServe
   }
 
   /** Asks another controller to cede, which takes it out of the election for a period. */
@@ -62,16 +65,20 @@ export class RemoteNodes {
   }
 
   /**
-   * True if another NameNode and its controller can take over now. The NameNode must be a standby
-   * that has left safe mode, and its controller must be waiting for the election lock. The check
-   * takes about a second at most.
+   * True if another NameNode and its controller can take over now, and that NameNode is not known
+   * to lack contact with the DataNodes. The check takes about a second at most.
    */
   async isAnyReady(): Promise<boolean> {
-    const answers = await Promise.all(this.#targets.map(target => this.#isReady(target)))
+    const answers = await Promise.all(
+      this.#targets
+        .filter(({ ref }) => !this.#cannotServe(ref.namenodeId))
+        .map(target => this.wouldTakeOver(target)),
+    )
     return answers.includes(true)
   }
 
-  async #isReady({ address, zkfcAddress }: HaServiceTarget): Promise<boolean> {
+  /** True if a NameNode is a standby outside safe mode, and its controller waits for the lock. */
+  async wouldTakeOver({ address, zkfcAddress }: HaServiceTarget): Promise<boolean> {
     const control = new ControlClient(this.#ipc, this.#limits(READY_LIMIT_MS))
     const [status, controller] = await Promise.all([
       fetchServiceStatus(this.#ipc, address, READY_LIMIT_MS),

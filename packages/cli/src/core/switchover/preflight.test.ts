@@ -52,6 +52,21 @@ test.each([
     'controller of nn2',
   ],
   [
+    'that the controller of the target NameNode has not yet seen it healthy',
+    status([
+      nn1,
+      { ...nn2, controller: { isAlive: true, report: { health: { state: 'initializing' } } } },
+    ]),
+    [],
+    'controller of nn2',
+  ],
+  [
+    'that no DataNode reaches the target NameNode',
+    status([nn1, { ...nn2, dataNodeCount: 0, obstacle: { kind: 'noDataNodes' } }]),
+    [],
+    'DataNodes that reach nn2',
+  ],
+  [
     'that fencing the active NameNode would fail',
     status([nn1, nn2], { findings: [error('fencing of nn1')] }),
     [],
@@ -88,10 +103,13 @@ test('the switchover checks describe a fencing method that does nothing in the s
   expect(plan.checks).toContainEqual({ name: 'fencing of nn1', value, isOk: null })
 })
 
-test('a breadcrumb znode that names the wrong NameNode does not block a switchover, because the switchover corrects it', () => {
-  const findings = [{ ...error('nn1'), rule: 'breadcrumb-of-other' }]
-  expect(preflight(status([nn1, nn2], { findings }), undefined, []).isReady).toBe(true)
-})
+test.each(['breadcrumb-of-other', 'active-cannot-serve'])(
+  'the error %s does not block a switchover, because the switchover corrects it',
+  rule => {
+    const findings = [{ ...error('nn1'), rule }]
+    expect(preflight(status([nn1, nn2], { findings }), undefined, []).isReady).toBe(true)
+  },
+)
 
 test("a switchover is blocked if the target's controller denies access to the user", () => {
   const plan = refused(preflight(status([nn1, nn2]), undefined, []), 'Disallowed')

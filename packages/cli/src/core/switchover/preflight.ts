@@ -1,6 +1,6 @@
 /** The checks that must pass before a switchover. This module does no I/O. */
 import type { Finding, NameNodeStatus, NameserviceStatus } from '@baton/console/status'
-import type { Pause } from '@baton/zkfc'
+import { LAG_TXNS_MAX, type Pause } from '@baton/zkfc'
 import { FENCES_NOTHING } from '../fencing-words.ts'
 
 export interface Check {
@@ -22,15 +22,12 @@ export interface Preflight {
   readonly isReady: boolean
 }
 
-/**
- * The maximum number of edit log transactions by which a standby may lag if it is to become active
- * in a switchover (a planned failover). With a larger lag, the standby would need minutes to catch
- * up.
- */
-const BEHIND_TXNS_MAX = 1_000_000
 const BLOCKING: readonly Finding['severity'][] = ['critical', 'error']
 /** Serious findings that do not block a switchover, because the switchover fixes them. */
-const FIXED_BY_SWITCHOVER: ReadonlySet<string> = new Set(['breadcrumb-of-other'])
+const FIXED_BY_SWITCHOVER: ReadonlySet<string> = new Set([
+  'breadcrumb-of-other',
+  'active-cannot-serve',
+])
 
 /**
  * Runs the checks before a switchover (a planned failover) to the NameNode `to`. If `to` is
@@ -130,7 +127,7 @@ function runChecks(
   to: NameNodeStatus,
   pauses: readonly Pause[],
 ): readonly Check[] {
-  const { id, state, isReady, isHealthy, isInSafeMode, behindTxns } = to
+  const { id, state, isReady, isHealthy, isInSafeMode, behindTxns, obstacle, dataNodeCount } = to
   const [pause] = pauses
   const serving = coordinationServers.filter(({ mode }) => mode !== null).length
   const writing = journalNodes.filter(({ lastTxid }) => lastTxid !== null).length
@@ -163,10 +160,20 @@ function runChecks(
       value: choose(isInSafeMode, 'on', 'off'),
       isOk: isInSafeMode === null ? null : !isInSafeMode,
     },
+    // A cluster without DataNodes gets no such check.
+    ...(dataNodeCount || obstacle?.kind === 'noDataNodes'
+      ? [
+          {
+            name: `DataNodes that reach ${id}`,
+            value: String(dataNodeCount),
+            isOk: obstacle?.kind !== 'noDataNodes' && obstacle?.kind !== 'fewDataNodes',
+          },
+        ]
+      : []),
     {
       name: `edits that ${id} lacks`,
       value: behindTxns === null ? 'not known' : String(behindTxns),
-      isOk: behindTxns === null ? null : behindTxns <= BEHIND_TXNS_MAX,
+      isOk: behindTxns === null ? null : behindTxns <= LAG_TXNS_MAX,
     },
     ...[from, to].map(controllerCheck),
     {
@@ -196,6 +203,11 @@ function runChecks(
 function controllerCheck({ id, controller }: NameNodeStatus): Check {
   const lock = controller?.lock ? ', has the lock' : ''
   const isAlive = controller?.isAlive === true
+  // A controller refuses to take part in a failover until its health check has succeeded.
+  const health = controller?.report?.health?.state ?? 'healthy'
+  if (health !== 'healthy') {
+    return { name: `controller of ${id}`, value: `has not seen ${id} healthy yet`, isOk: false }
+  }
   return {
     name: `controller of ${id}`,
     value: (isAlive ? 'lives' : 'no answer') + lock,

@@ -1,7 +1,7 @@
 /** The answers of all components of one nameservice. The status is computed from them alone. */
 import type { ServiceStatus } from '@baton/hadoop'
 import type { Address } from '@baton/runtime'
-import type { ControllerReport, Pause } from '@baton/zkfc'
+import type { ControllerReport, DataNodeContact, Pause } from '@baton/zkfc'
 
 export type Answer<T> =
   | { readonly kind: 'told'; readonly value: T }
@@ -75,6 +75,8 @@ export interface NameNodeFacts {
   readonly lastTxid: Answer<number>
   /** The NameNode's safe mode message, or an empty text if it is not in safe mode. */
   readonly safeMode: Answer<string>
+  /** The NameNode's contact with the DataNodes. Undefined if its web port does not report it. */
+  readonly dataNodes?: DataNodeContact | undefined
   /** Undefined if automatic failover is off. */
   readonly controller: ControllerFacts | undefined
   readonly fencing: FencingFacts
@@ -138,7 +140,18 @@ export interface CoordinationServerFacts {
    * The mode and the last zxid of the ZooKeeper server. The value is null if the server is running
    * but does not serve clients, because it has no leader.
    */
-  readonly answer: Answer<{ readonly mode: string; readonly zxid: string } | null>
+  readonly answer: Answer<ServingServerFacts | null>
+  /** The ids of the NameNodes that run on the same host. Only set for the leader. */
+  readonly sharesHostWith?: readonly string[]
+}
+
+export interface ServingServerFacts {
+  readonly mode: string
+  readonly zxid: string
+  /** True if the server is Baton's, and not Apache ZooKeeper. */
+  readonly isBaton?: boolean
+  /** The time after which the ensemble replaces a leader whose host is lost. 0: `syncLimit` applies. */
+  readonly hostTimeoutMs?: number
 }
 
 export interface JournalNodeFacts {
@@ -159,4 +172,6 @@ export interface JournalFacts {
    * other JournalNodes already had at the first query.
    */
   readonly isBehind: boolean
+  /** True if the JournalNode reports the age of the last lease probe, as only Baton's does. */
+  readonly reportsLeaseProbes?: boolean
 }

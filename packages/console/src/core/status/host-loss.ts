@@ -11,6 +11,7 @@ import { fencesNothing, isLeftToPeople, needsHost } from '@baton/zkfc'
 import type { FencingProof, LeaseReport } from '@baton/zkfc'
 import { collectProofs, reportOf } from './answers.ts'
 import type { NameNodeFacts, NameserviceFacts } from './facts.ts'
+import { estimateTakeover, secondsText } from './takeover-time.ts'
 
 export interface HostLoss {
   readonly outcome: 'covered' | 'unfenced' | 'perhaps' | 'nobody'
@@ -25,12 +26,6 @@ export interface HostLoss {
  */
 const FAILS_AT_ONCE = /^shell\((?:(?:\/usr)?\/bin\/)?false\)/
 const BEST_FIRST: readonly HostLoss['outcome'][] = ['covered', 'perhaps', 'unfenced', 'nobody']
-/**
- * After the loss of a host, a failover waits until the lease of that host's controller expires.
- * This is the extra time that it takes: the timeout of graceful fencing, plus a margin for clock
- * drift.
- */
-const LEASE_OVERHEAD_MS = 6_000
 
 export function predictHostLoss(
   facts: NameserviceFacts,
@@ -45,8 +40,9 @@ export function predictHostLoss(
 function predictTakeover(
   facts: NameserviceFacts,
   active: NameNodeFacts,
-  { id, controller }: NameNodeFacts,
+  standby: NameNodeFacts,
 ): HostLoss {
+  const { id, controller } = standby
   const rehearsed = collectProofs(facts.nameNodes, active.id).filter(({ by }) => by === id)
   const methods =
     rehearsed.length === 0 ? active.fencing.methods : rehearsed.map(({ method }) => method)
@@ -68,9 +64,10 @@ function predictTakeover(
   }
   const why = leaseMsOrReason(facts, active, reportOf(controller)?.lease, id)
   if (typeof why === 'number') {
-    const seconds = Math.round((facts.sessionTimeoutMs + why + LEASE_OVERHEAD_MS) / 1_000)
+    const { totalMs, delays } = estimateTakeover(facts, { active, standby }, why)
+    const parts = delays.length === 0 ? '' : ` (including ${delays.join(' and ')})`
     const tried = idle < 0 ? methods : methods.slice(0, idle)
-    const text = `${id} takes over in about ${seconds} s${describeScriptDelay(tried, rehearsed)}`
+    const text = `${id} takes over in about ${secondsText(totalMs)}${parts}${describeScriptDelay(tried, rehearsed)}`
     return { outcome: 'covered', text }
   }
   const able = methods.filter(method => !needsHost(method))

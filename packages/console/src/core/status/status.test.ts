@@ -864,13 +864,87 @@ test.each([
     ],
   ],
 ])(
-  'the estimated failover time after a host loss includes the fencing scripts: "20 s%s"',
+  'the estimated failover time after a host loss includes the fencing scripts: "19 s%s"',
   (delay, scripts) => {
     const standby = nameNode('nn2', 'standby', provenBy({}, ...scripts))
     const { hostLoss } = buildStatus({ ...well, nameNodes: [nn1, standby] })
-    expect(hostLoss).toEqual({ outcome: 'covered', text: `nn2 takes over in about 20 s${delay}` })
+    expect(hostLoss).toEqual({ outcome: 'covered', text: `nn2 takes over in about 19 s${delay}` })
   },
 )
+
+const BATON = { mode: 'follower', zxid: '0x9', isBaton: true, hostTimeoutMs: 2_000 }
+const ledBy = (id: string, member: object) => [
+  { ...server(1, tell({ ...BATON, ...member, mode: 'leader' })), sharesHostWith: [id] },
+  server(2, tell(BATON)),
+  server(3, tell(BATON)),
+]
+const marking = (id: string) => told(id, { lease: { ...LEASE, marksProbes: true } })
+const allBaton = {
+  nameNodes: [
+    nameNode('nn1', 'active', marking('nn1')),
+    nameNode('nn2', 'standby', marking('nn2')),
+  ],
+  coordinationServers: ledBy('nn2', {}),
+  journalNodes: [1, 2, 3].map(id => journalNode(id, tell({ ...held, reportsLeaseProbes: true }))),
+}
+test.each([
+  ["all parts are Baton's", {}, '11 s'],
+  ['the session is shorter than the lease', { sessionTimeoutMs: 2_000 }, '6 s'],
+  ["the JournalNodes are Java's", { journalNodes }, '18 s'],
+  ['the controllers are of an earlier release', { nameNodes: [nn1, nn2] }, '18 s'],
+  [
+    'the host leads the ensemble',
+    { coordinationServers: ledBy('nn1', {}) },
+    '13 s (including 2 s because that host leads the ensemble)',
+  ],
+  [
+    "the host leads an ensemble with one of ZooKeeper's servers",
+    { coordinationServers: ledBy('nn1', { isBaton: false, hostTimeoutMs: 0 }) },
+    '22 s (including 10 s because that host leads the ensemble)',
+  ],
+  [
+    'the standby is a million edits behind',
+    { nameNodes: [{ ...allBaton.nameNodes[0], lastTxid: tell(1_000_100) }, allBaton.nameNodes[1]] },
+    '61 s (including 50 s to load 1000000 edits)',
+  ],
+])('the estimated failover time after a host loss if %s', (_, differs, time) => {
+  const { hostLoss } = buildStatus({ ...well, ...allBaton, ...differs })
+  expect(hostLoss?.text).toBe(`nn2 takes over in about ${time}`)
+})
+
+const reached = (heardCount: number) => ({ dataNodes: { liveCount: 3, heardCount } })
+const starting = { safeMode: tell('Safe mode is ON. The reported blocks 0 needs additional 7') }
+const manual = { safeMode: tell('Safe mode is ON. It was turned on manually.') }
+test.each([
+  ['no DataNode reaches the standby', {}, reached(0), ['error not-ready nn2']],
+  ['no DataNode reaches the active NameNode', reached(0), {}, ['error active-cannot-serve nn1']],
+  ['all DataNodes are down', reached(0), reached(0), ['warning active-without-datanodes nn1']],
+  [
+    'only the active NameNode is in startup safe mode',
+    starting,
+    {},
+    ['error active-cannot-serve nn1'],
+  ],
+  [
+    'both NameNodes are starting',
+    starting,
+    starting,
+    ['error not-ready nn2', 'warning active-in-safe-mode nn1'],
+  ],
+  ['an administrator has entered safe mode', manual, {}, ['warning active-in-safe-mode nn1']],
+  ['the standby has the usual lag', { lastTxid: tell(50_000) }, {}, []],
+  ['the lag delays a failover', { lastTxid: tell(500_000) }, {}, ['notice standby-lags nn2']],
+  ['the lag makes the standby unready', { lastTxid: tell(2e6) }, {}, ['warning standby-lags nn2']],
+])('the findings about readiness if %s', (_, ofActive, ofStandby, expected) => {
+  const nameNodes = [
+    nameNode('nn1', 'active', { ...reached(3), ...ofActive }),
+    nameNode('nn2', 'standby', { ...reached(3), ...ofStandby }),
+  ]
+  const { findings } = buildStatus({ ...well, nameNodes })
+  expect(findings.map(({ severity, rule, about }) => `${severity} ${rule} ${about}`)).toEqual(
+    expected,
+  )
+})
 
 test('the status shows the result and the age of a fencing dry run that another host performed', () => {
   const nameNodes = [

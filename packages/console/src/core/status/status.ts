@@ -1,11 +1,12 @@
 /** The status of a nameservice. `baton status`, the web page and the metrics all show it. */
 import type { ServiceState } from '@baton/hadoop'
 import { fencesNothing } from '@baton/zkfc'
-import type { ControllerReport, FencingProof } from '@baton/zkfc'
+import type { ControllerReport, FencingProof, Obstacle } from '@baton/zkfc'
 import type { Answer, LastActive, NameNodeFacts, NameserviceFacts } from './facts.ts'
 import { pickBestProof, collectProofs, valueOf, whyNot } from './answers.ts'
 import { collectFindings, type Finding } from './findings.ts'
 import type { HostLoss } from './host-loss.ts'
+import { countMissingEdits, whyNotReady } from './readiness.ts'
 import { decideVerdict, type Verdict } from './verdict.ts'
 import { buildView, type View } from './view.ts'
 
@@ -30,7 +31,12 @@ export interface NameNodeStatus {
   readonly id: string
   readonly address: string
   readonly state: ServiceState | null
+  /** False if the NameNode refuses to become active, or is a standby with an `obstacle`. */
   readonly isReady: boolean | null
+  /** Why the NameNode cannot serve clients at once. Null if no reason is known. */
+  readonly obstacle: Obstacle | null
+  /** The number of DataNodes that have sent this NameNode a heartbeat recently. */
+  readonly dataNodeCount: number | null
   readonly isHealthy: boolean | null
   readonly isInSafeMode: boolean | null
   readonly lastTxid: number | null
@@ -95,7 +101,8 @@ export function buildStatus(facts: NameserviceFacts): NameserviceStatus {
       return { address, mode, zxid, ...silenceField(answer) }
     }),
     journalNodes: (facts.journalNodes ?? []).map(({ address, answer }) => {
-      return { address, ...(valueOf(answer) ?? NO_JOURNAL), ...silenceField(answer) }
+      const { lastTxid, epoch, isBehind } = valueOf(answer) ?? NO_JOURNAL
+      return { address, lastTxid, epoch, isBehind, ...silenceField(answer) }
     }),
   }
 }
@@ -104,21 +111,22 @@ const NO_JOURNAL = { lastTxid: null, epoch: null, isBehind: null }
 
 function nameNodeStatus(view: View, node: NameNodeFacts): NameNodeStatus {
   const { id, address, status, health, safeMode, lastTxid, controller } = node
-  const newest =
-    view.active.length === 1 ? valueOf(view.active[0]?.lastTxid ?? lastTxid) : undefined
-  const txid = valueOf(lastTxid)
+  const [active, second] = view.active
+  const obstacle = whyNotReady(node, view.nameNodes) ?? null
+  const isUnfit = valueOf(status)?.state === 'standby' && obstacle !== null
   const lock = view.electionState?.lock
   const isOwner = lock?.namenodeId === id
   return {
     id,
     address,
     state: valueOf(status)?.state ?? null,
-    isReady: valueOf(status)?.readyToBecomeActive ?? null,
+    isReady: isUnfit ? false : (valueOf(status)?.readyToBecomeActive ?? null),
+    obstacle,
+    dataNodeCount: node.dataNodes?.heardCount ?? null,
     isHealthy: isNone(health),
     isInSafeMode: not(isNone(safeMode)),
-    lastTxid: txid ?? null,
-    // The NameNodes were queried at slightly different times, so the difference can be negative.
-    behindTxns: txid === undefined || newest === undefined ? null : Math.max(0, newest - txid),
+    lastTxid: valueOf(lastTxid) ?? null,
+    behindTxns: active && !second ? (countMissingEdits(node, active) ?? null) : null,
     controller:
       controller === undefined
         ? null

@@ -28,7 +28,11 @@ export interface Verdict {
 }
 
 /** The status rules whose findings affect clients, but do not prevent a failover. */
-const NOT_BLOCKING_FAILOVER: ReadonlySet<string> = new Set(['active-in-safe-mode'])
+const NOT_BLOCKING_FAILOVER: ReadonlySet<string> = new Set([
+  'active-in-safe-mode',
+  'active-cannot-serve',
+  'active-without-datanodes',
+])
 
 export function decideVerdict(view: View, findings: readonly Finding[]): Verdict {
   const [worst] = findings
@@ -92,10 +96,11 @@ function lastActiveText({ lastActive, atMs }: View): string {
  * Returns a clause that says why clients cannot write to the active NameNode. Returns an empty
  * string if they can write.
  */
-function describeWriteProblem({ active, isJournalLost }: View): string {
+function describeWriteProblem({ active, isJournalLost, dueHandover }: View): string {
   if (isJournalLost) return ', but cannot write'
   const isStuck = active.some(one => reportOf(one.controller)?.silence?.isProven === true)
   if (isStuck) return ', but hangs'
+  if (dueHandover?.reason.kind === 'noDataNodes') return ', but no DataNode reaches it'
   const isReadOnly = active.some(({ safeMode }) => (valueOf(safeMode) ?? '') !== '')
   return isReadOnly ? ' and in safe mode, so clients cannot write' : ''
 }

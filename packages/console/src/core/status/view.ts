@@ -1,4 +1,5 @@
 import { majorityOf } from '@baton/journal'
+import { preventsServing } from '@baton/zkfc'
 import type { Pause, PlaceReport } from '@baton/zkfc'
 import { reportOf, valueOf, whyNot } from './answers.ts'
 import type {
@@ -9,14 +10,17 @@ import type {
   NameserviceFacts,
 } from './facts.ts'
 import { predictHostLoss, type HostLoss } from './host-loss.ts'
+import { findDueHandover, whyNotReady, type DueHandover } from './readiness.ts'
 
 /** The collected answers of a nameservice, plus derived values that several status rules need. */
 export interface View extends NameserviceFacts {
   readonly active: readonly NameNodeFacts[]
   /** The NameNodes that are neither active nor observers, including those that do not answer. */
   readonly others: readonly NameNodeFacts[]
-  /** The standbys that could take over now, as far as the facts show. */
+  /** The standbys that could take over now, as far as the facts show. Those that lag are last. */
   readonly candidates: readonly NameNodeFacts[]
+  /** Set if the active NameNode cannot serve blocks, and a standby can. */
+  readonly dueHandover: DueHandover | undefined
   /** The current pauses of automatic failover, merged from the reports of all controllers. */
   readonly pauses: readonly Pause[]
   /**
@@ -51,9 +55,10 @@ export function buildView(facts: NameserviceFacts): View {
   const isIn = (state: string) => (node: NameNodeFacts) => valueOf(node.status)?.state === state
   const active = nameNodes.filter(isIn('active'))
   const isFree = (node: NameNodeFacts): boolean => !active.some(isPaused) && !isPaused(node)
-  const candidates = nameNodes.filter(
-    node => isIn('standby')(node) && canTakeOver(node) && isFree(node),
-  )
+  const isLagging = (node: NameNodeFacts): boolean => whyNotReady(node, nameNodes) !== undefined
+  const candidates = nameNodes
+    .filter(node => isIn('standby')(node) && canTakeOver(node, nameNodes) && isFree(node))
+    .sort((a, b) => Number(isLagging(a)) - Number(isLagging(b)))
   const missingCount = journalNodes.filter(isMissing).length
   const isJournalLost =
     missingCount > 0 && journalNodes.length - missingCount < majorityOf(journalNodes.length)
@@ -61,6 +66,7 @@ export function buildView(facts: NameserviceFacts): View {
     ...facts,
     ...{ nameNodes, active, pauses, candidates, wrongAddresses },
     others: nameNodes.filter(node => !isIn('active')(node) && !isIn('observer')(node)),
+    dueHandover: findDueHandover(nameNodes),
     electionState: election,
     isJournalLost,
     // No failover is possible without JournalNodes and ZooKeeper, so there is nothing to predict.
@@ -133,8 +139,9 @@ function pausesIn(
   return [...byScope.values()]
 }
 
-function canTakeOver({ status, health, controller }: NameNodeFacts): boolean {
-  const isReady = valueOf(status)?.readyToBecomeActive === true
+function canTakeOver(node: NameNodeFacts, all: readonly NameNodeFacts[]): boolean {
+  const { health, controller } = node
+  const isReady = !preventsServing(whyNotReady(node, all))
   const isHealthy = (valueOf(health) ?? '') === ''
   return isReady && isHealthy && (controller === undefined || controller.answer.kind === 'told')
 }

@@ -172,6 +172,8 @@ export class ZkFailoverController
     const effects = this.#context.begin(now, input.wallMs)
     this.elector.session.observe(input)
     this.health.setFrozen(input.isFrozen === true)
+    // The target of a graceful failover was chosen by an operator, so it yields to nobody.
+    this.#context.isOutranked = input.isOutranked === true && !this.graceful.isMoving
     const { holding } = this.pauses.state
     const wasPaused = this.pauses.ours !== undefined
     this.#on(input)

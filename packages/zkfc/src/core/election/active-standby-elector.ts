@@ -81,6 +81,10 @@ interface Task {
  */
 export const HEAD_START_MS = 3000
 const PARENT_EVERY_MS = 1000
+/** How long the controller of a standby that is not ready leaves a released lock to a ready one. */
+const YIELD_MS = 1000
+/** It yields only once in this time, because the ready standby may fail to become active. */
+const YIELD_EVERY_MS = 30_000
 
 /**
  * The elector's tasks during which it waits after a failed attempt to make our NameNode active. In
@@ -121,6 +125,8 @@ export interface ElectorState {
   mayHaveLostBreadcrumb: boolean
   /** The id of the pending read that finds the active NameNode for a graceful failover, or 0. */
   activeRead: number
+  /** The last time at which this controller let another one try the lock first. */
+  yieldedAtMs: number
 }
 
 /** Receives the results of the election (Java: ActiveStandbyElectorCallback). */
@@ -153,6 +159,7 @@ export class ActiveStandbyElector {
     newElection: 'no',
     mayHaveLostBreadcrumb: false,
     activeRead: 0,
+    yieldedAtMs: -Infinity,
   }
   readonly session: ZkSession
   readonly #settings: FailoverSettings
@@ -515,7 +522,7 @@ export class ActiveStandbyElector {
     if (this.session.owns(result)) return this.isActive ? this.#onWatched() : this.#onWon()
     if (isAbsent(result)) {
       this.#loseRole('the lock is gone')
-      return this.#createLock()
+      return this.#onLockReleased()
     }
     if (!result.ok) {
       const text = `Received stat error from Zookeeper. code:${codeOf(result)}`
@@ -543,7 +550,18 @@ export class ActiveStandbyElector {
     if (event === 'nodeChanged') return this.watchLock()
     this.#loseRole('the lock was deleted')
     if (s.role === 'waiting') s.role = 'neutral'
-    this.#createLock()
+    this.#onLockReleased()
+  }
+
+  #onLockReleased(): void {
+    const s = this.state
+    const { now, isOutranked } = this.#context
+    const mayYield = s.role === 'standby' && now - s.yieldedAtMs >= YIELD_EVERY_MS
+    if (!isOutranked || !mayYield) return this.#createLock()
+    s.yieldedAtMs = now
+    const text = 'this NameNode is not ready, so a ready standby may try the lock first'
+    this.#context.event({ kind: 'decision', text })
+    this.#setTask('heldBack', now + YIELD_MS)
   }
 
   #loseRole(cause: string): void {

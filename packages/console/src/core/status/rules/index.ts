@@ -1,9 +1,10 @@
 /** All status rules. Findings of the same severity are shown in the order of this list. */
 import { CONTROLLER_RULES } from './controllers.ts'
 import { FENCING_RULES } from './fencing.ts'
-import { NAMENODE_RULES, SAFE_MODE_RULES } from './name-nodes.ts'
+import { NAMENODE_RULES } from './name-nodes.ts'
 import { OUTAGE_RULES } from './outage.ts'
 import { PAUSE_RULES } from './pauses.ts'
+import { ACTIVE_SERVICE_RULES, READINESS_RULES } from './readiness.ts'
 import { DANGER_RULES, ROLE_RULES } from './role.ts'
 import type { Rule } from './rule.ts'
 import { LOST_SERVICE_RULES, MISSING_MEMBER_RULES } from './services.ts'
@@ -15,11 +16,12 @@ export const RULES: readonly Rule[] = [
   ...PAUSE_RULES,
   ...LOST_SERVICE_RULES,
   ...NAMENODE_RULES,
+  ...READINESS_RULES,
   ...CONTROLLER_RULES,
   ...ROLE_RULES,
   ...FENCING_RULES,
   ...UNCLEAR_RULES,
-  ...SAFE_MODE_RULES,
+  ...ACTIVE_SERVICE_RULES,
   ...MISSING_MEMBER_RULES,
   ...NOTICE_RULES,
 ]

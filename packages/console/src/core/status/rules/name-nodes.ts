@@ -31,23 +31,6 @@ export const NAMENODE_RULES: readonly Rule[] = [
       }),
   },
   {
-    name: 'not-ready',
-    severity: errorIfNoCandidate,
-    find: ({ others }) =>
-      others.flatMap(({ id, status, safeMode }) => {
-        const answer = valueOf(status)
-        if (answer === undefined || answer.readyToBecomeActive) return []
-        const reason = answer.notReadyReason ?? `it is ${answer.state}`
-        const remedy =
-          (valueOf(safeMode) ?? '') === ''
-            ? 'wait until it is ready. If that does not happen, check its log'
-            : 'wait: it leaves safe mode once enough DataNodes have reported their blocks. If somebody' +
-              ' put it there by hand: hdfs dfsadmin -safemode leave'
-        const why = `it is not ready to become active: ${reason}`
-        return [{ about: id, why, remedy, gist: `${id} is not ready` }]
-      }),
-  },
-  {
     name: 'wrong-address',
     severity: 'warning',
     find: ({ wrongAddresses, nameservice }) =>
@@ -56,22 +39,6 @@ export const NAMENODE_RULES: readonly Rule[] = [
         why: `it does not answer at ${address}, the address in the configuration of this host. Its controller reaches it at ${rightAddress}, and says that it is healthy`,
         remedy: `do not start anything. Correct dfs.namenode.rpc-address.${nameservice}.${id} (or servicerpc-address) in hdfs-site.xml of this host`,
       })),
-  },
-]
-
-export const SAFE_MODE_RULES: readonly Rule[] = [
-  {
-    name: 'active-in-safe-mode',
-    severity: 'warning',
-    find: ({ active }) =>
-      active.flatMap(({ id, safeMode }) => {
-        const why = valueOf(safeMode) ?? ''
-        if (why === '') return []
-        const remedy =
-          'wait: after a start it leaves safe mode once enough DataNodes have reported their blocks.' +
-          ' If somebody put it there by hand: hdfs dfsadmin -safemode leave'
-        return [{ about: id, why: `clients cannot write: ${why}`, remedy }]
-      }),
   },
 ]
 

@@ -1,0 +1,112 @@
+/** The rules for NameNodes that run, but cannot serve clients or would be slow to take over. */
+import { LAG_TXNS_MAX, preventsServing } from '@baton/zkfc'
+import { reportOf, valueOf } from '../answers.ts'
+import { startCommandFor, type NameNodeFacts } from '../facts.ts'
+import { whyNotReady } from '../readiness.ts'
+import { estimateCatchUp, secondsText, type CatchUp } from '../takeover-time.ts'
+import type { View } from '../view.ts'
+import { errorIfNoCandidate, type Found, type Rule } from './rule.ts'
+
+const LEAVE_BY_HAND = 'If somebody put it there by hand: hdfs dfsadmin -safemode leave'
+
+export const READINESS_RULES: readonly Rule[] = [
+  {
+    name: 'active-cannot-serve',
+    severity: 'error',
+    find: view => {
+      if (view.dueHandover === undefined) return []
+      const { from, to, reason } = view.dueHandover
+      const why = `${reason.text}, so it cannot serve blocks. ${to.id} could serve them`
+      return [{ about: from.id, why, remedy: adviseHandover(view, from, to) }]
+    },
+  },
+  {
+    name: 'not-ready',
+    severity: errorIfNoCandidate,
+    find: view => view.others.flatMap(node => explainUnready(view, node) ?? []),
+  },
+  {
+    name: 'standby-lags',
+    severity: view =>
+      findLagging(view).some(({ behindTxns }) => behindTxns > LAG_TXNS_MAX) ? 'warning' : 'notice',
+    find: view =>
+      findLagging(view).map(({ node, behindTxns, durationMs }) => ({
+        about: node.id,
+        why: `it lacks ${behindTxns} edits. Loading them would add about ${secondsText(durationMs)} to a failover`,
+        remedy:
+          'set dfs.ha.tail-edits.in-progress to true and dfs.ha.tail-edits.period to 0ms for the' +
+          ' NameNodes and JournalNodes, and restart the JournalNodes one at a time.' +
+          ` Then on ${node.host}: stop the NameNode process of ${node.id}, and run ${startCommandFor(node)}.` +
+          ` If these keys are set already, check the log of ${node.id} instead`,
+      })),
+  },
+]
+
+/** The rules for an active NameNode that cannot serve clients, if a failover would not help. */
+export const ACTIVE_SERVICE_RULES: readonly Rule[] = [
+  {
+    name: 'active-in-safe-mode',
+    severity: 'warning',
+    find: ({ active, dueHandover }) =>
+      active.flatMap(({ id, safeMode }) => {
+        const why = valueOf(safeMode) ?? ''
+        if (why === '' || dueHandover !== undefined) return []
+        const remedy = `wait: after a start it leaves safe mode once enough DataNodes have reported their blocks. ${LEAVE_BY_HAND}`
+        return [{ about: id, why: `clients cannot write: ${why}`, remedy }]
+      }),
+  },
+  {
+    name: 'active-without-datanodes',
+    severity: 'warning',
+    find: ({ active, dueHandover, nameNodes }) =>
+      active.flatMap(node => {
+        const { liveCount = 0, heardCount } = node.dataNodes ?? {}
+        const isExpected = liveCount > 0 || whyNotReady(node, nameNodes)?.kind === 'noDataNodes'
+        if (heardCount !== 0 || !isExpected || dueHandover !== undefined) return []
+        const why = 'no DataNode has sent it a heartbeat recently, so it cannot serve blocks'
+        const remedy = `start the DataNodes if they are down. Otherwise ${adviseConnection(node)}`
+        return [{ about: node.id, why, remedy }]
+      }),
+  },
+]
+
+function explainUnready({ nameNodes }: View, node: NameNodeFacts): Found | undefined {
+  const { id, status, safeMode } = node
+  const answer = valueOf(status)
+  const obstacle = whyNotReady(node, nameNodes)
+  if (obstacle?.kind === 'noDataNodes' || obstacle?.kind === 'fewDataNodes') {
+    const why = `${obstacle.text}, so it could not serve blocks after a failover`
+    const remedy = `if it has just started, wait. Otherwise ${adviseConnection(node)}`
+    return { about: id, why, remedy, gist: obstacle.text }
+  }
+  if (answer === undefined || (answer.readyToBecomeActive && !preventsServing(obstacle))) return
+  const message = valueOf(safeMode) ?? ''
+  const reason = answer.notReadyReason ?? (message || `it is ${answer.state}`)
+  const remedy =
+    message === ''
+      ? 'wait until it is ready. If that does not happen, check its log'
+      : `wait: it leaves safe mode once enough DataNodes have reported their blocks. ${LEAVE_BY_HAND}`
+  const why = `it is not ready to become active: ${reason}`
+  return { about: id, why, remedy, gist: `${id} is not ready` }
+}
+
+function adviseConnection({ address }: NameNodeFacts): string {
+  return `let the DataNodes connect to ${address}: check the firewall, and the NameNode addresses in their hdfs-site.xml`
+}
+
+function adviseHandover(view: View, from: NameNodeFacts, to: NameNodeFacts): string {
+  if (view.election === undefined) return `baton haadmin -failover ${from.id} ${to.id}`
+  const command = `baton switchover --to ${to.id}`
+  if (view.pauses.length > 0) return `end the pause with baton resume, then run ${command}`
+  if (reportOf(from.controller) === undefined) return command
+  return `${command}. The controller does this by itself after a minute, unless baton.zkfc.handover.after.ms is set`
+}
+
+function findLagging({ active, others }: View): readonly (CatchUp & { node: NameNodeFacts })[] {
+  const [from, second] = active
+  if (from === undefined || second !== undefined) return []
+  return others.flatMap(node => {
+    const catchUp = valueOf(node.status) && estimateCatchUp(node, from)
+    return catchUp === undefined ? [] : [{ ...catchUp, node }]
+  })
+}

@@ -1,0 +1,102 @@
+import { expect, test } from 'vitest'
+import type { ServingFacts } from './readiness.ts'
+import { HandoverPolicy, isOutranked, type HandoverInput } from './succession.ts'
+
+const STARTING = { safeMode: 'Safe mode is ON. The reported blocks 0 needs additional 7 blocks' }
+const MANUAL = { safeMode: 'Safe mode is ON. It was turned on manually.' }
+const BLIND = { dataNodes: { liveCount: 3, heardCount: 0 } }
+const UNKNOWN = { safeMode: undefined, dataNodes: undefined, lastTxid: undefined }
+
+function node(id: string, state: string, differs: object = {}): ServingFacts {
+  const facts = { safeMode: '', dataNodes: { liveCount: 3, heardCount: 3 }, lastTxid: 2_000_000 }
+  return { id, status: { state, readyToBecomeActive: true }, ...facts, ...differs } as ServingFacts
+}
+
+function survey(ofActive: object, ofStandby: object = {}, more: object = {}): HandoverInput {
+  const others = [node('nn2', 'standby', ofStandby)]
+  return {
+    own: node('nn1', 'active', ofActive),
+    others,
+    waitingIds: ['nn2'],
+    mayHandOver: true,
+    ...more,
+  }
+}
+
+/** Surveys every 10 s for 15 minutes, and returns the seconds at which handovers are ordered. */
+function handoverSeconds(at: (second: number) => HandoverInput | undefined, afterMs = 60_000) {
+  const policy = new HandoverPolicy(afterMs)
+  const seconds = Array.from({ length: 90 }, (_, index) => index * 10)
+  return seconds.filter(second => {
+    const input = at(second)
+    return input !== undefined && policy.decide(input, second * 1000) !== undefined
+  })
+}
+
+test.each([
+  ['no DataNode reaches it', BLIND],
+  ['it is stuck in startup safe mode', STARTING],
+])(
+  'the active NameNode hands over after a minute, and at most every ten minutes, if %s',
+  (_, own) => {
+    expect(handoverSeconds(() => survey(own))).toEqual([60, 660])
+  },
+)
+
+test.each([
+  ['an administrator has put it into safe mode', () => survey(MANUAL)],
+  ['it is in manual safe mode and no DataNode reaches it', () => survey({ ...MANUAL, ...BLIND })],
+  ['some DataNodes still reach it', () => survey({ dataNodes: { liveCount: 3, heardCount: 1 } })],
+  ['no DataNode reaches the standby either', () => survey({ ...STARTING, ...BLIND }, BLIND)],
+  ['the standby is in startup safe mode too', () => survey(STARTING, STARTING)],
+  ['the standby is in manual safe mode', () => survey(BLIND, MANUAL)],
+  ['the standby lacks two million edits', () => survey(BLIND, { lastTxid: 0 })],
+  ['its web port does not answer', () => survey(UNKNOWN)],
+  ['the web port of the standby does not answer', () => survey(STARTING, UNKNOWN)],
+  ['the standby has no waiting controller', () => survey(BLIND, {}, { waitingIds: [] })],
+  ['it is busy, or failover is paused', () => survey(BLIND, {}, { mayHandOver: false })],
+  [
+    'it leaves safe mode 50 s after the standby at a cold start',
+    (second: number) => survey(second < 350 ? STARTING : {}, second < 300 ? STARTING : {}),
+  ],
+  ['the DataNodes reach it now and then', (second: number) => survey(second % 50 ? BLIND : {})],
+  [
+    'the controller stalls between its surveys',
+    (second: number) => (second % 100 ? undefined : survey(BLIND)),
+  ],
+])('the active NameNode keeps its role if %s', (_, at) => {
+  expect(handoverSeconds(at)).toEqual([])
+})
+
+test('there is no handover if the key is 0', () => {
+  expect(handoverSeconds(() => survey(BLIND), 0)).toEqual([])
+})
+
+const active = node('nn1', 'active')
+test.each([
+  ['is not ready, and another standby is', BLIND, [active, node('nn3', 'standby')], true],
+  ['lags far behind another standby', { lastTxid: 0 }, [active, node('nn3', 'standby')], true],
+  ['is ready', {}, [active, node('nn3', 'standby')], false],
+  [
+    'is not ready, like the other standby',
+    BLIND,
+    [active, node('nn3', 'standby', STARTING)],
+    false,
+  ],
+  [
+    'is not ready, and the third NameNode is an observer',
+    BLIND,
+    [active, node('nn3', 'observer')],
+    false,
+  ],
+  [
+    'is not ready, and the ready standby has no controller',
+    BLIND,
+    [active, node('nn4', 'standby')],
+    false,
+  ],
+  ['is not ready, and there are only two NameNodes', BLIND, [node('nn3', 'standby')], false],
+])('whether a standby lets another one try the lock first if it %s', (_, own, others, expected) => {
+  const waitingIds = ['nn3']
+  expect(isOutranked({ own: node('nn2', 'standby', own), others, waitingIds })).toBe(expected)
+})

@@ -1,0 +1,87 @@
+/*
+ * The controller's decisions that follow from the readiness of the NameNodes. Each takes a survey,
+ * which is the result of querying all NameNodes once.
+ */
+import { findObstacle, findReasonToHandOver, isProvenToServe } from './readiness.ts'
+import type { ServingFacts } from './readiness.ts'
+
+export interface Survey {
+  readonly own: ServingFacts
+  readonly others: readonly ServingFacts[]
+  /** The ids of the other NameNodes whose controllers wait for the election lock. */
+  readonly waitingIds: readonly string[]
+}
+
+/**
+ * True if our standby is not ready, and another standby is ready and would take over. Our
+ * controller then lets the other one try the lock first. With two NameNodes this is never the case.
+ */
+export function isOutranked({ own, others, waitingIds }: Survey): boolean {
+  const all = [own, ...others]
+  const isBetter = (other: ServingFacts): boolean =>
+    other.status?.state === 'standby' &&
+    waitingIds.includes(other.id) &&
+    findObstacle(other, all) === undefined
+  return others.length > 1 && findObstacle(own, all) !== undefined && others.some(isBetter)
+}
+
+/** The shortest time between two handovers that one controller starts, whatever their result. */
+export const HANDOVER_INTERVAL_MS = 600_000
+/** If two surveys are further apart than this, nothing is known about the time between them. */
+const SURVEY_GAP_MS_MAX = 30_000
+
+export interface HandoverInput extends Survey {
+  /**
+   * True if our NameNode is active and answers requests, and automatic failover is not paused. A
+   * NameNode that is only busy also processes no heartbeats, and must keep its role.
+   */
+  readonly mayHandOver: boolean
+}
+
+export interface HandoverOrder {
+  readonly to: string
+  readonly reason: string
+}
+
+/**
+ * Decides when the controller moves the active role away from a NameNode that cannot serve blocks.
+ * For `afterMs`, every survey must show that this NameNode cannot serve and that a standby can. At
+ * a cold start, the NameNodes leave safe mode at about the same time, so the role stays.
+ */
+export class HandoverPolicy {
+  readonly #afterMs: number
+  #dueSinceMs = Infinity
+  #surveyedAtMs = -Infinity
+  #orderedAtMs = -Infinity
+
+  /** With `afterMs` of 0, there is never a handover. */
+  constructor(afterMs: number) {
+    this.#afterMs = afterMs === 0 ? Infinity : afterMs
+  }
+
+  decide(input: HandoverInput, now: number): HandoverOrder | undefined {
+    const order = findOrder(input)
+    const hasGap = now - this.#surveyedAtMs > SURVEY_GAP_MS_MAX
+    this.#surveyedAtMs = now
+    if (order === undefined || hasGap) this.#dueSinceMs = Infinity
+    if (order === undefined) return undefined
+    this.#dueSinceMs = Math.min(this.#dueSinceMs, now)
+    if (now - this.#dueSinceMs < this.#afterMs) return undefined
+    if (now - this.#orderedAtMs < HANDOVER_INTERVAL_MS) return undefined
+    this.#orderedAtMs = now
+    return order
+  }
+}
+
+function findOrder({
+  own,
+  others,
+  waitingIds,
+  mayHandOver,
+}: HandoverInput): HandoverOrder | undefined {
+  if (!mayHandOver || own.status?.state !== 'active') return undefined
+  const all = [own, ...others]
+  const reason = findReasonToHandOver(own, all)
+  const successor = others.find(node => waitingIds.includes(node.id) && isProvenToServe(node, all))
+  return reason && successor && { to: successor.id, reason: reason.text }
+}
