@@ -1,42 +1,41 @@
-import { Command } from 'commander'
-import { vi } from 'vitest'
+import { declareProgram } from '../../packages/cli/src/main.ts'
+import {
+  optionTerm,
+  visibleOptions,
+} from '../../packages/cli/src/shared/command-line/help-format.ts'
 import { run } from '../../packages/cli/test/test-io.ts'
 
-/** These commands parse their arguments without commander, most of them as Hadoop does. */
-const OWN_PARSER = /^(haadmin|zkcli|zkfc|journalnode|reference-namenode|completion)\b/
-
-/** Lists the commands and flags of `baton`, from its help and from its argument parsers. */
-export async function commandsAndFlags() {
-  const help = await output('--help')
-  const entries = flagsIn(withoutExamples(help)).map(flag => `flag baton ${flag}`)
-  for (const name of namesInRows(help.split('\nCommands:\n')[1].split('\n\n')[0])) {
-    if (name === 'help') continue
-    entries.push(...(await describeCommand(name)))
-    for (const subcommand of subcommandsIn(await usageLine(name))) {
-      entries.push(...(await describeCommand(`${name} ${subcommand}`)))
-    }
-  }
-  return [...entries, ...(await haadminCommands()), ...(await zkcliCommands())]
-}
-
-async function describeCommand(command) {
-  const flags = [...flagsIn(await usageLine(command)), ...(await parserFlags(command))]
-  return [`command baton ${command}`, ...flags.map(flag => `flag baton ${command} ${flag}`)]
-}
-
 /**
- * Returns the flags that a command's parser defines, because the help does not name every flag. The
- * command is run with an unknown flag, so that it builds its parser and then stops.
+ * Lists the commands and flags of `baton`. They come from the declarations of the commands, and from
+ * the help of those that parse Java's syntax.
  */
-async function parserFlags(command) {
-  if (OWN_PARSER.test(command)) return []
-  const addOption = vi.spyOn(Command.prototype, 'addOption')
-  try {
-    await output(`${command} --no-such-flag`)
-    return addOption.mock.calls.flatMap(([{ short, long }]) => [short, long].filter(Boolean))
-  } finally {
-    addOption.mockRestore()
-  }
+export async function commandsAndFlags() {
+  const program = await declareProgram()
+  const help = withoutExamples(await output('--help'))
+  return [
+    ...flagsIn(help).map(flag => `flag baton ${flag}`),
+    ...program.commands.flatMap(describeCommand),
+    ...(await haadminCommands()),
+    ...(await zkcliCommands()),
+  ]
+}
+
+function describeCommand(command) {
+  // A choice of the first argument, as in `baton drill kill`, is listed like a subcommand.
+  const choices = command.registeredArguments[0]?.argChoices ?? []
+  const names = [command.fullName, ...choices.map(choice => `${command.fullName} ${choice}`)]
+  const flags = acceptedFlags(command)
+  return [
+    ...names.flatMap(name => [`command ${name}`, ...flags.map(flag => `flag ${name} ${flag}`)]),
+    ...command.commands.flatMap(describeCommand),
+  ]
+}
+
+function acceptedFlags(command) {
+  const owner = command.hasOwnHelp ? command : command.parent
+  const options = visibleOptions(owner.defaultSubcommand ?? owner)
+  const spellings = options.map(option => `${option.flags} ${optionTerm(option)}`)
+  return flagsIn(` ${command.javaWords === undefined ? spellings.join(' ') : command.usage()}`)
 }
 
 async function haadminCommands() {
@@ -51,6 +50,7 @@ async function haadminCommands() {
 async function zkcliCommands() {
   const help = withoutExamples(await output('zkcli --help'))
   const entries = flagsIn(help).map(flag => `flag baton zkcli ${flag}`)
+  if (help.startsWith('Usage: baton zkcli')) entries.push('flag baton zkcli --help')
   for (const name of namesInRows(await output('zkcli help'))) {
     const flags = (await output(`zkcli help ${name}`)).match(/(?<=^ {2})-\w+/gm) ?? []
     const command = `baton zkcli ${name}`
@@ -64,23 +64,6 @@ async function output(args) {
   return stdout + stderr
 }
 
-async function usageLine(command) {
-  const help = await output(`${command} --help`)
-  return help.startsWith('Usage:') ? help.split('\n\n')[0] : ''
-}
-
 const withoutExamples = help => help.replace(/^Examples?:\n(?: .*\n)*/m, '')
 const namesInRows = rows => rows.match(/(?<=^ {2})[a-z][\w-]*/gim)
 const flagsIn = text => text.replaceAll(/<[^>]*>/g, '').match(/(?<=[\s[|(])--?[a-z][\w-]*/gi) ?? []
-
-/**
- * Returns the subcommands in a usage line. For example, `Usage: baton txnlog show | cut <log>
- * [options]` has `show` and `cut`.
- */
-function subcommandsIn(usage) {
-  const choices = usage
-    .replace('[options]', '')
-    .replace(/^Usage: baton \S+ \[?/, '')
-    .split(/\s\|\s/)
-  return choices.flatMap(choice => /^[a-z][a-z-]*/.exec(choice)?.[0] ?? [])
-}

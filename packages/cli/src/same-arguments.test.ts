@@ -37,10 +37,10 @@ test.each(COMMANDS)(
 )
 
 test('the error for an unexpected argument names it and suggests the options that could take it as their value', async () => {
-  const { rc, stderr } = await run([...configuration, 'switchover', 'nn2'])
+  const { rc, stderr } = await run([...configuration, 'switchover', 'nn2', 'disks'])
   const options = '--ns, --to, --reason, --at'
   expect(stderr).toBe(
-    `baton switchover: unexpected argument "nn2"; if it is the value of an option, add the option (${options}) (see --help)\n`,
+    `baton switchover: unexpected argument "disks"; if it is the value of an option, add the option (${options}) (see --help)\n`,
   )
   expect(rc).toBe(2)
 })

@@ -5,7 +5,8 @@ import type { CliIo } from '../shared/io/cli-io.ts'
 import { missingConfigurationHint } from '../shared/cluster/load-configuration.ts'
 import { loadNearest } from '../shared/cluster/load-nearest.ts'
 import { problemOfNameservice } from '../shared/cluster/named-nameservice.ts'
-import { InputError, ownCommand } from '../shared/command-line/own-command.ts'
+import { InputError } from '../shared/command-line/errors.ts'
+import type { Invocation } from '../shared/command-line/invocation.ts'
 import { printJson } from '../shared/io/print.ts'
 import { detectPage } from '../shared/io/text-page.ts'
 import { differences } from '../core/check/difference-rules.ts'
@@ -37,35 +38,33 @@ interface Options {
   readonly json?: true
 }
 
-const append = (value: string, all: readonly string[] = []): readonly string[] => [...all, value]
-
-export const runCheck = ownCommand<Options>({
-  name: 'check',
-  exitWrong: 3,
-  usage: '[<places>...] [--conf <dir>] [--ns <id>] [--offline] [--json]',
-  readers: { conf: append },
-  run: async ({ io, overrides, args, options, ...generic }) => {
-    const { conf = [], json = false, ns, offline = false } = options
-    const confs = [...generic.confs, ...conf]
-    // `--conf` may be given several times, as `PATH` or as `NAME=PATH`. The first value without a
-    // name is taken as the configuration of this host.
-    const isNamed = (arg: string): boolean => /^[\w.-]+=/.test(arg)
-    const [ownConf, ...others] = confs.filter(arg => !isNamed(arg))
-    const own = { conf: ownConf, overrides }
-    const named = await readFiles(io, own, [...confs.filter(isNamed), ...others, ...args])
-    const all = isEmpty(named) ? await readDemoFiles(io) : named
-    const files = ns === undefined ? all : restrictToNameservice(all, ns)
-    if (isEmpty(files)) throw new InputError((await missingConfigurationHint(io, own)).trim())
-    const found = await checkFiles(io, files)
-    const asked = offline ? [] : await checkRunningDaemons(io, files)
-    const findings = merged([...found, ...asked])
-    const clients = await clientWaits(files)
-    const page = detectPage(io)
-    if (json) printJson(io, { ...toJson(files, findings), clients })
-    else io.stdout(renderClientWaits(clients, page) + render(files, findings, page))
-    return Math.max(0, ...findings.map(({ severity }) => EXIT[severity]))
-  },
-})
+export async function runCheck({
+  io,
+  overrides,
+  args,
+  options,
+  ...generic
+}: Invocation<Options>): Promise<number> {
+  const { conf = [], json = false, ns, offline = false } = options
+  const confs = [...generic.confs, ...conf]
+  // `--conf` may be given several times, as `PATH` or as `NAME=PATH`. The first value without a
+  // name is taken as the configuration of this host.
+  const isNamed = (arg: string): boolean => /^[\w.-]+=/.test(arg)
+  const [ownConf, ...others] = confs.filter(arg => !isNamed(arg))
+  const own = { conf: ownConf, overrides }
+  const named = await readFiles(io, own, [...confs.filter(isNamed), ...others, ...args])
+  const all = isEmpty(named) ? await readDemoFiles(io) : named
+  const files = ns === undefined ? all : restrictToNameservice(all, ns)
+  if (isEmpty(files)) throw new InputError((await missingConfigurationHint(io, own)).trim())
+  const found = await checkFiles(io, files)
+  const asked = offline ? [] : await checkRunningDaemons(io, files)
+  const findings = merged([...found, ...asked])
+  const clients = await clientWaits(files)
+  const page = detectPage(io)
+  if (json) printJson(io, { ...toJson(files, findings), clients })
+  else io.stdout(renderClientWaits(clients, page) + render(files, findings, page))
+  return Math.max(0, ...findings.map(({ severity }) => EXIT[severity]))
+}
 
 function isEmpty({ sites, servers, problems }: Files): boolean {
   return sites.length + servers.length + problems.length === 0

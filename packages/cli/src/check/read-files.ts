@@ -7,7 +7,7 @@ import { textOfFile } from '@baton/security'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import type { GenericOptions } from '../shared/command-line/generic-options.ts'
 import { loadConfiguration, findConfiguration } from '../shared/cluster/load-configuration.ts'
-import { InputError } from '../shared/command-line/own-command.ts'
+import { InputError } from '../shared/command-line/errors.ts'
 import type { Files, Server, Site } from '../core/check/facts.ts'
 import { parseProblem, type Found } from '../core/check/findings.ts'
 

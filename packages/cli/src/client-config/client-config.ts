@@ -2,7 +2,7 @@
 import { loadNearest } from '../shared/cluster/load-nearest.ts'
 import { oneNameservice } from '../shared/cluster/named-nameservice.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
-import { ownCommand } from '../shared/command-line/own-command.ts'
+import type { Invocation } from '../shared/command-line/invocation.ts'
 import { linesText, printJson } from '../shared/io/print.ts'
 import { clientSettings, type ClientSetting, type SettingsGroup } from './client-settings.ts'
 
@@ -11,18 +11,14 @@ interface Options {
   readonly json?: true
 }
 
-export const runClientConfig = ownCommand<Options>({
-  name: 'client-config',
-  usage: '[--ns <id>] [--json]',
-  run: async given => {
-    const { io, options } = given
-    const conf = await loadNearest(io, given)
-    const groups = clientSettings(conf, oneNameservice(conf, options.ns))
-    if (options.json === true) printJson(io, toJson(groups))
-    else io.stdout(toXml(groups))
-    return EXIT.ok
-  },
-})
+export async function runClientConfig(given: Invocation<Options>): Promise<number> {
+  const { io, options } = given
+  const conf = await loadNearest(io, given)
+  const groups = clientSettings(conf, oneNameservice(conf, options.ns))
+  if (options.json === true) printJson(io, toJson(groups))
+  else io.stdout(toXml(groups))
+  return EXIT.ok
+}
 
 function toJson(groups: readonly SettingsGroup[]): Record<string, string> {
   const all = groups.flatMap(({ settings }) => settings)

@@ -1,10 +1,10 @@
-import type { ProgramHelp } from './help-text.ts'
+import type { ProgramWords } from './words.ts'
 
 /**
  * Generates the completion script for bash. If no command or option matches the typed text, the
  * script lets bash complete file names, such as zoo.cfg.
  */
-export function bashScript({ words, commands }: ProgramHelp): string {
+export function bashScript({ words, commands }: ProgramWords): string {
   const names = commands.map(({ name }) => name)
   const cases = commands.map(row => `    ${row.name}) words='${row.words.join(' ')}' ;;\n`)
   return `# bash completion for baton
@@ -22,7 +22,7 @@ complete -o default -F _baton baton
 `
 }
 
-export function zshScript({ words, commands }: ProgramHelp): string {
+export function zshScript({ words, commands }: ProgramWords): string {
   const described = commands.map(row => `    '${row.name}:${quoted(row.description)}'\n`)
   const cases = commands.map(row => `      ${row.name}) own=(${row.words.join(' ')}) ;;\n`)
   return `#compdef baton

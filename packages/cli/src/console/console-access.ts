@@ -11,7 +11,7 @@ import {
   type Configuration,
 } from '@baton/hadoop'
 import { textOfFile } from '@baton/security'
-import { InputError } from '../shared/command-line/own-command.ts'
+import { InputError } from '../shared/command-line/errors.ts'
 import { DiskError, readFile, type Address, type Runtime, type TlsSource } from '@baton/runtime'
 
 const HTTP_TYPE = 'hadoop.http.authentication.type'

@@ -5,10 +5,11 @@ import { requireOffered } from '@baton/hadoop'
 import { formatAddress, NetworkError, parseAddress } from '@baton/runtime'
 import { INTERRUPTS, untilSignal, type CliIo } from '../shared/io/cli-io.ts'
 import { cliLogger } from '../shared/io/cli-logger.ts'
-import { UsageError, type GenericOptions } from '../shared/command-line/generic-options.ts'
+import { UsageError } from '../shared/command-line/errors.ts'
+import type { Invocation } from '../shared/command-line/invocation.ts'
+import type { GenericOptions } from '../shared/command-line/generic-options.ts'
 import { loadNearest } from '../shared/cluster/load-nearest.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
-import { ownCommand } from '../shared/command-line/own-command.ts'
 import { PAGE_DIRECTORY } from '../shared/about.ts'
 import { queryStatuses, withWatches } from '../status/watches.ts'
 import { openAccess, type AccessOptions } from './console-access.ts'
@@ -21,25 +22,19 @@ interface Options extends AccessOptions {
   readonly nameservice: string | undefined
 }
 
-export const runConsole = ownCommand<Given>({
-  name: 'console',
-  usage:
-    '[--ns <id>] [--http <address>] [--https <address>] [--cert <file>] [--key <file>] ' +
-    '[--password-file <file>] [--without-login]',
-  run: async ({ io, options, ...generic }) => {
-    try {
-      return await serve(io, generic, validateOptions(options))
-    } catch (error) {
-      if (!(error instanceof NetworkError)) throw error
-      const remedy = 'Choose another address with --http HOST:PORT or --https HOST:PORT'
-      io.stderr(`baton console cannot listen: ${error.message}\n${remedy}\n`)
-      return EXIT.problem
-    }
-  },
-})
+export async function runConsole({ io, options, ...generic }: Invocation<Flags>): Promise<number> {
+  try {
+    return await serve(io, generic, validateOptions(options))
+  } catch (error) {
+    if (!(error instanceof NetworkError)) throw error
+    const remedy = 'Choose another address with --http HOST:PORT or --https HOST:PORT'
+    io.stderr(`baton console cannot listen: ${error.message}\n${remedy}\n`)
+    return EXIT.problem
+  }
+}
 
 /** Validates the command-line options. Throws `UsageError`. */
-function validateOptions(given: Given): Options {
+function validateOptions(given: Flags): Options {
   const { ns: nameservice, http, https, cert: certificate, key, passwordFile } = given
   const withoutLogin = given.withoutLogin === true
   const isSecured = https !== undefined
@@ -65,7 +60,7 @@ function validateOptions(given: Given): Options {
   }
 }
 
-interface Given {
+interface Flags {
   readonly ns?: string
   readonly http?: string
   readonly https?: string

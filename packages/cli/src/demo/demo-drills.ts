@@ -4,8 +4,7 @@
  */
 import { HANG, KILL, SWITCHOVER, type TourStep } from './demo-tour.ts'
 
-export const DRILL_KINDS = ['kill', 'hang', 'isolate', 'power-off', 'switchover'] as const
-export type DrillKind = (typeof DRILL_KINDS)[number]
+export type DrillKind = 'kill' | 'hang' | 'isolate' | 'power-off' | 'switchover'
 /**
  * The kinds of fault that `baton drill` can cause on a real cluster. `power-off` is excluded,
  * because Baton can simulate a power loss only in the demo.

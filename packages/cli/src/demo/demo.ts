@@ -4,7 +4,7 @@ import { describeEvent } from '@baton/zkfc'
 import type { ControllerEvent } from '@baton/zkfc'
 import { INTERRUPTS, type CliIo } from '../shared/io/cli-io.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
-import { ownCommand } from '../shared/command-line/own-command.ts'
+import type { Invocation } from '../shared/command-line/invocation.ts'
 import {
   DemoCluster,
   GRACEFUL_FENCE_MS,
@@ -66,12 +66,12 @@ The breadcrumb is the znode that records which NameNode was active last.
 `
 const DAY_MS = 86_400_000
 
-export const runDemoCommand = ownCommand<Pick<DemoOptions, 'keep' | 'json'>>({
-  name: 'demo',
-  exitWrong: EXIT.problem,
-  usage: '[--keep] [--json]',
-  run: ({ io, options }) => runDemo(io, { ...options, tour: TOUR }),
-})
+export function runDemoCommand({
+  io,
+  options,
+}: Invocation<Pick<DemoOptions, 'keep' | 'json'>>): Promise<number> {
+  return runDemo(io, { ...options, tour: TOUR })
+}
 
 /**
  * Runs the demo's steps. The exit code is 0 if all guarantees held, 1 if one was violated, and 130

@@ -5,40 +5,34 @@ import { printResult } from '../demo/demo-report.ts'
 import { requestDrill } from '../demo/control-socket.ts'
 import { connectToDemo } from '../shared/cluster/running-demo.ts'
 import { runDemo } from '../demo/demo.ts'
-import { UsageError, type GenericOptions } from '../shared/command-line/generic-options.ts'
+import { InputError } from '../shared/command-line/errors.ts'
+import type { Invocation } from '../shared/command-line/invocation.ts'
+import type { GenericOptions } from '../shared/command-line/generic-options.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
-import { InputError, ownCommand, type Run } from '../shared/command-line/own-command.ts'
 import { formatDrillResult } from './card.ts'
-import { DEMO_DRILLS, DRILL_KINDS } from '../demo/demo-drills.ts'
+import { parseDrillKind } from './drill-kind.ts'
+import { DEMO_DRILLS } from '../demo/demo-drills.ts'
 import type { DrillKind } from '../demo/demo-drills.ts'
 
 interface Options {
   readonly json?: true
   readonly ns?: string
+  readonly cluster?: string
 }
 
-export const runDrill: Run = (io, generic, showHelp) => {
-  // Accept --cluster, which is the former name of the option -ns.
-  const rest = generic.rest.map(arg => arg.replace(/^--?cluster(?==|$)/, '--ns'))
-  return drill(io, { ...generic, rest }, showHelp)
+export async function runDrill({
+  io,
+  args: [word],
+  options,
+  ...generic
+}: Invocation<Options>): Promise<number> {
+  const kind = parseDrillKind(word)
+  const { json = false, ns = options.cluster } = options
+  if (ns !== undefined) return drillRunning(io, generic, { kind, json, ns })
+  const demo = await connectToDemo()
+  if (demo !== undefined) return drillKeptDemo(io, demo.socket, kind, json)
+  return runDemo(io, { keep: false, json, tour: [DEMO_DRILLS[kind]], summary: formatDrillResult })
 }
-
-const drill = ownCommand<Options>({
-  name: 'drill',
-  usage: '[<kind>] [--json] [--ns <id>]',
-  run: async ({ io, args: [word], options, ...generic }) => {
-    const kind = DRILL_KINDS.find(one => one === word)
-    if (kind === undefined) {
-      const what = word === undefined ? 'name a drill' : `unknown drill "${word}"; choose one of`
-      throw new UsageError(`${what}: ${DRILL_KINDS.join(', ')}`)
-    }
-    const { json = false, ns } = options
-    if (ns !== undefined) return drillRunning(io, generic, { kind, json, ns })
-    const demo = await connectToDemo()
-    if (demo !== undefined) return drillKeptDemo(io, demo.socket, kind, json)
-    return runDemo(io, { keep: false, json, tour: [DEMO_DRILLS[kind]], summary: formatDrillResult })
-  },
-})
 
 async function drillRunning(
   io: CliIo,

@@ -7,8 +7,9 @@ import type { QuorumVerifier, QuorumServer } from '@baton/server'
 import { printJson, table } from '../shared/io/print.ts'
 import { loadNearest } from '../shared/cluster/load-nearest.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
-import { InputError, oneOf, type Given, type Run } from '../shared/command-line/own-command.ts'
-import { storedCommand } from '../shared/stored-state/command.ts'
+import { CommandFailure } from '../shared/command-line/errors.ts'
+import type { Invocation } from '../shared/command-line/invocation.ts'
+import {} from '../shared/stored-state/output.ts'
 import { errorText } from '../shared/zookeeper/error-text.ts'
 import { withSession } from '../shared/zookeeper/client-session.ts'
 import {
@@ -32,94 +33,34 @@ interface Options {
 const SYNC_MS_MAX = 600_000
 const POLL_INTERVAL_MS = 1000
 
-const SERVER_LINE = 'server.4=zk4:2888:3888;2181'
+/** `baton ensemble show`. */
+export async function runShow(run: Invocation<Options>): Promise<number> {
+  return withClient(run, async (zk, reach) => {
+    const ensemble = await askEnsemble(reach, zk)
+    printEnsemble(run, ensemble)
+    const { toleratesAnother } = assessQuorum(ensemble.list, servingIds(ensemble.members))
+    return toleratesAnother ? EXIT.ok : EXIT.problem
+  })
+}
 
-const COMMON = '[--server <host:port>,...] [--auth-file <file>] [--json]'
-const CHANGE_HELP = `
-The change is refused if no majority would be up afterwards. It is also refused if the ensemble survives
-a failure now, but would not afterwards because servers are down. Any other change that leaves no server
-to spare, such as from three servers to two, causes a warning.
+/** `baton ensemble add`. */
+export function runAdd(run: Invocation<Options>): Promise<number> {
+  return change(run, { joining: run.args[0], leaving: undefined })
+}
 
-The servers need reconfigEnabled=true. The command needs write access to /zookeeper/config, as the super
-user or through the ACL of that znode. --auth-file names a file with scheme:auth lines, such as
-digest:super:PASSWORD. The default of --server is ha.zookeeper.quorum from the configuration.
-Exit code: 0 the membership was changed; 1 it was not, and the reason is printed; 2 for wrong arguments.`
+/** `baton ensemble remove`. */
+export function runRemove(run: Invocation<Options>): Promise<number> {
+  return change(run, { joining: undefined, leaving: run.args[0] })
+}
 
-const SHOW = storedCommand<Options>({
-  name: 'ensemble show',
-  usage: COMMON,
-  help: `
-Shows the current members of the ensemble, which of them vote, and how far each one is behind.
-
-Examples:
-  baton ensemble show
-  baton ensemble show --server zk1:2181 --json | jq '.servers[]'
-
-Exit code: 0 the ensemble would survive one more failure; 1 it would not, or no server answers;
-2 for wrong arguments.`,
-  run: async run => {
-    return withClient(run, async (zk, reach) => {
-      const ensemble = await askEnsemble(reach, zk)
-      printEnsemble(run, ensemble)
-      const { toleratesAnother } = assessQuorum(ensemble.list, servingIds(ensemble.members))
-      return toleratesAnother ? EXIT.ok : EXIT.problem
-    })
-  },
-})
-
-const ADD = storedCommand<Options>({
-  name: 'ensemble add',
-  usage: `<server line> ${COMMON}`,
-  help: `
-Adds a server to a running ensemble. Start the new server first, with a zoo.cfg that lists the current
-servers and itself. The command waits until the new server has all data, and then adds it.
-If the server is already a member, the line changes its addresses or its role.
-
-Examples:
-  baton ensemble add '${SERVER_LINE}'
-  baton ensemble add 'server.5=zk5:2888:3888:observer;2181'
-  baton ensemble add 'server.5=zk5:2888:3888;2182'
-${CHANGE_HELP}`,
-  run: run => change(run, { joining: run.args[0], leaving: undefined }),
-})
-
-const REMOVE = storedCommand<Options>({
-  name: 'ensemble remove',
-  usage: `<id> ${COMMON}`,
-  help: `
-Removes a server from a running ensemble, if a majority remains. Stop that server afterwards.
-
-Examples:
-  baton ensemble remove 3
-${CHANGE_HELP}`,
-  run: run => change(run, { joining: undefined, leaving: run.args[0] }),
-})
-
-const REPLACE = storedCommand<Options>({
-  name: 'ensemble replace',
-  usage: `<id> <server line> ${COMMON}`,
-  help: `
-Replaces a server with a new one in a single step, so that the number of voters stays the same. Start the
-new server first; the command waits until it has all data. Stop the old server afterwards.
-
-Examples:
-  baton ensemble replace 1 '${SERVER_LINE}'
-${CHANGE_HELP}`,
-  run: run => change(run, { joining: run.args[1], leaving: run.args[0] }),
-})
-
-const runSubcommand = oneOf('ensemble', { show: SHOW, add: ADD, remove: REMOVE, replace: REPLACE })
-
-export const runEnsembleCommand: Run = (io, generic, showHelp) => {
-  const [first] = generic.rest
-  const isShow = first === undefined || (first.startsWith('-') && !/^--?h(elp)?$/.test(first))
-  const rest = isShow ? ['show', ...generic.rest] : generic.rest
-  return runSubcommand(io, { ...generic, rest }, showHelp)
+/** `baton ensemble replace`. */
+export function runReplace(run: Invocation<Options>): Promise<number> {
+  return change(run, { joining: run.args[1], leaving: run.args[0] })
 }
 
 // The functions below print the members of the ensemble.
 
-function printEnsemble({ io, options }: Given<Options>, { list, members }: Ensemble): void {
+function printEnsemble({ io, options }: Invocation<Options>, { list, members }: Ensemble): void {
   const present = servingIds(members)
   if (options.json === true) {
     return printJson(io, {
@@ -158,19 +99,19 @@ interface Asked {
   readonly leaving: string | undefined
 }
 
-async function change(run: Given<Options>, { joining, leaving }: Asked): Promise<number> {
+async function change(run: Invocation<Options>, { joining, leaving }: Asked): Promise<number> {
   const { io, options } = run
   return withClient(run, async (zk, reach) => {
     const before = await askEnsemble(reach, zk)
     if (leaving !== undefined && !before.list.servers.has(Number(leaving))) {
-      throw new InputError(
+      throw new CommandFailure(
         `server ${leaving} is not a member; the members are ${formatIds(before.list)}`,
       )
     }
     const asked = { joining, leaving, members: undefined }
     const after = changedMembership(before.list, asked, { version: 0, standaloneEnabled: false })
     if (typeof after === 'string')
-      throw new InputError(`the new membership would be invalid: ${after}`)
+      throw new CommandFailure(`the new membership would be invalid: ${after}`)
     const joined = joining && readQuorumText(joining)?.servers.values().next().value
     // If the change adds a server with a new id, wait until that server has synced with the leader,
     // and query its state. If the change only edits the `server.N` line of an existing member,
@@ -205,7 +146,7 @@ async function change(run: Given<Options>, { joining, leaving }: Asked): Promise
  * cannot survive a failure, because the operator must be able to repair it.
  */
 function checkQuorumAfterChange(
-  { io }: Given<Options>,
+  { io }: Invocation<Options>,
   before: QuorumVerifier,
   after: QuorumVerifier,
   members: readonly Member[],
@@ -223,7 +164,7 @@ function checkQuorumAfterChange(
     unasked.length === 0
       ? 'Start or remove the missing servers first'
       : `Server ${unasked.join(', ')} could not be queried: list the client address of each server in --server`
-  throw new InputError(`nothing was changed: ${quorumText} ${remedy}`)
+  throw new CommandFailure(`nothing was changed: ${quorumText} ${remedy}`)
 }
 
 async function reconfigure(
@@ -242,7 +183,7 @@ async function reconfigure(
     const { data } = await zk.getConfig()
     const list = readQuorumText(String(data ?? ''))
     const holds = list === undefined ? '' : ` The members are still ${formatIds(list)}.`
-    throw new InputError(`${REFUSALS[error.codeName] ?? errorText(error)}.${holds}`)
+    throw new CommandFailure(`${REFUSALS[error.codeName] ?? errorText(error)}.${holds}`)
   }
 }
 
@@ -256,7 +197,7 @@ const REFUSALS: Readonly<Record<string, string>> = {
  * that it has received all data.
  */
 async function untilInSync(
-  { io, runtime }: Given<Options>,
+  { io, runtime }: Invocation<Options>,
   server: QuorumServer,
   { list, reach }: Ensemble & { readonly reach: ServerAccess },
 ): Promise<void> {
@@ -267,11 +208,11 @@ async function untilInSync(
     const member = await askMember(reach, server, undefined)
     if (member.mode !== undefined && member.mode !== 'standalone') return
     if (member.clients === undefined) {
-      throw new InputError(`server.${server.sid} has no client port: append ;2181 to the line`)
+      throw new CommandFailure(`server.${server.sid} has no client port: append ;2181 to the line`)
     }
     const state = member.problem ?? 'it runs in standalone mode'
     if (state === SILENT || state === 'it runs in standalone mode' || clock.now() >= endMs) {
-      throw new InputError(
+      throw new CommandFailure(
         `server ${server.sid} at ${clientAddressText(member)}: ${state}. Start it with a zoo.cfg that has its own ` +
           `line and those of the current servers (${formatIds(list)}), then run this again; nothing was changed`,
       )
@@ -291,7 +232,7 @@ function formatIds({ servers }: QuorumVerifier): string {
 const FALLBACK = 'localhost:2181'
 
 async function withClient(
-  given: Given<Options>,
+  given: Invocation<Options>,
   task: (zk: ZooKeeper, reach: ServerAccess) => Promise<number>,
 ): Promise<number> {
   const { server = (await configuredServers(given)) || FALLBACK, authFile } = given.options
@@ -300,7 +241,10 @@ async function withClient(
   )
 }
 
-async function configuredServers({ io, ...generic }: Given<Options>): Promise<string | undefined> {
+async function configuredServers({
+  io,
+  ...generic
+}: Invocation<Options>): Promise<string | undefined> {
   const conf = await loadNearest(io, generic, () => {})
   return conf.getTrimmed('ha.zookeeper.quorum')
 }

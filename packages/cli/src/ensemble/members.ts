@@ -3,7 +3,7 @@ import { askWord, DEFAULT_PORT, readSrvr, ZooKeeper, ZooKeeperError } from '@bat
 import { formatAddress, type Address, type Runtime } from '@baton/runtime'
 import { readQuorumText } from '@baton/server'
 import type { QuorumVerifier, QuorumServer } from '@baton/server'
-import { InputError } from '../shared/command-line/own-command.ts'
+import { CommandFailure } from '../shared/command-line/errors.ts'
 
 export interface Member {
   readonly sid: number
@@ -50,7 +50,7 @@ export async function askEnsemble(access: ServerAccess, zk: ZooKeeper): Promise<
 async function queryMembers(access: ServerAccess, config: string): Promise<Ensemble> {
   const list = readQuorumText(config)
   if (list === undefined) {
-    throw new InputError('the server is standalone, so it has no membership to show or change')
+    throw new CommandFailure('the server is standalone, so it has no membership to show or change')
   }
   const servers = [...list.servers.values()].sort((one, other) => one.sid - other.sid)
   const addresses = await findClientAddresses(access, servers)

@@ -15,7 +15,8 @@ import {
   requireOffered,
 } from '@baton/hadoop'
 import { userName, type CliIo } from '../shared/io/cli-io.ts'
-import { UsageError, type GenericOptions } from '../shared/command-line/generic-options.ts'
+import { UsageError } from '../shared/command-line/errors.ts'
+import type { GenericOptions } from '../shared/command-line/generic-options.ts'
 import {
   missingConfigurationHint,
   loadConfiguration,

@@ -6,39 +6,50 @@ import { missingConfigurationHint } from '../shared/cluster/load-configuration.t
 import { loadNearest } from '../shared/cluster/load-nearest.ts'
 import { problemOfNameservice } from '../shared/cluster/named-nameservice.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
-import { ownCommand, type Given } from '../shared/command-line/own-command.ts'
+import type { Handler, Invocation } from '../shared/command-line/invocation.ts'
 import { printJson } from '../shared/io/print.ts'
 import { queryStatusOnce } from '../status/watches.ts'
 import { askControllers } from './ask-controllers.ts'
 import { collectEvents, type Collected } from './collect-events.ts'
-import { readArguments, type Arguments, type Options } from './read-arguments.ts'
 import { renderChange, renderHistory, timeText, type Numbered } from './render-history.ts'
 import { explainWhyNot } from './why-not-now.ts'
 
-type Show = (
-  given: Arguments,
-  collected: Collected,
-  io: CliIo,
-  conf: Configuration,
-) => Promise<number>
+interface Options {
+  readonly ns?: string
+  /** Returns the time of `--since`, which may be relative to the current time. */
+  readonly since?: (nowMs: number) => number
+  readonly limit?: number
+  readonly json?: true
+  readonly whyNot?: true
+}
 
-export const runHistory = ownCommand<Options>({
-  name: 'history',
-  usage: '[--ns <id>] [--json] [--since <when>] [--limit <count>]',
-  run: given => runWithEvents(given, list),
-})
+interface Query {
+  readonly ns: string | undefined
+  readonly json: boolean
+  /** Changes before this time, in ms since 1970, are not shown. */
+  readonly since: number
+  readonly limit: number
+  readonly isWhyNot: boolean
+  /** The change that `baton explain` describes. The newest change has the number 1. */
+  readonly number: number
+}
 
-export const runExplain = ownCommand<Options>({
-  name: 'explain',
-  usage: '[<number>...] [--ns <id>] [--json] [--why-not]',
-  run: given => runWithEvents(given, explain),
-})
+function toQuery(options: Options, [number = '1']: readonly string[], nowMs: number): Query {
+  const { ns, json = false, limit = Number.POSITIVE_INFINITY, whyNot = false } = options
+  const since = options.since?.(nowMs) ?? 0
+  return { ns, json, since, limit, isWhyNot: whyNot, number: Number(number) }
+}
+
+type Show = (given: Query, collected: Collected, io: CliIo, conf: Configuration) => Promise<number>
+
+export const runHistory: Handler<Options> = invocation => runWithEvents(invocation, list)
+export const runExplain: Handler<Options> = invocation => runWithEvents(invocation, explain)
 
 async function runWithEvents(
-  { io, runtime, options, args, ...generic }: Given<Options>,
+  { io, runtime, options, args, ...generic }: Invocation<Options>,
   show: Show,
 ): Promise<number> {
-  const given = readArguments(options, args, runtime.clock.wallTime())
+  const given = toQuery(options, args, runtime.clock.wallTime())
   const conf = await loadNearest(io, generic)
   const unknown = problemOfNameservice(conf, given.ns)
   if (unknown !== undefined) throw unknown
@@ -67,7 +78,7 @@ function numbered({ events, nodes }: Collected): readonly Numbered[] {
 }
 
 async function list(
-  { since, limit, json }: Arguments,
+  { since, limit, json }: Query,
   collected: Collected,
   io: CliIo,
   conf: Configuration,
@@ -116,7 +127,7 @@ async function withOutage(
   return status?.lastActive ? { ...one, outageMs: status.atMs - status.lastActive.untilMs } : one
 }
 
-async function explain(given: Arguments, collected: Collected, io: CliIo): Promise<number> {
+async function explain(given: Query, collected: Collected, io: CliIo): Promise<number> {
   const { number } = given
   const changes = numbered(collected)
   const found = changes[number - 1]

@@ -3,7 +3,7 @@ import type { PeerJournal, RecoveryChoice } from '@baton/journal'
 import { formatAddress } from '@baton/runtime'
 import { printJson } from '../shared/io/print.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
-import { InputError } from '../shared/command-line/own-command.ts'
+import { InputError } from '../shared/command-line/errors.ts'
 import { askJournal } from './journal-run.ts'
 import type { JournalRun } from './journal-run.ts'
 

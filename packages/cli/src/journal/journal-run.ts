@@ -9,7 +9,7 @@ import { NetworkError } from '@baton/runtime'
 import type { Runtime } from '@baton/runtime'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { ipcClients } from '../shared/cluster/ipc-clients.ts'
-import { InputError } from '../shared/command-line/own-command.ts'
+import { InputError } from '../shared/command-line/errors.ts'
 
 export interface JournalOptions {
   readonly ns?: string

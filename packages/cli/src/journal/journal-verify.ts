@@ -5,7 +5,7 @@ import { parentDirectory } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
 import { printJson } from '../shared/io/print.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
-import { InputError } from '../shared/command-line/own-command.ts'
+import { InputError } from '../shared/command-line/errors.ts'
 import type { JournalRun } from './journal-run.ts'
 
 /** `baton journal verify`: checks the files of a JournalNode on this machine. */

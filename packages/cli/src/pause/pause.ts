@@ -3,12 +3,12 @@ import { requireOffered } from '@baton/hadoop'
 import { sleep, type Address } from '@baton/runtime'
 import { PAUSE_MS_MAX, type ControlClient, type ControllerReport } from '@baton/zkfc'
 import type { CliIo } from '../shared/io/cli-io.ts'
-import { UsageError } from '../shared/command-line/generic-options.ts'
+import { UsageError } from '../shared/command-line/errors.ts'
+import type { Handler, Invocation } from '../shared/command-line/invocation.ts'
 import { loadNearest } from '../shared/cluster/load-nearest.ts'
 import { parseDuration, minuteText, parseUpcomingTime } from '../shared/command-line/moments.ts'
 import { SERVICE_FAILED } from '../haadmin/ha-calls.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
-import { ownCommand, type Given, type Run } from '../shared/command-line/own-command.ts'
 import { linesText, printJson } from '../shared/io/print.ts'
 import { queryStatusOnce } from '../status/watches.ts'
 import { renderJudgement } from '../status/render.ts'
@@ -33,15 +33,13 @@ interface Asked extends Options {
   readonly untilMs: number
 }
 
-export function runAct(act: Act, ...given: Parameters<Run>): Promise<number> {
-  const own = act === 'pause' ? '[--reason <text>] [--for <time>] [--until <time>]' : ''
-  const usage = `[<namenode>] [--ns <id>] [--json] ${own}`
-  return ownCommand<Options>({ name: act, usage, run: one => carryOut(act, one) })(...given)
-}
+export const runPause: Handler<Options> = invocation => carryOut('pause', invocation)
+export const runResume: Handler<Options> = invocation => carryOut('resume', invocation)
+export const runRetry: Handler<Options> = invocation => carryOut('retry', invocation)
 
 async function carryOut(
   act: Act,
-  { io, runtime, args: [namenodeId], options, ...generic }: Given<Options>,
+  { io, runtime, args: [namenodeId], options, ...generic }: Invocation<Options>,
 ): Promise<number> {
   const untilMs = act === 'pause' ? computePauseEnd(options, runtime.clock.wallTime()) : 0
   if (act === 'pause' && (options.reason ?? '').trim() === '') {

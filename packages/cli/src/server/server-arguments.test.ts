@@ -1,8 +1,15 @@
 import { resolve } from 'node:path'
 import { expect, test } from 'vitest'
-import { parseServerArguments } from './server-arguments.ts'
+import { run } from '../../test/test-io.ts'
+import { serverCommand } from './command.ts'
+import { toServerArguments } from './server-arguments.ts'
 
 const split = (text: string): readonly string[] => text.split(' ').filter(arg => arg !== '')
+
+function parseServerArguments(args) {
+  const command = serverCommand()
+  return toServerArguments(command.parseOptions(args).operands, command.opts())
+}
 
 test('the arguments of baton server are parsed into the path of zoo.cfg and the log level', () => {
   expect(parseServerArguments(split('--log-level debug zoo.cfg'))).toEqual({
@@ -70,6 +77,7 @@ test.each([
     '--ensemble 3 --dir d --observers -1',
     "option '--observers <count>' argument '-1' is invalid. Expected a whole number from 0 to 9.",
   ],
-])('the server arguments `%s` are refused with the message: %s', (text, reason) => {
-  expect(parseServerArguments(split(text))).toBe(reason)
+])('the server arguments `%s` are refused with the message: %s', async (text, reason) => {
+  const { rc, stderr } = await run(['server', ...split(text)])
+  expect([rc, stderr.split('\nUsage: baton server ')[0]]).toEqual([2, reason])
 })

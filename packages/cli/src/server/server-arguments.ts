@@ -1,10 +1,6 @@
+/** Checks which of its two forms a command line of `baton server` has. */
 import type { LogLevel } from '@baton/runtime/node'
-import { Command, InvalidArgumentError, Option } from 'commander'
-import { resolve } from 'node:path'
-import { readOptions } from '../shared/command-line/read-options.ts'
-
-const LEVELS: readonly LogLevel[] = ['debug', 'info', 'warn', 'error', 'silent']
-const PORT_MAX = 65_535
+import { UsageError } from '../shared/command-line/errors.ts'
 
 /**
  * The most voters that `baton server --ensemble` starts. This is enough for tests on one machine,
@@ -41,14 +37,8 @@ export interface EnsembleArguments {
   readonly level: LogLevel
 }
 
-export const SERVER_USAGE = `Usage: baton server [--log-level ${LEVELS.join('|')}]
-                    [--until-stdin-ends] <zoo.cfg>
-       baton server --ensemble <count> --dir <dir> [--client-port 2181] [--observers 0]
-                    [--json] [--log-level ...]
-`
-
-interface Options {
-  readonly logLevel: LogLevel
+export interface ServerOptions {
+  readonly logLevel?: LogLevel
   readonly untilStdinEnds?: true
   readonly ensemble?: number
   readonly dir?: string
@@ -65,74 +55,39 @@ const ENSEMBLE_OPTIONS = {
   json: '--json',
 }
 
-function makeParser(): Command {
-  return new Command('server')
-    .argument('[zoo.cfg...]')
-    .addOption(new Option('--log-level <level>').choices(LEVELS).default('info'))
-    .option('--until-stdin-ends')
-    .option('--ensemble <count>', '', wholeNumber(1, VOTERS_MAX))
-    .option('--dir <dir>', '', directory)
-    .option('--client-port <port>', '', wholeNumber(1, PORT_MAX))
-    .option('--observers <count>', '', wholeNumber(0, OBSERVERS_MAX))
-    .option('--json')
-}
-
-function wholeNumber(min: number, max: number): (text: string) => number {
-  return text => {
-    const value = Number(text)
-    if (/^\d+$/.test(text) && value >= min && value <= max) return value
-    throw new InvalidArgumentError(`Expected a whole number from ${min} to ${max}.`)
-  }
-}
-
-function directory(text: string): string {
-  if (text === '') throw new InvalidArgumentError('Name a directory.')
-  return resolve(text)
-}
-
-/** Returns the parsed arguments, or an error message. */
-export function parseServerArguments(
-  given: readonly string[],
-): OneServerArguments | EnsembleArguments | string {
-  const parser = makeParser()
-  const problem = readOptions(parser, given)
-  if (problem !== undefined) return problem
-  const options = parser.opts<Options>()
-  return options.ensemble === undefined
-    ? oneServer(parser.args, options)
-    : ensemble(parser.args, options.ensemble, options)
-}
-
-function oneServer(files: readonly string[], options: Options): OneServerArguments | string {
-  const stray = Object.entries(ENSEMBLE_OPTIONS).find(([name]) => name in options)
-  if (stray !== undefined) return `${stray[1]} needs --ensemble`
-  const [file, ...more] = files
-  if (file === undefined) return 'the path of zoo.cfg is missing'
-  if (more.length > 0) return `expected one zoo.cfg, but found ${files.length}`
-  const { logLevel, untilStdinEnds = false } = options
-  return { kind: 'one', file, level: logLevel, untilStdinEnds }
-}
-
-function ensemble(
+/**
+ * Throws `UsageError` if the arguments mix the two forms. `defaultLevel` applies unless
+ * `--log-level` is given.
+ */
+export function toServerArguments(
   files: readonly string[],
-  votersCount: number,
-  options: Options,
-): EnsembleArguments | string {
-  const { logLevel, dir, clientPort, observers = 0, json = false } = options
-  if (files[0] !== undefined) {
-    return `--ensemble writes its own zoo.cfg files: remove '${files[0]}'`
+  options: ServerOptions,
+  defaultLevel: LogLevel = 'info',
+): OneServerArguments | EnsembleArguments {
+  const { ensemble, logLevel: level = defaultLevel, untilStdinEnds = false } = options
+  const [file] = files
+  if (ensemble === undefined) {
+    const stray = Object.entries(ENSEMBLE_OPTIONS).find(([name]) => name in options)
+    if (stray !== undefined) throw new UsageError(`${stray[1]} needs --ensemble`)
+    if (file === undefined) throw new UsageError('the path of zoo.cfg is missing')
+    if (files.length > 1) throw new UsageError(`expected one zoo.cfg, but found ${files.length}`)
+    return { kind: 'one', file, level, untilStdinEnds }
   }
-  if (dir === undefined) return '--ensemble needs --dir, the directory for the data'
-  if (options.untilStdinEnds === true) {
-    return '--until-stdin-ends works only for a single server with a zoo.cfg'
+  const { dir, clientPort, observers = 0, json = false } = options
+  if (file !== undefined) {
+    throw new UsageError(`--ensemble writes its own zoo.cfg files: remove '${file}'`)
+  }
+  if (dir === undefined) throw new UsageError('--ensemble needs --dir, the directory for the data')
+  if (untilStdinEnds) {
+    throw new UsageError('--until-stdin-ends works only for a single server with a zoo.cfg')
   }
   return {
     kind: 'ensemble',
-    votersCount,
+    votersCount: ensemble,
     observersCount: observers,
     directory: dir,
     clientPort,
     json,
-    level: logLevel,
+    level,
   }
 }

@@ -13,20 +13,26 @@ import type { RunningServer, ServerConfig } from '@baton/server'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import type { GenericOptions } from '../shared/command-line/generic-options.ts'
+import type { Invocation } from '../shared/command-line/invocation.ts'
 import { RestorableServer } from './restorable-server.ts'
 import { serveAdmin } from './server-admin.ts'
 import { startFailure, refinePortError } from './server-errors.ts'
-import { parseServerArguments, SERVER_USAGE, type OneServerArguments } from './server-arguments.ts'
+import {
+  toServerArguments,
+  type OneServerArguments,
+  type ServerOptions,
+} from './server-arguments.ts'
 import { logStateOnQuit } from '../shared/processes/state-report.ts'
 import { tryAddresses } from './try-addresses.ts'
 
 /** `baton server`: runs until SIGTERM or SIGINT, or until the server fails. */
-export async function runServer(io: CliIo, generic: GenericOptions): Promise<number> {
-  const given = parseServerArguments(generic.rest)
-  if (typeof given === 'string') {
-    io.stderr(`${given}\n${SERVER_USAGE}`)
-    return EXIT.usage
-  }
+export async function runServer({
+  io,
+  args,
+  options,
+  ...generic
+}: Invocation<ServerOptions>): Promise<number> {
+  const given = toServerArguments(args, options, generic.logLevel)
   if (given.kind === 'one') return runOne(io, given, generic.overrides)
   return (await import('./ensemble/run-ensemble.ts')).runEnsemble(io, given)
 }

@@ -6,29 +6,22 @@
 import { isDeepStrictEqual } from 'node:util'
 import { formatZxid, PersistenceError } from '@baton/server'
 import type { DataTree, HistoryPoint, HistoryState } from '@baton/server'
-import { InvalidArgumentError } from 'commander'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
-import { InputError, oneOf, type Given } from '../shared/command-line/own-command.ts'
+import { CommandFailure } from '../shared/command-line/errors.ts'
+import type { Invocation } from '../shared/command-line/invocation.ts'
 import { printJson } from '../shared/io/print.ts'
-import {
-  counted,
-  printFirst,
-  printWarnings,
-  storedCommand,
-} from '../shared/stored-state/command.ts'
+import { counted, printFirst, printWarnings } from '../shared/stored-state/output.ts'
 import { aclText, dataFacts, factsText } from '../shared/stored-state/describe.ts'
 import { hexadecimal } from '../shared/zookeeper/format-stat.ts'
 import { withProgress } from '../shared/stored-state/progress.ts'
-import { parseHistoryPoint, readState, identifySource } from '../shared/stored-state/source.ts'
-import { walkSubtree, isSystemPath, parsePath, type Znode } from '../shared/stored-state/znodes.ts'
+import { readState, identifySource } from '../shared/stored-state/source.ts'
+import { walkSubtree, isSystemPath, type Znode } from '../shared/stored-state/znodes.ts'
 
 interface Common {
   readonly at?: HistoryPoint
   readonly path?: string
   readonly json?: true
 }
-
-const READERS = { at: parseHistoryPoint, path: parsePath }
 
 function znodeFacts(node: Znode, withData: boolean) {
   const { kind, ephemeralOwner, ctime, mtime } = node
@@ -49,40 +42,23 @@ function znodeFacts(node: Znode, withData: boolean) {
   }
 }
 
-const SHOW = storedCommand<Common & { readonly data?: true }>({
-  name: 'snapshot show',
-  usage:
-    '<snapshot, data directory or zoo.cfg> [--path <znode>] [--at <zxid or time>] [--data] [--json]',
-  help: `
-Prints one line per znode, sorted by path.
-
-Examples:
-  baton snapshot show /backup/zk/snapshot.500000123.gz
-  baton snapshot show /etc/zookeeper/zoo.cfg --path /kafka/controller --data
-  baton snapshot show zoo.cfg --at "2026-12-21 14:05"
-                                           the state at that time (UTC), if the txn logs still cover it
-  baton snapshot show --json zoo.cfg | jq 'select(.kind == "ephemeral")'
-                                           one JSON object per line
-
-Exit code: 0; 1 if the files cannot be read or the znode does not exist; 2 for wrong arguments.`,
-  readers: READERS,
-  run: async run => {
-    const { io, options } = run
-    const { at, path: top = '/', data = false, json } = options
-    const state = await withProgress(run, () => readState(run, run.args[0] ?? '', at))
-    printWarnings(io, state.problems)
-    let count = 0
-    for (const [path, node] of walkSubtree(state.tree, top)) {
-      count++
-      const facts = { path, ...znodeFacts(node, data) }
-      io.stdout(`${json ? JSON.stringify(facts) : factsText(facts)}\n`)
-      if (!(await io.waitForReader())) break
-    }
-    if (count > 0) return EXIT.ok
-    io.stderr(`${top} does not exist at zxid ${formatZxid(state.lastZxid)}\n`)
-    return EXIT.problem
-  },
-})
+/** `baton snapshot show`. */
+export async function runShow(run: Invocation<Common & { readonly data?: true }>): Promise<number> {
+  const { io, options } = run
+  const { at, path: top = '/', data = false, json } = options
+  const state = await withProgress(run, () => readState(run, run.args[0] ?? '', at))
+  printWarnings(io, state.problems)
+  let count = 0
+  for (const [path, node] of walkSubtree(state.tree, top)) {
+    count++
+    const facts = { path, ...znodeFacts(node, data) }
+    io.stdout(`${json ? JSON.stringify(facts) : factsText(facts)}\n`)
+    if (!(await io.waitForReader())) break
+  }
+  if (count > 0) return EXIT.ok
+  io.stderr(`${top} does not exist at zxid ${formatZxid(state.lastZxid)}\n`)
+  return EXIT.problem
+}
 
 interface Sum {
   readonly path: string
@@ -90,42 +66,25 @@ interface Sum {
   dataBytes: number
 }
 
-const SUMMARY = storedCommand<Common & { readonly depth?: number }>({
-  name: 'snapshot summary',
-  usage:
-    '<snapshot, data directory or zoo.cfg> [--path <znode>] [--depth <levels>] [--at <zxid or time>] [--json]',
-  help: `
-Prints the number of znodes and the bytes of data in each subtree, largest first.
-
-Examples:
-  baton snapshot summary /etc/zookeeper/zoo.cfg
-  baton snapshot summary zoo.cfg --path /kafka --depth 2
-
-Exit code: 0; 1 if the files cannot be read or the znode does not exist; 2 for wrong arguments.`,
-  readers: {
-    ...READERS,
-    depth: text => {
-      if (/^\d{1,3}$/.test(text)) return Number(text)
-      throw new InvalidArgumentError('Expected a whole number.')
-    },
-  },
-  run: async run => {
-    const { io, options } = run
-    const { at, path: top = '/', depth = 1, json } = options
-    const { tree, problems } = await withProgress(run, () => readState(run, run.args[0] ?? '', at))
-    printWarnings(io, problems)
-    if (tree.get(top) === undefined) throw new InputError(`${top} does not exist`)
-    const sums = sumSubtrees(tree, top, depth)
-    if (json) printJson(io, sums)
-    else {
-      for (const { path, znodes, dataBytes } of sums) {
-        io.stdout(`${path}  ${counted(znodes, 'znode')}, ${counted(dataBytes, 'byte')}\n`)
-        if (!(await io.waitForReader())) break
-      }
+/** `baton snapshot summary`. */
+export async function runSummary(
+  run: Invocation<Common & { readonly depth?: number }>,
+): Promise<number> {
+  const { io, options } = run
+  const { at, path: top = '/', depth = 1, json } = options
+  const { tree, problems } = await withProgress(run, () => readState(run, run.args[0] ?? '', at))
+  printWarnings(io, problems)
+  if (tree.get(top) === undefined) throw new CommandFailure(`${top} does not exist`)
+  const sums = sumSubtrees(tree, top, depth)
+  if (json) printJson(io, sums)
+  else {
+    for (const { path, znodes, dataBytes } of sums) {
+      io.stdout(`${path}  ${counted(znodes, 'znode')}, ${counted(dataBytes, 'byte')}\n`)
+      if (!(await io.waitForReader())) break
     }
-    return EXIT.ok
-  },
-})
+  }
+  return EXIT.ok
+}
 
 function sumSubtrees(tree: DataTree, top: string, depth: number): readonly Sum[] {
   const sums: Sum[] = []
@@ -156,51 +115,37 @@ interface Difference {
   readonly what: string
 }
 
-const COMPARE = storedCommand<Common>({
-  name: 'snapshot compare',
-  usage:
-    '<snapshot, data directory or zoo.cfg> <another one> [--path <znode>] [--at <zxid or time>] [--json]',
-  help: `
-Lists the znodes that differ between two servers, or between a server and a backup. If one of them is
-ahead, it is compared as of the other's last txn, provided that its files go back that far. /zookeeper is
-ignored, because each server maintains its own copy.
-
-Examples:
-  baton snapshot compare /var/lib/zookeeper /tmp/zk2/zookeeper
-  baton snapshot compare zoo.cfg /backup/zk/snapshot.500000123.gz --path /kafka
-
-Exit code: 0 the znodes are the same; 1 they differ, or files cannot be read; 2 for wrong arguments.`,
-  readers: READERS,
-  run: run =>
-    withProgress(run, async () => {
-      const { io, args, options } = run
-      const states = await statesAtOneTxn(run)
-      const [one, other] = states
-      const names = args.map((name, at) => `${name} (${formatZxid(states[at]?.lastZxid ?? 0)})`)
-      printWarnings(io, [...one.problems, ...other.problems])
-      if (one.lastZxid !== other.lastZxid) {
-        const what = 'they end with different txns, which may explain the differences'
-        io.stderr(`WARN: ${names.join(' and ')}: ${what}\n`)
-      }
-      const { path: top = '/' } = options
-      if (states.every(({ tree }) => tree.get(top) === undefined)) {
-        throw new InputError(`${top} exists in neither source`)
-      }
-      const differences = [...findDifferences([one.tree, other.tree], names, top)]
-      if (options.json) printJson(io, differences)
-      else {
-        const lines = differences.map(({ path, what }) => `${path}  ${what}`)
-        printFirst(io, lines, DIFFERENCES_SHOWN_MAX)
-        const count = counted(differences.length, 'difference')
-        io.stdout(`${count} between ${names.join(' and ')}\n`)
-      }
-      return differences.length === 0 ? EXIT.ok : EXIT.problem
-    }),
-})
+/** `baton snapshot compare`. */
+export function runCompare(run: Invocation<Common>): Promise<number> {
+  return withProgress(run, async () => {
+    const { io, args, options } = run
+    const states = await statesAtOneTxn(run)
+    const [one, other] = states
+    const names = args.map((name, at) => `${name} (${formatZxid(states[at]?.lastZxid ?? 0)})`)
+    printWarnings(io, [...one.problems, ...other.problems])
+    if (one.lastZxid !== other.lastZxid) {
+      const what = 'they end with different txns, which may explain the differences'
+      io.stderr(`WARN: ${names.join(' and ')}: ${what}\n`)
+    }
+    const { path: top = '/' } = options
+    if (states.every(({ tree }) => tree.get(top) === undefined)) {
+      throw new CommandFailure(`${top} exists in neither source`)
+    }
+    const differences = [...findDifferences([one.tree, other.tree], names, top)]
+    if (options.json) printJson(io, differences)
+    else {
+      const lines = differences.map(({ path, what }) => `${path}  ${what}`)
+      printFirst(io, lines, DIFFERENCES_SHOWN_MAX)
+      const count = counted(differences.length, 'difference')
+      io.stdout(`${count} between ${names.join(' and ')}\n`)
+    }
+    return differences.length === 0 ? EXIT.ok : EXIT.problem
+  })
+}
 
 type Pair<T> = readonly [T, T]
 
-async function statesAtOneTxn(run: Given<Common>): Promise<Pair<HistoryState>> {
+async function statesAtOneTxn(run: Invocation<Common>): Promise<Pair<HistoryState>> {
   const [first = '', second = ''] = run.args
   const { at } = run.options
   // Check that both paths on the command line are valid before loading either. Loading the first
@@ -258,6 +203,3 @@ function howTheyDiffer(node: Znode, counterpart: Znode): readonly string[] {
     ...(hasOtherHash ? ['a different password in the ACL'] : []),
   ]
 }
-
-/** Runs `baton snapshot`. */
-export const runSnapshot = oneOf('snapshot', { show: SHOW, summary: SUMMARY, compare: COMPARE })

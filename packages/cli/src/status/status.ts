@@ -6,7 +6,7 @@ import { requireOffered } from '@baton/hadoop'
 import { sleep } from '@baton/runtime'
 import { INTERRUPTS, type CliIo } from '../shared/io/cli-io.ts'
 import { loadNearest } from '../shared/cluster/load-nearest.ts'
-import { ownCommand } from '../shared/command-line/own-command.ts'
+import type { Invocation } from '../shared/command-line/invocation.ts'
 import { linesText, printJson } from '../shared/io/print.ts'
 import { LiveScreen } from './live-screen.ts'
 import { queryStatuses, withWatches } from './watches.ts'
@@ -34,17 +34,12 @@ interface Options {
   readonly watch?: true
 }
 
-export const runStatus = ownCommand<Options>({
-  name: 'status',
-  exitWrong: CANNOT_TELL,
-  usage: '[--ns <id>] [--json] [--watch]',
-  run: async ({ io, options, ...generic }) => {
-    const conf = await loadNearest(io, generic)
-    requireOffered(conf, ['rpc'])
-    const show = options.watch ? watch : once
-    return withWatches(io, conf, options.ns, watches => show(io, watches, options))
-  },
-})
+export async function runStatus({ io, options, ...generic }: Invocation<Options>): Promise<number> {
+  const conf = await loadNearest(io, generic)
+  requireOffered(conf, ['rpc'])
+  const show = options.watch ? watch : once
+  return withWatches(io, conf, options.ns, watches => show(io, watches, options))
+}
 
 function exitCodeOf(statuses: readonly NameserviceStatus[]): number {
   const codes = statuses.map(({ verdict }) => EXIT[verdict.outcome])

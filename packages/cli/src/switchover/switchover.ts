@@ -5,10 +5,10 @@ import { getNameNodeIds, isAutomaticFailoverEnabled } from '@baton/hadoop'
 import { durationText } from '@baton/runtime'
 import { roleChanges } from '@baton/zkfc'
 import { INTERRUPTS, unlessInterrupted } from '../shared/io/cli-io.ts'
-import { UsageError } from '../shared/command-line/generic-options.ts'
+import { UsageError } from '../shared/command-line/errors.ts'
+import type { Invocation } from '../shared/command-line/invocation.ts'
 import { minuteText, parseUpcomingTime } from '../shared/command-line/moments.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
-import { ownCommand } from '../shared/command-line/own-command.ts'
 import { linesText, printJson } from '../shared/io/print.ts'
 import { render, renderJudgement } from '../status/render.ts'
 import { detectPage } from '../shared/io/text-page.ts'
@@ -28,20 +28,26 @@ interface Options {
   readonly json?: true
 }
 
-export const runSwitchover = ownCommand<Options>({
-  name: 'switchover',
-  usage: '[--ns <id>] [--to <namenode>] [--reason <text>] [--dry-run] [--at <time>] [--json]',
-  run: async ({ io, runtime, options, ...generic }) => {
-    const atMs = parseStartTime(options, runtime.clock.wallTime())
-    return withTools(io, generic, options, tools => {
-      const ids = getNameNodeIds(tools.conf, tools.nameservice)
-      if (options.to !== undefined && !ids.includes(options.to)) {
-        throw new UsageError(`unknown NameNode ${options.to}; the NameNodes are ${ids.join(', ')}`)
-      }
-      return new Switchover(tools, options).run(atMs)
-    })
-  },
-})
+export async function runSwitchover({
+  io,
+  runtime,
+  args: [named],
+  options: flags,
+  ...generic
+}: Invocation<Options>): Promise<number> {
+  if (named !== undefined && flags.to !== undefined && named !== flags.to) {
+    throw new UsageError(`name one NameNode, not both ${named} and --to ${flags.to}`)
+  }
+  const options = named === undefined ? flags : { ...flags, to: named }
+  const atMs = parseStartTime(options, runtime.clock.wallTime())
+  return withTools(io, generic, options, tools => {
+    const ids = getNameNodeIds(tools.conf, tools.nameservice)
+    if (options.to !== undefined && !ids.includes(options.to)) {
+      throw new UsageError(`unknown NameNode ${options.to}; the NameNodes are ${ids.join(', ')}`)
+    }
+    return new Switchover(tools, options).run(atMs)
+  })
+}
 
 /** Parses `--at`. Returns undefined for an immediate switchover. Throws `UsageError`. */
 function parseStartTime({ at, dryRun }: Options, nowMs: number): number | undefined {

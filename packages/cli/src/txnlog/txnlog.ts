@@ -2,22 +2,17 @@
 import { parentDirectory } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
 import { decodeTxn, formatZxid, listDataFiles, logRecords, PersistenceError } from '@baton/server'
-import { InvalidArgumentError } from 'commander'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
-import { InputError, oneOf, type Given } from '../shared/command-line/own-command.ts'
+import { CommandFailure } from '../shared/command-line/errors.ts'
+import type { Invocation } from '../shared/command-line/invocation.ts'
 import { printJson } from '../shared/io/print.ts'
-import {
-  counted,
-  printFirst,
-  printWarnings,
-  storedCommand,
-} from '../shared/stored-state/command.ts'
+import { counted, printFirst, printWarnings } from '../shared/stored-state/output.ts'
 import { factsText, txnFacts } from '../shared/stored-state/describe.ts'
 import { hexadecimal } from '../shared/zookeeper/format-stat.ts'
 import { readTxns, type BadPart, type Txns } from '../shared/stored-state/logged-txns.ts'
 import { withProgress } from '../shared/stored-state/progress.ts'
 import { identifySource } from '../shared/stored-state/source.ts'
-import { parsePath } from '../shared/stored-state/znodes.ts'
+import { parseZxid } from '../shared/stored-state/options.ts'
 
 interface ShowOptions {
   readonly from?: number
@@ -27,71 +22,48 @@ interface ShowOptions {
   readonly json?: true
 }
 
-function parseZxid(text: string): number {
-  if (/^0x[\da-f]{1,13}$/i.test(text)) return Number(text)
-  throw new InvalidArgumentError('Expected a zxid such as 0x500000123.')
-}
-
 /**
  * Returns the paths of the txn logs that the argument `given` refers to. If it names a log file,
  * that file is returned. If it names a directory or a zoo.cfg, all logs of that directory or server
  * are returned in zxid order.
  */
-async function findLogs(run: Given<object>, given: string): Promise<readonly string[]> {
+async function findLogs(run: Invocation, given: string): Promise<readonly string[]> {
   const { disk } = run.runtime
   const found = await disk.stat(given)
   if (found?.isDirectory === false && /(^|\/)[^/]*log\.[^/]*$/.test(given)) return [given]
   const source = await identifySource(run, given)
   if (source.kind === 'snapshot') {
-    throw new InputError(`${given} is a snapshot: use baton snapshot show ${given}`)
+    throw new CommandFailure(`${given} is a snapshot: use baton snapshot show ${given}`)
   }
   const { logs } = await listDataFiles(disk, source.directories.logs)
   if (logs.length > 0) return logs.map(({ path }) => path)
-  throw new InputError(`${source.directories.logs}: there is no txn log here`)
+  throw new CommandFailure(`${source.directories.logs}: there is no txn log here`)
 }
 
-const SHOW = storedCommand<ShowOptions>({
-  name: 'txnlog show',
-  usage:
-    '<log, data directory or zoo.cfg> [--from <zxid>] [--to <zxid>] [--path <znode>] [--data] [--json]',
-  help: `
-Prints one line per txn, with its time, zxid, session and operation. Damaged parts are reported and
-skipped. The server may be running.
-
-Examples:
-  baton txnlog show /var/lib/zookeeper/version-2/log.500000001
-  baton txnlog show /etc/zookeeper/zoo.cfg --path /kafka/controller
-                                           who changed this znode or its descendants, and when
-  baton txnlog show zoo.cfg --from 0x500000100 --to 0x500000123 --data
-  baton txnlog show --json zoo.cfg | jq 'select(.type == "delete")'
-                                           one JSON object per line
-
-Exit code: 0; 1 if a file is damaged or cannot be read; 2 for wrong arguments.`,
-  readers: { from: parseZxid, to: parseZxid, path: parsePath },
-  run: async run => {
-    const { io, runtime, args, options } = run
-    const { from = 0, to = Number.POSITIVE_INFINITY, data = false, json = false } = options
-    let isDamaged = false
-    const onBad = ({ text, isDamage }: BadPart): void => {
-      isDamaged ||= isDamage
-      io.stderr(`WARN: ${text}\n`)
-    }
-    const paths = await findLogs(run, args[0] ?? '')
-    for await (const { zxid, bytes } of readTxns(runtime.disk, paths, onBad)) {
-      if (zxid < from || zxid > to) continue
-      const { header, txn } = decodeTxn(bytes)
-      const facts = txnFacts(txn, data)
-      if (options.path !== undefined && !concerns(facts, options.path)) continue
-      const time = new Date(header.time).toISOString()
-      const [shownZxid, session] = [formatZxid(zxid), hexadecimal(header.clientId)]
-      const all = { time, zxid: shownZxid, session, cxid: header.cxid, ...facts }
-      if (json) io.stdout(`${JSON.stringify(all)}\n`)
-      else io.stdout(`${time} ${shownZxid} session ${session} ${factsText(facts)}\n`)
-      if (!(await io.waitForReader())) break
-    }
-    return isDamaged ? EXIT.problem : EXIT.ok
-  },
-})
+/** `baton txnlog show`. */
+export async function runShow(run: Invocation<ShowOptions>): Promise<number> {
+  const { io, runtime, args, options } = run
+  const { from = 0, to = Number.POSITIVE_INFINITY, data = false, json = false } = options
+  let isDamaged = false
+  const onBad = ({ text, isDamage }: BadPart): void => {
+    isDamaged ||= isDamage
+    io.stderr(`WARN: ${text}\n`)
+  }
+  const paths = await findLogs(run, args[0] ?? '')
+  for await (const { zxid, bytes } of readTxns(runtime.disk, paths, onBad)) {
+    if (zxid < from || zxid > to) continue
+    const { header, txn } = decodeTxn(bytes)
+    const facts = txnFacts(txn, data)
+    if (options.path !== undefined && !concerns(facts, options.path)) continue
+    const time = new Date(header.time).toISOString()
+    const [shownZxid, session] = [formatZxid(zxid), hexadecimal(header.clientId)]
+    const all = { time, zxid: shownZxid, session, cxid: header.cxid, ...facts }
+    if (json) io.stdout(`${JSON.stringify(all)}\n`)
+    else io.stdout(`${time} ${shownZxid} session ${session} ${factsText(facts)}\n`)
+    if (!(await io.waitForReader())) break
+  }
+  return isDamaged ? EXIT.problem : EXIT.ok
+}
 
 /** Returns true if the txn affects the znode `wanted` or one of its descendants. */
 function concerns(facts: Readonly<Record<string, unknown>>, wanted: string): boolean {
@@ -109,47 +81,37 @@ interface Difference {
   readonly what: string
 }
 
-const COMPARE = storedCommand<{ readonly json?: true }>({
-  name: 'txnlog compare',
-  usage: '<log, data directory or zoo.cfg> <another one> [--json]',
-  help: `
-Checks whether two servers of an ensemble logged the same txns, in the range that both logs cover.
-
-Example:
-  baton txnlog compare /var/lib/zookeeper /tmp/zk2/zookeeper
-
-Exit code: 0 the logs agree; 1 they differ, have no txn in common, or a file is damaged; 2 for wrong
-arguments.`,
-  run: run =>
-    withProgress(run, async () => {
-      const { io, runtime, args, options } = run
-      const bad: BadPart[] = []
-      const [one, other] = await Promise.all(
-        args.map(async given => {
-          const paths = await findLogs(run, given)
-          return new LogCursor(readTxns(runtime.disk, paths, part => bad.push(part)))
-        }),
+/** `baton txnlog compare`. */
+export function runCompare(run: Invocation<{ readonly json?: true }>): Promise<number> {
+  return withProgress(run, async () => {
+    const { io, runtime, args, options } = run
+    const bad: BadPart[] = []
+    const [one, other] = await Promise.all(
+      args.map(async given => {
+        const paths = await findLogs(run, given)
+        return new LogCursor(readTxns(runtime.disk, paths, part => bad.push(part)))
+      }),
+    )
+    if (one === undefined || other === undefined)
+      throw new CommandFailure('two logs are needed for a comparison')
+    const { common, differences } = await compareLogs([one, other], args).finally(() =>
+      Promise.all([one.close(), other.close()]),
+    )
+    const isSame = common > 0 && differences.length === 0
+    const problems = bad.map(({ text }) => text)
+    if (options.json) printJson(io, { common, differences, problems })
+    else {
+      printWarnings(io, problems)
+      const lines = differences.map(({ zxid, what }) => `${zxid}: ${what}`)
+      printFirst(io, lines, DIFFERENCES_SHOWN_MAX)
+      io.stdout(
+        `${counted(common, 'txn')} in common, ${counted(differences.length, 'difference')}\n`,
       )
-      if (one === undefined || other === undefined)
-        throw new InputError('two logs are needed for a comparison')
-      const { common, differences } = await compareLogs([one, other], args).finally(() =>
-        Promise.all([one.close(), other.close()]),
-      )
-      const isSame = common > 0 && differences.length === 0
-      const problems = bad.map(({ text }) => text)
-      if (options.json) printJson(io, { common, differences, problems })
-      else {
-        printWarnings(io, problems)
-        const lines = differences.map(({ zxid, what }) => `${zxid}: ${what}`)
-        printFirst(io, lines, DIFFERENCES_SHOWN_MAX)
-        io.stdout(
-          `${counted(common, 'txn')} in common, ${counted(differences.length, 'difference')}\n`,
-        )
-      }
-      const isDamaged = bad.some(({ isDamage }) => isDamage)
-      return isSame && !isDamaged ? EXIT.ok : EXIT.problem
-    }),
-})
+    }
+    const isDamaged = bad.some(({ isDamage }) => isDamage)
+    return isSame && !isDamaged ? EXIT.ok : EXIT.problem
+  })
+}
 
 /** Iterates over txns in a form that can be compared between servers. */
 class LogCursor {
@@ -205,27 +167,19 @@ async function compareLogs(
   return { common, differences }
 }
 
-const CUT = storedCommand<{ readonly json?: true }>({
-  name: 'txnlog cut',
-  usage: '<log> <zxid> <new file> [--json]',
-  help: `
-Copies a log into a new file, up to and including the given txn. The log itself is not changed.
-
-Example:
-  baton txnlog cut log.500000001 0x500000123 /tmp/log.500000001
-
-To roll a whole server back to a txn: baton server restore zoo.cfg zoo.cfg --replace --at <zxid>
-Exit code: 0; 1 if the log lacks that txn or is damaged before it, or if the new file already
-exists; 2 for wrong arguments.`,
-  readers: { zxid: parseZxid },
-  run: async ({ io, runtime: { disk }, args: [path = '', zxid = '', to = ''], options }) => {
-    const { end, count } = await findEndOffset(disk, path, parseZxid(zxid))
-    await copyTo(disk, { path, end, to })
-    if (options.json) printJson(io, { file: to, txns: count, bytes: end })
-    else io.stdout(`${to} has ${counted(count, 'txn')}, up to ${zxid}\n`)
-    return EXIT.ok
-  },
-})
+/** `baton txnlog cut`. */
+export async function runCut({
+  io,
+  runtime: { disk },
+  args: [path = '', zxid = '', to = ''],
+  options,
+}: Invocation<{ readonly json?: true }>): Promise<number> {
+  const { end, count } = await findEndOffset(disk, path, parseZxid(zxid))
+  await copyTo(disk, { path, end, to })
+  if (options.json) printJson(io, { file: to, txns: count, bytes: end })
+  else io.stdout(`${to} has ${counted(count, 'txn')}, up to ${zxid}\n`)
+  return EXIT.ok
+}
 
 const END_BYTES = 13
 
@@ -258,7 +212,7 @@ async function copyTo(
   disk: Disk,
   { path, end, to }: { readonly path: string; readonly end: number; readonly to: string },
 ): Promise<void> {
-  if ((await disk.stat(to)) !== undefined) throw new InputError(`${to} already exists`)
+  if ((await disk.stat(to)) !== undefined) throw new CommandFailure(`${to} already exists`)
   const aside = `${to}.tmp`
   const source = await disk.open(path, 'read')
   try {
@@ -278,6 +232,3 @@ async function copyTo(
   await disk.rename(aside, to)
   await disk.syncDirectory(parentDirectory(to))
 }
-
-/** Runs `baton txnlog`. */
-export const runTxnLog = oneOf('txnlog', { show: SHOW, compare: COMPARE, cut: CUT })

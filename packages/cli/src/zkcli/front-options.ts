@@ -15,6 +15,8 @@ const FRONT: ReadonlyMap<string, boolean> = new Map([
   ['waitforconnection', false],
 ])
 
+export const FRONT_FLAGS: readonly string[] = [...FRONT.keys()].map(name => `-${name}`)
+
 export const FRONT_USAGE =
   '-server host:port[,host:port...][/chroot], -timeout ms, -r, -client-configuration file and' +
   ' -waitforconnection'

@@ -6,9 +6,9 @@
 import type { CliIo } from '../shared/io/cli-io.ts'
 import type { GenericOptions } from '../shared/command-line/generic-options.ts'
 import { clientSetup } from '../shared/zookeeper/client-session.ts'
-import { LOCAL_COMMANDS, readCommand, type Command } from './commands/index.ts'
+import { COMMANDS, LOCAL_COMMANDS, readCommand, type Command } from './commands/index.ts'
 import { complete } from './complete.ts'
-import { FRONT_USAGE, isFrontOption, readFront } from './front-options.ts'
+import { FRONT_FLAGS, FRONT_USAGE, isFrontOption, readFront } from './front-options.ts'
 import { NoServerError } from '../shared/zookeeper/session.ts'
 import { ZKCLI_EXIT, ZkShell } from './shell.ts'
 import { ArgumentError } from '../shared/zookeeper/errors.ts'
@@ -34,6 +34,11 @@ export async function runZkCli(io: CliIo, generic: GenericOptions): Promise<numb
     if (!generic.rest.some(arg => /^--?server$/.test(arg))) io.stderr(`${DEFAULT_WAS_ASKED}\n`)
     return ZKCLI_EXIT.noServer
   }
+}
+
+/** Lists the words that bash and zsh offer after `baton zkcli`. */
+export function completionWords(): readonly string[] {
+  return [...Object.keys(COMMANDS), ...FRONT_FLAGS, '--json']
 }
 
 type PrintAside = ConstructorParameters<typeof ZkShell>[3]

@@ -5,7 +5,8 @@ import { createLogger, loadExec, nodeHttp } from '@baton/runtime/node'
 import { loginProperties, runZkfc } from '@baton/zkfc'
 import { createProcLocalProcesses } from '@baton/zkfc/node'
 import { userName, type CliIo } from '../shared/io/cli-io.ts'
-import { UsageError, type GenericOptions } from '../shared/command-line/generic-options.ts'
+import { UsageError } from '../shared/command-line/errors.ts'
+import type { GenericOptions } from '../shared/command-line/generic-options.ts'
 import {
   missingConfigurationHint,
   loadConfiguration,

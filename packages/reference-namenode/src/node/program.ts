@@ -1,14 +1,9 @@
 /**
- * Runs the reference NameNode as a process:
- *
- *   baton reference-namenode --conf DIR --id nn1 [--ns ID] [--safemode]
- *   baton reference-namenode --conf DIR --id nn1 [--ns ID] --format [--force]
- *
- * The exit code is 0 after SIGTERM, SIGINT or a successful format. It is 1 if the NameNode aborts,
- * cannot start or refuses to format, and 2 for invalid options.
+ * Runs the reference NameNode as a process, for `baton reference-namenode`. The exit code is 0 after
+ * SIGTERM, SIGINT or a successful format. It is 1 if the NameNode aborts, cannot start or refuses to
+ * format.
  */
 import { userInfo } from 'node:os'
-import { Command, CommanderError, Option } from 'commander'
 import { Configuration, ConfigurationError, onlyNameServiceId, requireOffered } from '@baton/hadoop'
 import { QuorumError } from '@baton/journal'
 import { NetworkError, DiskError } from '@baton/runtime'
@@ -17,40 +12,13 @@ import { DamagedEditsError } from '../core/edit-log-op.ts'
 import { ReferenceNameNode, type ReferenceNameNodeOptions } from '../reference-namenode.ts'
 import { listenFailure, requireAddress } from './start-failure.ts'
 
-const USAGE =
-  'usage: baton reference-namenode --conf DIR --id NAMENODE_ID [--ns ID]' +
-  ' [--safemode | --format [--force]]'
-
 interface MainOptions {
   readonly conf: string
   readonly id: string
   readonly ns?: string
-  readonly safemode: boolean
-  readonly format: boolean
-  readonly force: boolean
-}
-
-/** Parses the command line. If it is invalid, prints the problem and returns undefined. */
-function readOptions(argv: readonly string[]): MainOptions | undefined {
-  const parser = new Command('reference-namenode')
-    .requiredOption('--conf <directory>')
-    .requiredOption('--id <namenode>')
-    .option('--ns <id>')
-    .addOption(new Option('--safemode').default(false).conflicts('format'))
-    .option('--format', '', false)
-    .option('--force', '', false)
-    .allowExcessArguments(false)
-    .helpOption(false)
-    .exitOverride()
-    .configureOutput({ outputError: text => process.stderr.write(`${text}${USAGE}\n`) })
-  try {
-    const options = parser.parse(argv, { from: 'user' }).opts<MainOptions>()
-    if (options.force && !options.format) parser.error('--force can be used only with --format')
-    return options
-  } catch (error) {
-    if (error instanceof CommanderError) return undefined
-    throw error
-  }
+  readonly safemode?: boolean
+  readonly format?: boolean
+  readonly force?: boolean
 }
 
 async function nameNodeOptions(options: MainOptions): Promise<ReferenceNameNodeOptions> {
@@ -69,7 +37,7 @@ async function nameNodeOptions(options: MainOptions): Promise<ReferenceNameNodeO
     nameserviceId: options.ns ?? onlyNameServiceId(conf),
     namenodeId: options.id,
     superuser: process.env['HADOOP_USER_NAME'] ?? userInfo().username,
-    safeMode: options.safemode,
+    safeMode: options.safemode ?? false,
     startHttp: nodeHttp(logger),
   }
 }
@@ -87,7 +55,10 @@ async function start(options: MainOptions): Promise<ReferenceNameNode> {
 }
 
 async function format(options: MainOptions): Promise<number> {
-  const made = await ReferenceNameNode.format(await nameNodeOptions(options), options.force)
+  const made = await ReferenceNameNode.format(
+    await nameNodeOptions(options),
+    options.force ?? false,
+  )
   if (made) return 0
   const text = 'nothing was formatted, because a JournalNode already has data for this journal'
   process.stderr.write(`${text}; use --format --force to delete all of its edits\n`)
@@ -103,9 +74,7 @@ const EXPECTED_ERRORS = [
 ]
 
 /** Runs the NameNode until it aborts or receives a signal, and returns the exit code. */
-export async function runReferenceNameNode(argv: readonly string[]): Promise<number> {
-  const options = readOptions(argv)
-  if (options === undefined) return 2
+export async function runReferenceNameNode(options: MainOptions): Promise<number> {
   const { id } = options
   let node: ReferenceNameNode
   try {

@@ -6,6 +6,7 @@
  * - the options of Hadoop's `hdfs` script, so that existing start scripts keep working.
  */
 import type { LogLevel } from '@baton/runtime/node'
+import { UsageError } from './errors.ts'
 
 export interface GenericOptions {
   /**
@@ -21,10 +22,6 @@ export interface GenericOptions {
   readonly rest: readonly string[]
   /** Options that are accepted for compatibility and have no effect. */
   readonly ignored: readonly string[]
-}
-
-export class UsageError extends Error {
-  override readonly name = 'UsageError'
 }
 
 interface Collected {
@@ -106,6 +103,18 @@ export function refuseScriptOption(arg = ''): void {
   const [name = ''] = arg.split('=')
   const why = Object.hasOwn(REFUSED, name) ? REFUSED[name] : undefined
   if (why !== undefined) throw new UsageError(`${name} is not supported: ${why}`)
+}
+
+/**
+ * Turns `--loglevel` into the key `baton.log.level`, for the controller and the JournalNode. A value
+ * that is given with -D takes precedence.
+ */
+export function withLogLevelKey(generic: GenericOptions): GenericOptions {
+  const { rest, overrides, logLevel } = generic
+  // `hdfs zkfc` accepts a help flag only without generic options, so none is added to it.
+  const isHelp = rest.length === 1 && /^--?h(elp)?$/.test(rest[0] ?? '')
+  if (logLevel === undefined || isHelp) return generic
+  return { ...generic, overrides: [['baton.log.level', logLevel], ...overrides] }
 }
 
 function parseLogLevel(text: string): LogLevel {

@@ -1,5 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs'
-import type { Given } from '../command-line/own-command.ts'
+import type { Invocation } from '../command-line/invocation.ts'
 
 const EACH_MS = 2_000
 const MIB = 1024 * 1024
@@ -11,7 +11,7 @@ const COUNTS = '/proc/self/io'
  * nothing is printed.
  */
 export async function withProgress<T>(
-  { io, runtime }: Given<object>,
+  { io, runtime }: Invocation,
   task: () => Promise<T>,
 ): Promise<T> {
   const before = countedBytes()

@@ -6,9 +6,8 @@ import { parentDirectory } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
 import { dataDirectories, readHistory, readSnapshotAlone, readZooCfg } from '@baton/server'
 import type { DataDirectories, HistoryPoint, HistoryState, ServerConfig } from '@baton/server'
-import { InvalidArgumentError } from 'commander'
-import { InputError, type Given } from '../command-line/own-command.ts'
-import { parseTime } from '../command-line/moments.ts'
+import { CommandFailure } from '../command-line/errors.ts'
+import type { Invocation } from '../command-line/invocation.ts'
 
 type Source =
   | {
@@ -32,16 +31,16 @@ const LOG_BEGINNING = '5a4b4c47'
 const MAGIC_BYTES = 4
 
 export async function identifySource(
-  { io, runtime: { disk }, overrides }: Given<object>,
+  { io, runtime: { disk }, overrides }: Invocation,
   given: string,
 ): Promise<Source> {
   const path = given.replace(/(?<=.)\/+$/, '')
   const found = await disk.stat(path)
-  if (found === undefined) throw new InputError(`${path}: there is no such file or directory`)
+  if (found === undefined) throw new CommandFailure(`${path}: there is no such file or directory`)
   if (found.isDirectory) return { kind: 'directory', directories: await directoriesIn(disk, path) }
   const magic = await firstBytes(disk, path)
   if (magic === LOG_BEGINNING) {
-    throw new InputError(`${path} is a single txn log; give the directory that contains it`)
+    throw new CommandFailure(`${path} is a single txn log; give the directory that contains it`)
   }
   if (SNAPSHOT_BEGINNINGS.some(beginning => magic.startsWith(beginning))) {
     return { kind: 'snapshot', path }
@@ -59,7 +58,7 @@ async function directoriesIn(disk: Disk, path: string): Promise<DataDirectories>
     !hasLogs &&
     (names.includes(LOGS_APART) || (await isWrittenByZooKeeper(disk, directory, names)))
   ) {
-    throw new InputError(
+    throw new CommandFailure(
       `${path} has only snapshots, so later writes would be missing. If dataLogDir is set for this ` +
         'server, give its zoo.cfg. To read only the newest snapshot, give that file',
     )
@@ -93,7 +92,7 @@ async function firstBytes(disk: Disk, path: string): Promise<string> {
 }
 
 export async function readState(
-  run: Given<object>,
+  run: Invocation,
   given: string,
   until?: HistoryPoint,
 ): Promise<HistoryState> {
@@ -101,17 +100,7 @@ export async function readState(
   const source = await identifySource(run, given)
   if (source.kind !== 'snapshot') return readHistory(disk, source.directories, until)
   if (until === undefined) return readSnapshotAlone(disk, source.path)
-  throw new InputError(
+  throw new CommandFailure(
     `${source.path} is a single snapshot; --at needs a directory that also has the txn logs`,
-  )
-}
-
-/** Parses `--at`: the zxid or the time up to which txns are applied. */
-export function parseHistoryPoint(text: string): HistoryPoint {
-  if (/^0x[\da-f]{1,13}$/i.test(text)) return { zxid: Number(text) }
-  const timeMs = parseTime(text)
-  if (timeMs !== undefined) return { timeMs }
-  throw new InvalidArgumentError(
-    'Expected a zxid such as 0x500000123, or a UTC time such as "2026-12-21 14:05".',
   )
 }

@@ -1,13 +1,6 @@
 import type { DataTree } from '@baton/server'
-import { InvalidArgumentError } from 'commander'
 
 export type Znode = NonNullable<ReturnType<DataTree['get']>>
-
-/** Parses `--path`, and removes trailing slashes. */
-export function parsePath(text: string): string {
-  if (!text.startsWith('/')) throw new InvalidArgumentError('The path must begin with /.')
-  return text.replace(/(?<=.)\/+$/, '')
-}
 
 /** Yields the znode at `path` and all its descendants, depth first and sorted by name. */
 export function* walkSubtree(

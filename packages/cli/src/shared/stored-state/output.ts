@@ -1,39 +1,8 @@
-/** Shared code of `baton server backup|restore|check`, `baton txnlog` and `baton snapshot`. */
-import { ZooKeeperError } from '@baton/client'
-import { DiskError, NetworkError } from '@baton/runtime'
-import { ConfigError, formatZxid, PersistenceError } from '@baton/server'
+/** Formats the output of the commands that read a server's stored data. */
+import { formatZxid } from '@baton/server'
 import type { HistoryState } from '@baton/server'
 import type { CliIo } from '../io/cli-io.ts'
-import { EXIT } from '../command-line/exit-codes.ts'
-import { InputError, ownCommand } from '../command-line/own-command.ts'
-import type { Given, OwnCommand, Run } from '../command-line/own-command.ts'
-import { ArgumentError } from '../zookeeper/errors.ts'
 import { hexadecimal } from '../zookeeper/format-stat.ts'
-import { NoServerError } from '../zookeeper/session.ts'
-
-/**
- * Defines a command that works on a server's stored data. It is like `ownCommand`, but also prints
- * disk, network and ZooKeeper errors as plain messages, without a stack trace.
- */
-export function storedCommand<Options extends object>(command: OwnCommand<Options>): Run {
-  const run = (given: Given<Options>): Promise<number> =>
-    command.run(given).catch((error: unknown) => failed(given.io, command.name, error))
-  return ownCommand({ ...command, run })
-}
-
-function failed(io: CliIo, name: string, error: unknown): number {
-  const isExpected = EXPECTED.some(kind => error instanceof kind)
-  if (!isExpected || !(error instanceof Error)) throw error
-  const isForbidden = error instanceof DiskError && error.code === 'EACCES'
-  const hint = isForbidden ? '. Run this as the user of the server' : ''
-  io.stderr(`baton ${name}: ${error.message}${hint}\n`)
-  return error instanceof ConfigError ? EXIT.usage : EXIT.problem
-}
-
-const EXPECTED = [
-  ...[InputError, PersistenceError, DiskError, NetworkError, ConfigError],
-  ...[ZooKeeperError, NoServerError, ArgumentError],
-]
 
 /** Summarizes a server's stored state (its znodes and sessions) for JSON output. */
 export function stateFacts({ tree, sessions, lastZxid, lastTimeMs, problems }: HistoryState) {

@@ -1,0 +1,44 @@
+import { BatonCommand } from '../shared/command-line/baton-command.ts'
+import { jsonOption, nameserviceOption } from '../shared/command-line/common-options.ts'
+
+export function checkCommand(): BatonCommand {
+  return new BatonCommand('check')
+    .description('check the configuration of all hosts, and compare it with the running daemons')
+    .argument(
+      '[file or directory...]',
+      'the files of other hosts, each optionally as <name>=<path>',
+    )
+    .option(
+      '--conf <[name=]dir>',
+      'the files of a host; may be repeated. The first without a name is this host',
+      append,
+    )
+    .addOption(nameserviceOption('only this nameservice'))
+    .option('--offline', 'check only the files, without asking the daemons')
+    .addOption(jsonOption())
+    .examples(
+      ['baton check', 'the files of this host, and the running daemons'],
+      ['baton check --conf nn2=/tmp/nn2/conf', 'also the files of nn2, copied to this host'],
+      [
+        'baton check conf/*',
+        'one directory per host, with its core-site.xml,\nhdfs-site.xml, zoo.cfg and myid',
+      ],
+      ['baton check zk1=/tmp/zk1.cfg zk2=/tmp/zk2.cfg'],
+      ["baton check --offline --json conf/* | jq '.findings[]'"],
+    )
+    .notes(`
+To copy them here: mkdir conf; for h in nn1 nn2 jn1; do rsync -r $h:/etc/hadoop/conf/ conf/$h/; done
+
+Each finding says how serious it is, which key and files it is about, why, and what to do. The
+command changes nothing. Run it as the controllers' user (sudo -u hdfs baton check) to check also who
+may read their keys.`)
+    .exitCodes(`
+0 no problem, or only notices; 1 warnings; 2 errors; 3 wrong arguments, or nothing to
+check.`)
+    .usageExitCode(3)
+    .runsLazily(async () => (await import('./check.ts')).runCheck)
+}
+
+function append(value: string, earlier: readonly string[] = []): readonly string[] {
+  return [...earlier, value]
+}

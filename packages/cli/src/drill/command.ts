@@ -1,0 +1,42 @@
+import { Argument, Option } from 'commander'
+import { BatonCommand } from '../shared/command-line/baton-command.ts'
+import { jsonOption, nameserviceOption } from '../shared/command-line/common-options.ts'
+import { DRILL_KINDS, parseDrillKind } from './drill-kind.ts'
+
+export function drillCommand(): BatonCommand {
+  return (
+    new BatonCommand('drill')
+      .description('cause a failure on purpose, and measure what clients notice')
+      .addArgument(new Argument('[kind]').choices(DRILL_KINDS).argParser(parseDrillKind))
+      .addOption(
+        nameserviceOption('use this nameservice of your own cluster, instead of the demo cluster'),
+      )
+      // --cluster is the former name of -ns.
+      .addOption(new Option('--cluster <nameserviceId>').hideHelp())
+      .addOption(jsonOption())
+      .examples(
+        ['baton drill kill', 'the active NameNode is killed (kill -9)'],
+        ['baton drill hang', 'it hangs: its sockets stay open, but it does not answer'],
+        ['baton drill isolate', 'its host is cut off from the others'],
+        ['baton drill power-off', 'its host loses its power, and no fencing method reaches it'],
+        ['baton drill switchover', 'another NameNode is made active in an orderly way'],
+        ['baton drill kill --json', 'the result as JSON; the steps on standard error'],
+        [
+          'sudo -u hdfs baton drill hang -ns mycluster',
+          'on your own cluster, after you have confirmed it',
+        ],
+      )
+      .notes(`
+The drill uses the cluster that baton demo --keep has left running on this machine, or starts one and
+removes it afterwards. It causes the failure while a client writes. Then it reports how long no write was
+possible and why, unnecessary failovers, and acknowledged writes that were lost.
+
+-ns: run it on the host of the active NameNode, as the NameNode's user. It begins only if a failover
+would work, and only one drill can run at a time. It writes with WebHDFS below /tmp. Processes that it
+freezes are always resumed.`)
+      .exitCodes(
+        '0 all guarantees held; 1 one was violated; 2 for wrong arguments; 130 interrupted.',
+      )
+      .runsLazily(async () => (await import('./drill.ts')).runDrill)
+  )
+}

@@ -1,0 +1,29 @@
+import { BatonCommand } from '../shared/command-line/baton-command.ts'
+import { COMMANDS } from './haadmin-usage.ts'
+
+export function haadminCommand(): BatonCommand {
+  return new BatonCommand('haadmin')
+    .description('show and change the state of NameNodes, like `hdfs haadmin`')
+    .usage('[-ns <nameserviceId>] <-command> [arguments...]')
+    .examples(
+      ['baton haadmin -getAllServiceState'],
+      ['baton haadmin -getServiceState nn1 --json'],
+      ['baton haadmin -ns mycluster -failover nn1 nn2'],
+      ['baton --conf /etc/hadoop/conf haadmin -checkHealth nn1'],
+      ['baton haadmin -help', 'all commands; -help <command> for one of them'],
+    )
+    .notes(`
+--json works with every command that prints a state.`)
+    .exitCodes(`
+0, or 255 for every failure (like hdfs haadmin); 130 if a -failover without controllers was
+interrupted.`)
+    .runsWithJavaSyntax(
+      async () => (await import('./haadmin.ts')).runHaAdmin,
+      async () => completionWords(),
+    )
+}
+
+function completionWords(): readonly string[] {
+  const options = Object.values(COMMANDS).flatMap(command => command.options)
+  return ['-ns', ...Object.keys(COMMANDS), ...options.map(name => `--${name}`)]
+}

@@ -1,0 +1,25 @@
+import { BatonCommand } from '../shared/command-line/baton-command.ts'
+import { withLogLevelKey } from '../shared/command-line/generic-options.ts'
+
+export function journalnodeCommand(): BatonCommand {
+  return new BatonCommand('journalnode')
+    .description(
+      'run a JournalNode, which stores the edit log of the NameNodes, like `hdfs journalnode`',
+    )
+
+    .examples(
+      ['baton --conf /etc/hadoop/conf journalnode'],
+      [
+        'baton journalnode -D dfs.journalnode.edits.dir=/srv/jn -D dfs.journalnode.rpc-address=0.0.0.0:8485',
+      ],
+    )
+    .notes(`
+It reads dfs.journalnode.{edits.dir,rpc-address,rpc-bind-host,http-address,http-bind-host}.
+Web port: /getJournal for NameNodes, /jmx and /prom for dashboards, / for people.
+SIGTERM and SIGINT stop it.`)
+    .exitCodes('0 after a stop; 1 if it could not start.')
+    .runsWithJavaSyntax(async () => {
+      const { runJournalNode } = await import('./journalnode.ts')
+      return (io, generic) => runJournalNode(io, withLogLevelKey(generic))
+    })
+}

@@ -1,0 +1,26 @@
+import { BatonCommand } from '../shared/command-line/baton-command.ts'
+import { jsonOption, nameserviceOption } from '../shared/command-line/common-options.ts'
+
+export function pauseCommand(): BatonCommand {
+  return new BatonCommand('pause')
+    .description('prevent failovers while you work on the cluster')
+    .argument('[namenode]', 'pause only this NameNode')
+    .addOption(nameserviceOption())
+    .option('--reason <text>', 'why you pause, for the other operators (required)')
+    .option('--for <time>', 'the length of the pause (default: 1h)')
+    .option('--until <time>', 'the end of the pause, in UTC')
+    .addOption(jsonOption('print the answer of each controller as JSON'))
+    .examples(
+      ['baton pause --reason "new disks"', 'the whole nameservice, for an hour'],
+      ['baton pause --reason "kernel" --for 3h', 'm, h or d, up to 7d'],
+      ['baton pause --reason "kernel" --until 14:30', 'or "2026-12-21 14:30", in UTC'],
+      ['baton pause nn2 --reason "new disks"', 'only nn2: it stays active or standby as it is'],
+      ['baton resume', 'ends the pause early'],
+    )
+    .notes(`
+During a pause, the controllers never change which NameNode is active. If the active one dies, no
+NameNode is active until you run baton resume. Requests for a failover are refused. You may restart the
+controllers and the coordination service.`)
+    .exitCodes('0; 1 if a controller could not be reached; 2 for wrong arguments.')
+    .runsLazily(async () => (await import('./pause.ts')).runPause)
+}

@@ -1,0 +1,91 @@
+/** Declares `baton` itself, and runs a command line. */
+import { BUILD, nearest } from '@baton/runtime'
+import { DEPLOY_DIRECTORY, versionText } from './shared/about.ts'
+import { BatonCommand } from './shared/command-line/baton-command.ts'
+import { UsageError } from './shared/command-line/errors.ts'
+import { parseGenericOptions, refuseScriptOption } from './shared/command-line/generic-options.ts'
+import type { CliIo } from './shared/io/cli-io.ts'
+
+/** Maps the name of each command to a function that loads its declaration. */
+export type CommandList = Readonly<Record<string, () => Promise<BatonCommand>>>
+
+const EXIT_FAILED = 1
+const VERSION_FLAGS: ReadonlySet<string> = new Set(['--version', '-v'])
+
+/** Advice for words that people try as a command, although no command has a similar name. */
+const NOT_COMMANDS: ReadonlyMap<string, string> = new Map([
+  [
+    'failover',
+    'use baton switchover [<namenode>], or baton haadmin -failover <from> <to> as in Hadoop',
+  ],
+])
+
+/** Declares `baton` with the named commands, by default with all of them. */
+export async function loadProgram(
+  commands: CommandList,
+  names: readonly string[] = Object.keys(commands),
+): Promise<BatonCommand> {
+  // `parseGenericOptions` parses --conf and -D, because they follow Hadoop's syntax.
+  const program = new BatonCommand('baton')
+    .description('Keeps HDFS available when a NameNode fails.')
+    .usage('[options] [command]')
+    .version(versionText(BUILD), '-v, --version', 'version, commit and date of this program')
+    .option(
+      '--conf <dir>',
+      'directory with core-site.xml and hdfs-site.xml (default: HADOOP_CONF_DIR or /etc/hadoop/conf)',
+    )
+    .option('-D <key=value>', 'set a configuration key; takes precedence over the files')
+    .helpOption('-h, --help', 'show this text; after a command, show the help of that command')
+    .helpCommand('help [command]', 'show the help of a command')
+    .examples(['baton --conf /etc/hadoop/conf haadmin -getAllServiceState'])
+    .notes(
+      `
+Start scripts for hdfs keep working: --config <dir> means --conf <dir>, and --loglevel <level> is accepted.
+
+The manual, systemd units, sample configuration and fencing scripts:
+  ${DEPLOY_DIRECTORY}`,
+    )
+    .usageExitCode(EXIT_FAILED)
+    .formatsUsageErrors(message => `error: ${message}\n`)
+  const wanted = Object.entries(commands).filter(([name]) => names.includes(name))
+  for (const command of await Promise.all(wanted.map(([, load]) => load()))) {
+    program.addCommand(command)
+  }
+  return program
+}
+
+/** Runs a command line and resolves with the exit code of the process. Never rejects. */
+export async function runProgram(
+  commands: CommandList,
+  argv: readonly string[],
+  io: CliIo,
+): Promise<number> {
+  try {
+    const leading = parseGenericOptions(argv)
+    const [name = ''] = leading.rest
+    refuseScriptOption(name)
+    if (!Object.hasOwn(commands, name)) {
+      refuseUnknownCommand(leading.rest, Object.keys(commands))
+      const program = await loadProgram(commands, VERSION_FLAGS.has(name) ? [] : undefined)
+      return await program.execute(leading.rest, io, leading)
+    }
+    // Generic options may come before or directly after the command's name, so parse them again
+    // without that name. If an option is repeated, its last value wins.
+    const generic = parseGenericOptions(argv.toSpliced(argv.length - leading.rest.length, 1))
+    const program = await loadProgram(commands, [name])
+    return await program.execute([name, ...generic.rest], io, generic)
+  } catch (error) {
+    const text = error instanceof Error ? error.stack : String(error)
+    io.stderr(error instanceof UsageError ? `error: ${error.message}\n` : `baton: ${text}\n`)
+    return EXIT_FAILED
+  }
+}
+
+/** Throws for an unknown command, also in `baton nope --help`, which would otherwise exit with 0. */
+function refuseUnknownCommand(args: readonly string[], names: readonly string[]): void {
+  const word = args.find(arg => !arg.startsWith('-') && arg !== 'help')
+  if (word === undefined || names.includes(word)) return
+  const near = nearest(word, [...names, 'help'])
+  const advice = NOT_COMMANDS.get(word) ?? (near === undefined ? '' : `did you mean ${near}?`)
+  throw new UsageError(`unknown command '${word}'${advice === '' ? '' : ` (${advice})`}`)
+}

@@ -1,0 +1,43 @@
+import { Option } from 'commander'
+import { BatonCommand } from '../shared/command-line/baton-command.ts'
+import { nameserviceOption } from '../shared/command-line/common-options.ts'
+import { UsageError } from '../shared/command-line/errors.ts'
+
+interface Options {
+  readonly conf?: string
+  readonly id: string
+  readonly ns?: string
+  readonly safemode?: true
+  readonly format?: true
+  readonly force?: true
+}
+
+export function referenceNamenodeCommand(): BatonCommand {
+  return new BatonCommand('reference-namenode')
+    .description('run a small stand-in for a NameNode, for tests without Hadoop')
+    .option('--conf <dir>', 'the directory with the site files (default: HADOOP_CONF_DIR)')
+    .requiredOption('--id <namenode>', 'the id of this NameNode')
+    .addOption(nameserviceOption())
+    .addOption(new Option('--safemode', 'start in safe mode').conflicts('format'))
+    .option('--format', 'create the journal, and exit')
+    .option('--force', 'with --format: first delete all edits')
+    .examples(
+      ['baton reference-namenode --conf ./conf --id nn1 --format', 'once for the nameservice'],
+      ['baton reference-namenode --conf ./conf --id nn1'],
+    )
+    .notes(`
+It writes its edits to the JournalNodes in dfs.namenode.shared.edits.dir
+(qjournal://host:port;host:port;host:port/journal). --format creates the journal there, and refuses if a
+JournalNode has data. With --force, it first deletes all edits.`)
+    .exitCodes(`
+0 after SIGTERM, SIGINT or a format; 1 if it failed, could not start or refused to format;
+2 for wrong arguments.`)
+    .runs<Options>(async ({ io, options, ...generic }) => {
+      const conf = options.conf ?? generic.conf ?? io.env['HADOOP_CONF_DIR'] ?? ''
+      if (conf === '') throw new UsageError("required option '--conf <dir>' not specified")
+      if (options.force && !options.format)
+        throw new UsageError('--force can be used only with --format')
+      const { runReferenceNameNode } = await import('@baton/reference-namenode/node')
+      return runReferenceNameNode({ ...options, conf })
+    })
+}

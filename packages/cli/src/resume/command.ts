@@ -1,0 +1,18 @@
+import { BatonCommand } from '../shared/command-line/baton-command.ts'
+import { jsonOption, nameserviceOption } from '../shared/command-line/common-options.ts'
+
+export function resumeCommand(): BatonCommand {
+  return new BatonCommand('resume')
+    .description('end a pause')
+    .argument('[namenode]', 'end only the pause of this NameNode')
+    .addOption(nameserviceOption())
+    .addOption(jsonOption('print the answer of each controller as JSON'))
+    .examples(
+      ['baton resume', 'ends every pause of the nameservice'],
+      ['baton resume nn2', 'ends only the pause of nn2'],
+    )
+    .notes(`
+The active NameNode stays active. If there is none, one becomes active some seconds later.`)
+    .exitCodes('0; 1 if a controller could not be reached; 2 for wrong arguments.')
+    .runsLazily(async () => (await import('../pause/pause.ts')).runResume)
+}

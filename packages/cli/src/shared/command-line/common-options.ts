@@ -1,0 +1,20 @@
+/** Options that many commands have. */
+import { Option } from 'commander'
+import { UsageError } from './errors.ts'
+
+/** `-ns`, as Hadoop spells it. Like every long option, it works with one dash or two. */
+export function nameserviceOption(description = 'the nameservice, if there are several'): Option {
+  return new Option('--ns <nameserviceId>', description)
+}
+
+export function jsonOption(description = 'print the result as JSON'): Option {
+  return new Option('--json', description)
+}
+
+/** Returns a parser for a whole number of at least 1. `what` names the number in the error. */
+export function countParser(what: string): (text: string) => number {
+  return text => {
+    if (/^[1-9]\d{0,8}$/.test(text)) return Number(text)
+    throw new UsageError(`${what} is "${text}": expected a whole number of at least 1`)
+  }
+}

@@ -1,0 +1,29 @@
+import { BatonCommand } from '../shared/command-line/baton-command.ts'
+import { jsonOption, nameserviceOption } from '../shared/command-line/common-options.ts'
+
+export function statusCommand(): BatonCommand {
+  return new BatonCommand('status')
+    .description(
+      'show whether HDFS is available and would survive the next failure, and what to do',
+    )
+    .addOption(nameserviceOption('only this nameservice'))
+    .option('--watch', 'repeat until Ctrl-C')
+    .addOption(jsonOption('print JSON; with --watch, one line each time'))
+    .examples(
+      ['baton status', 'all nameservices of the configuration'],
+      ['baton status -ns mycluster'],
+      ['baton status --watch', 'repeats this until Ctrl-C'],
+      ["baton status --json | jq '.nameservices[].verdict'"],
+    )
+    .notes(`
+The command changes nothing, and takes some seconds at most. Run it on the host of a NameNode as the
+NameNode's user (sudo -u hdfs baton status). It can then also test whether fencing would work.
+
+Colours are used only on a terminal, and not with NO_COLOR.`)
+    .exitCodes(`
+0 a failover would work; 1 a NameNode is active, but there is a problem; 2 no NameNode is
+active, or two are; 3 wrong arguments or configuration, or too few parts answered. With several
+nameservices, the worst one counts (in the order 2, 3, 1, 0).`)
+    .usageExitCode(3)
+    .runsLazily(async () => (await import('./status.ts')).runStatus)
+}

@@ -1,0 +1,31 @@
+import { BatonCommand } from '../shared/command-line/baton-command.ts'
+import { jsonOption, nameserviceOption } from '../shared/command-line/common-options.ts'
+
+export function switchoverCommand(): BatonCommand {
+  return new BatonCommand('switchover')
+    .description('make another NameNode active, after checking that this can work')
+    .argument(
+      '[namenode]',
+      'the NameNode that becomes active (default: the standby that is most up to date)',
+    )
+    .addOption(nameserviceOption())
+    .option('--to <namenode>', 'the same as the argument')
+    .option('--reason <text>', 'the reason, which baton history shows')
+    .option('--dry-run', 'only check, and change nothing')
+    .option('--at <time>', 'wait until this time, in UTC')
+    .addOption(jsonOption())
+    .examples(
+      ['baton switchover --dry-run', 'would it work, and how long would writes wait?'],
+      ['baton switchover', 'to the standby that is most up to date'],
+      ['baton switchover nn2 --reason "new disks in nn1"', 'baton history shows the reason'],
+      ['baton switchover --at 03:00', 'waits until that time (or "2026-12-21 03:00", in UTC)'],
+    )
+    .notes(`
+It checks the target, the controllers, the fencing, the JournalNodes and the coordination servers, and
+estimates the outage. If it finds a problem, it changes nothing and says what to do. Run it as the
+NameNodes' user on the host of one of them: sudo -u hdfs baton switchover`)
+    .exitCodes(`
+0 the other NameNode is active (with --dry-run: it could become active); 1 it is not; 2 for
+wrong arguments or configuration; 130 interrupted; the controllers may continue.`)
+    .runsLazily(async () => (await import('./switchover.ts')).runSwitchover)
+}

@@ -1,0 +1,28 @@
+import { BatonCommand } from '../shared/command-line/baton-command.ts'
+import { withLogLevelKey } from '../shared/command-line/generic-options.ts'
+
+export function zkfcCommand(): BatonCommand {
+  return new BatonCommand('zkfc')
+    .description('run the failover controller for the NameNode on this host, like `hdfs zkfc`')
+    .usage('[-formatZK [-force] [-nonInteractive]]')
+    .examples(
+      ['baton zkfc -formatZK -nonInteractive', 'once, before the first controller starts'],
+      ['baton --conf /etc/hadoop/conf zkfc'],
+      ['baton zkfc -D dfs.ha.namenode.id=nn1', 'if several NameNodes run on one machine'],
+      ['baton zkfc -help', 'the usage that hdfs zkfc prints'],
+    )
+    .notes(`
+Signals: after SIGTERM, SIGINT and SIGHUP, the active NameNode stays active for a restart, or another one
+takes over, as baton.zkfc.on-stop says. After SIGUSR2, a ready standby takes over. Without a terminal
+(nohup), SIGHUP has no effect.`)
+    .exitCodes(`
+0; 1 for an error; 2 format denied; 3 no parent znode; 4 fencing missing or wrong;
+5 automatic failover not enabled; 6 ZooKeeper unreachable.`)
+    .runsWithJavaSyntax(
+      async () => {
+        const { runZkfcCommand } = await import('./zkfc.ts')
+        return (io, generic) => runZkfcCommand(io, withLogLevelKey(generic))
+      },
+      async () => ['-formatZK', '-force', '-nonInteractive', '-help'],
+    )
+}
