@@ -1,6 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Teardown, until } from '../harness/child.ts'
-import { eventsIn } from '../harness/controller-events.ts'
 import type { ControllerKind, NameNodeId } from '../harness/hadoop-cluster.ts'
 import type { Realm } from '../harness/kerberos-cluster.ts'
 import { FailoverRig, otherThan } from './failover-rig.ts'
@@ -18,18 +17,6 @@ interface Figure {
 }
 
 const FIGURES: Readonly<Record<string, Figure>> = {
-  sent: {
-    name: 'NameNode killed: fault to transitionToActive sent',
-    unit: 'ms',
-    goal: '100 ms median, 250 ms worst',
-    async measure(rig, kind, active) {
-      const to = otherThan(active)
-      const faultAt = Date.now()
-      rig.cluster.nameNodes.get(active)?.signal('SIGKILL')
-      await rig.active(to)
-      return activationSentAt(kind, rig.controller(to).log, faultAt) - faultAt
-    },
-  },
   kill: {
     name: 'NameNode killed: no active',
     unit: 'ms',
@@ -37,15 +24,6 @@ const FIGURES: Readonly<Record<string, Figure>> = {
     measure: (rig, _kind, active) =>
       rig.noActiveMs(otherThan(active), () => {
         rig.cluster.nameNodes.get(active)?.signal('SIGKILL')
-      }),
-  },
-  hang: {
-    name: 'NameNode hangs (SIGSTOP): no active',
-    unit: 'ms',
-    goal: '51 s with defaults; 7 s with 5,000 and 1,000',
-    measure: (rig, _kind, active) =>
-      rig.noActiveMs(otherThan(active), () => {
-        rig.cluster.nameNodes.get(active)?.signal('SIGSTOP')
       }),
   },
   bounce: {
@@ -94,15 +72,6 @@ const FIGURES: Readonly<Record<string, Figure>> = {
     measure: (rig, _kind, active) =>
       rig.noActiveMs(otherThan(active), () => rig.controller(active).kill()),
   },
-  failover: {
-    name: 'haadmin -failover: no active',
-    unit: 'ms',
-    goal: '1.0 x',
-    measure: (rig, kind, active) =>
-      rig.noActiveMs(otherThan(active), async () => {
-        await rig.cluster.haadmin(kind, ['-failover', active, otherThan(active)])
-      }),
-  },
   graceful: {
     name: 'ZKFCProtocol.gracefulFailover asked of the target: no active',
     unit: 'ms',
@@ -147,29 +116,9 @@ const FIGURES: Readonly<Record<string, Figure>> = {
 
 export const FAILOVER_FIGURES: readonly string[] = Object.keys(FIGURES)
 
-const ACTIVATIONS: Readonly<Record<ControllerKind, (log: string) => number[]>> = {
-  baton: log => eventsIn(log).flatMap(({ kind, at }) => (kind === 'activationStarted' ? [at] : [])),
-  java: log =>
-    [...log.matchAll(/^(\S+ \S+),(\d+) INFO .*Trying to make .* active/gm)].map(m =>
-      new Date(`${m[1]?.replace(' ', 'T')}.${m[2]}`).getTime(),
-    ),
-}
-
-/** Returns the wall time at which the controller sent transitionToActive, according to its log. */
-function activationSentAt(kind: ControllerKind, log: string, after: number): number {
-  const sent = ACTIVATIONS[kind](log).find(time => time >= after)
-  if (sent === undefined) throw new Error(`no activation after the fault:\n${log.slice(-2_000)}`)
-  return sent
-}
-
 export interface FailoverBenchOptions {
   readonly runs: number
   readonly only: readonly string[]
-  /**
-   * If true, the timeout of health checks is shortened to 5,000 ms, and the timeout of graceful
-   * fencing to 1,000 ms.
-   */
-  readonly short: boolean
   /** The Kerberos realm. By default the cluster does not use Kerberos. */
   readonly realm?: Realm
 }
@@ -188,13 +137,7 @@ export async function measureFailovers(
   const names = options.only.length === 0 ? FAILOVER_FIGURES : options.only
   const teardown = new Teardown()
   try {
-    const core = options.short
-      ? {
-          'ha.health-monitor.rpc-timeout.ms': '5000',
-          'ha.failover-controller.graceful-fence.rpc-timeout.ms': '1000',
-        }
-      : DEFAULT_TIMES
-    const rig = await FailoverRig.start(teardown, core, options.realm)
+    const rig = await FailoverRig.start(teardown, DEFAULT_TIMES, options.realm)
     await warm(rig)
     const rows: Measured[] = []
     for (const name of names) {
@@ -233,7 +176,6 @@ async function take(rig: FailoverRig, figure: Figure, runs: number): Promise<Mea
     for (const kind of ['java', 'baton'] as const) {
       const active = await rig.controllers(kind)
       taken[kind].push(await figure.measure(rig, kind, active))
-      for (const id of ['nn1', 'nn2'] as const) rig.cluster.nameNodes.get(id)?.signal('SIGCONT')
       process.stderr.write(`${figure.name}: ${kind} ${Math.round(taken[kind].at(-1) ?? 0)}\n`)
     }
   }

@@ -1,5 +1,9 @@
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { cleanUpAfterUs } from '../harness/clean-up.ts'
 import { program, someOf, wholeNumber } from '../harness/program.ts'
+import { benchApplications } from './applications/applications.ts'
+import { ROW_NAMES } from './applications/rows.ts'
 import { benchClient, CLIENT_FIGURES } from './client.ts'
 import { benchEnsemble, ENSEMBLE_FIGURES } from './ensemble.ts'
 import { benchFailover, FAILOVER_FIGURES } from './failover.ts'
@@ -7,7 +11,7 @@ import { benchJournal, JOURNAL_FIGURES } from './journal.ts'
 import { benchSecured, SECURED_FIGURES } from './secured.ts'
 
 const benches = program('bench').description(
-  'Runs Baton and the Java programs alternately on loopback. Prints medians, ranges and ratios.',
+  'Measures Baton beside the Java programs on this machine, and prints Markdown tables.',
 )
 
 /** Adds a subcommand. `measure` gets the parsed options and returns Markdown tables. */
@@ -22,9 +26,30 @@ function bench(name, figures, measure, runs = 5) {
     })
 }
 
-bench('failover', FAILOVER_FIGURES, benchFailover, 10)
-  .description('controllers on real NameNodes and JournalNodes; the whole takes about 80 minutes')
-  .option('--short', 'health calls may take 5,000 ms, the graceful fence 1,000 ms', false)
+const CONTROLLERS = ['java', 'baton']
+bench('applications', ROW_NAMES, benchApplications, 3)
+  .description('what HDFS applications wait when a NameNode or its host fails; needs root')
+  .option(
+    '--controllers <kind,...>',
+    'the controllers to measure',
+    someOf(CONTROLLERS),
+    CONTROLLERS,
+  )
+  .option(
+    '--clusters <count>',
+    'how many clusters run at once; each needs 1.3 GB',
+    text => Math.max(1, wholeNumber(text)),
+    12,
+  )
+  .option(
+    '--results <file>',
+    'each result is appended to this file; the runs that it already has are not repeated',
+    join(tmpdir(), `baton-applications-${Date.now()}.jsonl`),
+  )
+
+bench('failover', FAILOVER_FIGURES, benchFailover, 10).description(
+  'controllers that are restarted, stopped or queried, beside real NameNodes',
+)
 
 const KINDS = ['apache', 'baton']
 bench('ensemble', ENSEMBLE_FIGURES, ({ batonLine: batonLines = [], ...options }) =>

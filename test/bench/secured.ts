@@ -56,7 +56,7 @@ export async function benchSecured(options: {
   const { runs } = options
   const only = options.only.length === 0 ? SECURED_FIGURES : options.only
   if (!hasKdc()) throw new Error('what security costs cannot be measured without a KDC')
-  const kill = { runs, only: ['kill'], short: false }
+  const kill = { runs, only: ['kill'] }
   const hasFailover = only.includes('failover')
   const teardown = new Teardown()
   try {

@@ -75,6 +75,13 @@ export class HdfsCluster {
     await fabric.untilCut()
   }
 
+  /** Returns the client settings that `baton client-config` recommends for this cluster. */
+  async clientConfig(): Promise<Readonly<Record<string, string>>> {
+    const { exitCode, stdout, text } = await this.hadoop.baton('client-config', ['--json'])
+    if (exitCode !== 0) throw new Error(`baton client-config exited with ${exitCode}: ${text}`)
+    return JSON.parse(stdout) as Record<string, string>
+  }
+
   /**
    * Starts an application that writes below `/NAME`, and waits until it works. `settings` override
    * the cluster's configuration. Each application has its own JVM, because Hadoop's clients in one

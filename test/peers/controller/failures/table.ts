@@ -4,15 +4,13 @@
  * spend their time waiting, so several run at once. `test/bench/README.md` has the method and the
  * results.
  */
-import { join } from 'node:path'
 import { afterAll, beforeAll, test } from 'vitest'
 import type { ExpectStatic } from 'vitest'
-import { run, Teardown } from '../../../harness/child.ts'
+import { Teardown } from '../../../harness/child.ts'
 import { HadoopCluster } from '../../../harness/hadoop-cluster.ts'
 import type { ControllerKind } from '../../../harness/hadoop-cluster.ts'
 import { seconds } from '../../../harness/host-cluster.ts'
-import { jarsOf } from '../../../harness/java.ts'
-import { ROOT } from '../../../harness/paths.ts'
+import { classesOf } from '../../../harness/java.ts'
 import { observe } from './outcome.ts'
 import type { Outcome } from './outcome.ts'
 import type { Row } from './rows.ts'
@@ -122,12 +120,7 @@ async function both<T>(first: Promise<T>, second: Promise<T>): Promise<readonly 
 
 async function prepare(teardown: Teardown): Promise<Shared> {
   const template = await HadoopCluster.createTemplate(teardown)
-  const classes = join(template, 'classes')
-  const source = join(ROOT, 'test/peers/java/TroubledNameNode.java')
-  const javac = ['javac', '-proc:none', '-cp', `${jarsOf('hadoop')}/*`, '-d', classes, source]
-  const { exitCode, text } = await run(javac)
-  if (exitCode !== 0) throw new Error(`cannot compile ${source}: ${text}`)
-  return { template, classes }
+  return { template, classes: classesOf('TroubledNameNode') }
 }
 
 /** Formats an outcome as a cell of the results table in `test/bench/README.md`. */

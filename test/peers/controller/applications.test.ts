@@ -1,0 +1,27 @@
+import { afterAll, expect, test } from 'vitest'
+import { Teardown } from '../../harness/child.ts'
+import { HdfsCluster } from '../../harness/hdfs-cluster.ts'
+
+/**
+ * A client with Hadoop's default settings waits 120 s for a dead host. The limit is half of that,
+ * which leaves room for a busy machine. `npm run bench -- applications` measures the exact pause.
+ */
+const PAUSE_MS_MAX = 60_000
+
+const teardown = new Teardown()
+afterAll(() => teardown.run())
+
+test("an application with the settings of `baton client-config` pauses briefly and loses nothing when the active NameNode's host loses power", async () => {
+  const cluster = await HdfsCluster.start(teardown, 'baton')
+  const application = await cluster.startApplication('writer', await cluster.clientConfig())
+  const active = await cluster.hadoop.active()
+  await cluster.hosts.untilReady(active)
+
+  await cluster.hosts.powerOff(active)
+
+  const { longestPause, failed, lost, verifiedCount } = await application.report(0)
+  expect({ failed, lost }).toEqual({ failed: [], lost: [] })
+  // Each of the application's three kinds of work has written before the failure and after it.
+  expect(verifiedCount).toBeGreaterThanOrEqual(6)
+  expect(longestPause.durationMs).toBeLessThan(PAUSE_MS_MAX)
+})
