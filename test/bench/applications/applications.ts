@@ -31,13 +31,16 @@ interface StartedRun {
 
 /** Measures what applications wait in each failure, and returns the table of the results. */
 export async function benchApplications(options: ApplicationsBenchOptions): Promise<string> {
+  const earlier = readResults(options.results)
+  // A run that ended with an error is repeated.
+  const done = earlier.filter(({ outcome }) => outcome.kind !== 'error')
   const teardown = new Teardown()
   try {
-    await new Waves(teardown, options).run(missingRuns(options))
+    await new Waves(teardown, options).run(missingRuns(options, done))
   } finally {
     await teardown.run()
   }
-  const results = readResults(options.results)
+  const results = [...done, ...readResults(options.results).slice(earlier.length)]
   const problems = results.flatMap(problemsOf)
   if (problems.length > 0) process.exitCode = 1
   const verdict = problems.join('\n') || 'No call failed, and no acknowledged write was lost.'
@@ -50,11 +53,10 @@ function readResults(file: string): Result[] {
 }
 
 /**
- * Lists the runs that the results file lacks. The runs in which Hadoop's controllers take a minute
+ * Lists the runs that are still to do. The runs in which Hadoop's controllers take a minute
  * come first, so that they spend this minute in the same wave.
  */
-function missingRuns(options: ApplicationsBenchOptions): Run[] {
-  const done = readResults(options.results).filter(({ outcome }) => outcome.kind !== 'error')
+function missingRuns(options: ApplicationsBenchOptions, done: readonly Run[]): Run[] {
   const slow: Run[] = []
   const others: Run[] = []
   for (const row of options.only.length === 0 ? ROW_NAMES : options.only) {
