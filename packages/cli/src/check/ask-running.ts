@@ -39,7 +39,10 @@ export async function askRunning(io: CliIo, site: Site): Promise<Running> {
       ),
   ])
   return {
-    ...{ site, statuses, servers: running.flat(), ...clocks },
+    site,
+    statuses,
+    servers: running.flat(),
+    ...clocks,
     nameservices: znodes?.nameservices,
     namedNodes: znodes?.namedNodes ?? [],
   }

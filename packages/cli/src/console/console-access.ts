@@ -95,9 +95,7 @@ async function readPasswords(path: string, { disk, logger }: Runtime): Promise<P
         `other users of this host can read the passwords in ${path}: chmod 600 ${path}`,
       )
     }
-    const found = PasswordLogIn.read(textOfFile(bytes))
-    if (typeof found !== 'string') return found
-    throw new InputError(`--password-file ${path}: ${found}`)
+    return PasswordLogIn.read(textOfFile(bytes))
   } catch (error) {
     if (error instanceof DiskError || error instanceof RangeError) {
       throw new InputError(`--password-file ${path}: ${error.message}`)

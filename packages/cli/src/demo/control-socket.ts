@@ -11,9 +11,11 @@ import { SOCKET } from '../shared/cluster/running-demo.ts'
 import type { DrillKind } from './demo-drills.ts'
 import type { TourResult } from './demo-report.ts'
 
-export type DrillReply =
-  /** A message from the demo to `baton drill`: progress text, the result, or a refusal. */
-  { readonly text: string } | { readonly result: TourResult } | { readonly refused: string }
+/** The result of a drill, or the reason why the demo did not run it. */
+type DrillEnd = { readonly result: TourResult } | { readonly refused: string }
+
+/** A message from the demo to `baton drill`. `text` reports progress. */
+type DrillReply = { readonly text: string } | DrillEnd
 
 export type SendReply = (answer: DrillReply) => void
 
@@ -58,13 +60,12 @@ export async function requestDrill(
   socket: Socket,
   kind: DrillKind,
   write: (text: string) => void,
-): Promise<TourResult | string> {
+): Promise<DrillEnd> {
   socket.write(`${kind}\n`)
   for await (const line of createInterface({ input: socket })) {
     const answer = JSON.parse(line) as DrillReply
-    if ('result' in answer) return answer.result
-    if ('refused' in answer) return answer.refused
+    if (!('text' in answer)) return answer
     write(answer.text)
   }
-  return 'the demo exited during the drill'
+  return { refused: 'the demo exited during the drill' }
 }

@@ -31,6 +31,7 @@ import { formatDrillResult } from './card.ts'
 import { Gauge, type Fault } from '../demo/measure/gauge.ts'
 import { openNamespace, type OpenedNamespace } from './open-namespace.ts'
 import { DrillLock } from './only-drill.ts'
+import { Refusal } from './refusal.ts'
 import { StateWatch } from '../demo/measure/state-watch.ts'
 import { findVictim, Freeze, type Victim } from './victim.ts'
 import { Writer } from '../demo/measure/writer.ts'
@@ -42,9 +43,6 @@ const TAKE_OVER_MS = 120_000
  * must not become active again.
  */
 const SETTLE_MS = 2_000
-
-/** The error that aborts a drill before the drill has changed anything. */
-class Refusal extends Error {}
 
 interface Scene {
   readonly tools: Tools
@@ -65,7 +63,6 @@ export async function drillCluster(
     const scene = { tools, kind, plan: first, say }
     const victims = await findVictims(scene)
     const namespace = await openNamespace(tools, first.from.id)
-    if (typeof namespace === 'string') throw new Refusal(namespace)
     if (!(await confirm(io, buildPrompt(scene, victims)))) throw new Refusal('you did not agree')
     const result = await withDrillLock(scene, () => measure(scene, namespace))
     return result === undefined
@@ -83,7 +80,7 @@ export async function drillCluster(
 async function checkReadiness(tools: Tools, say: (text: string) => void): Promise<Preflight> {
   const { io, nameservice } = tools
   const { status, plan } = await runPreflight(tools, undefined)
-  if (typeof plan === 'string') throw new Refusal(plan)
+  if ('obstacle' in plan) throw new Refusal(plan.obstacle)
   for (const line of renderPreflight(nameservice, plan, detectPage(io))) say(line)
   const { state, isHealthy, id } = plan.to
   // A drill needs a stricter check than a planned switchover, because it may kill or suspend the
@@ -162,7 +159,6 @@ async function withDrillLock<T>({ tools, plan, say }: Scene, run: () => Promise<
   const { io } = tools
   const who = `${userName(io)} at ${io.process.host}`
   const only = await DrillLock.begin(tools, { namenodeId: plan.from.id, who, say })
-  if (typeof only === 'string') throw new Refusal(only)
   try {
     const again = await checkReadiness(tools, () => {})
     if (again.from.id !== plan.from.id)

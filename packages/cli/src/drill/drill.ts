@@ -57,10 +57,10 @@ async function drillKeptDemo(
   kind: DrillKind,
   json: boolean,
 ): Promise<number> {
-  const result = await requestDrill(demo, kind, json ? io.stderr : io.stdout)
-  if (typeof result === 'string') {
-    io.stderr(`the running demo cluster could not be used: ${result}\n`)
+  const end = await requestDrill(demo, kind, json ? io.stderr : io.stdout)
+  if ('refused' in end) {
+    io.stderr(`the running demo cluster could not be used: ${end.refused}\n`)
     return EXIT.problem
   }
-  return printResult(io, result, json, formatDrillResult)
+  return printResult(io, end.result, json, formatDrillResult)
 }

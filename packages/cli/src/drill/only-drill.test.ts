@@ -40,7 +40,7 @@ test('if a killed run of baton drill has left its lock znode behind, the next ru
 })
 
 test('a second drill is refused while one is running, and the error names the user of the running drill', async () => {
-  expect(await begin({ freeWithinMs: 1 })).toMatch(
+  await expect(begin({ freeWithinMs: 1 })).rejects.toThrow(
     /^another drill is under way on this cluster: ann at nn1, since 20\d\d-.* UTC$/,
   )
   expect(said).toEqual([expect.stringContaining('ann at nn1')])

@@ -4,6 +4,7 @@ import { readZkfcConfig, withTicketLogin, zooKeeperAccess } from '@baton/zkfc'
 import { isKerberosOn, promoteKeys } from '@baton/hadoop'
 import { minuteText } from '../shared/command-line/moments.ts'
 import type { Tools } from '../switchover/tools.ts'
+import { Refusal } from './refusal.ts'
 
 const NAME = 'BatonDrill'
 const WITHIN_MS = 5_000
@@ -41,13 +42,13 @@ export class DrillLock {
   }
 
   /**
-   * Takes the drill lock, or returns a message that says why it cannot. If another drill holds the
+   * Takes the drill lock, or rejects with a `Refusal` that says why. If another drill holds the
    * lock, this first waits for the lock to expire, in case that drill was killed.
    */
   static async begin(
     { conf, runtime, nameservice }: Pick<Tools, 'conf' | 'runtime' | 'nameservice'>,
     { namenodeId, who, say, freeWithinMs }: Drill,
-  ): Promise<DrillLock | string> {
+  ): Promise<DrillLock> {
     const own = promoteKeys(conf, nameservice, namenodeId)
     const read = await readZkfcConfig(own, nameservice, runtime)
     const config = isKerberosOn(conf) ? withTicketLogin(read) : read
@@ -72,16 +73,13 @@ export class DrillLock {
           await sleep(clock, POLL_INTERVAL_MS)
           isOurs = await take()
         }
-        if (!isOurs) {
-          await zookeeper.close()
-          return other
-        }
+        if (!isOurs) throw new Refusal(other)
       }
       return new DrillLock(zookeeper)
     } catch (error) {
       await zookeeper.close()
       if (!(error instanceof ZooKeeperError)) throw error
-      return `cannot check whether another drill is running: ${error.message}`
+      throw new Refusal(`cannot check whether another drill is running: ${error.message}`)
     }
   }
 

@@ -8,6 +8,7 @@ import {
 import { userName } from '../shared/io/cli-io.ts'
 import type { Tools } from '../switchover/tools.ts'
 import { standInNamespace } from '../demo/measure/stand-in-namespace.ts'
+import { Refusal } from './refusal.ts'
 import { WebHdfs } from './web-hdfs.ts'
 import type { Namespace } from '../demo/measure/writer.ts'
 
@@ -21,13 +22,13 @@ export interface OpenedNamespace {
 
 /**
  * Opens the file system that the drill writes to. It uses WebHDFS if possible, or else the RPC
- * protocol of Baton's reference NameNode (the stand-in that the demo runs). Returns an error
- * message if the active NameNode supports neither.
+ * protocol of Baton's reference NameNode (the stand-in that the demo runs). Rejects with
+ * `Refusal` if the active NameNode supports neither.
  */
 export async function openNamespace(
   { io, runtime, conf, nameservice }: Tools,
   active: string,
-): Promise<OpenedNamespace | string> {
+): Promise<OpenedNamespace> {
   const ids = getNameNodeIds(conf, nameservice)
   const hdfs = new WebHdfs({
     access: await openWebAccess({ conf, runtime, credential: 'ticketCache' }),
@@ -50,7 +51,9 @@ export async function openNamespace(
     await standIn.list(active, '/')
   } catch {
     standIn.close()
-    return `the drill cannot write to ${active} with WebHDFS (dfs.webhdfs.enabled): ${problem}`
+    throw new Refusal(
+      `the drill cannot write to ${active} with WebHDFS (dfs.webhdfs.enabled): ${problem}`,
+    )
   }
   return { namespace: standIn, directory: '/', clean: async () => {} }
 }

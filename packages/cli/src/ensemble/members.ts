@@ -95,7 +95,8 @@ async function readConfigFrom(
   address: Address,
 ): Promise<{ readonly sid: number; readonly config: string } | undefined> {
   const zk = new ZooKeeper({
-    ...{ runtime, connectString: formatAddress(address) },
+    runtime,
+    connectString: formatAddress(address),
     closeTimeoutMs: ANSWER_MS_MAX,
   })
   try {

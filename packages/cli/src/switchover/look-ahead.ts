@@ -5,6 +5,7 @@ import {
   preflight,
   refused,
   withStepDownCheck,
+  type NoSwitchover,
   type Preflight,
 } from '../core/switchover/preflight.ts'
 import { fetchAllEvents, isActive, probeAccess, type Tools } from './tools.ts'
@@ -19,8 +20,7 @@ const PAUSE_MS = 1_000
 
 export interface PreflightResult {
   readonly status: NameserviceStatus
-  /** The results of the checks, or a message if no switchover is possible at all. */
-  readonly plan: Preflight | string
+  readonly plan: Preflight | NoSwitchover
   readonly events: readonly ControllerEvent[]
 }
 
@@ -34,12 +34,12 @@ export async function runPreflight(tools: Tools, to: string | undefined): Promis
     const pauses = status.nameNodes.flatMap(({ controller }) => controller?.report?.pauses ?? [])
     const first = preflight(status, to, pauses)
     const found =
-      typeof first === 'string'
+      'obstacle' in first
         ? first
         : withStepDownCheck(first, await tools.watch.askIsSaving(first.from.id))
-    const refusal = typeof found === 'string' ? undefined : await probeAccess(tools, found.to.id)
-    const plan = typeof found === 'string' || !refusal ? found : refused(found, refusal)
-    const isReady = typeof plan !== 'string' && plan.isReady
+    const refusal = 'obstacle' in found ? undefined : await probeAccess(tools, found.to.id)
+    const plan = 'obstacle' in found || !refusal ? found : refused(found, refusal)
+    const isReady = 'isReady' in plan && plan.isReady
     // Do not repeat the checks if waiting cannot help: automatic failover is paused, the user is
     // denied access, or the target is already active.
     const isFinal =

@@ -93,7 +93,7 @@ class Switchover {
     if (atMs !== undefined) {
       const { plan } = await runPreflight(this.#tools, to)
       const text =
-        typeof plan === 'string' ? [plan] : renderPreflight(nameservice, plan, detectPage(io))
+        'obstacle' in plan ? [plan.obstacle] : renderPreflight(nameservice, plan, detectPage(io))
       const wait = durationText(Math.max(0, atMs - runtime.clock.wallTime()))
       const last = `This is the state now. The switchover begins at ${minuteText(atMs)} UTC, in ${wait}, after another check. Ctrl-C cancels it`
       io.stderr(linesText([...text, last]))
@@ -116,7 +116,7 @@ class Switchover {
     io.stderr(
       `${nameservice} has no failover controllers (dfs.ha.automatic-failover.enabled is not true)\n`,
     )
-    const isReady = typeof plan !== 'string' && status.verdict.outcome === 'ready'
+    const isReady = 'to' in plan && status.verdict.outcome === 'ready'
     const lines = isReady
       ? [
           `To fail over manually, run: baton haadmin -ns ${nameservice} -failover ${plan.from.id} ${plan.to.id}`,
@@ -147,8 +147,8 @@ class Switchover {
       else io.stdout(`${to} is active already: there is nothing to do\n`)
       return EXIT.ok
     }
-    if (typeof found === 'string') {
-      const lines = [found, '', ...renderJudgement(status, detectPage(io))]
+    if ('obstacle' in found) {
+      const lines = [found.obstacle, '', ...renderJudgement(status, detectPage(io))]
       io.stderr(linesText(lines))
       return EXIT.problem
     }
@@ -241,7 +241,12 @@ const CLOCKS_MS = 60_000
 function toJson(nameservice: string, plan: Plan): object {
   const { from, to, checks, findings, isReady, expected } = plan
   return {
-    ...{ nameservice, from: from.id, to: to.id, isReady, checks, findings },
+    nameservice,
+    from: from.id,
+    to: to.id,
+    isReady,
+    checks,
+    findings,
     expectedOutage: expected ?? null,
   }
 }

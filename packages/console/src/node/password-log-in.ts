@@ -16,23 +16,28 @@ export class PasswordLogIn {
   }
 
   /**
-   * Parses `name:password` lines. For an invalid file it returns an error message, which never
+   * Parses `name:password` lines. For an invalid file it throws `RangeError`, whose message never
    * quotes the file because that could reveal a password.
    */
-  static read(text: string): PasswordLogIn | string {
+  static read(text: string): PasswordLogIn {
     const known = new Set<string>()
     for (const [at, spaced] of text.split(/\r?\n/).entries()) {
       // `trim` also removes a byte order mark.
       const line = spaced.trim()
       if (line === '' || line.startsWith('#')) continue
       const [, name = '', password = ''] = /^([^:]*):(.*)$/.exec(line) ?? []
-      if (name.trim() === '' || password === '') return `line ${at + 1} is not name:password`
+      if (name.trim() === '' || password === '') {
+        throw new RangeError(`line ${at + 1} is not name:password`)
+      }
       if (HASHED.test(password)) {
-        return `line ${at + 1} has an htpasswd hash, which is not supported: write the password as plain text`
+        throw new RangeError(
+          `line ${at + 1} has an htpasswd hash, which is not supported: write the password as plain text`,
+        )
       }
       known.add(`${name.trim()}:${password}`)
     }
-    return known.size === 0 ? 'it has no line name:password' : new PasswordLogIn(known)
+    if (known.size === 0) throw new RangeError('it has no line name:password')
+    return new PasswordLogIn(known)
   }
 
   async identify(_target: string, request: Pick<HttpRequest, 'header'>): Promise<Admission> {

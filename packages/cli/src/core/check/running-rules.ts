@@ -52,7 +52,10 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
     severity: 'warning',
     find: running =>
       fencingFindings(running, [
-        ...['fencing-method-fails', 'fences-nothing', 'fencing-by-people', 'host-loss'],
+        'fencing-method-fails',
+        'fences-nothing',
+        'fencing-by-people',
+        'host-loss',
       ]),
   },
   {
@@ -229,7 +232,8 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
     severity: 'warning',
     find: ({ unreadableClocks }) =>
       unreadableClocks.map(({ host, why }) => ({
-        ...{ key: 'clock', files: [] },
+        key: 'clock',
+        files: [],
         why: `the clock of ${host} was not compared, because HTTPS to its web port failed: ${why}`,
         remedy: 'correct ssl-client.xml, which NameNodes and JournalNodes also use to fetch edits',
       })),

@@ -3,8 +3,14 @@ import { preflight, refused, withStepDownCheck } from './preflight.ts'
 
 function node(id, state, more = {}) {
   return {
-    ...{ id, address: `${id}:8020`, state, isReady: state === 'standby', isHealthy: true },
-    ...{ isInSafeMode: false, lastTxid: 7, behindTxns: 0 },
+    id,
+    address: `${id}:8020`,
+    state,
+    isReady: state === 'standby',
+    isHealthy: true,
+    isInSafeMode: false,
+    lastTxid: 7,
+    behindTxns: 0,
     controller: { address: `${id}:8019`, isAlive: true, lock: null },
     ...more,
   }
@@ -14,8 +20,14 @@ function status(nameNodes, more = {}) {
   const servers = ['zk1', 'zk2', 'zk3'].map(address => ({ address, mode: 'follower', zxid: '0x1' }))
   const journalNodes = ['jn1', 'jn2', 'jn3'].map(address => ({ address, lastTxid: 7, epoch: 1 }))
   return {
-    ...{ nameservice: 'mycluster', atMs: 0, findings: [], nameNodes, hostLoss: null },
-    ...{ coordinationServers: servers, journalNodes, ...more },
+    nameservice: 'mycluster',
+    atMs: 0,
+    findings: [],
+    nameNodes,
+    hostLoss: null,
+    coordinationServers: servers,
+    journalNodes,
+    ...more,
   }
 }
 
@@ -144,6 +156,8 @@ test('a switchover targets the standby with the least lag, and is not blocked by
 })
 
 test('a switchover is refused unless exactly one NameNode is active', () => {
-  expect(preflight(status([nn2]), undefined, [])).toMatch(/^no NameNode is active/)
-  expect(preflight(status([nn1, node('nn2', 'active')]), undefined, [])).toMatch(/^two NameNodes/)
+  expect(preflight(status([nn2]), undefined, []).obstacle).toMatch(/^no NameNode is active/)
+  expect(preflight(status([nn1, node('nn2', 'active')]), undefined, []).obstacle).toMatch(
+    /^two NameNodes/,
+  )
 })

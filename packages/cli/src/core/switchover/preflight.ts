@@ -22,6 +22,11 @@ export interface Preflight {
   readonly isReady: boolean
 }
 
+/** Says why no switchover is possible at all, so that there is nothing to check. */
+export interface NoSwitchover {
+  readonly obstacle: string
+}
+
 const BLOCKING: readonly Finding['severity'][] = ['critical', 'error']
 /** Serious findings that do not block a switchover, because the switchover fixes them. */
 const FIXED_BY_SWITCHOVER: ReadonlySet<string> = new Set([
@@ -31,33 +36,34 @@ const FIXED_BY_SWITCHOVER: ReadonlySet<string> = new Set([
 
 /**
  * Runs the checks before a switchover (a planned failover) to the NameNode `to`. If `to` is
- * undefined, the most suitable standby is the target. Returns the results of the checks, or an
- * error message if no switchover is possible at all.
+ * undefined, the most suitable standby is the target.
  */
 export function preflight(
   status: NameserviceStatus,
   to: string | undefined,
   pauses: readonly Pause[],
-): Preflight | string {
+): Preflight | NoSwitchover {
   const { nameNodes, findings } = status
   const ids = nameNodes.map(({ id }) => id).join(', ')
   const active = nameNodes.filter(({ state }) => state === 'active')
   const [from] = active
   if (to !== undefined && !nameNodes.some(({ id }) => id === to)) {
-    return `unknown NameNode ${to}; the NameNodes are ${ids}`
+    return { obstacle: `unknown NameNode ${to}; the NameNodes are ${ids}` }
   }
   if (from === undefined || active.length > 1) {
     const many = from === undefined ? 'no NameNode is' : 'two NameNodes are'
-    return `${many} active, and a switchover needs exactly one`
+    return { obstacle: `${many} active, and a switchover needs exactly one` }
   }
   const target = nameNodes.find(({ id }) => id === to) ?? chooseStandby(nameNodes)
-  if (target === undefined) return `no NameNode can take over from ${from.id}`
+  if (target === undefined) return { obstacle: `no NameNode can take over from ${from.id}` }
   const checks = runChecks(status, from, target, pauses)
   const isBlocked = findings.some(
     ({ severity, rule }) => BLOCKING.includes(severity) && !FIXED_BY_SWITCHOVER.has(rule),
   )
   return {
-    ...{ from, to: target, checks },
+    from,
+    to: target,
+    checks,
     findings: findings.filter(({ severity }) => severity !== 'notice'),
     isReady: !isBlocked && checks.every(({ isOk }) => isOk !== false),
   }
@@ -69,7 +75,10 @@ export function preflight(
  */
 export function refused(plan: Preflight, why: string): Preflight {
   const finding: Finding = {
-    ...{ rule: 'not-allowed', severity: 'error', about: `controller of ${plan.to.id}`, why },
+    rule: 'not-allowed',
+    severity: 'error',
+    about: `controller of ${plan.to.id}`,
+    why,
     remedy:
       "run this as the NameNodes' user: sudo -u hdfs baton …; or add your user to dfs.cluster.administrators",
   }

@@ -126,7 +126,14 @@ describe.sequential('backup and restore of an ensemble', () => {
     expect(await zkcli('get', '/queue/item-0000000002')).toContain('2')
     expect(await zkcli('create', '-s', '/queue/item-', '')).toContain('item-0000000003')
     const replaced = await baton(
-      ...['server', 'restore', clients(), saved, '--path', '/last', '--replace', '--json'],
+      'server',
+      'restore',
+      clients(),
+      saved,
+      '--path',
+      '/last',
+      '--replace',
+      '--json',
     )
     expect(JSON.parse(replaced)).toMatchObject({ created: 0, changed: 1, left: 0 })
     expect(await zkcli('get', '/last')).toContain('copy')

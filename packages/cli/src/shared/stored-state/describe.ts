@@ -64,7 +64,11 @@ const USUAL: Readonly<Record<string, unknown>> = {
   children: 0,
 }
 const LEFT_OUT: ReadonlySet<string> = new Set([
-  ...['parentCVersion', 'cversion', 'czxid', 'pzxid', 'ctime'],
+  'parentCVersion',
+  'cversion',
+  'czxid',
+  'pzxid',
+  'ctime',
 ])
 
 /** Formats the fields of a txn on one line, as in `create /a dataBytes=5 …`. */
