@@ -26,6 +26,10 @@ export interface Srvr {
   readonly isNotServing: boolean
   /** True if `srvr` is not in the server's `4lw.commands.whitelist`. */
   readonly isForbidden: boolean
+  /** True if the server's disk is full. Only Baton's server reports this. */
+  readonly isDiskFull: boolean
+  /** True if the server is not serving and has no data. Only Baton's server reports this. */
+  readonly isBlank: boolean
 }
 
 export function readSrvr(text: string): Srvr {
@@ -34,6 +38,8 @@ export function readSrvr(text: string): Srvr {
     zxid: /^Zxid: (\S+)/m.exec(text)?.[1],
     isNotServing: text.includes('not currently serving'),
     isForbidden: text.includes('not in the whitelist'),
+    isDiskFull: /^Disk: full$/m.test(text),
+    isBlank: /^Data: none$/m.test(text),
   }
 }
 

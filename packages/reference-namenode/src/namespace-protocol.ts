@@ -90,4 +90,11 @@ export const NamespaceProtocol = {
     javaShape<{ readonly on: boolean }>(SetSafeModeRequestSchema),
     emptyShape(SetSafeModeResponseSchema),
   ),
+  /** Ends the segment of the edit log and begins a new one, like `hdfs dfsadmin -rollEdits`. */
+  rollEdits: defineMethod(
+    NAME,
+    'rollEdits',
+    emptyShape(SetSafeModeResponseSchema),
+    emptyShape(SetSafeModeResponseSchema),
+  ),
 } as const

@@ -255,6 +255,12 @@ export class ReferenceNameNode {
         this.setSafeMode(on)
         return {}
       }),
+      rollEdits: implement(NamespaceProtocol.rollEdits, (_, context) => {
+        this.#requireSuperuser(context, 'rollEdits')
+        throwIf(refuseNamespaceCall(this.#facts, 'WRITE'))
+        this.#writer?.roll()
+        return {}
+      }),
     })
     return server
   }

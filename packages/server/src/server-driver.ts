@@ -50,6 +50,7 @@ export class ServerDriver implements RunningServer {
       tree,
       sessions,
       unsyncedBytes: () => store.unsyncedBytes,
+      isBlank: () => store.blank,
       quorum: kind.quorum,
       learners: kind.learners,
       onTurnEnd: kind.onTurnEnd,

@@ -10,7 +10,7 @@ import {
 import { nodeFigures } from '@baton/journal/node'
 import { BUILD, DiskError, NetworkError } from '@baton/runtime'
 import type { StartHttp, TlsSource } from '@baton/runtime'
-import { createLogger, loadExec, NodeDisk, nodeHttp } from '@baton/runtime/node'
+import { createLogger, isFileSystemFull, loadExec, NodeDisk, nodeHttp } from '@baton/runtime/node'
 import { untilSignal, userName, type CliIo } from '../shared/io/cli-io.ts'
 import type { GenericOptions } from '../shared/command-line/generic-options.ts'
 import {
@@ -99,6 +99,7 @@ async function serve(io: CliIo, generic: GenericOptions): Promise<number> {
     },
     version: BUILD.version,
     processFigures: nodeFigures(),
+    isFileSystemFull,
   })
   describeState(() => describeJournalNode(node))
   try {

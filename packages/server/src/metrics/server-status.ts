@@ -24,6 +24,8 @@ interface ServerFigures {
    * for a leader with `leaderServes=no`.
    */
   readonly isServing: boolean
+  /** True if the server started with an empty data directory and has received no data since. */
+  readonly isBlank: boolean
   readonly tree: DataTree
   /** The number of sessions in the whole ensemble, as far as this server knows. */
   readonly sessionCount: number
@@ -46,6 +48,8 @@ export interface ServerStatus extends ServerFigures {
   readonly processMetrics: readonly Metric[]
   readonly openFiles: ReturnType<ProcessFacts['openFiles']>
   readonly directories: { readonly dataBytes: number; readonly logBytes: number }
+  /** True if the disk of `dataDir` or of `dataLogDir` is full. */
+  readonly isDiskFull: boolean
   /** The lines that the four-letter word `conf` prints, in order. */
   readonly configuration: Rows
   /** The status of the ensemble, or undefined for a standalone server. */
@@ -100,6 +104,9 @@ export function serverStatus(figures: ServerFigures, source: StatusSource): Serv
     get directories() {
       const { data, log } = directoriesOf(source)
       return { dataBytes: data.bytes, logBytes: log.bytes }
+    },
+    get isDiskFull() {
+      return [config.dataDir, config.dataLogDir].some(path => source.facts.isFileSystemFull(path))
     },
     get configuration() {
       return configurationRows(source)

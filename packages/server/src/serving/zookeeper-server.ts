@@ -93,6 +93,8 @@ export interface ZooKeeperServerOptions extends OpenedOptions {
    * exceeds a limit, the server stops reading requests.
    */
   readonly unsyncedBytes: () => number
+  /** Returns true while the server has no data. Only a member of an ensemble can be blank. */
+  readonly isBlank?: () => boolean
   /** Returns the counts of followers and observers, if this server is the leader. */
   readonly learners?: (() => LeaderStatus | undefined) | undefined
   /**
@@ -366,6 +368,7 @@ export class ZooKeeperServer implements Deliveries {
     const figures = {
       serverState: this.role?.name ?? 'looking',
       isServing: this.#takesClients,
+      isBlank: this.#options.isBlank?.() ?? false,
       tree: this.tree,
       metrics: this.metrics,
       sessionCount: this.sessions.size,

@@ -37,6 +37,7 @@ const NO_FACTS: ProcessFacts = {
   metrics: () => [],
   modifiedMs: () => undefined,
   directory: path => ({ path, bytes: 0 }),
+  isFileSystemFull: () => false,
 }
 
 type Verdict = (sessionId: bigint) => boolean | undefined

@@ -140,6 +140,7 @@ function journalBean(node: JournalNodeView, journal: JournalDriver): Bean {
       ? { CurrentLagTxns: lagTxnCount(state) }
       : { WhyOutOfUse: outOfUse }),
     OutOfUse: outOfUse === undefined ? 0 : 1,
+    DiskFull: node.options.isFileSystemFull?.(journal.storage.directory) === true ? 1 : 0,
     ...(state.committedTxid === INVALID_TXID ? {} : { CommittedTxId: state.committedTxid }),
   }
 }

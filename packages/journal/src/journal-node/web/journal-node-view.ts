@@ -21,6 +21,7 @@ export interface JournalNodeView {
     readonly hostName: string
     readonly version: string
     readonly processFigures?: () => ProcessFigures
+    readonly isFileSystemFull?: (path: string) => boolean
     readonly mayFetch?: (caller: HttpCaller) => boolean
     readonly runtime: { readonly clock: Clock }
     readonly config: { readonly sentBytesPerSecMax: number | undefined }

@@ -99,6 +99,17 @@ function serving(answer: Word['answer'], notServing = NOT_SERVING): Word {
   return { answer, notServing }
 }
 
+/**
+ * The answer to `srvr`. Baton adds a line if the disk is full, and one if the server waits for a
+ * leader without any data. `baton status` reads them here, because `srvr` is the only word that is
+ * allowed by default.
+ */
+function srvr(status: ServerStatus): string {
+  const disk = status.isDiskFull ? 'Disk: full\n' : ''
+  if (status.isServing) return head(status) + summary(status) + disk
+  return NOT_SERVING + (status.isBlank ? 'Data: none\n' : '') + disk
+}
+
 /** The handler of each four-letter word. */
 const words: Readonly<Record<FourLetterWord, Word>> = {
   conf: serving(({ status }) => conf(status)),
@@ -125,7 +136,7 @@ const words: Readonly<Record<FourLetterWord, Word>> = {
     status.metrics.reset()
     return 'Server stats reset.\n'
   }),
-  srvr: serving(({ status }) => head(status) + summary(status)),
+  srvr: always(({ status }) => srvr(status)),
   stat: serving(({ status, cnxns }) => {
     const clients = cnxns.map(cnxn => `${cnxnText(cnxn, { isBrief: true })}\n`).join('')
     return `${head(status)}Clients:\n${clients}\n${summary(status)}`
