@@ -28,13 +28,13 @@ export interface Shown {
   /** Whether the steps of a failover are expanded, by element id. */
   readonly open: ReadonlyMap<string, boolean>
   /** The duration of the current outage, if there is one. */
-  readonly outageMs: number | undefined
+  readonly soFar: { readonly durationMs: number; readonly text: string } | undefined
 }
 
-export function failovers({ failovers: all, problems, open, outageMs }: Shown): Element {
+export function failovers({ failovers: all, problems, open, soFar }: Shown): Element {
   const rows = all.map((one, at) => {
-    const isNow = at === 0 && !one.isOver && outageMs !== undefined
-    return { one, outage: isNow ? soFar(outageMs) : one.outage }
+    const isNow = at === 0 && !one.isOver && soFar !== undefined
+    return { one, outage: isNow ? { ...soFar, seenMs: soFar.durationMs } : one.outage }
   })
   const longestMs = Math.max(SCALE_MIN_MS, ...rows.map(({ outage }) => outage?.durationMs ?? 0))
   return element(
@@ -67,10 +67,6 @@ function noneYet(problems: readonly string[]): Element {
     'When the active NameNode dies, hangs or hands over, a line here says which NameNode took over, why, and' +
     ' how long no NameNode was active.'
   return element('p', { class: 'none' }, `${known} ${more}`)
-}
-
-function soFar(durationMs: number): Failover['outage'] {
-  return { durationMs, seenMs: durationMs, text: `${durationText(durationMs)} so far` }
 }
 
 /** Renders the time axis that the outage bars of all failovers share. */

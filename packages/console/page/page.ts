@@ -110,13 +110,16 @@ function buildParts(): readonly Part[] {
   const asked = nameservices.map(status => {
     const { failovers: past, turns } = historyFor(status.nameservice)
     const { atMs, lastActive } = status
-    const outageMs = lastActive === null ? undefined : atMs - lastActive.untilMs
+    const soFar =
+      lastActive === null
+        ? undefined
+        : { durationMs: atMs - lastActive.untilMs, text: lastActive.outage }
     const content = (): Child => [
       findings(status.findings),
       topology(status),
       history && [
         lanes(status, turns),
-        failovers({ failovers: past, problems: history.problems, open: toggled, outageMs }),
+        failovers({ failovers: past, problems: history.problems, open: toggled, soFar }),
       ],
     ]
     return { ...summarize(status), content }
@@ -126,7 +129,7 @@ function buildParts(): readonly Part[] {
       findings(one.nameNodes.map(heardFinding)),
       failovers({
         ...{ failovers: historyFor(one.nameservice).failovers, problems: [] },
-        ...{ open: toggled, outageMs: undefined },
+        ...{ open: toggled, soFar: undefined },
       }),
     ]
     return { ...summarizeOtherCluster(one), content }

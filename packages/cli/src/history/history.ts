@@ -124,7 +124,7 @@ async function withOutage(
   const newest = all.find(({ change }) => change.nameserviceId === nameserviceId)
   if (to !== undefined || one !== newest) return one
   const [status] = await queryStatusOnce(io, conf, nameserviceId)
-  return status?.lastActive ? { ...one, outageMs: status.atMs - status.lastActive.untilMs } : one
+  return status?.lastActive ? { ...one, outage: status.lastActive.outage } : one
 }
 
 async function explain(given: Query, collected: Collected, io: CliIo): Promise<number> {

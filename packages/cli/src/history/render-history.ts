@@ -15,7 +15,7 @@ export interface Numbered {
    * For how long no NameNode has been active, according to `baton status`. This is set only on the
    * newest role change, and only while the outage lasts.
    */
-  readonly outageMs?: number
+  readonly outage?: string
 }
 
 /** Formats a time in UTC, as in `2026-12-21 03:12:07`. */
@@ -28,12 +28,12 @@ export function renderHistory(
   hasSeveral: boolean,
   now: number,
 ): string {
-  const rows = changes.map(({ number, change, outageMs }) => [
+  const rows = changes.map(({ number, change, outage }) => [
     String(number),
     timeText(change.at),
     ...(hasSeveral ? [change.nameserviceId] : []),
     moveText(change),
-    noneForText(change, now, outageMs),
+    noneForText(change, now, outage),
     change.why,
   ])
   const head = [
@@ -47,11 +47,10 @@ export function renderHistory(
   return table([head, ...rows])
 }
 
-function noneForText(change: RoleChange, now: number, outageMs: number | undefined): string {
+function noneForText(change: RoleChange, now: number, outage: string | undefined): string {
   const { at, to, withoutActive, failedCount, lastActiveAt } = change
   if (withoutActive !== undefined) return withoutActiveText(withoutActive)
-  if (outageMs !== undefined && lastActiveAt === undefined)
-    return `${durationText(outageMs)} so far`
+  if (outage !== undefined) return outage
   if (to !== undefined || (failedCount === 0 && lastActiveAt === undefined)) return '-'
   const longest = durationText(now - (lastActiveAt ?? at))
   return `${lastActiveAt === undefined ? '' : 'at most '}${longest} so far`

@@ -16,42 +16,76 @@ const seen = (namenodeId, activeAtMs) => ({
   ...{ aliveAtMs: activeAtMs, activeAtMs },
 })
 
+const WATCHES = event(5, 'nn2', 'lockHeldByOther', { holder: { namenodeId: 'nn1' } })
+const STANDBY_RUNS = { nameserviceId: 'ns', namenodeId: 'nn2', aliveAtMs: 90_000 }
+const notResponding = (at, more = {}) =>
+  event(at, 'nn1', 'healthChanged', { from: 'healthy', to: 'notResponding', ...more })
+const exits = (more = {}) => [
+  event(7_000, 'nn1', 'healthConnectionEnded', { how: 'end', ...more }),
+  notResponding(7_001),
+]
+
 test.each([
   ['there are no events', [], [], undefined],
   [
     'the active NameNode was killed together with its controller',
     active(0, 'nn1'),
     [seen('nn1', 9_000)],
-    ['nn1', 9_000],
+    ['nn1', 9_000, 'most'],
   ],
-  ['the controller of the active NameNode left no heartbeat', active(0, 'nn1'), [], ['nn1', 2]],
+  ['its controller left no heartbeat', active(0, 'nn1'), [], ['nn1', 2, 'most']],
+  ['only the standby saw the lock', [WATCHES], [STANDBY_RUNS], ['nn1', 70_000, 'most']],
   [
-    'only the standby has events, and it saw the lock until its last heartbeat',
-    [event(5, 'nn2', 'lockHeldByOther', { holder: { namenodeId: 'nn1' } })],
-    [{ nameserviceId: 'ns', namenodeId: 'nn2', aliveAtMs: 90_000 }],
-    ['nn1', 90_000],
+    'only the standby saw the lock, until a pause began',
+    [WATCHES, event(50_000, 'nn2', 'paused')],
+    [STANDBY_RUNS],
+    ['nn1', 30_000, 'most'],
+  ],
+  [
+    'only the standby has events, and it got the lock',
+    [WATCHES, event(40_000, 'nn2', 'lockAcquired')],
+    [STANDBY_RUNS],
+    ['nn1', 40_000, 'least'],
   ],
   [
     'a later failover is known only from events',
     [...active(0, 'nn1'), ...active(60_000, 'nn2')],
     [seen('nn1', 50_000)],
-    ['nn2', 60_002],
+    ['nn2', 60_002, 'most'],
   ],
   [
-    'the controller of the active NameNode saw it exit',
+    'it exited during a pause, while the standby still saw the lock',
+    [...active(0, 'nn1'), WATCHES, ...exits()],
+    [seen('nn1', 6_500), STANDBY_RUNS],
+    ['nn1', 7_000, 'exact'],
+  ],
+  [
+    'it hung before it was killed by hand',
+    [...active(0, 'nn1'), WATCHES, ...exits({ silentMs: 4_000 })],
+    [STANDBY_RUNS],
+    ['nn1', 3_000, 'most'],
+  ],
+  [
+    'it hangs, and its controller has recorded no event yet',
+    [...active(0, 'nn1'), WATCHES],
+    [seen('nn1', 6_500), STANDBY_RUNS],
+    ['nn1', 6_500, 'most'],
+  ],
+  [
+    'it was cut off, and answered its controller until it was frozen',
     [
       ...active(0, 'nn1'),
-      event(7_000, 'nn1', 'healthConnectionEnded', { how: 'end' }),
-      event(7_001, 'nn1', 'healthChanged', { from: 'healthy', to: 'notResponding' }),
+      WATCHES,
+      event(9_000, 'nn1', 'leaseChanged', { what: 'frozen', durationMs: 3_500 }),
     ],
-    [seen('nn1', 6_500)],
-    ['nn1', 7_000],
+    [seen('nn1', 8_800), STANDBY_RUNS],
+    ['nn1', 5_500, 'most'],
   ],
 ])(
-  'the status determines which NameNode, if any, was active last when %s',
+  'the status determines which NameNode was active last, and until when, if %s',
   (_name, events, heartbeats, last) => {
-    const [namenodeId, untilMs] = last ?? []
-    const expected = last === undefined ? undefined : { namenodeId, untilMs }
-    expect(findLastActive(events, heartbeats, NODES)).toEqual(expected)
+    const [namenodeId, untilMs, precision] = last ?? []
+    const expected = last === undefined ? undefined : { namenodeId, untilMs, precision }
+    expect(findLastActive(events, heartbeats, NODES, 10_000)).toEqual(expected)
   },
 )

@@ -1,8 +1,17 @@
-/** Finds the last active NameNode from the controllers' events and this host's state files. */
+/**
+ * Finds the last active NameNode and the start of the outage, from the controllers' reports and
+ * events and from this host's state files.
+ */
 import { DiskError, type Runtime } from '@baton/runtime'
-import { holderOf, mergeEvents, readEventFiles, readHeartbeats, roleChanges } from '@baton/zkfc'
-import type { ControllerEvent, HeartbeatRecord } from '@baton/zkfc'
-import { toActivePeriods } from '../web/active-periods.ts'
+import {
+  findOutageStart,
+  holderOf,
+  mergeEvents,
+  readEventFiles,
+  readHeartbeats,
+  roleChanges,
+} from '@baton/zkfc'
+import type { ControllerEvent, ControllerReport, HeartbeatRecord, NameNodeIds } from '@baton/zkfc'
 import { atMostEvery } from './at-most-every.ts'
 import type { LastActive } from '../core/status/facts.ts'
 
@@ -18,71 +27,130 @@ export interface LastActiveOptions {
   readonly nodes: readonly string[]
   /** The state directories of the controllers on this host. */
   readonly directories: readonly string[]
+  readonly sessionTimeoutMs: number
   readonly askEvents: (namenodeId: string) => Promise<readonly ControllerEvent[]>
 }
 
 export function lastActiveReader(
   options: LastActiveOptions,
-): () => Promise<LastActive | undefined> {
-  const { runtime, nameservice, nodes, directories, askEvents } = options
-  return atMostEvery(runtime.clock, ASKED_EVERY_MS, async () => {
-    const { disk } = runtime
-    const [kept, fetched, heartbeats] = await Promise.all([
-      Promise.all(directories.map(path => readEventFiles(disk, path).catch(notReadable))),
-      Promise.all(nodes.map(askEvents)),
-      Promise.all(directories.map(path => readHeartbeats(disk, path))),
-    ])
-    const events = [...kept.flat(), ...fetched.flat()].filter(
-      ({ nameserviceId }) => nameserviceId === nameservice,
-    )
-    const own = heartbeats.flat().filter(({ nameserviceId }) => nameserviceId === nameservice)
-    return findLastActive(events, own, { [nameservice]: nodes })
+): (reports: readonly ControllerReport[]) => Promise<LastActive | undefined> {
+  let cache: { readonly key: string; readonly read: () => ReturnType<typeof read> } | undefined
+  return reports => {
+    // The cached result belongs to an earlier outage if a NameNode has been active since.
+    const key = reports.map(({ activeAtMs }) => activeAtMs).join()
+    if (cache?.key !== key) {
+      const { clock } = options.runtime
+      cache = { key, read: atMostEvery(clock, ASKED_EVERY_MS, () => read(options, reports)) }
+    }
+    return cache.read()
+  }
+}
+
+async function read(
+  options: LastActiveOptions,
+  reports: readonly ControllerReport[],
+): Promise<LastActive | undefined> {
+  const { runtime, nameservice, nodes, directories, sessionTimeoutMs, askEvents } = options
+  const { disk } = runtime
+  const [kept, fetched, stored] = await Promise.all([
+    Promise.all(directories.map(path => readEventFiles(disk, path).catch(notReadable))),
+    Promise.all(nodes.map(askEvents)),
+    Promise.all(directories.map(path => readHeartbeats(disk, path))),
+  ])
+  const reported = reports.map(({ nameserviceId, namenodeId, atMs, activeAtMs = null }) => {
+    return {
+      nameserviceId,
+      namenodeId,
+      aliveAtMs: atMs,
+      ...(activeAtMs !== null && { activeAtMs }),
+    }
   })
+  const isOurs = (one: { readonly nameserviceId: string }): boolean =>
+    one.nameserviceId === nameservice
+  const events = [...kept.flat(), ...fetched.flat()].filter(isOurs)
+  const heartbeats = [...reported, ...stored.flat()].filter(isOurs)
+  return findLastActive(events, heartbeats, { [nameservice]: nodes }, sessionTimeoutMs)
 }
 
 /**
  * Finds the NameNode that was active last. `events` may be in any order and may have duplicates.
+ * What a NameNode's own controller saw comes before what another controller inferred from the lock.
  */
 export function findLastActive(
   events: readonly ControllerEvent[],
   heartbeats: readonly HeartbeatRecord[],
-  nodes: Readonly<Record<string, readonly string[]>>,
+  nodes: NameNodeIds,
+  sessionTimeoutMs: number,
 ): LastActive | undefined {
   const all = mergeEvents([events])
-  const seen = heartbeats.flatMap(({ namenodeId, activeAtMs }) =>
-    activeAtMs === undefined ? [] : [{ namenodeId, untilMs: activeAtMs }],
+  const heard = heartbeats.flatMap(({ namenodeId, activeAtMs }) =>
+    activeAtMs === undefined ? [] : activeAt(namenodeId, activeAtMs),
   )
-  const last = toActivePeriods(roleChanges(all, nodes)).at(-1)
-  if (last !== undefined) {
-    const { namenode: namenodeId, fromMs, untilMs } = last
-    // If the controller died together with its NameNode, no event says when the NameNode stopped
-    // being active. The time of that controller's last event is used instead.
-    const lastEvent = all.findLast(event => event.namenodeId === namenodeId)
-    seen.push({ namenodeId, untilMs: untilMs ?? lastEvent?.at ?? fromMs ?? 0 })
+  const {
+    from,
+    to,
+    at = 0,
+    endedAt = at,
+    events: steps = [],
+  } = roleChanges(all, nodes).at(-1) ?? {}
+  const start = to === undefined ? findOutageStart(steps, from) : undefined
+  if (from !== undefined && start !== undefined) {
+    const ended = { namenodeId: from, untilMs: start.at, precision: start.precision }
+    const own = heard.filter(({ namenodeId }) => namenodeId === from)
+    if (start.earliestAt !== undefined && start.earliestAt < start.at) {
+      // A NameNode that is cut off still answers its own controller, so `own` says nothing.
+      const later = heard.filter(({ untilMs }) => untilMs > start.at)
+      return newestOf([activeAt(from, start.earliestAt), ...later])
+    }
+    return newestOf(start.precision === 'least' && own.length > 0 ? heard : [...heard, ended])
   }
-  return [...seen, ...findWatchedHolder(all, heartbeats, nodes)]
-    .sort((one, other) => one.untilMs - other.untilMs)
-    .at(-1)
+  const watched = findWatchedHolder(all, heartbeats, nodes, sessionTimeoutMs).filter(
+    ({ namenodeId }) => !heard.some(one => one.namenodeId === namenodeId),
+  )
+  const known = [...(to === undefined ? [] : [activeAt(to, endedAt)]), ...watched]
+  const unsure: readonly LastActive[] =
+    from === undefined || heard.length + known.length > 0
+      ? []
+      : [{ namenodeId: from, untilMs: at, precision: 'least' }]
+  return newestOf([...heard, ...known, ...unsure])
+}
+
+/** Describes a NameNode that was active at `atMs`, and may have been active for longer. */
+function activeAt(namenodeId: string, atMs: number): LastActive {
+  return { namenodeId, untilMs: atMs, precision: 'most' }
+}
+
+function newestOf(found: readonly LastActive[]): LastActive | undefined {
+  return found.toSorted((one, other) => one.untilMs - other.untilMs).at(-1)
 }
 
 const LOCK_EVENTS: ReadonlySet<string> = new Set(['lockHeldByOther', 'lockAcquired', 'lockLost'])
+/** After one of these events, a controller may no longer react to the release of the lock. */
+const UNWATCHING: ReadonlySet<string> = new Set(['paused', 'sessionChanged', 'electionLeft'])
 
 /**
- * Infers the last active NameNode from what a standby's controller on this host saw. If that
- * controller last saw another controller hold the election lock, the lock holder's NameNode was
- * active. It counts as active until the last time that the standby's controller recorded on disk
- * (its heartbeat).
+ * Infers the last active NameNode from what a standby's controller saw. If that controller last saw
+ * another controller hold the election lock, the holder's NameNode was active for about as long as
+ * the standby's controller watched the lock. A lock outlives its holder by up to two session
+ * timeouts, because the timeout begins anew if the ensemble elects another leader.
  */
 function findWatchedHolder(
   events: readonly ControllerEvent[],
   heartbeats: readonly HeartbeatRecord[],
-  nodes: Readonly<Record<string, readonly string[]>>,
+  nodes: NameNodeIds,
+  sessionTimeoutMs: number,
 ): readonly LastActive[] {
   const last = events.findLast(({ kind }) => LOCK_EVENTS.has(kind))
   const record = heartbeats.find(({ namenodeId }) => namenodeId === last?.namenodeId)
   if (last?.kind !== 'lockHeldByOther' || record === undefined) return []
   const namenodeId = holderOf(last, nodes)
-  return namenodeId === undefined ? [] : [{ namenodeId, untilMs: record.aliveAtMs }]
+  if (namenodeId === undefined) return []
+  const unwatched = events.find(
+    event =>
+      event.at > last.at && event.namenodeId === last.namenodeId && UNWATCHING.has(event.kind),
+  )
+  const untilMs = Math.min(record.aliveAtMs, unwatched?.at ?? Infinity) - 2 * sessionTimeoutMs
+  return [activeAt(namenodeId, untilMs)]
 }
 
 function notReadable(error: unknown): readonly ControllerEvent[] {

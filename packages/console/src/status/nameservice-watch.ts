@@ -34,7 +34,6 @@ import type {
   Answer,
   CoordinationServerFacts,
   ElectionFacts,
-  LastActive,
   NameNodeFacts,
   NameserviceFacts,
 } from '../core/status/facts.ts'
@@ -44,7 +43,7 @@ import { lastActiveReader } from './last-active.ts'
 import { sharedHostFinder } from './shared-hosts.ts'
 import { LastAnswers } from './last-answers.ts'
 import { buildStatus, type NameserviceStatus } from '../core/status/status.ts'
-import { collectProofs, valueOf } from '../core/status/answers.ts'
+import { collectProofs, reportOf, valueOf } from '../core/status/answers.ts'
 
 export interface NameserviceWatchOptions {
   readonly runtime: Runtime
@@ -80,7 +79,7 @@ export class NameserviceWatch {
   readonly #journal: JournalPeers | undefined
   readonly #askDataNodes: readonly (() => Promise<DataNodeContact | undefined>)[]
   readonly #findNameNodesOn: (host: string) => Promise<readonly string[]>
-  readonly #lastActive: () => Promise<LastActive | undefined>
+  readonly #lastActive: ReturnType<typeof lastActiveReader>
 
   private constructor(
     options: NameserviceWatchOptions,
@@ -106,6 +105,7 @@ export class NameserviceWatch {
     this.#control = new ControlClient(client, CALL_LIMITS)
     this.#lastActive = lastActiveReader({
       ...{ runtime, nameservice: options.nameservice, nodes: this.nameNodeIds },
+      sessionTimeoutMs: options.conf.read(CONTROLLER_KEYS.sessionTimeoutMs),
       directories: stateDirectories(options.conf),
       askEvents: async id => (await this.askEvents(id, {}))?.events ?? [],
     })
@@ -154,7 +154,8 @@ export class NameserviceWatch {
           () => true,
         ),
     ])
-    const lastActive = nameNodes.some(isActive) ? undefined : await this.#lastActive()
+    const reports = nameNodes.flatMap(({ controller }) => reportOf(controller) ?? [])
+    const lastActive = nameNodes.some(isActive) ? undefined : await this.#lastActive(reports)
     const facts: NameserviceFacts = {
       lastActive,
       ...{ nameservice, atMs: clock.wallTime(), adviceOnRights: adviceOnRights(this.#options) },

@@ -1,4 +1,4 @@
-import type { RoleChange } from '@baton/zkfc'
+import { findOutageStart, type RoleChange } from '@baton/zkfc'
 
 /** How many periods, each with one active NameNode, are kept per nameservice. */
 const PERIODS_MAX = 200
@@ -19,7 +19,10 @@ export function toActivePeriods(changes: readonly RoleChange[]): readonly Active
   for (const change of changes) {
     const periods = byNameservice.get(change.nameserviceId) ?? []
     byNameservice.set(change.nameserviceId, periods)
-    if (change.from === undefined || change.from !== change.to) follow(periods, change)
+    const { from, to, withoutActive } = change
+    // With only a lower bound, nothing shows that a NameNode that stayed active ever stopped serving.
+    const hasGap = withoutActive !== undefined && withoutActive.precision !== 'least'
+    if (from === undefined || from !== to || hasGap) follow(periods, change)
   }
   return [...byNameservice.values()].flatMap(periods => periods.slice(-PERIODS_MAX))
 }
@@ -30,7 +33,7 @@ export function toActivePeriods(changes: readonly RoleChange[]): readonly Active
  */
 function follow(periods: ActivePeriod[], change: RoleChange): void {
   const { nameserviceId: nameservice, at, from, to, endedAt = at, withoutActive, events } = change
-  const { lastActiveAt = at } = change
+  const { lastActiveAt = Math.min(at, findOutageStart(events, from)?.at ?? at) } = change
   const activated = events.findLast(e => e.kind === 'activationEnded' && e.outcome === 'active')
   const activeAt = activated?.at ?? endedAt
   const untilMs = withoutActive === undefined ? lastActiveAt : activeAt - withoutActive.durationMs

@@ -74,6 +74,8 @@ export interface EventDetails {
   }
   healthConnectionEnded: {
     readonly how: 'end' | 'reset' | 'refused' | 'timeout' | 'login' | 'other'
+    /** For how long the NameNode had not answered, if a health check was overdue. */
+    readonly silentMs?: number
   }
   /** The result of checking whether the NameNode's recorded process still exists. */
   processEvidence: { readonly verdict: 'gone' | 'alive' | 'unknown'; readonly pid?: number }
@@ -173,7 +175,8 @@ export interface EventDetails {
   retryScheduled: { readonly what: string; readonly delayMs: number; readonly attempt: number }
   /**
    * The state of the controller's lease has changed. `frozen`, `thawed` and `ended` mean that the
-   * controller sent its NameNode SIGSTOP, SIGCONT and SIGKILL respectively.
+   * controller sent its NameNode SIGSTOP, SIGCONT and SIGKILL respectively. With `frozen`,
+   * `durationMs` is the time since the lease was last renewed.
    */
   leaseChanged: { readonly what: 'kept' | 'problem' | 'frozen' | 'thawed' | 'ended' }
   threadDump: { readonly text: string }

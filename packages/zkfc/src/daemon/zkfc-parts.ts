@@ -196,6 +196,7 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     fencingProofs: () => fence.proofs(),
     lease: () => lease?.keeper.report ?? null,
     freezeProblem: () => process.freezeProblem,
+    activeAtMs: () => heartbeat.activeAtMs,
   })
   events.addListener(reporter.listener)
   const rpc = new ZkfcRpcServer({

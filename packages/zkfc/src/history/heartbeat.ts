@@ -41,6 +41,11 @@ export class Heartbeat {
     return { aliveAtMs, ...(activeAtMs === undefined ? {} : { activeAtMs }) }
   }
 
+  /** The wall-clock time at which the NameNode last reported active, if it ever did. */
+  get activeAtMs(): number | undefined {
+    return this.#activeAtMs
+  }
+
   /** Records a state that the NameNode has reported. */
   heard(state: ServiceState): void {
     if (state === 'active') this.#activeAtMs = this.#runtime.clock.wallTime()

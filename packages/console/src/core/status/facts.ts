@@ -58,8 +58,13 @@ export interface NameserviceFacts {
 
 export interface LastActive {
   readonly namenodeId: string
-  /** The last time at which the NameNode is known to have been active, in ms since 1970. */
+  /** The time at which the NameNode stopped serving clients, in ms since 1970. */
   readonly untilMs: number
+  /**
+   * What the time since `untilMs` says about the length of the outage. `most`: the NameNode may have
+   * served for longer. `least`: it may have failed earlier.
+   */
+  readonly precision: 'exact' | 'least' | 'most'
 }
 
 export interface NameNodeFacts {

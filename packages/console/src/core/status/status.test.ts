@@ -195,7 +195,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
       election: silent,
       coordinationServers: [1, 2, 3].map(id => server(id, silent)),
       journalNodes: [1, 2, 3].map(id => journalNode(id, silent)),
-      lastActive: { namenodeId: 'nn1', untilMs: SINCE - 300_000 },
+      lastActive: { namenodeId: 'nn1', untilMs: SINCE - 300_000, precision: 'exact' },
     },
     outcome: 'noneActive',
     says: 'NO NameNode is active: nothing runs. nn1 was the last active NameNode, until 02:55:00 UTC, 5 min ago',

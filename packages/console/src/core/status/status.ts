@@ -1,5 +1,6 @@
 /** The status of a nameservice. `baton status`, the web page and the metrics all show it. */
 import type { ServiceState } from '@baton/hadoop'
+import { durationText } from '@baton/runtime'
 import { fencesNothing } from '@baton/zkfc'
 import type { ControllerReport, FencingProof, Obstacle } from '@baton/zkfc'
 import type { Answer, LastActive, NameNodeFacts, NameserviceFacts } from './facts.ts'
@@ -20,10 +21,15 @@ export interface NameserviceStatus {
   /** What happens if the active NameNode's host is lost. Null if no failover is possible now. */
   readonly hostLoss: HostLoss | null
   /** The last active NameNode during an outage. Null if there is no outage, or it is unknown. */
-  readonly lastActive: LastActive | null
+  readonly lastActive: LastActiveStatus | null
   readonly nameNodes: readonly NameNodeStatus[]
   readonly coordinationServers: readonly CoordinationServerStatus[]
   readonly journalNodes: readonly JournalNodeStatus[]
+}
+
+export interface LastActiveStatus extends LastActive {
+  /** The length of the outage as a text, such as `at most 4.2 s so far`. */
+  readonly outage: string
 }
 
 /** The status of one NameNode. Null in a field means unknown. `silence` says why a query failed. */
@@ -94,7 +100,7 @@ export function buildStatus(facts: NameserviceFacts): NameserviceStatus {
     verdict: decideVerdict(view, findings),
     findings,
     hostLoss: view.hostLoss ?? null,
-    lastActive: view.lastActive ?? null,
+    lastActive: lastActiveStatus(view),
     nameNodes: view.nameNodes.map(node => nameNodeStatus(view, node)),
     coordinationServers: facts.coordinationServers.map(({ address, answer }) => {
       const { mode, zxid } = valueOf(answer) ?? { mode: null, zxid: null }
@@ -105,6 +111,14 @@ export function buildStatus(facts: NameserviceFacts): NameserviceStatus {
       return { address, lastTxid, epoch, isBehind, ...silenceField(answer) }
     }),
   }
+}
+
+const BOUNDS = { exact: '', least: 'at least ', most: 'at most ' } as const
+
+function lastActiveStatus({ lastActive, atMs }: View): LastActiveStatus | null {
+  if (lastActive === undefined) return null
+  const duration = durationText(Math.max(0, atMs - lastActive.untilMs))
+  return { ...lastActive, outage: `${BOUNDS[lastActive.precision]}${duration} so far` }
 }
 
 const NO_JOURNAL = { lastTxid: null, epoch: null, isBehind: null }

@@ -1,5 +1,5 @@
 /** The verdict answers two questions: is HDFS available, and would it survive a failure? */
-import { ageText } from '@baton/runtime'
+import { ageText, durationText } from '@baton/runtime'
 import { timeOfDay } from '@baton/zkfc'
 import { joinIds, reportOf, valueOf } from './answers.ts'
 import type { Finding } from './findings.ts'
@@ -88,8 +88,14 @@ function noneActiveText({ nameNodes }: View, findings: readonly Finding[]): stri
 
 function lastActiveText({ lastActive, atMs }: View): string {
   if (lastActive === undefined) return ''
-  const { namenodeId, untilMs } = lastActive
-  return `${namenodeId} was the last active NameNode, until ${timeOfDay(untilMs)}, ${ageText(atMs - untilMs)} ago`
+  const { namenodeId, untilMs, precision } = lastActive
+  const [time, ageMs] = [timeOfDay(untilMs), atMs - untilMs]
+  const until = {
+    exact: `${time}, ${ageText(ageMs)}`,
+    least: `${time} or earlier, at least ${ageText(ageMs)}`,
+    most: `${time} or later, at most ${durationText(Math.ceil(ageMs / 1_000) * 1_000).replace('.0', '')}`,
+  }[precision]
+  return `${namenodeId} was the last active NameNode, until ${until} ago`
 }
 
 /**

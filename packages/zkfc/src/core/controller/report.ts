@@ -33,6 +33,8 @@ export interface ControllerReport {
   readonly health: { readonly state: HealthState; readonly cause: string }
   /** The state that the NameNode last reported, and the state that the controller expects. */
   readonly nameNode: { readonly reported: string; readonly expected: string }
+  /** The time at which the NameNode last reported active. Null if it never did. */
+  readonly activeAtMs?: number | null
   /** The role in the election. `standby` means that another controller holds the lock. */
   readonly role: string
   /** The name of the elector's current task or phase, such as `backoff`. */
@@ -196,6 +198,7 @@ export interface ReportSources {
   readonly fencingProofs: () => readonly FencingProof[]
   readonly lease: () => LeaseReport | null
   readonly freezeProblem: () => FreezeProblem | undefined
+  readonly activeAtMs: () => number | undefined
 }
 
 /** Builds the report from the state of the controller's components and from its events. */
@@ -245,6 +248,7 @@ export class Reporter {
       startedAtMs: this.#startedAtMs,
       health: { state: health.state.health, cause: this.#view?.health?.cause ?? '' },
       nameNode: { reported: nameNode.state.reported, expected: nameNode.state.expected },
+      activeAtMs: this.#sources.activeAtMs() ?? null,
       role,
       task: elector.phase,
       session: {

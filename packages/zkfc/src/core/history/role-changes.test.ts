@@ -19,7 +19,7 @@ const buildEvents = rows =>
   }))
 
 const attempt = (method, ok, cause) => ({ target: NN1, attempt: { method, ok, cause, output: '' } })
-const CUT_OFF = { what: 'frozen', cause: 'nobody answers' }
+const CUT_OFF = { what: 'frozen', cause: 'nobody answers', durationMs: 3500 }
 const RETRY = { what: 'becoming active', delayMs: 2000, attempt: 2 }
 const NN1_ACTIVE = [
   [0, 'nn1', 'lockAcquired'],
@@ -329,7 +329,7 @@ const CASES = [
     [
       FIRST,
       'nn2 took over from nn1: the controller of nn1 froze it: nobody ' +
-        'answers. nn1 was fenced by the lease of its own controller. No NameNode was active for 17.5 s',
+        'answers. nn1 was fenced by the lease of its own controller. No NameNode was active for between 17.5 s and 21.0 s',
     ],
     undefined,
   ],
@@ -343,7 +343,7 @@ const CASES = [
     [
       FIRST,
       'nn1 is active again: the controller of nn1 froze it: nobody ' +
-        'answers. No NameNode was active for 2.0 s',
+        'answers. No NameNode was active for between 2.0 s and 5.5 s',
     ],
     [`nn1: ${IS_ACTIVE}`, expect.stringMatching(/^nn2: the controller of nn1 holds the lock/)],
   ],

@@ -46,8 +46,8 @@ export interface WithoutActive {
   /**
    * How exact the duration of the outage is. `least`: it is a lower bound, because the outage began
    * earlier, at an unknown time. `most`: it is an upper bound, because the old active NameNode
-   * failed at some time after its last answer. `between`: both bounds are known, but the outage
-   * began while no controller was watching.
+   * failed at some time after its last answer. `between`: both bounds are known, but no
+   * controller saw the outage begin.
    */
   readonly precision: 'exact' | 'least' | 'most' | 'between'
 }
@@ -510,37 +510,51 @@ function measureOutage(
   if (end === undefined || end.namenodeId !== to || begin === undefined) return undefined
   const { precision } = begin
   const durationMs = Math.max(0, end.at - begin.at)
-  if (precision === 'least' && seenAt !== undefined && seenAt < begin.at) {
-    return { durationMs: end.at - seenAt, leastMs: durationMs, precision: 'between' }
+  const { earliestAt = seenAt } = begin
+  if (precision === 'least' && earliestAt !== undefined && earliestAt < begin.at) {
+    return { durationMs: end.at - earliestAt, leastMs: durationMs, precision: 'between' }
   }
   return { durationMs, leastMs: precision === 'most' ? 0 : durationMs, precision }
 }
 
-interface Begin {
+/** When an outage began. */
+export interface OutageStart {
   readonly at: number
+  /** `least`: it began at `at` or earlier. `most`: it began at `at` or later. */
   readonly precision: 'exact' | 'least' | 'most'
+  /** With `least`, the earliest time at which it can have begun, if that is known. */
+  readonly earliestAt?: number
 }
 
 /**
  * Finds the start of the outage. It depends on what happened to the old active:
  *
- * - It was frozen: the time of the freeze.
+ * - It was frozen: between the last renewal of the lease and the freeze, because the failure of
+ *   the network cut off the clients too.
  * - It fell silent: the time of its last answer, or later.
+ * - It answered health checks while requests were stuck: the time of the first such request, or
+ *   earlier.
  * - It exited: the time at which its connection ended.
  * - Its own controller sent it to standby: the time of that request, because clients wait during
  *   the step-down.
- * - It stepped down for the next controller: the time of its answer to the first request. An answer
- *   to a later request may come from a restarted NameNode.
+ * - It stepped down for the next controller: the time of the first request, if it answered that
+ *   one. An answer to a later request may come from a restarted NameNode.
  * - None of these is known: some time before the next controller got the lock.
  */
-function findOutageStart(
+export function findOutageStart(
   events: readonly ControllerEvent[],
   from: string | undefined,
-): Begin | undefined {
+): OutageStart | undefined {
   if (from === undefined) return undefined
   const find = finderIn(events)
   const frozen = events.find(event => isFrozen(event) && event.namenodeId === from)
-  if (frozen !== undefined) return { at: frozen.at, precision: 'exact' }
+  if (frozen !== undefined) {
+    return { at: frozen.at, precision: 'least', earliestAt: frozen.at - (frozen.durationMs ?? 0) }
+  }
+  const stuck = events.findLast(e => e.kind === 'silenceJudged' && e.namenodeId === from)
+  if (stuck?.kind === 'silenceJudged' && stuck.isEnded && stuck.of !== 'health') {
+    return { at: stuck.at - stuck.silentMs, precision: 'least' }
+  }
   // Ignore the first health result after a controller's start. It does not show when the NameNode
   // failed, which may have been long before the controller started.
   const health = events.find(
@@ -550,6 +564,7 @@ function findOutageStart(
   if (health?.to === 'notResponding') {
     if (health.silentMs !== undefined) return { at: health.at - health.silentMs, precision: 'most' }
     const ended = find('healthConnectionEnded', from)
+    if (ended?.silentMs !== undefined) return { at: ended.at - ended.silentMs, precision: 'most' }
     if (ended !== undefined) return { at: ended.at, precision: 'exact' }
   }
   const stepped = find('standbyEnded', from)
@@ -559,7 +574,12 @@ function findOutageStart(
     return { at: asked.at, precision: stepped?.ok === true ? 'exact' : 'most' }
   }
   const said = stepped?.ok === true ? stepped : find('gracefulFenceEnded')
-  if (said?.ok === true) return { at: said.at, precision: 'exact' }
+  if (said?.ok === true) {
+    return {
+      at: Math.min(said.at, find('gracefulFenceStarted')?.at ?? said.at),
+      precision: 'exact',
+    }
+  }
   return free && { at: free.at, precision: 'least' }
 }
 
@@ -567,7 +587,7 @@ function findOutageStart(
  * Returns the time of the first event as the latest time at which the outage can have begun. It is
  * used if nothing better is known, for example after a restart of the whole cluster.
  */
-function findFirstSign(events: readonly ControllerEvent[]): Begin | undefined {
+function findFirstSign(events: readonly ControllerEvent[]): OutageStart | undefined {
   const [first] = events
   return first && { at: first.at, precision: 'least' }
 }

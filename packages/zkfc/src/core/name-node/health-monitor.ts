@@ -345,7 +345,9 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
       const text = `a new connection to the NameNode ended (${how}) before it answered anything`
       return this.#giveUp({ how: 'error', text })
     }
-    this.#context.event({ kind: 'healthConnectionEnded', how })
+    const silentMs = this.#sinceAnswerMs
+    const isOverdue = s.waiting !== 0 && silentMs > this.#settings.checkIntervalMs + LATE_MAX_MS
+    this.#context.event({ kind: 'healthConnectionEnded', how, ...(isOverdue && { silentMs }) })
     this.#listener.onConnectionEnded()
     // The end of the connection is a response from the NameNode's host, so the timeout for missing
     // answers starts again.
@@ -428,7 +430,9 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
 
   onHung(reason: string, silentMs: number): void {
     const seconds = Math.round(silentMs / 1000)
-    this.state.silentSinceMs = this.#context.now - silentMs
+    // `silentMs` counts from the request that got no answer. The hang may be as old as the answer
+    // before it.
+    this.state.silentSinceMs = Math.min(this.state.silentSinceMs, this.#context.now - silentMs)
     this.#giveUp({ how: 'hung', text: `${reason}, for ${seconds} s. It was killed` })
   }
 
@@ -450,10 +454,15 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
     this.#enter('notResponding', cause)
   }
 
+  /** The time since the NameNode's last answer, including stalls of the controller itself. */
+  get #sinceAnswerMs(): number {
+    return Math.round(this.#context.now - this.state.silentSinceMs + this.state.graceMs)
+  }
+
   #enter(health: HealthState, cause: HealthCause): void {
     const s = this.state
     if (s.health === health) return
-    const silentMs = Math.round(this.#context.now - s.silentSinceMs)
+    const silentMs = this.#sinceAnswerMs
     this.#context.event({
       kind: 'healthChanged',
       from: s.health,
