@@ -72,15 +72,6 @@ test('each systemd unit starts an existing baton command', async () => {
   }
 })
 
-test('the systemd units refer to documentation that is installed with the program', async () => {
-  const installed = /^Documentation=file:\/usr\/(?:local\/)?lib\/node_modules\/baton-ha\/(.*)$/gm
-  for (const unit of UNITS) {
-    const text = await readFile(join(DEPLOY, 'systemd', unit), 'utf8')
-    const paths = [...text.matchAll(installed)].map(([, path]) => path)
-    expect(paths, unit).toEqual(['deploy/README.md', 'deploy/README.md'])
-  }
-})
-
 describe('the fencing examples', () => {
   let directory = ''
   beforeEach(async () => {

@@ -11,8 +11,8 @@ export function unitSetting(unit: string, name: string): string {
   return value
 }
 
-/** Returns the environment variables that a shipped systemd unit sets. */
+/** Returns the environment variables of a shipped unit, except those that only systemd can expand. */
 export function unitEnvironment(unit: string): Readonly<Record<string, string>> {
-  const lines = textOf(unit).matchAll(/^Environment=([^=]+)=(.*)$/gm)
+  const lines = textOf(unit).matchAll(/^Environment=([^=]+)=([^%\n]*)$/gm)
   return Object.fromEntries([...lines].map(([, name = '', value = '']) => [name, value]))
 }

@@ -49,6 +49,7 @@ export async function run(argv: readonly string[], options: RunOptions = {}): Pr
     runtime: async logger => createNodeRuntime(logger === undefined ? {} : { logger }),
     onSignal: () => () => {},
     onQuit: () => {},
+    reportReady: () => {},
     ...options.io,
   }
   const rc = await main(argv, io)

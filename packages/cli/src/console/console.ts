@@ -90,7 +90,9 @@ async function serve(io: CliIo, generic: GenericOptions, options: Options): Prom
       const server = await serveConsole(options.address, feed, PAGE_DIRECTORY, access)
       const scheme = options.isSecured ? 'https' : 'http'
       io.stdout(`${scheme}://${formatAddress(server.address)}/ shows the cluster, until Ctrl-C\n`)
-      await untilSignal(io, INTERRUPTS)
+      const stopped = untilSignal(io, INTERRUPTS)
+      io.reportReady()
+      await stopped
       await server.close()
       return EXIT.ok
     } finally {

@@ -104,7 +104,9 @@ async function serve(io: CliIo, generic: GenericOptions): Promise<number> {
   describeState(() => describeJournalNode(node))
   try {
     await node.start()
-    const signal = await untilSignal(io, ['SIGTERM', 'SIGINT'])
+    const stopped = untilSignal(io, ['SIGTERM', 'SIGINT'])
+    io.reportReady()
+    const signal = await stopped
     logger.info({ signal }, 'stopping')
     await node.stop()
   } finally {

@@ -78,6 +78,9 @@ async function runOne(
     })
   }
   const cancel = io.onSignal(['SIGTERM', 'SIGINT'], signal => void stop({ signal }, 'stopping'))
+  // A member of an ensemble is ready without a quorum. Otherwise the first server to start would
+  // wait for the others.
+  io.reportReady()
   if (given.untilStdinEnds) {
     void inputEnded(io).then(() => stop({}, 'standard input ended: stopping'))
   }

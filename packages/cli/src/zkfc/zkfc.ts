@@ -75,7 +75,12 @@ async function runWith(io: CliIo, generic: GenericOptions): Promise<number> {
       onController: controller => describeState(() => controller.status()),
       startHttp: nodeHttp(logger),
       openJournal: (own, nameserviceId) => JournalEpochs.open(own, nameserviceId, runtime.network),
-      listeners,
+      listeners: [
+        ...listeners,
+        ({ kind }) => {
+          if (kind === 'controllerStarted') io.reportReady()
+        },
+      ],
       ...(sink && { droppedEvents: () => ({ redis: sink.droppedTotal }) }),
     })
   } finally {

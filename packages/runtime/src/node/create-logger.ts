@@ -4,6 +4,7 @@ import type { DestinationStream } from 'pino'
 import type { Logger } from '../logger.ts'
 import { visibleText } from '../visible-text.ts'
 import { LogFile } from './log-file.ts'
+import { journalPriorities } from './systemd.ts'
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error' | 'silent'
 
@@ -34,7 +35,7 @@ export async function createLogger(options: LoggerOptions = {}): Promise<Logger>
   const { pino } = (await import('pino')).default
   const isTerminal = options.destination === undefined && isatty(STDERR)
   const pretty = options.pretty ?? isTerminal
-  const target = visibleStream(options.destination ?? new LogFile(STDERR, BACKLOG_BYTES_MAX))
+  const target = visibleStream(options.destination ?? stderrStream())
   const settings = {
     level: options.level ?? 'info',
     base: { ...options.fields },
@@ -44,6 +45,12 @@ export async function createLogger(options: LoggerOptions = {}): Promise<Logger>
   const stream = pretty ? await prettyStream(target, isTerminal) : target
   const logger: Logger = pino(settings, stream)
   return logger
+}
+
+function stderrStream(): DestinationStream {
+  const file = new LogFile(STDERR, BACKLOG_BYTES_MAX)
+  const withPriority = journalPriorities(STDERR, 'info')
+  return { write: text => file.write(withPriority(text)) }
 }
 
 /**

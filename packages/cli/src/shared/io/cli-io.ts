@@ -70,6 +70,8 @@ export interface CliIo {
    * each SIGQUIT, `report` receives that summary instead. SIGQUIT never ends the process.
    */
   readonly onQuit: (report: (processSummary: string) => void) => void
+  /** Tells the service manager, if there is one, that the daemon has finished its start. */
+  readonly reportReady: () => void
 }
 
 /** Identifies this process, and checks for other processes on the same machine. */

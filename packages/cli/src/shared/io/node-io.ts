@@ -1,6 +1,7 @@
 import { hostname, networkInterfaces, userInfo } from 'node:os'
 import { join } from 'node:path'
 import { isatty } from 'node:tty'
+import { journalPriorities, writeReadyFile } from '@baton/runtime/systemd'
 import type { CliIo, Signal } from './cli-io.ts'
 import { openShellHistory, type ShellHistory } from './line-memory.ts'
 import { lineReader } from './line-reader.ts'
@@ -24,10 +25,13 @@ export function nodeIo(onStopSignal: () => void = () => {}): CliIo {
   const output = new Output(process.stdout)
   // Write errors on standard error are ignored, because there is nowhere to report them.
   const errors = new Output(process.stderr)
-  const stderr = (text: string): void => errors.writeOrDrop(shownText(text, process.stderr.isTTY))
+  const asOutput = journalPriorities(1, 'info')
+  const asError = journalPriorities(2, 'error')
+  const stderr = (text: string): void =>
+    errors.writeOrDrop(asError(shownText(text, process.stderr.isTTY)))
   // Print a state report on SIGQUIT instead of exiting. Operators are used to sending SIGQUIT to
   // Hadoop's JVMs for a thread dump, and expect the process to continue.
-  let reportState = (summary: string): void => stderr(`state report (SIGQUIT): ${summary}\n`)
+  let reportState = (summary: string): void => stderr(`INFO: state report (SIGQUIT): ${summary}\n`)
   process.on('SIGQUIT', () => reportState(summarizeProcess()))
   const canHangUp = hasTerminal()
   if (!canHangUp) process.on('SIGHUP', () => {})
@@ -35,7 +39,7 @@ export function nodeIo(onStopSignal: () => void = () => {}): CliIo {
   return {
     env: process.env,
     stdout: (text, how) =>
-      output.write(how === 'raw' ? text : shownText(text, process.stdout.isTTY)),
+      output.write(asOutput(how === 'raw' ? text : shownText(text, process.stdout.isTTY))),
     stderr,
     progress: text => (process.stderr.isTTY ? stderr(text) : undefined),
     waitForReader: async signal => {
@@ -80,6 +84,13 @@ export function nodeIo(onStopSignal: () => void = () => {}): CliIo {
       }
     },
     onQuit: report => void (reportState = report),
+    reportReady: () => {
+      try {
+        writeReadyFile()
+      } catch (error) {
+        stderr(`WARN: BATON_READY_FILE cannot be written: ${(error as Error).message}\n`)
+      }
+    },
   }
 }
 
