@@ -2,7 +2,7 @@
  * `npm run packages` builds a .deb, an .rpm and a .tar.gz for each processor, with checksums. The
  * same commit always produces the same bytes.
  *
- * Usage: npm run packages -- --out FOLDER --processor x64
+ * Usage: npm run packages -- --out FOLDER --processor x64 --format deb --maintainer 'NAME <MAIL>'
  */
 import { createHash } from 'node:crypto'
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
@@ -11,7 +11,7 @@ import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { execa, execaSync } from 'execa'
 import { findCommit } from '../bundle/commit.mjs'
-import { FORMATS } from './formats.mjs'
+import { DEFAULT_MAINTAINER, FORMATS } from './formats.mjs'
 import { makeTree, NODE, PROCESSORS } from './tree.mjs'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
@@ -19,21 +19,39 @@ const { values } = parseArgs({
   options: {
     out: { type: 'string', default: join(root, 'packages/cli/dist/packages') },
     processor: { type: 'string', multiple: true, default: Object.keys(PROCESSORS) },
+    format: { type: 'string', multiple: true, default: Object.keys(FORMATS) },
+    maintainer: { type: 'string', default: DEFAULT_MAINTAINER },
   },
 })
 const out = resolve(values.out)
+const { maintainer } = values
+const say = text => void process.stderr.write(`${text}\n`)
+
+function refuse(text) {
+  say(`npm run packages: ${text}`)
+  process.exit(1)
+}
+
+for (const [option, known] of Object.entries({ processor: PROCESSORS, format: FORMATS })) {
+  const unknown = values[option].find(name => !Object.hasOwn(known, name))
+  const names = Object.keys(known).join(', ')
+  if (unknown !== undefined) refuse(`--${option} is "${unknown}", but must be one of ${names}`)
+}
+if (!/^[^<>\n]+ <[^<>\s]+@[^<>\s]+>$/.test(maintainer)) {
+  refuse(`--maintainer must have the form 'Name <name@example.com>'`)
+}
+const formats = [...new Set(values.format)].map(name => FORMATS[name])
 
 const isMissing = ({ tool }) => execaSync(tool, ['--version'], { reject: false }).failed
-const missing = FORMATS.filter(isMissing)
+const missing = formats.filter(isMissing)
 if (missing.length > 0) {
   const rows = missing.map(({ tool, from }) => `  ${tool}, which is in ${from}\n`)
-  process.stderr.write(`npm run packages needs programs that are not installed:\n${rows.join('')}`)
-  process.exit(1)
+  const remedy = 'Install them, or choose other formats with --format'
+  refuse(`these programs are not installed:\n${rows.join('')}${remedy}`)
 }
 
 const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
 const { commitDate = '2000-01-01 00:00 UTC' } = findCommit()
-const say = text => void process.stderr.write(`${text}\n`)
 
 // Build in a temporary directory, so that a Ctrl-C cannot leave a partial package in the output.
 const work = join(out, '.part')
@@ -50,12 +68,16 @@ for (const processor of values.processor) {
   const tree = join(folder, 'tree')
   await makeTree(tree, { packed: join(work, packed.filename), processor, fetched: work })
   const given = {
-    ...{ tree, work: folder, out: join(work, 'made'), processor },
+    tree,
+    work: folder,
+    out: join(work, 'made'),
+    processor,
+    maintainer,
     // A pre-release must sort before its release, so both formats write 1.0.0-rc.1 as 1.0.0~rc.1.
     version: version.replace('-', '~'),
     env: { SOURCE_DATE_EPOCH: String(Date.parse(commitDate) / 1000) },
   }
-  const made = FORMATS.map(async ({ make }) => {
+  const made = formats.map(async ({ make }) => {
     const file = await make(given)
     say(`${processor}: ${basename(file)}`)
     return file

@@ -5,16 +5,27 @@
  */
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { gzipSync } from 'node:zlib'
 import { execa } from 'execa'
-import { NODE, PROCESSORS } from './tree.mjs'
+import { addUnits, NODE, PROCESSORS } from './tree.mjs'
 
 const FUNCTIONS = readFileSync(new URL('maintainer.sh', import.meta.url), 'utf8')
+const OVERRIDES = readFileSync(new URL('lintian-overrides', import.meta.url), 'utf8')
 const LOGROTATE = new URL('logrotate', import.meta.url)
+
+/** The maintainer of a package whose builder names none. */
+export const DEFAULT_MAINTAINER = 'The developers of Baton <baton-ha@localhost>'
+
+const DEFAULT_MAINTAINER_OVERRIDE = `\
+# The project has no mail address. Whoever distributes this package sets one with --maintainer.
+baton-ha: bogus-mail-host *
+`
 
 const SUMMARY = 'keeps HDFS up when a NameNode dies'
 const DESCRIPTION = [
-  'Failover controller, coordination service and JournalNode for HDFS. Each takes the place of its',
-  'Java twin (ZKFC, ZooKeeper, JournalNode) in a running cluster. Brings its own Node.',
+  'A failover controller, a coordination service and a JournalNode for HDFS. They',
+  "replace Hadoop's ZKFC, ZooKeeper and Hadoop's JournalNode in a running cluster.",
+  'The package contains its own Node.',
 ]
 
 /**
@@ -30,6 +41,7 @@ const copy = (tree, to) => execa('cp', ['-a', '--reflink=auto', tree, to])
 async function makeRoot(root, tree) {
   mkdirSync(join(root, 'etc/logrotate.d'), { recursive: true })
   await copy(tree, join(root, 'usr'))
+  addUnits(join(root, 'usr'), '/usr')
   cpSync(LOGROTATE, join(root, 'etc/logrotate.d/baton-ha'))
 }
 
@@ -39,15 +51,31 @@ async function makePlain(folder, env) {
   await execa('find', [folder, '-exec', 'touch', '-hd', `@${env.SOURCE_DATE_EPOCH}`, '{}', '+'])
 }
 
-async function makeDeb({ tree, work, out, processor, version, env }) {
+/** Adds the changelog that Debian's policy requires, and the exceptions from lintian's rules. */
+function addDebianFiles(share, { version, maintainer, env }) {
+  const date = new Date(env.SOURCE_DATE_EPOCH * 1000).toUTCString().replace('GMT', '+0000')
+  const changelog = `baton-ha (${version}) unstable; urgency=medium
+
+  * The upgrade steps are in /usr/share/doc/baton-ha/manual/changes.md.
+
+ -- ${maintainer}  ${date}
+`
+  writeFileSync(join(share, 'doc/baton-ha/changelog.gz'), gzipSync(changelog, { level: 9 }))
+  const more = maintainer === DEFAULT_MAINTAINER ? DEFAULT_MAINTAINER_OVERRIDE : ''
+  mkdirSync(join(share, 'lintian/overrides'), { recursive: true })
+  writeFileSync(join(share, 'lintian/overrides/baton-ha'), `${OVERRIDES}${more}`)
+}
+
+async function makeDeb({ tree, work, out, processor, version, maintainer, env }) {
   const root = join(work, 'deb')
   await makeRoot(root, tree)
+  addDebianFiles(join(root, 'usr/share'), { version, maintainer, env })
   const { stdout: sizes } = await execa('du', ['-sk', '--apparent-size', root])
   const control = {
     Package: 'baton-ha',
     Version: version,
     Architecture: PROCESSORS[processor].deb,
-    Maintainer: 'The developers of Baton <baton-ha@localhost>',
+    Maintainer: maintainer,
     'Installed-Size': Number.parseInt(sizes),
     Depends: `libc6 (>= ${NODE.glibc}), libstdc++6 (>= 5.2), passwd`,
     Suggests: 'libgssapi-krb5-2, openssh-client, logrotate',
@@ -81,7 +109,7 @@ esac`,
   return file
 }
 
-async function makeRpm({ tree, work, out, processor, version, env }) {
+async function makeRpm({ tree, work, out, processor, version, maintainer, env }) {
   const root = join(work, 'rpm')
   await makeRoot(root, tree)
   await makePlain(root, env)
@@ -93,6 +121,7 @@ Version: ${version}
 Release: 1
 Summary: ${SUMMARY}
 License: Apache-2.0
+Packager: ${maintainer.replaceAll('%', '%%')}
 Group: Applications/System
 AutoReqProv: no
 Requires: libc.so.6(GLIBC_${NODE.glibc})(64bit), libstdc++.so.6(GLIBCXX_3.4.21)(64bit)
@@ -146,6 +175,7 @@ async function makeTar({ tree, work, out, processor, version, env }) {
   const root = join(work, 'tar', name)
   mkdirSync(join(work, 'tar'))
   await copy(tree, root)
+  addUnits(root, '/usr/local')
   await makePlain(root, env)
   const owner = ['--owner=0', '--group=0', '--numeric-owner']
   const args = ['--sort=name', '--format=gnu', ...owner, '-C', join(work, 'tar')]
@@ -156,8 +186,8 @@ async function makeTar({ tree, work, out, processor, version, env }) {
 /**
  * The formats, each with the tool that it needs and the Debian and Fedora packages of that tool.
  */
-export const FORMATS = [
-  { make: makeDeb, tool: 'dpkg-deb', from: 'dpkg (Debian), dpkg (Fedora)' },
-  { make: makeRpm, tool: 'rpmbuild', from: 'rpm (Debian), rpm-build (Fedora)' },
-  { make: makeTar, tool: 'tar', from: 'tar' },
-]
+export const FORMATS = {
+  deb: { make: makeDeb, tool: 'dpkg-deb', from: 'dpkg (Debian), dpkg (Fedora)' },
+  rpm: { make: makeRpm, tool: 'rpmbuild', from: 'rpm (Debian), rpm-build (Fedora)' },
+  'tar.gz': { make: makeTar, tool: 'tar', from: 'tar' },
+}

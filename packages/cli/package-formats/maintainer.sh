@@ -17,16 +17,16 @@ refuse_downgrade() { # $1 is the version that is about to be unpacked
 
 has_systemd() { [ -d /run/systemd/system ]; }
 
-# Lists the active services that use this package's program or unit files. Services that belong to
-# an installation by npm are left out.
+# Lists the running or starting services that use this package's program or unit files. Services
+# that belong to an installation by npm are left out.
 services() {
-  systemctl list-units --plain --no-legend --state=active 'baton-*.service' |
+  systemctl list-units --plain --no-legend --state=active,activating 'baton-*.service' |
     while read -r unit _; do
       pid=$(systemctl show --property=MainPID "$unit")
       runs=$(readlink "/proc/${pid#MainPID=}/exe" || true)
       from=$(systemctl show --property=FragmentPath "$unit")
       case "$runs:$from" in
-        $program/* | *:FragmentPath=/usr/lib/systemd/system/*) echo "$unit" ;;
+        $program/* | *:FragmentPath=/usr/lib/systemd/system/* | *:FragmentPath=/lib/systemd/system/*) echo "$unit" ;;
       esac
     done
 }
@@ -39,7 +39,7 @@ services() {
 restart() {
   case "$(systemctl show --property=Restart --property=RestartKillSignal "$1")" in
     Restart=always) systemctl kill --kill-who=main --signal=SIGTERM "$1" ;;
-    *) systemctl try-restart "$1" ;;
+    *) systemctl restart "$1" ;;
   esac
 }
 
@@ -48,7 +48,7 @@ restart_services() {
   systemctl daemon-reload
   for unit in $(services); do
     say "restarting $unit"
-    restart "$unit" || say "$unit did not start again: see journalctl -u $unit" >&2
+    restart "$unit" || say "$unit has not started yet: see journalctl -u $unit" >&2
   done
 }
 

@@ -1,7 +1,7 @@
 /*
  * Builds the file tree that all package formats install below /usr, or wherever the .tar.gz is
  * unpacked. It contains the npm package without type declarations and binaries for other platforms,
- * a private copy of Node, the systemd units, shell completions and the manual page.
+ * a private copy of Node, shell completions and the manual page.
  */
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
 import { writeFileSync } from 'node:fs'
@@ -28,6 +28,19 @@ export const PROCESSORS = {
   arm64: { deb: 'arm64', rpm: 'aarch64', elf: 0xb7 },
 }
 
+const COPYRIGHT = `Copyright: the developers of Baton
+
+Baton is licensed under the Apache License, Version 2.0. On Debian, its text is
+in /usr/share/common-licenses/Apache-2.0.
+
+These files in lib/baton-ha, below /usr or wherever the package is unpacked,
+have the copyright notices and license texts of everything in this package:
+
+  LICENSE                                  Baton
+  packages/cli/dist/program/LICENSES.txt   the libraries in the program
+  node_modules/*/LICENSE                   the library for file locks
+  node/LICENSE                             Node and the libraries in it`
+
 /** Builds the tree from `packed`, the file that `npm pack` made. */
 export async function makeTree(tree, { packed, processor, fetched }) {
   const program = join(tree, 'lib/baton-ha')
@@ -46,10 +59,6 @@ export async function makeTree(tree, { packed, processor, fetched }) {
   }
   link('bin/baton', '../lib/baton-ha/bin/baton')
   link('share/doc/baton-ha/manual', '../../../lib/baton-ha/deploy')
-  for (const unit of readdirSync(join(program, 'deploy/systemd'))) {
-    mkdirSync(join(tree, 'lib/systemd/system'), { recursive: true })
-    cpSync(join(program, 'deploy/systemd', unit), join(tree, 'lib/systemd/system', unit))
-  }
 
   const shown = async (...args) =>
     (await execa(process.execPath, [join(program, 'packages/cli/bin.mjs'), ...args])).stdout
@@ -63,7 +72,19 @@ export async function makeTree(tree, { packed, processor, fetched }) {
   link('share/zsh/vendor-completions/_baton', '../site-functions/_baton')
   write('share/man/man1/baton.1', await shown('completion', 'man'))
   await execa('gzip', ['-9n', join(tree, 'share/man/man1/baton.1')])
-  write('share/doc/baton-ha/copyright', copyright(program))
+  write('share/doc/baton-ha/copyright', COPYRIGHT)
+}
+
+/** Adds the systemd units to a tree that will be installed in `prefix`, with the manual's path. */
+export function addUnits(tree, prefix) {
+  const shipped = join(tree, 'lib/baton-ha/deploy/systemd')
+  const manual = `Documentation=file:${prefix}/lib/baton-ha/deploy/README.md\n`
+  mkdirSync(join(tree, 'lib/systemd/system'), { recursive: true })
+  for (const unit of readdirSync(shipped)) {
+    const text = readFileSync(join(shipped, unit), 'utf8')
+    const documented = text.replace(/^Documentation=.*\n/m, line => `${line}${manual}`)
+    writeFileSync(join(tree, 'lib/systemd/system', unit), documented)
+  }
 }
 
 /** Removes the native binaries for other operating systems, processors and runtimes. */
@@ -72,6 +93,7 @@ function keepNativeParts(program, processor) {
   for (const name of readdirSync(prebuilds)) {
     if (name !== `linux-${processor}`) rmSync(join(prebuilds, name), { recursive: true })
   }
+  rmSync(join(prebuilds, `linux-${processor}/fs-native-extensions.bare`), { force: true })
   const folder = join(program, 'packages/cli/dist/program')
   const parts = readdirSync(folder).filter(name => name.endsWith('.node'))
   const others = parts.filter(name => processorOf(join(folder, name)) !== PROCESSORS[processor].elf)
@@ -94,9 +116,4 @@ async function addNode(program, processor, fetched) {
   mkdirSync(folder)
   const wanted = ['package/bin/node', 'package/LICENSE']
   await execa('tar', ['-xzf', file, '--strip-components=1', '-C', folder, ...wanted])
-}
-
-function copyright(program) {
-  const texts = ['LICENSE', 'packages/cli/dist/program/LICENSES.txt', 'node/LICENSE']
-  return texts.map(name => readFileSync(join(program, name), 'utf8').trim()).join('\n\n')
 }
