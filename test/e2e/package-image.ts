@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
-import { mustRun, PATH, unpackDebian } from './package-root.ts'
+import { mustRun } from '../harness/child.ts'
+import { PATH, unpackDebian } from '../harness/debian.ts'
 
 /** Maps Node's name of a processor architecture to Docker's name for it. */
 const ARCHITECTURES: Readonly<Record<string, string>> = { x64: 'amd64', arm64: 'arm64' }

@@ -1,21 +1,23 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { FORMATS } from '../../packages/cli/package-formats/formats.mjs'
-import { Child, run, until } from '../harness/child.ts'
+import { Child, mustRun, run, until } from '../harness/child.ts'
+import { PATH } from '../harness/debian.ts'
 import { Namespace, NETWORK } from '../harness/namespace.ts'
 import { ROOT, temporaryDirectory } from '../harness/paths.ts'
-import { writeSite } from '../harness/site.ts'
+import { canBoot } from '../harness/systemd/host.ts'
+import { BUILD_PACKAGES } from '../harness/systemd/packages.ts'
 import { readStatefulSets } from './kubernetes.ts'
 import type { Container } from './kubernetes.ts'
+import { bootHost, runningUnits, upload } from './package-host.ts'
 import { Image } from './package-image.ts'
 import { Pods } from './package-pods.ts'
-import { DebianRoot, mustRun, PATH } from './package-root.ts'
-import { StandInSystemd } from './package-systemd.ts'
 
 /*
  * Installs the packages as an operator would, on systems without Node and npm. Needs root, and
- * Debian's `debootstrap`, `rpm` and `gnupg`.
+ * Debian's `debootstrap`, `systemd-container`, `rpm` and `gnupg`. The tests of the .deb under
+ * systemd are in package-systemd.full.test.ts.
  */
 
 const { path: folder, remove } = temporaryDirectory('packages')
@@ -23,6 +25,8 @@ const made = join(folder, 'made')
 const keys = join(folder, 'keys')
 const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
 const deb = join(made, `baton-ha_${version}_amd64.deb`)
+const rpm = join(made, `baton-ha-${version}-1.x86_64.rpm`)
+const MAINTAINER = 'Operations <operations@example.com>'
 const undo: (() => unknown)[] = [remove]
 afterAll(async () => {
   for (const step of undo.reverse()) await step()
@@ -33,7 +37,7 @@ async function make(): Promise<void> {
   mkdirSync(keys, { mode: 0o700 })
   const env = { GNUPGHOME: keys }
   const key = ['gpg', '--batch', '--passphrase', '', '--quick-generate-key', 'builder']
-  const build = [process.execPath, 'packages/cli/package-formats/build.mjs', '--out', made]
+  const build = [...BUILD_PACKAGES, '--out', made, '--maintainer', MAINTAINER]
   for (const command of [key, build]) {
     const { exitCode, text } = await run(command, { cwd: ROOT, env, limitMs: 900_000 })
     expect(exitCode, text).toBe(0)
@@ -52,22 +56,6 @@ beforeAll(async () => {
   if (canInstall) await make()
 })
 
-async function createRoot(name: string): Promise<DebianRoot> {
-  const root = await DebianRoot.create(join(folder, name))
-  undo.push(() => root.close())
-  return root
-}
-
-/** Repackages the .deb under another version, to stand in for an older or newer release. */
-async function release(other: string): Promise<string> {
-  const at = join(folder, other)
-  const scripts = `sed -i "s/refuse_downgrade '.*'/refuse_downgrade '${other}'/" "$0/DEBIAN/preinst"`
-  const control = `sed -i 's/^Version: .*/Version: ${other}/' "$0/DEBIAN/control"`
-  const script = `dpkg-deb -R "$1" "$0" && ${control} && ${scripts} && dpkg-deb -Znone -b "$0" "$0.deb"`
-  expect((await run(['sh', '-c', script, at, deb])).exitCode).toBe(0)
-  return `${at}.deb`
-}
-
 async function unpackTar(name: string): Promise<string> {
   const at = join(folder, name)
   mkdirSync(at)
@@ -80,9 +68,17 @@ async function unpackTar(name: string): Promise<string> {
 async function rpmOf(tree: string, other: string): Promise<string> {
   const work = join(folder, `rpm-${other}`)
   mkdirSync(work)
-  const makeRpm = FORMATS.find(({ tool }) => tool === 'rpmbuild')?.make
   const env = { SOURCE_DATE_EPOCH: '0' }
-  return makeRpm?.({ tree, work, out: work, processor: 'x64', version: other, env }) ?? ''
+  const maintainer = MAINTAINER
+  return FORMATS.rpm.make({
+    tree,
+    work,
+    out: work,
+    processor: 'x64',
+    version: other,
+    maintainer,
+    env,
+  })
 }
 
 let image: Promise<Image> | undefined
@@ -109,7 +105,7 @@ testInstall('a build that is interrupted leaves no package', async () => {
   const out = join(folder, 'interrupted')
   const build = new Child({
     name: 'build',
-    command: [process.execPath, 'packages/cli/package-formats/build.mjs', '--out', out],
+    command: [...BUILD_PACKAGES, '--out', out],
     cwd: ROOT,
     logFile: join(folder, 'interrupted.log'),
   })
@@ -119,190 +115,57 @@ testInstall('a build that is interrupted leaves no package', async () => {
   expect(readdirSync(out)).toEqual(['.part'])
 })
 
-const UNITS = ['baton-journalnode', 'baton-server', 'baton-zkfc-nn2', 'baton-zkfc']
-const services = UNITS.map(name => `${name}.service`)
-
-testInstall('upgrading or downgrading the deb restarts services without a failover', async () => {
-  const root = await createRoot('debian')
-  const systemd = new StandInSystemd(root, folder)
-  undo.push(() => systemd.close())
-  const install = async (file: string) => {
-    const { exitCode, text } = await run(['cp', file, root.file('/tmp/baton.deb')])
-    expect(exitCode, text).toBe(0)
-    return root.run('dpkg -i /tmp/baton.deb')
-  }
-  const installed = await install(deb)
-  expect(installed.exitCode, installed.text).toBe(0)
-  expect(systemd.running).toEqual([])
-  expect((await root.run('command -v node')).exitCode).not.toBe(0)
-  // The native Kerberos binding loads, and reports that the system's library is missing.
-  const secure = `baton haadmin -D hadoop.security.authentication=kerberos -D dfs.nameservices=ns \
-    -D dfs.ha.namenodes.ns=nn1 -D dfs.namenode.rpc-address.ns.nn1=127.0.0.1:1 -getServiceState nn1`
-  expect((await root.run(secure, 'nobody')).text).toContain('install libgssapi-krb5-2')
-
-  // Runs two NameNodes and their controllers on one host, with the shipped files as far as
-  // possible.
-  const journal = 'qjournal://127.0.0.1:8485/mycluster'
-  writeSite(root.file('/etc/hadoop/conf'), {
-    core: {},
-    hdfs: {
-      'dfs.namenode.shared.edits.dir': journal,
-      'dfs.journalnode.edits.dir': '/var/lib/hadoop-hdfs/journal',
-      'dfs.ha.fencing.methods': 'shell(/bin/false)',
-      // A controller finds its NameNode's process by the port.
-      'dfs.namenode.rpc-address.mycluster.nn2': 'nn2.example.com:8021',
-      'dfs.namenode.name.dir.mycluster.nn1': 'file:///var/lib/hadoop-hdfs/nn1',
-      'dfs.namenode.name.dir.mycluster.nn2': 'file:///var/lib/hadoop-hdfs/nn2',
-    },
-  })
-  const hosts = ['localhost', 'zk1.example.com', 'nn1.example.com', 'nn2.example.com']
-  root.write('/etc/hosts', hosts.map((name, at) => `127.0.0.${at + 1} ${name}\n`).join(''))
-  const alone = readFileSync(join(ROOT, 'deploy/zoo.cfg'), 'utf8')
-  root.write('/etc/baton/zoo.cfg', alone)
-  const unit = readFileSync(root.file('/usr/lib/systemd/system/baton-zkfc.service'), 'utf8')
-  const own = (id: string, state: string) =>
-    unit.replace(/^(ExecStart=.*)baton-zkfc$/m, `$1${state} -D dfs.ha.namenode.id=${id}`)
-  root.write('/etc/systemd/system/baton-zkfc.service', own('nn1', 'baton-zkfc'))
-  const second = own('nn2', 'baton-zkfc-nn2').replace('=baton-zkfc\n', '=baton-zkfc-nn2\n')
-  root.write('/etc/systemd/system/baton-zkfc-nn2.service', second)
-  expect(await root.run('install -d -o hdfs -g hadoop /var/lib/hadoop-hdfs')).toMatchObject({
-    exitCode: 0,
-  })
-
-  await systemd.start('baton-server.service')
-  await systemd.start('baton-journalnode.service')
-  const baton = (command: string) =>
-    root.run(`HADOOP_CONF_DIR=/etc/hadoop/conf baton ${command}`, 'hdfs')
-  const succeeds = (command: string) =>
-    until(command, async () => (await baton(command)).exitCode === 0, { everyMs: 500 })
-  await succeeds('zkfc -D dfs.ha.namenode.id=nn1 -formatZK -nonInteractive')
-  await succeeds('reference-namenode --conf /etc/hadoop/conf --id nn1 --format')
-  // The unit of a NameNode may or may not say Group=hadoop. The lease has to work with both.
-  for (const id of ['nn1', 'nn2']) {
-    const command = ['baton', 'reference-namenode', '--conf', '/etc/hadoop/conf', '--id', id]
-    const nameNode = new Child({
-      name: id,
-      command: root.inside(command, { user: id === 'nn1' ? 'hdfs' : 'hdfs:hadoop' }),
-      logFile: join(folder, `${id}.log`),
-    })
-    undo.push(() => nameNode.kill())
-  }
-  const states = async () => (await baton('haadmin -getAllServiceState')).stdout.replace(/ +/g, ' ')
-  await systemd.start('baton-zkfc.service')
-  await until('nn1 is active', async () => /nn1\S* active/.test(await states()))
-  await systemd.start('baton-zkfc-nn2.service')
-  await until('nn2 is standby', async () => /nn2\S* standby/.test(await states()))
-
-  const hasLease = async () => {
-    const { text } = await baton('status')
-    return text.includes('nn2 takes over in about') && !text.includes('cannot freeze')
-  }
-  await until('the lease works', hasLease, { everyMs: 500 })
-
-  const lock = async () => {
-    const get =
-      'zkcli -server zk1.example.com:2181 stat /hadoop-ha/mycluster/ActiveStandbyElectorLock'
-    return /cZxid = \S+/.exec((await baton(get)).text)?.[0]
-  }
-  const held = await lock()
-  expect(held).toBeDefined()
-
-  /**
-   * Installs a package, and checks that all services restart and that nn1's controller keeps its
-   * lock.
-   */
-  const keepsRoles = async (file: string) => {
-    const pids = services.map(name => systemd.pid(name))
-    const { exitCode, text } = await install(file)
-    expect(exitCode, text).toBe(0)
-    const restarted = () => services.every((name, at) => ![0, pids[at]].includes(systemd.pid(name)))
-    await until('all run again', restarted)
-    await until('the controllers are back', async () => (await baton('status')).exitCode === 0, {
-      everyMs: 500,
-    })
-    expect(await lock()).toBe(held)
-    expect(await states()).toMatch(/nn1\S* active/)
-  }
-  // With the account that Bigtop's packages create, the NameNodes run with a group that is not the
-  // account's primary group.
-  await root.run(
-    'sed -i -E "/^hdfs:/s/:[0-9]+::/:$(getent group hdfs | cut -d: -f3)::/" /etc/passwd',
-  )
-  expect((await root.run('id -gn hdfs')).stdout.trim()).toBe('hdfs')
-  await keepsRoles(await release('99.0.0'))
-  await until(
-    'the lease works after the upgrade',
-    async () => (await baton('status')).text.includes('nn2 takes over in about'),
-    { everyMs: 500 },
-  )
-  systemd.knowsRestartKillSignal = false
-  await keepsRoles(deb)
-
-  const refused = await install(await release('0.1.0'))
-  expect(refused.exitCode).toBe(1)
-  expect(refused.text).toContain('writes data that 0.1.0 cannot read. Nothing was changed')
-  expect((await root.run('dpkg -s baton-ha')).stdout).toContain(`\nVersion: ${version}\n`)
-  expect(systemd.running).toEqual(services)
-
-  const removed = await root.run('dpkg -r baton-ha')
-  expect(removed.exitCode, removed.text).toBe(0)
-  expect(systemd.running).toEqual([])
-  expect(readdirSync(root.file('/var/lib/baton-server'))).toContain('version-2')
-  const purged = await root.run('dpkg -P baton-ha')
-  expect(purged.text).toContain(
-    'deleting /var/lib/baton-server: the data of the coordination server',
-  )
-  expect(readdirSync(root.file('/var/lib'))).not.toContain('baton-server')
-  expect(readdirSync(root.file('/var/lib/hadoop-hdfs'))).toContain('journal')
+testInstall('one format can be built without the tools for the others', async () => {
+  const tools = join(folder, 'tools')
+  mkdirSync(tools)
+  writeFileSync(join(tools, 'rpmbuild'), '#!/bin/sh\nexit 127\n', { mode: 0o755 })
+  const env = { PATH: `${tools}:${process.env['PATH']}` }
+  const build = [...BUILD_PACKAGES, '--out', join(folder, 'only-deb'), '--processor', 'x64']
+  const refused = await run(build, { env })
+  expect([refused.exitCode, refused.text]).toEqual([1, expect.stringContaining('--format')])
+  const built = await run([...build, '--format', 'deb'], { env, limitMs: 600_000 })
+  expect(built.exitCode, built.text).toBe(0)
+  expect(readdirSync(join(folder, 'only-deb'))).toContain(basename(deb))
 })
 
-testInstall(
+testInstall('the packages name the maintainer that their builder has set', async () => {
+  expect(await mustRun(['dpkg-deb', '--field', deb, 'Maintainer'])).toBe(`${MAINTAINER}\n`)
+  expect(await mustRun(['rpm', '-qp', '--queryformat=%{PACKAGER}', rpm])).toBe(MAINTAINER)
+})
+
+test.runIf(canInstall && canBoot)(
   'the rpm runs the demo as an ordinary user, names leftovers that override it, and upgrades',
   async () => {
-    const root = await createRoot('rpm')
-    root.write('/etc/systemd/system/baton-console.service', '[Service]\nExecStart=/bin/true\n')
-    root.write('/usr/local/bin/baton', '#!/bin/sh\n', 0o755)
-    root.write('/usr/lib/node_modules/baton-ha/package.json', '{}')
-    const file = join(made, `baton-ha-${version}-1.x86_64.rpm`)
+    const host = await bootHost()
+    await host.write('/etc/systemd/system/baton-console.service', '[Service]\nExecStart=true\n')
+    await host.write('/usr/local/bin/baton', '#!/bin/sh\n', 0o755)
+    await host.write('/usr/lib/node_modules/baton-ha/package.json', '{}')
     // `--nodeps` is needed, because rpm's database does not know Debian's libraries.
-    const rpm = (...args: string[]) => run(['rpm', '--root', root.path, '--nodeps', ...args])
-    const installed = await rpm('-i', file)
-    expect(installed.exitCode, installed.text).toBe(0)
-    expect(installed.text).toContain('/etc/systemd/system/baton-console.service is used instead')
-    expect(installed.text).toContain('/usr/local/bin/baton is used instead')
-    expect(installed.text).toContain('/usr/lib/node_modules/baton-ha is not used any more')
+    const install = async (file: string) =>
+      host.mustRun(`rpm --upgrade --oldpackage --nodeps ${await upload(host, file)}`)
+    const printed = await install(rpm)
+    expect(printed).toContain('/etc/systemd/system/baton-console.service is used instead')
+    expect(printed).toContain('/usr/local/bin/baton is used instead')
+    expect(printed).toContain('/usr/lib/node_modules/baton-ha is not used any more')
+    await host.mustRun('rm /usr/local/bin/baton; runuser -u nobody -- baton demo --json')
 
-    const demo = await root.run('/usr/bin/baton demo --json', 'nobody')
-    expect(demo.exitCode, demo.text).toBe(0)
-
-    await run(['rm', root.file('/usr/local/bin/baton')])
-    const systemd = new StandInSystemd(root, folder)
-    undo.push(() => systemd.close())
-    root.write('/etc/baton/zoo.cfg', 'dataDir=/var/lib/baton-server\nclientPort=2181\n')
-    const server = 'baton-server.service'
-    await systemd.start(server)
-    const answers = async () => (await root.run('baton zkcli ls /')).exitCode === 0
-    await until('the server answers', answers, { everyMs: 500 })
-    const former = systemd.pid(server)
+    await host.write('/etc/baton/zoo.cfg', 'dataDir=/var/lib/baton-server\nclientPort=2181\n')
+    await host.mustRun('systemctl start baton-server; baton zkcli create /kept')
+    const former = await host.property('baton-server', 'MainPID')
     const tree = await unpackTar('rpm-tree')
-    const installedRelease = async () =>
-      (await run(['rpm', '--root', root.path, '-q', 'baton-ha'])).stdout
-    const upgraded = await rpm('-U', await rpmOf(tree, '99.0.0'))
-    expect(upgraded.exitCode, upgraded.text).toBe(0)
-    await until('it was restarted', () => ![0, former].includes(systemd.pid(server)))
-    await until('the new one answers', answers, { everyMs: 500 })
-    expect(await installedRelease()).toBe('baton-ha-99.0.0-1.x86_64\n')
+    await install(await rpmOf(tree, '99.0.0'))
+    expect(await host.property('baton-server', 'MainPID')).not.toBe(former)
+    await host.mustRun('baton zkcli stat /kept')
 
     // This package is never unpacked, so Node can be left out to save time.
     rmSync(join(tree, 'lib/baton-ha/node'), { recursive: true })
-    const refused = await rpm('-U', '--oldpackage', await rpmOf(tree, '0.1.0'))
-    expect(refused.exitCode).not.toBe(0)
-    expect(refused.text).toContain('writes data that 0.1.0 cannot read. Nothing was changed')
-    expect(await installedRelease()).toBe('baton-ha-99.0.0-1.x86_64\n')
+    await expect(install(await rpmOf(tree, '0.1.0'))).rejects.toThrow(
+      'writes data that 0.1.0 cannot read. Nothing was changed',
+    )
+    expect(await host.mustRun('rpm -q baton-ha')).toBe('baton-ha-99.0.0-1.x86_64')
 
-    expect(await rpm('-e', 'baton-ha')).toMatchObject({ exitCode: 0 })
-    expect(systemd.running).toEqual([])
-    expect(readdirSync(root.file('/var/lib'))).toContain('baton-server')
+    await host.mustRun('rpm --erase baton-ha; ls /var/lib/baton-server/version-2')
+    expect(await runningUnits(host)).toEqual([])
   },
 )
 
@@ -310,6 +173,9 @@ testInstall(
   'the tar.gz runs wherever it is unpacked, and reports a system that is too old',
   async () => {
     const at = await unpackTar('unpacked')
+    const unit = readFileSync(join(at, 'lib/systemd/system/baton-zkfc.service'), 'utf8')
+    const [, manual = 'none'] = /^Documentation=file:\/usr\/local\/(.+)/m.exec(unit) ?? []
+    expect(existsSync(join(at, manual)), manual).toBe(true)
     const command = [join(at, 'bin/baton'), '--version']
     expect(await run(command)).toMatchObject({ exitCode: 0, stderr: '' })
     writeFileSync(join(folder, 'getconf'), '#!/bin/sh\necho glibc 2.17\n', { mode: 0o755 })

@@ -7,7 +7,7 @@ import { Namespace } from '../harness/namespace.ts'
 import { MANIFESTS, podNames, readKustomization } from './kubernetes.ts'
 import type { Container, PodSpec, Probe, StatefulSet, Volume } from './kubernetes.ts'
 import type { Image } from './package-image.ts'
-import { PATH } from './package-root.ts'
+import { PATH } from '../harness/debian.ts'
 
 /**
  * A function that replaces a container whose image is not Baton's. It returns the command to run

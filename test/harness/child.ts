@@ -47,6 +47,13 @@ export async function run(
   return { exitCode: exitCode ?? BY_SIGNAL, stdout, stderr, text }
 }
 
+/** Runs a command that may take minutes, and returns its output. Rejects if the command fails. */
+export async function mustRun(command: readonly string[]): Promise<string> {
+  const { exitCode, text } = await run(command, { limitMs: 600_000 })
+  if (exitCode !== 0) throw new Error(`${command.join(' ')}: ${text}`)
+  return text
+}
+
 export interface ChildOptions {
   readonly name: string
   readonly command: readonly string[]
