@@ -237,14 +237,14 @@ describe.runIf(canBoot)('the .deb under systemd', () => {
     const login = 'java.security.auth.login.config=/etc/baton/jaas.conf'
     await host.write(
       '/etc/baton/zoo.cfg',
-      `dataDir=/srv/zookeeper\nclientPort=2181\n${login}\nsessionRequireClientSASLAuth=true
+      `dataDir=/usr/local/zookeeper\nclientPort=2181\n${login}\nsessionRequireClientSASLAuth=true
 authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider\n`,
     )
     await host.write(
       '/etc/systemd/system/baton-console.service.d/kerberos.conf',
       `[Service]\nEnvironment=KRB5_CLIENT_KTNAME=${keytab} KRB5CCNAME=MEMORY:\n`,
     )
-    await host.mustRun(`install -d -o baton /srv/zookeeper; systemctl daemon-reload
+    await host.mustRun(`install -d -o baton /usr/local/zookeeper; systemctl daemon-reload
       systemctl start baton-server baton-journalnode baton-console`)
     await host.mustRun(`runuser -u hdfs -- baton zkfc -D ${login} -formatZK -nonInteractive`)
     console.log(
