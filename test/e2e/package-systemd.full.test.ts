@@ -1,4 +1,5 @@
 import { join } from 'node:path'
+import type { NameserviceStatus } from '@baton/console/status'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { mustRun, until } from '../harness/child.ts'
 import { clientFile, REALM } from '../harness/kdc.ts'
@@ -247,10 +248,12 @@ authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider\n`,
     await host.mustRun(`install -d -o baton /usr/local/zookeeper; systemctl daemon-reload
       systemctl start baton-server baton-journalnode baton-console`)
     await host.mustRun(`runuser -u hdfs -- baton zkfc -D ${login} -formatZK -nonInteractive`)
-    console.log(
-      await host.mustRun(
-        'curl -fsS http://127.0.0.1:8490/status.json; journalctl -u "baton*" -u krb5-kdc -o cat',
-      ),
-    )
+    // The JournalNode answers the console only after a Kerberos login.
+    const askConsole = async () => {
+      const text = await host.mustRun('curl -fsS http://127.0.0.1:8490/status.json')
+      const { nameservices } = JSON.parse(text) as { nameservices: NameserviceStatus[] }
+      return nameservices[0]?.journalNodes.map(({ silence }) => silence ?? 'answers')
+    }
+    await expect.poll(askConsole).toEqual(['answers'])
   })
 })
