@@ -30,7 +30,10 @@ const SLOW = [
   'packages/zkfc/src/control/pause-by-hand.test.ts',
   'test/simulation/{simulation,*/*}.test.ts',
 ]
-const selectsFiles = parseCLI(['vitest', ...process.argv.slice(2)]).filter.length > 0
+const { filter, options } = parseCLI(['vitest', ...process.argv.slice(2)])
+const selectsFiles = filter.length > 0
+/** Watch mode and coverage see only the modules that Vitest loads itself. */
+const needsSources = process.argv.includes('watch') || Boolean(options.watch || options.coverage)
 
 /** The files of each suite, by the value of `--mode`. */
 const SUITES: Readonly<Record<string, { include: string[]; exclude: string[] }>> = {
@@ -56,7 +59,13 @@ export default defineConfig(({ mode }) => ({
     ...SUITES[mode],
     setupFiles: ['test/config/setup.ts'],
     root: new URL('../..', import.meta.url).pathname,
-    globalSetup: 'test/harness/clean-up.ts',
+    globalSetup: ['test/harness/clean-up.ts', 'test/config/bundle-program.ts'],
+    provide: { needsSources },
+    coverage: {
+      include: ['packages/*/src/**/*.ts'],
+      exclude: ['**/gen/**'],
+      reporter: ['text-summary', 'html'],
+    },
     // These timeouts exist only to end a test that hangs. They are long, so that a slow test on a
     // busy machine does not reach them.
     testTimeout: 600_000,

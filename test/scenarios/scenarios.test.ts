@@ -1,12 +1,12 @@
 import { readdirSync, readFileSync } from 'node:fs'
-import { describe, test } from 'vitest'
-import { bundle } from '../simulation/bundle.ts'
+import { describe, inject, test } from 'vitest'
+import { importBundled } from '../simulation/bundle.ts'
 import { play, runCommand } from './play.ts'
 
 // Bundled into one file, the scenarios take half the time.
-const bundled = await bundle(new URL('worlds.ts', import.meta.url))
-const { WORLDS } = await import(bundled.path)
-await bundled.remove()
+const { WORLDS } = inject('needsSources')
+  ? await import('./worlds.ts')
+  : await importBundled(new URL('worlds.ts', import.meta.url))
 
 describe.each(Object.entries(WORLDS))('%s', (name, open) => {
   const directory = new URL(`${name}/`, import.meta.url)

@@ -52,3 +52,13 @@ export async function bundle(entry, patches = []) {
     )
   return { path, remove: () => rm(path, { force: true }) }
 }
+
+/** Bundles a module with all its imports, and imports the result. */
+export async function importBundled(entry) {
+  const file = await bundle(entry)
+  try {
+    return await import(file.path)
+  } finally {
+    await file.remove()
+  }
+}

@@ -1,5 +1,5 @@
-import { describe, expect, test } from 'vitest'
-import { bundle } from './bundle.ts'
+import { describe, expect, inject, test } from 'vitest'
+import { importBundled } from './bundle.ts'
 import { report } from './run-many.ts'
 
 /** These seeds cover most kinds of faults and events in little time. */
@@ -10,9 +10,9 @@ const SEEDS = {
 }
 
 // Bundled into one file, the simulation takes half the time.
-const file = await bundle(new URL('run-task.ts', import.meta.url))
-const { runTask } = await import(file.path)
-await file.remove()
+const { runTask } = inject('needsSources')
+  ? await import('./run-task.ts')
+  : await importBundled(new URL('run-task.ts', import.meta.url))
 
 describe.each(Object.entries(SEEDS))('%s', (world, seeds) => {
   test.each(seeds)(
