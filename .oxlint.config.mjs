@@ -19,9 +19,32 @@ const LAYERS = {
   'reference-namenode': ['runtime', 'hadoop', 'journal'],
   console: ['runtime', 'hadoop', 'client', 'journal', 'zkfc'],
   cli: [
-    ...['runtime', 'jute', 'security', 'hadoop', 'server', 'client', 'journal', 'zkfc'],
-    ...['reference-namenode', 'console'],
+    'runtime',
+    'jute',
+    'security',
+    'hadoop',
+    'server',
+    'client',
+    'journal',
+    'zkfc',
+    'reference-namenode',
+    'console',
   ],
+}
+
+/**
+ * The order of the folders in a package's `src`. A folder may import only from those before it. A
+ * folder that is not listed, such as that of a new command, comes last.
+ */
+const FOLDERS = {
+  hadoop: 'conf protocol ipc',
+  server: 'core config metrics network storage clients serving quorum-auth election zab admin',
+  client: 'core',
+  journal: 'core edit-log journal-node',
+  zkfc: 'core config storage history zookeeper control process name-node lease fencing web',
+  'reference-namenode': 'core gen',
+  console: 'core status web notify',
+  cli: 'core shared client-config haadmin status pause history server demo switchover',
 }
 
 /** The `core/` folders hold decision logic. It is synchronous, does no I/O and reads no clock. */
@@ -71,8 +94,13 @@ const WORLD = Object.fromEntries(
 const ONLY_HASHES = {
   name: 'node:crypto',
   allowImportNames: [
-    ...['createHash', 'createHmac', 'createDecipheriv', 'pbkdf2Sync', 'timingSafeEqual'],
-    ...['createPrivateKey', 'X509Certificate'],
+    'createHash',
+    'createHmac',
+    'createDecipheriv',
+    'pbkdf2Sync',
+    'timingSafeEqual',
+    'createPrivateKey',
+    'X509Certificate',
   ],
   message: 'Use `runtime.random`.',
 }
@@ -111,6 +139,7 @@ const imports = Object.keys(LAYERS).flatMap(layer => {
 })
 
 const config = {
+  jsPlugins: ['./test/config/lint-folders.mjs'],
   plugins: ['typescript', 'unicorn', 'oxc', 'import'],
   categories: { correctness: 'error' },
   ignorePatterns: ['**/dist/**', '**/gen/**'],
@@ -139,6 +168,7 @@ const config = {
       files: ['packages/*/src/**'],
       excludeFiles: TESTS,
       rules: {
+        'baton/imports-point-down': ['error', FOLDERS],
         'import/no-cycle': ['error', { ignoreTypes: false }],
         'no-restricted-globals': ['error', ...IN_SOURCES],
         'no-restricted-properties': [

@@ -1,6 +1,6 @@
 import { commaList, messageOf, parseAddress } from '@baton/runtime'
 import type { Address } from '@baton/runtime'
-import { pathProblem } from './paths.ts'
+import { pathProblem } from './core/paths.ts'
 
 /** The port that is used if a connect string gives none. */
 export const DEFAULT_PORT = 2181

@@ -3,10 +3,12 @@
  * not atomic: znodes that another client adds meanwhile are deleted in a further pass.
  */
 import { ErrorCode } from '@baton/jute'
-import { isCode, orAbsent, ZooKeeperError } from './zookeeper-error.ts'
+import { orAbsent } from './expected-errors.ts'
+import { isCode, ZooKeeperError } from './core/zookeeper-error.ts'
 import type { Clock } from '@baton/runtime'
-import type { CallOptions } from './operation.ts'
-import { CALL_OPTIONS, optionsProblem, sharedDeadline } from './options.ts'
+import type { CallOptions } from './core/operation.ts'
+import { CALL_OPTIONS, optionsProblem } from './core/options.ts'
+import { sharedDeadline } from './shared-deadline.ts'
 
 /**
  * The options of `deleteRecursive`. `batchMax` limits the number of concurrent requests, and its

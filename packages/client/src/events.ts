@@ -4,12 +4,13 @@
 import { ErrorCode, EventType } from '@baton/jute'
 import type { Clock } from '@baton/runtime'
 import type { SessionState } from './core/inputs-and-effects.ts'
-import type { CallOptions, WatchMode } from './operation.ts'
+import type { CallOptions, WatchMode } from './core/operation.ts'
 import type { Watch, WatchedEvent } from './core/watch-manager.ts'
 import { onAbort } from './on-abort.ts'
-import { CALL_OPTIONS, optionsProblem, sharedDeadline } from './options.ts'
-import type { OptionNames } from './options.ts'
-import { AbortError, isCode, ZooKeeperError } from './zookeeper-error.ts'
+import { CALL_OPTIONS, optionsProblem } from './core/options.ts'
+import { sharedDeadline } from './shared-deadline.ts'
+import type { OptionNames } from './core/options.ts'
+import { AbortError, isCode, ZooKeeperError } from './core/zookeeper-error.ts'
 
 /**
  * The options of `ZooKeeper.events`. Aborting `signal` ends the stream of events at any time.

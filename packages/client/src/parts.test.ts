@@ -6,7 +6,7 @@ import { parseConnectString } from './connect-string.ts'
 import { digestId } from './digest.ts'
 import { HostProvider } from './core/host-provider.ts'
 import { ZooKeeperError } from './index.ts'
-import { Chroot, pathProblem } from './paths.ts'
+import { Chroot, pathProblem } from './core/paths.ts'
 import { RequestQueue } from './core/request-queue.ts'
 
 describe('a path', () => {

@@ -2,7 +2,7 @@ import { ErrorCode, FRAME_BYTES_MAX } from '@baton/jute'
 import type { ACL, ClientInfo, Stat } from '@baton/jute'
 import { ClientCnxn } from './core/client-cnxn.ts'
 import { parseConnectString } from './connect-string.ts'
-import type { CreateMode, CreateModeName } from './create-mode.ts'
+import type { CreateMode, CreateModeName } from './core/create-mode.ts'
 import { deleteRecursive, type DeleteRecursiveOptions } from './delete-recursive.ts'
 import type { Cancel, TlsOptions, TlsSource } from '@baton/runtime'
 import { streamEvents } from './events.ts'
@@ -28,18 +28,18 @@ import type {
   Results,
   WatcherTypeName,
   WatchMode,
-} from './operation.ts'
-import { callProblem, pathOf } from './operation-table.ts'
-import { CALL_OPTIONS, checkOptions, optionsProblem } from './options.ts'
-import type { OptionNames } from './options.ts'
+} from './core/operation.ts'
+import { callProblem, pathOf } from './core/operation-table.ts'
+import { CALL_OPTIONS, checkOptions, optionsProblem } from './core/options.ts'
+import type { OptionNames } from './core/options.ts'
 import { onAbort } from './on-abort.ts'
-import { Chroot } from './paths.ts'
+import { Chroot } from './core/paths.ts'
 import type { BeginSaslLogin } from './sasl.ts'
 import { SessionDriver } from './session-driver.ts'
 import type { ClientRuntime } from './session-driver.ts'
 import type { Watch, WatchedEvent } from './core/watch-manager.ts'
 import { withTls } from './with-tls.ts'
-import { ZooKeeperError } from './zookeeper-error.ts'
+import { ZooKeeperError } from './core/zookeeper-error.ts'
 
 export interface SessionOptions {
   /**

@@ -6,7 +6,7 @@ import { formatAddress } from '@baton/runtime'
 import { ClientCnxn } from '../src/core/client-cnxn.ts'
 import type { ClientCnxnOptions } from '../src/core/client-cnxn.ts'
 import type { Effect, Input, Operation, Reply, Watch, ZooKeeperError } from '../src/index.ts'
-import { Chroot } from '../src/paths.ts'
+import { Chroot } from '../src/core/paths.ts'
 import { connectText, grant, requestText, text } from './wire.ts'
 
 /** A fake random source that keeps the order of the servers and picks the longest pause. */

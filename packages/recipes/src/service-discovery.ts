@@ -42,8 +42,16 @@ export interface FoundInstance<T = unknown> extends ServiceInstance<T> {
  * instance that was found by a lookup can be passed to `register` unchanged.
  */
 const INSTANCE = {
-  ...{ name: true, id: true, address: true, port: true, sslPort: true, payload: true },
-  ...{ registrationTimeUTC: true, enabled: true, serviceType: true, uriSpec: true },
+  name: true,
+  id: true,
+  address: true,
+  port: true,
+  sslPort: true,
+  payload: true,
+  registrationTimeUTC: true,
+  enabled: true,
+  serviceType: true,
+  uriSpec: true,
 }
 
 export class ServiceDiscovery<T = unknown> {

@@ -103,7 +103,8 @@ async function waitForPredecessors(
     // not prove that this client has the lock: this client's own znode might have been deleted too,
     // and the next waiter would then have the lock.
     await waitForChange(zk, {
-      ...{ path: join(directory, predecessor), signal },
+      path: join(directory, predecessor),
+      signal,
       read: options => orAbsent(zk.getData(join(directory, predecessor), options)),
       isDone: data => data === undefined,
     })

@@ -212,7 +212,13 @@ function tokenize(text: string, name: string): Token[] {
 }
 
 const ESCAPED: Readonly<Record<string, string>> = {
-  ...{ a: '\u0007', b: '\b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v' },
+  a: '\u0007',
+  b: '\b',
+  f: '\f',
+  n: '\n',
+  r: '\r',
+  t: '\t',
+  v: '\v',
 }
 
 function unescape(text: string): string {

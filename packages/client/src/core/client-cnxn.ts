@@ -29,9 +29,9 @@ import { HostProvider } from './host-provider.ts'
 import { DETACHED } from './inputs-and-effects.ts'
 import type { Effect, Input, SessionCredentials, SessionState } from './inputs-and-effects.ts'
 import { ConfirmedDeadline, Liveness } from './liveness.ts'
-import type { Reply } from '../operation.ts'
+import type { Reply } from './operation.ts'
 import { ReplyFrames } from './reply-frames.ts'
-import { ZooKeeperError } from '../zookeeper-error.ts'
+import { ZooKeeperError } from './zookeeper-error.ts'
 
 export interface ClientCnxnOptions extends ConversationOptions {
   readonly servers: readonly Address[]

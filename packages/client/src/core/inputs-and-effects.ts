@@ -1,8 +1,8 @@
 /** The inputs and effects of the session state machine in `client-cnxn.ts`. */
 import type { Address } from '@baton/runtime'
-import type { Operation, Reply } from '../operation.ts'
+import type { Operation, Reply } from './operation.ts'
 import type { Watch, WatchedEvent } from './watch-manager.ts'
-import type { ZooKeeperError } from '../zookeeper-error.ts'
+import type { ZooKeeperError } from './zookeeper-error.ts'
 
 /** The id and password with which any process can resume a session. The password is a secret. */
 export interface SessionCredentials {

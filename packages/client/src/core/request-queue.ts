@@ -5,7 +5,7 @@
  */
 import { RequestHeader, Writer } from '@baton/jute'
 import { assert, Fifo } from '@baton/runtime'
-import type { Operation, Reply } from '../operation.ts'
+import type { Operation, Reply } from './operation.ts'
 
 /** A queued request. `operation` is a string for the requests that the client sends by itself. */
 export interface Packet {

@@ -28,7 +28,9 @@ export function readHaTarget(
 ): HaTarget {
   const address = serviceRpcAddress(conf, nameserviceId, namenodeId)
   return {
-    ...{ nameserviceId, namenodeId, address },
+    nameserviceId,
+    namenodeId,
+    address,
     healthAddress: lifelineRpcAddress(conf, nameserviceId, namenodeId) ?? address,
     zkfcAddress: zkfcAddress(conf, nameserviceId, namenodeId),
     conf: promoteKeys(conf, nameserviceId, namenodeId),

@@ -5,7 +5,7 @@ import { parentDirectory } from '@baton/runtime'
 import type { Address, Disk } from '@baton/runtime'
 import { peersOf } from './sync/quorum-members.ts'
 import type { JournalPeers } from './sync/quorum-members.ts'
-import { majorityWaitMsMax } from '../writer/qjournal-config.ts'
+import { majorityWaitMsMax } from '../qjournal-config.ts'
 
 const EDITS_DIR = JOURNALNODE_KEYS.editsDirectory.key
 const CACHE_FRACTION = 'dfs.journalnode.edit-cache-size.fraction'

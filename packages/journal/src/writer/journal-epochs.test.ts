@@ -15,7 +15,7 @@ async function asController(cluster, work) {
     result = await work(new IpcClient(runtime, { user: 'hdfs' }), runtime.clock)
   })
   await cluster.sim.runUntil(() => result !== undefined)
-  return result.probeAgesMs.map(ms => Math.round(ms / 1000))
+  return result.value.probeAgesMs.map(ms => Math.round(ms / 1000))
 }
 
 test('the JournalNodes report the age of the last lease probe, which other requests do not reset', async () => {

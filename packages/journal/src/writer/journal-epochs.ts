@@ -10,8 +10,8 @@ import type {
   Method,
   NamespaceInfo,
 } from '@baton/hadoop'
-import { formatAddress } from '@baton/runtime'
-import type { Address, Network } from '@baton/runtime'
+import { fail, formatAddress, succeed } from '@baton/runtime'
+import type { Address, Network, Result } from '@baton/runtime'
 import { resolveJournalNodes, peersOf } from '../journal-node/sync/quorum-members.ts'
 import type { JournalPeers } from '../journal-node/sync/quorum-members.ts'
 import { majorityOf } from '../core/writer/quorum-call.ts'
@@ -21,14 +21,7 @@ interface CallLimits {
   readonly signal?: AbortSignal
 }
 
-interface Failure {
-  readonly ok: false
-  readonly reason: string
-}
-type Answer<T> = { readonly ok: true; readonly value: T } | Failure
-
 interface ProbeAges {
-  readonly ok: true
   /** One entry for each JournalNode of a majority. Hadoop's JournalNodes report no age. */
   readonly probeAgesMs: readonly (number | undefined)[]
 }
@@ -84,10 +77,10 @@ export class JournalEpochs {
   }
 
   /** Asks a majority of the JournalNodes how long ago they answered the last lease probe. */
-  async readProbeAges(ipc: IpcClient, limits: CallLimits): Promise<ProbeAges | Failure> {
+  async readProbeAges(ipc: IpcClient, limits: CallLimits): Promise<Result<ProbeAges>> {
     const states = await this.#readStates(ipc, limits)
     if (!states.ok) return states
-    return { ok: true, probeAgesMs: states.value.map(({ leaseProbeAgeMs }) => leaseProbeAgeMs) }
+    return succeed({ probeAgesMs: states.value.map(({ leaseProbeAgeMs }) => leaseProbeAgeMs) })
   }
 
   /**
@@ -98,7 +91,7 @@ export class JournalEpochs {
     ipc: IpcClient,
     nsInfo: NamespaceInfo,
     limits: CallLimits & { readonly newEpochLimitMs: number },
-  ): Promise<(ProbeAges & { readonly epoch: number }) | Failure> {
+  ): Promise<Result<ProbeAges & { readonly epoch: number }>> {
     const states = await this.#readStates(ipc, limits)
     if (!states.ok) return states
     const epoch = Math.max(...states.value.map(({ lastPromisedEpoch }) => lastPromisedEpoch)) + 1
@@ -109,13 +102,13 @@ export class JournalEpochs {
     )
     if (!promised.ok) return promised
     const probeAgesMs = promised.value.map(({ leaseProbeAgeMs }) => leaseProbeAgeMs)
-    return { ok: true, epoch, probeAgesMs }
+    return succeed({ epoch, probeAgesMs })
   }
 
   #readStates(
     ipc: IpcClient,
     limits: CallLimits,
-  ): Promise<Answer<readonly GetJournalStateResponse[]>> {
+  ): Promise<Result<readonly GetJournalStateResponse[]>> {
     return awaitMajority(
       this.#callAll(ipc, QJournalProtocol.getJournalState, this.#journal, limits),
     )
@@ -131,23 +124,23 @@ export class JournalEpochs {
     method: Method<Request, Response>,
     request: Request,
     { limitMs, signal }: CallLimits,
-  ): readonly Promise<Answer<Response>>[] {
+  ): readonly Promise<Result<Response>>[] {
     const connectTimeoutMs = Math.min(limitMs, CONNECT_MS_MAX)
     const options = { rpcTimeoutMs: limitMs, connectTimeoutMs, signal }
-    return this.#peers.all.map(async (address): Promise<Answer<Response>> => {
+    return this.#peers.all.map(async (address): Promise<Result<Response>> => {
       try {
-        return { ok: true, value: await ipc.call(address, method, request, options) }
+        return succeed(await ipc.call(address, method, request, options))
       } catch (error) {
         if (!(error instanceof RemoteException || error instanceof IpcError)) throw error
         const text = error instanceof RemoteException ? error.shortMessage : error.message
-        return { ok: false, reason: `${formatAddress(address)}: ${text}` }
+        return fail(`${formatAddress(address)}: ${text}`)
       }
     })
   }
 }
 
 /** Resolves once a majority of the calls has succeeded, or once that has become impossible. */
-function awaitMajority<T>(calls: readonly Promise<Answer<T>>[]): Promise<Answer<readonly T[]>> {
+function awaitMajority<T>(calls: readonly Promise<Result<T>>[]): Promise<Result<readonly T[]>> {
   const needed = majorityOf(calls.length)
   return new Promise((resolve, reject) => {
     const values: T[] = []
@@ -156,9 +149,9 @@ function awaitMajority<T>(calls: readonly Promise<Answer<T>>[]): Promise<Answer<
       call.then(answer => {
         if (answer.ok) values.push(answer.value)
         else reasons.push(answer.reason)
-        if (values.length === needed) resolve({ ok: true, value: [...values] })
+        if (values.length === needed) resolve(succeed([...values]))
         if (reasons.length === calls.length - needed + 1) {
-          resolve({ ok: false, reason: `no majority of the JournalNodes: ${reasons.join('; ')}` })
+          resolve(fail(`no majority of the JournalNodes: ${reasons.join('; ')}`))
         }
       }, reject)
     }

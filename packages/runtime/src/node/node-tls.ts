@@ -27,7 +27,7 @@ function getSecureContext(options: TlsOptions): SecureContext {
     ...Object.fromEntries(set),
     // Accept a certificate chain that ends at any trusted certificate, even if that certificate is
     // an intermediate CA and not a self-signed root. Java does the same.
-    ...{ allowPartialTrustChain: true },
+    allowPartialTrustChain: true,
   })
   contexts.set(options, context)
   return context
@@ -45,7 +45,9 @@ export function checkTls(options: TlsOptions): void {
 /** Starts TLS on a socket connected to `host`. The result emits `secureConnect` or `error`. */
 export function connectSecurely(socket: Socket, host: string, options: TlsOptions): TLSSocket {
   return connect({
-    ...{ socket, host, servername: isIP(host) === 0 ? host : '' },
+    socket,
+    host,
+    servername: isIP(host) === 0 ? host : '',
     secureContext: getSecureContext(options),
     checkServerIdentity: (_name: string, certificate: PeerCertificate) =>
       options.checksServerName === false ? undefined : checkServerIdentity(host, certificate),

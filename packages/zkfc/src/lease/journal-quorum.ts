@@ -1,13 +1,7 @@
 import type { IpcClient, NamespaceInfo } from '@baton/hadoop'
-import type { Address } from '@baton/runtime'
-
-export interface Failure {
-  readonly ok: false
-  readonly reason: string
-}
+import type { Address, Result } from '@baton/runtime'
 
 export interface ProbeAges {
-  readonly ok: true
   /**
    * For each JournalNode of a majority, the time since it last answered a lease probe. Hadoop's
    * JournalNodes do not report that.
@@ -36,11 +30,11 @@ export interface JournalQuorum {
     limits: Limits,
     onAnswer: (journalNode: number, epoch: number) => void,
   ): void
-  readProbeAges(ipc: IpcClient, limits: Limits): Promise<ProbeAges | Failure>
+  readProbeAges(ipc: IpcClient, limits: Limits): Promise<Result<ProbeAges>>
   /** Raises the promised epoch on a majority of the JournalNodes. */
   raise(
     ipc: IpcClient,
     namespace: NamespaceInfo,
     limits: Limits & { readonly newEpochLimitMs: number },
-  ): Promise<RaisedEpoch | Failure>
+  ): Promise<Result<RaisedEpoch>>
 }

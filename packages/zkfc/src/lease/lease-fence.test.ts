@@ -1,3 +1,4 @@
+import { succeed } from '@baton/runtime'
 import { Simulation } from '@baton/simulation'
 import { expect, test } from 'vitest'
 import { LeaseFence } from './lease-fence.ts'
@@ -26,12 +27,12 @@ async function run(method, changes) {
     const offer = { leaseMs: 4000, quorum: 'q', marksProbes }
     const fence = new LeaseFence({
       clock: runtime.clock,
-      readLease: async () => ({ ok: true, offer, zxid: 1 }),
+      readLease: async () => succeed({ offer, zxid: 1 }),
       firstSeenMs: () => (renewalAgeMs === undefined ? undefined : startedMs - renewalAgeMs),
-      namespace: async () => ({ ok: true, info: {} }),
+      namespace: async () => succeed({}),
       quorumName: 'q',
-      readProbeAges: async () => ({ ok: true, probeAgesMs }),
-      raise: async () => ({ ok: true, epoch: 2, probeAgesMs }),
+      readProbeAges: async () => succeed({ probeAgesMs }),
+      raise: async () => succeed({ epoch: 2, probeAgesMs }),
       isHostSilent: ({ host, port }, signal) => isHostSilent(runtime, host, [port], signal),
     })
     const result = await fence[method](NN1, new AbortController().signal)

@@ -1,10 +1,10 @@
 import type { NamespaceInfo } from '@baton/hadoop'
-import { sleep } from '@baton/runtime'
-import type { Clock } from '@baton/runtime'
+import { fail, sleep } from '@baton/runtime'
+import type { Clock, Result } from '@baton/runtime'
 import { LEASE_MARGIN_MS, remainingLeaseMs } from '../core/lease/lease-expiry.ts'
 import type { MethodVerdict } from '../core/fencing/fence-results.ts'
 import type { NodeRef } from '../core/inputs-and-effects.ts'
-import type { Failure, ProbeAges, RaisedEpoch } from './journal-quorum.ts'
+import type { ProbeAges, RaisedEpoch } from './journal-quorum.ts'
 import type { FoundLease } from './lease-znode.ts'
 import { SILENCE_CHECK_MS } from './silent-host.ts'
 
@@ -31,15 +31,15 @@ import { SILENCE_CHECK_MS } from './silent-host.ts'
  */
 export interface LeaseFenceOptions {
   readonly clock: Pick<Clock, 'now' | 'after'>
-  readonly readLease: (namenodeId: string) => Promise<FoundLease | Failure>
+  readonly readLease: (namenodeId: string) => Promise<Result<FoundLease>>
   /** Returns the time at which this controller first saw this version of a NameNode's lease. */
   readonly firstSeenMs: (namenodeId: string, zxid: number) => number | undefined
   /** Gets the namespace from the local NameNode. Fails if that NameNode cannot take over. */
-  readonly namespace: () => Promise<{ readonly ok: true; readonly info: NamespaceInfo } | Failure>
+  readonly namespace: () => Promise<Result<NamespaceInfo>>
   /** Identifies the JournalNodes in this host's configuration. */
   readonly quorumName: string
-  readonly readProbeAges: (signal: AbortSignal) => Promise<ProbeAges | Failure>
-  readonly raise: (namespace: NamespaceInfo, signal: AbortSignal) => Promise<RaisedEpoch | Failure>
+  readonly readProbeAges: (signal: AbortSignal) => Promise<Result<ProbeAges>>
+  readonly raise: (namespace: NamespaceInfo, signal: AbortSignal) => Promise<Result<RaisedEpoch>>
   readonly isHostSilent: (node: NodeRef, signal: AbortSignal) => Promise<boolean>
 }
 
@@ -57,9 +57,9 @@ export class LeaseFence {
    */
   async isGone(node: NodeRef, signal: AbortSignal): Promise<boolean> {
     const lease = await this.#readLease(node)
-    if (!lease.ok || !lease.offer.marksProbes) return false
+    if (!lease.ok || !lease.value.offer.marksProbes) return false
     const ages = await this.#options.readProbeAges(signal)
-    return ages.ok && this.#expiresEarly(node, lease, ages, signal)
+    return ages.ok && this.#expiresEarly(node, lease.value, ages.value, signal)
   }
 
   /**
@@ -73,22 +73,23 @@ export class LeaseFence {
     const namespace = await this.#options.namespace()
     if (!namespace.ok) return failed(namespace.reason)
     if (signal.aborted) return failed('called off')
-    const raised = await this.#options.raise(namespace.info, signal)
+    const raised = await this.#options.raise(namespace.value, signal)
     if (!raised.ok) return failed(raised.reason)
-    const latestMs = clock.now() + lease.offer.leaseMs + LEASE_MARGIN_MS
-    const hasExpired = await this.#expiresEarly(node, lease, raised, signal)
+    const latestMs = clock.now() + lease.value.offer.leaseMs + LEASE_MARGIN_MS
+    const hasExpired = await this.#expiresEarly(node, lease.value, raised.value, signal)
     if (!hasExpired) await sleep(clock, Math.max(0, latestMs - clock.now()), signal)
     if (signal.aborted) return failed('called off')
-    const cause = `epoch ${raised.epoch} keeps it from writing, and its lease has expired, so it is frozen or down`
+    const cause = `epoch ${raised.value.epoch} keeps it from writing, and its lease has expired, so it is frozen or down`
     return { ok: true, cause, output: '', timedOut: false }
   }
 
-  async #readLease({ namenodeId }: NodeRef): Promise<FoundLease | Failure> {
+  async #readLease({ namenodeId }: NodeRef): Promise<Result<FoundLease>> {
     const { readLease, quorumName } = this.#options
     const lease = await readLease(namenodeId)
-    if (!lease.ok || lease.offer.quorum === quorumName) return lease
-    const reason = `its lease names other JournalNodes (${lease.offer.quorum}) than this host uses (${quorumName})`
-    return { ok: false, reason }
+    if (!lease.ok || lease.value.offer.quorum === quorumName) return lease
+    return fail(
+      `its lease names other JournalNodes (${lease.value.offer.quorum}) than this host uses (${quorumName})`,
+    )
   }
 
   /**

@@ -84,7 +84,7 @@ test.each(['renew', 'writeBoth'])(
   async how => {
     const session = openSession()
     await session[how](OFFER)
-    expect(await session.read()).toMatchObject({ offer: OFFER })
+    expect(await session.read()).toMatchObject({ value: { offer: OFFER } })
     session.rewriteCrumb()
     expect((await session.read()).reason).toContain('has offered no lease since')
   },

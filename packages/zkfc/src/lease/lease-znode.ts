@@ -1,10 +1,11 @@
 import { CreateMode, MultiError, OpCode } from '@baton/client'
 import type { ACL, MultiOp, OperationOf, ZooKeeper, ZooKeeperError } from '@baton/client'
+import { fail, succeed } from '@baton/runtime'
+import type { Result } from '@baton/runtime'
 import { decodeJson, encodeJson } from '../storage/stored-json.ts'
 import { nameOf, namedIn } from '../core/election/active-breadcrumb.ts'
 import type { ZkResult } from '../core/inputs-and-effects.ts'
 import type { RenewalResult } from '../core/lease/lease-messages.ts'
-import type { Failure } from './journal-quorum.ts'
 import { CRUMB_NAME, LOCK_NAME, submitTo } from '../zookeeper/zk-session-io.ts'
 import type { BreadcrumbWrite } from '../zookeeper/zk-session-io.ts'
 
@@ -35,7 +36,6 @@ export interface LeaseOffer {
 
 /** A valid lease of another NameNode. */
 export interface FoundLease {
-  readonly ok: true
   readonly offer: LeaseOffer
   /** The `mzxid` of the lease znode, which changes with every renewal. */
   readonly zxid: number
@@ -195,12 +195,12 @@ export class LeaseZnode {
   }
 
   /** Reads the lease of another NameNode. Fails if it has no valid lease. */
-  read(namenodeId: string): Promise<FoundLease | Failure> {
+  read(namenodeId: string): Promise<Result<FoundLease>> {
     const client = this.#options.client()
     const none = `the controller of ${namenodeId} has offered no lease`
     return new Promise(resolve => {
-      const fail = (reason: string): void => resolve({ ok: false, reason })
-      if (client === undefined) return fail('there is no session with the coordination service')
+      if (client === undefined)
+        return resolve(fail('there is no session with the coordination service'))
       let crumbZxid: number | undefined
       client.submit({ kind: 'exists', path: this.#crumbPath, watch: undefined }, (_error, stat) => {
         crumbZxid = stat?.mzxid
@@ -209,14 +209,14 @@ export class LeaseZnode {
         { kind: 'getData', path: leasePath(this.#options.parentPath, namenodeId) },
         (error, found) => {
           if (error !== undefined && error.codeName !== 'noNode') {
-            return fail(`its lease cannot be read (${error.codeName})`)
+            return resolve(fail(`its lease cannot be read (${error.codeName})`))
           }
           const offer = decodeOffer(found?.data ?? undefined)
-          if (found === undefined || offer === undefined) return fail(none)
+          if (found === undefined || offer === undefined) return resolve(fail(none))
           const zxid = found.stat.mzxid
           const isValid = offer.crumb === String(crumbZxid) || zxid === crumbZxid
-          if (!isValid) return fail(`${none} since that NameNode became active`)
-          resolve({ ok: true, offer, zxid })
+          if (!isValid) return resolve(fail(`${none} since that NameNode became active`))
+          resolve(succeed({ offer, zxid }))
         },
       )
     })

@@ -1,6 +1,7 @@
 import { HAServiceProtocol, IpcError, NamenodeProtocol, RemoteException } from '@baton/hadoop'
 import type { IpcClient, NamespaceInfo } from '@baton/hadoop'
-import type { Runtime } from '@baton/runtime'
+import type { Result, Runtime } from '@baton/runtime'
+import { fail, succeed } from '@baton/runtime'
 import type { ZkfcConfig } from '../config/config.ts'
 import { deriveHeldRole } from '../core/lease/held-role.ts'
 import type { ZkFailoverController } from '../core/controller/zk-failover-controller.ts'
@@ -9,7 +10,7 @@ import { addressOf } from '../config/ha-service-target.ts'
 import type { HaServiceTarget } from '../config/ha-service-target.ts'
 import type { EventSender } from '../history/event-sender.ts'
 import { LeaseIo } from './lease-io.ts'
-import type { Failure, JournalQuorum } from './journal-quorum.ts'
+import type { JournalQuorum } from './journal-quorum.ts'
 import { LeaseWatch } from './lease-watch.ts'
 import { leasePath, LeaseZnode } from './lease-znode.ts'
 import { isHostSilent } from './silent-host.ts'
@@ -96,19 +97,21 @@ const OWN_NAMENODE_MS_MAX = 5000
 async function fetchNamespace(
   { address }: HaServiceTarget,
   ipc: IpcClient,
-): Promise<{ readonly ok: true; readonly info: NamespaceInfo } | Failure> {
-  const fail = (what: string): Failure => ({ ok: false, reason: `our own NameNode ${what}` })
+): Promise<Result<NamespaceInfo>> {
   const limits = { rpcTimeoutMs: OWN_NAMENODE_MS_MAX, connectTimeoutMs: OWN_NAMENODE_MS_MAX }
   try {
     const status = await ipc.call(address, HAServiceProtocol.getServiceStatus, {}, limits)
     if (!status.readyToBecomeActive && status.state !== 'active') {
-      return fail(`is not ready: ${status.notReadyReason ?? 'it does not say why'}`)
+      return fail(
+        `our own NameNode is not ready: ${status.notReadyReason ?? 'it does not say why'}`,
+      )
     }
     const { info } = await ipc.call(address, NamenodeProtocol.versionRequest, {}, limits)
-    return { ok: true, info }
+    return succeed(info)
   } catch (error) {
-    if (error instanceof RemoteException) return fail(`says: ${error.shortMessage}`)
-    if (error instanceof IpcError) return fail(`does not answer: ${error.message}`)
+    if (error instanceof RemoteException)
+      return fail(`our own NameNode says: ${error.shortMessage}`)
+    if (error instanceof IpcError) return fail(`our own NameNode does not answer: ${error.message}`)
     throw error
   }
 }

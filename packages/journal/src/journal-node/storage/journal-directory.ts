@@ -118,10 +118,10 @@ export class JournalDirectory {
     const bytes = await this.readSmall(path)
     if (bytes === undefined) return undefined
     const found = decodeVersion(bytes)
-    if (typeof found === 'string') throw this.inconsistent(`${path} ${found}`)
-    const why = layoutProblem(found.layoutVersion)
+    if (!found.ok) throw this.inconsistent(`${path} ${found.reason}`)
+    const why = layoutProblem(found.value.layoutVersion)
     if (why !== undefined) throw new JournalError('incorrectVersion', `${path} ${why}`)
-    return found
+    return found.value
   }
 
   /** Durably removes a directory and everything in it. */

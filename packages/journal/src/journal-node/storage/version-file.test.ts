@@ -8,7 +8,7 @@ const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text)
 
 test('the VERSION file is the same as that of Hadoop, apart from the timestamp', () => {
   const java = javaFile('VERSION')
-  expect(decodeVersion(java)).toEqual(INFO)
+  expect(decodeVersion(java).value).toEqual(INFO)
   const writtenMs = Date.parse('2026-11-22T15:51:01Z')
   expect(Buffer.from(encodeVersion(INFO, writtenMs)).equals(java)).toBe(true)
 })
@@ -31,21 +31,24 @@ test('unusual property syntax in a VERSION file is parsed as in Java', () => {
     'more',
   ]
   const info = { layoutVersion: -67, namespceID: 7, clusterID: 'CID:1Abc', cTime: 0 }
-  expect(decodeVersion(bytesOf(odd.join('\n')))).toEqual(info)
+  expect(decodeVersion(bytesOf(odd.join('\n'))).value).toEqual(info)
 })
 
 test('a cluster id with special characters survives writing and reading', () => {
   for (const clusterID of ['a:b=c#d!e\\f', ' lead', 'Zürich']) {
-    expect(decodeVersion(encodeVersion({ ...INFO, clusterID }, 0))).toEqual({ ...INFO, clusterID })
+    expect(decodeVersion(encodeVersion({ ...INFO, clusterID }, 0)).value).toEqual({
+      ...INFO,
+      clusterID,
+    })
   }
 })
 
 test('parsing an invalid VERSION file returns the reason why it is invalid', () => {
   const text = Buffer.from(encodeVersion(INFO, 0)).toString()
   const change = (from: string, to: string): unknown =>
-    decodeVersion(bytesOf(text.replace(from, to)))
+    decodeVersion(bytesOf(text.replace(from, to))).reason
   expect(change('JOURNAL_NODE', 'NAME_NODE')).toContain('has storage type NAME_NODE')
   expect(change('cTime', 'time')).toBe('lacks cTime')
   expect(change('-67', 'x')).toBe('has a non-numeric value for layoutVersion')
-  expect(decodeVersion(bytesOf(''))).toContain('lacks storageType')
+  expect(decodeVersion(bytesOf('')).reason).toContain('lacks storageType')
 })

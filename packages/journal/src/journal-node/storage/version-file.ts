@@ -2,8 +2,9 @@
  * Reads and writes `VERSION`, the Java properties file that identifies a journal's namespace. The
  * reader accepts any order and any escapes, because Hadoop writes the keys in hash table order.
  */
+import type { Result } from '@baton/runtime'
 import type { StorageInfo } from '@baton/hadoop'
-import { javaDate, parseProperties } from '@baton/runtime'
+import { fail, javaDate, parseProperties, succeed } from '@baton/runtime'
 
 const STORAGE_TYPE = 'JOURNAL_NODE'
 const INT = /^-?\d{1,10}$/
@@ -33,26 +34,26 @@ function hex(char: string): string {
 }
 
 /** Parses a VERSION file, or returns the reason why it is not valid for a JournalNode. */
-export function decodeVersion(bytes: Uint8Array): StorageInfo | string {
+export function decodeVersion(bytes: Uint8Array): Result<StorageInfo> {
   const lines = parseProperties(new TextDecoder('latin1').decode(bytes))
   const properties = new Map(lines.map(({ key, value }) => [key, value]))
   const type = properties.get('storageType')
   if (type !== undefined && type !== STORAGE_TYPE) {
-    return `has storage type ${type}, but ${STORAGE_TYPE} is expected`
+    return fail(`has storage type ${type}, but ${STORAGE_TYPE} is expected`)
   }
   const wanted = ['storageType', 'namespaceID', 'clusterID', 'cTime', 'layoutVersion']
   const missing = wanted.filter(key => !properties.has(key))
-  if (missing.length > 0) return `lacks ${missing.join(', ')}`
+  if (missing.length > 0) return fail(`lacks ${missing.join(', ')}`)
   const readProperty = (key: string): string => properties.get(key) ?? ''
   const wrong = [
     ...['namespaceID', 'layoutVersion'].filter(key => !INT.test(readProperty(key))),
     ...['cTime'].filter(key => !LONG.test(readProperty(key))),
   ]
-  if (wrong.length > 0) return `has a non-numeric value for ${wrong.join(', ')}`
-  return {
+  if (wrong.length > 0) return fail(`has a non-numeric value for ${wrong.join(', ')}`)
+  return succeed({
     layoutVersion: Number(readProperty('layoutVersion')),
     namespceID: Number(readProperty('namespaceID')),
     clusterID: readProperty('clusterID'),
     cTime: Number(readProperty('cTime')),
-  }
+  })
 }

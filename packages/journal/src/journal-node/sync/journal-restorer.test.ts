@@ -21,8 +21,8 @@ function peer(host: string, writerEpoch: number, ...logs: readonly Log[]): PeerJ
 
 function chosen(...told: readonly PeerJournal[]): readonly string[] {
   const wanted = wantedSegments(told)
-  if (typeof wanted === 'string') throw new Error(wanted)
-  return wanted.map(({ from, orFrom, firstTxid, lastTxid, isInProgress }) => {
+  if (!wanted.ok) throw new Error(wanted.reason)
+  return wanted.value.map(({ from, orFrom, firstTxid, lastTxid, isInProgress }) => {
     const state = isInProgress ? ' open' : ''
     const hosts = [from, ...orFrom].map(({ address }) => address.host)
     return `${firstTxid}-${lastTxid}${state} of ${hosts.join(' or ')}`
@@ -62,7 +62,7 @@ describe('choosing the segments to restore', () => {
 
 describe('nothing is restored', () => {
   test('nothing is restored if the finalized copies of a segment conflict', () => {
-    expect(wantedSegments([peer('a', 1, [1, 4]), peer('b', 1, [1, 5])])).toBe(
+    expect(wantedSegments([peer('a', 1, [1, 4]), peer('b', 1, [1, 5])]).reason).toBe(
       'a:8485 has finalized 1-4, b:8485 has finalized 1-5: the journal is not restored' +
         ' because these copies conflict',
     )
@@ -71,7 +71,7 @@ describe('nothing is restored', () => {
   test('nothing is restored if a peer belongs to another namespace', () => {
     const foreign = peer('b', 1, [1, 4])
     const info = { ...foreign.info, clusterID: 'c2' }
-    expect(wantedSegments([peer('a', 1, [1, 4]), { ...foreign, info }])).toBe(
+    expect(wantedSegments([peer('a', 1, [1, 4]), { ...foreign, info }]).reason).toBe(
       'b:8485 belongs to another namespace',
     )
   })

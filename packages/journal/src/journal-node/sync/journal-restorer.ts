@@ -13,8 +13,8 @@
  */
 import { INVALID_TXID } from '@baton/hadoop'
 import type { RemoteEditLog } from '@baton/hadoop'
-import { assert, formatAddress } from '@baton/runtime'
-import type { Clock, Logger } from '@baton/runtime'
+import { assert, fail, formatAddress, succeed } from '@baton/runtime'
+import type { Clock, Logger, Result } from '@baton/runtime'
 import { segmentUrl } from '../../core/edit-log/segment-url.ts'
 import { FetchError } from '../../edit-log/http-get.ts'
 import { majorityOf } from '../../core/writer/quorum-call.ts'
@@ -85,8 +85,9 @@ export async function restore(
   if (told.length === 0 && silent.every(({ isBlank }) => isBlank)) return { kind: 'fresh' }
   const neededCount = majorityOf(peers.all.length)
   if (told.length < neededCount) return { kind: 'waiting', why: missing(neededCount, told, silent) }
-  const wanted = wantedSegments(told)
-  if (typeof wanted === 'string') return { kind: 'waiting', why: wanted }
+  const choice = wantedSegments(told)
+  if (!choice.ok) return { kind: 'waiting', why: choice.reason }
+  const wanted = choice.value
   const { openedMs } = journal
   if (memory.firstSample?.openedMs !== openedMs) {
     memory.firstSample = { openedMs, lastTxid: lastTxidOf(told) }
@@ -154,27 +155,28 @@ function noNewSegment(lastTxid: number): string {
 }
 
 /**
- * Chooses which copy of each segment to download from the other JournalNodes. If their data
- * conflicts, returns a text that describes the conflict instead.
+ * Chooses which copy of each segment to download from the other JournalNodes. Fails if their data
+ * conflicts.
  */
-export function wantedSegments(told: readonly PeerJournal[]): readonly WantedSegment[] | string {
+export function wantedSegments(told: readonly PeerJournal[]): Result<readonly WantedSegment[]> {
   const [first] = told
   const foreign = told.find(
     ({ info }) =>
       info.namespceID !== first?.info.namespceID || info.clusterID !== first.info.clusterID,
   )
-  if (foreign !== undefined) return `${formatAddress(foreign.address)} belongs to another namespace`
+  if (foreign !== undefined)
+    return fail(`${formatAddress(foreign.address)} belongs to another namespace`)
   const chosen = new Map<number, WantedSegment>()
   for (const from of told) {
     for (const log of from.logs) {
       const wanted = toWantedSegment(from, log)
       const other = chosen.get(wanted.firstTxid)
       const conflict = other === undefined ? undefined : describeConflict(other, wanted)
-      if (conflict !== undefined) return conflict
+      if (conflict !== undefined) return fail(conflict)
       chosen.set(wanted.firstTxid, other === undefined ? wanted : chooseBetterCopy(other, wanted))
     }
   }
-  return withoutOverlaps([...chosen.values()].sort((a, b) => a.firstTxid - b.firstTxid))
+  return succeed(withoutOverlaps([...chosen.values()].sort((a, b) => a.firstTxid - b.firstTxid)))
 }
 
 function toWantedSegment(from: PeerJournal, log: RemoteEditLog): WantedSegment {

@@ -86,8 +86,8 @@ function peers(uri: string): JournalPeers {
   return { ...parseQuorumUri(uri), nameServiceId: undefined }
 }
 
-const othersIn = (found: Quorum | string): unknown =>
-  typeof found === 'string' ? found : found.others.map(({ host }) => host).join(', ')
+const othersIn = found =>
+  found.ok ? found.value.others.map(({ host }) => host).join(', ') : found.reason
 
 describe('finding this JournalNode in its quorum', () => {
   test.each([
@@ -133,7 +133,7 @@ describe('finding this JournalNode in its quorum', () => {
     const own = { bound: { host: '0.0.0.0', port: 8485 }, toldHost: '0.0.0.0', local: ['10.0.0.9'] }
     const found = await findQuorum(networkOf({ jn1: ['10.0.0.1'] }), peers(URI), own)
     const list = 'none of jn1:8485, jn2:8485, jn3:8486 is port 8485 of an address of this machine'
-    expect(found).toBe(`${list}; jn2 cannot be resolved`)
+    expect(found.reason).toBe(`${list}; jn2 cannot be resolved`)
   })
 
   test('a JournalNode logs a warning and retries until its own host name resolves', async () => {

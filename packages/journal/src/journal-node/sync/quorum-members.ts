@@ -1,8 +1,8 @@
 /** Reads each journal's quorum from the configuration and finds this JournalNode in it. */
 import { COMMON_KEYS, configuredHostName, suffixed } from '@baton/hadoop'
 import type { Configuration } from '@baton/hadoop'
-import { formatAddress, NetworkError, parseAddress } from '@baton/runtime'
-import type { Address, Cancel, Clock, Logger, Network } from '@baton/runtime'
+import { fail, formatAddress, NetworkError, parseAddress, succeed } from '@baton/runtime'
+import type { Address, Cancel, Clock, Logger, Network, Result } from '@baton/runtime'
 
 const SHARED_EDITS = 'dfs.namenode.shared.edits.dir'
 const RESOLVER = 'dfs.namenode.edits.qjournals.resolver.impl'
@@ -130,7 +130,7 @@ export async function findQuorum(
   network: Pick<Network, 'resolve' | 'reverse'>,
   named: JournalPeers,
   own: OwnAddresses,
-): Promise<Quorum | string> {
+): Promise<Result<Quorum>> {
   const unresolved: string[] = []
   const resolve = async (host: string): Promise<readonly string[]> => {
     try {
@@ -147,10 +147,10 @@ export async function findQuorum(
     const isHere = address.port === own.bound.port && (await isOwn(address.host, own, resolve))
     if (!isHere) others.push(address)
   }
-  if (others.length < peers.all.length) return { peers, others }
+  if (others.length < peers.all.length) return succeed({ peers, others })
   const list = named.all.map(formatAddress).join(', ')
   const why = `none of ${list} is port ${own.bound.port} of an address of this machine`
-  return unresolved.length === 0 ? why : `${why}; ${unresolved.join(', ')} cannot be resolved`
+  return fail(unresolved.length === 0 ? why : `${why}; ${unresolved.join(', ')} cannot be resolved`)
 }
 
 async function isOwn(
@@ -205,20 +205,20 @@ export class QuorumSearch {
     const { network, clock, logger, own, onFound } = this.#options
     const found = await findQuorum(network, this.#peers, own())
     if (this.#isStopped) return
-    if (typeof found !== 'string') {
+    if (found.ok) {
       if (this.#lastLogged !== '') logger.info({}, 'this JournalNode has found itself in the list')
-      return onFound(found)
+      return onFound(found.value)
     }
-    if (found !== this.#lastLogged) {
+    if (found.reason !== this.#lastLogged) {
       const text =
         'this JournalNode does not find itself among those of the journal. It checks the list of' +
         ' JournalNodes again every 30 s. Until it finds its own address there, it does not fetch' +
         ' missed segments, and it is not restored after the loss of its disk. Behind NAT, set' +
         ' dfs.journalnode.rpc-address to its address in the list, and set' +
         ' dfs.journalnode.rpc-bind-host to the local address to listen on'
-      logger.warn({ why: found }, text)
+      logger.warn({ why: found.reason }, text)
     }
-    this.#lastLogged = found
+    this.#lastLogged = found.reason
     this.#cancel = clock.after(RETRY_MS, () => {
       this.#searching = this.#search()
     })

@@ -6,7 +6,7 @@ import {
   QJOURNAL_TIMEOUT_KEYS,
 } from '@baton/hadoop'
 import type { Configuration } from '@baton/hadoop'
-import type { QuorumTimeouts } from '../core/writer/inputs-and-effects.ts'
+import type { QuorumTimeouts } from './core/writer/inputs-and-effects.ts'
 
 /** The fields of `QuorumJournalOptions` that come from the configuration. */
 export interface ConfiguredQuorum {

@@ -1,6 +1,6 @@
 import { Configuration, ConfigurationError } from '@baton/hadoop'
 import { expect, test } from 'vitest'
-import { qjournalOptions, QUORUM_TIMEOUTS, readJournalNodeConfig } from '../index.ts'
+import { qjournalOptions, QUORUM_TIMEOUTS, readJournalNodeConfig } from './index.ts'
 
 test('the writer uses the defaults of Hadoop for an empty configuration', () => {
   expect(qjournalOptions(Configuration.fromEntries([]))).toEqual({

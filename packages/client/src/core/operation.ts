@@ -1,7 +1,7 @@
 /** The types of all operations and their results. */
 import type { ACL, ClientInfo, MultiRequestOp, MultiResult, Stat } from '@baton/jute'
 import type { CreateMode, CreateModeName } from './create-mode.ts'
-import type { Watch } from './core/watch-manager.ts'
+import type { Watch } from './watch-manager.ts'
 import type { ZooKeeperError } from './zookeeper-error.ts'
 
 /** Options of every call. The call rejects when the signal aborts or the timeout expires. */

@@ -2,7 +2,6 @@
  * Rejects unknown options at run time, for callers in plain JavaScript. Ignoring them would be
  * dangerous: a lock created with the invalid option `{ ephemeral: true }` would never be released.
  */
-import type { Clock } from '@baton/runtime'
 import type { CallOptions } from './operation.ts'
 
 /** An object with one key for each option in `T`. The compiler reports a key that is missing. */
@@ -33,17 +32,4 @@ export function checkOptions<T extends object>(
 ): void {
   const problem = optionsProblem(options, known)
   if (problem !== undefined) throw new RangeError(`${subject}: ${problem}`)
-}
-
-/**
- * Lets several requests share one timeout. The returned function gives the options for the next
- * request, with the time that remains.
- */
-export function sharedDeadline(
-  clock: Pick<Clock, 'now'>,
-  { signal, timeoutMs }: CallOptions,
-): () => CallOptions {
-  if (timeoutMs === undefined) return () => ({ signal })
-  const dueAt = clock.now() + timeoutMs
-  return () => ({ signal, timeoutMs: Math.max(0, dueAt - clock.now()) })
 }

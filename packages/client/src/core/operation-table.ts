@@ -18,7 +18,7 @@ import { CALL_OPTIONS, optionsProblem } from './options.ts'
 import type { OptionNames } from './options.ts'
 import { pathProblem } from './paths.ts'
 import type { Chroot } from './paths.ts'
-import type { Watch, WatchKind } from './core/watch-manager.ts'
+import type { Watch, WatchKind } from './watch-manager.ts'
 import { MultiError, ZooKeeperError } from './zookeeper-error.ts'
 
 export interface Registration {

@@ -5,7 +5,7 @@
  */
 import { Effects, unreachable, type Core } from '@baton/runtime'
 import { isFieldSet } from '@bufbuild/protobuf'
-import { RpcSaslSchema, type RpcSasl, type RpcSaslAuth } from '../../protocol/gen/rpc_pb.ts'
+import { RpcSaslSchema, type RpcSasl, type RpcSaslAuth } from '../protocol/gen/rpc_pb.ts'
 import {
   SASL_CHALLENGE,
   SASL_INITIATE,
@@ -13,8 +13,8 @@ import {
   SASL_RESPONSE,
   SASL_STATE_NAMES,
   SASL_SUCCESS,
-} from '../../ipc/rpc-constants.ts'
-import type { SaslMessage } from '../../ipc/rpc-messages.ts'
+} from '../ipc/rpc-constants.ts'
+import type { SaslMessage } from '../ipc/rpc-messages.ts'
 import { GssError } from '@baton/security'
 import { CLASS_ACCESS, CLASS_SASL, SaslError } from '@baton/security'
 

@@ -1,0 +1,40 @@
+/*
+ * A lint rule for imports between the folders of one package. They must point down, in the order
+ * that `.oxlint.config.mjs` gives. `core/` may import only types from outside itself.
+ */
+import { dirname, resolve } from 'node:path'
+
+const SOURCE = /\/packages\/([^/]+)\/src\/(?:([^/]+)\/)?/
+
+/** Returns why the import is forbidden, or undefined. A file directly in `src` has no folder. */
+function findProblem({ from, to, order, isTypeOnly }) {
+  if (from === to) return undefined
+  if (from === 'core') return isTypeOnly ? undefined : 'core/ may import only types from outside.'
+  if (from === undefined || to === undefined || order === undefined) return undefined
+  const rank = folder => (order.includes(folder) ? order.indexOf(folder) : Infinity)
+  if (rank(to) < rank(from)) return undefined
+  return `${from}/ must not import from ${to}/. See FOLDERS in .oxlint.config.mjs.`
+}
+
+const importsPointDown = {
+  meta: { schema: [{ type: 'object' }] },
+  create({ filename, options: [folders], report }) {
+    const [, name, from] = SOURCE.exec(filename)
+    const order = folders[name]?.split(' ')
+    const check = node => {
+      if (!node.source?.value?.startsWith('.')) return
+      const to = SOURCE.exec(resolve(dirname(filename), node.source.value))?.[2]
+      const isTypeOnly = (node.importKind ?? node.exportKind) === 'type'
+      const message = findProblem({ from, to, order, isTypeOnly })
+      if (message !== undefined) report({ node, message })
+    }
+    return {
+      ImportDeclaration: check,
+      ImportExpression: check,
+      ExportAllDeclaration: check,
+      ExportNamedDeclaration: check,
+    }
+  },
+}
+
+export default { meta: { name: 'baton' }, rules: { 'imports-point-down': importsPointDown } }
