@@ -19,7 +19,7 @@ test('baton switchover --dry-run says that a switchover would work, and changes 
 })
 
 test("baton switchover makes the standby active, verifies the result, and records the operator's reason in the history", async () => {
-  const args = ['switchover', '--to', 'nn2', '--reason', 'new disks\nin nn1']
+  const args = ['switchover', 'nn2', '--reason', 'new disks\nin nn1']
   const { exitCode, stdout, text } = await rig.baton(args)
   expect(text).toMatch(/nn2 is active, nn1 is standby\. No NameNode was active for [\d.]+ m?s\n$/)
   expect(stdout).toMatch(/^mycluster/)

@@ -1,9 +1,10 @@
 /** Declares `baton` itself, and runs a command line. */
 import { BUILD, nearest } from '@baton/runtime'
 import { DEPLOY_DIRECTORY, versionText } from './shared/about.ts'
-import { BatonCommand } from './shared/command-line/baton-command.ts'
+import { BatonCommand, type Context } from './shared/command-line/baton-command.ts'
 import { UsageError } from './shared/command-line/errors.ts'
 import { parseGenericOptions, refuseScriptOption } from './shared/command-line/generic-options.ts'
+import type { GenericOptions } from './shared/command-line/generic-options.ts'
 import type { CliIo } from './shared/io/cli-io.ts'
 
 /** Maps the name of each command to a function that loads its declaration. */
@@ -67,17 +68,28 @@ export async function runProgram(
     if (!Object.hasOwn(commands, name)) {
       refuseUnknownCommand(leading.rest, Object.keys(commands))
       const program = await loadProgram(commands, VERSION_FLAGS.has(name) ? [] : undefined)
-      return await program.execute(leading.rest, io, leading)
+      return await program.execute(leading.rest, createContext(io, leading))
     }
     // Generic options may come before or directly after the command's name, so parse them again
     // without that name. If an option is repeated, its last value wins.
     const generic = parseGenericOptions(argv.toSpliced(argv.length - leading.rest.length, 1))
     const program = await loadProgram(commands, [name])
-    return await program.execute([name, ...generic.rest], io, generic)
+    return await program.execute([name, ...generic.rest], createContext(io, generic))
   } catch (error) {
     const text = error instanceof Error ? error.stack : String(error)
     io.stderr(error instanceof UsageError ? `error: ${error.message}\n` : `baton: ${text}\n`)
     return EXIT_FAILED
+  }
+}
+
+function createContext(io: CliIo, generic: GenericOptions): Context {
+  return {
+    io,
+    generic,
+    reportOtherError: async (error, command) => {
+      const { reportExpectedError } = await import('./expected-errors.ts')
+      return reportExpectedError(error, command, { io, generic })
+    },
   }
 }
 

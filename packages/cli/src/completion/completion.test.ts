@@ -26,6 +26,7 @@ test('the manual page covers every command and contains no path of the build mac
   for (const name of ['haadmin', 'zkcli', 'zkfc', 'journalnode', 'journal', 'server', 'demo']) {
     expect(page).toContain(`\n.SS baton ${name}\n`)
   }
+  expect(page).toMatch(/\n\.SS baton server backup\n[^]*\\fB\\-\\-compression <choice>/)
   expect(page).toContain('baton\\-ha/deploy')
   expect(page).not.toContain(process.cwd().replaceAll('-', '\\-'))
 })

@@ -24,7 +24,7 @@ export function explainCommand(): BatonCommand {
     .notes(`
 It reads the same events as baton history.`)
     .exitCodes(`
-0; 1 if no events can be read, or if there is no
-such change; 2 for wrong arguments or configuration.`)
+0; 1 if no events can be read, or if there is no such change; 2 for wrong arguments or
+configuration.`)
     .runsLazily(async () => (await import('../history/history.ts')).runExplain)
 }

@@ -41,6 +41,25 @@ describe('state queries', () => {
     },
   )
 
+  test.each(['-getAllServiceState', '-getServiceState nn2'])(
+    '%s needs no -ns if dfs.internal.nameservices names one nameservice',
+    async args => {
+      const several = { 'dfs.nameservices': 'remote,mycluster' }
+      expect((await manual(args, several)).stderr).toContain('re-run with the -ns option')
+      const internal = { ...several, 'dfs.internal.nameservices': 'mycluster' }
+      expect(await manual(args, internal)).toEqual({ ...(await manual(args)), rc: 0 })
+    },
+  )
+
+  test('-ns is still required if dfs.nameservice.id contradicts dfs.internal.nameservices', async () => {
+    const { rc, stderr } = await manual('-getServiceState nn2', {
+      'dfs.nameservices': 'remote,mycluster',
+      'dfs.internal.nameservices': 'mycluster',
+      'dfs.nameservice.id': 'remote',
+    })
+    expect([rc, stderr]).toEqual([255, expect.stringContaining('re-run with the -ns option')])
+  })
+
   test('-getServiceState and -checkHealth print JSON with --json', async () => {
     cluster.nn2.notReadyReason = 'safe mode'
     const state = await manual('-getServiceState nn2 --json')

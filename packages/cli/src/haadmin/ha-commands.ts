@@ -116,12 +116,11 @@ function isCallError(error: unknown): error is Error {
 }
 
 function allTargets(run: HaAdminRun): readonly HaTarget[] {
-  const ids = getNameServiceIds(run.conf)
-  const configured = run.conf.getTrimmed('dfs.nameservice.id')
-  const nameserviceId = run.nameserviceId ?? configured ?? (ids.length === 1 ? ids[0] : undefined)
-  if (nameserviceId === undefined && ids.length > 1) {
-    onlyNameServiceId(run.conf) // This throws an error that mentions -ns.
-  }
+  const isAnyConfigured = getNameServiceIds(run.conf).length > 0
+  const nameserviceId =
+    run.nameserviceId ??
+    run.conf.getTrimmed('dfs.nameservice.id') ??
+    (isAnyConfigured ? onlyNameServiceId(run.conf) : undefined)
   if (nameserviceId === undefined) return []
   return getNameNodeIds(run.conf, nameserviceId).map(id =>
     resolveTarget(run.conf, nameserviceId, id),

@@ -8,8 +8,8 @@ import {
 import type { Network } from '@baton/runtime'
 
 /**
- * Looks up a NameNode in the configuration. If `nameserviceId` is undefined, the only configured
- * nameservice is used. Throws `ConfigurationError` if the lookup fails.
+ * Looks up a NameNode in the configuration. If `nameserviceId` is undefined, the only nameservice
+ * of this cluster is used. Throws `ConfigurationError` if the lookup fails.
  */
 export function resolveTarget(
   conf: Configuration,

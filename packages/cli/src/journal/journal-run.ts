@@ -1,7 +1,12 @@
 /**
  * Shared code of the `baton journal` commands: selects the journal and queries its JournalNodes.
  */
-import { openKerberosLogIn, openWebAccess, requireOffered } from '@baton/hadoop'
+import {
+  internalNameServiceId,
+  openKerberosLogIn,
+  openWebAccess,
+  requireOffered,
+} from '@baton/hadoop'
 import type { Configuration, LogIn } from '@baton/hadoop'
 import { askPeer, httpFetch, resolveJournalNodes, peersOf } from '@baton/journal'
 import type { JournalPeers, PeerJournal, PeerTools, SegmentFetch, SilentPeer } from '@baton/journal'
@@ -29,7 +34,7 @@ export interface JournalRun {
   readonly options: JournalOptions
 }
 
-/** Selects the journal that `-ns` or `--journal` names, or the only configured journal. */
+/** Selects the journal that `-ns` or `--journal` names, or the only journal of this cluster. */
 export async function selectJournal(run: JournalRun): Promise<JournalPeers> {
   const { conf, io, options } = run
   requireOffered(conf, ['rpc'])
@@ -53,6 +58,9 @@ export async function selectJournal(run: JournalRun): Promise<JournalPeers> {
     throw new InputError(`${wanted}: dfs.namenode.shared.edits.dir ${known}`)
   }
   if (found.length === 1) return resolved(run, only)
+  const internal = internalNameServiceId(conf)
+  const [own, ...more] = found.filter(({ nameServiceId }) => nameServiceId === internal)
+  if (internal !== undefined && own !== undefined && more.length === 0) return resolved(run, own)
   throw new InputError(`several journals (${ids}): name one with -ns, or with --journal ID`)
 }
 

@@ -188,6 +188,19 @@ describe('baton journal', () => {
     expect(stdout).toMatch(/\n1-4 .* the same\n5-7 .* the same\n8-[89], in progress .* the same\n$/)
   })
 
+  test('ls needs no -ns if dfs.internal.nameservices names one nameservice', async () => {
+    const ls = (...more) => {
+      const pairs = [
+        'dfs.nameservices=remote,here',
+        `dfs.namenode.shared.edits.dir.remote=${shared}-remote`,
+        `dfs.namenode.shared.edits.dir.here=${shared}`,
+      ]
+      return run([...[...pairs, ...more].flatMap(pair => ['-D', pair]), 'journal', 'ls', '--json'])
+    }
+    expect((await ls()).stderr).toContain('several journals')
+    expect(JSON.parse((await ls('dfs.internal.nameservices=here')).stdout).journal).toBe('ns1')
+  })
+
   test('every subcommand shows the same help', async () => {
     const help = await baton('--help')
     expect(help.stdout).toContain('baton journal --conf ./conf ls')

@@ -72,9 +72,8 @@ environment and from java.env beside zoo.cfg. Keys in zoo.cfg take precedence.
 
 SIGTERM and SIGINT stop it.`)
     .exitCodes(`
-0 after a stop; 1 if it could not start or continue (with
---ensemble: if a server could not start, or all have ended); 2 for a wrong zoo.cfg, myid or --dir, or
-wrong arguments.`)
+0 after a stop; 1 if it could not start or continue (with --ensemble: if a server could not
+start, or all have ended); 2 for a wrong zoo.cfg, myid or --dir, or wrong arguments.`)
     .formatsUsageErrors(message => `${message}\nUsage: baton server ${USAGE}\n`)
     .runsLazily(async () => (await import('./server.ts')).runServer)
 }

@@ -54,8 +54,26 @@ export function misspeltNameService(
   )
 }
 
-/** Returns the ID of the only nameservice. Throws if there is none or more than one. */
+/**
+ * Returns the nameservice of this cluster if `dfs.internal.nameservices` names exactly one. The other
+ * nameservices then belong to remote clusters. Returns undefined if `dfs.nameservice.id` contradicts it.
+ */
+export function internalNameServiceId(conf: Configuration): string | undefined {
+  const [only, ...others] = new Set(conf.getTrimmedStrings('dfs.internal.nameservices'))
+  if (only === undefined || others.length > 0) return undefined
+  const local = conf.getTrimmed('dfs.nameservice.id') ?? ''
+  return getNameServiceIds(conf).includes(only) && (local === '' || local === only)
+    ? only
+    : undefined
+}
+
+/**
+ * Returns the ID of the only nameservice, or of the only one that belongs to this cluster. Throws if
+ * there is none or more than one.
+ */
 export function onlyNameServiceId(conf: Configuration): string {
+  const internal = internalNameServiceId(conf)
+  if (internal !== undefined) return internal
   const ids = getNameServiceIds(conf)
   const [only] = ids
   if (only !== undefined && ids.length === 1) return only

@@ -1,4 +1,9 @@
-import { ConfigurationError, getNameServiceIds, type Configuration } from '@baton/hadoop'
+import {
+  ConfigurationError,
+  getNameServiceIds,
+  internalNameServiceId,
+  type Configuration,
+} from '@baton/hadoop'
 
 /** Returns an error if `-ns` names a nameservice that is not in the configuration. */
 export function problemOfNameservice(
@@ -11,7 +16,8 @@ export function problemOfNameservice(
 
 /**
  * Chooses the nameservice that a command works on. `-ns` takes precedence, followed by
- * `dfs.nameservice.id`. If neither is set, the configuration must define exactly one nameservice.
+ * `dfs.nameservice.id`. If neither is set, `dfs.nameservices` or `dfs.internal.nameservices` must
+ * name exactly one.
  * Throws `ConfigurationError` if no nameservice can be chosen.
  */
 export function oneNameservice(conf: Configuration, named: string | undefined): string {
@@ -19,7 +25,8 @@ export function oneNameservice(conf: Configuration, named: string | undefined): 
   if (unknown !== undefined) throw unknown
   const known = getNameServiceIds(conf)
   const own = conf.getTrimmed('dfs.nameservice.id') ?? ''
-  const found = named ?? (known.includes(own) ? own : known.length === 1 ? known[0] : undefined)
+  const only = known.length === 1 ? known[0] : internalNameServiceId(conf)
+  const found = named ?? (known.includes(own) ? own : only)
   if (found !== undefined) return found
   if (known.length === 0) throw new ConfigurationError(['dfs.nameservices names no nameservice'])
   throw new ConfigurationError([

@@ -19,10 +19,23 @@ import type { Handler, JavaStyleHandler } from './invocation.ts'
 
 const HELP_FLAGS: ReadonlySet<string> = new Set(['--help', '-help', '-h'])
 
-/** The state of one run of the program, which a command shares with its subcommands. */
-interface Run {
+/** The command that has thrown an error. */
+export interface FailedCommand {
+  /** The command's name, such as `baton txnlog show`. */
+  readonly name: string
+  readonly usageExitCode: number
+}
+
+/** What the program supplies to the commands. */
+export interface Context {
   readonly io: CliIo
   readonly generic: GenericOptions
+  /** Reports an error that is not one of `errors.ts` and returns the exit code, or throws it again. */
+  readonly reportOtherError: (error: Error, command: FailedCommand) => Promise<number>
+}
+
+/** The state of one run of the program, which a command shares with its subcommands. */
+interface Run extends Context {
   /** The innermost command that has been selected so far. Errors are reported in its name. */
   selected: BatonCommand
   exitCode: number
@@ -112,8 +125,8 @@ export class BatonCommand extends Command {
   }
 
   /** Parses `argv`, runs the selected command, and resolves with its exit code. */
-  async execute(argv: readonly string[], io: CliIo, generic: GenericOptions): Promise<number> {
-    const run: Run = { io, generic, selected: this, exitCode: EXIT.ok }
+  async execute(argv: readonly string[], context: Context): Promise<number> {
+    const run: Run = { ...context, selected: this, exitCode: EXIT.ok }
     this.#join(run)
     try {
       await this.parseAsync(argv, { from: 'user' })
@@ -226,7 +239,7 @@ export class BatonCommand extends Command {
   }
 
   /** Prints an error of this command and returns the exit code. Throws an unexpected error again. */
-  async #report(error: Error, { io, generic }: Run): Promise<number> {
+  async #report(error: Error, { io, reportOtherError }: Run): Promise<number> {
     const name = this.fullName
     const usageExitCode = this.#usageExitCode
     if (error instanceof UsageError) {
@@ -237,8 +250,7 @@ export class BatonCommand extends Command {
       io.stderr(`${name}: ${error.message}\n`)
       return error instanceof InputError ? usageExitCode : EXIT.problem
     }
-    const { reportExpectedError } = await import('./expected-errors.ts')
-    return reportExpectedError(error, { io, generic, name, usageExitCode })
+    return reportOtherError(error, { name, usageExitCode })
   }
 
   /** A subcommand adds its usage line, because the help of its parent does not show that line. */

@@ -6,20 +6,11 @@ import { ZooKeeperError } from '@baton/client'
 import { ConfigurationError, GssError } from '@baton/hadoop'
 import { DiskError, NetworkError } from '@baton/runtime'
 import { ConfigError, PersistenceError } from '@baton/server'
-import { missingConfigurationHint } from '../cluster/load-configuration.ts'
-import type { CliIo } from '../io/cli-io.ts'
-import { ArgumentError } from '../zookeeper/errors.ts'
-import { NoServerError } from '../zookeeper/session.ts'
-import { EXIT } from './exit-codes.ts'
-import type { GenericOptions } from './generic-options.ts'
-
-interface FailedCommand {
-  readonly io: CliIo
-  readonly generic: GenericOptions
-  /** The command's name, such as `baton txnlog show`. */
-  readonly name: string
-  readonly usageExitCode: number
-}
+import { missingConfigurationHint } from './shared/cluster/load-configuration.ts'
+import { ArgumentError } from './shared/zookeeper/errors.ts'
+import { NoServerError } from './shared/zookeeper/session.ts'
+import { EXIT } from './shared/command-line/exit-codes.ts'
+import type { Context, FailedCommand } from './shared/command-line/baton-command.ts'
 
 const FAILURES = [
   PersistenceError,
@@ -31,8 +22,11 @@ const FAILURES = [
 ]
 
 /** Prints the error and returns the exit code. Throws the error again if it is not expected. */
-export async function reportExpectedError(error: Error, failed: FailedCommand): Promise<number> {
-  const { io, generic, name, usageExitCode } = failed
+export async function reportExpectedError(
+  error: Error,
+  { name, usageExitCode }: FailedCommand,
+  { io, generic }: Pick<Context, 'io' | 'generic'>,
+): Promise<number> {
   if (error instanceof ConfigurationError || error instanceof GssError) {
     io.stderr(`${error.message}\n${await missingConfigurationHint(io, generic)}`)
     return usageExitCode
