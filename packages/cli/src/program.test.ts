@@ -50,6 +50,11 @@ test.each([
   expect(found).toEqual(await baton(other))
 })
 
+test('a command does not run after --conf= with an empty value', async () => {
+  const stderr = 'error: unexpected argument "--conf=" before the command\n'
+  expect(await baton('--conf= version')).toEqual({ rc: 1, stdout: '', stderr })
+})
+
 describe('subcommands of baton server', () => {
   test('an option before the subcommand is refused instead of being ignored', async () => {
     const { rc, stderr } = await baton('server --json check /none')

@@ -68,6 +68,10 @@ export async function runProgram(
     if (!Object.hasOwn(commands, name)) {
       refuseUnknownCommand(leading.rest, Object.keys(commands))
       const program = await loadProgram(commands, VERSION_FLAGS.has(name) ? [] : undefined)
+      // commander accepts `--conf=` and `--`, but the command must not run without its configuration.
+      program.hook('preSubcommand', () => {
+        throw new UsageError(`unexpected argument "${name}" before the command`)
+      })
       return await program.execute(leading.rest, createContext(io, leading))
     }
     // Generic options may come before or directly after the command's name, so parse them again
