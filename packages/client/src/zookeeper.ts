@@ -1,6 +1,7 @@
 import { ErrorCode, FRAME_BYTES_MAX } from '@baton/jute'
 import type { ACL, ClientInfo, Stat } from '@baton/jute'
 import { ClientCnxn } from './core/client-cnxn.ts'
+import { PING_MS_MAX } from './core/liveness.ts'
 import { parseConnectString } from './connect-string.ts'
 import type { CreateMode, CreateModeName } from './core/create-mode.ts'
 import { deleteRecursive, type DeleteRecursiveOptions } from './delete-recursive.ts'
@@ -69,6 +70,11 @@ export interface SessionOptions {
    * session timeout divided by the number of servers, but between 500 ms and 10 s.
    */
   readonly connectTimeoutMs?: number
+  /**
+   * The longest time between two pings of an idle session. The default is 10 s, and a third of the
+   * session timeout is never exceeded. More pings let a session survive a longer network outage.
+   */
+  readonly pingIntervalMs?: number
   /** The time limit of `close`. The default is a third of the session timeout, at most 5 s. */
   readonly closeTimeoutMs?: number
   /**
@@ -123,6 +129,7 @@ export const SESSION_OPTIONS: OptionNames<SessionOptions> = {
   auth: true,
   sasl: true,
   connectTimeoutMs: true,
+  pingIntervalMs: true,
   closeTimeoutMs: true,
   outstandingMax: true,
   outstandingBytesMax: true,
@@ -179,6 +186,7 @@ export class ZooKeeper {
       logsIn: options.sasl !== undefined,
       auth: options.auth ?? [],
       connectTimeoutMs: positive('connectTimeoutMs', options.connectTimeoutMs ?? share),
+      pingIntervalMs: positive('pingIntervalMs', options.pingIntervalMs ?? PING_MS_MAX),
       closeTimeoutMs: options.closeTimeoutMs ?? Math.min(5_000, sessionTimeoutMs / 3),
       outstandingMax: options.outstandingMax ?? OUTSTANDING_MAX,
       outstandingBytesMax: options.outstandingBytesMax ?? OUTSTANDING_BYTES_MAX,

@@ -44,6 +44,8 @@ export const PacketType = {
   leaderInfo: 17,
   ackEpoch: 18,
   informAndActivate: 19,
+  /** Baton's extension. A leader sends it only to a learner whose ACKEPOCH has `hostTimeoutMs`. */
+  hostTimeout: 100,
 } as const
 
 const packetNames = new Map<number, string>(
@@ -117,7 +119,12 @@ export const AckEpoch = record('AckEpoch', {
    * contains, so the leader must not send a TRUNC to an earlier zxid.
    */
   baseZxid: trailing(long),
+  /** The learner offers to give up on a leader whose host is unreachable for this long. 0: never. */
+  hostTimeoutMs: trailing(int),
 })
+
+/** The data of HOSTTIMEOUT: the timeout that the leader and its learners use from now on. */
+export const HostTimeout = record('HostTimeout', { timeoutMs: int })
 
 /**
  * The data of the packets COMMITANDACTIVATE and INFORMANDACTIVATE, which commit a reconfiguration.

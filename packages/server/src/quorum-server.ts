@@ -137,6 +137,7 @@ export class EnsembleMember {
     this.#driver = new ServerDriver(parts, recovered, {
       recent: parts.recent,
       quorum: () => this.#quorum,
+      hostTimeoutMs: () => this.#peer.role?.hostTimeoutMs ?? 0,
       learners: () => {
         const { role } = this.#peer
         return role instanceof Leading ? role.status() : undefined
@@ -176,6 +177,7 @@ export class EnsembleMember {
       auth,
       quorumNetwork:
         auth === undefined ? peerRuntime.network : new AuthenticatedNetwork({ ...login, auth }),
+      plainNetwork: runtime.network,
       logger: runtime.logger,
       warnings,
       config,

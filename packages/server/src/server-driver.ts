@@ -21,7 +21,10 @@ import { ReplicatedLog } from './storage/replicated-log.ts'
 import { SnapshotKeeper } from './serving/snapshot-keeper.ts'
 
 /** The behavior that differs between a standalone server and a member of an ensemble. */
-interface ServerKind extends Pick<ZooKeeperServerOptions, 'quorum' | 'learners' | 'onTurnEnd'> {
+interface ServerKind extends Pick<
+  ZooKeeperServerOptions,
+  'quorum' | 'hostTimeoutMs' | 'learners' | 'onTurnEnd'
+> {
   readonly recent: CommittedLog
   readonly peerView?: () => PeerView
   /** Is called when all txns up to `zxid` are durable on this server. */
@@ -52,6 +55,7 @@ export class ServerDriver implements RunningServer {
       unsyncedBytes: () => store.unsyncedBytes,
       isBlank: () => store.blank,
       quorum: kind.quorum,
+      hostTimeoutMs: kind.hostTimeoutMs,
       learners: kind.learners,
       onTurnEnd: kind.onTurnEnd,
     })

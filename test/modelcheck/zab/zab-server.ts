@@ -5,7 +5,8 @@
  *
  * The driver mirrors zab/leading.ts and zab/following.ts, one disk operation at a time. A txn is
  * durable at the input `synced`, an epoch at `saved`, and a truncation or snapshot at `replaced`.
- * There is no clock: everything happens at time 0, and a timeout is an input.
+ * There is no clock: everything happens at time 0, and a timeout is an input. That input may
+ * end a role in any state, so it also stands for the host timeout (`host-timeout.ts`).
  */
 import { PacketType } from '@baton/jute'
 import type { QuorumPacket } from '@baton/jute'
@@ -41,7 +42,7 @@ const LATE = 1e9
  * model identifies a txn by its zxid.
  */
 const TXN = Buffer.from([1])
-const LIMITS = { tickMs: 1_000, initLimitMs: 10_000, syncLimitMs: 5_000 }
+const LIMITS = { tickMs: 1_000, initLimitMs: 10_000, syncLimitMs: 5_000, hostTimeoutMs: 2_000 }
 
 /** Applies an input to `server`, in place. */
 export function stepZabServer(options: ZabOptions, server: ZabServer, input: ZabInput): ZabOutcome {

@@ -23,7 +23,7 @@
  *   c1 timeout 1s, c1 takes read-only               sets an option before the session is opened
  *   tell epochs | proposals     adds these events to the trace from now on
  *   run 2s
- *   show roles | histories | epochs | logs | reads /x
+ *   show roles | histories | epochs | logs | timeouts | reads /x
  */
 import { parseMs } from '../parse-ms.ts'
 import { EnsembleScenarioWorld } from './ensemble-scenario-world.ts'
@@ -180,6 +180,10 @@ const SHOWS = {
       const writes = world.narrator.writes(sid).join(', ') || 'no write'
       world.told.push(`${sid}${downOf(world, sid)}: ${writes}`)
     }
+  },
+  timeouts: world => {
+    const timeoutMs = sid => world.running.get(`s${sid}`)?.status().quorum.hostTimeoutMs ?? '-'
+    world.told.push(`host timeouts: ${world.sids.map(timeoutMs).join(', ')}`)
   },
   reads: async (world, words) => {
     for (const sid of world.sids) await ask(world, `c${sid}`, ['read', ...words])

@@ -20,6 +20,7 @@ export const SESSION_TIMEOUT_MS = 4_000
 const LIMITS = `tickTime=${TICK_MS}
 initLimit=10
 syncLimit=5
+baton.server.hostTimeoutMs=1000
 preAllocSize=16
 snapCount=150
 commitLogCount=60

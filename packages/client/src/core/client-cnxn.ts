@@ -38,6 +38,7 @@ export interface ClientCnxnOptions extends ConversationOptions {
   readonly random: Random
   readonly sessionTimeoutMs: number
   readonly connectTimeoutMs: number
+  readonly pingIntervalMs?: number
   readonly closeTimeoutMs: number
   readonly responseBytesMax: number
   readonly session: SessionCredentials | undefined
@@ -79,7 +80,7 @@ export class ClientCnxn implements Core<Input, Effect> {
   /** True after `close` if a server has confirmed that the session has ended. */
   closeAcknowledged = false
   readonly #hosts: HostProvider
-  readonly #liveness = new Liveness()
+  readonly #liveness: Liveness
   readonly #connectDeadline = new ConfirmedDeadline()
   #phase: Phase = 'idle'
   #state: SessionState = 'connecting'
@@ -144,6 +145,7 @@ export class ClientCnxn implements Core<Input, Effect> {
 
   constructor(options: ClientCnxnOptions) {
     this.#options = options
+    this.#liveness = new Liveness(options.pingIntervalMs)
     this.#frames = new ReplyFrames(options.responseBytesMax)
     this.#session = options.session
     this.conversation = new Conversation(options)

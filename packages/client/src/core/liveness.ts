@@ -2,7 +2,7 @@
  * Decides when to send a ping and when a connection has timed out. This follows ZooKeeper's
  * `ClientCnxn`, with two additions that tolerate pauses of this process.
  *
- * A ping is sent a third of the session timeout after the last request, and at least every 10 s. A
+ * A ping is sent a third of the session timeout after the last request, or sooner if the caller asks. A
  * connection times out when nothing was received for two thirds of the timeout **and** a request
  * has been unanswered for one third. After a pause, such as a stopped container, the server may
  * have been silent only because it received no requests.
@@ -11,7 +11,7 @@
  * therefore be confirmed by a second timer tick that fires on time.
  */
 
-const PING_MS_MAX = 10_000
+export const PING_MS_MAX = 10_000
 /**
  * When a deadline seems to have expired, it is checked again after this delay. That is long enough
  * for the event loop to read any replies that are waiting in the sockets.
@@ -68,10 +68,15 @@ export class ConfirmedDeadline {
 }
 
 export class Liveness {
+  readonly #pingMsMax: number
   #timeoutMs = 0
   #lastSentMs = 0
   #lastHeardMs = Number.NEGATIVE_INFINITY
   readonly #silence = new ConfirmedDeadline()
+
+  constructor(pingMsMax = PING_MS_MAX) {
+    this.#pingMsMax = pingMsMax
+  }
 
   begin(timeoutMs: number, now: number): void {
     this.#timeoutMs = timeoutMs
@@ -93,7 +98,7 @@ export class Liveness {
   }
 
   get pingDueAt(): number {
-    return this.#lastSentMs + Math.min(this.#timeoutMs / 3, PING_MS_MAX)
+    return this.#lastSentMs + Math.min(this.#timeoutMs / 3, this.#pingMsMax)
   }
 
   /**

@@ -48,6 +48,7 @@ describe('the ensemble settings in zoo.cfg', () => {
       minNotificationIntervalMs: 200,
       maxNotificationIntervalMs: 60_000,
       finalizeWaitMs: 200,
+      hostTimeoutMs: 2000,
       leaderConnectRetryMs: 10,
       holdThroughElection: true,
       holdMs: 1000,

@@ -49,6 +49,16 @@ const compression = orDefault<'none' | 'gz' | 'snappy'>({
   read: text => (text === '' ? 'none' : word('none', 'gz', 'snappy').read(text)),
 })
 
+/** A host timeout. A shorter one than a second would leave no time between two pings. */
+const hostTimeout: ValueType<number> = {
+  unit: 'ms, at least 1000, or 0',
+  read(text) {
+    const value = ms().read(text)
+    if (value > 0 && value < 1000) throw new RangeError('expected at least 1000 ms, or 0 for none')
+    return value
+  },
+}
+
 export const SERVER_KEYS = {
   ...each(
     { fileOnly: true },
@@ -220,6 +230,7 @@ export const QUORUM_KEYS = {
   leaderConnectRetryMs: row('leaderConnectDelayDuringRetryMs', msProperty(1), 10),
   finalizeWaitMs: row('baton.server.finalizeWaitMs', ms(), 200),
   syncLimitMs: row('baton.server.syncLimitMs', ms(), 0),
+  hostTimeoutMs: row('baton.server.hostTimeoutMs', hostTimeout, 2000, { since: '0.2' }),
   holdThroughElection: row('baton.server.holdThroughElection', flag, true),
   holdMs: row('baton.server.holdMs', ms(), 1000),
   holdRequestsMax: row('baton.server.holdRequestsMax', whole(), 10_000, { unit: 'requests' }),

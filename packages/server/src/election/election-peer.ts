@@ -181,6 +181,13 @@ export class ElectionPeer {
     this.dial(address)
   }
 
+  /** Closes the connection, if there is one, and sends the newest message on a new one. */
+  reconnect(): void {
+    if (this.#link === undefined) return
+    this.#hasUnsent = this.#newest !== undefined
+    this.#drop(this.#link, 'the election connection has been silent')
+  }
+
   #abortDial(): void {
     this.#dialing?.abort()
     this.#dialing = undefined

@@ -221,6 +221,11 @@ export class QuorumCnxnManager {
     this.#peers.get(sid)?.probe()
   }
 
+  /** Replaces the connection to this peer, if there is one. */
+  reconnect(sid: number): void {
+    this.#peers.get(sid)?.reconnect()
+  }
+
   isConnected(sid: number): boolean {
     return this.#peers.get(sid)?.isConnected ?? false
   }

@@ -127,6 +127,11 @@ const STATE: readonly MetricRow[] = [
   gauge('uptime', 'Time since the server started serving in its current role, ms', s =>
     Math.floor(s.servingMs),
   ),
+  gauge(
+    'host_timeout_ms',
+    'Time after which an unreachable leader is replaced; 0 if syncLimit applies',
+    s => s.quorum?.hostTimeoutMs,
+  ),
   gauge('open_file_descriptor_count', 'Open files', s => s.openFiles?.openCount),
   gauge('max_file_descriptor_count', 'Limit of open files', s => s.openFiles?.maxCount),
 ]

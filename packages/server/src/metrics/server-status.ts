@@ -58,6 +58,8 @@ export interface ServerStatus extends ServerFigures {
 
 export interface QuorumStatus {
   readonly votersCount: number
+  /** The host timeout that is in force, or 0 if only `syncLimit` applies. */
+  readonly hostTimeoutMs: number
   /** The quorum configuration as text: one line per server, and the version. */
   readonly membership: string
   /** The statistics that only a leader has, or undefined if this server is not the leader. */
@@ -82,6 +84,7 @@ interface StatusSource {
   readonly config: ServerConfig
   readonly ports: { readonly plain: number; readonly secure: number }
   readonly facts: ProcessFacts
+  readonly hostTimeoutMs: number
   /** The counts of followers and observers, or undefined if this server is not the leader. */
   readonly learners: LeaderStatus | undefined
 }
@@ -113,6 +116,7 @@ export function serverStatus(figures: ServerFigures, source: StatusSource): Serv
     },
     quorum: config.quorum && {
       votersCount: config.quorum.verifier.voters.size,
+      hostTimeoutMs: source.hostTimeoutMs,
       membership: config.quorum.verifier.text,
       leader: source.learners && { ...source.learners, uptimeMs: figures.servingMs },
     },

@@ -35,6 +35,7 @@ test.each([500, 2_500, 4_000])(
       time: () => ({ nowMs, wallTimeMs: 0 }),
       stalledSessions: () => [],
       onExpired: () => {},
+      onPaused: () => {},
     })
     const session = sessions.track(7n, timeoutMs, gate.now())
     const turn = (readSockets: () => void): void => {

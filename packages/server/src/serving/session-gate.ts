@@ -9,6 +9,9 @@
  * a timer fires late. If that time counted, a server that stalled for longer than the session
  * timeout would expire all sessions before reading the pings that arrived in the meantime.
  *
+ * A leader expires a session only when its learners have reported their clients up to the session's
+ * deadline (`session-reports.ts`).
+ *
  * The server also stops reading from a connection while its requests wait for the disk. It cannot
  * see the client's pings then, so the session does not expire during that time either.
  */
@@ -21,6 +24,7 @@ import type { RequestPipeline, TurnTime } from '../core/requests/request-pipelin
 import { toHexString } from '../core/requests/request.ts'
 import { isOrdering } from '../core/requests/serving-role.ts'
 import {
+  expiryStepMs,
   initialSessionId,
   negotiateTimeout,
   sessionPassword,
@@ -78,7 +82,7 @@ export class SessionGate {
   constructor(options: GateOptions) {
     this.#options = options
     const { config, clock } = options
-    this.#local = new SessionTracker(config.tickTimeMs, true)
+    this.#local = new SessionTracker(expiryStepMs(config.tickTimeMs), true)
     const serverId = config.quorum?.myId ?? config.serverId
     this.#nextId = initialSessionId(serverId, clock.wallTime())
   }
@@ -109,14 +113,24 @@ export class SessionGate {
   }
 
   /**
-   * Schedules the next check for expired sessions. Sessions expire only at multiples of `tickTime`,
-   * so the check runs at the next such multiple.
+   * Schedules the next check for expired sessions, at the earliest deadline. It also runs once per
+   * tick to notice pauses, and before any session that is created meanwhile can expire.
    */
   #arm(): void {
-    const { clock, config } = this.#options
+    const { clock, config, sessions } = this.#options
     const nowMs = this.now()
-    const { tickTimeMs } = config
-    const delayMs = (Math.floor(nowMs / tickTimeMs) + 1) * tickTimeMs - nowMs
+    const { tickTimeMs, minSessionTimeoutMs } = config
+    const nextTickAt = (Math.floor(nowMs / tickTimeMs) + 1) * tickTimeMs
+    const nextDueAt = Math.min(
+      sessions.nextDueAt,
+      this.#local.nextDueAt,
+      nowMs + minSessionTimeoutMs,
+    )
+    // A deadline that has passed is waiting for a learner's report. Check it again after one step.
+    const delayMs = Math.min(
+      nextTickAt - nowMs,
+      nextDueAt > nowMs ? nextDueAt - nowMs : sessions.stepMs,
+    )
     const dueMs = clock.now() + delayMs
     this.#cancel = clock.after(delayMs, () => {
       const lateMs = clock.now() - dueMs
@@ -133,11 +147,11 @@ export class SessionGate {
   }
 
   #expire(): void {
-    const { sessions, stalledSessions } = this.#options
+    const { sessions, stalledSessions, pipeline } = this.#options
     for (const session of stalledSessions()) this.touch(session)
-    for (const tracker of [sessions, this.#local]) {
-      for (const session of tracker.expire(this.now())) this.#onExpired(session)
-    }
+    const reportedUntil = this.now() - (pipeline.role?.reportLagMs?.() ?? 0)
+    for (const session of sessions.expire(reportedUntil)) this.#onExpired(session)
+    for (const session of this.#local.expire(this.now())) this.#onExpired(session)
   }
 
   #onExpired({ id, timeoutMs, isLocal }: Session): void {
@@ -158,6 +172,7 @@ export class SessionGate {
     this.#pausedMs += lateMs
     const fields = { pausedMs: Math.round(lateMs) }
     this.#options.onPaused(lateMs)
+    if (lateMs < this.#options.config.tickTimeMs / 2) return
     this.#options.logger.warn(
       fields,
       'this process was paused; the pause does not count toward session timeouts',

@@ -60,14 +60,14 @@ import { Sizes } from '../metrics/statistics.ts'
 import { SessionGate } from './session-gate.ts'
 import type { AclRules } from '../core/tree/acl.ts'
 import type { DataTree } from '../core/tree/data-tree.ts'
-import { HERE, SessionTracker } from '../core/tree/session-tracker.ts'
+import { expiryStepMs, HERE, SessionTracker } from '../core/tree/session-tracker.ts'
 import type { Txn } from '../core/tree/txn.ts'
 import { looksLikeTtl } from '../core/tree/znode.ts'
 
 /** The options for a leader or a standalone server, which orders writes itself. */
 export interface ProposerRole extends Pick<
   ProposerOptions,
-  'name' | 'claims' | 'onPrepared' | 'onZxidsUsedUp'
+  'name' | 'claims' | 'reportLagMs' | 'onPrepared' | 'onZxidsUsedUp'
 > {
   /** The ensemble that `reconfig` changes. Only a leader has one. */
   readonly ensemble?: Ensemble
@@ -95,6 +95,8 @@ export interface ZooKeeperServerOptions extends OpenedOptions {
   readonly unsyncedBytes: () => number
   /** Returns true while the server has no data. Only a member of an ensemble can be blank. */
   readonly isBlank?: () => boolean
+  /** Returns the host timeout that is in force, or 0 for none. */
+  readonly hostTimeoutMs?: (() => number) | undefined
   /** Returns the counts of followers and observers, if this server is the leader. */
   readonly learners?: (() => LeaderStatus | undefined) | undefined
   /**
@@ -156,7 +158,7 @@ export class ZooKeeperServer implements Deliveries {
       random,
     )
     this.#quotaWarnings = new QuotaWarnings(options.runtime.clock, options.runtime.logger)
-    this.sessions = new SessionTracker(config.tickTimeMs)
+    this.sessions = new SessionTracker(expiryStepMs(config.tickTimeMs))
     this.sessions.stopExpiring()
     this.#pipeline = this.#makePipeline(tree)
     this.#gate = this.#makeGate()
@@ -383,6 +385,7 @@ export class ZooKeeperServer implements Deliveries {
       config: quorum === undefined ? this.#config : { ...this.#config, quorum },
       ports: this.#factory.ports,
       facts: this.#options.facts,
+      hostTimeoutMs: this.#options.hostTimeoutMs?.() ?? 0,
       learners: this.role?.name === 'leader' ? this.#options.learners?.() : undefined,
     })
   }

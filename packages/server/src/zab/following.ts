@@ -16,6 +16,7 @@ import {
 } from '@baton/jute'
 import { assert, CoreRunner, formatAddress, NetworkError, unreachable } from '@baton/runtime'
 import type { Address, Cancel, Connection } from '@baton/runtime'
+import { HostWatch } from './host-watch.ts'
 import { LearnerCnxn } from './learner-cnxn.ts'
 import { TruncationError } from '../storage/files/persistence-error.ts'
 import type {
@@ -66,6 +67,7 @@ export class Following implements PeerRole {
   readonly #begunMs: number
   readonly #deadlineMs: number
   readonly #disk: RoleDisk
+  readonly #watch: HostWatch
   /** The leader's quorum configuration, from NEWLEADER. */
   #leaderMembership = ''
   #hasWarnedOfClosedPort = false
@@ -102,6 +104,7 @@ export class Following implements PeerRole {
       sid: quorum.myId,
       observer: isObserver,
       ...computeLimitsMs(context),
+      hostTimeoutMs: begin.hostTimeoutOfferMs(),
       // This tells the leader that the history is empty because the ensemble is new, and not
       // because the disk was wiped.
       isFounded: !epochs.blank && epochs.current === 0,
@@ -126,6 +129,14 @@ export class Following implements PeerRole {
       wake: () => this.#onWake(),
     })
     this.#disk = new RoleDisk(context, begin.founding, done => this.#run.step(done), onEnd)
+    this.#watch = new HostWatch(
+      context,
+      () => this.#cnxn?.remote,
+      () => {
+        begin.onUnreachable([leader.sid])
+        onEnd(`the leader's host was unreachable for ${this.hostTimeoutMs} ms`)
+      },
+    )
     this.#run.arm()
     const { delayMs = 0 } = begin
     if (delayMs === 0) void this.#connect()
@@ -134,6 +145,10 @@ export class Following implements PeerRole {
 
   get epoch(): number {
     return this.#core.epoch
+  }
+
+  get hostTimeoutMs(): number {
+    return this.#watch.timeoutMs
   }
 
   get isServing(): boolean {
@@ -176,6 +191,7 @@ export class Following implements PeerRole {
 
   async close(reason: string): Promise<void> {
     this.#run.close()
+    this.#watch.stop()
     this.#cancelRetry()
     this.#connecting.abort()
     this.#receiver?.abandon()
@@ -251,7 +267,10 @@ export class Following implements PeerRole {
         logger.warn({ leader: this.#leader.address }, `the leader sent invalid data: ${fault}`),
       onClosed: reason =>
         this.#run.step({ kind: 'closed', reason: `the leader is gone: ${reason}` }),
-      onTurnEnd: endTurn,
+      onTurnEnd: () => {
+        this.#watch.onHeard()
+        endTurn()
+      },
     })
     this.#run.step({ kind: 'connected' })
     endTurn()
@@ -280,6 +299,8 @@ export class Following implements PeerRole {
         return
       case 'pong':
         return this.#pong(effect.zxid)
+      case 'hostTimeout':
+        return this.#watch.setTimeoutMs(effect.timeoutMs)
       case 'revalidated':
         return this.#onRevalidated(effect.data)
       case 'saveEpoch':

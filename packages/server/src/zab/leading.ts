@@ -6,6 +6,7 @@ import {
   decode,
   encode,
   ForwardedRequest,
+  HostTimeout,
   JuteError,
   OpCode,
   packetTypeName,
@@ -18,11 +19,16 @@ import type { QuorumPacket } from '@baton/jute'
 import { CoreRunner, formatAddress, unreachable } from '@baton/runtime'
 import type { Address, Connection } from '@baton/runtime'
 import type { LeaderStatus } from '../metrics/server-status.ts'
+import { HostWatch } from './host-watch.ts'
 import { LearnerCnxn } from './learner-cnxn.ts'
 import type { Proposer } from '../core/requests/proposer.ts'
 import type { Request } from '../core/requests/request.ts'
 import type { History, LeaderEffect, LeaderInput } from '../core/zab/inputs-and-effects.ts'
-import type { LearnerState } from '../core/zab/leader-state.ts'
+import { agreedHostTimeoutMs } from '../core/zab/host-timeout.ts'
+import { isQuorum } from '../core/zab/leader-quorum.ts'
+import { currentMembership, hasOurHistory, LEARNER_PHASES } from '../core/zab/leader-state.ts'
+import type { LeaderOptions, LearnerState } from '../core/zab/leader-state.ts'
+import { SessionReports } from '../core/zab/session-reports.ts'
 import { Leader } from '../core/zab/leader.ts'
 import type { QuorumVerifier } from '../core/membership/quorum-verifier.ts'
 import type { Ensemble } from '../core/membership/reconfiguration.ts'
@@ -37,6 +43,8 @@ import { synchronizeLearner } from './synchronize-learner.ts'
 interface Learner {
   readonly id: number
   readonly cnxn: LearnerCnxn
+  readonly watch: HostWatch
+  readonly reports: SessionReports
   /**
    * The learner's latest ACK that has not been passed to the `Leader` state machine yet. Only the
    * latest is kept, because an ACK also acknowledges all earlier proposals.
@@ -61,6 +69,8 @@ const MEMBERSHIP_OF_OTHER_DATA =
 export class Leading implements PeerRole {
   readonly name = 'leading'
   readonly #context: PeerContext
+  readonly #begin: RoleBegin
+  readonly #options: LeaderOptions
   readonly #core: Leader
   readonly #run: CoreRunner<LeaderInput, LeaderEffect>
   /** The quorum configuration that elected this leader. */
@@ -72,16 +82,21 @@ export class Leading implements PeerRole {
   readonly #disk: RoleDisk
   /** The creation time of each proposal, indexed by zxid modulo the array's length. */
   readonly #madeWallMs = new Float64Array(TIMED_PROPOSALS_MAX)
+  /** The host timeout that each server has last offered. It outlives the server's connection. */
+  readonly #hostTimeoutOffersMs = new Map<number, number>()
+  /** The host timeout of the ensemble, or 0 if only `syncLimit` applies. */
+  hostTimeoutMs = 0
   #proposer: Proposer | undefined
   #lastId = 0
 
   constructor(context: PeerContext, begin: RoleBegin, onEnd: (reason: string) => void) {
     this.#context = context
+    this.#begin = begin
     const verifier = (this.#list = context.lists.current)
     this.#changesMembership = jointMemberships(verifier, begin.historyMemberships).length > 1
     this.#onEnd = onEnd
     const { quorum, config, runtime } = context
-    const options = {
+    this.#options = {
       sid: quorum.myId,
       verifier,
       historyMemberships: begin.historyMemberships,
@@ -90,7 +105,7 @@ export class Leading implements PeerRole {
       tickMs: config.tickTimeMs,
       ...computeLimitsMs(context),
     }
-    this.#core = Leader.begin(options, begin.history, runtime.clock.now())
+    this.#core = Leader.begin(this.#options, begin.history, runtime.clock.now())
     this.#run = new CoreRunner({
       core: this.#core,
       clock: runtime.clock,
@@ -168,6 +183,8 @@ export class Leading implements PeerRole {
   #onWake(): void {
     const { lists, endTurn, runtime } = this.#context
     this.#run.step({ kind: 'tick' })
+    this.#agreeOnHostTimeout()
+    this.#stepDownIfCutOff()
     if (this.#isBehindWithFullDisk)
       return this.#onEnd('its disk is full, so another server should lead')
     if (lists.shouldStepDown(this.syncedSids, runtime.clock.now())) {
@@ -176,6 +193,55 @@ export class Leading implements PeerRole {
       )
     }
     endTurn()
+  }
+
+  /** Chooses the host timeout, and sends it to each synchronized learner that has another one. */
+  #agreeOnHostTimeout(): void {
+    const { state } = this.#core
+    const offersMs = this.#hostTimeoutOffersMs.set(
+      this.#options.sid,
+      this.#begin.hostTimeoutOfferMs(),
+    )
+    for (const { sid, phase, hostTimeoutMs = 0 } of state.learners.values()) {
+      if (LEARNER_PHASES[phase].history !== 'own') offersMs.set(sid, hostTimeoutMs)
+    }
+    const { voters } = currentMembership(this.#options, state)
+    const proposedVoters = state.change?.list.voters ?? []
+    const timeoutMs = agreedHostTimeoutMs([...voters, ...proposedVoters], offersMs)
+    this.hostTimeoutMs = timeoutMs
+    for (const [id, { phase, hostTimeoutMs: offeredMs }] of state.learners) {
+      const learner = this.#learners.get(id)
+      if (learner === undefined || phase !== 'upToDate') continue
+      // An observer that has offered no timeout gets none. It may not know the packet.
+      const ownMs = offeredMs === undefined || offeredMs <= 0 ? 0 : timeoutMs
+      if (ownMs === learner.watch.timeoutMs) continue
+      learner.watch.setTimeoutMs(ownMs)
+      learner.cnxn.send(PacketType.hostTimeout, NO_ZXID, encode(HostTimeout, { timeoutMs: ownMs }))
+    }
+  }
+
+  /** Ends the role if the followers whose hosts are reachable are no quorum. */
+  #stepDownIfCutOff(): void {
+    const { state } = this.#core
+    const sids = [...state.learners]
+      .filter(([id, { observer }]) => !observer && this.#learners.get(id)?.watch.isUnreachable)
+      .map(([, { sid }]) => sid)
+    const counts = (one: LearnerState): boolean => hasOurHistory(one) && !sids.includes(one.sid)
+    if (sids.length === 0 || isQuorum(this.#options, state, counts)) return
+    this.#begin.onUnreachable(sids)
+    this.#onEnd(`it lost its quorum: other hosts were unreachable for ${this.hostTimeoutMs} ms`)
+  }
+
+  /** Returns how far the learners' reports of active sessions lag behind the present. */
+  #reportLagMs(): number {
+    const now = this.#context.runtime.clock.now()
+    const learners = [...this.#learners.values()]
+    return Math.max(0, ...learners.map(({ reports }) => reports.lagMs(now, this.#options.tickMs)))
+  }
+
+  #quorumAddressOf(id: number): Address | undefined {
+    const sid = this.#core.state.learners.get(id)?.sid
+    return sid === undefined ? undefined : this.#context.lists.all.servers.get(sid)?.quorumAddress
   }
 
   onLogSynced(zxid: number): void {
@@ -202,6 +268,11 @@ export class Leading implements PeerRole {
     this.#closeOldestUnidentified()
     const id = ++this.#lastId
     const { config, logger, endTurn } = this.#context
+    const watch = new HostWatch(
+      this.#context,
+      () => this.#quorumAddressOf(id),
+      () => this.#stepDownIfCutOff(),
+    )
     const cnxn = new LearnerCnxn(connection, {
       // A packet may be twice as large as the largest request. That leaves room for the request's
       // txn, the txn header and the extra bytes that ZooKeeper allows.
@@ -212,17 +283,20 @@ export class Leading implements PeerRole {
         this.#context.warnings.warn(connection.remote, 'garbage', `is closed: ${fault}`)
       },
       onClosed: reason => {
+        watch.stop()
         if (!this.#learners.delete(id)) return
         const fields = { peer: formatAddress(connection.remote), reason }
         logger.info(fields, 'a learner disconnected')
         this.#run.step({ kind: 'closed', learner: id })
       },
       onTurnEnd: () => {
+        watch.onHeard()
         this.#passOnAck(learner)
         endTurn()
       },
     })
-    const learner: Learner = { id, cnxn, ack: undefined, unsentCount: 0 }
+    const reports = new SessionReports()
+    const learner: Learner = { id, cnxn, watch, reports, ack: undefined, unsentCount: 0 }
     this.#learners.set(id, learner)
     this.#run.step({ kind: 'connected', learner: id })
   }
@@ -291,6 +365,7 @@ export class Leading implements PeerRole {
           if (learner === undefined) continue
           learner.cnxn.send(type, zxid, data)
           learner.unsentCount++
+          if (isPing) learner.reports.onPing(this.#context.runtime.clock.now())
         }
         return
       }
@@ -342,6 +417,7 @@ export class Leading implements PeerRole {
       claims: { epoch, historyEpoch: this.#core.state.historyEpoch },
       onPrepared: request => this.#propose(request),
       ensemble: this.#ensemble,
+      reportLagMs: () => this.#reportLagMs(),
       onZxidsUsedUp: () => this.#onEnd('the epoch has no zxid left'),
     })
     serving.serve(this.#proposer)
@@ -403,6 +479,7 @@ export class Leading implements PeerRole {
 
   #onClientPacket(learner: Learner, packet: QuorumPacket): void {
     const { data } = packet
+    if (packet.type === PacketType.ping) learner.reports.onReport()
     if (data === null) {
       if (packet.type !== PacketType.ping) this.#closeLearner(learner.id, 'a packet without data')
       return

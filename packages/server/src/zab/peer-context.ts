@@ -24,6 +24,8 @@ export interface PeerContext {
   readonly runtime: ServerRuntime
   /** The network for the quorum port. It hands over connections only after authentication. */
   readonly quorumNetwork: Network
+  /** The network without TLS or authentication, for probes that the peer's kernel answers. */
+  readonly plainNetwork: Network
   readonly auth: QuorumAuth | undefined
   readonly logger: Logger
   /** The logger for warnings about unknown hosts and faulty peers on the quorum port. */
@@ -77,6 +79,10 @@ export interface RoleBegin {
   readonly snapshotRequestEpoch?: number | undefined
   /** The delay before the learner connects, if the leader recently refused it. The default is 0. */
   readonly delayMs?: number
+  /** Returns the host timeout that this server offers, or 0 for none. */
+  readonly hostTimeoutOfferMs: () => number
+  /** Is called just before the role ends because the hosts of these servers are unreachable. */
+  readonly onUnreachable: (sids: readonly number[]) => void
 }
 
 /** A role of this server, from the end of an election until the next one. */
@@ -85,6 +91,8 @@ export interface PeerRole {
   /** The leader's epoch, or 0 until it is known. */
   readonly epoch: number
   readonly isServing: boolean
+  /** The host timeout that the leader has chosen, or 0 if only `syncLimit` applies. */
+  readonly hostTimeoutMs: number
   onLogSynced(zxid: number): void
   flush(): void
   /** Closes all connections, and resolves when the role's disk work has finished. */

@@ -31,6 +31,8 @@
  * Accepting a client that moves from another server: its claim of the session is committed and
  * applied here, after all requests that it sent to the other server.
  *   `late-bytes-of-a-connection-left`, `session-moves`
+ * Ending a role before `syncLimit`: see `host-timeout.ts`.
+ *   `host-timeout*`
  * A vote or ACKEPOCH that counts although the data directory was empty: see `blank-vote.ts`.
  *   `wiped-disk*`, `grown-from-one`
  */
@@ -47,9 +49,11 @@ import type { History } from '../core/zab/inputs-and-effects.ts'
 import { ABSTAINING_ZXID, hasHistory } from '../core/election/vote.ts'
 import { formatZxid } from '../core/tree/zxid.ts'
 import { quorumAddressBy } from '../core/membership/list-difference.ts'
+import { FALSE_ALARM_PAUSE_MS, HostTimeoutOffer } from '../core/zab/host-timeout.ts'
 import { Following } from './following.ts'
 import { Leading } from './leading.ts'
 import type { Advice } from '../core/membership/list-advice.ts'
+import { computeLimitsMs } from './peer-context.ts'
 import type { PeerContext, PeerRole, RoleBegin } from './peer-context.ts'
 import type { MembershipTracker } from '../core/membership/server-lists.ts'
 
@@ -67,6 +71,8 @@ const MINORITY_MS_MIN = 2_000
 /** The backoff before reconnecting to a leader that keeps refusing this server. */
 const RECONNECT_MS_MIN = 10
 const RECONNECT_MS_MAX = 500
+/** After a host timeout, an election connection that stays silent for this long is replaced. */
+const STALE_LINK_MS = 500
 
 export class QuorumPeer {
   readonly #options: QuorumPeerOptions
@@ -77,6 +83,10 @@ export class QuorumPeer {
   readonly #manager: QuorumCnxnManager
   readonly #earlyLearners = new Set<Connection>()
   readonly #abstaining = new Set<number>()
+  readonly #hostTimeout: HostTimeoutOffer
+  /** The voters that have sent no notification since this server's last host timeout. */
+  #silentVoters = new Set<number>()
+  #cancelReconnect: Cancel = () => {}
   #hasHeardOfHistory = false
   #role: PeerRole | undefined
   #leader: number | undefined
@@ -106,6 +116,8 @@ export class QuorumPeer {
     this.#context = options.context
     const { quorum, runtime, lists } = this.#context
     this.#lists = lists
+    const { syncLimitMs } = computeLimitsMs(this.#context)
+    this.#hostTimeout = new HostTimeoutOffer({ hostTimeoutMs: quorum.hostTimeoutMs, syncLimitMs })
     this.#election = this.#makeElection()
     this.#run = new CoreRunner({
       core: this.#election,
@@ -132,6 +144,7 @@ export class QuorumPeer {
         return lists.own.text
       },
       onMessage: (from, message) => {
+        this.#onHeard(from)
         const abstains = message.state === 'looking' && message.zxid === ABSTAINING_ZXID
         if (abstains) this.#abstaining.add(from)
         else this.#abstaining.delete(from)
@@ -240,6 +253,7 @@ export class QuorumPeer {
   async stop(): Promise<void> {
     this.#stopped = true
     this.#run.close()
+    this.#cancelReconnect()
     this.#cancelMinority()
     // End the leader or learner role first. If the server stops because its txn log has failed, it
     // must not receive any more txns.
@@ -329,6 +343,33 @@ export class QuorumPeer {
     if (role !== undefined) this.#endRole(`server ${sid} is gone`, role)
   }
 
+  /**
+   * Is called when this server gives up its role after a host timeout. The network may be down, and
+   * TCP would then retransmit the votes at ever longer intervals. A new connection is tried about
+   * once a second, so the election ends sooner after the network has returned.
+   */
+  #onUnreachable(sids: readonly number[]): void {
+    const { clock } = this.#context.runtime
+    this.#hostTimeout.onAlarm(sids, clock.now())
+    this.#silentVoters = new Set(this.#lists.all.voters)
+    this.#cancelReconnect()
+    this.#cancelReconnect = clock.after(STALE_LINK_MS, () => {
+      if (this.#role === undefined)
+        for (const sid of this.#silentVoters) this.#manager.reconnect(sid)
+    })
+  }
+
+  #onHeard(sid: number): void {
+    const { logger, runtime } = this.#context
+    this.#silentVoters.delete(sid)
+    if (!this.#hostTimeout.onHeard(sid, runtime.clock.now())) return
+    logger.warn(
+      { server: sid },
+      `the host of server ${sid} was unreachable only briefly, so this server waits for syncLimit ` +
+        `instead of baton.server.hostTimeoutMs for the next ${FALSE_ALARM_PAUSE_MS / 60_000} minutes`,
+    )
+  }
+
   // The methods below start and end this server's role as leader, follower or observer.
 
   #begin({ state, vote, founding }: ElectionEffect & { kind: 'elected' }): void {
@@ -353,6 +394,8 @@ export class QuorumPeer {
       founding,
       delayMs,
       snapshotRequestEpoch,
+      hostTimeoutOfferMs: () => this.#hostTimeout.timeoutMs(this.#context.runtime.clock.now()),
+      onUnreachable: sids => this.#onUnreachable(sids),
     }
     logger.info({ state, leader: vote.leader, founding }, 'elected')
     if (state === 'leading') {

@@ -92,6 +92,9 @@ export class ZkSessionIo {
       runtime: this.#runtime,
       ...zooKeeperAccess(this.#config),
       sessionTimeoutMs: this.#config.sessionTimeoutMs,
+      // The timeout counts from the last ping. With ZooKeeper's interval, a network outage could
+      // begin when a third of the timeout is already used up.
+      pingIntervalMs: Math.ceil(this.#config.sessionTimeoutMs / 10),
       ...(session === undefined ? {} : { session }),
       onState: state => this.#onState(handle, client, state),
     })

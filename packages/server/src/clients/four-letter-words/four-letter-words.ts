@@ -40,6 +40,12 @@ function proposalSizes({ proposals }: ServerMetrics): string {
   return `Proposal sizes last/min/max: ${lastBytes}/${minBytes}/${maxBytes}`
 }
 
+/** Returns Baton's additional last line of `srvr`, if the ensemble uses a host timeout. */
+function hostTimeout({ quorum }: ServerStatus): string {
+  const timeoutMs = quorum?.hostTimeoutMs ?? 0
+  return timeoutMs > 0 ? `Host timeout: ${timeoutMs} ms\n` : ''
+}
+
 function head(status: ServerStatus): string {
   const readOnly = 'READ-ONLY mode; serving only read-only clients\n'
   const mode = status.serverState === 'read-only' ? readOnly : ''
@@ -106,7 +112,7 @@ function serving(answer: Word['answer'], notServing = NOT_SERVING): Word {
  */
 function srvr(status: ServerStatus): string {
   const disk = status.isDiskFull ? 'Disk: full\n' : ''
-  if (status.isServing) return head(status) + summary(status) + disk
+  if (status.isServing) return head(status) + summary(status) + hostTimeout(status) + disk
   return NOT_SERVING + (status.isBlank ? 'Data: none\n' : '') + disk
 }
 

@@ -51,6 +51,7 @@ export interface ProposerOptions {
    * standalone server needs no such txn, because it has all connections itself.
    */
   readonly claims: KeptClaims | undefined
+  readonly reportLagMs?: ServingRole['reportLagMs']
   readonly sessions: SessionTracker
   readonly deliveries: Deliveries
   /**
@@ -73,6 +74,7 @@ export interface ProposerOptions {
 export class Proposer implements ServingRole {
   readonly name: 'standalone' | 'leader'
   readonly claims: KeptClaims | undefined
+  readonly reportLagMs: ServingRole['reportLagMs']
   readonly #options: ProposerOptions
   #usedUp = false
   readonly #epochEndsAt: number
@@ -85,6 +87,7 @@ export class Proposer implements ServingRole {
     this.#options = options
     this.name = name
     this.claims = claims
+    this.reportLagMs = options.reportLagMs
     this.#appliedZxid = prep.lastZxid
     // A leader must stop when the 32-bit zxid counter of its epoch is used up. A standalone server
     // has no such limit: as in ZooKeeper, its counter overflows into the next epoch.

@@ -33,6 +33,11 @@ export interface ServingRole {
    * leader, which does not.
    */
   readonly claims?: KeptClaims | undefined
+  /**
+   * Set for a leader. Returns the number of milliseconds for which a learner may have heard from a
+   * client without having reported it yet.
+   */
+  readonly reportLagMs?: (() => number) | undefined
   /** Submits a write, or a sync. A sync is ordered like a write but produces no txn. */
   submit(request: Request): void
   /**

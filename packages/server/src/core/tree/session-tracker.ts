@@ -1,8 +1,9 @@
 /**
  * Tracks sessions and their deadlines (ZooKeeper 3.9 `SessionTrackerImpl`, `ExpiryQueue`).
  *
- * A deadline is rounded up to a whole tick: floor((now + timeout) / tick + 1) * tick. So a session
- * never expires early, and at most one tick late. Sessions with the same deadline share a bucket.
+ * A deadline is rounded up to a whole step: floor((now + timeout) / step + 1) * step. So a session
+ * never expires early, and at most one step late. Sessions with the same deadline share a bucket.
+ * ZooKeeper's step is `tickTime`. Baton's is much shorter, because a failover waits for the expiry.
  *
  * Every request touches its session, so a touch only updates the deadline and leaves the session in
  * its bucket. When a bucket is due, each session with a later deadline moves to the right bucket.
@@ -46,7 +47,7 @@ export interface Session {
    * returns it.
    */
   touched: boolean
-  /** The expiry time on the monotonic clock, in milliseconds, rounded up to a whole tick. */
+  /** The expiry time on the monotonic clock, in milliseconds, rounded up to a whole step. */
   deadline: number
 }
 
@@ -84,23 +85,25 @@ export function negotiateTimeout(askedMs: number, minMs: number, maxMs: number):
   return Math.min(Math.max(askedMs, minMs), maxMs)
 }
 
+const EXPIRY_STEP_MS = 50
+
+/** Returns the step to which deadlines are rounded up. */
+export function expiryStepMs(tickTimeMs: number): number {
+  return Math.min(tickTimeMs, EXPIRY_STEP_MS)
+}
+
 export class SessionTracker {
-  readonly tickMs: number
+  readonly stepMs: number
   readonly #isLocal: boolean
   readonly #sessions = new Map<bigint, Session>()
   readonly #buckets = new Map<number, Session[]>()
-  /** The expiry time of the earliest bucket of sessions that may still exist. */
-  #nextBucket: number | undefined = undefined
   #expiring = true
   #touched: Session[] | undefined
 
   /** Creates a tracker for global sessions, or for local sessions if `isLocal` is true. */
-  constructor(tickMs: number, isLocal = false) {
-    assert(
-      Number.isSafeInteger(tickMs) && tickMs > 0,
-      'the tick time must be a positive whole number of ms',
-    )
-    this.tickMs = tickMs
+  constructor(stepMs: number, isLocal = false) {
+    assert(Number.isSafeInteger(stepMs) && stepMs > 0, 'the step must be a positive number of ms')
+    this.stepMs = stepMs
     this.#isLocal = isLocal
   }
 
@@ -165,7 +168,6 @@ export class SessionTracker {
   stopExpiring(): void {
     this.#expiring = false
     this.#buckets.clear()
-    this.#nextBucket = undefined
     this.#touched ??= []
   }
 
@@ -175,7 +177,6 @@ export class SessionTracker {
     this.#touched = undefined
     this.#expiring = true
     this.#buckets.clear()
-    this.#nextBucket = undefined
     for (const session of this.#sessions.values()) {
       session.deadline = this.#deadline(session.timeoutMs, now)
       this.#enqueue(session)
@@ -238,18 +239,19 @@ export class SessionTracker {
   /** Marks the expired sessions as closing and returns them. Each is returned only once. */
   expire(now: number): readonly Session[] {
     const due: Session[] = []
-    if (this.#nextBucket === undefined) return due
-    for (; this.#nextBucket <= now; this.#nextBucket += this.tickMs) {
-      if (this.#buckets.size === 0) {
-        this.#nextBucket = undefined
-        return due
-      }
-      const bucket = this.#buckets.get(this.#nextBucket)
-      if (bucket === undefined) continue
-      this.#buckets.delete(this.#nextBucket)
+    for (const at of [...this.#buckets.keys()].filter(at => at <= now).sort((a, b) => a - b)) {
+      const bucket = this.#buckets.get(at) ?? []
+      this.#buckets.delete(at)
       for (const session of bucket) this.#onBucketDue(session, now, due)
     }
     return due
+  }
+
+  /** The earliest time at which `expire` may find a session, or Infinity. */
+  get nextDueAt(): number {
+    let earliest = Infinity
+    for (const at of this.#buckets.keys()) earliest = Math.min(earliest, at)
+    return earliest
   }
 
   sessions(): Iterable<Session> {
@@ -277,10 +279,9 @@ export class SessionTracker {
     const bucket = this.#buckets.get(session.deadline)
     if (bucket === undefined) this.#buckets.set(session.deadline, [session])
     else bucket.push(session)
-    this.#nextBucket = Math.min(this.#nextBucket ?? session.deadline, session.deadline)
   }
 
   #deadline(timeoutMs: number, now: number): number {
-    return Math.floor((now + timeoutMs) / this.tickMs + 1) * this.tickMs
+    return Math.floor((now + timeoutMs) / this.stepMs + 1) * this.stepMs
   }
 }

@@ -23,6 +23,8 @@ export interface FollowerOptions {
    */
   readonly initLimitMs: number
   readonly syncLimitMs: number
+  /** The host timeout to offer to the leader (see `host-timeout.ts`). */
+  readonly hostTimeoutMs?: number
   /**
    * True if this server has not completed any epoch, but its history is valid and not the result of
    * a lost disk. That is the case in a new ensemble (see `EpochFiles`).

@@ -16,6 +16,7 @@ import {
   ConfigActivation,
   decodeIfValid,
   encode,
+  HostTimeout,
   LeaderInfo,
   LearnerInfo,
   packetTypeName,
@@ -201,8 +202,8 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
 
   #ackEpoch(currentEpoch: number): void {
     this.#enter('agreed')
-    const { baseZxid, snapshotRequestEpoch } = this.#options
-    const data = encode(AckEpoch, { currentEpoch, baseZxid })
+    const { baseZxid, snapshotRequestEpoch, hostTimeoutMs } = this.#options
+    const data = encode(AckEpoch, { currentEpoch, baseZxid, hostTimeoutMs })
     // To make the leader send a snapshot, report a zxid that is not in the leader's log. Reporting
     // a false zxid is safe only if this ACKEPOCH does not count towards the leader's quorum.
     const { state } = this
@@ -434,6 +435,12 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
         if (this.state.phase !== 'serving') return
         this.#effects.emit({ kind: 'pong', zxid: packet.zxid })
         return
+      case PacketType.hostTimeout: {
+        const said = decodeIfValid(HostTimeout, packet.data)
+        if (said === undefined) return this.#end('HOSTTIMEOUT without a timeout')
+        this.#effects.emit({ kind: 'hostTimeout', timeoutMs: said.timeoutMs })
+        return
+      }
       case PacketType.sync:
         this.#effects.emit({ kind: 'syncDone' })
         return

@@ -136,6 +136,8 @@ export type FollowerEffect =
   | { readonly kind: 'deliver'; readonly zxid: number }
   /** Answer the PING with the sessions that were active since the previous PING. */
   | { readonly kind: 'pong'; readonly zxid: number }
+  /** Use this host timeout from now on (see `host-timeout.ts`). */
+  | { readonly kind: 'hostTimeout'; readonly timeoutMs: number }
   | { readonly kind: 'syncDone' }
   | { readonly kind: 'revalidated'; readonly data: Buffer }
   | { readonly kind: 'end'; readonly reason: string }

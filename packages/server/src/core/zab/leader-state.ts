@@ -89,6 +89,8 @@ export interface LearnerState {
   baseZxid: number
   /** True if the learner is a Java server: its ACKEPOCH lacked the fields that Baton adds. */
   isJava: boolean
+  /** The host timeout that the learner has offered, or undefined if it does not know that feature. */
+  hostTimeoutMs: number | undefined
   ackedZxid: number
   syncBeganAt: number
   heardAt: number
@@ -146,13 +148,15 @@ export function currentMembership(
 const EMPTY: readonly number[] = []
 const NO_SID = -1
 const DEADLINE_CHECK_MS_MIN = 10
+const PING_INTERVAL_MS_MAX = 200
 
 /**
- * Returns the interval between the leader's pings. The leader pings twice per tick, as in
- * ZooKeeper, and at least three times per `syncLimit`.
+ * Returns the interval between the leader's pings. ZooKeeper pings twice per tick. Baton pings more
+ * often, because a session can expire only after the learners have answered (`session-reports.ts`),
+ * and because the host timeout is counted from the last packet.
  */
 export function pingIntervalMs({ tickMs, syncLimitMs }: LeaderOptions): number {
-  return Math.min(tickMs / 2, syncLimitMs / 3)
+  return Math.min(tickMs / 2, syncLimitMs / 3, PING_INTERVAL_MS_MAX)
 }
 
 /** Returns the interval at which the leader checks whether any learner has timed out. */
@@ -214,6 +218,7 @@ export function newLearner(now: number): LearnerState {
     lastZxid: 0,
     baseZxid: 0,
     isJava: false,
+    hostTimeoutMs: undefined,
     ackedZxid: 0,
     syncBeganAt: now,
     heardAt: now,

@@ -251,6 +251,7 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
     learner.lastZxid = zxid
     learner.baseZxid = said.baseZxid ?? 0
     learner.isJava = said.baseZxid === undefined
+    learner.hostTimeoutMs = said.hostTimeoutMs
     learner.promised = epoch === PROMISED_BEFORE
     learner.counts = !learner.promised && mayCount(this.state, learner, epoch)
     this.#answer(id, learner)
