@@ -205,6 +205,12 @@ export type EventKind = keyof EventDetails
  */
 export const ALREADY_ACTIVE = 'is active already: it is not told again'
 
+/**
+ * The first words of the message for a failover that cannot finish because an operator has paused
+ * automatic failover. The history recognizes stored events by this text, too.
+ */
+export const HELD_BY_PAUSE = 'Held back by a pause'
+
 export interface EventBase {
   /** The wall-clock time in ms since 1970, for display. Durations use the monotonic clock. */
   readonly at: number

@@ -1,5 +1,5 @@
 import { Effects } from '@baton/runtime'
-import type { CoreEvent, Effect } from './inputs-and-effects.ts'
+import type { CoreEvent, Effect, InputCircumstances } from './inputs-and-effects.ts'
 
 /**
  * Holds what the components of the controller's state machine share while they handle one input:
@@ -9,6 +9,8 @@ export class StepContext {
   now = 0
   /** The wall clock minus the monotonic clock. */
   wallAheadMs = 0
+  /** True if this controller has frozen its NameNode with SIGSTOP. */
+  isFrozen = false
   /** True if another standby should get the first chance to take a released lock. */
   isOutranked = false
   readonly #effects = new Effects<Effect>()
@@ -18,9 +20,10 @@ export class StepContext {
    * Starts handling one input, and returns the list that collects its effects. Without `wallMs`,
    * the wall clock is assumed to have advanced like the monotonic clock.
    */
-  begin(now: number, wallMs = now + this.wallAheadMs): readonly Effect[] {
+  begin(now: number, { wallMs, isFrozen }: InputCircumstances = {}): readonly Effect[] {
     this.now = now
-    this.wallAheadMs = wallMs - now
+    if (wallMs !== undefined) this.wallAheadMs = wallMs - now
+    this.isFrozen = isFrozen === true
     return this.#effects.begin()
   }
 

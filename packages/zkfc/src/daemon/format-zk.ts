@@ -5,7 +5,7 @@ import type { Runtime } from '@baton/runtime'
 import { decodeBreadcrumb } from '../core/election/active-breadcrumb.ts'
 import { zooKeeperAccess } from '../config/config.ts'
 import type { ZkfcConfig } from '../config/config.ts'
-import { ACL_REFUSALS } from '../core/election/active-standby-elector.ts'
+import { ACL_REFUSALS } from '../core/election/zk-results.ts'
 import type { NodeRef } from '../core/inputs-and-effects.ts'
 import { EXIT_NO_SERVICE, zooKeeperUnreachable } from './start-checks.ts'
 import { StartError } from '../config/start-error.ts'
@@ -170,8 +170,9 @@ async function mayBegin(
   const { children } = await client.getChildren(above)
   for (const nameservice of children) {
     const path = `${above === '/' ? '' : above}/${nameservice}/${CRUMB_NAME}`
-    const named = await readNode(client, path)
-    if (typeof named !== 'object') continue
+    const found = await readNode(client, path)
+    if (found.kind !== 'named') continue
+    const named = found.node
     const onPort = options.nodes.filter(({ port }) => port === named.port)
     const isOurs = await Promise.all(onPort.map(({ host }) => isOneHost(runtime, host, named.host)))
     if (!isOurs.includes(true)) continue
@@ -191,27 +192,32 @@ async function mayBegin(
 
 /** Describes the NameNode in the lock, or returns undefined if there is no lock. */
 async function lockHolder(client: ZooKeeper, path: string): Promise<string | undefined> {
-  const named = await readNode(client, path)
-  if (typeof named !== 'object') return named
-  return `${named.namenodeId} (${formatAddress({ host: named.host, port: named.port })})`
+  const found = await readNode(client, path)
+  if (found.kind === 'absent') return undefined
+  if (found.kind === 'unreadable') return found.description
+  const { namenodeId, host, port } = found.node
+  return `${namenodeId} (${formatAddress({ host, port })})`
 }
 
-/**
- * Returns the NameNode that a lock or breadcrumb znode names. Returns a descriptive text if the
- * znode cannot be read or decoded, and undefined if it does not exist.
- */
-async function readNode(client: ZooKeeper, path: string): Promise<NodeRef | string | undefined> {
+type FoundNode =
+  | { readonly kind: 'named'; readonly node: NodeRef }
+  | { readonly kind: 'unreadable'; readonly description: string }
+  | { readonly kind: 'absent' }
+
+/** Reads the NameNode that a lock or breadcrumb znode names. */
+async function readNode(client: ZooKeeper, path: string): Promise<FoundNode> {
   try {
     const { data } = await client.getData(path)
-    const named = decodeBreadcrumb(data ?? new Uint8Array(0))
-    return typeof named === 'string'
-      ? `a NameNode whose name cannot be read from the lock (${named})`
-      : named
+    const decoded = decodeBreadcrumb(data ?? new Uint8Array(0))
+    if (decoded.ok) return { kind: 'named', node: decoded.value[0] }
+    const description = `a NameNode whose name cannot be read from the lock (${decoded.reason})`
+    return { kind: 'unreadable', description }
   } catch (error) {
     if (!(error instanceof ZooKeeperError)) throw error
-    if (error.codeName === 'noNode') return undefined
-    if (error.codeName === 'noAuth') return 'an unknown NameNode (the ACL denies reading the lock)'
-    throw error
+    if (error.codeName === 'noNode') return { kind: 'absent' }
+    if (error.codeName !== 'noAuth') throw error
+    const description = 'an unknown NameNode (the ACL denies reading the lock)'
+    return { kind: 'unreadable', description }
   }
 }
 

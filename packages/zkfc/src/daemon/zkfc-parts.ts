@@ -166,7 +166,7 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     zk,
     events,
     path: `${parentPath}/${CRUMB_NAME}`,
-    ownData: () => owner.core.elector.state.ownData,
+    ownData: () => owner.core.session.ownData,
     onChanged: () => lease?.keeper.onBreadcrumbChanged(),
   })
   const unkeptLease = new UnkeptLease({

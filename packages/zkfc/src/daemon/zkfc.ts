@@ -227,7 +227,7 @@ export class Zkfc {
    */
   async #onEnded(exitCode: number): Promise<void> {
     const { core, parts } = this.#controller ?? {}
-    if (core?.state.stopping === 'handOver' && parts?.lease !== undefined) {
+    if (core?.shutdown.mode === 'handOver' && parts?.lease !== undefined) {
       await parts.lease.keeper.outlast(parts.start.config.gracefulFenceTimeoutMs)
     }
     await this.#finish(exitCode)
@@ -262,10 +262,10 @@ export class Zkfc {
   status(): Readonly<Record<'role' | 'task' | 'expected' | 'session', string>> {
     const core = this.#controller?.core
     return {
-      role: core?.elector.state.role ?? 'init',
-      task: core?.elector.phase ?? 'none',
-      expected: core?.nameNode.state.expected ?? 'initializing',
-      session: core?.elector.session.state.link ?? 'none',
+      role: core?.election.role ?? 'init',
+      task: core?.election.task ?? 'none',
+      expected: core?.nameNode.expected ?? 'initializing',
+      session: core?.session.link ?? 'none',
     }
   }
 }

@@ -168,7 +168,7 @@ export class LeaseZnode {
    */
   #objectionIn(breadcrumb: Uint8Array | null): RenewalResult | undefined {
     const named = namedIn(breadcrumb ?? NO_DATA)
-    if (typeof named === 'string') return UNKNOWN
+    if (named[0] === undefined) return UNKNOWN
     const position = named.findIndex(node => node.namenodeId === this.#options.namenodeId)
     if (position === 0) return undefined
     return position < 0 ? { outcome: 'replaced', successorId: named[0].namenodeId } : UNKNOWN

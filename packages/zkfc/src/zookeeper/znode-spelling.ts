@@ -31,13 +31,12 @@ export class ZnodeSpelling {
    */
   ours(data: Uint8Array): Uint8Array | Promise<Uint8Array> {
     const stored = namedIn(data)
-    if (typeof stored === 'string') return data
     const spelt = stored.map(node => this.#spell(node))
     const isSame = (node: unknown, at: number): boolean => node === stored[at]
     if (spelt.every(isSame)) return data
     return Promise.all(spelt).then(nodes => {
-      const [first = stored[0], ...unfenced] = nodes
-      return nodes.every(isSame) ? data : znodeData(first, unfenced)
+      const [first, ...unfenced] = nodes
+      return first === undefined || nodes.every(isSame) ? data : znodeData(first, unfenced)
     })
   }
 

@@ -95,10 +95,10 @@ export class CoreWorld {
         this.#up = true
       }
     }
-    const { elector, graceful } = this.core
+    const { election, graceful } = this.core
     if (this.problem !== '') return this.problem
-    if (elector.state.role !== 'active' || this.nameNode !== 'active') {
-      return `nobody is active in the end: role ${elector.state.role}, task ${elector.phase}`
+    if (election.role !== 'active' || this.nameNode !== 'active') {
+      return `nobody is active in the end: role ${election.role}, task ${election.task}`
     }
     const left = this.asked - this.answered
     return left === 0 ? '' : `${left} requests without an answer (${graceful.state.phase})`

@@ -85,13 +85,18 @@ const IDENTITY = {
 type Args = readonly string[]
 
 /** The id of the first pending state query to another NameNode. */
-function firstAsked({ keeper }: ZkFailoverController): number {
+function firstAsked({ election: { keeper } }: ZkFailoverController): number {
   return [...keeper.inquiry.state.asked.keys()][0] ?? 0
 }
 
 /** The id of the first pending query to another controller. */
-function firstReader({ keeper }: ZkFailoverController): number {
+function firstReader({ election: { keeper } }: ZkFailoverController): number {
   return [...keeper.readers.inquiry.state.asked.keys()][0] ?? 0
+}
+
+/** The id of the request for which a stopping controller waits in `phase`. */
+function stopId({ shutdown: { state } }: ZkFailoverController, phase: string): number {
+  return state.phase === phase ? state.id : 0
 }
 
 export class Player {
@@ -152,8 +157,7 @@ export class Player {
     while (this.core.wakeAt <= until) {
       const due = this.core.wakeAt
       this.now = Math.max(this.now, due)
-      if (!this.deaf && this.core.elector.session.state.link === 'connected')
-        this.heardMs = this.now
+      if (!this.deaf && this.core.session.state.link === 'connected') this.heardMs = this.now
       const tick = this.#step(['tick'])
       printed.push(...tick.map(effect => `@${this.now} ${effect}`))
       if (this.core.wakeAt <= due) throw new Error(`the deadline ${due} does not move`)
@@ -205,7 +209,7 @@ function zkResult(core: ZkFailoverController, args: Args): ZkResult {
     ...(version === undefined ? {} : { version: Number(version) }),
     ...(owner === undefined
       ? {}
-      : { owner: owner === 'me' ? core.elector.session.state.sessionId : BigInt(owner) }),
+      : { owner: owner === 'me' ? core.session.state.sessionId : BigInt(owner) }),
   }
 }
 
@@ -250,27 +254,27 @@ const INPUTS: Readonly<Record<string, (core: ZkFailoverController, args: Args) =
   }),
   session: (core, args) => ({
     kind: 'session',
-    handle: Number(option(args, 'handle') ?? core.elector.session.state.handle),
+    handle: Number(option(args, 'handle') ?? core.session.state.handle),
     state: args[0] as 'connected',
-    sessionId: BigInt(option(args, 'session') ?? core.elector.session.state.sessionId),
+    sessionId: BigInt(option(args, 'session') ?? core.session.state.sessionId),
     ...(args[0] === 'connected' ? { timeoutMs: 10_000 } : {}),
     ...(args[1] === 'dataLoss' ? { dataLoss: 'the servers have lost data' } : {}),
   }),
   zk: (core, args) => ({
     kind: 'zkReplied',
-    handle: Number(option(args, 'handle') ?? core.elector.session.state.handle),
-    id: id(args, core.elector.session.state.waiting),
+    handle: Number(option(args, 'handle') ?? core.session.state.handle),
+    id: id(args, core.session.state.waiting),
     result: zkResult(core, args),
   }),
   activeRead: (core, args) => ({
     kind: 'zkReplied',
-    handle: core.elector.session.state.handle,
-    id: core.elector.state.activeRead,
+    handle: core.session.state.handle,
+    id: core.graceful.state.read?.id ?? 0,
     result: zkResult(core, args),
   }),
   watch: (core, args) => ({
     kind: 'watchFired',
-    handle: Number(option(args, 'handle') ?? core.elector.session.state.handle),
+    handle: Number(option(args, 'handle') ?? core.session.state.handle),
     event: args[0] === 'deleted' ? 'nodeDeleted' : 'nodeChanged',
   }),
   called: (core, args) => ({
@@ -295,7 +299,7 @@ const INPUTS: Readonly<Record<string, (core: ZkFailoverController, args: Args) =
   }),
   fenced: (core, args) => ({
     kind: 'fenced',
-    id: id(args, core.activation.state.fencing),
+    id: id(args, core.election.activation.fencing.state.id),
     ok: args[0] === 'ok',
     text: args[1] ?? '',
     ...(args.includes('unresolved') ? { unresolved: true } : {}),
@@ -312,7 +316,7 @@ const INPUTS: Readonly<Record<string, (core: ZkFailoverController, args: Args) =
   }),
   successor: (core, args) => ({
     kind: 'successorFound',
-    id: id(args, core.state.successorQueryId),
+    id: id(args, stopId(core, 'findingSuccessor')),
     isReady: args[0] === 'ready',
   }),
   sampled: (core, args) => ({
@@ -332,7 +336,7 @@ const INPUTS: Readonly<Record<string, (core: ZkFailoverController, args: Args) =
   }),
   kept: (core, args) => ({
     kind: 'sessionKept',
-    id: id(args, core.state.keepId),
+    id: id(args, stopId(core, 'keepingSession')),
     ok: args[0] === 'ok',
     text: args[1] ?? '',
   }),
@@ -350,7 +354,7 @@ const INPUTS: Readonly<Record<string, (core: ZkFailoverController, args: Args) =
     pause: {
       reason: 'new disks',
       owner: 'hdfs at admin',
-      untilMs: core.elector.session.state.wallAheadMs + Number(args[0]),
+      untilMs: core.session.state.wallAheadMs + Number(args[0]),
       ...(args[1] === undefined ? {} : { namenodeId: args[1] }),
     },
   }),

@@ -1,16 +1,20 @@
+import { enterPhase } from '@baton/runtime'
+import type { PhaseTable } from '@baton/runtime'
 import { reasonIn } from './reason.ts'
 import { describePause } from '../events.ts'
-import { decodeBreadcrumb } from '../election/active-breadcrumb.ts'
-import type { ActiveStandbyElector } from '../election/active-standby-elector.ts'
+import { configuredAs, namedIn } from '../election/active-breadcrumb.ts'
+import type { Election } from '../election/election.ts'
+import type { AttemptResult } from '../election/session-user.ts'
+import { dataIn } from '../election/zk-results.ts'
+import type { ZkSession } from '../election/zk-session.ts'
 import type { HealthMonitor } from '../name-node/health-monitor.ts'
 import type { EndedCall, LocalNameNode } from '../name-node/local-name-node.ts'
 import type { Pauses } from '../election/pauses.ts'
 import type {
   Called,
-  NodeRef,
   ServiceAnswerError,
   ServiceRequest,
-  ZkResult,
+  ZooKeeperInput,
 } from '../inputs-and-effects.ts'
 import type { FailoverSettings } from '../settings.ts'
 import type { StepContext } from '../step-context.ts'
@@ -37,8 +41,21 @@ const WAITERS_MAX = 64
 export const SERVICE_FAILED = 'org.apache.hadoop.ha.ServiceFailedException'
 const IO_EXCEPTION = 'java.io.IOException'
 
-export interface GracefulState {
-  phase: 'idle' | 'reading' | 'ceding' | 'waiting' | 'releasing' | 'checking'
+type Phase = 'idle' | 'reading' | 'ceding' | 'waiting' | 'releasing' | 'checking'
+
+const PHASES: PhaseTable<Phase> = {
+  idle: { next: ['reading'] },
+  reading: { next: ['ceding', 'checking', 'idle'] },
+  ceding: { next: ['waiting', 'releasing'] },
+  waiting: { next: ['releasing'] },
+  releasing: { next: ['checking', 'idle'] },
+  checking: { next: ['idle'] },
+}
+
+interface GracefulState {
+  phase: Phase
+  /** In the phase `reading`, the id of the read of the lock and the handle of its session. */
+  read: { readonly id: number; readonly handle: number } | null
   requests: number[]
   callerContext: string | null
   sinceMs: number
@@ -58,12 +75,13 @@ export interface GracefulState {
    * The result of activating our NameNode, if the activation ended before the old active NameNode's
    * controller answered cedeActive. Otherwise null.
    */
-  early: { ok: boolean; text: string } | null
+  early: AttemptResult | null
 }
 
 function idle(): GracefulState {
   return {
     phase: 'idle',
+    read: null,
     requests: [],
     callerContext: null,
     sinceMs: 0,
@@ -78,23 +96,24 @@ function idle(): GracefulState {
   }
 }
 
-/** The other components of the controller that a graceful failover uses. */
 interface Parts {
-  readonly health: HealthMonitor
+  readonly context: StepContext
+  readonly health: Pick<HealthMonitor, 'isHealthy'>
+  readonly session: Pick<ZkSession, 'handle' | 'link' | 'isConnected'>
+  readonly election: Pick<Election, 'failure'>
   readonly nameNode: LocalNameNode
-  readonly elector: ActiveStandbyElector
   readonly pauses: Pauses
 }
 
 export class GracefulFailover {
-  readonly state: GracefulState = idle()
+  private readonly state: GracefulState = idle()
   readonly #settings: FailoverSettings
   readonly #context: StepContext
   readonly #parts: Parts
 
-  constructor(settings: FailoverSettings, context: StepContext, parts: Parts) {
+  constructor(settings: FailoverSettings, parts: Parts) {
     this.#settings = settings
-    this.#context = context
+    this.#context = parts.context
     this.#parts = parts
   }
 
@@ -102,12 +121,16 @@ export class GracefulFailover {
     return this.state.dueMs
   }
 
-  /**
-   * True if the graceful failover has gone so far that other controllers may have left the election
-   * for it. From then on, it continues even if an operator pauses automatic failover.
-   */
+  /** True once other controllers may have left the election for this failover. */
   get isMoving(): boolean {
     return this.state.phase !== 'idle' && this.state.phase !== 'reading'
+  }
+
+  #enter(phase: Phase): void {
+    enterPhase(PHASES, this.state, phase)
+    this.state.read = null
+    // Stopping halfway would leave no active NameNode, so a pause must wait for the end.
+    this.#parts.pauses.setIgnored(this.isMoving)
   }
 
   onTick(): void {
@@ -131,6 +154,7 @@ export class GracefulFailover {
         })
       return
     }
+    this.#enter('reading')
     s.requests = [input.request]
     s.callerContext = input.callerContext ?? null
     s.sinceMs = this.#context.now
@@ -142,11 +166,30 @@ export class GracefulFailover {
     if (this.#parts.nameNode.isObserver) {
       return this.#end(failed(`${name} is in observer state. Cannot be failover target`))
     }
-    s.phase = 'reading'
-    const refusal = this.#parts.elector.readActive()
-    if (refusal === undefined) return
-    if (refusal.isBackoff) return this.#end(failed(`Failed to become active. ${refusal.error}`))
-    this.#onUnreadable(refusal.error)
+    this.#readLock()
+  }
+
+  /** Reads the lock to find the active NameNode. This does not disturb the election's requests. */
+  #readLock(): void {
+    const { session, election } = this.#parts
+    if (session.isConnected) {
+      const read = { id: this.#context.nextId(), handle: session.handle }
+      this.state.read = read
+      return this.#context.emit({ kind: 'zk', ...read, operation: { op: 'getData', path: 'lock' } })
+    }
+    const { failure } = election
+    if (failure === null) return this.#onUnreadable('there is no connection to ZooKeeper')
+    const seconds = Math.max(1, Math.ceil((failure.nextMs - this.#context.now) / 1000))
+    const why = `The last attempt failed: ${failure.text}. The next try is in ${seconds} s.`
+    this.#end(failed(`Failed to become active. ${why}`))
+  }
+
+  /** Fails the request if the session on which it reads the lock has ended. */
+  checkSession(): void {
+    const { read } = this.state
+    const { link, handle } = this.#parts.session
+    if (read === null || (link !== 'none' && handle === read.handle)) return
+    this.#onUnreadable('sessionExpired')
   }
 
   #onUnreadable(error: string): void {
@@ -154,10 +197,11 @@ export class GracefulFailover {
     this.#end({ className: IO_EXCEPTION, message })
   }
 
-  /** Handles the result of reading the lock. */
-  onActiveRead(result: ZkResult): void {
-    if (this.state.phase !== 'reading') return
-    if (result.ok) return this.#onActiveKnown(result.data ?? new Uint8Array(0))
+  /** Handles the result of reading the lock. Ignores other replies from ZooKeeper. */
+  onLockRead({ id, handle, result }: Extract<ZooKeeperInput, { kind: 'zkReplied' }>): void {
+    const { read } = this.state
+    if (id !== read?.id || handle !== read.handle) return
+    if (result.ok) return this.#onActiveKnown(dataIn(result))
     if (result.error !== 'noNode') return this.#onUnreadable(result.error)
     this.#end(failed('No other node is currently active.'))
   }
@@ -165,8 +209,8 @@ export class GracefulFailover {
   #onActiveKnown(data: Uint8Array): void {
     const s = this.state
     const { local, others } = this.#settings
-    const active = decodeBreadcrumb(data)
-    const known = typeof active === 'string' ? undefined : ownOrOther(active, local, others)
+    const [active] = namedIn(data)
+    const known = active && configuredAs(active, [local, ...others])
     if (known === undefined) {
       return this.#end(failed('Active node does not match any known remote node'))
     }
@@ -179,7 +223,7 @@ export class GracefulFailover {
     const rest = others.map(node => node.namenodeId).filter(id => id !== s.oldActive)
     s.toAsk = [...rest, s.oldActive]
     s.ceded = []
-    s.phase = 'ceding'
+    this.#enter('ceding')
     this.#askNext()
   }
 
@@ -187,7 +231,7 @@ export class GracefulFailover {
     const s = this.state
     const next = s.toAsk.shift()
     if (next === undefined) {
-      s.phase = 'waiting'
+      this.#enter('waiting')
       s.dueMs = this.#context.now + this.#periodMs() + ATTEMPT_EXTRA_MS
       if (s.early !== null) this.#onAttempt(s.early)
       else if (!this.#parts.health.isHealthy) this.#release(BECAME_UNHEALTHY)
@@ -214,7 +258,7 @@ export class GracefulFailover {
     }
     const text = `cedeActive to the controller of ${s.asking} failed: ${input.outcome.text}`
     this.#context.event({ kind: 'decision', text })
-    if (s.asking !== s.oldActive || s.early?.ok === true) return this.#askNext()
+    if (s.asking !== s.oldActive || s.early?.isActive === true) return this.#askNext()
     // The other controller may have left the election although the cedeActive call failed. So it is
     // told to rejoin, like the controllers whose call succeeded.
     s.ceded.push(s.asking)
@@ -223,14 +267,14 @@ export class GracefulFailover {
   }
 
   /** Called when an attempt to activate our NameNode has succeeded or failed. */
-  onAttemptEnded(ok: boolean, text: string): void {
+  onAttemptEnded(attempt: AttemptResult): void {
     const s = this.state
-    if (s.phase === 'ceding' && (ok || s.asking === s.oldActive)) s.early = { ok, text }
-    if (s.phase === 'waiting') this.#onAttempt({ ok, text })
+    if (s.phase === 'ceding' && (attempt.isActive || s.asking === s.oldActive)) s.early = attempt
+    if (s.phase === 'waiting') this.#onAttempt(attempt)
   }
 
-  #onAttempt({ ok, text }: { readonly ok: boolean; readonly text: string }): void {
-    this.#release(ok ? undefined : `Failed to become active. ${text}`)
+  #onAttempt({ isActive, text }: AttemptResult): void {
+    this.#release(isActive ? undefined : `Failed to become active. ${text}`)
   }
 
   onUnhealthy(): void {
@@ -244,7 +288,7 @@ export class GracefulFailover {
 
   #releaseAll(): void {
     const s = this.state
-    s.phase = 'releasing'
+    this.#enter('releasing')
     s.dueMs = Infinity
     for (const id of s.ceded) this.#cede(id, -1)
     if (s.waiting.length === 0) this.#check()
@@ -262,7 +306,7 @@ export class GracefulFailover {
   #check(): void {
     const s = this.state
     if (s.failure !== null) return this.#end(s.failure)
-    s.phase = 'checking'
+    this.#enter('checking')
     this.#parts.nameNode.call({ call: 'status', purpose: 'read' })
   }
 
@@ -288,6 +332,7 @@ export class GracefulFailover {
         ...(failure === null ? {} : { error: failure }),
       })
     }
+    this.#enter('idle')
     Object.assign(s, idle())
   }
 
@@ -305,13 +350,4 @@ const NOT_CONFIRMED = 'was made active but does not report active'
 
 function failed(message: string): ServiceAnswerError {
   return { className: SERVICE_FAILED, message }
-}
-
-function ownOrOther(
-  active: NodeRef,
-  local: NodeRef,
-  others: readonly NodeRef[],
-): NodeRef | undefined {
-  if (active.nameserviceId !== local.nameserviceId) return undefined
-  return [local, ...others].find(node => node.namenodeId === active.namenodeId)
 }

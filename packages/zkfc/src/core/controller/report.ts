@@ -2,7 +2,7 @@ import type { Identity } from '@baton/hadoop'
 import { formatAddress, type Address } from '@baton/runtime'
 import type { Pause } from '../pause-requests.ts'
 import { toPause } from '../election/pauses.ts'
-import type { TransitionWatch } from '../name-node/transition-watch.ts'
+import type { TransitionProgress } from '../name-node/transition-watch.ts'
 import type { ZkFailoverController } from './zk-failover-controller.ts'
 import { describeSilence, HANG_PROOFS } from '../events.ts'
 import type {
@@ -90,33 +90,12 @@ export interface FailureReport {
   readonly output: string
 }
 
+export type TransitionReport = TransitionProgress
+
 export interface FencingReport {
   /** The NameNode that is being fenced. */
   readonly namenodeId: string
   readonly sinceMs: number
-}
-
-/**
- * Describes a running state transition of the NameNode: either to active, or to standby for `baton
- * switchover`.
- */
-export interface TransitionReport {
-  readonly to: 'active' | 'standby'
-  readonly runningMs: number
-  /** How long ago the NameNode last showed progress or CPU use in this state transition. */
-  readonly idleMs: number
-  /**
-   * How much longer the controller will wait for the transition, unless the NameNode shows
-   * progress.
-   */
-  readonly leftMs: number
-  /**
-   * True if the operator has configured the transition's timeout. Progress then does not extend it.
-   */
-  readonly isLimitFixed: boolean
-  /** `txid` and `fileCount` are null until the NameNode's web port has reported them. */
-  readonly txid: number | null
-  readonly fileCount: number | null
 }
 
 export interface SilenceReport {
@@ -236,40 +215,34 @@ export class Reporter {
   report(): ControllerReport {
     const { core, wallTime, problems, fencingProofs } = this.#sources
     const { nameserviceId, namenodeId } = this.#identity
-    const { health, nameNode, elector } = core
-    const { role } = elector.state
-    const { link, sessionId } = elector.session.state
-    const { names, found } = core.keeper.readers.state
+    const { health, nameNode, election, session } = core
+    const { role, task, sharedBreadcrumb: breadcrumb } = election
     const finding = this.#view && explainRole(this.#view)
     const why = finding ?? { since: this.#startedAtMs, reason: 'its controller starts' }
     return {
-      ...{ nameserviceId, namenodeId },
+      nameserviceId,
+      namenodeId,
       atMs: wallTime(),
       startedAtMs: this.#startedAtMs,
-      health: { state: health.state.health, cause: this.#view?.health?.cause ?? '' },
-      nameNode: { reported: nameNode.state.reported, expected: nameNode.state.expected },
+      health: { state: health.health, cause: this.#view?.health?.cause ?? '' },
+      nameNode: { reported: nameNode.reported, expected: nameNode.expected },
       activeAtMs: this.#sources.activeAtMs() ?? null,
       role,
-      task: elector.phase,
-      session: {
-        state: link,
-        id: link === 'none' || sessionId === 0n ? null : elector.session.name,
-      },
-      lockHolder: elector.isActive ? namenodeId : this.#otherHolder(role),
+      task,
+      session: { state: session.link, id: session.isIdentified ? session.name : null },
+      lockHolder: election.isActive ? namenodeId : this.#otherHolder(role),
       why: {
         sinceMs: why.since,
         reason: why.reason,
         ...('advice' in why && why.advice !== undefined ? { advice: why.advice } : {}),
       },
-      ...(names.length < 2
-        ? {}
-        : { breadcrumb: { names: names.map(node => node.namenodeId), readers: found } }),
-      pauses: core.pauses.state.holding.map(toPause),
-      retryAtMs: WAITS.has(elector.phase) ? (this.#view?.failure?.nextTryAt ?? null) : null,
+      ...(breadcrumb && { breadcrumb }),
+      pauses: core.pauses.holding.map(toPause),
+      retryAtMs: WAITS.has(task) ? (this.#view?.failure?.nextTryAt ?? null) : null,
       failure: reportFailure(this.#view),
       fencing: reportFencing(this.#view),
       silence: reportSilence(this.#view),
-      transition: reportTransition(nameNode.watch, this.#sources.now()),
+      transition: nameNode.progressAt(this.#sources.now()),
       places: this.#sources.targets.map(({ ref, address, zkfcAddress }) => ({
         namenodeId: ref.namenodeId,
         address: formatAddress(address),
@@ -291,7 +264,7 @@ export class Reporter {
     const lease = this.#sources.lease()
     const freezeProblem = this.#sources.freezeProblem()
     if (lease === null || freezeProblem === undefined || lease.problem === '') return lease
-    const { isActive } = this.#sources.core.elector
+    const { isActive } = this.#sources.core.election
     const problem = isActive ? describeFreezeProblem(freezeProblem) : lease.problem
     return { ...lease, problem, freezeProblem }
   }
@@ -314,20 +287,6 @@ function reportFencing(view: ControllerView | undefined): FencingReport | null {
   if (view?.fencing === undefined) return null
   const { namenodeId, at: sinceMs } = view.fencing
   return { namenodeId, sinceMs }
-}
-
-function reportTransition(watch: TransitionWatch, now: number): TransitionReport | null {
-  const { transition } = watch.state
-  if (transition === null) return null
-  return {
-    to: transition.to,
-    runningMs: Math.round(now - transition.sinceMs),
-    idleMs: Math.round(now - transition.workedMs),
-    leftMs: Math.max(0, Math.round(watch.limitAtMs - now)),
-    isLimitFixed: watch.giveUpAtMs === Infinity,
-    txid: transition.sample?.txid ?? null,
-    fileCount: transition.sample?.fileCount ?? null,
-  }
 }
 
 function reportSilence(view: ControllerView | undefined): SilenceReport | null {

@@ -117,7 +117,7 @@ describe('while the controller waits for the lock of its earlier session to expi
   test('a controller that waits for the lock of its earlier session keeps waiting as long as that session owns the lock', () => {
     const player = played([...waiting, 'zk ok owner=0x9', 'watch changed'])
     expect(player.play('zk ok owner=0x9')).toEqual([])
-    expect(player.core.elector.state.role).toBe('waiting')
+    expect(player.core.election.role).toBe('waiting')
   })
 
   test('the controller sends its NameNode to standby if the lock has passed to another controller', () => {
@@ -164,10 +164,10 @@ test('if the lock znode is deleted during fencing, the controller notices that b
 test('a result that arrives from a canceled fencing attempt is not mistaken for the result of the current attempt', () => {
   const fencing = [...WON, 'zk ok data=nn2 version=3', 'fenced no "refused"']
   const player = played(fencing)
-  const old = player.core.activation.state.fencing
+  const old = player.core.election.activation.fencing.state.id
   const again = ['session connected session=0x11', 'zk ok', 'zk ok data=nn2 version=3']
   for (const line of ['session expired', '+3000', ...again]) player.play(line)
-  expect(player.core.activation.state.fencing).toBeGreaterThan(old)
+  expect(player.core.election.activation.fencing.state.id).toBeGreaterThan(old)
   expect(player.play(`fenced ok "exit 0" id=${old}`)).toEqual([])
   expect(player.play('fenced no "refused"').join('\n')).toContain('runFencing')
 })

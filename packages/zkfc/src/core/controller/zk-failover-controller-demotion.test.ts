@@ -17,7 +17,7 @@ describe('right after the activation, before the NameNode has reported active on
 
   test('the NameNode is not sent to standby if the lock znode still names it', () => {
     const player = played([...expired, 'zk nodeExists', 'zk ok', 'zk ok owner=0x9 data=own'])
-    expect(player.core.elector.state.role).toBe('waiting')
+    expect(player.core.election.role).toBe('waiting')
   })
 
   test('the controller does not trust a standby report that its NameNode may have sent before it became active', () => {

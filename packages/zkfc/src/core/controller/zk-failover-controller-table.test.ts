@@ -64,7 +64,7 @@ import {
  *   NameNode is working or in a transition (`health-silence`, `health-busy`, `activation-hung`,
  *   `health-own-pause`, `health-always-late`; `hang`).
  * - It kills a hung NameNode only after 12 s of proof and while another NameNode is ready, and only
- *   the process that it recorded as active (`core/hang-watch.test.ts`; `hang-proven`).
+ *   the process that it recorded as active (`core/name-node/hang-watch.test.ts`; `hang-proven`).
  * - During a pause it does not fence, activate, demote, or release the lock of an active NameNode.
  *   A failover that has already begun is completed, and is retried without fencing if it fails.
  *   When the pause expires, the controller of the active NameNode gets the lock first
@@ -162,7 +162,7 @@ describe('losing the ZooKeeper session during an activation', () => {
   const fencing = [...WON, 'zk ok data=nn2 version=3', 'fenced no "refused"']
   test('when its ZooKeeper session is lost, the controller aborts running fencing and ignores a success that is reported afterwards', () => {
     const player = played(fencing)
-    const id = player.core.activation.state.fencing
+    const id = player.core.election.activation.fencing.state.id
     expect(player.play('session expired').join()).toContain('abortFencing')
     expect(player.play(`fenced ok "exit 0" id=${id}`)).toEqual([])
   })
@@ -276,7 +276,7 @@ describe('a restarted controller', () => {
     const effects = player.play('healthy').join('\n')
     expect(effects).toContain('sessionReattach {"ok":true')
     expect(effects).not.toContain('transition')
-    expect(player.core.elector.state.role).toBe('active')
+    expect(player.core.election.role).toBe('active')
   })
 
   const refused: readonly (readonly [string, readonly string[]])[] = [

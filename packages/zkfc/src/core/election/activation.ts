@@ -1,25 +1,27 @@
-import { sameBytes, unreachable } from '@baton/runtime'
+import { assert, enterPhase, unreachable } from '@baton/runtime'
+import type { PhaseTable } from '@baton/runtime'
 import { ALREADY_ACTIVE } from '../events.ts'
-import type { FailoverStep, NodeName } from '../events.ts'
-import type { BreadcrumbVerdict } from './active-breadcrumb.ts'
-import type { ActiveStandbyElector } from './active-standby-elector.ts'
-import { judgeBreadcrumb, nodeName } from './active-breadcrumb.ts'
+import type { CallOutcome, Fenced, ZkResult } from '../inputs-and-effects.ts'
 import type { EndedCall, LocalNameNode } from '../name-node/local-name-node.ts'
-import type { CallOutcome, Fenced, NodeRef, ZkResult } from '../inputs-and-effects.ts'
-import { retryAt } from './retry-backoff.ts'
-import type { RetryBackoff } from './retry-backoff.ts'
 import type { FailoverSettings } from '../settings.ts'
 import type { StepContext } from '../step-context.ts'
-import { codeOf, isAbsent } from './zk-session.ts'
-import type { SessionUser, ZkSession } from './zk-session.ts'
+import { BreadcrumbClaim } from './breadcrumb-claim.ts'
+import type { WriteVerdict } from './breadcrumb-claim.ts'
+import { FailoverRecord } from './failover-record.ts'
+import { LockCheck } from './lock-check.ts'
+import { OldActiveFencing } from './old-active-fencing.ts'
+import { scheduleRetry } from './retry-backoff.ts'
+import type { RetryBackoff } from './retry-backoff.ts'
+import { Revocation } from './revocation.ts'
+import type { ElectionFacts, Outcome, SessionUser } from './session-user.ts'
+import { codeOf, isAbsent } from './zk-results.ts'
+import type { ZkSession } from './zk-session.ts'
 
 /*
  * Runs the steps from winning the election lock to an active NameNode (Java:
- * ActiveStandbyElector.becomeActive and fenceOldActive; FailoverController.tryGracefulFence). One
- * run of these steps is called an activation. "Crumb" is the breadcrumb znode, which names the
- * NameNodes that must be fenced first.
+ * ActiveStandbyElector.becomeActive). "Crumb" is the breadcrumb znode.
  *
- *   readCrumb -> writeCrumb -> open -> transition -> confirm -> active
+ *   readCrumb -> writeCrumb -> open -> transition -> confirm -> off
  *       |            ^
  *       |            +------ the last target is fenced -----+
  *       |                                                   |
@@ -27,260 +29,235 @@ import type { SessionUser, ZkSession } from './zk-session.ts'
  *                 ^                                         |
  *                 +-------------- the next target ----------+
  *
- * The preconditions of the steps:
+ * This is why two NameNodes cannot both be activated:
  *
- * - Every step needs a connected session. After a reconnect, a stall of this process or a change of
- *   the lock, a `sync` and a read must first show that this session still owns the lock.
- * - Fencing needs a breadcrumb that names the target, and recent contact with ZooKeeper.
- * - `writeCrumb` needs every other NameNode in the old breadcrumb to be fenced.
- * - `open` needs our own breadcrumb, written at the version that was read.
- * - `transition` needs recent contact with ZooKeeper. This is checked after the connection to the
- *   NameNode is open, so that nothing slow happens between the check and the request.
- * - The activation is complete when the NameNode has confirmed it and a later read shows that this
- *   session still owns the lock.
+ * 1. ZooKeeper gives the lock to one session, and every step first checks that this session still
+ *    has it (`LockCheck`). So one controller at a time takes these steps.
+ * 2. A controller writes its own NameNode into the breadcrumb before it sends transitionToActive.
+ *    The breadcrumb outlives the session, so it names every NameNode that may be active.
+ * 3. A controller overwrites the breadcrumb only after it has fenced every other NameNode in it,
+ *    and only at the version that it has read.
+ * 4. After transitionToActive the controller reads the lock again. If the lock is lost, or if the
+ *    call was not answered, it sends its NameNode back to standby (`Revocation`).
  *
- * "Recent contact" (`ZkSession.hasRecentContact`) means that data arrived from ZooKeeper within a
- * third of the negotiated session timeout, and that this process has not stalled since. The server
- * counts the timeout from the last data that *we* sent. So the session, and with it the lock, lasts
- * for another two thirds of the timeout, in which the step can run.
+ * `PHASES` enforces the order of the steps, and `#assertSafe` their preconditions.
  *
- * If a ZooKeeper write ends in a connection loss, the znode is read back before the next step.
  * After a failure the controller releases the lock, so that another controller can try, and backs
- * off. If it has already sent transitionToActive, it first revokes the activation with
- * transitionToStandby. There is one exception. If our NameNode is active, and the breadcrumb names
- * it together with a NameNode that cannot be fenced, the lock is kept: a demotion would gain
- * nothing.
+ * off. There is one exception. If our NameNode is active, and the breadcrumb names it together with
+ * a NameNode that cannot be fenced, the lock is kept: a demotion would gain nothing.
  */
 type Step =
   | 'readCrumb'
   | 'gracefulFence'
   | 'fence'
   | 'writeCrumb'
+  /** The connection was lost during the write. A read shows whether ZooKeeper applied it. */
   | 'readBackCrumb'
+  /** The connection to the NameNode is opened first, so that nothing slow follows the lock check. */
   | 'open'
   | 'transition'
   | 'confirm'
 
-export type ActivationPhase =
+type Phase =
   | 'off'
   | Step
-  /** The controller waits for a connection to ZooKeeper, then continues with the step `next`. */
-  | 'parked'
-  | 'verifySync'
-  | 'verifyLock'
-  /**
-   * The attempt to activate our NameNode has failed. The controller first undoes any
-   * transitionToActive with transitionToStandby, and then releases the election lock.
-   */
+  /** The attempt has failed. It is revoked, and then the lock is released. */
   | 'givingUp'
-  /**
-   * The election lock was lost while the controller was making its NameNode active. The controller
-   * first undoes any transitionToActive with transitionToStandby, and then reads the lock again.
-   */
+  /** The lock was lost. The attempt is revoked, and then the lock is read again. */
   | 'surrender'
 
-export interface ActivationState {
-  phase: ActivationPhase
-  /** The step to continue with once a read has shown that this session still owns the lock. */
-  next: Step
+const ENDS = ['off', 'givingUp', 'surrender'] as const
+
+const PHASES: PhaseTable<Phase> = {
+  off: { next: ['readCrumb'] },
+  readCrumb: { next: ['gracefulFence', 'writeCrumb', ...ENDS] },
+  gracefulFence: { next: ['gracefulFence', 'fence', 'writeCrumb', ...ENDS] },
+  fence: { next: ['gracefulFence', 'writeCrumb', ...ENDS] },
+  writeCrumb: { next: ['readBackCrumb', 'open', ...ENDS] },
+  readBackCrumb: { next: ['writeCrumb', 'open', ...ENDS] },
+  open: { next: ['open', 'transition', 'confirm', ...ENDS] },
+  transition: { next: ['open', 'confirm', ...ENDS] },
+  confirm: { next: ENDS },
+  givingUp: { next: ['givingUp', 'off'] },
+  surrender: { next: ['givingUp', 'off'] },
+}
+
+export type ActivationStage = 'readingBreadcrumb' | 'fencing' | 'writingBreadcrumb' | 'activating'
+
+/**
+ * For each step: the stage that it belongs to, and whom it waits for. ZooKeeper itself rejects the
+ * request of an expired session, but a NameNode cannot. So a step that changes the state of a
+ * NameNode needs recent contact with ZooKeeper.
+ */
+const STEPS: Readonly<Record<Step, StepRow>> = {
+  readCrumb: { stage: 'readingBreadcrumb', waitsFor: 'zooKeeper', needsRecentContact: false },
+  gracefulFence: { stage: 'fencing', waitsFor: 'nameNode', needsRecentContact: true },
+  fence: { stage: 'fencing', waitsFor: 'nameNode', needsRecentContact: true },
+  writeCrumb: { stage: 'writingBreadcrumb', waitsFor: 'zooKeeper', needsRecentContact: false },
+  readBackCrumb: { stage: 'writingBreadcrumb', waitsFor: 'zooKeeper', needsRecentContact: false },
+  open: { stage: 'activating', waitsFor: 'nameNode', needsRecentContact: false },
+  transition: { stage: 'activating', waitsFor: 'nameNode', needsRecentContact: true },
+  confirm: { stage: 'activating', waitsFor: 'zooKeeper', needsRecentContact: false },
+}
+
+interface StepRow {
+  readonly stage: ActivationStage
+  readonly waitsFor: 'zooKeeper' | 'nameNode'
+  readonly needsRecentContact: boolean
+}
+
+interface ActivationState {
+  phase: Phase
   /**
-   * The number of the current attempt to activate the NameNode. It is incremented when an attempt
-   * starts or is canceled, so that a reply to an earlier attempt can be recognized.
+   * The number of the current attempt. It is incremented when an attempt starts or is revoked, so
+   * that a reply to an earlier attempt can be recognized.
    */
   attempt: number
   startedMs: number
-  breadcrumbVersion: number
   /** True if the breadcrumb names our own NameNode together with others. */
   namesOwn: boolean
-  /** The NameNodes that still have to be fenced, in order. */
-  toFence: readonly NodeRef[]
-  /** The id of the running fencing operation (graceful or forced), or 0 if there is none. */
-  fencing: number
-  fencingSinceMs: number
-  /** A message that says why the attempt to make the NameNode active failed, or that it worked. */
+  /** A message that says why the attempt failed, or that it worked. */
   text: string
-  /** The previous active NameNode, for the `failoverEnded` event. */
-  from: NodeName | null
-  steps: FailoverStep[]
-}
-
-/** The value of `breadcrumbVersion` if there was no breadcrumb. */
-const NO_BREADCRUMB = -1
-const NOTHING = new Uint8Array(0)
-
-const NEEDS_RECENT_CONTACT: ReadonlySet<Step> = new Set<Step>([
-  'gracefulFence',
-  'fence',
-  'transition',
-])
-const WAITS_FOR_OTHERS: ReadonlySet<ActivationPhase> = new Set<Step>([
-  'gracefulFence',
-  'fence',
-  'open',
-  'transition',
-])
-const BREADCRUMB_WRITTEN: ReadonlySet<Step> = new Set<Step>([
-  'readBackCrumb',
-  'open',
-  'transition',
-  'confirm',
-])
-
-export interface ActivationOwner {
-  /**
-   * True if the breadcrumb is known to name every NameNode that may be active. This is checked
-   * before fencing and before transitionToActive. `isThere` says whether a breadcrumb exists.
-   */
-  isBreadcrumbUpToDate(isThere: boolean): boolean
-  /** True if this controller has frozen its own NameNode with SIGSTOP. */
-  readonly isFrozen: boolean
-  /**
-   * Called if the breadcrumb may not name every NameNode that could be active. It has to be updated
-   * before the controller may fence a NameNode or make its own active.
-   */
-  onBreadcrumbOutdated(): void
-  /** Called when the controller has won the election lock and starts to activate its NameNode. */
-  onAttemptStarted(): void
-  /** Called when our NameNode has become active, or when the attempt to activate it has failed. */
-  onAttemptEnded(isActive: boolean, text: string): void
 }
 
 interface Parts {
   readonly context: StepContext
+  readonly session: ZkSession
   readonly nameNode: LocalNameNode
-  readonly elector: ActiveStandbyElector
   readonly backoff: RetryBackoff
 }
 
 export class Activation implements SessionUser {
-  readonly state: ActivationState = {
+  private readonly state: ActivationState = {
     phase: 'off',
-    next: 'readCrumb',
     attempt: 0,
     startedMs: 0,
-    breadcrumbVersion: NO_BREADCRUMB,
     namesOwn: false,
-    toFence: [],
-    fencing: 0,
-    fencingSinceMs: 0,
     text: '',
-    from: null,
-    steps: [],
   }
+  private readonly fencing: OldActiveFencing
   readonly #settings: FailoverSettings
   readonly #context: StepContext
-  readonly #nameNode: LocalNameNode
-  readonly #elector: ActiveStandbyElector
   readonly #session: ZkSession
+  readonly #nameNode: LocalNameNode
   readonly #backoff: RetryBackoff
-  readonly #owner: ActivationOwner
+  readonly #lockCheck: LockCheck
+  readonly #breadcrumb: BreadcrumbClaim
+  readonly #revocation: Revocation
+  readonly #record: FailoverRecord
 
-  constructor(settings: FailoverSettings, parts: Parts, owner: ActivationOwner) {
+  constructor(settings: FailoverSettings, { context, session, nameNode, backoff }: Parts) {
     this.#settings = settings
-    this.#context = parts.context
-    this.#nameNode = parts.nameNode
-    this.#elector = parts.elector
-    this.#session = parts.elector.session
-    this.#backoff = parts.backoff
-    this.#owner = owner
+    this.#context = context
+    this.#session = session
+    this.#nameNode = nameNode
+    this.#backoff = backoff
+    this.#lockCheck = new LockCheck(session)
+    this.#breadcrumb = new BreadcrumbClaim(settings, session)
+    this.#revocation = new Revocation(context, nameNode)
+    this.#record = new FailoverRecord(context)
+    this.fencing = new OldActiveFencing(settings, context, this.#record)
   }
 
-  /** The bytes that this controller writes into the breadcrumb znode to name its own NameNode. */
-  get #ownData(): Uint8Array {
-    return this.#elector.state.ownData
+  // Queries
+
+  get phase(): string {
+    return this.#lockCheck.isPassed ? this.state.phase : this.#lockCheck.phase
   }
 
-  get phase(): ActivationPhase {
-    return this.state.phase
+  /** True from the start of an attempt until it is confirmed, or has failed and is revoked. */
+  get isRunning(): boolean {
+    return this.state.phase !== 'off'
   }
 
-  /**
-   * True from winning the election lock until our NameNode is confirmed active. False once the
-   * attempt has failed, even while the controller is still sending the NameNode back to standby.
-   */
-  get isUnderWay(): boolean {
+  /** The current step. Undefined if no attempt is running, or if it has failed. */
+  get #step(): Step | undefined {
     const { phase } = this.state
-    return phase !== 'off' && phase !== 'givingUp' && phase !== 'surrender'
+    return phase === 'off' || phase === 'givingUp' || phase === 'surrender' ? undefined : phase
   }
 
-  /**
-   * True if the attempt to make our NameNode active has gone beyond reading the breadcrumb. If an
-   * operator pauses automatic failover after that point, the attempt is still allowed to finish.
-   */
-  get hasActed(): boolean {
-    return this.state.phase !== 'off' && this.state.next !== 'readCrumb'
+  get stage(): ActivationStage | undefined {
+    return this.#step && STEPS[this.#step].stage
   }
 
+  /** True if the running attempt may have written our NameNode into the breadcrumb. */
   get ownsBreadcrumb(): boolean {
-    const { phase, next } = this.state
-    return phase !== 'off' && (!this.isUnderWay || BREADCRUMB_WRITTEN.has(next))
+    const step = this.#step
+    if (step === undefined) return this.isRunning
+    return step === 'readBackCrumb' || STEPS[step].stage === 'activating'
   }
 
   /**
-   * Starts an attempt to activate our NameNode, after this controller has won the election lock.
+   * While ZooKeeper is disconnected, the attempt is given up at the earliest time at which the
+   * session can expire, because another controller may take the lock from then on.
    */
+  get deadline(): number {
+    const isCutOff = this.#session.link === 'disconnected' && this.#step !== undefined
+    return isCutOff ? this.#session.endsAtMs : Infinity
+  }
+
+  onDeadline(): Outcome {
+    return { kind: 'silent' }
+  }
+
+  // The steps
+
   start(): void {
     const s = this.state
     s.attempt += 1
     s.startedMs = this.#context.now
-    s.breadcrumbVersion = NO_BREADCRUMB
     s.namesOwn = false
-    s.toFence = []
-    s.fencing = 0
-    this.#owner.onAttemptStarted()
     this.#proceed('readCrumb')
   }
 
-  /**
-   * The time at which the attempt to make our NameNode active must be given up. While ZooKeeper is
-   * disconnected, this is the earliest time at which the session can expire, because another
-   * controller may take the lock from then on. While ZooKeeper is connected, there is no deadline.
-   */
-  get deadline(): number {
-    const isCutOff = this.#session.state.link === 'disconnected' && this.isUnderWay
-    return isCutOff ? this.#session.endsAtMs : Infinity
+  #proceed(step: Step): undefined {
+    enterPhase(PHASES, this.state, step)
+    this.#run(step)
   }
 
-  onTick(): void {
-    this.#elector.onSilent()
-  }
-
-  /**
-   * Begins `step`. If ZooKeeper is disconnected, the step waits for the connection. If this session
-   * may have lost the election lock, the owner of the lock is read first.
-   */
-  #proceed(step: Step): void {
-    const s = this.state
-    s.next = step
-    if (!this.#session.isConnected) {
-      s.phase = 'parked'
-      return
-    }
-    const isOurs = NEEDS_RECENT_CONTACT.has(step)
-      ? this.#session.hasRecentContact
-      : this.#session.isTrusted
-    if (!isOurs) {
-      s.phase = 'verifySync'
-      return this.#session.ask({ op: 'sync', path: 'lock' })
-    }
-    s.phase = step
+  /** Runs `step` if this session certainly holds the lock. Otherwise the lock is checked first. */
+  #run(step: Step): undefined {
+    if (!this.#lockCheck.passes(STEPS[step].needsRecentContact)) return
+    this.#assertSafe(step)
     this.#begin(step)
+  }
+
+  #assertSafe(step: Step): void {
+    const { stage, needsRecentContact } = STEPS[step]
+    assert(this.#session.isTrusted, `the step ${step} must not run while the lock is in doubt`)
+    assert(
+      !needsRecentContact || this.#session.hasRecentContact,
+      `the step ${step} must not run without recent contact with ZooKeeper`,
+    )
+    assert(
+      (stage === 'fencing') !== this.fencing.isComplete,
+      `the step ${step} must not run unless the NameNodes in the breadcrumb are fenced in order`,
+    )
+    assert(
+      stage !== 'activating' || this.#breadcrumb.isWritten,
+      `the step ${step} must not run before the breadcrumb names our NameNode`,
+    )
   }
 
   #begin(step: Step): void {
     switch (step) {
       case 'readCrumb':
       case 'readBackCrumb':
-        return this.#session.ask({ op: 'getData', path: 'crumb' })
+        return this.#breadcrumb.read()
       case 'gracefulFence':
       case 'fence':
-        return this.#fence(step)
+        return this.fencing.run(step)
       case 'writeCrumb':
-        return this.#writeCrumb()
+        return this.#breadcrumb.write()
       case 'open':
-        return this.#open()
+        // The NameNode may be active already, if the lock was won again after the session expired.
+        // It then gets no transitionToActive, so there is nothing to revoke if the lock is lost
+        // once more. A ZooKeeper outage therefore does not send the NameNode to standby.
+        return this.#call(this.#nameNode.wasActive || this.#nameNode.isActive ? 'status' : 'open')
       case 'transition':
-        return this.#transition()
+        // Behind another call, transitionToActive would be sent after the lock check is out of
+        // date. The step `open` waits for that call, and then the lock is checked again.
+        return this.#nameNode.isBusy ? this.#proceed('open') : this.#call('active')
       case 'confirm':
         return this.#session.watchLock()
       default:
@@ -288,226 +265,113 @@ export class Activation implements SessionUser {
     }
   }
 
-  /** Handles ZooKeeper's reply to the request of the current phase. */
-  onReply(result: ZkResult): void {
-    switch (this.state.phase) {
-      case 'verifySync':
-        return this.#onVerifySync(result)
-      case 'verifyLock':
-        return this.#onVerifyLock(result)
-      case 'readCrumb':
-        return this.#onReadCrumb(result)
-      case 'writeCrumb':
-        return this.#onWriteCrumb(result)
-      case 'readBackCrumb':
-        return this.#onReadBackCrumb(result)
-      case 'confirm':
-        return this.#onConfirm(result)
-      default:
-    }
-  }
-
-  onAnswerLost(): void {
-    const { phase, next } = this.state
-    if (phase === 'writeCrumb') return this.#proceed('readBackCrumb')
-    if (this.isUnderWay && !WAITS_FOR_OTHERS.has(phase)) this.#proceed(next)
-  }
-
-  #onVerifySync(result: ZkResult): void {
-    if (!result.ok) return this.#fail(`could not verify the lock: ${codeOf(result)}`)
-    this.state.phase = 'verifyLock'
-    this.#session.ask({ op: 'getData', path: 'lock' })
-  }
-
-  #onVerifyLock(result: ZkResult): void {
-    if (!this.#session.owns(result)) return this.#loseLock(result)
-    this.#session.trust()
-    // If this process was stalled while the read was pending, the reply may be out of date.
-    // `#proceed` detects that case and checks the owner of the lock again.
-    this.#proceed(this.state.next)
-  }
-
-  #onReadCrumb(result: ZkResult): void {
-    const s = this.state
-    // The next steps fence other NameNodes and overwrite the breadcrumb. They are safe only if the
-    // breadcrumb names every NameNode that may be active, so check that first.
-    if (!this.#owner.isBreadcrumbUpToDate(!isAbsent(result))) return this.#updateBreadcrumbFirst()
-    const verdict = this.#judgeBreadcrumb(result)
-    if (verdict.kind === 'refuse') return this.#fail(verdict.reason)
-    if (result.ok) s.breadcrumbVersion = result.version ?? NO_BREADCRUMB
-    const isOthers = verdict.kind === 'fence'
-    const names = isOthers ? { names: verdict.names } : {}
-    this.#context.event({ kind: 'breadcrumbRead', own: verdict.kind === 'own', ...names })
-    if (!isOthers) return this.#proceed('writeCrumb')
-    // Another NameNode became active while ours was frozen with SIGSTOP. The namespace in our
-    // NameNode's memory is therefore out of date, and it must not become active.
-    if (this.#owner.isFrozen) {
-      return this.#fail(`its NameNode is frozen, and ${verdict.names.namenodeId} has replaced it`)
-    }
-    s.toFence = verdict.nodes
-    s.namesOwn = verdict.namesOwn
-    this.#proceed('gracefulFence')
-  }
-
-  #updateBreadcrumbFirst(): void {
-    this.state.phase = 'off'
-    this.#owner.onBreadcrumbOutdated()
-  }
-
-  #judgeBreadcrumb(result: ZkResult): BreadcrumbVerdict | { readonly kind: 'none' } {
-    if (isAbsent(result)) return { kind: 'none' }
-    if (!result.ok) {
-      return { kind: 'refuse', reason: `could not read the breadcrumb: ${codeOf(result)}` }
-    }
-    const { local, others, parentPath } = this.#settings
-    const verdict = judgeBreadcrumb(result.data ?? NOTHING, this.#ownData, local, others)
-    if (verdict.kind !== 'refuse') return verdict
-    const reason =
-      `refusing to become active, and not fencing any NameNode: ${parentPath}/ActiveBreadCrumb cannot be ` +
-      `used: ${verdict.reason}. If you are sure that the NameNode it names is stopped, ` +
-      'delete that znode or run zkfc -formatZK'
-    return { kind: 'refuse', reason }
-  }
-
-  /**
-   * Starts graceful or forced fencing of the next target. The owner of the election lock is checked
-   * before each of the two. If this controller has lost the lock, the target may be the rightful
-   * active NameNode, and must not be fenced.
-   */
-  #fence(how: 'gracefulFence' | 'fence'): void {
-    const s = this.state
-    const [node] = s.toFence
-    if (node === undefined) return
-    const target = nodeName(node)
-    const id = this.#context.nextId()
-    s.from ??= target
-    s.fencing = id
-    s.fencingSinceMs = this.#context.now
-    if (how === 'fence') return this.#context.emit({ kind: 'runFencing', id, node })
-    const limitMs = this.#settings.gracefulFenceTimeoutMs
-    this.#context.event({ kind: 'gracefulFenceStarted', target })
-    this.#context.emit({ kind: 'gracefulFence', id, node, limitMs })
-  }
-
-  onFenced({ id, ok, text, unresolved }: Fenced): void {
-    const s = this.state
-    const [node, ...others] = s.toFence
-    if (node === undefined || id !== s.fencing) return
-    const isGraceful = s.next === 'gracefulFence'
-    const durationMs = this.#context.now - s.fencingSinceMs
-    s.fencing = 0
-    s.steps.push({ name: isGraceful ? 'gracefulFence' : 'fencing', durationMs })
-    const kind = isGraceful ? 'gracefulFenceEnded' : 'fencingEnded'
-    this.#context.event({ kind, target: nodeName(node), ok, cause: text, durationMs })
-    // A NameNode that has moved is listed twice: with its address from the breadcrumb, and then
-    // with its address from the configuration. Fencing of the old address is skipped if its host
-    // name no longer resolves and the operator has chosen to trust the configured address.
-    const isElsewhere = others[0]?.namenodeId === node.namenodeId
-    const isSkipped = isElsewhere && unresolved === true && this.#settings.trustConfiguredAddress
-    if (ok || isSkipped) {
-      s.toFence = others
-      return this.#proceed(others.length === 0 ? 'writeCrumb' : 'gracefulFence')
-    }
-    if (isGraceful) return this.#proceed('fence')
-    const who = `${node.nameserviceId}/${node.namenodeId} at ${node.host}:${node.port}`
-    this.#fail(`Unable to fence ${who}: ${text}`, s.namesOwn && this.#nameNode.isActive)
-  }
-
-  #writeCrumb(): void {
-    const { breadcrumbVersion: version } = this.state
-    const data = this.#ownData
-    if (version === NO_BREADCRUMB) return this.#session.ask({ op: 'create', path: 'crumb', data })
-    this.#session.ask({ op: 'setData', path: 'crumb', data, version })
-  }
-
-  #onWriteCrumb(result: ZkResult): void {
-    if (!result.ok) return this.#fail(`could not write the breadcrumb: ${codeOf(result)}`)
-    this.#onBreadcrumbWritten()
-  }
-
-  /**
-   * Handles the read that follows when the connection was lost during a write of the breadcrumb.
-   * The data that was read shows whether ZooKeeper applied the write.
-   */
-  #onReadBackCrumb(result: ZkResult): void {
-    const { breadcrumbVersion } = this.state
-    if (isAbsent(result)) {
-      if (breadcrumbVersion === NO_BREADCRUMB) return this.#proceed('writeCrumb')
-      return this.#fail(
-        'another client deleted the breadcrumb while this controller was writing it',
-      )
-    }
-    if (!result.ok) return this.#fail(`could not read back the breadcrumb: ${codeOf(result)}`)
-    if (sameBytes(result.data ?? NOTHING, this.#ownData)) return this.#onBreadcrumbWritten()
-    if (result.version === breadcrumbVersion) return this.#proceed('writeCrumb')
-    this.#fail('another client changed the breadcrumb while this controller was writing it')
-  }
-
-  #onBreadcrumbWritten(): void {
-    this.#context.event({ kind: 'breadcrumbWritten' })
-    if (!this.#owner.isBreadcrumbUpToDate(true)) return this.#updateBreadcrumbFirst()
-    this.#proceed('open')
-  }
-
-  /**
-   * Opens the connection for transitionToActive. The NameNode may be active already, if the
-   * controller won the lock again after its session expired. In that case the NameNode's state is
-   * read first, and transitionToActive is not sent to a NameNode that is active. This matters if
-   * the lock is lost once more: the controller then has no transition to undo, so a ZooKeeper
-   * outage does not send the NameNode to standby.
-   */
-  #open(): void {
-    const { wasActive } = this.#nameNode.state
-    this.#call(wasActive || this.#nameNode.isActive ? 'status' : 'open')
-  }
-
-  #call(call: 'status' | 'open' | 'active'): void {
+  #call(call: 'status' | 'open' | 'active'): undefined {
     this.#nameNode.call({ call, purpose: 'activate', attempt: this.state.attempt })
   }
 
-  /**
-   * Sends transitionToActive directly after checking that this session owns the lock. If another
-   * call to the NameNode is pending, the transition would have to wait, and the check would be out
-   * of date when it is sent. In that case the controller goes back to the step `open`, which waits
-   * for the pending call and then checks the lock again.
-   */
-  #transition(): void {
-    if (this.#nameNode.isBusy) return this.#proceed('open')
-    this.#call('active')
+  // Replies from ZooKeeper
+
+  onReply(result: ZkResult, facts: ElectionFacts): Outcome | undefined {
+    const step = this.#step
+    if (step === undefined) return undefined
+    if (!this.#lockCheck.isPassed) return this.#onLockChecked(step, result)
+    if (step === 'readCrumb') return this.#onCrumbRead(result, facts)
+    if (step === 'writeCrumb') return this.#onCrumbWritten(this.#breadcrumb.onWrite(result), facts)
+    if (step === 'readBackCrumb') {
+      return this.#onCrumbWritten(this.#breadcrumb.onReadBack(result), facts)
+    }
+    return step === 'confirm' ? this.#onConfirm(result) : undefined
   }
 
-  /**
-   * Handles the end of a call to our NameNode. The results of transitionToActive are these:
-   *
-   * - Success: the NameNode counts as active once the lock has been read again.
-   * - An error from the NameNode, or a failure to connect: the attempt has failed.
-   * - A timeout or a lost connection: the outcome is unknown. The controller reads the state, sends
-   *   transitionToStandby, keeps the breadcrumb, and only then releases the lock.
-   * - Any result after the attempt was canceled: the controller acts as for a timeout, but does not
-   *   read the state.
-   */
-  onCalled(ended: EndedCall): void {
-    const { call, outcome, durationMs, purpose, attempt } = ended
-    if (purpose === 'revoke') return this.#onRevokeCalled(call, outcome)
-    if (call === 'active') this.state.steps.push({ name: 'activation', durationMs })
-    if (attempt !== this.state.attempt) return this.#onCalledTooLate(ended)
-    switch (call) {
-      case 'status':
-        return this.#onStateBefore(outcome)
-      case 'open':
-        return outcome.ok ? this.#proceed('transition') : this.#fail(this.#couldNot(outcome.text))
-      case 'active':
-        return this.#onTransitioned(outcome)
-      case 'standby':
-        // Nothing to do: this class sends transitionToStandby only with the purpose `revoke`, and
-        // that purpose was handled above.
-        return
-      default:
-        return unreachable(call)
+  onReplyLost(): undefined {
+    const step = this.#step
+    if (step === undefined) return
+    if (!this.#lockCheck.isPassed) return this.#run(step)
+    if (step === 'writeCrumb') return this.#proceed('readBackCrumb')
+    if (STEPS[step].waitsFor === 'zooKeeper') this.#run(step)
+  }
+
+  #onLockChecked(step: Step, result: ZkResult): Outcome | undefined {
+    switch (this.#lockCheck.onReply(result)) {
+      case 'held':
+        // If this process was stalled while the read was pending, `#run` checks the lock again.
+        return this.#run(step)
+      case 'lost':
+        return this.#loseLock(result)
+      case 'failed':
+        return this.#fail(`could not verify the lock: ${codeOf(result)}`)
+      case 'pending':
+        return undefined
     }
   }
 
-  #onStateBefore(outcome: CallOutcome): void {
+  #onCrumbRead(result: ZkResult, facts: ElectionFacts): Outcome | undefined {
+    // The next steps are safe only if the breadcrumb names every NameNode that may be active.
+    const isMissed = isAbsent(result) && facts.mayHaveLostBreadcrumb && !this.#nameNode.isActive
+    if (isMissed || !facts.isBreadcrumbUpToDate) return this.#updateBreadcrumbFirst()
+    const verdict = this.#breadcrumb.onRead(result)
+    if (verdict.kind === 'refuse') return this.#fail(verdict.reason)
+    if (verdict.kind !== 'fence') {
+      this.#context.event({ kind: 'breadcrumbRead', own: verdict.kind === 'own' })
+      return this.#proceed('writeCrumb')
+    }
+    this.#context.event({ kind: 'breadcrumbRead', own: false, names: verdict.names })
+    // Another NameNode became active while ours was frozen with SIGSTOP. The namespace in our
+    // NameNode's memory is therefore out of date, and it must not become active.
+    if (this.#context.isFrozen) {
+      return this.#fail(`its NameNode is frozen, and ${verdict.names.namenodeId} has replaced it`)
+    }
+    this.state.namesOwn = verdict.namesOwn
+    this.fencing.setTargets(verdict.nodes)
+    return this.#proceed('gracefulFence')
+  }
+
+  #onCrumbWritten(verdict: WriteVerdict, facts: ElectionFacts): Outcome | undefined {
+    if (verdict.kind === 'failed') return this.#fail(verdict.reason)
+    if (verdict.kind === 'notApplied') return this.#proceed('writeCrumb')
+    this.#context.event({ kind: 'breadcrumbWritten' })
+    return facts.isBreadcrumbUpToDate ? this.#proceed('open') : this.#updateBreadcrumbFirst()
+  }
+
+  #updateBreadcrumbFirst(): Outcome {
+    this.#end('off')
+    return { kind: 'handOver', to: 'roleKeeper' }
+  }
+
+  #onConfirm(result: ZkResult): Outcome {
+    if (!this.#session.owns(result)) return this.#loseLock(result)
+    const attempt = { isActive: true, text: this.state.text }
+    this.#end('off')
+    this.#nameNode.onConfirmed()
+    this.#backoff.reset()
+    this.#report(attempt)
+    return { kind: 'keep', attempt }
+  }
+
+  // Replies from the NameNodes
+
+  onFenced(input: Fenced): Outcome | undefined {
+    const verdict = this.fencing.onFenced(input)
+    if (verdict === undefined) return undefined
+    if (verdict.kind === 'fenced') {
+      return this.#proceed(this.fencing.isComplete ? 'writeCrumb' : 'gracefulFence')
+    }
+    if (this.state.phase === 'gracefulFence') return this.#proceed('fence')
+    return this.#fail(verdict.reason, this.state.namesOwn && this.#nameNode.isActive)
+  }
+
+  onCalled(ended: EndedCall): Outcome | undefined {
+    const { call, outcome, durationMs, purpose, attempt } = ended
+    if (purpose === 'revoke')
+      return this.#revocation.onCalled(ended) ? this.#onRevoked() : undefined
+    if (call === 'active') this.#record.add('activation', durationMs)
+    if (attempt !== this.state.attempt) return this.#revocation.onCalledTooLate(ended)
+    if (call === 'status') return this.#onStateRead(outcome)
+    if (call === 'active') return this.#onTransitioned(outcome)
+    return outcome.ok ? this.#proceed('transition') : this.#fail(this.#couldNot(outcome.text))
+  }
+
+  #onStateRead(outcome: CallOutcome): undefined {
     if (!outcome.ok || outcome.state !== 'active') return this.#call('open')
     // The NameNode may be active only because of an earlier attempt, and a queued call may be about
     // to send it to standby. So check its state again after that call.
@@ -518,152 +382,99 @@ export class Activation implements SessionUser {
     this.#proceed('confirm')
   }
 
-  #onTransitioned(outcome: CallOutcome): void {
-    const s = this.state
+  #onTransitioned(outcome: CallOutcome): Outcome | undefined {
     if (outcome.ok) {
       this.#nameNode.expect('active')
-      s.text = `Successfully transitioned ${this.#settings.localName} to active state`
+      this.state.text = `Successfully transitioned ${this.#settings.localName} to active state`
       return this.#proceed('confirm')
     }
     const text = this.#couldNot(outcome.text)
     if (outcome.how !== 'noAnswer') return this.#fail(text)
-    s.phase = 'givingUp'
-    s.text = text
-    this.#nameNode.call({ call: 'status', purpose: 'revoke' })
-    this.#sendStandby()
+    // The NameNode may or may not be active now.
+    this.#giveUp(text)
+    return this.#revocation.afterNoAnswer()
   }
 
   #couldNot(why: string): string {
     return `Couldn't make ${this.#settings.localName} active\n${why}`
   }
 
-  #onConfirm(result: ZkResult): void {
-    if (!this.#session.owns(result)) return this.#loseLock(result)
-    this.state.phase = 'off'
-    this.#nameNode.onConfirmed()
-    this.#backoff.reset()
-    this.#report(true, this.state.text)
-    this.#elector.keepLock()
-    this.#owner.onAttemptEnded(true, this.state.text)
-  }
+  // Failures
 
   /**
-   * Ends a failed attempt to activate our NameNode, and waits before the next attempt. The election
-   * lock is released unless `isServing` is true. `isServing` means that our NameNode is active, and
-   * only the fencing of another NameNode has failed.
+   * Ends a failed attempt. `keepsLock` is true if our NameNode is active, and only the fencing of
+   * another NameNode has failed.
    */
-  #fail(text: string, isServing = false): void {
-    if (!isServing && this.#nameNode.state.isUnconfirmed) {
-      this.state.phase = 'givingUp'
-      this.state.text = text
-      return this.#sendStandby()
+  #fail(text: string, keepsLock = false): Outcome | undefined {
+    if (!keepsLock && this.#nameNode.isUnconfirmed) {
+      this.#giveUp(text)
+      return this.#revocation.sendStandby()
     }
-    this.state.phase = 'off'
     const { startedMs } = this.state
-    const nextMs = retryAt(this.#context, this.#backoff, { text, startedMs })
-    this.#report(false, text)
-    if (isServing) this.#elector.fenceAgain(text, nextMs)
-    else this.#elector.releaseLock(text, nextMs)
-    this.#owner.onAttemptEnded(false, text)
+    const attempt = { isActive: false, text }
+    this.#end('off')
+    const failure = scheduleRetry(this.#context, this.#backoff, { text, startedMs })
+    this.#report(attempt)
+    return { kind: 'retry', failure, keepsLock, attempt }
   }
 
-  /**
-   * Called when a read did not show this session as the owner of the election lock. The attempt to
-   * make our NameNode active is reported as failed and is canceled.
-   */
-  #loseLock(result: ZkResult): void {
+  #giveUp(text: string): void {
+    this.#end('givingUp')
+    this.state.text = text
+  }
+
+  /** Called when a read did not show this session as the owner of the lock. */
+  #loseLock(result: ZkResult): Outcome {
     const unread = isAbsent(result)
       ? 'the lock is gone'
       : `the lock cannot be read: ${codeOf(result)}`
-    const cause = result.ok ? 'another session holds the lock' : unread
+    const attempt = { isActive: false, text: result.ok ? 'another session holds the lock' : unread }
     this.#session.trust()
-    this.state.phase = 'surrender'
-    this.#context.event({ kind: 'lockLost', cause })
-    this.#report(false, cause)
-    this.#elector.onLockLost()
-    this.#owner.onAttemptEnded(false, cause)
-    this.#revoke()
+    this.#end('surrender')
+    this.#context.event({ kind: 'lockLost', cause: attempt.text })
+    this.#report(attempt)
+    return { kind: 'lost', attempt }
   }
 
-  /** Called when the ZooKeeper session has ended, which also releases the lock. */
-  onSessionGone(cause: string): void {
-    const { isUnderWay } = this
-    this.state.text = cause
-    this.state.phase = 'givingUp'
-    if (isUnderWay) this.#revoke()
+  onSessionGone(cause: string): Outcome | undefined {
+    const isRevoking = this.#step === undefined
+    this.#giveUp(cause)
+    return isRevoking ? undefined : this.revoke()
   }
 
+  /** Revokes the attempt because the controller leaves the election. No outcome follows. */
   abandon(): void {
-    const s = this.state
-    s.from = null
-    s.steps = []
-    if (s.phase === 'off') return
-    s.phase = 'off'
-    this.#revoke()
+    this.#record.clear()
+    this.#end('off')
+    this.revoke()
   }
 
-  /**
-   * Cancels the attempt to make our NameNode active, and aborts any running fencing. If
-   * transitionToActive was already sent, the controller undoes it with transitionToStandby.
-   */
-  #revoke(): void {
-    const s = this.state
-    s.attempt += 1
-    if (s.fencing !== 0) this.#context.emit({ kind: 'abortFencing', id: s.fencing })
-    s.fencing = 0
-    s.toFence = []
-    this.#nameNode.cancelActivation()
-    // If a transitionToActive call is pending, wait. transitionToStandby is sent when it ends.
-    if (this.#nameNode.has('activate', 'active')) return
-    if (this.#nameNode.state.isUnconfirmed) return this.#sendStandby()
-    if (!this.#nameNode.has('revoke')) this.#onAllRevoked()
+  /** Aborts any running fencing, and undoes a transitionToActive that was already sent. */
+  revoke(): Outcome | undefined {
+    this.state.attempt += 1
+    this.fencing.abort()
+    return this.#revocation.begin() ? this.#onRevoked() : undefined
   }
 
-  #onCalledTooLate({ call }: EndedCall): void {
-    if (call === 'active') return this.#sendStandby()
-    if (call === 'open') this.#nameNode.closeUnused()
+  #onRevoked(): Outcome | undefined {
+    const { phase, text } = this.state
+    if (phase === 'givingUp') return this.#fail(text)
+    if (phase !== 'surrender') return undefined
+    this.#end('off')
+    return { kind: 'revoked' }
   }
 
-  #sendStandby(): void {
-    if (this.#nameNode.has('revoke', 'standby')) return
-    this.#nameNode.call({ call: 'standby', purpose: 'revoke' })
+  /** Takes no further step in this attempt. */
+  #end(phase: (typeof ENDS)[number]): void {
+    enterPhase(PHASES, this.state, phase)
+    this.#lockCheck.cancel()
+    this.#breadcrumb.forget()
+    this.fencing.setTargets([])
   }
 
-  #onRevokeCalled(call: EndedCall['call'], outcome: CallOutcome): void {
-    if (call === 'standby') {
-      this.#nameNode.onRevoked()
-      return this.#onAllRevoked()
-    }
-    const found = outcome.ok
-      ? `reports ${outcome.state ?? 'nothing'}`
-      : `does not report its state (${outcome.text})`
-    const text = `transitionToActive was not answered and the NameNode ${found}: sending it to standby`
-    this.#context.event({ kind: 'decision', text })
-  }
-
-  #onAllRevoked(): void {
-    const s = this.state
-    if (s.phase === 'givingUp') return this.#fail(s.text)
-    if (s.phase !== 'surrender') return
-    s.phase = 'off'
-    this.#elector.watchLock()
-  }
-
-  #report(isActive: boolean, text: string): void {
-    const { from, steps } = this.state
-    this.state.from = null
-    this.state.steps = []
-    if (steps.length > 0) {
-      const whom = from === null ? {} : { from }
-      const cause = inOneLine(text)
-      this.#context.event({ kind: 'failoverEnded', ok: isActive, steps, cause, ...whom })
-    }
+  #report(attempt: { readonly isActive: boolean; readonly text: string }): void {
+    this.#record.report(attempt)
     this.#nameNode.onBehalfOf(undefined)
-    if (!isActive && !this.#nameNode.isBusy) this.#nameNode.expect('initializing')
+    if (!attempt.isActive && !this.#nameNode.isBusy) this.#nameNode.expect('initializing')
   }
-}
-
-function inOneLine(text: string): string {
-  const [first = '', second] = text.split('\n')
-  return second === undefined ? first : `${first}: ${second}`
 }

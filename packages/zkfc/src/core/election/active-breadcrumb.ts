@@ -1,6 +1,7 @@
 import { decodeActiveNodeInfo, encodeActiveNodeInfo, ProtocolError } from '@baton/hadoop'
 import type { ActiveNodeInfo } from '@baton/hadoop'
-import { sameBytes } from '@baton/runtime'
+import { fail, sameBytes, succeed } from '@baton/runtime'
+import type { Result } from '@baton/runtime'
 import type { NodeRef } from '../inputs-and-effects.ts'
 import type { NodeName } from '../events.ts'
 
@@ -43,17 +44,17 @@ export function judgeBreadcrumb(
   others: readonly NodeRef[],
 ): BreadcrumbVerdict {
   if (sameBytes(data, own)) return { kind: 'own' }
-  const named = namedIn(data)
-  if (typeof named === 'string') {
-    return { kind: 'refuse', reason: `it is not an ActiveNodeInfo (${named})` }
-  }
+  const decoded = decodeBreadcrumb(data)
+  if (!decoded.ok)
+    return { kind: 'refuse', reason: `it is not an ActiveNodeInfo (${decoded.reason})` }
+  const named = decoded.value
   const nodes: NodeRef[] = []
   const isKnown = (place: NodeRef): boolean => nodes.some(node => isSamePlace(node, place))
   const [active, ...unfenced] = named
   for (const stored of [...unfenced, active]) {
-    const places = addressesToFence(stored, local, others)
-    if (typeof places === 'string') return { kind: 'refuse', reason: places }
-    nodes.push(...places.filter(place => !isKnown(place)))
+    const configured = configuredAs(stored, [local, ...others])
+    if (configured === undefined) return { kind: 'refuse', reason: whyUnknown(stored, local) }
+    nodes.push(...addressesToFence(stored, configured, local).filter(place => !isKnown(place)))
   }
   const names = named.find(isKnown)
   if (names === undefined) return { kind: 'own' }
@@ -61,20 +62,21 @@ export function judgeBreadcrumb(
   return { kind: 'fence', nodes, names: nodeName(names), namesOwn }
 }
 
-/** Returns the addresses at which `stored` must be fenced, or the reason for a refusal. */
-function addressesToFence(
-  stored: NodeRef,
-  local: NodeRef,
-  others: readonly NodeRef[],
-): readonly NodeRef[] | string {
+/** Finds the configured NameNode with the same ids as `stored`. Its address may differ. */
+export function configuredAs(stored: NodeRef, nodes: readonly NodeRef[]): NodeRef | undefined {
+  return nodes.find(
+    node => node.nameserviceId === stored.nameserviceId && node.namenodeId === stored.namenodeId,
+  )
+}
+
+function whyUnknown(stored: NodeRef, local: NodeRef): string {
   const said = `${stored.nameserviceId}/${stored.namenodeId} at ${stored.host}:${stored.port}`
-  if (stored.nameserviceId !== local.nameserviceId) {
-    return `it names ${said}, a NameNode of another nameservice (ours is ${local.nameserviceId})`
-  }
-  const configured = [local, ...others].find(node => node.namenodeId === stored.namenodeId)
-  if (configured === undefined) {
-    return `it names ${said}, which dfs.ha.namenodes.${local.nameserviceId} does not list`
-  }
+  return stored.nameserviceId === local.nameserviceId
+    ? `it names ${said}, which dfs.ha.namenodes.${local.nameserviceId} does not list`
+    : `it names ${said}, a NameNode of another nameservice (ours is ${local.nameserviceId})`
+}
+
+function addressesToFence(stored: NodeRef, configured: NodeRef, local: NodeRef): NodeRef[] {
   const hasMoved = !isSamePlace(stored, configured)
   if (configured === local) return hasMoved ? [stored] : []
   return hasMoved ? [stored, configured] : [stored]
@@ -111,28 +113,27 @@ function toNodeRef({
   return { nameserviceId, namenodeId, host: hostname, port, zkfcPort }
 }
 
-/** Returns the NameNode that a lock or breadcrumb names, or an error message for invalid data. */
-export function decodeBreadcrumb(data: Uint8Array): NodeRef | string {
-  const named = namedIn(data)
-  return typeof named === 'string' ? named : named[0]
-}
-
-/** Returns every NameNode in a breadcrumb, the last active first, or an error message. */
-export function namedIn(data: Uint8Array): readonly [NodeRef, ...NodeRef[]] | string {
+/** Decodes every NameNode in a lock or breadcrumb, the last active first. */
+export function decodeBreadcrumb(data: Uint8Array): Result<readonly [NodeRef, ...NodeRef[]]> {
   try {
     const info = decodeActiveNodeInfo(data)
-    return [toNodeRef(info), ...(info.unfenced ?? []).map(toNodeRef)]
+    return succeed([toNodeRef(info), ...(info.unfenced ?? []).map(toNodeRef)])
   } catch (error) {
-    if (error instanceof ProtocolError) return error.message
+    if (error instanceof ProtocolError) return fail(error.message)
     throw error
   }
 }
 
+/** Like `decodeBreadcrumb`, but returns an empty list for invalid data. */
+export function namedIn(data: Uint8Array): readonly NodeRef[] {
+  const decoded = decodeBreadcrumb(data)
+  return decoded.ok ? decoded.value : []
+}
+
 /** Returns the name of the NameNode in a lock or breadcrumb, or undefined for invalid data. */
 export function nameOf(data: Uint8Array | undefined): NodeName | undefined {
-  if (data === undefined) return undefined
-  const node = decodeBreadcrumb(data)
-  return typeof node === 'string' ? undefined : nodeName(node)
+  const [node] = data === undefined ? [] : namedIn(data)
+  return node && nodeName(node)
 }
 
 export function nodeName(node: NodeRef): NodeName {

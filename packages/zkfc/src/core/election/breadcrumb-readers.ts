@@ -6,6 +6,12 @@ import { StateInquiry } from './state-inquiry.ts'
 import type { StateAnswer } from './state-inquiry.ts'
 import type { StepContext } from '../step-context.ts'
 
+/** A breadcrumb that names several NameNodes, and the controllers that would misread it. */
+export interface SharedBreadcrumb {
+  readonly names: readonly string[]
+  readonly readers: readonly BreadcrumbReader[]
+}
+
 const ASK_EVERY_MS = 60_000
 
 /**
@@ -15,12 +21,12 @@ const ASK_EVERY_MS = 60_000
  * answer.
  */
 export class BreadcrumbReaders {
-  readonly state: {
+  private readonly state: {
     names: readonly NodeRef[]
     found: readonly BreadcrumbReader[]
     askAtMs: number
   } = { names: [], found: [], askAtMs: Infinity }
-  readonly inquiry: StateInquiry
+  private readonly inquiry: StateInquiry
   readonly #settings: FailoverSettings
   readonly #context: StepContext
 
@@ -46,6 +52,12 @@ export class BreadcrumbReaders {
     s.askAtMs = names.length > 1 ? this.#context.now : Infinity
     this.inquiry.cancel()
     this.onTick()
+  }
+
+  /** Undefined unless the breadcrumb names several NameNodes. */
+  get sharedBreadcrumb(): SharedBreadcrumb | undefined {
+    const { names, found: readers } = this.state
+    return names.length > 1 ? { names: names.map(node => node.namenodeId), readers } : undefined
   }
 
   get deadline(): number {

@@ -1,11 +1,13 @@
-import { sameBytes } from '@baton/runtime'
 import type { ZkResult } from '../inputs-and-effects.ts'
 import type { StepContext } from '../step-context.ts'
-import { isAbsent } from './zk-session.ts'
-import type { SessionLender, SessionUser } from './zk-session.ts'
+import type { Outcome, SessionUser } from './session-user.ts'
+import { isAbsent } from './zk-results.ts'
+import type { ZkSession } from './zk-session.ts'
 
 /** The evidence that our NameNode needs no fencing, which allows deleting our breadcrumb. */
 export type InactivityProof = 'standbyConfirmed' | 'processGone'
+
+const RELEASE: Outcome = { kind: 'release' }
 
 /*
  * Deletes our breadcrumb while the controller leaves the election and still holds the lock (Java:
@@ -14,61 +16,64 @@ export type InactivityProof = 'standbyConfirmed' | 'processGone'
  * the next active an unnecessary fence.
  */
 export class BreadcrumbRemoval implements SessionUser {
-  phase: 'quitRead' | 'quitWrite' = 'quitRead'
-  readonly ownsBreadcrumb = true
   readonly deadline: number
+  #phase: 'quitRead' | 'quitWrite' = 'quitRead'
   readonly #context: StepContext
-  readonly #elector: SessionLender
+  readonly #session: ZkSession
   readonly #proof: InactivityProof
   /** True if the delete has been sent and not yet answered. */
   #isAsked = false
 
   constructor(
-    context: StepContext,
-    elector: SessionLender,
+    parts: { readonly context: StepContext; readonly session: ZkSession },
     { proof, untilMs }: { readonly proof: InactivityProof; readonly untilMs: number },
   ) {
-    this.#context = context
-    this.#elector = elector
+    this.#context = parts.context
+    this.#session = parts.session
     this.#proof = proof
     this.deadline = untilMs
   }
 
-  start(): void {
-    this.phase = 'quitRead'
-    this.#elector.session.ask({ op: 'getData', path: 'crumb' })
+  get phase(): string {
+    return this.#phase
   }
 
-  onAnswerLost(): void {
+  start(): void {
+    this.#phase = 'quitRead'
+    this.#session.ask({ op: 'getData', path: 'crumb' })
+  }
+
+  onReplyLost(): undefined {
     this.start()
   }
 
-  onTick(): void {
-    this.#keep()
+  onDeadline(): Outcome {
+    return this.#keepBreadcrumb()
   }
 
-  onReply(result: ZkResult): void {
+  onReply(result: ZkResult): Outcome | undefined {
     this.#isAsked = false
-    if (isAbsent(result)) return this.#elector.releaseLock()
-    if (!result.ok) return this.#keep()
-    if (this.phase === 'quitWrite') {
+    if (isAbsent(result)) return RELEASE
+    if (!result.ok) return this.#keepBreadcrumb()
+    if (this.#phase === 'quitWrite') {
       this.#context.event({ kind: 'breadcrumbDeleted', proof: this.#proof })
-      return this.#elector.releaseLock()
+      return RELEASE
     }
-    const { data = new Uint8Array(0), version } = result
-    if (version === undefined || !sameBytes(data, this.#elector.state.ownData)) return this.#keep()
-    this.phase = 'quitWrite'
+    const { version } = result
+    if (version === undefined || !this.#session.hasOwnData(result)) return this.#keepBreadcrumb()
+    this.#phase = 'quitWrite'
     this.#isAsked = true
-    this.#elector.session.ask({ op: 'delete', path: 'crumb', version })
-  }
-
-  #keep(): void {
-    this.#reportKept()
-    this.#elector.releaseLock()
+    this.#session.ask({ op: 'delete', path: 'crumb', version })
+    return undefined
   }
 
   onSessionGone(cause: string): void {
     this.#reportKept(cause)
+  }
+
+  #keepBreadcrumb(): Outcome {
+    this.#reportKept()
+    return RELEASE
   }
 
   #reportKept(cause?: string): void {

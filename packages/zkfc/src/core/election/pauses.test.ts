@@ -9,8 +9,8 @@ const NOW_MS = 1_700_000_000_000
 /** Creates the pause tracker of a controller whose wall clock shows `wallMs`. */
 function at(wallMs) {
   const context = new StepContext()
-  const pauses = new Pauses(SETTINGS, context, () => false)
-  context.begin(1000, wallMs)
+  const pauses = new Pauses(SETTINGS, context)
+  context.begin(1000, { wallMs })
   return pauses
 }
 const asked = hours => ({ reason: 'disks', owner: 'hdfs', untilMs: NOW_MS + hours * HOUR_MS })

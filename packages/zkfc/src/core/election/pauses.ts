@@ -17,13 +17,15 @@ import type { StepContext } from '../step-context.ts'
  * lock still decides which NameNode may be active. If a clock is set back by weeks, for example by
  * a dead battery, old pauses do not take effect again.
  */
-export interface PausesState {
+interface PausesState {
   /** The newest record for the nameservice and for each NameNode, including ended pauses. */
   records: readonly PauseRecord[]
   /** The pauses that were in effect when the clock was last checked. */
   holding: readonly PauseRecord[]
   /** True once the controller has started. Before that, no events are emitted for pauses. */
   isReporting: boolean
+  /** True while a graceful failover is under way. It may finish although a pause begins. */
+  isIgnored: boolean
 }
 
 /**
@@ -43,19 +45,28 @@ const LEFT_MS_MAX = PAUSE_MS_MAX + 24 * 3_600_000
 const OVER = 0
 
 export class Pauses {
-  readonly state: PausesState = { records: [], holding: [], isReporting: false }
+  private readonly state: PausesState = {
+    records: [],
+    holding: [],
+    isReporting: false,
+    isIgnored: false,
+  }
   readonly #settings: FailoverSettings
   readonly #context: StepContext
-  readonly #isMoving: () => boolean
 
-  /**
-   * `isMoving` returns true while a graceful failover is running. Pauses of automatic failover are
-   * ignored during that time, so that the failover can finish.
-   */
-  constructor(settings: FailoverSettings, context: StepContext, isMoving: () => boolean) {
+  constructor(settings: FailoverSettings, context: StepContext) {
     this.#settings = settings
     this.#context = context
-    this.#isMoving = isMoving
+  }
+
+  /** The pauses that are in effect, for any NameNode. */
+  get holding(): readonly PauseRecord[] {
+    return this.state.holding
+  }
+
+  /** While the pauses are ignored, `ours` and `of` find none. */
+  setIgnored(isIgnored: boolean): void {
+    this.state.isIgnored = isIgnored
   }
 
   /** The time at which the next pause of automatic failover ends, on the monotonic clock. */
@@ -70,7 +81,7 @@ export class Pauses {
   }
 
   of(namenodeId: string): Pause | undefined {
-    if (this.#isMoving()) return undefined
+    if (this.state.isIgnored) return undefined
     return this.state.holding.find(pause => (pause.namenodeId ?? namenodeId) === namenodeId)
   }
 

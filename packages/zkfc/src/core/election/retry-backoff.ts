@@ -1,6 +1,13 @@
 import type { FailoverSettings } from '../settings.ts'
 import type { StepContext } from '../step-context.ts'
 
+/** An attempt to make our NameNode active that has failed. */
+export interface FailedAttempt {
+  readonly text: string
+  /** The time of the next attempt. */
+  readonly nextMs: number
+}
+
 /** Exponential backoff with jitter between attempts to become active. */
 export class RetryBackoff {
   readonly #settings: Pick<FailoverSettings, 'backoffBaseMs' | 'backoffMaxMs'>
@@ -11,7 +18,7 @@ export class RetryBackoff {
    * The message of the last failed attempt to activate the NameNode. It is cleared after a
    * successful attempt, or when the failure is long past.
    */
-  refusal = ''
+  #refusal = ''
 
   constructor(settings: Pick<FailoverSettings, 'backoffBaseMs' | 'backoffMaxMs'>) {
     this.#settings = settings
@@ -23,7 +30,7 @@ export class RetryBackoff {
 
   reset(): void {
     this.#failures = 0
-    this.refusal = ''
+    this.#refusal = ''
   }
 
   /**
@@ -39,8 +46,8 @@ export class RetryBackoff {
     if (startedMs - this.#failedAtMs > FORGOTTEN_AFTER * backoffMaxMs) this.reset()
     this.#failures += 1
     this.#failedAtMs = now
-    const isNew = this.refusal !== text
-    this.refusal = text
+    const isNew = this.#refusal !== text
+    this.#refusal = text
     const doublings = Math.min(this.#failures - 1, 16)
     const ceilingMs = Math.min(backoffMaxMs, backoffBaseMs * 2 ** doublings)
     // A linear congruential generator (Numerical Recipes). It is random enough to keep two
@@ -53,12 +60,12 @@ export class RetryBackoff {
 
 const FORGOTTEN_AFTER = 2
 
-/** Reports why an attempt to become active failed, and returns the time of the next attempt. */
-export function retryAt(
+/** Reports why an attempt to become active failed, and chooses the time of the next attempt. */
+export function scheduleRetry(
   context: StepContext,
   backoff: RetryBackoff,
   { text, startedMs }: { readonly text: string; readonly startedMs: number },
-): number {
+): FailedAttempt {
   const { failures, isNew, delayMs } = backoff.onFailure(text, startedMs, context.now)
   // If the same failure happens again, its message is not reported a second time. The scheduled
   // retry is reported every time.
@@ -66,5 +73,5 @@ export function retryAt(
   const durationMs = context.now - startedMs
   const attempt = failures + 1
   context.event({ kind: 'retryScheduled', what: 'becoming active', delayMs, attempt, durationMs })
-  return context.now + delayMs
+  return { text, nextMs: context.now + delayMs }
 }

@@ -1,20 +1,23 @@
-import { sameBytes } from '@baton/runtime'
-import { ALREADY_ACTIVE } from '../events.ts'
-import type { Activation } from './activation.ts'
-import { isSamePlace, judgeBreadcrumb, namedIn, znodeData } from './active-breadcrumb.ts'
-import type { ActiveStandbyElector } from './active-standby-elector.ts'
-import { BreadcrumbReaders } from './breadcrumb-readers.ts'
-import type { LocalNameNode } from '../name-node/local-name-node.ts'
-import type { Pauses } from './pauses.ts'
+import { assert, enterPhase, sameBytes } from '@baton/runtime'
+import type { PhaseTable } from '@baton/runtime'
+import { ALREADY_ACTIVE, HELD_BY_PAUSE } from '../events.ts'
 import type { Called, NodeRef, ZkResult } from '../inputs-and-effects.ts'
-import { retryAt } from './retry-backoff.ts'
-import type { RetryBackoff } from './retry-backoff.ts'
+import type { LocalNameNode } from '../name-node/local-name-node.ts'
 import type { FailoverSettings } from '../settings.ts'
-import { reportsInactive, saysActive, seemsActive, StateInquiry } from './state-inquiry.ts'
-import type { StateAnswer } from './state-inquiry.ts'
 import type { StepContext } from '../step-context.ts'
-import { codeOf, isAbsent } from './zk-session.ts'
-import type { SessionUser } from './zk-session.ts'
+import { isSamePlace, judgeBreadcrumb, namedIn, znodeData } from './active-breadcrumb.ts'
+import { BreadcrumbReaders } from './breadcrumb-readers.ts'
+import type { SharedBreadcrumb } from './breadcrumb-readers.ts'
+import type { Pauses } from './pauses.ts'
+import { scheduleRetry } from './retry-backoff.ts'
+import type { RetryBackoff } from './retry-backoff.ts'
+import type { ElectionFacts, Outcome, SessionUser } from './session-user.ts'
+import { saysActive, StateInquiry } from './state-inquiry.ts'
+import type { StateAnswer } from './state-inquiry.ts'
+import { whoMayBeActive } from './who-may-be-active.ts'
+import { codeOf, dataIn, isAbsent } from './zk-results.ts'
+import { NO_BREADCRUMB } from './zk-session.ts'
+import type { ZkSession } from './zk-session.ts'
 
 /*
  * Holds the lock during a pause, when operators may move the active role by hand and no controller
@@ -43,8 +46,18 @@ import type { SessionUser } from './zk-session.ts'
  * act when ZooKeeper returns, before another controller has written the pause znode; `baton pause`
  * warns of this. `control/pause-by-hand.test.ts` covers these cases.
  */
-export interface RoleKeeperState {
-  phase: 'off' | 'readCrumb' | 'ask' | 'writeCrumb'
+type Phase = 'off' | 'readCrumb' | 'ask' | 'writeCrumb'
+
+/** The keeper starts again with `readCrumb` if a reply is lost or the pauses change. */
+const PHASES: PhaseTable<Phase> = {
+  off: { next: ['readCrumb'] },
+  readCrumb: { next: ['readCrumb', 'ask', 'off'] },
+  ask: { next: ['readCrumb', 'writeCrumb', 'off'] },
+  writeCrumb: { next: ['readCrumb', 'off'] },
+}
+
+interface RoleKeeperState {
+  phase: Phase
   /**
    * True if another NameNode may have become active since the controller last compared the
    * breadcrumb with the NameNodes' states.
@@ -57,46 +70,44 @@ export interface RoleKeeperState {
    * the controller of that NameNode can take it.
    */
   leftTo: string
-  crumb: { readonly version: number; readonly data: Uint8Array; readonly names: readonly NodeRef[] }
+  /** The breadcrumb as it was read. */
+  crumb: { readonly version: number; readonly data: Uint8Array }
+  /** The NameNodes in the breadcrumb. After the phase `ask`, those in the new breadcrumb. */
+  names: readonly NodeRef[]
   /** The states that the other NameNodes reported in a poll that found one of them active. */
   heard: readonly StateAnswer[]
+  /** Another NameNode that has reported that it is active. */
   active: NodeRef | null
   startedMs: number
   pollAtMs: number
 }
 
-/**
- * The first words of the error message for a failover that cannot finish because an operator has
- * paused automatic failover.
- */
-export const HELD_BY_PAUSE = 'Held back by a pause'
-
 const POLL_EVERY_MS = 1000
-const NO_BREADCRUMB = { version: -1, data: new Uint8Array(0), names: [] }
+const TO_ACTIVATION: Outcome = { kind: 'handOver', to: 'activation' }
 
 interface Parts {
   readonly context: StepContext
+  readonly session: ZkSession
   readonly nameNode: LocalNameNode
   readonly pauses: Pauses
-  readonly elector: ActiveStandbyElector
-  readonly activation: Activation
   readonly backoff: RetryBackoff
 }
 
 export class RoleKeeper implements SessionUser {
-  readonly state: RoleKeeperState = {
+  private readonly state: RoleKeeperState = {
     phase: 'off',
     isOutdated: false,
     isFailoverOpen: false,
     leftTo: '',
-    crumb: NO_BREADCRUMB,
+    crumb: { version: NO_BREADCRUMB, data: new Uint8Array(0) },
+    names: [],
     heard: [],
     active: null,
     startedMs: 0,
     pollAtMs: 0,
   }
-  readonly inquiry: StateInquiry
-  readonly readers: BreadcrumbReaders
+  private readonly inquiry: StateInquiry
+  private readonly readers: BreadcrumbReaders
   readonly #settings: FailoverSettings
   readonly #parts: Parts
 
@@ -107,11 +118,15 @@ export class RoleKeeper implements SessionUser {
     this.readers = new BreadcrumbReaders(settings, parts.context)
   }
 
-  get phase(): string {
+  // Queries and notifications from the election
+
+  get phase(): Phase {
     return this.state.phase
   }
 
-  // Queries and notifications from the controller
+  get isRunning(): boolean {
+    return this.state.phase !== 'off'
+  }
 
   /**
    * True if the breadcrumb must be checked before the controller uses the election lock. That is so
@@ -126,12 +141,8 @@ export class RoleKeeper implements SessionUser {
     return !this.isNeeded || !this.state.isOutdated
   }
 
-  /**
-   * True if the breadcrumb names several NameNodes. Another NameNode may then be active at the same
-   * time as ours, and has to be fenced.
-   */
-  get namesOthers(): boolean {
-    return this.readers.state.names.length > 1
+  get sharedBreadcrumb(): SharedBreadcrumb | undefined {
+    return this.readers.sharedBreadcrumb
   }
 
   /**
@@ -145,15 +156,11 @@ export class RoleKeeper implements SessionUser {
     return pauses.ours === undefined ? pauses.of(leftTo) === undefined : isFailoverOpen
   }
 
-  /**
-   * Called when a pause of automatic failover begins or ends. It marks the breadcrumb to be checked
-   * again. It does not do so if a pause begins while an activation has already acted on the
-   * breadcrumb, because that activation is allowed to finish.
-   */
-  onPausesChanged(hasEnded: boolean): void {
-    if (hasEnded || !this.#parts.activation.hasActed) this.state.isOutdated = true
+  /** Called when a pause begins or ends. `isOutdated` says to check the breadcrumb again. */
+  onPausesChanged({ isOutdated }: { readonly isOutdated: boolean }): void {
+    this.state.isOutdated ||= isOutdated
     this.state.heard = []
-    if (this.state.phase !== 'off') this.start()
+    if (this.isRunning) this.start()
   }
 
   onFailoverFailed(): void {
@@ -161,83 +168,104 @@ export class RoleKeeper implements SessionUser {
   }
 
   /** Called when a NameNode has taken the active role, or this controller has left the election. */
-  onRoleTaken(): void {
+  forgetFailover(): void {
     this.readers.onWritten([])
     this.state.isFailoverOpen = false
   }
 
-  // The methods below update the breadcrumb, so that it names every NameNode that may be active.
+  onSessionGone(): Outcome {
+    this.abandon()
+    return { kind: 'release' }
+  }
+
+  abandon(): void {
+    this.inquiry.cancel()
+    this.#enter('off')
+  }
+
+  // Updating the breadcrumb, so that it names every NameNode that may be active
 
   start(): void {
-    const { context, elector } = this.#parts
-    const { session } = elector
+    const { context, session } = this.#parts
     this.inquiry.cancel()
-    this.state.phase = 'readCrumb'
+    this.#enter('readCrumb')
     this.state.isOutdated = false
     this.state.startedMs = context.now
     if (session.isConnected) session.ask({ op: 'getData', path: 'crumb' })
     else session.forgetRequest()
   }
 
-  onAnswerLost(): void {
+  onReplyLost(): undefined {
     if (this.state.phase !== 'ask') this.start()
   }
 
-  onReply(result: ZkResult): void {
-    if (this.state.phase === 'readCrumb') return this.#onRead(result)
+  onReply(result: ZkResult, facts: ElectionFacts): Outcome | undefined {
+    if (this.state.phase === 'readCrumb') return this.#onRead(result, facts)
+    assert(
+      this.state.phase === 'writeCrumb',
+      'the role keeper must get only replies that it awaits',
+    )
     if (!result.ok) return this.#fail(`could not write the breadcrumb: ${codeOf(result)}`)
     this.#parts.context.event({ kind: 'breadcrumbWritten' })
-    this.#decide()
+    return this.#decide(facts)
   }
 
-  #onRead(result: ZkResult): void {
+  #onRead(result: ZkResult, facts: ElectionFacts): Outcome | undefined {
+    const s = this.state
     const { local, others } = this.#settings
     if (!result.ok && !isAbsent(result)) {
       return this.#fail(`could not read the breadcrumb: ${codeOf(result)}`)
     }
-    const { data = NO_BREADCRUMB.data, version = -1 } = result.ok ? result : {}
-    const { ownData } = this.#parts.elector.state
-    const isUsable = judgeBreadcrumb(data, ownData, local, others).kind !== 'refuse'
-    const names = isUsable ? namedIn(data) : []
-    this.state.crumb = { data, version, names: typeof names === 'string' ? [] : names }
-    this.state.active = null
+    const data = dataIn(result)
+    const verdict = judgeBreadcrumb(data, this.#parts.session.ownData, local, others)
+    s.crumb = { data, version: (result.ok ? result.version : undefined) ?? NO_BREADCRUMB }
+    s.names = verdict.kind === 'refuse' ? [] : namedIn(data)
+    s.active = null
     // The breadcrumb's data is not usable and may belong to another cluster, so do not overwrite
     // it. The activation reads the breadcrumb too, and reports the error.
-    if (result.ok && !isUsable) return this.#decide()
-    const isHeld = this.#isHeld
-    if (isHeld && !this.#hasRole) return this.#decide()
-    const { heard } = this.state
-    this.state.heard = []
-    if (heard.length > 0) return this.#onAnswers(heard)
-    // If automatic failover is not paused, the NameNodes in the breadcrumb need not be asked for
-    // their state, because the activation fences them anyway.
-    const named = this.#others
-    const unnamed = others.filter(node => !named.some(other => isSamePlace(other, node)))
-    const { pauses, nameNode } = this.#parts
-    const isUnnamedAsked = !nameNode.isActive && (isHeld || pauses.isUnsettled || !result.ok)
-    this.#ask([...(isHeld ? named : []), ...(isUnnamedAsked ? unnamed : [])])
-  }
-
-  #ask(nodes: readonly NodeRef[]): void {
-    this.state.phase = 'ask'
-    if (nodes.length === 0) return this.#onAnswers([])
+    if (result.ok && verdict.kind === 'refuse') return this.#decide(facts)
+    if (this.#isHeld && !this.#hasRole(facts)) return this.#decide(facts)
+    const { heard } = s
+    s.heard = []
+    this.#enter('ask')
+    const nodes = heard.length > 0 ? [] : this.#whomToAsk(isAbsent(result))
+    if (nodes.length === 0) return this.#onAnswers(heard, facts)
     this.inquiry.ask(nodes)
+    return undefined
   }
 
-  onCalled(input: Called): void {
+  #whomToAsk(isBreadcrumbMissing: boolean): readonly NodeRef[] {
+    const { pauses, nameNode } = this.#parts
+    const isHeld = this.#isHeld
+    const named = this.#others
+    const unnamed = this.#settings.others.filter(
+      node => !named.some(other => isSamePlace(other, node)),
+    )
+    const isUnnamedAsked =
+      !nameNode.isActive && (isHeld || pauses.isUnsettled || isBreadcrumbMissing)
+    // Without a pause, the NameNodes in the breadcrumb are not asked: the activation fences them.
+    return [...(isHeld ? named : []), ...(isUnnamedAsked ? unnamed : [])]
+  }
+
+  /**
+   * Handles the result of a query to another NameNode or controller. `isSettled` is true if the
+   * controller holds the role and only watches the lock.
+   */
+  onAnswered(input: Called, facts: ElectionFacts, isSettled: boolean): Outcome | undefined {
+    this.readers.onCalled(input)
     const answers = this.inquiry.onCalled(input)
-    if (answers === undefined) return
-    if (this.state.phase === 'ask') return this.#onAnswers(answers)
-    if (!this.#isPolling || !answers.some(saysActive)) return
+    if (answers === undefined) return undefined
+    if (this.state.phase === 'ask') return this.#onAnswers(answers, facts)
+    if (!this.#isPolling(isSettled) || !answers.some(saysActive)) return undefined
     this.state.heard = answers
-    this.#parts.elector.lend(this)
+    return { kind: 'handOver', to: 'roleKeeper' }
   }
 
-  #onAnswers(answers: readonly StateAnswer[]): void {
+  #onAnswers(answers: readonly StateAnswer[], facts: ElectionFacts): Outcome | undefined {
     const s = this.state
-    const { elector, pauses, context } = this.#parts
+    const { local } = this.#settings
+    const { session, pauses, context, nameNode } = this.#parts
     s.active = answers.find(saysActive)?.node ?? null
-    const names = this.#whoMayBeActive(answers)
     if (s.active !== null && !this.#isHeld) {
       const why = pauses.isUnsettled
         ? 'may have been activated by hand during the pause'
@@ -245,42 +273,19 @@ export class RoleKeeper implements SessionUser {
       const text = `${s.active.namenodeId} ${why}, so it is fenced first`
       context.event({ kind: 'decision', text })
     }
-    const [first = this.#settings.local, ...unfenced] = names
-    const isOurs = unfenced.length === 0 && first === this.#settings.local
-    const data = isOurs ? elector.state.ownData : znodeData(first, unfenced)
-    const { version, data: found } = s.crumb
-    s.crumb = { version, data, names }
-    if (sameBytes(data, found)) return this.#decide()
-    s.phase = 'writeCrumb'
-    if (version < 0) return elector.session.ask({ op: 'create', path: 'crumb', data })
-    elector.session.ask({ op: 'setData', path: 'crumb', data, version })
-  }
-
-  /**
-   * Lists the NameNodes for the new breadcrumb: all that may be active. The one that is known to be
-   * active comes first, because Hadoop's controller reads only the first entry.
-   */
-  #whoMayBeActive(answers: readonly StateAnswer[]): readonly NodeRef[] {
-    const { local } = this.#settings
-    const { nameNode } = this.#parts
-    const { crumb, active } = this.state
-    const isNamed = (node: NodeRef): boolean => crumb.names.some(one => isSamePlace(one, node))
-    const ours = nameNode.reportsInactiveWithNoCallPending ? [] : [local].filter(isNamed)
-    const inactive = answers.filter(reportsInactive).map(({ node }) => node)
-    const found = answers.filter(answer => !isNamed(answer.node) && seemsActive(answer))
-    const first = nameNode.isActive ? local : active
-    const all = [
-      ...(first === null ? [] : [first]),
-      ...this.#others.filter(node => !inactive.some(other => isSamePlace(other, node))),
-      ...found.map(({ node }) => node),
-      ...ours,
-    ]
-    return all.filter((node, at) => all.findIndex(other => isSamePlace(other, node)) === at)
+    s.names = whoMayBeActive({ local, named: s.names, answers, nameNode })
+    const [first = local, ...unfenced] = s.names
+    const isOurs = unfenced.length === 0 && first === local
+    const data = isOurs ? session.ownData : znodeData(first, unfenced)
+    if (sameBytes(data, s.crumb.data)) return this.#decide(facts)
+    this.#enter('writeCrumb')
+    session.writeBreadcrumb(data, s.crumb.version)
+    return undefined
   }
 
   /** The NameNodes in the breadcrumb other than our own. */
   get #others(): readonly NodeRef[] {
-    return this.state.crumb.names.filter(node => !isSamePlace(node, this.#settings.local))
+    return this.state.names.filter(node => !isSamePlace(node, this.#settings.local))
   }
 
   // Deciding what to do with the lock
@@ -296,93 +301,94 @@ export class RoleKeeper implements SessionUser {
    * True if our NameNode has the active role: it is active now, or it was active or about to become
    * active when automatic failover was paused.
    */
-  get #hasRole(): boolean {
-    const { nameNode, elector } = this.#parts
-    return nameNode.isActive || elector.isActive || this.#isFailoverOurs
+  #hasRole({ holdsRole }: ElectionFacts): boolean {
+    return this.#parts.nameNode.isActive || holdsRole || this.#isFailoverOurs
   }
 
   get #isFailoverOurs(): boolean {
     return this.state.isFailoverOpen && this.#parts.pauses.ours !== undefined
   }
 
-  #decide(): void {
-    const { nameNode, elector, activation } = this.#parts
-    const { active } = this.state
+  #decide(facts: ElectionFacts): Outcome {
+    const { active, names } = this.state
     const others = this.#others
-    this.state.phase = 'off'
-    this.readers.onWritten(this.state.crumb.names)
-    if (!this.#isHeld) return elector.lend(activation)
-    if (nameNode.isActive) return this.#keep(others)
-    if (active !== null || !this.#hasRole) return this.#releaseLock(active, others)
-    if (!this.#isFailoverOurs) return elector.keepLock()
-    if (others.length === 0) return elector.lend(activation)
-    this.#fail(
-      `${HELD_BY_PAUSE}: ${formatNameNodeIds(others)} may still be active, and fencing is not allowed during a pause`,
-    )
+    this.readers.onWritten(names)
+    if (!this.#isHeld) return this.#finish(TO_ACTIVATION)
+    if (this.#parts.nameNode.isActive) return this.#keep(facts)
+    if (active !== null || !this.#hasRole(facts)) return this.#release()
+    if (!this.#isFailoverOurs) return this.#finish({ kind: 'keep' })
+    if (others.length === 0) return this.#finish(TO_ACTIVATION)
+    const why = 'may still be active, and fencing is not allowed during a pause'
+    return this.#fail(`${HELD_BY_PAUSE}: ${formatNameNodeIds(others)} ${why}`)
   }
 
-  #keep(others: readonly NodeRef[]): void {
-    const { nameNode, elector, context } = this.#parts
-    if (!elector.isActive) {
-      const text = `${this.#settings.localName} ${ALREADY_ACTIVE}`
-      context.event({ kind: 'decision', text })
+  #keep({ holdsRole }: ElectionFacts): Outcome {
+    const { nameNode, context } = this.#parts
+    const others = this.#others
+    if (!holdsRole) {
+      context.event({ kind: 'decision', text: `${this.#settings.localName} ${ALREADY_ACTIVE}` })
     }
-    this.state.isFailoverOpen = false
     if (others.length > 0) {
-      const text = `${formatNameNodeIds(others)} may be active, too, and will be fenced at the next failover or when the pause ends`
+      const text =
+        `${formatNameNodeIds(others)} may be active, too, and will be fenced at the next failover ` +
+        'or when the pause ends'
       context.event({ kind: 'decision', text })
     }
+    this.state.isFailoverOpen = false
     nameNode.expect('active')
-    elector.keepLock()
+    return this.#finish({ kind: 'keep' })
   }
 
-  #releaseLock(active: NodeRef | null, others: readonly NodeRef[]): void {
-    const { nameNode, elector, pauses, context } = this.#parts
+  #release(): Outcome {
+    const { nameNode, pauses, context } = this.#parts
+    const { active } = this.state
+    const paused = this.#others.find(({ namenodeId }) => pauses.of(namenodeId) !== undefined)
     this.state.isFailoverOpen = false
-    const paused = others.find(({ namenodeId }) => pauses.of(namenodeId) !== undefined)
     this.state.leftTo = (active ?? paused)?.namenodeId ?? ''
     if (active !== null) {
-      const text = `${active.namenodeId} was made active by hand: the breadcrumb now names it, and this controller releases the lock`
+      const text =
+        `${active.namenodeId} was made active by hand: the breadcrumb now names it, and this ` +
+        'controller releases the lock'
       context.event({ kind: 'decision', text })
     }
     nameNode.expect('initializing')
-    elector.releaseLock()
+    return this.#finish({ kind: 'release' })
   }
 
-  #fail(text: string): void {
-    const { context, backoff, elector } = this.#parts
-    const { startedMs } = this.state
-    this.state.phase = 'off'
-    elector.releaseLock(text, retryAt(context, backoff, { text, startedMs }))
+  #fail(text: string): Outcome {
+    const { context, backoff } = this.#parts
+    const failure = scheduleRetry(context, backoff, { text, startedMs: this.state.startedMs })
+    return this.#finish({ kind: 'retry', failure, keepsLock: false })
   }
 
-  onSessionGone(): void {
-    this.abandon()
-    this.#parts.elector.releaseLock()
+  #finish(outcome: Outcome): Outcome {
+    this.#enter('off')
+    return outcome
   }
 
-  abandon(): void {
-    this.inquiry.cancel()
-    this.state.phase = 'off'
+  #enter(phase: Phase): void {
+    enterPhase(PHASES, this.state, phase)
   }
 
   // Polling: our NameNode is no longer active, and an operator may activate another one
 
-  get #isPolling(): boolean {
-    const { nameNode, elector, pauses } = this.#parts
-    const isIdle = elector.isActive && elector.isQuiet && elector.session.isConnected
-    return isIdle && !nameNode.isActive && pauses.ours !== undefined
+  #isPolling(isSettled: boolean): boolean {
+    const { nameNode, session, pauses } = this.#parts
+    return isSettled && session.isConnected && !nameNode.isActive && pauses.ours !== undefined
   }
 
-  get nextPollMs(): number {
-    return this.#isPolling ? this.state.pollAtMs : Infinity
+  nextPollMs(isSettled: boolean): number {
+    const pollAtMs = this.#isPolling(isSettled) ? this.state.pollAtMs : Infinity
+    return Math.min(pollAtMs, this.readers.deadline)
   }
 
-  poll(): void {
-    const { context } = this.#parts
-    if (context.now < this.nextPollMs) return
-    this.state.pollAtMs = context.now + POLL_EVERY_MS
-    if (!this.inquiry.isUnderWay) this.inquiry.ask(this.#settings.others)
+  poll(isSettled: boolean): void {
+    const { now } = this.#parts.context
+    if (this.#isPolling(isSettled) && now >= this.state.pollAtMs) {
+      this.state.pollAtMs = now + POLL_EVERY_MS
+      if (!this.inquiry.isUnderWay) this.inquiry.ask(this.#settings.others)
+    }
+    this.readers.onTick()
   }
 }
 

@@ -1,8 +1,8 @@
-import { sameBytes } from '@baton/runtime'
 import type { ZkResult } from '../inputs-and-effects.ts'
 import type { StepContext } from '../step-context.ts'
-import { codeOf } from './zk-session.ts'
-import type { SessionLender, SessionUser, ZkSession } from './zk-session.ts'
+import type { Outcome, SessionUser } from './session-user.ts'
+import { codeOf } from './zk-results.ts'
+import type { ZkSession } from './zk-session.ts'
 
 /*
  * Lets a restarted controller reattach to its stored session and keep the active role.
@@ -19,87 +19,82 @@ import type { SessionLender, SessionUser, ZkSession } from './zk-session.ts'
  * could not be distinguished from a reboot of the host.
  */
 export class RoleResumption implements SessionUser {
-  phase: 'resumeSync' | 'resumeLock' | 'resumeCrumb' | 'resumeHold' = 'resumeSync'
+  #phase: 'resumeSync' | 'resumeLock' | 'resumeCrumb' | 'resumeHold' = 'resumeSync'
   readonly #context: StepContext
-  readonly #elector: SessionLender & { onRoleProven(): void }
   readonly #session: ZkSession
   readonly #untilMs: number
 
   constructor(
-    context: StepContext,
-    elector: SessionLender & { onRoleProven(): void },
+    parts: { readonly context: StepContext; readonly session: ZkSession },
     untilMs: number,
   ) {
-    this.#context = context
-    this.#elector = elector
-    this.#session = elector.session
+    this.#context = parts.context
+    this.#session = parts.session
     this.#untilMs = untilMs
   }
 
-  get deadline(): number {
-    return this.phase === 'resumeHold' ? this.#untilMs : Infinity
+  get phase(): string {
+    return this.#phase
   }
 
-  start(): void {
-    this.phase = 'resumeSync'
+  get deadline(): number {
+    return this.#phase === 'resumeHold' ? this.#untilMs : Infinity
+  }
+
+  start(): undefined {
+    this.#phase = 'resumeSync'
     this.#session.ask({ op: 'sync', path: 'lock' })
   }
 
-  onTick(): void {
-    this.#fail('the NameNode was not healthy within the session time-out')
+  onDeadline(): Outcome {
+    return this.#fail('the NameNode was not healthy within the session time-out')
   }
 
-  onAnswerLost(): void {
+  onReplyLost(): undefined {
     this.start()
   }
 
-  onReply(result: ZkResult): void {
-    switch (this.phase) {
+  onReply(result: ZkResult): Outcome | undefined {
+    const session = this.#session
+    switch (this.#phase) {
       case 'resumeSync':
         if (!result.ok) return this.#fail(`sync failed: ${codeOf(result)}`)
         return this.#read('resumeLock', 'lock')
       case 'resumeLock':
-        if (!this.#session.owns(result)) {
-          return this.#fail('the old session does not hold the lock')
-        }
-        if (!this.#isOurData(result))
-          return this.#fail('the data of the lock was not written by this controller')
-        return this.#read('resumeCrumb', 'crumb')
+        if (!session.owns(result)) return this.#fail('the old session does not hold the lock')
+        if (session.hasOwnData(result)) return this.#read('resumeCrumb', 'crumb')
+        return this.#fail('the data of the lock was not written by this controller')
       case 'resumeCrumb':
-        if (!this.#isOurData(result))
+        if (!session.hasOwnData(result)) {
           return this.#fail('the breadcrumb was not written by this controller')
-        this.phase = 'resumeHold'
-        if (this.#session.state.wanted) this.onHealthy()
-        return
-      default:
+        }
+        this.#phase = 'resumeHold'
+        return session.isWanted ? this.onJoined() : undefined
+      case 'resumeHold':
+        return undefined
     }
   }
 
-  #read(phase: 'resumeLock' | 'resumeCrumb', path: 'lock' | 'crumb'): void {
-    this.phase = phase
+  #read(phase: 'resumeLock' | 'resumeCrumb', path: 'lock' | 'crumb'): undefined {
+    this.#phase = phase
     this.#session.ask({ op: 'getData', path })
   }
 
-  #isOurData(result: ZkResult): boolean {
-    const { ownData } = this.#elector.state
-    return result.ok && sameBytes(result.data ?? new Uint8Array(0), ownData)
-  }
-
   /** Called when the restarted controller has found its NameNode healthy and joins the election. */
-  onHealthy(): void {
-    if (this.phase !== 'resumeHold') return
+  onJoined(): Outcome | undefined {
+    if (this.#phase !== 'resumeHold') return undefined
     this.#report(true)
-    this.#elector.onRoleProven()
-  }
-
-  #fail(cause: string): void {
-    this.#report(false, cause)
-    this.#elector.releaseLock()
+    return { kind: 'resumed' }
   }
 
   /** Called when ZooKeeper has expired the stored session. */
   onSessionGone(): void {
     this.#report(false, 'it expired before this controller had restarted')
+  }
+
+  #fail(cause: string): Outcome {
+    this.#report(false, cause)
+    return { kind: 'release' }
   }
 
   #report(ok: boolean, cause?: string): void {

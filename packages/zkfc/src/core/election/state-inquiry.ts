@@ -14,10 +14,11 @@ export interface StateAnswer {
  * NameNodes know which of them is active.
  */
 export class StateInquiry {
-  readonly state: { asked: ReadonlyMap<number, NodeRef>; answers: readonly StateAnswer[] } = {
-    asked: new Map(),
-    answers: [],
-  }
+  private readonly state: { asked: ReadonlyMap<number, NodeRef>; answers: readonly StateAnswer[] } =
+    {
+      asked: new Map(),
+      answers: [],
+    }
   readonly #settings: FailoverSettings
   readonly #context: StepContext
   readonly #kind: 'askState' | 'askController'
@@ -50,11 +51,7 @@ export class StateInquiry {
     this.state.asked = new Map()
   }
 
-  isFor({ id }: Called): boolean {
-    return this.state.asked.has(id)
-  }
-
-  /** Records an answer. Returns all answers once the last one has arrived. */
+  /** Records an answer. Returns all answers once the last one has arrived. Ignores other results. */
   onCalled({ id, outcome }: Called): readonly StateAnswer[] | undefined {
     const s = this.state
     const node = s.asked.get(id)

@@ -1,5 +1,13 @@
-import type { InputCircumstances, ZkOperation, ZkResult } from '../inputs-and-effects.ts'
+import { sameBytes, unreachable } from '@baton/runtime'
+import type {
+  InputCircumstances,
+  SessionChanged,
+  ZkOperation,
+  ZkResult,
+  ZooKeeperInput,
+} from '../inputs-and-effects.ts'
 import type { StepContext } from '../step-context.ts'
+import { dataIn } from './zk-results.ts'
 
 /*
  * The ZooKeeper session that owns the lock, and how certain it is that the session is still alive.
@@ -8,9 +16,11 @@ import type { StepContext } from '../step-context.ts'
  * If ZooKeeper rejects a request because of load (`THROTTLEDOP`, `REQUESTTIMEOUT`), the controller
  * waits for a second, reads back whether the request was applied, and repeats it if necessary.
  */
-export interface ZkSessionState {
+interface ZkSessionState {
   handle: number
-  link: 'none' | 'connecting' | 'connected' | 'disconnected' | 'closing'
+  link: SessionLink
+  /** The bytes that name our NameNode in the lock and in the breadcrumb. */
+  ownData: Uint8Array
   sessionId: bigint
   timeoutMs: number
   /** The id of the pending request, or 0 if there is none or its reply was lost. */
@@ -42,6 +52,21 @@ export interface ZkSessionState {
   wallAheadMs: number | null
 }
 
+export type SessionLink = 'none' | 'connecting' | 'connected' | 'disconnected' | 'closing'
+
+/** What an input from ZooKeeper means for the election. */
+export type SessionNews =
+  | { readonly kind: 'opened' }
+  /** The same session is connected again. The reply to any pending request is lost. */
+  | { readonly kind: 'reconnected' }
+  | { readonly kind: 'gone'; readonly cause: string; readonly isDataLost: boolean }
+  | { readonly kind: 'authFailed' }
+  | { readonly kind: 'replied'; readonly result: ZkResult }
+  | { readonly kind: 'lockChanged'; readonly isDeleted: boolean }
+
+/** The version that stands for a breadcrumb that does not exist. */
+export const NO_BREADCRUMB = -1
+
 const BEAT_LAG_MAX_MS = 200
 /**
  * A forward jump of the wall clock above this limit counts as a stall of this process, and the lock
@@ -51,9 +76,10 @@ const WALL_JUMP_MAX_MS = 1000
 const RETRY_MS = 1000
 
 export class ZkSession {
-  readonly state: ZkSessionState = {
+  private readonly state: ZkSessionState = {
     handle: 0,
     link: 'none',
+    ownData: new Uint8Array(0),
     sessionId: 0n,
     timeoutMs: 0,
     waiting: 0,
@@ -70,6 +96,45 @@ export class ZkSession {
 
   constructor(context: StepContext) {
     this.#context = context
+  }
+
+  get handle(): number {
+    return this.state.handle
+  }
+
+  get link(): SessionLink {
+    return this.state.link
+  }
+
+  get ownData(): Uint8Array {
+    return this.state.ownData
+  }
+
+  /** True if the controller takes part in the election. */
+  get isWanted(): boolean {
+    return this.state.wanted
+  }
+
+  get isWatching(): boolean {
+    return !this.state.unwatched
+  }
+
+  /** True if the session is connected and no request is pending. */
+  get isReady(): boolean {
+    return this.isConnected && this.state.waiting === 0
+  }
+
+  /** True if there is a session, and the server has assigned its id. */
+  get isIdentified(): boolean {
+    return this.state.link !== 'none' && this.state.sessionId !== 0n
+  }
+
+  get deadline(): number {
+    return Math.min(this.#nextBeatMs, this.state.retryAtMs)
+  }
+
+  setOwnData(ownData: Uint8Array): void {
+    this.state.ownData = ownData
   }
 
   /** Records that the controller has joined or left the election. */
@@ -101,11 +166,56 @@ export class ZkSession {
     this.state.sessionId = sessionId
   }
 
-  /**
-   * Records that the ZooKeeper client has connected. Returns `first` for a new session, `again` for
-   * a reconnect of the same session, and undefined if the event is out of date.
-   */
-  onConnected(timeoutMs = this.state.timeoutMs): 'first' | 'again' | undefined {
+  /** Gives the session up without waiting for an answer from ZooKeeper. */
+  giveUp(): void {
+    this.#context.emit({ kind: 'closeSession', handle: this.state.handle })
+    this.#onGone()
+  }
+
+  /** Handles an input from ZooKeeper. Returns undefined if nothing follows from it. */
+  step(input: ZooKeeperInput): SessionNews | undefined {
+    const s = this.state
+    if (input.handle !== s.handle) return undefined
+    switch (input.kind) {
+      case 'session':
+        return s.link === 'none' ? undefined : this.#onChanged(input)
+      case 'zkReplied':
+        if (!this.#onReply(input.id, input.result)) return undefined
+        return { kind: 'replied', result: input.result }
+      case 'watchFired':
+        // A watch fires only once, so it must be set again.
+        s.unwatched = true
+        return { kind: 'lockChanged', isDeleted: input.event === 'nodeDeleted' }
+      default:
+        return unreachable(input)
+    }
+  }
+
+  #onChanged({ state, sessionId, timeoutMs, dataLoss }: SessionChanged): SessionNews | undefined {
+    if (sessionId !== undefined) this.identify(sessionId)
+    const why = dataLoss === undefined ? {} : { cause: dataLoss }
+    this.#context.event({ kind: 'sessionChanged', state, sessionId: this.name, ...why })
+    switch (state) {
+      case 'connected':
+        return this.#onConnected(timeoutMs)
+      case 'disconnected':
+        if (this.isConnected) this.state.link = 'disconnected'
+        this.distrust()
+        return undefined
+      case 'expired':
+      case 'closed': {
+        this.#onGone()
+        const cause = state === 'expired' ? 'the session expired' : 'the session was closed'
+        return { kind: 'gone', cause, isDataLost: dataLoss !== undefined }
+      }
+      case 'authFailed':
+        return { kind: 'authFailed' }
+      default:
+        return unreachable(state)
+    }
+  }
+
+  #onConnected(timeoutMs = this.state.timeoutMs): SessionNews | undefined {
     const s = this.state
     const { link } = s
     if (link === 'closing' || link === 'connected') return undefined
@@ -113,17 +223,12 @@ export class ZkSession {
     s.timeoutMs = timeoutMs
     s.heardMs = Math.max(s.heardMs, this.#context.now)
     s.beatMs = this.#context.now
-    if (link !== 'connecting') return 'again'
+    if (link !== 'connecting') return { kind: 'reconnected' }
     s.suspect = false
-    return 'first'
+    return { kind: 'opened' }
   }
 
-  onDisconnected(): void {
-    if (this.state.link === 'connected') this.state.link = 'disconnected'
-    this.state.suspect = true
-  }
-
-  onGone(): void {
+  #onGone(): void {
     this.state.link = 'none'
     this.forgetRequest()
   }
@@ -131,13 +236,6 @@ export class ZkSession {
   /** Records that the lock znode was just read or created, so that its owner is known again. */
   trust(): void {
     this.state.suspect = false
-  }
-
-  /**
-   * Records that the watch on the lock has fired. A watch fires only once, so it must be set again.
-   */
-  onWatchFired(): void {
-    this.state.unwatched = true
   }
 
   /**
@@ -165,14 +263,20 @@ export class ZkSession {
     this.ask({ op: 'exists', path: 'lock', watch: true })
   }
 
+  /** Writes the breadcrumb, provided that it still has the `version` that was read. */
+  writeBreadcrumb(data: Uint8Array, version: number): void {
+    if (version === NO_BREADCRUMB) this.ask({ op: 'create', path: 'crumb', data })
+    else this.ask({ op: 'setData', path: 'crumb', data, version })
+  }
+
   /**
    * Handles a reply from ZooKeeper. Returns true if it answers the pending request and the caller
    * should act on it. Returns false if it belongs to an abandoned request, if the request will be
    * repeated, or if the connection was lost.
    */
-  onReply(id: number, result: ZkResult): boolean {
+  #onReply(id: number, result: ZkResult): boolean {
     const s = this.state
-    if (id !== s.waiting) return false
+    if (id !== s.waiting || id === 0) return false
     s.waiting = 0
     if (result.ok || !NOT_TAKEN.has(result.error)) {
       return result.ok || result.error !== 'sessionExpired'
@@ -197,6 +301,11 @@ export class ZkSession {
   owns(result: ZkResult): boolean {
     const { sessionId } = this.state
     return result.ok && result.owner === sessionId && sessionId !== 0n
+  }
+
+  /** True if `result` shows exactly the data that names our NameNode. */
+  hasOwnData(result: ZkResult): boolean {
+    return result.ok && sameBytes(dataIn(result), this.state.ownData)
   }
 
   /** The session id in hexadecimal, as in ZooKeeper's log. */
@@ -236,7 +345,7 @@ export class ZkSession {
    * The time at which the next periodic timer is due. If that timer fires late, this process has
    * stalled.
    */
-  get nextBeatMs(): number {
+  get #nextBeatMs(): number {
     const { wanted, link, timeoutMs, beatMs } = this.state
     if (!wanted || link === 'none' || timeoutMs === 0) return Infinity
     return beatMs + Math.min(500, Math.max(50, timeoutMs / 20))
@@ -251,46 +360,15 @@ export class ZkSession {
   observe({ heardMs, wallMs }: InputCircumstances): void {
     const s = this.state
     const { now } = this.#context
-    if (now > this.nextBeatMs + BEAT_LAG_MAX_MS) s.lagMs = now
+    if (now > this.#nextBeatMs + BEAT_LAG_MAX_MS) s.lagMs = now
     if (wallMs !== undefined) {
       const aheadMs = wallMs - now
       if (s.wallAheadMs !== null && aheadMs > s.wallAheadMs + WALL_JUMP_MAX_MS) s.lagMs = now
       s.wallAheadMs = aheadMs
     }
-    if (now >= this.nextBeatMs || s.timeoutMs === 0 || !s.wanted) s.beatMs = now
+    if (now >= this.#nextBeatMs || s.timeoutMs === 0 || !s.wanted) s.beatMs = now
     if (heardMs !== undefined) s.heardMs = heardMs
   }
-}
-
-/**
- * A component, such as the activation, that has exclusive use of the ZooKeeper session for a while.
- * When it has finished, it notifies the elector. The elector then uses the session itself, or
- * passes it to another component.
- */
-export interface SessionUser {
-  /** The name of the current phase, for the status report. */
-  readonly phase: string
-  /** True if the breadcrumb may name our NameNode, so that the next controller has to fence it. */
-  readonly ownsBreadcrumb?: boolean
-  start(): void
-  /** Called when `deadline` is reached. */
-  onTick?(): void
-  readonly deadline?: number
-  onReply(result: ZkResult): void
-  /** Called after a reconnect. The reply to any pending request is lost. */
-  onAnswerLost(): void
-  /** Called when the ZooKeeper session has ended, which also releases the election lock. */
-  onSessionGone(cause: string): void
-  /** Called when the controller leaves the election. The component has to stop its work. */
-  abandon?(): void
-}
-
-/** The part of the elector that a `SessionUser` needs. */
-export interface SessionLender {
-  readonly session: ZkSession
-  /** `ownData` is the bytes that identify our NameNode in the lock and breadcrumb znodes. */
-  readonly state: { readonly ownData: Uint8Array }
-  releaseLock(): void
 }
 
 /**
@@ -306,12 +384,3 @@ const NOT_TAKEN: ReadonlySet<string> = new Set([
   'requestTimeout',
   'throttledOp',
 ])
-
-export function isAbsent(result: ZkResult): boolean {
-  return !result.ok && result.error === 'noNode'
-}
-
-/** Returns the error code as Java spells it: `nodeExists` becomes NODEEXISTS. */
-export function codeOf(result: ZkResult): string {
-  return result.ok ? 'OK' : result.error.toUpperCase()
-}

@@ -1,5 +1,10 @@
-import { HELD_BY_PAUSE } from '../election/role-keeper.ts'
-import { describeDeed, describePause, describeSilence, timeOfDay } from '../events.ts'
+import {
+  describeDeed,
+  describePause,
+  describeSilence,
+  timeOfDay,
+  HELD_BY_PAUSE,
+} from '../events.ts'
 import type { ControllerEvent } from '../events.ts'
 import { holderOf } from './role-changes.ts'
 import type { NameNodeIds } from './role-changes.ts'

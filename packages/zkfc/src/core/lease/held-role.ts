@@ -27,30 +27,28 @@ export type RoleStage = 'writingBreadcrumb' | 'activating' | 'active'
  * the lease is written together with the breadcrumb.
  */
 export function deriveHeldRole(controller: ZkFailoverController): HeldRole {
-  const { elector, nameNode, process } = controller
-  const stage = activationStage(controller) ?? (elector.isActive ? 'active' : undefined)
+  const { election, nameNode, process } = controller
+  const stage = activationStage(controller) ?? (election.isActive ? 'active' : undefined)
   // A stopping controller no longer polls its NameNode after it has handed over the role. So a
   // confirmed transitionToStandby also counts as evidence that the NameNode is not active.
-  const isInactive = nameNode.reportsInactiveWithNoCallPending || nameNode.state.hasSteppedDown
+  const isInactive = nameNode.reportsInactiveWithNoCallPending || nameNode.hasSteppedDown
   if (isInactive && (stage === undefined || stage === 'active')) return { kind: 'released' }
   if (stage === undefined) return { kind: 'lockLost' }
-  const { identity, recordingId } = process.state
+  const { identity } = process
   if (identity !== null) return { kind: 'held', identity, stage }
-  return { kind: recordingId === 0 ? 'lockLost' : 'findingProcess' }
+  return { kind: process.isSearching ? 'findingProcess' : 'lockLost' }
 }
 
-function activationStage({ activation }: ZkFailoverController): RoleStage | undefined {
-  if (!activation.isUnderWay) return undefined
-  const { next } = activation.state
-  if (next === 'writeCrumb' || next === 'readBackCrumb') return 'writingBreadcrumb'
-  return activation.ownsBreadcrumb ? 'activating' : undefined
+function activationStage({ election }: ZkFailoverController): RoleStage | undefined {
+  const stage = election.activationStage
+  return stage === 'writingBreadcrumb' || stage === 'activating' ? stage : undefined
 }
 
 /**
  * True if a missing breadcrumb must be written again: the NameNode is active, and the controller
  * holds the lock and is not about to write or delete the breadcrumb itself.
  */
-export function needsBreadcrumb({ elector, nameNode }: ZkFailoverController): boolean {
-  const isSettled = elector.isActive && elector.isQuiet && elector.session.isConnected
-  return isSettled && nameNode.isActive && !nameNode.state.hasSteppedDown
+export function needsBreadcrumb({ election, session, nameNode }: ZkFailoverController): boolean {
+  const isSettled = election.isSettled && session.isConnected
+  return isSettled && nameNode.isActive && !nameNode.hasSteppedDown
 }

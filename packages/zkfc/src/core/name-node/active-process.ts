@@ -23,7 +23,7 @@ const QUICK_SEARCHES_MAX = 2
 const SEARCH_AGAIN_MS = 30_000
 const EVIDENCE_PAUSE_MS = 10
 
-export interface ActiveProcessState {
+interface ActiveProcessState {
   /** True if the health connection is open and the NameNode has answered on it. */
   isLinked: boolean
   identity: ProcessIdentity | null
@@ -38,7 +38,7 @@ export interface ActiveProcessState {
 }
 
 export class ActiveProcess {
-  readonly state: ActiveProcessState = {
+  private readonly state: ActiveProcessState = {
     isLinked: false,
     identity: null,
     recordingId: 0,
@@ -52,6 +52,23 @@ export class ActiveProcess {
   constructor(settings: FailoverSettings, context: StepContext) {
     this.#settings = settings
     this.#context = context
+  }
+
+  get identity(): ProcessIdentity | null {
+    return this.state.identity
+  }
+
+  get isSearching(): boolean {
+    return this.state.recordingId !== 0
+  }
+
+  get isProving(): boolean {
+    return this.state.proof !== null
+  }
+
+  /** The time limit of the running check that the process is gone. */
+  get proofUntilMs(): number | undefined {
+    return this.state.proof?.untilMs
   }
 
   /**

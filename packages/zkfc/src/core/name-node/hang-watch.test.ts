@@ -2,7 +2,6 @@ import { beforeEach, describe, expect, test } from 'vitest'
 import { SETTINGS } from '../../../test/support/golden.ts'
 import type { NameNodeSample } from './hang-verdict.ts'
 import { HealthMonitor } from './health-monitor.ts'
-import type { HealthCause } from './health-monitor.ts'
 import type { Effect, HangInput, HealthInput, ProcessIdentity } from '../inputs-and-effects.ts'
 import { StepContext } from '../step-context.ts'
 
@@ -19,7 +18,7 @@ class Beside {
   answers = { health: true, namespace: true }
   /** Returns a sample of the process. Undefined if the process cannot be inspected. */
   sample: ((nowMs: number) => Partial<NameNodeSample>) | undefined = () => ({})
-  activeProcess: ProcessIdentity | null = IDENTITY
+  readonly facts = { canFailOver: true, isPaused: false }
   hasSuccessor = true
   readonly verdicts: string[] = []
   readonly told: string[] = []
@@ -30,29 +29,29 @@ class Beside {
 
   constructor(changed: Partial<typeof SETTINGS> = {}) {
     const settings = { ...SETTINGS, hungLimitMs: 12_000, busyLimitMs: 300_000, ...changed }
-    const processOf = (): ProcessIdentity | null => this.activeProcess
     this.monitor = new HealthMonitor(settings, this.#context, {
-      ...{ onStatus: () => {}, onConnectionEnded: () => {}, onConnectionNew: () => {} },
-      onHealth: (health: string, { how }: HealthCause) => {
-        this.verdicts.push(`${health}: ${how} @${Math.round((this.now - SETTLED_MS) / 1000)}`)
-      },
-      get activeProcess() {
-        return processOf()
-      },
+      identity: IDENTITY,
+      onSilent: () => {},
+      onConnectionEnded: () => {},
+      onConnectionNew: () => {},
     })
     this.#step(() => this.monitor.begin())
     this.run(SETTLED_MS)
     this.verdicts.length = 0
   }
 
-  #step(run: () => void): void {
+  #step(run): void {
     const effects = this.#context.begin(this.now)
-    run()
+    const news = run()
+    if (news?.kind === 'changed') {
+      const second = Math.round((this.now - SETTLED_MS) / 1000)
+      this.verdicts.push(`${news.health}: ${news.cause.how} @${second}`)
+    }
     for (const effect of effects) this.#carryOut(effect)
   }
 
   #input(input: HealthInput | HangInput): void {
-    this.#step(() => this.monitor.step(input))
+    this.#step(() => this.monitor.step(input, this.facts))
   }
 
   #answer(question: 'health' | 'namespace', input: HealthInput | HangInput): void {
@@ -90,9 +89,9 @@ class Beside {
 
   run(durationMs: number): void {
     const endMs = this.now + durationMs
-    for (; this.monitor.deadline <= endMs;) {
-      this.now = Math.max(this.now, this.monitor.deadline)
-      this.#step(() => this.monitor.onTick())
+    for (; this.monitor.deadline(this.facts) <= endMs;) {
+      this.now = Math.max(this.now, this.monitor.deadline(this.facts))
+      this.#step(() => this.monitor.onTick(this.facts))
     }
     this.now = endMs
   }
@@ -226,7 +225,7 @@ describe('the health timeout', () => {
   const rows: readonly (readonly [string, (of: Beside) => void, number])[] = [
     ['shows no activity', () => {}, 46],
     ['cannot be inspected', of => (of.sample = undefined), 46],
-    ['is not active, or automatic failover is paused', of => (of.activeProcess = null), 46],
+    ['is not active, or automatic failover is paused', of => (of.facts.canFailOver = false), 46],
     [
       'worked until a moment ago',
       of => (of.sample = nowMs => ({ cpuMs: Math.min(nowMs, 35_000) })),

@@ -37,7 +37,7 @@ import type { StepContext } from '../step-context.ts'
 const OUTSTANDING = ['health', 'namespace', 'disk'] as const
 type Outstanding = (typeof OUTSTANDING)[number]
 
-export interface HangWatchState {
+interface HangWatchState {
   /**
    * The time since which each kind of request or disk wait has been pending, or Infinity if it is
    * not.
@@ -67,18 +67,17 @@ export interface HangWatchState {
   reportedSinceMs: number
 }
 
-export interface HangWatchOwner {
-  /**
-   * The process of our NameNode. Null if the NameNode is not active, or if automatic failover is
-   * paused, so that the process must not be killed.
-   */
-  readonly activeProcess: ProcessIdentity | null
+/** What the watch needs to know about the election. */
+export interface HangFacts {
+  /** True if our NameNode holds the active role, and a failover could follow a kill at once. */
+  readonly canFailOver: boolean
   readonly isPaused: boolean
-  /**
-   * Called when the NameNode's process has hung for `silentMs` and must be killed. `reason`
-   * describes the hang.
-   */
-  onHung(reason: string, silentMs: number): void
+}
+
+/** A NameNode that has hung for `silentMs` and was killed. `reason` describes the hang. */
+export interface Hang {
+  readonly reason: string
+  readonly silentMs: number
 }
 
 const ROUTINE_INTERVAL_MS = 2000
@@ -104,24 +103,23 @@ const newState = (): HangWatchState => ({
 })
 
 export class HangWatch {
-  readonly state = newState()
+  private readonly state = newState()
   readonly #settings: Pick<FailoverSettings, 'hungLimitMs'>
   readonly #context: StepContext
-  readonly #owner: HangWatchOwner
 
-  constructor(
-    settings: Pick<FailoverSettings, 'hungLimitMs'>,
-    context: StepContext,
-    owner: HangWatchOwner,
-  ) {
+  constructor(settings: Pick<FailoverSettings, 'hungLimitMs'>, context: StepContext) {
     this.#settings = settings
     this.#context = context
-    this.#owner = owner
   }
 
-  get deadline(): number {
-    const isWatched = this.#settings.hungLimitMs > 0 && this.#owner.activeProcess !== null
+  /** `target` is the process that may be killed if it hangs, or null if there is none. */
+  deadline(target: ProcessIdentity | null): number {
+    const isWatched = this.#settings.hungLimitMs > 0 && target !== null
     return isWatched ? this.state.sampleDueMs : Infinity
+  }
+
+  get busyMs(): number {
+    return this.state.busyMs
   }
 
   get #sinceMs(): number {
@@ -159,17 +157,15 @@ export class HangWatch {
   askNamespace(): void {
     const s = this.state
     if (this.#settings.hungLimitMs === 0 || s.namespaceId !== 0) return
-    if (this.#owner.activeProcess === null) return
     s.namespaceId = this.#context.nextId()
     this.onAsked('namespace')
     this.#context.emit({ kind: 'askNamespace', id: s.namespaceId })
   }
 
-  onTick(): void {
+  onTick(identity: ProcessIdentity | null): void {
     const s = this.state
     const { now } = this.#context
-    const identity = this.#owner.activeProcess
-    if (now < this.deadline || identity === null) return
+    if (now < this.deadline(identity) || identity === null) return
     const sinceMs = this.#sinceMs
     const verdictMs = sinceMs + this.#settings.hungLimitMs
     s.sampleDueMs = now + (sinceMs === Infinity ? ROUTINE_INTERVAL_MS : SAMPLE_INTERVAL_MS)
@@ -182,16 +178,16 @@ export class HangWatch {
     this.#context.emit({ kind: 'sampleProcess', id: s.sampleId, identity, isThorough })
   }
 
-  step(input: HangInput): void {
+  step(input: HangInput, target: ProcessIdentity | null, isPaused: boolean): Hang | undefined {
     const s = this.state
     if (input.kind === 'namespaceAnswered') {
       if (input.id === s.namespaceId) this.onAnswered('namespace')
-      return
+      return undefined
     }
-    if (input.id !== s.sampleId || input.id === 0) return
+    if (input.id !== s.sampleId || input.id === 0) return undefined
     s.sampleId = 0
     if (input.sample !== undefined) this.#onSeen(this.#withoutHarmlessWaits(input.sample))
-    if (this.#sinceMs !== Infinity) this.#judge()
+    return this.#sinceMs === Infinity ? undefined : this.#judge(target, isPaused)
   }
 
   /**
@@ -218,15 +214,14 @@ export class HangWatch {
     if (sample.diskWaits.length > 0) this.onAsked('disk')
   }
 
-  #judge(): void {
+  #judge(identity: ProcessIdentity | null, isPaused: boolean): Hang | undefined {
     const s = this.state
     const { now: nowMs } = this.#context
-    const identity = this.#owner.activeProcess
     const sinceMs = this.#sinceMs
     const samples = s.samples.filter(({ atMs }) => atMs >= sinceMs)
     const verdict = judgeSilence(samples, { nowMs, sinceMs, limitMs: this.#settings.hungLimitMs })
     if (verdict.kind === 'busy') s.busyMs = nowMs
-    if (identity === null || nowMs - sinceMs < this.#settings.hungLimitMs) return
+    if (identity === null || nowMs - sinceMs < this.#settings.hungLimitMs) return undefined
     const successorSample = samples.findLast(sample => sample.hasSuccessor !== undefined)
     const hasSuccessor = successorSample?.hasSuccessor === true
     if (verdict.kind === 'hung' && hasSuccessor && successorSample.atMs < nowMs) {
@@ -235,10 +230,10 @@ export class HangWatch {
       // check of the standby.
       s.lastThoroughMs = -Infinity
       s.sampleDueMs = nowMs
-      return
+      return undefined
     }
     const hung = verdict.kind === 'hung' && { proof: HANG_PROOFS[verdict.how], hasSuccessor }
-    const reason = reasonToKill({ isPaused: this.#owner.isPaused, ...(hung && { hung }) })
+    const reason = reasonToKill({ isPaused, ...(hung && { hung }) })
     const isKilled = reason !== undefined
     if (isKilled || s.reportedSinceMs === Infinity) {
       s.reportedSinceMs = sinceMs
@@ -253,9 +248,9 @@ export class HangWatch {
         threads: samples.findLast(({ deadlock }) => deadlock !== undefined)?.deadlock ?? [],
       })
     }
-    if (!isKilled) return
+    if (!isKilled) return undefined
     this.#context.emit({ kind: 'killProcess', identity })
     this.forget()
-    this.#owner.onHung(reason, nowMs - sinceMs)
+    return { reason, silentMs: nowMs - sinceMs }
   }
 }

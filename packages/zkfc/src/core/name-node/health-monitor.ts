@@ -1,8 +1,9 @@
 import { unreachable } from '@baton/runtime'
-import type { ServiceStatus } from '@baton/hadoop'
+import type { ServiceState } from '@baton/hadoop'
 import type { HealthState } from '../events.ts'
 import { HangWatch } from './hang-watch.ts'
-import type { HangWatchOwner } from './hang-watch.ts'
+import type { ActiveProcess } from './active-process.ts'
+import type { Hang, HangFacts } from './hang-watch.ts'
 import type { TransitionListener } from './local-name-node.ts'
 import type { HangInput, HealthInput, ProcessIdentity } from '../inputs-and-effects.ts'
 import type { FailoverSettings } from '../settings.ts'
@@ -39,7 +40,7 @@ import type { StepContext } from '../step-context.ts'
  * connect that times out 45 times for 20 s each, and it treats a NameNode that is busy with a
  * transition as dead.
  */
-export interface HealthMonitorState {
+interface HealthMonitorState {
   phase: 'off' | 'connecting' | 'status' | 'health' | 'pausing' | 'down'
   health: HealthState
   /** The id of the pending connection attempt or RPC to the NameNode. */
@@ -89,19 +90,17 @@ export interface HealthCause {
   readonly text: string
 }
 
-export interface HealthListener {
-  /** The process of our NameNode, if it is active and may be killed when it hangs. */
-  readonly activeProcess: ProcessIdentity | null
-  readonly isPaused: boolean
-  onHealth(health: HealthState, cause: HealthCause): void
-  onStatus(status: ServiceStatus): void
-  onConnectionEnded(): void
-  /**
-   * Called when the NameNode first answers on a new connection. The NameNode may have restarted
-   * since the previous connection, so its process may be a different one.
-   */
-  onConnectionNew(): void
-}
+export type HealthNews =
+  /** The NameNode has reported its HA state. */
+  | { readonly kind: 'status'; readonly state: ServiceState }
+  | { readonly kind: 'changed'; readonly health: Verdict; readonly cause: HealthCause }
+
+type Verdict = 'healthy' | 'unhealthy' | 'notResponding'
+
+type WatchedProcess = Pick<
+  ActiveProcess,
+  'identity' | 'onSilent' | 'onConnectionEnded' | 'onConnectionNew'
+>
 
 type ConnectFailure = Extract<HealthInput, { kind: 'healthConnectFailed' }>['how']
 
@@ -124,8 +123,8 @@ const ANSWERS: Readonly<Record<HealthMonitorState['phase'], readonly HealthInput
   down: [],
 }
 
-export class HealthMonitor implements TransitionListener, HangWatchOwner {
-  readonly state: HealthMonitorState = {
+export class HealthMonitor implements TransitionListener {
+  private readonly state: HealthMonitorState = {
     phase: 'off',
     health: 'initializing',
     waiting: 0,
@@ -139,28 +138,30 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
     suspendedUntilMs: -Infinity,
     isFrozen: false,
   }
-  readonly watch: HangWatch
+  private readonly watch: HangWatch
   readonly #settings: FailoverSettings
   readonly #context: StepContext
-  readonly #listener: HealthListener
+  readonly #process: WatchedProcess
 
-  constructor(settings: FailoverSettings, context: StepContext, listener: HealthListener) {
+  constructor(settings: FailoverSettings, context: StepContext, process: WatchedProcess) {
     this.#settings = settings
     this.#context = context
-    this.#listener = listener
-    this.watch = new HangWatch(settings, context, this)
+    this.#process = process
+    this.watch = new HangWatch(settings, context)
   }
 
-  get deadline(): number {
-    return this.state.phase === 'off' ? Infinity : Math.min(this.state.dueMs, this.watch.deadline)
+  deadline(facts: HangFacts): number {
+    if (this.state.phase === 'off') return Infinity
+    return Math.min(this.state.dueMs, this.watch.deadline(this.#target(facts)))
   }
 
-  get activeProcess(): ProcessIdentity | null {
-    return this.state.isFrozen ? null : this.#listener.activeProcess
+  /** Returns the process that may be killed if it hangs, or null if there is none. */
+  #target({ canFailOver }: HangFacts): ProcessIdentity | null {
+    return canFailOver && !this.state.isFrozen ? this.#process.identity : null
   }
 
-  get isPaused(): boolean {
-    return this.#listener.isPaused
+  get health(): HealthState {
+    return this.state.health
   }
 
   get isHealthy(): boolean {
@@ -172,16 +173,17 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
     this.#connect()
   }
 
-  step(input: HealthInput | HangInput): void {
+  step(input: HealthInput | HangInput, facts: HangFacts): HealthNews | undefined {
     const s = this.state
     if (input.kind === 'namespaceAnswered' || input.kind === 'processSampled') {
-      return this.watch.step(input)
+      const hang = this.watch.step(input, this.#target(facts), facts.isPaused)
+      return hang && this.#onHung(hang)
     }
     if (input.kind === 'healthConnectionEnded') {
-      if (input.id === s.connection && s.connection !== 0) this.#onEnded(input.how)
-      return
+      return input.id === s.connection && s.connection !== 0 ? this.#onEnded(input.how) : undefined
     }
-    if (input.id !== s.waiting || s.waiting === 0 || !ANSWERS[s.phase].includes(input.kind)) return
+    const isAwaited = input.id === s.waiting && s.waiting !== 0
+    if (!isAwaited || !ANSWERS[s.phase].includes(input.kind)) return undefined
     switch (input.kind) {
       case 'healthConnected':
         return this.#onConnected(input.id)
@@ -191,12 +193,13 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
         this.#answered()
         this.#heard()
         this.#ask('health')
-        if (input.status.state === 'active') this.watch.askNamespace()
-        return this.#listener.onStatus(input.status)
+        if (input.status.state === 'active' && this.#target(facts) !== null)
+          this.watch.askNamespace()
+        return { kind: 'status', state: input.status.state }
       case 'healthReplied':
         this.#heard()
-        this.#enter('healthy', { how: 'replied', text: 'both health calls were answered' })
-        return this.#pause()
+        this.#pause()
+        return this.#enter('healthy', { how: 'replied', text: 'both health calls were answered' })
       case 'healthCallFailed':
         return this.#onCallFailed(input.how, input.text)
       default:
@@ -204,11 +207,11 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
     }
   }
 
-  onTick(): void {
+  onTick(facts: HangFacts): HealthNews | undefined {
     const s = this.state
-    if (s.phase === 'off') return
-    this.watch.onTick()
-    if (this.#context.now < s.dueMs) return
+    if (s.phase === 'off') return undefined
+    this.watch.onTick(this.#target(facts))
+    if (this.#context.now < s.dueMs) return undefined
     switch (s.phase) {
       case 'pausing':
         return this.#ask('status')
@@ -225,7 +228,7 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
     }
   }
 
-  #connect(): void {
+  #connect(): undefined {
     const s = this.state
     const leftMs = this.#timeoutAtMs() - this.#context.now
     const limitMs = Math.max(1, Math.min(this.#settings.connectTimeoutMs, leftMs))
@@ -242,7 +245,7 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
     this.#context.emit({ kind: 'connectHealth', id: s.waiting, limitMs })
   }
 
-  #ask(call: 'status' | 'health'): void {
+  #ask(call: 'status' | 'health'): undefined {
     const s = this.state
     s.phase = call
     s.waiting = this.#context.nextId()
@@ -265,22 +268,22 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
     this.watch.onAnswered('health')
   }
 
-  #onConnected(id: number): void {
+  #onConnected(id: number): undefined {
     this.state.connection = id
     this.#ask('status')
   }
 
   /**
-   * Reports a new connection to the listener when the NameNode first answers on it. Until then, the
+   * Counts a connection as new when the NameNode first answers on it. Until then, the
    * controller keeps the process identity that it recorded on the previous connection.
    */
   #answered(): void {
     if (!this.state.fresh) return
     this.state.fresh = false
-    this.#listener.onConnectionNew()
+    this.#process.onConnectionNew()
   }
 
-  #onConnectFailed(how: ConnectFailure, text: string): void {
+  #onConnectFailed(how: ConnectFailure, text: string): HealthNews | undefined {
     this.#reportOnce(how, text)
     if (how === 'refused') return this.#giveUp({ how: 'refused', text })
     if (how === 'login') {
@@ -292,10 +295,10 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
     // timeout.
     if (this.#context.now >= this.#timeoutAtMs()) return this.#giveUp({ how: 'silence', text })
     if (how === 'reset' && this.#mayAskAtOnce()) return this.#connectAfter(QUICK_PAUSE_MS)
-    this.#connectAfter(this.#settings.connectRetryIntervalMs)
+    return this.#connectAfter(this.#settings.connectRetryIntervalMs)
   }
 
-  #connectAfter(pauseMs: number): void {
+  #connectAfter(pauseMs: number): undefined {
     const s = this.state
     s.phase = 'connecting'
     s.waiting = 0
@@ -327,14 +330,11 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
     // The monitor gets no event when a NameNode that was frozen with SIGSTOP continues. So while
     // the NameNode is frozen, the timeout is looked at again after each check interval.
     if (s.isFrozen) return this.#context.now + this.#settings.checkIntervalMs
-    const busyMs = Math.min(
-      this.watch.state.busyMs + healthTimeoutMs,
-      s.silentSinceMs + busyLimitMs,
-    )
+    const busyMs = Math.min(this.watch.busyMs + healthTimeoutMs, s.silentSinceMs + busyLimitMs)
     return Math.max(s.silentSinceMs + healthTimeoutMs, busyMs, s.suspendedUntilMs)
   }
 
-  #onEnded(how: 'end' | 'reset' | 'other'): void {
+  #onEnded(how: 'end' | 'reset' | 'other'): HealthNews | undefined {
     const s = this.state
     s.connection = 0
     if (s.fresh) {
@@ -348,23 +348,23 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
     const silentMs = this.#sinceAnswerMs
     const isOverdue = s.waiting !== 0 && silentMs > this.#settings.checkIntervalMs + LATE_MAX_MS
     this.#context.event({ kind: 'healthConnectionEnded', how, ...(isOverdue && { silentMs }) })
-    this.#listener.onConnectionEnded()
+    this.#process.onConnectionEnded()
     // The end of the connection is a response from the NameNode's host, so the timeout for missing
     // answers starts again.
     this.#heard()
     s.retryAtOnceUntilMs = Infinity
-    this.#connect()
+    return this.#connect()
   }
 
-  #onCallFailed(how: 'unhealthy' | 'error', text: string): void {
+  #onCallFailed(how: 'unhealthy' | 'error', text: string): HealthNews | undefined {
     this.#answered()
     if (how === 'error') return this.#giveUp({ how: 'error', text })
     this.#heard()
-    this.#enter('unhealthy', { how: 'unhealthy', text })
     this.#pause()
+    return this.#enter('unhealthy', { how: 'unhealthy', text })
   }
 
-  #onSilence(): void {
+  #onSilence(): HealthNews | undefined {
     const s = this.state
     const graceMs = this.#excludeOwnDelay()
     if (s.phase === 'connecting' && s.waiting === 0 && this.#context.now < this.#timeoutAtMs()) {
@@ -374,15 +374,15 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
       // The controller itself was stalled, so the NameNode's answer may be waiting unread in the
       // socket buffer. Extend the timeout to read it.
       s.dueMs = this.#context.now + graceMs
-      return
+      return undefined
     }
     if (this.#context.now < this.#timeoutAtMs()) {
       s.dueMs = this.#timeoutAtMs()
-      return
+      return undefined
     }
     const silentMs = Math.round(this.#context.now - s.silentSinceMs)
     const what = s.phase === 'connecting' ? 'connect' : s.phase
-    this.#giveUp({ how: 'silence', text: `no answer for ${silentMs} ms (${what})` })
+    return this.#giveUp({ how: 'silence', text: `no answer for ${silentMs} ms (${what})` })
   }
 
   /**
@@ -428,15 +428,15 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
     this.watch.onAsked('health')
   }
 
-  onHung(reason: string, silentMs: number): void {
+  #onHung({ reason, silentMs }: Hang): HealthNews | undefined {
     const seconds = Math.round(silentMs / 1000)
     // `silentMs` counts from the request that got no answer. The hang may be as old as the answer
     // before it.
     this.state.silentSinceMs = Math.min(this.state.silentSinceMs, this.#context.now - silentMs)
-    this.#giveUp({ how: 'hung', text: `${reason}, for ${seconds} s. It was killed` })
+    return this.#giveUp({ how: 'hung', text: `${reason}, for ${seconds} s. It was killed` })
   }
 
-  #giveUp(cause: HealthCause): void {
+  #giveUp(cause: HealthCause): HealthNews | undefined {
     const s = this.state
     this.watch.forget()
     // If the NameNode already counted as not responding, the next connection attempt follows after
@@ -451,7 +451,7 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
     s.connection = 0
     s.dueMs = this.#context.now + pause
     this.#context.emit({ kind: 'closeHealth' })
-    this.#enter('notResponding', cause)
+    return this.#enter('notResponding', cause)
   }
 
   /** The time since the NameNode's last answer, including stalls of the controller itself. */
@@ -459,9 +459,9 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
     return Math.round(this.#context.now - this.state.silentSinceMs + this.state.graceMs)
   }
 
-  #enter(health: HealthState, cause: HealthCause): void {
+  #enter(health: Verdict, cause: HealthCause): HealthNews | undefined {
     const s = this.state
-    if (s.health === health) return
+    if (s.health === health) return undefined
     const silentMs = this.#sinceAnswerMs
     this.#context.event({
       kind: 'healthChanged',
@@ -471,6 +471,7 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
       ...(cause.how === 'silence' || cause.how === 'hung' ? { silentMs } : {}),
     })
     s.health = health
-    this.#listener.onHealth(health, cause)
+    if (health === 'notResponding') this.#process.onSilent()
+    return { kind: 'changed', health, cause }
   }
 }

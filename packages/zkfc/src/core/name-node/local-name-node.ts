@@ -4,6 +4,7 @@ import type { Called, CallOutcome, ProgressSampled } from '../inputs-and-effects
 import type { FailoverSettings } from '../settings.ts'
 import type { StepContext } from '../step-context.ts'
 import { TransitionWatch } from './transition-watch.ts'
+import type { TransitionProgress } from './transition-watch.ts'
 
 /*
  * The local NameNode: its expected state, its reported state, and the queue of calls to it.
@@ -35,7 +36,7 @@ export interface EndedCall extends NameNodeCall {
   readonly durationMs: number
 }
 
-export interface LocalNameNodeState {
+interface LocalNameNodeState {
   /** The state that the NameNode should report. `initializing` means that any state is accepted. */
   expected: ServiceState
   reported: ServiceState | 'unknown'
@@ -92,7 +93,7 @@ export interface TransitionListener {
 }
 
 export class LocalNameNode {
-  readonly state: LocalNameNodeState = {
+  private readonly state: LocalNameNodeState = {
     expected: 'initializing',
     reported: 'unknown',
     isReportOld: false,
@@ -108,7 +109,7 @@ export class LocalNameNode {
     isOpened: false,
     callerContext: undefined,
   }
-  readonly watch: TransitionWatch
+  private readonly watch: TransitionWatch
   readonly #settings: FailoverSettings
   readonly #context: StepContext
   readonly #listener: TransitionListener
@@ -120,8 +121,47 @@ export class LocalNameNode {
     this.watch = new TransitionWatch(settings, context)
   }
 
+  // `LocalNameNodeState` explains the values that these getters return.
+
+  get expected(): ServiceState {
+    return this.state.expected
+  }
+
+  get reported(): ServiceState | 'unknown' {
+    return this.state.reported
+  }
+
+  get wasActive(): boolean {
+    return this.state.wasActive
+  }
+
+  get isUnconfirmed(): boolean {
+    return this.state.isUnconfirmed
+  }
+
+  get hasSteppedDown(): boolean {
+    return this.state.hasSteppedDown
+  }
+
+  get currentCall(): NameNodeCall | null {
+    return this.state.current
+  }
+
+  get deadline(): number {
+    return this.watch.deadline
+  }
+
+  /** The progress of the running transition at the time `now`, or null if there is none. */
+  progressAt(now: number): TransitionProgress | null {
+    return this.watch.progressAt(now)
+  }
+
   expect(state: ServiceState): void {
     this.state.expected = state
+    this.forgetMismatches()
+  }
+
+  forgetMismatches(): void {
     this.state.mismatchCount = 0
   }
 
@@ -277,7 +317,7 @@ export class LocalNameNode {
   }
 
   onProgressSampled(input: ProgressSampled): void {
-    if (this.watch.state.transition === null) return
+    if (!this.watch.isWatching) return
     this.watch.onSampled(input)
     this.#listener.onTransitionStarted(this.watch.limitAtMs)
   }

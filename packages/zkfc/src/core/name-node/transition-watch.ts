@@ -30,6 +30,29 @@ export interface WatchedTransition {
   isLogged: boolean
 }
 
+/**
+ * Describes a running state transition of the NameNode: either to active, or to standby for `baton
+ * switchover`.
+ */
+export interface TransitionProgress {
+  readonly to: 'active' | 'standby'
+  readonly runningMs: number
+  /** How long ago the NameNode last showed progress or CPU use in this state transition. */
+  readonly idleMs: number
+  /**
+   * How much longer the controller will wait for the transition, unless the NameNode shows
+   * progress.
+   */
+  readonly leftMs: number
+  /**
+   * True if the operator has configured the transition's timeout. Progress then does not extend it.
+   */
+  readonly isLimitFixed: boolean
+  /** `txid` and `fileCount` are null until the NameNode's web port has reported them. */
+  readonly txid: number | null
+  readonly fileCount: number | null
+}
+
 const SAMPLE_EVERY_MS = 2000
 /**
  * A NameNode counts as working if it uses this fraction of one CPU. An idle NameNode that only
@@ -38,7 +61,7 @@ const SAMPLE_EVERY_MS = 2000
 const WORKING_CPU_SHARE = 0.1
 
 export class TransitionWatch {
-  readonly state: { transition: WatchedTransition | null } = { transition: null }
+  private readonly state: { transition: WatchedTransition | null } = { transition: null }
   readonly #settings: FailoverSettings
   readonly #context: StepContext
 
@@ -58,6 +81,24 @@ export class TransitionWatch {
       sampleId: 0,
       nextSampleMs: now + SAMPLE_EVERY_MS,
       isLogged: false,
+    }
+  }
+
+  get isWatching(): boolean {
+    return this.state.transition !== null
+  }
+
+  progressAt(now: number): TransitionProgress | null {
+    const { transition } = this.state
+    if (transition === null) return null
+    return {
+      to: transition.to,
+      runningMs: Math.round(now - transition.sinceMs),
+      idleMs: Math.round(now - transition.workedMs),
+      leftMs: Math.max(0, Math.round(this.limitAtMs - now)),
+      isLimitFixed: this.giveUpAtMs === Infinity,
+      txid: transition.sample?.txid ?? null,
+      fileCount: transition.sample?.fileCount ?? null,
     }
   }
 

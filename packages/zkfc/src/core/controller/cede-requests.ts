@@ -1,0 +1,87 @@
+import { assert } from '@baton/runtime'
+import type { Election } from '../election/election.ts'
+import type { Pauses } from '../election/pauses.ts'
+import type { ServiceRequest } from '../inputs-and-effects.ts'
+import type { EndedCall, LocalNameNode } from '../name-node/local-name-node.ts'
+import type { FailoverSettings } from '../settings.ts'
+import type { StepContext } from '../step-context.ts'
+import type { Candidacy } from './candidacy.ts'
+
+interface Parts {
+  readonly context: StepContext
+  readonly nameNode: LocalNameNode
+  readonly pauses: Pauses
+  readonly election: Election
+  readonly candidacy: Candidacy
+}
+
+/**
+ * Serves cedeActive (Java: ZKFailoverController.doCedeActive): the NameNode steps down, and the
+ * controller stays out of the election for the requested period.
+ *
+ * Hadoop's controller releases the lock when transitionToStandby times out. The next controller
+ * then fences a NameNode that may only be busy saving its namespace. To avoid that during `baton
+ * switchover`, this controller keeps the lock until its NameNode has stepped down. A cedeActive
+ * from any other source ends that wait, because it means that the operator wants a failover even at
+ * the cost of fencing.
+ */
+export class CedeRequests {
+  /** A cedeActive that arrives before this time belongs to an announced switchover. */
+  #switchoverUntilMs = -Infinity
+  readonly #settings: FailoverSettings
+  readonly #parts: Parts
+
+  constructor(settings: FailoverSettings, parts: Parts) {
+    this.#settings = settings
+    this.#parts = parts
+  }
+
+  onSwitchoverAnnounced(input: Extract<ServiceRequest, { kind: 'switchoverAnnounced' }>): void {
+    const { context } = this.#parts
+    const { others, gracefulFenceTimeoutMs } = this.#settings
+    // The controller of the next active NameNode sends cedeActive to the other controllers one at a
+    // time, and to this controller last. So the announced switchover must stay valid long enough
+    // for all of those calls.
+    const withinMs = (others.length + 1) * 2 * gracefulFenceTimeoutMs
+    this.#switchoverUntilMs = input.isExpected ? context.now + withinMs : -Infinity
+    context.emit({ kind: 'answer', request: input.request })
+  }
+
+  /** Handles cedeActive. A period that is not positive ends an earlier cede period. */
+  onRequested(input: Extract<ServiceRequest, { kind: 'cedeRequested' }>): void {
+    const { context, nameNode, candidacy } = this.#parts
+    const { periodMs, caller, request, callerContext } = input
+    context.event({ kind: 'cedeRequested', periodMs, caller })
+    nameNode.onBehalfOf(callerContext)
+    if (periodMs <= 0) {
+      context.emit({ kind: 'answer', request })
+      return candidacy.stopStayingOut()
+    }
+    const isForSwitchover = context.now < this.#switchoverUntilMs
+    this.#switchoverUntilMs = -Infinity
+    if (!isForSwitchover && nameNode.currentCall?.isForSwitchover === true) this.#stopWaiting()
+    const cede = { request, periodMs }
+    nameNode.call({ call: 'standby', purpose: 'cede', cede, isForSwitchover, callerContext })
+  }
+
+  #stopWaiting(): void {
+    const { nameNode } = this.#parts
+    const text =
+      'the controller stopped waiting for the NameNode to step down, because a failover was requested'
+    const ended = nameNode.end(nameNode.giveUp(text))
+    if (ended !== undefined) this.onSteppedDown(ended)
+    nameNode.next()
+  }
+
+  /** Called when the transitionToStandby of a cedeActive has ended, with or without success. */
+  onSteppedDown({ cede, isForSwitchover }: EndedCall): void {
+    const { nameNode, pauses, election, candidacy } = this.#parts
+    assert(cede !== undefined, 'a call for cedeActive must name its request')
+    const proof = nameNode.hasSteppedDown ? 'standbyConfirmed' : undefined
+    candidacy.stayOutFor(cede.periodMs)
+    candidacy.quit({ reason: 'cede', proof, request: cede.request })
+    // An operator paused automatic failover while our NameNode was stepping down, so the other
+    // NameNode will not take over. Our NameNode must become active again.
+    if (isForSwitchover === true && pauses.ours !== undefined) election.onSwitchoverInterrupted()
+  }
+}

@@ -1,0 +1,62 @@
+import type { ZkResult } from '../inputs-and-effects.ts'
+import type { ZkSession } from './zk-session.ts'
+
+/**
+ * Checks before each step of an activation that this session still holds the lock.
+ *
+ * Normally that needs no request. After a reconnect, a stall of this process or a change of the
+ * lock, a `sync` and a read must first show that this session owns the lock.
+ *
+ * A step that changes the state of a NameNode also needs "recent contact": data has arrived from
+ * ZooKeeper within a third of the negotiated session timeout, and this process has not stalled
+ * since. The server counts the timeout from the last data that *we* sent. So the session, and with
+ * it the lock, lasts for another two thirds of the timeout, in which the step can run.
+ */
+export class LockCheck {
+  /** In the phase `parked`, the check waits for a connection to ZooKeeper. */
+  #phase: 'passed' | 'parked' | 'verifySync' | 'verifyLock' = 'passed'
+  readonly #session: ZkSession
+
+  constructor(session: ZkSession) {
+    this.#session = session
+  }
+
+  get phase(): string {
+    return this.#phase
+  }
+
+  get isPassed(): boolean {
+    return this.#phase === 'passed'
+  }
+
+  /** Returns true if a step may run now. Otherwise it begins to verify the lock, if it can. */
+  passes(needsRecentContact: boolean): boolean {
+    const session = this.#session
+    const isOurs = needsRecentContact ? session.hasRecentContact : session.isTrusted
+    if (!session.isConnected) this.#phase = 'parked'
+    else if (isOurs) this.#phase = 'passed'
+    else {
+      this.#phase = 'verifySync'
+      session.ask({ op: 'sync', path: 'lock' })
+    }
+    return this.isPassed
+  }
+
+  /** Handles a reply from ZooKeeper. After `held`, the caller must call `passes` again. */
+  onReply(result: ZkResult): 'pending' | 'held' | 'lost' | 'failed' {
+    if (this.#phase === 'verifySync') {
+      if (!result.ok) return 'failed'
+      this.#phase = 'verifyLock'
+      this.#session.ask({ op: 'getData', path: 'lock' })
+      return 'pending'
+    }
+    if (this.#phase !== 'verifyLock') return 'pending'
+    if (!this.#session.owns(result)) return 'lost'
+    this.#session.trust()
+    return 'held'
+  }
+
+  cancel(): void {
+    this.#phase = 'passed'
+  }
+}

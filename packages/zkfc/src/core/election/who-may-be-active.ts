@@ -1,0 +1,37 @@
+import type { NodeRef } from '../inputs-and-effects.ts'
+import type { LocalNameNode } from '../name-node/local-name-node.ts'
+import { isSamePlace } from './active-breadcrumb.ts'
+import { reportsInactive, saysActive, seemsActive } from './state-inquiry.ts'
+import type { StateAnswer } from './state-inquiry.ts'
+
+interface Evidence {
+  readonly local: NodeRef
+  /** The NameNodes that the breadcrumb names now. */
+  readonly named: readonly NodeRef[]
+  /** What the other NameNodes have answered to a query for their state. */
+  readonly answers: readonly StateAnswer[]
+  readonly nameNode: Pick<LocalNameNode, 'isActive' | 'reportsInactiveWithNoCallPending'>
+}
+
+/**
+ * Lists the NameNodes for a new breadcrumb. A NameNode leaves the list only if it reports that it
+ * is not active. The one that is known to be active comes first, because Hadoop's controller reads
+ * only the first entry.
+ */
+export function whoMayBeActive({ local, named, answers, nameNode }: Evidence): readonly NodeRef[] {
+  const nodesThat = (test: (answer: StateAnswer) => boolean): readonly NodeRef[] =>
+    answers.filter(test).map(({ node }) => node)
+  const inactive = nodesThat(reportsInactive)
+  const isOursNamed = includes(named, local) && !nameNode.reportsInactiveWithNoCallPending
+  const all = [
+    ...(nameNode.isActive ? [local] : nodesThat(saysActive).slice(0, 1)),
+    ...named.filter(node => !isSamePlace(node, local) && !includes(inactive, node)),
+    ...nodesThat(seemsActive).filter(node => !includes(named, node)),
+    ...(isOursNamed ? [local] : []),
+  ]
+  return all.filter((node, at) => !includes(all.slice(0, at), node))
+}
+
+function includes(nodes: readonly NodeRef[], node: NodeRef): boolean {
+  return nodes.some(other => isSamePlace(other, node))
+}
