@@ -11,8 +11,11 @@ import { JaasError, JaasFile } from '@baton/security'
 const FILE = 'java.security.auth.login.config'
 const FILE_BYTES_MAX = 1024 * 1024
 const OTHERS = [
-  ...['sasl.client', 'sasl.clientconfig', 'sasl.client.username'],
-  ...['sasl.client.canonicalize.hostname', 'server.principal'],
+  'sasl.client',
+  'sasl.clientconfig',
+  'sasl.client.username',
+  'sasl.client.canonicalize.hostname',
+  'server.principal',
 ]
 
 /**

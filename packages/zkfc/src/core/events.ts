@@ -47,8 +47,8 @@ export type HealthState =
 
 /** The kinds of event, each with the fields that it adds to `EventBase`. */
 export interface EventDetails {
-  /** `reattached` says whether the controller resumed its old session and kept the role. */
   controllerStarted: {
+    /** Always false, and kept for scripts that read it. `sessionReattach` has the answer. */
     readonly reattached: boolean
     readonly rpcAddress: string
     /** What the previous run of the controller stored on disk. */
@@ -309,9 +309,7 @@ function methodWord({ attempt, number, methodCount }: EventOf<'fencingAttempt'>)
 }
 
 const DESCRIPTIONS: { readonly [K in EventKind]: (event: EventOf<K>) => string } = {
-  controllerStarted: e =>
-    `controller started on ${e.rpcAddress}` +
-    (e.reattached ? ' and resumed its session, so it keeps the role' : ''),
+  controllerStarted: e => `controller started on ${e.rpcAddress}`,
   controllerStopping: e =>
     `controller is stopping and ${STOP_WORDS[e.mode]}` +
     (e.returnByWallTime === undefined

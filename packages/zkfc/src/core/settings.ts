@@ -6,10 +6,21 @@ import type { NodeRef } from './inputs-and-effects.ts'
 type Configured = ValuesOf<typeof CONTROLLER_KEYS & typeof ZKFC_KEYS>
 
 type Used =
-  | ('checkIntervalMs' | 'connectRetryIntervalMs' | 'sleepAfterDisconnectMs' | 'healthTimeoutMs')
-  | ('hungLimitMs' | 'busyLimitMs' | 'connectTimeoutMs' | 'newActiveTimeoutMs')
-  | ('gracefulFenceTimeoutMs' | 'sessionTimeoutMs' | 'backoffBaseMs' | 'backoffMaxMs')
-  | ('processEvidenceMs' | 'crumbDeleteMs' | 'trustConfiguredAddress')
+  | 'checkIntervalMs'
+  | 'connectRetryIntervalMs'
+  | 'sleepAfterDisconnectMs'
+  | 'healthTimeoutMs'
+  | 'hungLimitMs'
+  | 'busyLimitMs'
+  | 'connectTimeoutMs'
+  | 'newActiveTimeoutMs'
+  | 'gracefulFenceTimeoutMs'
+  | 'sessionTimeoutMs'
+  | 'backoffBaseMs'
+  | 'backoffMaxMs'
+  | 'processEvidenceMs'
+  | 'crumbDeleteMs'
+  | 'trustConfiguredAddress'
 
 /** The configuration that the core needs, as plain values. All durations are in milliseconds. */
 export interface FailoverSettings extends Readonly<Pick<Configured, Used>> {

@@ -146,7 +146,13 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     wouldTakeOver: target => remoteNodes.wouldTakeOver(target),
   })
   const process = new NameNodeProcess({
-    ...{ runtime, config, localProcesses, nameNode, remoteNodes, events, step },
+    runtime,
+    config,
+    localProcesses,
+    nameNode,
+    remoteNodes,
+    events,
+    step,
     ports: rpcPorts(targets.local),
     web: nameNodePort,
   })
@@ -155,8 +161,15 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
   const lease =
     journal && config.leaseMs > 0
       ? createLease({
-          ...{ runtime, config, targets, ipc, zk, events },
-          ...{ quorum: journal, processes: localProcesses, path: statePath },
+          runtime,
+          config,
+          targets,
+          ipc,
+          zk,
+          events,
+          quorum: journal,
+          processes: localProcesses,
+          path: statePath,
           core: owner.core,
         })
       : undefined
@@ -176,10 +189,20 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
       needsBreadcrumb(owner.core) && lease?.keeper.isKeptOrPending !== true ? zk.client : undefined,
   })
   const fencers = new ReloadedFencers({
-    ...{ runtime, conf, reload: options.reload, environment: env, nameserviceId },
+    runtime,
+    conf,
+    reload: options.reload,
+    environment: env,
+    nameserviceId,
   })
   const fence = new FenceIo({
-    ...{ runtime, ipc, targets: allTargets, fencers, lease: lease?.fence, step, events },
+    runtime,
+    ipc,
+    targets: allTargets,
+    fencers,
+    lease: lease?.fence,
+    step,
+    events,
     others: targets.others.map(({ ref }) => ref),
     connectTimeoutMs: fenceConnectTimeoutMs,
     rehearsalIntervalMs: config.rehearsalIntervalMs,
@@ -200,7 +223,10 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
   })
   events.addListener(reporter.listener)
   const rpc = new ZkfcRpcServer({
-    ...{ runtime, nodes: nodeIds, step, events },
+    runtime,
+    nodes: nodeIds,
+    step,
+    events,
     address: zkfcBindAddress(conf, nameserviceId, namenodeId),
     logIn: kerberos?.serverLogIn,
     authorize: serviceAuthorization({ conf: targets.local.conf, runtime, exec, env }),
@@ -215,7 +241,10 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     startHttp &&
     address &&
     new WebPort({
-      ...{ runtime, startHttp, address, nameNode: targets.local },
+      runtime,
+      startHttp,
+      address,
+      nameNode: targets.local,
       answer: target =>
         answerWeb(target, () => ({
           report: reporter.report(),
@@ -225,12 +254,27 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     })
 
   return {
-    ...{ options, start, owner },
-    ...{ events, eventFile, heartbeat },
-    ...{ pauses, zk },
-    ...{ ipc, nameNode, remoteNodes, process, readiness },
-    ...{ lease, unkeptLease, breadcrumb, fencers, fence },
-    ...{ reporter, rpc, web },
+    options,
+    start,
+    owner,
+    events,
+    eventFile,
+    heartbeat,
+    pauses,
+    zk,
+    ipc,
+    nameNode,
+    remoteNodes,
+    process,
+    readiness,
+    lease,
+    unkeptLease,
+    breadcrumb,
+    fencers,
+    fence,
+    reporter,
+    rpc,
+    web,
   }
 }
 

@@ -101,7 +101,9 @@ export class Zkfc {
     this.#store = store
     const bootId = await localProcesses.bootId()
     const key: SessionKey = {
-      ...{ cluster: config.sharedEdits, nameserviceId, namenodeId },
+      cluster: config.sharedEdits,
+      nameserviceId,
+      namenodeId,
       quorum: `${config.quorum} ${config.parentPath}`,
       bootId: bootId ?? 'unknown',
     }
@@ -160,11 +162,8 @@ export class Zkfc {
     this.#hasBegun = true
     parts.fence.start()
     const rpcAddress = formatAddress(address)
-    // It is not known yet whether the controller keeps the active role from before its restart. A
-    // later `sessionReattach` event reports that.
-    const reattached = false
     const seen = earlier === undefined ? {} : { earlier }
-    parts.events.send({ kind: 'controllerStarted', reattached, rpcAddress, ...seen })
+    parts.events.send({ kind: 'controllerStarted', reattached: false, rpcAddress, ...seen })
     parts.heartbeat.begin()
     const data = znodeData({ ...parts.start.targets.local.ref, zkfcPort: address.port })
     controller.step({ kind: 'begin', appData: data })

@@ -1,3 +1,5 @@
+import { fail, succeed } from '@baton/runtime'
+import type { Result } from '@baton/runtime'
 import { BadFencingConfigurationError, FENCING_METHODS_KEY } from './fence-method.ts'
 import type { FencingLine } from './fence-method.ts'
 import { methodNamed } from './methods.ts'
@@ -41,8 +43,8 @@ export function parseFencingMethods(value: string): readonly ParsedLine[] {
     const text = raw.replace(/#.*$/gm, '').replace(BLANK_ENDS, '')
     if (text === '') continue
     const parsed = parseLine(text, index + 1)
-    if (typeof parsed === 'string') problems.push(`line ${index + 1}, '${shown(text)}': ${parsed}`)
-    else lines.push(parsed)
+    if (parsed.ok) lines.push(parsed.value)
+    else problems.push(`line ${index + 1}, '${shown(text)}': ${parsed.reason}`)
   }
   if (problems.length > 0) {
     throw new BadFencingConfigurationError(`${FENCING_METHODS_KEY}, ${problems.join('; ')}`)
@@ -57,21 +59,21 @@ function shown(text: string): string {
   return rest === '' || rest === ')' ? text : `${name}…`
 }
 
-function parseLine(text: string, number: number): ParsedLine | string {
+function parseLine(text: string, number: number): Result<ParsedLine> {
   const match = METHOD.exec(text)
   const written = match?.[1]
-  if (written === undefined) return `Unable to parse line: ${explain(text)}`
+  if (written === undefined) return fail(`Unable to parse line: ${explain(text)}`)
   if (WINDOWS_ONLY.has(written)) {
-    return `${written} runs on Windows only; instead, ${SHELL_INSTEAD}`
+    return fail(`${written} runs on Windows only; instead, ${SHELL_INSTEAD}`)
   }
   const method = methodNamed(written)
   if (method !== undefined) {
     const { name, javaClass: className = name } = method
-    return { name, className, method, argument: match?.[2], text, number }
+    return succeed({ name, className, method, argument: match?.[2], text, number })
   }
-  return (
+  return fail(
     `Could not find configured fencing method ${written}: Java classes cannot be run here; ` +
-    `${SHELL_INSTEAD}, or use sshfence`
+      `${SHELL_INSTEAD}, or use sshfence`,
   )
 }
 

@@ -7,8 +7,10 @@ import {
   readFile,
   removeIfThere,
   withFile,
+  fail,
+  succeed,
 } from '@baton/runtime'
-import type { Disk, DiskLock, Runtime } from '@baton/runtime'
+import type { Disk, DiskLock, Runtime, Result } from '@baton/runtime'
 
 /*
  * The state file, which lets a restarted controller reattach to its ZooKeeper session and keep the
@@ -173,8 +175,9 @@ export class SessionStore {
   }
 
   #judge(bytes: Uint8Array, key: SessionKey): StoredSession | undefined {
-    const stored = decode(bytes)
-    if (typeof stored === 'string') return this.#ignored(stored)
+    const decoded = decode(bytes)
+    if (!decoded.ok) return this.#ignored(decoded.reason)
+    const stored = decoded.value
     const foreign = KEY_FIELDS.find(field =>
       field === 'quorum' ? !isSameService(stored[field], key[field]) : stored[field] !== key[field],
     )
@@ -285,24 +288,23 @@ function encode(stored: StoredSession): Uint8Array {
   return new TextEncoder().encode(text + '\n')
 }
 
-/** Returns the session, or a message that says why the data is invalid. */
-function decode(bytes: Uint8Array): StoredSession | string {
+function decode(bytes: Uint8Array): Result<StoredSession> {
   const outer = decodeJson<{
     format: string
     crc32: string
     session: Partial<SessionFields> | null
   }>(bytes)
-  if (outer === undefined) return 'it is damaged (not JSON)'
-  if (outer.format !== FORMAT) return `its format is not ${FORMAT}`
+  if (outer === undefined) return fail('it is damaged (not JSON)')
+  if (outer.format !== FORMAT) return fail(`its format is not ${FORMAT}`)
   const raw = outer.session ?? {}
-  if (!isSessionFields(raw)) return 'it is damaged (fields are missing)'
+  if (!isSessionFields(raw)) return fail('it is damaged (fields are missing)')
   const session = inOrder(raw)
-  if (checksumOf(session) !== outer.crc32) return 'it is damaged (wrong checksum)'
-  return {
+  if (checksumOf(session) !== outer.crc32) return fail('it is damaged (wrong checksum)')
+  return succeed({
     ...session,
     sessionId: BigInt.asIntN(64, BigInt(session.sessionId)),
     password: new Uint8Array(Buffer.from(session.password, 'hex')),
-  }
+  })
 }
 
 function inOrder(fields: SessionFields): SessionFields {

@@ -128,8 +128,12 @@ export function roleChanges(
  * not. Kinds that are not listed say nothing about the lock.
  */
 const HOLDS_LOCK: Readonly<Partial<Record<EventKind, boolean>>> = {
-  ...{ lockAcquired: true, sessionReattach: true },
-  ...{ controllerStarted: false, lockHeldByOther: false, lockLost: false, electionLeft: false },
+  lockAcquired: true,
+  sessionReattach: true,
+  controllerStarted: false,
+  lockHeldByOther: false,
+  lockLost: false,
+  electionLeft: false,
 }
 
 /**
