@@ -1,4 +1,4 @@
-import { CoreRunner } from '@baton/runtime'
+import { AssertionFailure, CoreRunner } from '@baton/runtime'
 import type { Cancel } from '@baton/runtime'
 import { needsBreadcrumb } from '../core/lease/held-role.ts'
 import type { Effect, Input, InputBody } from '../core/inputs-and-effects.ts'
@@ -20,6 +20,7 @@ export class RunningController implements CoreOwner {
    */
   onParentChecked: (exists: boolean) => void = () => {}
   readonly #runner: CoreRunner<Input, Effect>
+  #hasCrashed = false
 
   constructor(
     options: ZkfcOptions,
@@ -41,19 +42,42 @@ export class RunningController implements CoreOwner {
   step(input: InputBody): void {
     const { options, zk, lease, breadcrumb, heartbeat, process } = this.parts
     const { heardMs } = zk
-    this.#runner.step({
+    this.#stepOrCrash({
       ...input,
       ...(heardMs === undefined ? {} : { heardMs }),
       wallMs: options.runtime.clock.wallTime(),
       isFrozen: lease?.keeper.isFrozen === true,
       isOutranked: this.parts.readiness.isOutranked,
     })
+    if (this.#hasCrashed) return
     if (input.kind === 'statusReplied') heartbeat.heard(input.status.state)
     if (input.kind === 'healthConnected') process.onConnected()
     if (input.kind === 'healthReplied') void process.checkAccess()
     lease?.follow()
     this.parts.unkeptLease.follow()
     breadcrumb.follow(!this.#runner.isClosed && needsBreadcrumb(this.core))
+  }
+
+  /**
+   * A failed assertion leaves the core in a state that must not be acted on. So the effects of that
+   * step are dropped, no further input is handled, and the process crashes. That is as safe as
+   * `kill -9`: the NameNode gets no call, and the breadcrumb, the lease and the stored session stay
+   * for the restart. The error is thrown from a timer, so that no caller can catch it.
+   */
+  #stepOrCrash(input: Input): void {
+    try {
+      this.#runner.step(input)
+    } catch (error) {
+      if (!(error instanceof AssertionFailure)) throw error
+      const { clock, logger } = this.parts.options.runtime
+      this.#hasCrashed = true
+      this.#runner.close()
+      const text = `the controller exits because of a bug in Baton, and must be started again: ${error.message}`
+      logger.error({ input: input.kind }, text)
+      clock.after(0, () => {
+        throw error
+      })
+    }
   }
 
   /**

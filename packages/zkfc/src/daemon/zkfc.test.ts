@@ -1,5 +1,6 @@
 import { ZooKeeper } from '@baton/client'
 import { encodeActiveNodeInfo, HAServiceProtocol, IpcClient, ZKFCProtocol } from '@baton/hadoop'
+import { AssertionFailure } from '@baton/runtime'
 import { describe, expect, test, vi } from 'vitest'
 import { ZkFailoverController } from '../core/controller/zk-failover-controller.ts'
 import type { ProcessIdentity } from '../process/local-processes.ts'
@@ -165,6 +166,29 @@ test('a controller that gets SIGTERM leaves its NameNode active and keeps the lo
   world.startController('nn1')
   await world.sim.runFor(20_000)
   expect(world.isActive('nn1')).toBe(true)
+  expect(transitions(world)).toEqual([])
+})
+
+test('a failed assertion crashes the controller, and its NameNode stays active through the restart', async () => {
+  const world = await started({ mayCrash: true })
+  const { process } = world.controllers.get('nn1')
+  const { step } = ZkFailoverController.prototype
+  let stepsAfterFailure = -1
+  const spy = vi.spyOn(ZkFailoverController.prototype, 'step')
+  spy.mockImplementation(function (input, now) {
+    if (!this.election.isActive) return step.call(this, input, now)
+    stepsAfterFailure += 1
+    throw new AssertionFailure('a rule was broken')
+  })
+  try {
+    await world.sim.runUntil(() => !process.alive)
+  } finally {
+    spy.mockRestore()
+  }
+  expect(process.exited).toMatchObject({ kind: 'crash', code: 1 })
+  expect(stepsAfterFailure).toBe(0)
+  world.startController('nn1')
+  await world.sim.runUntil(() => world.isActive('nn1'))
   expect(transitions(world)).toEqual([])
 })
 

@@ -274,6 +274,10 @@ export class RoleKeeper implements SessionUser {
       context.event({ kind: 'decision', text })
     }
     s.names = whoMayBeActive({ local, named: s.names, answers, nameNode })
+    assert(
+      answers.filter(saysActive).every(({ node }) => s.names.some(one => isSamePlace(one, node))),
+      'the breadcrumb must name every NameNode that has reported that it is active',
+    )
     const [first = local, ...unfenced] = s.names
     const isOurs = unfenced.length === 0 && first === local
     const data = isOurs ? session.ownData : znodeData(first, unfenced)
