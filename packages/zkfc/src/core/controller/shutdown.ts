@@ -118,7 +118,8 @@ export class Shutdown {
   #handOver(): void {
     const { context, nameNode, election, candidacy } = this.#parts
     this.#enter('leaving')
-    context.event({ kind: 'controllerStopping', mode: 'handOver' })
+    const hasRole = election.isActive || nameNode.isActive
+    if (hasRole) context.event({ kind: 'controllerStopping', mode: 'handOver' })
     if (election.isSettled) nameNode.call({ call: 'standby', purpose: 'handOver' })
     else candidacy.quit({ reason: 'stop' })
   }
