@@ -27,7 +27,8 @@ import { Shutdown } from './shutdown.ts'
  *   Candidacy                                   decides whether to be in the election
  *   Election                                    wins the lock, fences and activates
  *   LocalNameNode, ZkSession, Pauses            send calls, and remember the answers
- *   HealthMonitor, ActiveProcess                watch the NameNode
+ *   HealthMonitor                               judges the NameNode's health
+ *   ActiveProcess                               identifies the NameNode's process
  *
  * A component calls only components in the rows below its own, and its state is private. What it
  * has to tell a higher component, it returns. What it needs from one, it gets as an argument.
