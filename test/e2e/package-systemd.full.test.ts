@@ -238,7 +238,8 @@ describe.runIf(canBoot)('the .deb under systemd', () => {
     const login = 'java.security.auth.login.config=/etc/baton/jaas.conf'
     await host.write(
       '/etc/baton/zoo.cfg',
-      `dataDir=/usr/local/zookeeper\nclientPort=2181\n${login}\nsessionRequireClientSASLAuth=true
+      `dataDir=/usr/local/zookeeper\nclientPort=2181\nclientPortAddress=zk1.example.com
+${login}\nsessionRequireClientSASLAuth=true
 authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider\n`,
     )
     await host.write(

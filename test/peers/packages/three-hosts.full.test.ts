@@ -1,5 +1,4 @@
-import { join } from 'node:path'
-import { expect, onTestFinished, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { Teardown, until } from '../../harness/child.ts'
 import { temporaryDirectory } from '../../harness/paths.ts'
 import { bootHadoopHosts } from '../../harness/systemd/hadoop-hosts.ts'
@@ -10,8 +9,8 @@ import { untilLease } from '../../harness/systemd/status.ts'
 
 const AS_HDFS = 'runuser -u hdfs --'
 
-async function install(host: SystemdHost, deb: string): Promise<void> {
-  await host.copy(deb, '/root/baton.deb')
+async function install(host: SystemdHost, file: string): Promise<void> {
+  await host.copy(file, '/root/baton.deb')
   await host.mustRun('dpkg --force-unsafe-io -i /root/baton.deb')
 }
 
@@ -46,10 +45,10 @@ async function firstStart(hosts: readonly SystemdHost[], nameNodes: readonly Sys
 }
 
 /** Boots three hosts, and starts a cluster with the package `deb` on them. */
-async function startCluster(teardown: Teardown, folder: string, deb: string) {
+async function startCluster(teardown: Teardown, folder: string, file: string) {
   const hosts = await bootHadoopHosts(folder, teardown)
   const [nn1, nn2, client] = hosts as [SystemdHost, SystemdHost, SystemdHost]
-  await Promise.all(hosts.map(host => install(host, deb)))
+  await Promise.all(hosts.map(host => install(host, file)))
   await firstStart(hosts, [nn1, nn2])
   const written: string[] = []
   return {
@@ -90,11 +89,18 @@ function prepare(): { teardown: Teardown; folder: string } {
 
 const LIMIT_MS = 1_800_000
 
+const made = temporaryDirectory('deb')
+afterAll(() => made.remove())
+let deb = ''
+beforeAll(async () => {
+  if (canBoot) deb = await buildDeb(made.path)
+})
+
 test.runIf(canBoot)(
   'three hosts with real NameNodes survive a restart, kill -9, a reboot and a power loss',
   async () => {
     const { teardown, folder } = prepare()
-    const cluster = await startCluster(teardown, folder, await buildDeb(join(folder, 'made')))
+    const cluster = await startCluster(teardown, folder, deb)
     const { client, hostOf } = cluster
     const first = await untilLease(client)
     const second = first === 'nn1' ? 'nn2' : 'nn1'
@@ -125,7 +131,6 @@ test.runIf(canBoot)(
   'three hosts with real NameNodes are upgraded without a failover, and one of them is purged',
   async () => {
     const { teardown, folder } = prepare()
-    const deb = await buildDeb(join(folder, 'made'))
     const cluster = await startCluster(teardown, folder, await debOfCommit(OLDER_COMMIT))
     const { client, hostOf } = cluster
     await cluster.write('installed')
