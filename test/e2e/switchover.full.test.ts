@@ -72,7 +72,7 @@ test("baton switchover refuses to run while the target NameNode's controller is 
   await rig.controller('nn2').kill()
   const { exitCode, stdout } = await rig.baton(['switchover'])
   expect(stdout).toMatch(/NO {3}controller of nn2 +no answer/)
-  expect(stdout).toMatch(/-> on 127\.0\.0\.1: systemctl start baton-zkfc/)
+  expect(stdout).toMatch(/-> on 127\.0\.0\.1: (?:systemctl start baton-|hdfs --daemon start )zkfc/)
   expect(stdout).toMatch(/the role is NOT moved/)
   expect(exitCode).toBe(1)
   const states = await Promise.all(IDS.map(id => rig.probe.state(id)))

@@ -1,4 +1,7 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import type { Host, Hosts } from './hosts.ts'
+import { freeSpace, moveJournalAway } from './troubles.ts'
 
 /*
  * Imitates an operator who follows Baton's advice literally and knows nothing else about the
@@ -20,17 +23,27 @@ type Run = (host: Host, words: readonly string[]) => Promise<unknown> | unknown
  * advice only says to inspect something or to wait, so it needs no action.
  */
 const COMMANDS: readonly (readonly [RegExp, Run])[] = [
-  [/systemctl start ([\w-]+)/, (host, [daemon]) => host.start(host.daemon(daemon))],
+  [/systemctl start ([\w-]+)/, (host, [daemon]) => host.startAndWait(host.daemon(daemon))],
   [/systemctl restart ([\w-]+)/, (host, [daemon]) => host.restart(host.daemon(daemon))],
   [/hdfs --daemon start namenode/, host => host.startNameNode()],
   [/kill -9 (\d+)/, (_, [pid]) => void process.kill(Number(pid), 'SIGKILL')],
   [/kill its process \(kill -9\)/, host => host.running('namenode').kill()],
   [/stop the NameNode process of \w+/, host => host.running('namenode').stop()],
-  [/started again/, host => host.start('namenode')],
+  [/started again/, host => host.startAndWait('namenode')],
   [
     /let the DataNodes connect to ([\d.]+)/,
     ({ hosts }, [address = '']) => (hosts.host(address).blocksDataNodes = false),
   ],
+  [/hdfs dfsadmin -rollEdits/, host => host.hosts.rollEdits()],
+  [/free some space/, freeSpace],
+  [/move the directory of the journal/, moveJournalAway],
+  [
+    /create the file initialize in dataDir/,
+    host => writeFileSync(join(host.directory, 'server/initialize'), ''),
+  ],
+  [/restore the network/, host => host.hosts.setNetworkDown(false)],
+  [/systemd is restarting [\w-]+/, host => host.restartUnit()],
+  [/sudo -u USER baton status|this host are overloaded/, host => (host.operatorEnvironment = {})],
   [/hdfs dfsadmin -safemode leave/, host => host.hosts.leaveSafeMode()],
   [/baton (resume|retry|switchover|zkfc -formatZK)/, (host, [args = '']) => host.baton(args, 'Y')],
   [
@@ -53,7 +66,12 @@ const FOR_OTHERS = / \(Hadoop's own: [^)]*\)| If it is intended: .*/g
  */
 export function actionsFor(advice: string, hosts: Hosts, operatorHost: Host): readonly Action[] {
   const text = advice.replaceAll(FOR_OTHERS, '')
-  return [...correctionsIn(text, hosts, operatorHost), ...commandsIn(text, hosts, operatorHost)]
+  const myId = { name: 'write myid', run: async () => operatorHost.writeFiles() }
+  return [
+    ...(/correct this: .*myid/.test(text) ? [myId] : []),
+    ...correctionsIn(text, hosts, operatorHost),
+    ...commandsIn(text, hosts, operatorHost),
+  ]
 }
 
 function commandsIn(text: string, hosts: Hosts, operatorHost: Host): readonly Action[] {

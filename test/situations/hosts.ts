@@ -9,6 +9,7 @@ import type { Child, ChildOptions, Ended, Teardown } from '../harness/child.ts'
 import { eventsIn } from '../harness/controller-events.ts'
 import { BATON, temporaryDirectory } from '../harness/paths.ts'
 import { writeSite } from '../harness/site.ts'
+import type { Client } from './client.ts'
 import { startDataNodes } from './data-nodes.ts'
 
 /*
@@ -51,9 +52,18 @@ const EVERY_HOST = {
   },
 }
 
+/** A unit whose daemon has exited, and that systemd is about to start again. */
+interface RestartingUnit {
+  readonly daemon: Daemon
+  readonly name: string
+  readonly journal: string
+}
+
 export class Hosts {
   readonly directory: string
   readonly all: readonly Host[]
+  /** The client that measures the outage, if the current test case has one. */
+  client: Client | undefined
   readonly #teardown: Teardown
   #hasDataNodes = false
 
@@ -98,6 +108,32 @@ export class Hosts {
 
   start(options: ChildOptions): Child {
     return this.#teardown.start(options)
+  }
+
+  atTeardown(cleanUp: () => void): void {
+    this.#teardown.add(cleanUp)
+  }
+
+  /** Cuts or restores the network between the NameNodes and the services and clients. */
+  setNetworkDown(isDown: boolean): void {
+    if (this.client !== undefined) this.client.isCutOff = isDown
+    for (const host of this.all) {
+      for (const daemon of ['baton-server', 'baton-journalnode'] as const) {
+        host.running(daemon).signal(isDown ? 'SIGSTOP' : 'SIGCONT')
+      }
+    }
+  }
+
+  /** Begins a new segment of the edit log, like `hdfs dfsadmin -rollEdits`. */
+  async rollEdits(): Promise<void> {
+    const client = new IpcClient(createNodeRuntime(), { user: userInfo().username })
+    const roll = ({ rpcAddress }: Host): Promise<unknown> =>
+      client.call(rpcAddress, NamespaceProtocol.rollEdits, {}, { rpcTimeoutMs: 30_000 })
+    try {
+      await Promise.any(this.nameNodes.map(roll))
+    } finally {
+      client.close()
+    }
   }
 
   /** Returns `host:port` of the same service on each host. */
@@ -158,6 +194,9 @@ export class Host {
   usual: ReadonlyMap<string, string> = new Map()
   /** True if the firewall of this host keeps the DataNodes from its NameNode. */
   blocksDataNodes = false
+  /** Additional environment variables of the operator's commands. */
+  operatorEnvironment: Readonly<Record<string, string>> = {}
+  #restartingUnit: RestartingUnit | undefined
   /**
    * The wrong configuration values that the current test case has written to this host's files, by
    * key.
@@ -171,9 +210,10 @@ export class Host {
     this.name = `host${number}`
     this.address = `127.0.0.${number}`
     this.namenodeId = `nn${number}`
-    for (const name of ['conf', 'logs', 'server']) {
+    for (const name of ['bin', 'conf', 'logs', 'server']) {
       mkdirSync(join(this.directory, name), { recursive: true })
     }
+    this.setRestartingUnit(undefined)
   }
 
   get directory(): string {
@@ -181,7 +221,45 @@ export class Host {
   }
 
   get environment(): Readonly<Record<string, string>> {
-    return { HADOOP_CONF_DIR: join(this.directory, 'conf') }
+    return {
+      HADOOP_CONF_DIR: join(this.directory, 'conf'),
+      PATH: `${join(this.directory, 'bin')}:${process.env['PATH']}`,
+      ...this.operatorEnvironment,
+    }
+  }
+
+  /** Writes this host's `systemctl` and `journalctl`, which print what systemd's would. */
+  setRestartingUnit(unit: RestartingUnit | undefined): void {
+    this.#restartingUnit = unit
+    const installed = DAEMONS.filter(name => name !== 'namenode' && name !== unit?.name)
+    const units = [
+      ...installed.map(name => `Id=${name}.service\nLoadState=loaded\nActiveState=inactive`),
+      ...(unit ? [`Id=${unit.name}.service\nLoadState=loaded\nSubState=auto-restart`] : []),
+    ]
+    const outputs = { systemctl: units.join('\n\n'), journalctl: unit?.journal ?? '' }
+    for (const [name, output] of Object.entries(outputs)) {
+      const script = `#!/bin/sh\ncat <<'END'\n${output}\nEND\n`
+      writeFileSync(join(this.directory, 'bin', name), script, { mode: 0o755 })
+    }
+  }
+
+  /** Does what systemd does for a unit that it restarts. */
+  async restartUnit(): Promise<void> {
+    if (this.#restartingUnit !== undefined) await this.startAndWait(this.#restartingUnit.daemon)
+    this.setRestartingUnit(undefined)
+  }
+
+  /**
+   * Starts a daemon, and waits until it listens or has exited. Without this wait, the next action of
+   * the operator would race with the start.
+   */
+  async startAndWait(daemon: Daemon): Promise<void> {
+    await this.start(daemon)
+    if (daemon !== 'namenode' && daemon !== 'baton-zkfc') return
+    const child = this.running(daemon)
+    const isUp = async (): Promise<boolean> =>
+      child.exitCode !== undefined || this.listens(daemon === 'namenode' ? 8020 : 8019)
+    await until(`${daemon} listens on ${this.name}`, isUp)
   }
 
   port(usual: UsualPort): number {
@@ -214,7 +292,7 @@ export class Host {
    * wait, the NameNode that a test starts first wins the election.
    */
   async startNameNode(): Promise<void> {
-    await this.start('namenode')
+    await this.startAndWait('namenode')
     const controller = this.running('baton-zkfc')
     const health = (): string | undefined =>
       eventsIn(controller.log).findLast(event => event.kind === 'healthChanged')?.to
@@ -367,6 +445,7 @@ export class Host {
 
   restoreConfiguration(): void {
     this.#wrong.clear()
+    this.operatorEnvironment = {}
     this.writeFiles()
   }
 

@@ -14,6 +14,8 @@ export interface Situation {
   /** Configuration settings that are applied to all hosts before the test case starts. */
   readonly given: readonly string[]
   readonly do: readonly string[]
+  /** If true, a client measures the outage, and the reported times are compared with its own. */
+  readonly isMeasured: boolean
   readonly says: Says
 }
 
@@ -40,6 +42,7 @@ export function readTable(): readonly Situation[] {
       isAlways: title.endsWith(ALWAYS),
       given: of('given'),
       do: of('do'),
+      isMeasured: of('outage').length > 0,
       says: {
         status: of('status'),
         estimate: of('estimate'),

@@ -1,9 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { NameserviceStatus } from '@baton/console/status'
+import type { WithoutActive } from '@baton/zkfc'
 import { until, type Teardown } from '../harness/child.ts'
+import { Client, type Gap } from './client.ts'
 import { actionsFor } from './hands.ts'
 import { DAEMONS, Hosts } from './hosts.ts'
 import type { Host } from './hosts.ts'
 import { isAsExpected, type Says, type Situation } from './read-table.ts'
+import { fillDisk, giveJournalToOtherCluster, loseMyId, overload } from './troubles.ts'
 
 /*
  * Runs the test cases of `situations.txt` one after the other on one cluster. For each case it
@@ -11,6 +15,8 @@ import { isAsExpected, type Says, type Situation } from './read-table.ts'
  */
 
 const POLL_EVERY_MS = 400
+/** The standby rolls the edit log every two minutes. The test does so more often. */
+const ROLL_EVERY_MS = 10_000
 const WHOLE_HISTORY = 'history --limit 1000'
 
 export interface Shown {
@@ -30,12 +36,22 @@ export interface Played {
   readonly actions: readonly string[]
   /** The output of `baton status` after the operator's actions. */
   readonly last: Shown
+  /** Only for a test case in which a client measures the outage. */
+  readonly outage: MeasuredOutage | undefined
+}
+
+export interface MeasuredOutage {
+  readonly ofClient: Gap
+  /** What `baton status` said during the outage. Null if the outage was over by then. */
+  readonly ofStatus: NameserviceStatus['lastActive']
+  readonly ofHistory: WithoutActive
 }
 
 export interface StageOptions {
   /**
    * How long to wait until `baton status` reports the fault. The wait for the cluster to become
-   * healthy again may take twice as long.
+   * healthy again may take five times as long, because a JournalNode waits two minutes before it
+   * restores its journal.
    */
   readonly patienceMs: number
   /**
@@ -64,15 +80,39 @@ export class Stage {
     return this.hosts.host('host2')
   }
 
-  async play({ given, do: steps, says: expected }: Situation): Promise<Played> {
+  async play({ given, do: steps, isMeasured, says: expected }: Situation): Promise<Played> {
     await this.#makeReady(given)
     const oldCount = await this.#countChanges()
+    const client = isMeasured ? await this.#startClient() : undefined
     for (const step of steps) await this.#do(step)
     const shown = await this.#untilShown(expected)
     await this.#options.onShown?.(shown)
+    const ofStatus = client === undefined ? null : (await this.#readJson()).lastActive
     const { actions, last } = await this.#follow()
     const history = await this.#newChanges(oldCount, expected)
-    return { says: { ...this.#summarize(shown, expected), history }, actions, last }
+    const outage = client && { ofStatus, ...(await this.#endMeasuring(client, oldCount)) }
+    return { says: { ...this.#summarize(shown, expected), history }, actions, last, outage }
+  }
+
+  async #startClient(): Promise<Client> {
+    const client = new Client(this.hosts.nameNodes.map(({ rpcAddress }) => rpcAddress))
+    this.hosts.client = client
+    this.hosts.atTeardown(() => client.close())
+    await client.untilAnswered()
+    return client
+  }
+
+  async #endMeasuring(client: Client, oldCount: number): Promise<Omit<MeasuredOutage, 'ofStatus'>> {
+    await client.untilAnswered()
+    client.close()
+    const { changes } = JSON.parse(
+      (await this.operatorHost.baton(`${WHOLE_HISTORY} --json`)).stdout,
+    )
+    return { ofClient: client.longestGap, ofHistory: changes.at(-oldCount - 1).withoutActive }
+  }
+
+  async #readJson(): Promise<NameserviceStatus> {
+    return JSON.parse((await this.operatorHost.baton('status --json')).stdout).nameservices[0]
   }
 
   async readStatus(): Promise<Shown> {
@@ -85,7 +125,7 @@ export class Stage {
     const { hosts } = this
     const [first = ''] = text.split('\n')
     const status = `${exitCode}  ${hosts.named(first.replace(/^mycluster: /, ''))}`
-    const [, prediction = ''] = /loses power or network: (.*)$/m.exec(text) ?? []
+    const [, prediction = 'none'] = /loses power or network: (.*)$/m.exec(text) ?? []
     const estimate = expected.estimate.map(() => prediction)
     return { status: [status], estimate, advice: advice.map(line => hosts.named(line)) }
   }
@@ -126,7 +166,8 @@ export class Stage {
     const actions: string[] = []
     let done = new Set<string>()
     let serving = ''
-    const endAt = Date.now() + this.#options.patienceMs * 2
+    const endAt = Date.now() + this.#options.patienceMs * 5
+    let rolledAt = Date.now()
     for (;;) {
       const last = await this.readStatus()
       if (last.isHealthy || Date.now() > endAt) return { actions, last }
@@ -143,7 +184,13 @@ export class Stage {
         actions.push(name)
         await run()
       }
-      if (next === undefined) await sleep(POLL_EVERY_MS)
+      if (next !== undefined) continue
+      const waitsForSegment = last.advice.some(line => /copies everything|-rollEdits/.test(line))
+      if (waitsForSegment && Date.now() > rolledAt + ROLL_EVERY_MS) {
+        rolledAt = Date.now()
+        await this.hosts.rollEdits()
+      }
+      await sleep(POLL_EVERY_MS)
     }
   }
 
@@ -187,9 +234,16 @@ export class Stage {
 
   /**
    * Runs one `do` line of `situations.txt`. A line of the form `HOST: …` is an action on that host.
-   * Any other line is a `baton` command, which runs on the operator's host.
+   * Any other line concerns the whole cluster, or is a `baton` command for the operator's host.
    */
   async #do(step: string): Promise<void> {
+    if (step === 'the network fails') return this.hosts.setNetworkDown(true)
+    if (step === 'roll the edit log') return this.#rollEverywhere()
+    if (step === 'the lock expires') {
+      const isFree = async (): Promise<boolean> =>
+        (await this.#readJson()).nameNodes.every(({ controller }) => controller?.lock === null)
+      return void (await until(step, isFree, { everyMs: POLL_EVERY_MS }))
+    }
     const [, where, what = ''] = /^(host\d|each host): (.*)$/.exec(step) ?? []
     if (where === undefined) {
       const { exitCode, text } = await this.operatorHost.baton(this.hosts.real(step.slice(6)), 'Y')
@@ -198,6 +252,16 @@ export class Stage {
     }
     const hosts = where === 'each host' ? this.hosts.all : [this.hosts.host(where)]
     await Promise.all(hosts.map(host => doAt(host, this.hosts.real(what))))
+  }
+
+  /** Rolls the edit log, and waits until every JournalNode has the new segment. */
+  async #rollEverywhere(): Promise<void> {
+    await this.hosts.rollEdits()
+    const isInSync = async (): Promise<boolean> =>
+      (await this.#readJson()).journalNodes.every(
+        ({ faults, isBehind }) => isBehind === false && !faults.includes('restarted'),
+      )
+    await until('every JournalNode has the new segment', isInSync, { everyMs: POLL_EVERY_MS })
   }
 }
 
@@ -213,6 +277,18 @@ async function doAt(host: Host, what: string): Promise<void> {
   if (what === 'lead the ensemble') return host.leadEnsemble()
   const [, editCount] = /^write (\d+) edits$/.exec(what) ?? []
   if (editCount !== undefined) return host.writeEdits(Number(editCount))
+  if (what === 'lose myid') return loseMyId(host)
+  if (what === 'overload') return overload(host)
+  if (what === 'give the journal to another cluster') return giveJournalToOtherCluster(host)
+  if (what === 'the operator is hdfs') {
+    return void (host.operatorEnvironment = { HADOOP_USER_NAME: 'hdfs' })
+  }
+  if (what === 'systemd restarts the NameNode') {
+    await host.signal('namenode', 'SIGKILL')
+    return host.setRestartingUnit({ daemon: 'namenode', name: 'hadoop-hdfs-namenode', journal: '' })
+  }
+  const [, fullDaemon] = /^fill the disk of (.*)$/.exec(what) ?? []
+  if (fullDaemon !== undefined) return fillDisk(host, host.daemon(fullDaemon))
   if (what === 'safe mode') return host.setSafeMode(true)
   if (what === 'the NameNode gives up') return host.untilNameNodeEnds()
   const [verb = '', ...names] = what.split(/,? /)

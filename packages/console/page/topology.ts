@@ -169,25 +169,33 @@ function controller({ id, controller: own }: NameNodeStatus, atMs: number): Part
   return { grade, name, state: isAlive ? 'running' : 'no answer', address, facts: [held] }
 }
 
+const FAULTS = {
+  otherCluster: 'belongs to another cluster',
+  diskFull: 'its disk is full',
+  restarted: 'restarted during this segment',
+  newerEpoch: 'promised a newer epoch',
+  outOfSync: 'out of sync',
+} as const
+
 function coordinationServers({ coordinationServers: all }: NameserviceStatus): readonly Part[] {
-  return all.map(({ address, mode, silence }) => ({
-    grade: mode === null ? 'missing' : 'well',
+  return all.map(({ address, mode, isDiskFull, silence }) => ({
+    grade: mode === null || isDiskFull ? 'missing' : 'well',
     state: mode ?? (silence === undefined ? 'has no leader' : 'no answer'),
     address,
-    facts: [silence],
+    facts: [isDiskFull ? FAULTS.diskFull : silence],
   }))
 }
 
 function journalNodes({ journalNodes: all }: NameserviceStatus): readonly Part[] {
   const newest = Math.max(0, ...all.map(({ lastTxid }) => lastTxid ?? 0))
-  return all.map(({ address, lastTxid, isBehind, silence }) => {
+  return all.map(({ address, lastTxid, isBehind, faults, silence }) => {
     const isHere = lastTxid !== null
     const behind = isBehind === true && isHere ? newest - lastTxid : 0
     return {
-      grade: isHere && behind === 0 ? 'well' : 'missing',
+      grade: isHere && behind === 0 && faults.length === 0 ? 'well' : 'missing',
       state: isHere ? `txid ${txidText(lastTxid, behind)}` : silence ? 'no answer' : 'has no data',
       address,
-      facts: [silence],
+      facts: [silence, ...faults.slice(0, 1).map(fault => FAULTS[fault])],
     }
   })
 }

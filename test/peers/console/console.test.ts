@@ -71,11 +71,11 @@ test("the console's web page escapes text from servers, fits every window width,
     ...{ nameservice: says, atMs: Date.now() },
     verdict: { outcome: 'noneActive', severity: 'critical', serving: says, survival: says },
     hostLoss: { text: says },
-    lastActive: { namenodeId: says, untilMs: Date.now() },
+    lastActive: { namenodeId: says, untilMs: Date.now(), outage: says },
     findings: [{ severity: 'critical', about: says, why: says, remedy: says }],
     nameNodes: [{ ...nameNode, fencing: null }],
     coordinationServers: [{ address: says, mode: says }],
-    journalNodes: [{ address: says, lastTxid: null, silence: says }],
+    journalNodes: [{ address: says, lastTxid: null, faults: [], silence: says }],
   }
   const page = await openWith([status], [failover({ from: says, to: says, why: says })], [says])
   await page.locator('.problem', { hasText: '<img' }).waitFor()

@@ -5,7 +5,7 @@ import { startChromium } from '../../harness/chromium.ts'
 import { BATON } from '../../harness/paths.ts'
 import { asInTable, readTable } from '../../situations/read-table.ts'
 import { Stage } from '../../situations/stage.ts'
-import type { Shown } from '../../situations/stage.ts'
+import type { MeasuredOutage, Shown } from '../../situations/stage.ts'
 
 /*
  * Causes each failure of ../situations/situations.txt on real processes. Checks what the operator
@@ -27,6 +27,7 @@ afterAll(() => teardown.run())
 
 /** Checks that `explain --why-not`, `history` and the web page agree with the status. */
 async function onShown({ text, advice }: Shown): Promise<void> {
+  await expectSameAdvice({ text, advice })
   const [, newest = ''] = (await stage.operatorHost.baton('history')).stdout.split('\n')
   const isOutage = text.includes('was the last active') && newest.includes('-> none known')
   if (isOutage) expect(newest).toContain(' so far')
@@ -75,8 +76,36 @@ function withoutTimes(text: string): string {
   return text.replaceAll(/\d\d:\d\d:\d\d|\d+ (?:ms|s|min|times)\b|once/g, '…')
 }
 
+/** The client asks at intervals, and on a busy machine it reads an answer late. */
+const SLACK_MS = 500
+
+/** Checks that the spans that Baton reports contain the times that the client has measured. */
+function expectTrueTimes(outage: MeasuredOutage): void {
+  const { ofClient, ofStatus, ofHistory } = outage
+  const expectAtMost = (ms: number, limitMs: number): void =>
+    expect(ms, JSON.stringify(outage)).toBeLessThanOrEqual(limitMs + SLACK_MS)
+  const measuredMs = ofClient.untilMs - ofClient.fromMs
+  expectAtMost(ofHistory.leastMs, measuredMs)
+  if (ofHistory.precision !== 'least') expectAtMost(measuredMs, ofHistory.durationMs)
+  if (ofStatus === null) return
+  if (ofStatus.precision !== 'least') expectAtMost(ofStatus.untilMs, ofClient.fromMs)
+  if (ofStatus.precision !== 'most') expectAtMost(ofClient.fromMs, ofStatus.untilMs)
+}
+
+/** Checks that `check` and `journal ls` repeat the advice on members that do not count. */
+async function expectSameAdvice({ text, advice }: Pick<Shown, 'text' | 'advice'>): Promise<void> {
+  if (!/, only \d usable|server has a full disk/.test(text)) return
+  const commands = text.includes(' usable') ? ['check', 'journal ls'] : ['check']
+  for (const command of commands) {
+    const { exitCode, stdout } = await stage.operatorHost.baton(command)
+    expect(exitCode, stdout).toBeGreaterThan(0)
+    expect(stdout).toContain(advice[0])
+  }
+}
+
 test.each(played.map(one => [one.title, one] as const))('%s', async (_, situation) => {
-  const { says, actions, last } = await stage.play(situation)
+  const { says, actions, last, outage } = await stage.play(situation)
   expect(asInTable(says, situation.says)).toBe(asInTable(situation.says))
   expect(last.isHealthy, `after ${actions.join(', ')}:\n${last.text}`).toBe(true)
+  if (outage !== undefined) expectTrueTimes(outage)
 })

@@ -44,7 +44,8 @@ export function journalCommand(): BatonCommand {
 Write --conf <dir> and -D <key=value> before the command: baton journal --conf ./conf ls`)
       .exitCodes(`
 0; 1 if a problem was found, or if too few JournalNodes answer (for ls and compare: if one does
-not answer, or is empty); 2 for wrong arguments.`)
+not answer, or is empty; for ls also if one would refuse edits or a new writer); 2 for wrong
+arguments.`)
   )
 }
 

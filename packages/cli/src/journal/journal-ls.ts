@@ -2,27 +2,33 @@ import type { PeerJournal, SilentPeer } from '@baton/journal'
 import { formatAddress } from '@baton/runtime'
 import { printJson, table } from '../shared/io/print.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
+import { findUnusableJournalNodes } from '../core/unusable-members.ts'
+import { queryStatusOnce } from '../status/watches.ts'
 import { askJournal } from './journal-run.ts'
 import type { JournalRun } from './journal-run.ts'
 
 /**
  * `baton journal ls`: lists the epochs and segments of each JournalNode. The command fails if any
- * JournalNode does not report them, even if the others still form a quorum.
+ * JournalNode does not report them or does not count for a majority, even if the others still form a quorum.
  */
 export async function ls(run: JournalRun): Promise<number> {
   const { io, options } = run
   const { peers, answers, answered } = await askJournal(run)
-  if (options.json) printJson(io, { journal: peers.journalId, journalNodes: answers.map(asData) })
-  else {
+  const statuses = await queryStatusOnce(io, run.conf, peers.nameServiceId)
+  const problems = statuses.flatMap(findUnusableJournalNodes)
+  if (options.json) {
+    printJson(io, { journal: peers.journalId, journalNodes: answers.map(asData), problems })
+  } else {
     // An unformatted ("blank") JournalNode normally waits to restore its edits from the others. But
     // if all JournalNodes are blank, the journal is simply new, so none is shown as waiting.
     const isNew = answers.every(answer => 'why' in answer && answer.isBlank)
     const waiting = isNew ? [] : answers.filter(isToBeRestored)
     const rows = answers.map(answer => formatRow(answer, !isNew && isToBeRestored(answer)))
     io.stdout(table([HEAD, ...rows]) + waiting.map(describeWait).join(''))
+    for (const { about, why, remedy } of problems) io.stdout(`${about}: ${why}\n  -> ${remedy}\n`)
     if (options.segments) io.stdout(`\n${table(segmentRows(answers, answered))}`)
   }
-  return answered.length === peers.all.length ? EXIT.ok : EXIT.problem
+  return answered.length === peers.all.length && problems.length === 0 ? EXIT.ok : EXIT.problem
 }
 
 const HEAD = [

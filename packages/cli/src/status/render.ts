@@ -160,20 +160,25 @@ function renderServices(status: NameserviceStatus): readonly string[] {
   const { coordinationServers: servers, journalNodes, hostLoss, nameNodes } = status
   const lines: string[] = []
   if (servers.length > 0) {
-    const serving = servers.filter(({ mode }) => mode !== null)
+    const serving = servers.filter(({ mode, isDiskFull }) => mode !== null && !isDiskFull)
     const leader = serving.find(({ mode }) => mode === 'leader')
     const led = leader === undefined ? '' : `, led by ${leader.address}`
+    const lateCount = servers.filter(({ silence }) => silence?.startsWith('no answer')).length
+    const late = lateCount === 0 ? '' : `, no answer from ${lateCount}`
     lines.push(
       '',
-      `coordination service: ${serving.length} of ${servers.length} servers serve${led}`,
+      `coordination service: ${serving.length} of ${servers.length} servers serve${led}${late}`,
     )
   }
   if (journalNodes.length > 0) {
     const answering = journalNodes.filter(({ lastTxid }) => lastTxid !== null)
-    const newest = Math.max(...answering.map(({ lastTxid }) => lastTxid ?? 0))
-    const epoch = Math.max(...answering.map(one => one.epoch ?? 0))
-    const held = answering.length === 0 ? '' : `, up to txid ${newest}, epoch ${epoch}`
-    lines.push(`JournalNodes: ${answering.length} of ${journalNodes.length} answer${held}`)
+    const ours = answering.filter(({ faults }) => !faults.includes('otherCluster'))
+    const newest = Math.max(...ours.map(({ lastTxid }) => lastTxid ?? 0))
+    const epoch = Math.max(...ours.map(one => one.epoch ?? 0))
+    const usableCount = answering.filter(({ faults }) => faults.length === 0).length
+    const usable = usableCount === answering.length ? '' : `, only ${usableCount} usable`
+    const held = ours.length === 0 ? '' : `, up to txid ${newest}, epoch ${epoch}`
+    lines.push(`JournalNodes: ${answering.length} of ${journalNodes.length} answer${usable}${held}`)
   }
   if (hostLoss !== null) {
     const active = nameNodes.find(({ state }) => state === 'active')?.id

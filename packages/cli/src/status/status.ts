@@ -1,7 +1,7 @@
 /**
  * `baton status`: shows the active NameNode, whether a failover would work, and what to do if not.
  */
-import type { NameserviceStatus, NameserviceWatch, Outcome } from '@baton/console/status'
+import { EXIT_CODES, type NameserviceStatus, type NameserviceWatch } from '@baton/console/status'
 import { requireOffered } from '@baton/hadoop'
 import { sleep } from '@baton/runtime'
 import { INTERRUPTS, type CliIo } from '../shared/io/cli-io.ts'
@@ -13,14 +13,7 @@ import { queryStatuses, withWatches } from './watches.ts'
 import { render } from './render.ts'
 import { detectPage } from '../shared/io/text-page.ts'
 
-const EXIT: Readonly<Record<Outcome, number>> = {
-  ready: 0,
-  notReady: 1,
-  noneActive: 2,
-  twoActive: 2,
-  cannotTell: 3,
-}
-const CANNOT_TELL = EXIT.cannotTell
+const CANNOT_TELL = EXIT_CODES.cannotTell
 /**
  * The exit codes of `baton status`, from worst to best. With several nameservices, the command
  * exits with the worst of their codes.
@@ -42,7 +35,7 @@ export async function runStatus({ io, options, ...generic }: Invocation<Options>
 }
 
 function exitCodeOf(statuses: readonly NameserviceStatus[]): number {
-  const codes = statuses.map(({ verdict }) => EXIT[verdict.outcome])
+  const codes = statuses.map(({ verdict }) => EXIT_CODES[verdict.outcome])
   return WORST_FIRST.find(code => codes.includes(code)) ?? CANNOT_TELL
 }
 

@@ -13,7 +13,11 @@ export interface CurrentUser {
  */
 export function adviceOnRights({ conf, logIn, user }: CurrentUser): string {
   if (logIn === undefined) {
-    return `run the command as the NameNodes' user, not as ${user}: sudo -u hdfs baton status`
+    const how =
+      user === 'hdfs'
+        ? 'sudo -u USER baton status, where USER owns the process of the NameNode'
+        : 'sudo -u hdfs baton status'
+    return `run the command as the NameNodes' user, not as ${user}: ${how}`
   }
   const keytab = conf.getTrimmed('dfs.namenode.keytab.file')
   const principal = conf.getTrimmed('dfs.namenode.kerberos.principal')

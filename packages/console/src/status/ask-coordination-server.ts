@@ -1,5 +1,5 @@
 import { askWord, readSrvr } from '@baton/client'
-import { unreachable, type Address, type Runtime } from '@baton/runtime'
+import { formatAddress, unreachable, type Address, type Runtime } from '@baton/runtime'
 import { REFUSED, type CoordinationServerFacts } from '../core/status/facts.ts'
 
 type ServerAnswer = CoordinationServerFacts['answer']
@@ -14,8 +14,13 @@ const UNREACHED: Readonly<Record<string, string>> = {
 export async function askCoordinationServer(
   runtime: Pick<Runtime, 'network' | 'clock'>,
   address: Address,
-): Promise<ServerAnswer> {
-  const answer = await askWord(runtime, address, 'srvr')
+): Promise<CoordinationServerFacts> {
+  const word = await askWord(runtime, address, 'srvr')
+  const { isDiskFull, isBlank } = readSrvr(word.kind === 'text' ? word.text : '')
+  return { address: formatAddress(address), answer: toServerAnswer(word), isDiskFull, isBlank }
+}
+
+function toServerAnswer(answer: Awaited<ReturnType<typeof askWord>>): ServerAnswer {
   switch (answer.kind) {
     case 'unreached':
       if (answer.fault !== undefined) return silent(`the TLS connection failed: ${answer.fault}`)

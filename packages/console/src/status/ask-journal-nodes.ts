@@ -1,17 +1,27 @@
 /**
- * Queries the JournalNodes through QJournalProtocol. `/jmx` is not used, because Hadoop's values
- * there are up to ten seconds old, and a JournalNode would seem to lack edits that it has.
+ * Queries the JournalNodes. Txids come from QJournalProtocol, because Hadoop's values in `/jmx` are
+ * up to ten seconds old, and a JournalNode would seem to lack edits that it has.
  */
-import { QJournalProtocol, RemoteException, type IpcClient } from '@baton/hadoop'
+import { NamenodeProtocol, QJournalProtocol, RemoteException, type IpcClient } from '@baton/hadoop'
 import { wholeManifest, type JournalPeers } from '@baton/journal'
-import { formatAddress, sleep, type Address, type Clock } from '@baton/runtime'
+import { formatAddress, sleep, type Address, type Clock, type HttpAccess } from '@baton/runtime'
 import { toAnswer, CALL_LIMITS, NotWorking } from './answer-of.ts'
-import type { JournalFacts, JournalNodeFacts } from '../core/status/facts.ts'
+import { askJournalBeans } from './ask-journal-beans.ts'
+import type { Answer, JournalNodeFacts } from '../core/status/facts.ts'
 import { valueOf } from '../core/status/answers.ts'
+import { faultsOf, JOURNAL_FAULTS, judgeJournalNodes } from '../core/status/journal-faults.ts'
+import type { JournalSample, Namespace } from '../core/status/journal-faults.ts'
 
 export interface JournalTools {
   readonly client: IpcClient
+  readonly web: HttpAccess
   readonly clock: Clock
+}
+
+/** The queries of the NameNodes, which run at the same time as those of the JournalNodes. */
+export interface PendingWriter {
+  readonly namespace: Promise<Namespace | undefined>
+  readonly isActive: Promise<boolean>
 }
 
 const NOT_FORMATTED = 'org.apache.hadoop.hdfs.qjournal.protocol.JournalNotFormattedException'
@@ -22,35 +32,54 @@ const CATCH_UP_MS = 500
 export async function askJournalNodes(
   tools: JournalTools,
   peers: JournalPeers,
+  writer: PendingWriter,
 ): Promise<readonly JournalNodeFacts[]> {
-  const first = await Promise.all(peers.all.map(address => askOne(tools, address, peers)))
-  const newest = Math.max(...first.map(({ answer }) => valueOf(answer)?.lastTxid ?? 0))
-  const isLess = ({ answer }: JournalNodeFacts): boolean =>
-    (valueOf(answer)?.lastTxid ?? newest) < newest
-  if (!first.some(isLess)) return first
-  // A JournalNode may seem to lag only because it answered a moment before the others. So wait,
-  // then query the lagging JournalNodes again.
-  await sleep(tools.clock, CATCH_UP_MS)
-  return Promise.all(
-    first.map(async (one, at): Promise<JournalNodeFacts> => {
-      const address = peers.all[at]
-      if (!isLess(one) || address === undefined) return one
-      const again = await askOne(tools, address, peers)
-      const held = valueOf(again.answer) ?? null
-      if (held === null) return again
-      const value = { ...held, isBehind: isLess(again) }
-      return { ...again, answer: { kind: 'told', value } }
-    }),
+  const sample = async (at: Address) => {
+    const first = await askOne(tools, at, peers)
+    return { at, address: formatAddress(at), first, last: first }
+  }
+  const [nodes, namespace] = await Promise.all([
+    Promise.all(peers.all.map(sample)),
+    writer.namespace,
+  ])
+  const judged = judgeJournalNodes(nodes, { namespace, isActive: true })
+  const suspects = new Set(judged.filter(mayBePassing).map(({ address }) => address))
+  if (suspects.size === 0) return judged
+  // A JournalNode may seem to lag only because it answered a moment before the others, and it may
+  // have answered in the middle of a failover. So query it again, after the NameNodes have answered.
+  const [isActive] = await Promise.all([writer.isActive, sleep(tools.clock, CATCH_UP_MS)])
+  const again = nodes.map(async node =>
+    suspects.has(node.address) ? { ...node, last: await askOne(tools, node.at, peers) } : node,
   )
+  return judgeJournalNodes(await Promise.all(again), { namespace, isActive })
 }
 
-async function askOne(
-  { client }: JournalTools,
+function mayBePassing(node: JournalNodeFacts): boolean {
+  const needsWriter = faultsOf(node).some(fault => !JOURNAL_FAULTS[fault].refusesNewWriter)
+  return needsWriter || valueOf(node.answer)?.isBehind === true
+}
+
+/** Returns the namespace that the first NameNode to answer reports. Only the superuser may ask. */
+export function askNamespace(
+  client: IpcClient,
+  nameNodes: readonly Address[],
+): Promise<Namespace | undefined> {
+  return new Promise((resolve, reject) => {
+    const asked = nameNodes.map(async address => {
+      const call = client.call(address, NamenodeProtocol.versionRequest, {}, CALL_LIMITS)
+      const info = valueOf(await toAnswer(call))?.info.storageInfo
+      if (info !== undefined) resolve({ clusterId: info.clusterID, namespaceId: info.namespceID })
+    })
+    Promise.all(asked).then(() => resolve(undefined), reject)
+  })
+}
+
+function askOne(
+  tools: JournalTools,
   address: Address,
   peers: JournalPeers,
-): Promise<JournalNodeFacts> {
-  const answer = await toAnswer(askJournal(client, address, peers).catch(nullIfUnformatted))
-  return { address: formatAddress(address), answer }
+): Promise<Answer<JournalSample | null>> {
+  return toAnswer(askJournal(tools, address, peers).catch(nullIfUnformatted))
 }
 
 function nullIfUnformatted(error: unknown): null {
@@ -62,13 +91,13 @@ function nullIfUnformatted(error: unknown): null {
 }
 
 async function askJournal(
-  client: IpcClient,
+  { client, web }: JournalTools,
   address: Address,
   { journalId, nameServiceId }: JournalPeers,
-): Promise<JournalFacts> {
+): Promise<JournalSample> {
   const request = { jid: { identifier: journalId }, ...(nameServiceId && { nameServiceId }) }
   const { getJournalState, getEditLogManifest } = QJournalProtocol
-  const [state, { logs }] = await Promise.all([
+  const [state, { logs, committedTxnId: committedTxid = 0 }] = await Promise.all([
     client.call(address, getJournalState, request, CALL_LIMITS),
     wholeManifest((sinceTxId, inProgressOk) =>
       client.call(
@@ -80,6 +109,14 @@ async function askJournal(
     ),
   ])
   const lastTxid = Math.max(0, ...logs.map(({ endTxId }) => endTxId))
-  const reportsLeaseProbes = state.leaseProbeAgeMs !== undefined
-  return { lastTxid, epoch: state.lastPromisedEpoch, isBehind: false, reportsLeaseProbes }
+  const scheme = state.fromURL?.startsWith('https:') === true ? 'https' : 'http'
+  const url = `${scheme}://${formatAddress({ host: address.host, port: state.httpPort })}`
+  return {
+    lastTxid,
+    epoch: state.lastPromisedEpoch,
+    reportsLeaseProbes: state.leaseProbeAgeMs !== undefined,
+    committedTxid,
+    isInProgress: logs.some(log => log.isInProgress === true && log.endTxId === lastTxid),
+    beans: await toAnswer(askJournalBeans(web, url, journalId)),
+  }
 }

@@ -2,7 +2,7 @@ import { resolveJavaAddressText } from '@baton/hadoop'
 import { silentLogger, type Runtime } from '@baton/runtime'
 import { BadFencingConfigurationError, FENCING_METHODS_KEY, NodeFencer } from '@baton/zkfc'
 import type { HaServiceTarget } from '@baton/zkfc'
-import type { FencingFacts } from '../core/status/facts.ts'
+import { ONLY_FROM_OTHER_HOST, type FencingFacts } from '../core/status/facts.ts'
 import { describeSpareMethod } from '../core/status/answers.ts'
 import { atMostEvery } from './at-most-every.ts'
 
@@ -61,9 +61,7 @@ export class FencingRehearsal {
   async ask(whyNot: string | undefined): Promise<FencingFacts> {
     const known = { mistakes: this.#mistakes, methods: this.#fencer?.methodNames ?? [] }
     const { isOurs } = this.#options
-    const elsewhere = isOurs
-      ? undefined
-      : 'they can be tested only from the host of another NameNode'
+    const elsewhere = isOurs ? undefined : ONLY_FROM_OTHER_HOST
     const why = this.#whyNever ?? elsewhere ?? whyNot
     if (why !== undefined) return { ...known, failures: { kind: 'withheld', why } }
     return { ...known, ...(await this.#rehearsed()) }

@@ -6,7 +6,6 @@ import {
   httpPolicy,
   IpcClient,
   isAutomaticFailoverEnabled,
-  isLoopbackOrAny,
   misspeltNameService,
   openWebClientTls,
   type Configuration,
@@ -25,9 +24,10 @@ import {
 import type { DataNodeContact, EventsPage, EventsRequest, HaServiceTarget } from '@baton/zkfc'
 import { toControllerAnswer, CALL_LIMITS } from './answer-of.ts'
 import { askCoordinationServer } from './ask-coordination-server.ts'
-import { askJournalNodes } from './ask-journal-nodes.ts'
+import { askJournalNodes, askNamespace } from './ask-journal-nodes.ts'
 import { askIsSaving, askNameNode, askState, dataNodeReader } from './ask-name-node.ts'
 import type { NameNodeTools } from './ask-name-node.ts'
+import { atMostEvery } from './at-most-every.ts'
 import { changedEnsemble } from './changed-ensemble.ts'
 import { ElectionWatch } from './election-watch.ts'
 import type {
@@ -38,6 +38,8 @@ import type {
   NameserviceFacts,
 } from '../core/status/facts.ts'
 import { FencingRehearsal } from './fencing-rehearsal.ts'
+import { hostSetupReader, isThisHost } from './host-setup.ts'
+import { commandTo } from '../core/status/commands.ts'
 import { adviceOnRights } from './advice-on-rights.ts'
 import { lastActiveReader } from './last-active.ts'
 import { sharedHostFinder } from './shared-hosts.ts'
@@ -62,6 +64,9 @@ export interface NameserviceWatchOptions {
   readonly startCommand?: ((namenodeId: string) => string) | undefined
 }
 
+/** The namespace changes only if the NameNodes are formatted, and reading it takes their lock. */
+const NAMESPACE_EVERY_MS = 10_000
+
 type Asked = Omit<NameNodeFacts, 'fencing'>
 
 interface Part {
@@ -79,6 +84,8 @@ export class NameserviceWatch {
   readonly #journal: JournalPeers | undefined
   readonly #askDataNodes: readonly (() => Promise<DataNodeContact | undefined>)[]
   readonly #findNameNodesOn: (host: string) => Promise<readonly string[]>
+  readonly #namespace: () => ReturnType<typeof askNamespace>
+  #setup: ReturnType<typeof hostSetupReader> | undefined
   readonly #lastActive: ReturnType<typeof lastActiveReader>
 
   private constructor(
@@ -102,6 +109,10 @@ export class NameserviceWatch {
     const targets = parts.map(({ target }) => target)
     this.#askDataNodes = targets.map(target => dataNodeReader(this.#tools, target, runtime.clock))
     this.#findNameNodesOn = sharedHostFinder(runtime, targets)
+    const addresses = targets.map(({ address }) => address)
+    this.#namespace = atMostEvery(runtime.clock, NAMESPACE_EVERY_MS, () =>
+      askNamespace(client, addresses),
+    )
     this.#control = new ControlClient(client, CALL_LIMITS)
     this.#lastActive = lastActiveReader({
       ...{ runtime, nameservice: options.nameservice, nodes: this.nameNodeIds },
@@ -142,15 +153,19 @@ export class NameserviceWatch {
     const { runtime, nameservice } = this.#options
     const { clock } = runtime
     const { lastAnswers } = this.#tools
+    const askedNameNodes = this.#askNameNodes()
     const [nameNodes, coordination, journalNodes] = await Promise.all([
-      this.#askNameNodes(),
+      askedNameNodes,
       this.#askCoordination(),
       // Querying the JournalNodes can be slow, because those that seem to lag are queried twice. So
       // the previous answer may be used in place of a slow one.
       this.#journal &&
         lastAnswers.orLast(
           'journal',
-          askJournalNodes({ ...this.#tools, clock }, this.#journal),
+          askJournalNodes({ ...this.#tools, clock }, this.#journal, {
+            namespace: this.#namespace(),
+            isActive: askedNameNodes.then(nodes => nodes.some(isActive)),
+          }),
           () => true,
         ),
     ])
@@ -163,7 +178,13 @@ export class NameserviceWatch {
       misconfigured: this.#coordination?.misconfigured ?? '',
       sessionTimeoutMs: this.#options.conf.read(CONTROLLER_KEYS.sessionTimeoutMs),
     }
-    return buildStatus(facts)
+    const status = buildStatus(facts)
+    if (status.findings.every(({ severity }) => severity === 'notice')) return status
+    this.#setup ??= hostSetupReader(this.#options, facts)
+    const setup = await this.#setup()
+    const start = commandTo({ setup }, 'start', 'namenode')
+    const startable = nameNodes.map(node => ({ ...node, startCommand: node.startCommand ?? start }))
+    return buildStatus({ ...facts, setup, nameNodes: startable })
   }
 
   get nameNodeIds(): readonly string[] {
@@ -199,14 +220,20 @@ export class NameserviceWatch {
     const ask = async (server: Address): Promise<CoordinationServerFacts> => {
       const address = formatAddress(server)
       const asked = askCoordinationServer(withTls(runtime, tls), server)
-      const answer = await lastAnswers.orLastSilence(address, asked)
-      if (valueOf(answer)?.mode !== 'leader') return { address, answer }
-      return { address, answer, sharesHostWith: await this.#findNameNodesOn(server.host) }
+      const facts = await lastAnswers.orLast(address, asked, ({ answer }) => answer.kind !== 'told')
+      if (valueOf(facts.answer)?.mode !== 'leader') return facts
+      return { ...facts, sharesHostWith: await this.#findNameNodesOn(server.host) }
     }
-    const [election, configured] = await Promise.all([
+    const [first, configured] = await Promise.all([
       lastAnswers.orLastSilence('election', askElection()),
       Promise.all(servers.map(ask)),
     ])
+    // Opening a session takes longer than `srvr`, so on a busy host only the session may be late.
+    const isServed = configured.every(({ answer }) => (valueOf(answer) ?? null) !== null)
+    const election =
+      first.kind === 'silent' && isServed
+        ? await lastAnswers.orLastSilence('election again', askElection())
+        : first
     const changed = await changedEnsemble(
       runtime.network,
       servers,
@@ -379,15 +406,11 @@ async function findJournalPeers({
 }
 
 async function createParts(
-  { runtime, environment, localAddresses }: NameserviceWatchOptions,
+  options: NameserviceWatchOptions,
   targets: readonly HaServiceTarget[],
 ): Promise<readonly Part[]> {
-  const isLocal = await Promise.all(
-    targets.map(async ({ address }) => {
-      const ips = await runtime.network.resolve(address.host).catch(() => []) // treated as remote
-      return ips.some(ip => localAddresses.includes(ip) || isLoopbackOrAny(ip))
-    }),
-  )
+  const { runtime, environment } = options
+  const isLocal = await Promise.all(targets.map(({ address }) => isThisHost(options, address.host)))
   return targets.map((target, at) => {
     const isOurs = isLocal.some((isHere, other) => isHere && other !== at)
     return { target, fencing: new FencingRehearsal(target, { runtime, environment, isOurs }) }

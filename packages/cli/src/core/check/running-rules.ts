@@ -1,5 +1,6 @@
 /** The rules that compare the configuration files with the running daemons. */
 import { CONTROLLER_KEYS, effectiveKey, suffixed } from '@baton/hadoop'
+import { findUnusableJournalNodes } from '../unusable-members.ts'
 import type { Running, Server } from './facts.ts'
 import type { Found, Rule } from './findings.ts'
 import { about } from './name-nodes.ts'
@@ -41,6 +42,16 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
     name: 'no-answer',
     severity: 'warning',
     find: running => (answersAnything(running) ? findSilentDaemons(running) : []),
+  },
+  {
+    name: 'no-usable-majority',
+    severity: 'error',
+    find: running => findUnusableMembers(running, ['critical', 'error']),
+  },
+  {
+    name: 'unusable-member',
+    severity: 'warning',
+    find: running => findUnusableMembers(running, ['warning']),
   },
   {
     name: 'fencing-fails',
@@ -239,6 +250,20 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
       })),
   },
 ]
+
+/** Finds JournalNodes and coordination servers that answer, but do not count for a majority. */
+function findUnusableMembers(
+  { statuses }: Running,
+  severities: readonly string[],
+): readonly Found[] {
+  return statuses
+    .flatMap(status => [
+      ...findUnusableJournalNodes(status),
+      ...status.findings.filter(({ rule }) => rule === 'coordination-disk-full'),
+    ])
+    .filter(({ severity }) => severities.includes(severity))
+    .map(({ about: part, why, remedy }) => ({ key: '', files: [], why: `${part}: ${why}`, remedy }))
+}
 
 function fencingFindings({ site, statuses }: Running, rules: readonly string[]): readonly Found[] {
   return statuses.flatMap(({ nameservice, findings }) =>

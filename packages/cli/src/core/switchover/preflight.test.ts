@@ -18,7 +18,12 @@ function node(id, state, more = {}) {
 
 function status(nameNodes, more = {}) {
   const servers = ['zk1', 'zk2', 'zk3'].map(address => ({ address, mode: 'follower', zxid: '0x1' }))
-  const journalNodes = ['jn1', 'jn2', 'jn3'].map(address => ({ address, lastTxid: 7, epoch: 1 }))
+  const journalNodes = ['jn1', 'jn2', 'jn3'].map(address => ({
+    address,
+    lastTxid: 7,
+    epoch: 1,
+    faults: [],
+  }))
   return {
     nameservice: 'mycluster',
     atMs: 0,

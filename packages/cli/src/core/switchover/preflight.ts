@@ -138,8 +138,12 @@ function runChecks(
 ): readonly Check[] {
   const { id, state, isReady, isHealthy, isInSafeMode, behindTxns, obstacle, dataNodeCount } = to
   const [pause] = pauses
-  const serving = coordinationServers.filter(({ mode }) => mode !== null).length
-  const writing = journalNodes.filter(({ lastTxid }) => lastTxid !== null).length
+  const serving = coordinationServers.filter(
+    ({ mode, isDiskFull }) => mode !== null && !isDiskFull,
+  ).length
+  const writing = journalNodes.filter(
+    one => one.lastTxid !== null && one.faults.length === 0,
+  ).length
   // A failing fencing method does not block the switchover if another method would work.
   const fencing = findings.filter(
     ({ about, rule }) => about === `fencing of ${from.id}` && rule !== 'fencing-method-fails',

@@ -66,6 +66,11 @@ export function whyNot(answer: Answer<unknown>): string {
   return answer.kind === 'told' ? '' : answer.why
 }
 
+/** True if the query timed out. The component may be working, so it must not be called down. */
+export function isLate(answer: Answer<unknown>): boolean {
+  return answer.kind === 'silent' && answer.why.startsWith('no answer')
+}
+
 export function joinIds(nodes: readonly Pick<NameNodeFacts, 'id'>[]): string {
   return nodes.map(({ id }) => id).join(', ')
 }

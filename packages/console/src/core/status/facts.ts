@@ -25,6 +25,9 @@ export const NO_ANSWER = `no answer in ${ANSWER_WITHIN_MS / 1_000} s`
 /** The reason text of a refused connection: the host is up, but the program is not running. */
 export const REFUSED = 'nothing listens there'
 
+/** The reason text of a fencing rehearsal that was skipped because this is the wrong host. */
+export const ONLY_FROM_OTHER_HOST = 'they can be tested only from the host of another NameNode'
+
 export interface NameserviceFacts {
   readonly nameservice: string
   /** The time at which the components were queried, in ms since 1970. */
@@ -54,6 +57,29 @@ export interface NameserviceFacts {
   readonly sessionTimeoutMs: number
   /** The last active NameNode, from the controllers' events. Set only while none is active. */
   readonly lastActive?: LastActive | undefined
+  /** How this host runs the daemons. It is looked up only if there is advice to give. */
+  readonly setup?: HostSetup | undefined
+}
+
+export type Daemon = 'server' | 'journalnode' | 'namenode' | 'zkfc'
+
+export interface HostSetup {
+  readonly units: Readonly<Partial<Record<Daemon, Unit>>>
+  /** True if this host belongs to the cluster, and has no unit for any of the daemons. */
+  readonly isWithoutSystemd: boolean
+}
+
+/** A systemd unit of this host. */
+export interface Unit {
+  readonly name: string
+  /** The name of this host in the daemon's address. Undefined if the daemon runs only elsewhere. */
+  readonly host: string | undefined
+  /** The state, assuming that the daemon does not listen. A running unit is then still starting. */
+  readonly state: 'stopped' | 'starting' | 'restarting' | 'failed'
+  /** True if systemd calls the unit active after its process has exited, as with init scripts. */
+  readonly staysActive: boolean
+  /** The last error in the unit's journal. Empty if there is none, or this user may not read it. */
+  readonly lastError: string
 }
 
 export interface LastActive {
@@ -141,6 +167,9 @@ export interface LockFacts {
 
 export interface CoordinationServerFacts {
   readonly address: string
+  readonly isDiskFull?: boolean
+  /** True if the server has neither a leader nor any data. */
+  readonly isBlank?: boolean
   /**
    * The mode and the last zxid of the ZooKeeper server. The value is null if the server is running
    * but does not serve clients, because it has no leader.
@@ -168,6 +197,8 @@ export interface JournalNodeFacts {
   readonly answer: Answer<JournalFacts | null>
 }
 
+export type JournalFault = 'otherCluster' | 'diskFull' | 'restarted' | 'newerEpoch' | 'outOfSync'
+
 export interface JournalFacts {
   readonly lastTxid: number
   /** The JournalNode's `lastPromisedEpoch`. */
@@ -177,6 +208,10 @@ export interface JournalFacts {
    * other JournalNodes already had at the first query.
    */
   readonly isBehind: boolean
+  /** Why the JournalNode does not count for a majority. The fault to correct first comes first. */
+  readonly faults?: readonly JournalFault[]
+  /** Why `/jmx` could not be read. Most faults cannot be seen without it. */
+  readonly unchecked?: string | undefined
   /** True if the JournalNode reports the age of the last lease probe, as only Baton's does. */
   readonly reportsLeaseProbes?: boolean
 }

@@ -17,12 +17,35 @@ export function collectFindings(view: View): readonly Finding[] {
   return findAllRefusing(view) ?? judge(view)
 }
 
+/** The status rules whose findings affect clients, but do not prevent a failover. */
+export const NOT_BLOCKING_FAILOVER: ReadonlySet<string> = new Set([
+  'active-in-safe-mode',
+  'active-cannot-serve',
+  'active-without-datanodes',
+])
+
+/** The status rules whose remedy is that a standby takes over. */
+const SOLVED_BY_FAILOVER: ReadonlySet<string> = new Set(['active-hangs', 'journal-out-of-sync'])
+
+/** True if a finding shows that no standby can take over, or leaves that in doubt. */
+export function preventsFailover({ rule, severity, gist }: Finding): boolean {
+  if (severity === 'warning' || severity === 'notice') return false
+  // Without a `gist`, the JournalNodes refuse only the active NameNode, and not a new writer.
+  if (rule === 'journal-majority') return gist !== undefined
+  return !NOT_BLOCKING_FAILOVER.has(rule) && !SOLVED_BY_FAILOVER.has(rule)
+}
+
 function judge(view: View): readonly Finding[] {
   const found = RULES.flatMap(({ name: rule, severity, find }) => {
     const grade = typeof severity === 'string' ? severity : severity(view)
     return find(view).map(one => ({ rule, severity: grade, ...one }))
   })
-  return SEVERITIES.flatMap(grade => found.filter(({ severity }) => severity === grade))
+  const isBlocked = view.candidates.length > 0 && found.some(preventsFailover)
+  const remedy = 'correct the problems below, so that a standby can take over'
+  const advised = found.map(one =>
+    isBlocked && SOLVED_BY_FAILOVER.has(one.rule) ? { ...one, remedy } : one,
+  )
+  return SEVERITIES.flatMap(grade => advised.filter(({ severity }) => severity === grade))
 }
 
 export const CUT_OFF: Finding = {

@@ -250,7 +250,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     says: 'NO NameNode says that it is active: nn1 is being fenced',
     finding: 'critical fencing-runs fencing of nn1',
     advice:
-      /^on nn1\.example\.com: kill its process .* Then, on nn2\.example\.com: systemctl restart baton-zkfc/,
+      /^on nn1\.example\.com: kill its process .* When it answers again, on nn2\.example\.com: systemctl restart baton-zkfc/,
     never: FORCE,
   },
   'fencing fails for a NameNode that has exited': {
@@ -972,7 +972,8 @@ test('the cluster status is unknown if no server answers and some queries time o
 
 test('a report of lost JournalNodes or ZooKeeper servers does not mention an active NameNode if none is active', () => {
   const noJournal = [1, 2, 3].map(id => journalNode(id, silent))
-  const without = { ...well, election: silent, journalNodes: noJournal }
+  const coordinationServers = [1, 2, 3].map(id => server(id, silent))
+  const without = { ...well, election: silent, coordinationServers, journalNodes: noJournal }
   const [journal, service] = buildStatus(without).findings
   expect(service?.why).toContain('The active NameNode keeps working')
   expect(journal?.why).toContain('the active NameNode shuts down')

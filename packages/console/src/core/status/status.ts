@@ -3,12 +3,12 @@ import type { ServiceState } from '@baton/hadoop'
 import { durationText } from '@baton/runtime'
 import { fencesNothing } from '@baton/zkfc'
 import type { ControllerReport, FencingProof, Obstacle } from '@baton/zkfc'
-import type { Answer, LastActive, NameNodeFacts, NameserviceFacts } from './facts.ts'
+import type { Answer, JournalFault, LastActive, NameNodeFacts, NameserviceFacts } from './facts.ts'
 import { pickBestProof, collectProofs, valueOf, whyNot } from './answers.ts'
 import { collectFindings, type Finding } from './findings.ts'
 import type { HostLoss } from './host-loss.ts'
 import { countMissingEdits, whyNotReady } from './readiness.ts'
-import { decideVerdict, type Verdict } from './verdict.ts'
+import { allowsTakeover, decideVerdict, type Verdict } from './verdict.ts'
 import { buildView, type View } from './view.ts'
 
 export interface NameserviceStatus {
@@ -79,6 +79,8 @@ export interface CoordinationServerStatus {
   readonly address: string
   readonly mode: string | null
   readonly zxid: string | null
+  /** True if the server does not count for a majority, because its disk is full. */
+  readonly isDiskFull: boolean
   readonly silence?: string
 }
 
@@ -88,27 +90,32 @@ export interface JournalNodeStatus {
   /** The JournalNode's `lastPromisedEpoch`. */
   readonly epoch: number | null
   readonly isBehind: boolean | null
+  /** Why the JournalNode does not count for a majority, although it answers. */
+  readonly faults: readonly JournalFault[]
   readonly silence?: string
 }
 
 export function buildStatus(facts: NameserviceFacts): NameserviceStatus {
   const view = buildView(facts)
   const findings = collectFindings(view)
+  const verdict = decideVerdict(view, findings)
   return {
     nameservice: facts.nameservice,
     atMs: facts.atMs,
-    verdict: decideVerdict(view, findings),
+    verdict,
     findings,
-    hostLoss: view.hostLoss ?? null,
+    hostLoss: allowsTakeover(verdict) ? (view.hostLoss ?? null) : null,
     lastActive: lastActiveStatus(view),
     nameNodes: view.nameNodes.map(node => nameNodeStatus(view, node)),
-    coordinationServers: facts.coordinationServers.map(({ address, answer }) => {
-      const { mode, zxid } = valueOf(answer) ?? { mode: null, zxid: null }
-      return { address, mode, zxid, ...silenceField(answer) }
-    }),
+    coordinationServers: facts.coordinationServers.map(
+      ({ address, answer, isDiskFull = false }) => {
+        const { mode, zxid } = valueOf(answer) ?? { mode: null, zxid: null }
+        return { address, mode, zxid, isDiskFull, ...silenceField(answer) }
+      },
+    ),
     journalNodes: (facts.journalNodes ?? []).map(({ address, answer }) => {
-      const { lastTxid, epoch, isBehind } = valueOf(answer) ?? NO_JOURNAL
-      return { address, lastTxid, epoch, isBehind, ...silenceField(answer) }
+      const { lastTxid, epoch, isBehind, faults = [] } = valueOf(answer) ?? NO_JOURNAL
+      return { address, lastTxid, epoch, isBehind, faults, ...silenceField(answer) }
     }),
   }
 }
@@ -121,7 +128,7 @@ function lastActiveStatus({ lastActive, atMs }: View): LastActiveStatus | null {
   return { ...lastActive, outage: `${BOUNDS[lastActive.precision]}${duration} so far` }
 }
 
-const NO_JOURNAL = { lastTxid: null, epoch: null, isBehind: null }
+const NO_JOURNAL = { lastTxid: null, epoch: null, isBehind: null, faults: [] }
 
 function nameNodeStatus(view: View, node: NameNodeFacts): NameNodeStatus {
   const { id, address, status, health, safeMode, lastTxid, controller } = node

@@ -2,15 +2,24 @@
 import { ageText, durationText } from '@baton/runtime'
 import { timeOfDay } from '@baton/zkfc'
 import { joinIds, reportOf, valueOf } from './answers.ts'
-import type { Finding } from './findings.ts'
+import { NOT_BLOCKING_FAILOVER, preventsFailover, type Finding } from './findings.ts'
 import type { Severity } from './rules/index.ts'
-import type { View } from './view.ts'
+import { isJournalUnsure, type View } from './view.ts'
 
 /**
- * `ready`: one NameNode is active, and another can take over. `notReady`: one is active, but no
- * other can take over. `cannotTell`: too few components answered.
+ * `ready`: one NameNode is active, and another can take over. `notReady`: one is active, but it
+ * cannot serve clients or no other can take over. `cannotTell`: too few components answered.
  */
 export type Outcome = 'ready' | 'notReady' | 'noneActive' | 'twoActive' | 'cannotTell'
+
+/** The exit code of `baton status` for each outcome. */
+export const EXIT_CODES: Readonly<Record<Outcome, number>> = {
+  ready: 0,
+  notReady: 1,
+  noneActive: 2,
+  twoActive: 2,
+  cannotTell: 3,
+}
 
 export interface Verdict {
   readonly outcome: Outcome
@@ -26,13 +35,6 @@ export interface Verdict {
   /** The severity of the most severe finding, or null if there are no findings. */
   readonly severity: Severity | null
 }
-
-/** The status rules whose findings affect clients, but do not prevent a failover. */
-const NOT_BLOCKING_FAILOVER: ReadonlySet<string> = new Set([
-  'active-in-safe-mode',
-  'active-cannot-serve',
-  'active-without-datanodes',
-])
 
 export function decideVerdict(view: View, findings: readonly Finding[]): Verdict {
   const [worst] = findings
@@ -51,7 +53,10 @@ export function decideVerdict(view: View, findings: readonly Finding[]): Verdict
   if (active === undefined) {
     return judged('noneActive', noneActiveText(view, findings), lastActiveText(view))
   }
-  const serving = `${active.id} is active${describeWriteProblem(view)}`
+  const problem = isJournalUnsure(view)
+    ? ', but may be unable to write'
+    : describeWriteProblem(view)
+  const serving = `${active.id} is active${problem}`
   const blocking = findings.filter(({ rule }) => !NOT_BLOCKING_FAILOVER.has(rule))
   const [mostSevere] = blocking
   const [candidate] = view.candidates
@@ -60,11 +65,12 @@ export function decideVerdict(view: View, findings: readonly Finding[]): Verdict
     return judged('notReady', serving, explainNoFailover(blocking, candidate?.id))
   }
   if (mostSevere?.severity === 'unclear') {
-    const survival = `It is unknown whether ${candidate.id} could take over: ${mostSevere.gist}`
-    return judged('cannotTell', serving, survival)
+    return judged('cannotTell', serving, unknownText(candidate.id, mostSevere))
   }
   const how = view.election === undefined ? ', by hand' : ''
-  return judged('ready', serving, `${candidate.id} can take over${how}`)
+  // An error that is left means that the active NameNode cannot serve, though a failover would work.
+  const outcome = severity === 'error' ? 'notReady' : 'ready'
+  return judged(outcome, serving, `${candidate.id} can take over${how}`)
 }
 
 /** The status rules whose findings mean that too few components answered to give a verdict. */
@@ -122,16 +128,30 @@ const CONSEQUENCES: Readonly<Record<string, string>> = {
   'fences-nothing': 'A failover could damage the file system: ',
 }
 
+/** True if the verdict leaves room for a failover after the loss of a host. */
+export function allowsTakeover({ survival }: Verdict): boolean {
+  return !/^(?:$|No standby can take over|It is unknown)/.test(survival)
+}
+
 /**
  * Says why no failover is possible. The status rule with the most severe problem may have matched
  * several times, for example for two NameNodes that are down, so all its matches are listed.
  */
 function explainNoFailover(findings: readonly Finding[], candidate: string | undefined): string {
-  const [worst] = findings.filter(({ gist }) => gist !== undefined)
-  if (worst?.rule === 'active-hangs' && candidate !== undefined) {
-    return `${candidate} is about to take over`
+  const obstacles = findings.filter(preventsFailover)
+  const [obstacle] = obstacles
+  if (candidate !== undefined && obstacle === undefined) {
+    const hangs = findings.some(({ rule }) => rule === 'active-hangs')
+    return `${candidate} ${hangs ? 'is about to take over' : 'takes over when it exits'}`
   }
+  if (candidate !== undefined && obstacle?.severity === 'unclear')
+    return unknownText(candidate, obstacle)
+  const worst = [...obstacles, ...findings].find(({ gist }) => gist !== undefined)
   if (worst === undefined) return 'No standby can take over'
   const same = findings.filter(({ rule }) => rule === worst.rule).flatMap(({ gist = [] }) => gist)
   return (CONSEQUENCES[worst.rule] ?? NOBODY) + [...new Set(same)].join(', ')
+}
+
+function unknownText(candidate: string, { gist }: Finding): string {
+  return `It is unknown whether ${candidate} could take over: ${gist}`
 }

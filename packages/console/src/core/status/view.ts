@@ -1,15 +1,9 @@
-import { majorityOf } from '@baton/journal'
 import { preventsServing } from '@baton/zkfc'
 import type { Pause, PlaceReport } from '@baton/zkfc'
-import { reportOf, valueOf, whyNot } from './answers.ts'
-import type {
-  Answer,
-  ElectionFacts,
-  JournalNodeFacts,
-  NameNodeFacts,
-  NameserviceFacts,
-} from './facts.ts'
+import { isLate, reportOf, valueOf, whyNot } from './answers.ts'
+import type { Answer, ElectionFacts, NameNodeFacts, NameserviceFacts } from './facts.ts'
 import { predictHostLoss, type HostLoss } from './host-loss.ts'
+import { lacksMajority, refusesEdits, refusesNewWriter } from './journal-faults.ts'
 import { findDueHandover, whyNotReady, type DueHandover } from './readiness.ts'
 
 /** The collected answers of a nameservice, plus derived values that several status rules need. */
@@ -27,8 +21,13 @@ export interface View extends NameserviceFacts {
    * The state of the election in ZooKeeper. Undefined if ZooKeeper did not answer or is not used.
    */
   readonly electionState: ElectionFacts | undefined
-  /** True if the JournalNodes have no majority. A NameNode that tries to write then exits. */
+  /**
+   * True if no majority of the JournalNodes accepts edits: those of the active NameNode, which exits
+   * when it tries to write, or those of a new writer if no NameNode is active.
+   */
   readonly isJournalLost: boolean
+  /** True if no majority of the JournalNodes would accept a NameNode that takes over. */
+  readonly isNewWriterRefused: boolean
   /** The NameNodes whose address in this host's configuration differs from the real one. */
   readonly wrongAddresses: readonly WrongAddress[]
   /** What happens if the active NameNode's host is lost. Undefined if no failover is possible. */
@@ -59,9 +58,9 @@ export function buildView(facts: NameserviceFacts): View {
   const candidates = nameNodes
     .filter(node => isIn('standby')(node) && canTakeOver(node, nameNodes) && isFree(node))
     .sort((a, b) => Number(isLagging(a)) - Number(isLagging(b)))
-  const missingCount = journalNodes.filter(isMissing).length
+  const isNewWriterRefused = lacksMajority(journalNodes, refusesNewWriter)
   const isJournalLost =
-    missingCount > 0 && journalNodes.length - missingCount < majorityOf(journalNodes.length)
+    active.length === 0 ? isNewWriterRefused : lacksMajority(journalNodes, refusesEdits)
   return {
     ...facts,
     ...{ nameNodes, active, pauses, candidates, wrongAddresses },
@@ -69,9 +68,10 @@ export function buildView(facts: NameserviceFacts): View {
     dueHandover: findDueHandover(nameNodes),
     electionState: election,
     isJournalLost,
+    isNewWriterRefused,
     // No failover is possible without JournalNodes and ZooKeeper, so there is nothing to predict.
     hostLoss:
-      isJournalLost || election === undefined
+      isJournalLost || isNewWriterRefused || election === undefined
         ? undefined
         : predictHostLoss({ ...facts, nameNodes }, active, candidates),
   }
@@ -86,9 +86,10 @@ export function listAnswers(view: View): readonly Answer<unknown>[] {
   ]
 }
 
-/** True if a JournalNode is unreachable or not formatted, and so does not count for a majority. */
-export function isMissing({ answer }: JournalNodeFacts): boolean {
-  return answer.kind === 'silent' || (answer.kind === 'told' && answer.value === null)
+/** True if the JournalNodes lack a majority only because some did not answer in time. */
+export function isJournalUnsure({ journalNodes = [], active, isJournalLost }: View): boolean {
+  const isOut = active.length === 0 ? refusesNewWriter : refusesEdits
+  return isJournalLost && !lacksMajority(journalNodes, node => isOut(node) && !isLate(node.answer))
 }
 
 /**

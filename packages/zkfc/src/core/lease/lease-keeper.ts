@@ -670,7 +670,7 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     if (wasStopped && !s.isFreezeVerified) {
       s.isFreezeVerified = true
       s.hasFreezeFailed = false
-      this.#report('frozen', NO_EVIDENCE, this.#now - s.evidenceMs)
+      this.#report('frozen', NO_EVIDENCE, Math.round(this.#now - s.evidenceMs))
     } else if (!wasStopped && s.isFreezeVerified) {
       this.#report('frozen', 'another program had continued it, so it was frozen again')
     } else if (!wasStopped && this.#frozenForMs >= this.#settings.leaseMs) {

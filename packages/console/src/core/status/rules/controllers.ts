@@ -1,6 +1,7 @@
 import { AFTER_RESTART } from '@baton/zkfc'
-import { reportOf, whyNot } from '../answers.ts'
-import { NO_ANSWER, type NameNodeFacts } from '../facts.ts'
+import { isLate, reportOf, whyNot } from '../answers.ts'
+import { adviseOnUnit, commandTo } from '../commands.ts'
+import { REFUSED, type Answer, type NameNodeFacts } from '../facts.ts'
 import { findAddresses, type View } from '../view.ts'
 import { errorIfNoCandidate, type Found, type Rule } from './rule.ts'
 
@@ -30,13 +31,13 @@ export const CONTROLLER_RULES: readonly Rule[] = [
   {
     name: 'controller-problem',
     severity: 'warning',
-    find: ({ nameNodes }) =>
-      nameNodes.flatMap(({ id, host, controller }) =>
+    find: view =>
+      view.nameNodes.flatMap(({ id, host, controller }) =>
         (reportOf(controller)?.problems ?? []).map(why => ({
           about: `controller of ${id}`,
           why,
           remedy: why.includes(AFTER_RESTART)
-            ? `undo the change in the configuration of ${host}. If it is intended: systemctl restart baton-zkfc there`
+            ? `undo the change in the configuration of ${host}. If it is intended: ${commandTo(view, 'restart', 'zkfc')} there`
             : `correct this on ${host}`,
         })),
       ),
@@ -68,25 +69,33 @@ function withoutController(
     const remedy =
       `compare ${key} in hdfs-site.xml of this host and of ${host}, and correct the wrong one` +
       (lock === undefined
-        ? `. If the value on this host is right, run on ${host}: systemctl start baton-zkfc`
+        ? `. If the value on this host is right, run on ${host}: ${commandTo(view, 'start', 'zkfc')}`
         : '')
     return [
       { about, why, remedy, gist: `the controller of ${id} is not at the configured address` },
     ]
   }
-  // `systemctl start` does nothing for a hung controller, because its process is still running.
-  const remedy =
-    whyNot(answer) === NO_ANSWER
-      ? "systemctl restart baton-zkfc (Hadoop's own: hdfs --daemon stop zkfc, then start)"
-      : "systemctl start baton-zkfc (Hadoop's own: hdfs --daemon start zkfc)"
-  return [
-    {
-      ...{ about, why: `${asked}: ${so}`, remedy: `on ${host}: ${remedy}` },
-      gist: isNoControllerRunning(view)
-        ? 'no controller is running'
-        : `the controller of ${id} is down`,
-    },
-  ]
+  // A start does nothing for a hung controller, because its process is still running.
+  const verb = isLate(answer) ? 'restart' : 'start'
+  const command = commandTo(view, verb, 'zkfc')
+  const ofHadoop = command.endsWith('baton-zkfc') ? ` (Hadoop's own: ${OF_HADOOP[verb]})` : ''
+  const remedy = adviseOnUnit(view, 'zkfc', host, answer) ?? `on ${host}: ${command}${ofHadoop}`
+  return [{ about, why: `${asked}: ${so}`, remedy, gist: describeAbsence(view, id, answer) }]
+}
+
+const OF_HADOOP = {
+  start: 'hdfs --daemon start zkfc',
+  restart: 'hdfs --daemon stop zkfc, then start',
+} as const
+
+function describeAbsence(view: View, id: string, answer: Answer<unknown>): string {
+  if (!isNoControllerRunning(view)) {
+    return `the controller of ${id} ${whyNot(answer) === REFUSED ? 'is down' : 'does not answer'}`
+  }
+  const areDown = view.nameNodes.every(
+    ({ controller: one }) => one && whyNot(one.answer) === REFUSED,
+  )
+  return areDown ? 'no controller is running' : 'no controller answers'
 }
 
 /** True if two addresses have the same port. Hosts are ignored, as one host can have many names. */

@@ -1,20 +1,22 @@
 /** All status rules. Findings of the same severity are shown in the order of this list. */
 import { CONTROLLER_RULES } from './controllers.ts'
+import { COORDINATION_SERVER_RULES, LOST_COORDINATION_RULES } from './coordination.ts'
 import { FENCING_RULES } from './fencing.ts'
+import { JOURNAL_NODE_RULES, LOST_JOURNAL_RULES } from './journal-nodes.ts'
 import { NAMENODE_RULES } from './name-nodes.ts'
 import { OUTAGE_RULES } from './outage.ts'
 import { PAUSE_RULES } from './pauses.ts'
 import { ACTIVE_SERVICE_RULES, READINESS_RULES } from './readiness.ts'
 import { DANGER_RULES, ROLE_RULES } from './role.ts'
 import type { Rule } from './rule.ts'
-import { LOST_SERVICE_RULES, MISSING_MEMBER_RULES } from './services.ts'
 import { NOTICE_RULES, UNCLEAR_RULES } from './unclear.ts'
 
 export const RULES: readonly Rule[] = [
   ...DANGER_RULES,
   ...OUTAGE_RULES,
   ...PAUSE_RULES,
-  ...LOST_SERVICE_RULES,
+  ...LOST_JOURNAL_RULES,
+  ...LOST_COORDINATION_RULES,
   ...NAMENODE_RULES,
   ...READINESS_RULES,
   ...CONTROLLER_RULES,
@@ -22,7 +24,8 @@ export const RULES: readonly Rule[] = [
   ...FENCING_RULES,
   ...UNCLEAR_RULES,
   ...ACTIVE_SERVICE_RULES,
-  ...MISSING_MEMBER_RULES,
+  ...COORDINATION_SERVER_RULES,
+  ...JOURNAL_NODE_RULES,
   ...NOTICE_RULES,
 ]
 

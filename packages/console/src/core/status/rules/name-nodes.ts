@@ -1,5 +1,6 @@
 import { valueOf, whyNot } from '../answers.ts'
 import { NO_ANSWER, REFUSED, startCommandFor, type NameNodeFacts } from '../facts.ts'
+import { adviseOnUnit } from '../commands.ts'
 import { findAddresses, adviseOnRefusal, type View } from '../view.ts'
 import { isExplained } from './outage.ts'
 import { errorIfNoCandidate, type Rule } from './rule.ts'
@@ -51,7 +52,8 @@ function adviseRecovery(view: View, node: NameNodeFacts): string {
     return `the controllers expect it at ${elsewhere}. If that is right, correct hdfs-site.xml of this host. Otherwise, on ${host}: ${start}`
   }
   if (whyNot(status) === REFUSED) {
-    return `on ${host}: ${start}. If it exits again, check its log`
+    const onUnit = adviseOnUnit(view, 'namenode', host, status)
+    return onUnit ?? `on ${host}: ${start}. If it exits again, check its log`
   }
   if (whyNot(status) === NO_ANSWER) {
     return `if its host is up, the NameNode hangs. On ${host}: kill its process (kill -9), then ${start}`

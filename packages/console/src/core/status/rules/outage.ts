@@ -3,6 +3,7 @@ import { ageText } from '@baton/runtime'
 import { adviceOn } from '@baton/zkfc'
 import type { FailureReport, FencingReport, TransitionReport } from '@baton/zkfc'
 import { hostOf, joinIds, reportOf, valueOf, whyNot } from '../answers.ts'
+import { adviseOnUnit, commandForLog, commandTo } from '../commands.ts'
 import { NO_ANSWER, REFUSED, startCommandFor, type NameNodeFacts } from '../facts.ts'
 import { listAnswers, type View } from '../view.ts'
 import type { Found, Rule } from './rule.ts'
@@ -104,17 +105,22 @@ export function isEverythingDown(view: View): boolean {
  * Lists the commands that start the whole cluster. They are ordered so that each component starts
  * after the components that it depends on.
  */
-function adviseStartOrder({ nameNodes, coordinationServers, journalNodes = [] }: View): string {
-  const formatHosts = (parts: readonly { readonly address: string }[]): string =>
-    [...new Set(parts.map(({ address }) => hostOf(address)))].join(', ')
+function adviseStartOrder(view: View): string {
+  const { nameNodes, coordinationServers, journalNodes = [] } = view
   const steps = [
-    ['systemctl start baton-server', coordinationServers],
-    ['systemctl start baton-journalnode', journalNodes],
-    ['hdfs --daemon start namenode', nameNodes],
-    ['systemctl start baton-zkfc', nameNodes.filter(({ controller }) => controller !== undefined)],
+    ['server', coordinationServers],
+    ['journalnode', journalNodes],
+    ['namenode', nameNodes],
+    ['zkfc', nameNodes.filter(({ controller }) => controller !== undefined)],
   ] as const
-  const needed = steps.filter(([, parts]) => parts.length > 0)
-  const list = needed.map(([command, parts]) => `${command} (on ${formatHosts(parts)})`)
+  const list = steps.flatMap(([daemon, parts]) => {
+    const onUnit = (host: string): string | undefined =>
+      adviseOnUnit(view, daemon, host, { kind: 'silent', why: REFUSED })
+    const hosts = [...new Set(parts.map(({ address }) => hostOf(address)))]
+    const stopped = hosts.filter(host => onUnit(host) === undefined)
+    const start = `${commandTo(view, 'start', daemon)} (on ${stopped.join(', ')})`
+    return [...(stopped.length === 0 ? [] : [start]), ...hosts.flatMap(host => onUnit(host) ?? [])]
+  })
   return `start the components in this order: ${list.join('; ')}`
 }
 
@@ -187,13 +193,13 @@ function beingFenced(view: View, { by, fencing, forMs }: Fence): Found {
   const why =
     `${by.id} has to fence ${id} before it takes over. The fencing methods have run for` +
     ` ${ageText(forMs)}, and none has succeeded yet`
-  const again = `on ${by.host}: systemctl restart baton-zkfc, which cancels the method that hangs and asks ${id} again`
+  const again = `on ${by.host}: ${commandTo(view, 'restart', 'zkfc')}, which cancels the method that hangs and asks ${id} again`
   const remedy =
     forMs < FENCE_MS || old === undefined
       ? `wait: ${by.id} takes over as soon as one of them has fenced ${id}`
       : old.status.kind === 'told'
         ? `${id} answers again, as ${old.status.value.state}. So, ${again}`
-        : `on ${old.host}: ${adviseRestart(old)}. Then, ${again}`
+        : `on ${old.host}: ${adviseRestart(old)}. When it answers again, ${again}`
   return { about: `fencing of ${id}`, why, remedy, never: FORCED, gist: `${id} is being fenced` }
 }
 
@@ -282,7 +288,7 @@ function hanging(view: View): readonly NameNodeFacts[] {
   })
 }
 
-function hangs({ candidates, isJournalLost }: View, node: NameNodeFacts): Found {
+function hangs({ candidates, isNewWriterRefused }: View, node: NameNodeFacts): Found {
   const [candidate] = candidates
   const report = reportOf(node.controller)
   const seen = report?.silence?.text ?? 'its process hangs, or its host is gone'
@@ -294,7 +300,7 @@ function hangs({ candidates, isJournalLost }: View, node: NameNodeFacts): Found 
   const pid = report?.silence?.pid
   const end = pid === undefined ? 'kill its process (kill -9)' : `kill -9 ${pid}`
   const remedy =
-    candidate === undefined || isJournalLost
+    candidate === undefined || isNewWriterRefused
       ? `no other NameNode can take over. On ${node.host}: ${end}, then ${startCommandFor(node)}`
       : `wait: ${candidate.id} takes over by itself, as soon as ${until}`
   return { about: node.id, why, remedy, never: FORCED, gist: `${node.id} does not answer` }
@@ -305,8 +311,7 @@ function adviseOnOutage(view: View): string {
   const { pauses, election, electionState: asked, candidates, nameNodes, isJournalLost } = view
   const [candidate] = candidates
   const [failing] = failuresIn(view)
-  const log =
-    'check again in a few seconds. If nothing has changed: journalctl -u baton-zkfc -n 50 on '
+  const log = `check again in a few seconds. If nothing has changed: ${commandForLog(view, 'zkfc')} on `
   if (pauses.length > 0) {
     const isThere = nameNodes.some(({ status }) => status.kind === 'told')
     const first = isThere ? '' : 'start a NameNode as described below. Then '

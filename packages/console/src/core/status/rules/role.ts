@@ -1,5 +1,6 @@
 /** Rules that compare the NameNodes' reported states with the lock and the breadcrumb. */
 import { joinIds, reportOf, valueOf } from '../answers.ts'
+import { commandForLog } from '../commands.ts'
 import type { Rule } from './rule.ts'
 
 export const DANGER_RULES: readonly Rule[] = [
@@ -52,14 +53,16 @@ export const ROLE_RULES: readonly Rule[] = [
   {
     name: 'lock-of-other',
     severity: 'error',
-    find: ({ electionState: election, active: [active, second], nameNodes }) => {
+    find: view => {
+      const { electionState: election, nameNodes } = view
+      const [active, second] = view.active
       const owner = election?.lock?.namenodeId
       if (active === undefined || second !== undefined) return []
       if (owner === undefined || owner === active.id) return []
       const host = nameNodes.find(({ id }) => id === owner)?.host
       const where = host === undefined ? 'no NameNode of this configuration' : `on ${host}`
       const why = `the lock belongs to ${owner}, and ${active.id} is active: a failover is under way, or somebody forced the role by hand`
-      const remedy = `check again in a few seconds. If nothing has changed: journalctl -u baton-zkfc -n 50 (${where})`
+      const remedy = `check again in a few seconds. If nothing has changed: ${commandForLog(view, 'zkfc')} (${where})`
       return [{ about: active.id, why, remedy, gist: `the lock belongs to ${owner}` }]
     },
   },
@@ -73,7 +76,7 @@ export const ROLE_RULES: readonly Rule[] = [
       if (active.length !== 1 || candidates.length === 0) return []
       const why = 'a controller is running, but none holds the lock or takes part in the election'
       const hosts = view.nameNodes.map(({ host }) => host).join(', ')
-      const remedy = `check the controllers' logs: journalctl -u baton-zkfc -n 50 on ${hosts}`
+      const remedy = `check the controllers' logs: ${commandForLog(view, 'zkfc')} on ${hosts}`
       return [{ about: 'controllers', why, remedy, gist: 'no controller holds the lock' }]
     },
   },

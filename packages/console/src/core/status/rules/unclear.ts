@@ -1,7 +1,12 @@
 /** Status rules that report which information could not be obtained, and rules that only inform. */
-import { collectProofs, whyNot } from '../answers.ts'
-import type { NameNodeFacts } from '../facts.ts'
+import { collectProofs, valueOf, whyNot } from '../answers.ts'
+import { ONLY_FROM_OTHER_HOST, type NameNodeFacts } from '../facts.ts'
 import type { Rule } from './rule.ts'
+
+/** True if the command already runs as the NameNodes' user, who alone may check their health. */
+function isSuperuser(nameNodes: readonly NameNodeFacts[]): boolean {
+  return nameNodes.some(({ health }) => health.kind === 'told')
+}
 
 export const UNCLEAR_RULES: readonly Rule[] = [
   {
@@ -21,14 +26,16 @@ export const UNCLEAR_RULES: readonly Rule[] = [
   {
     name: 'election-not-told',
     severity: 'unclear',
-    find: ({ election, adviceOnRights: remedy, misconfigured }) =>
+    find: ({ election, adviceOnRights, misconfigured, nameNodes }) =>
       election?.kind !== 'withheld' || misconfigured !== ''
         ? []
         : [
             {
               about: 'coordination service',
               why: `it does not say who holds the lock: ${election.why}`,
-              remedy,
+              remedy: isSuperuser(nameNodes)
+                ? 'give this host the login that the controllers use for the coordination service, such as ha.zookeeper.auth'
+                : adviceOnRights,
               gist: 'the coordination service does not say who holds the lock',
             },
           ],
@@ -70,7 +77,11 @@ export const NOTICE_RULES: readonly Rule[] = [
         const isTried = failures.kind === 'told' || collectProofs(nameNodes, id).length > 0
         if (isTried || mistakes.length > 0) return []
         const why = `the fencing methods have not been tested: ${failures.why}`
-        const remedy = `on the host of the standby: ${adviceOnRights}`
+        const remedy = !isSuperuser(nameNodes)
+          ? `on the host of the standby: ${adviceOnRights}`
+          : failures.why === ONLY_FROM_OTHER_HOST
+            ? 'run baton status on the host of the standby'
+            : 'test them by hand: deploy/fencing.md'
         return [{ about: `fencing of ${id}`, why, remedy }]
       }),
   },
@@ -89,6 +100,18 @@ export const NOTICE_RULES: readonly Rule[] = [
               },
             ],
       ),
+  },
+  {
+    name: 'journalnode-not-checked',
+    severity: 'notice',
+    find: ({ journalNodes = [] }) =>
+      journalNodes.flatMap(({ address, answer }) => {
+        const reason = valueOf(answer)?.unchecked
+        if (reason === undefined) return []
+        const why = `it counts as working, but a restart, a full disk or the files of another cluster would go unnoticed: ${reason}`
+        const remedy = 'let this host and user read /jmx at dfs.journalnode.http-address'
+        return [{ about: address, why, remedy }]
+      }),
   },
   {
     name: 'manual',

@@ -1,0 +1,12 @@
+import type { Finding, NameserviceStatus } from '@baton/console/status'
+
+/**
+ * Returns the findings of `baton status` about JournalNodes that answer but do not count for a
+ * majority. `baton check` and `baton journal ls` repeat them, so that the three commands agree.
+ */
+export function findUnusableJournalNodes(status: NameserviceStatus): readonly Finding[] {
+  const unusable = status.journalNodes.filter(({ faults }) => faults.length > 0)
+  if (unusable.length === 0) return []
+  const subjects = new Set(['JournalNodes', ...unusable.map(({ address }) => address)])
+  return status.findings.filter(({ about }) => subjects.has(about))
+}

@@ -1,0 +1,163 @@
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import { NO_ANSWER, REFUSED, type NameserviceFacts } from './facts.ts'
+import { buildStatus, type NameserviceStatus } from './status.ts'
+import { EXIT_CODES } from './verdict.ts'
+
+/* Generates clusters in which a few things are wrong, and checks that no report contradicts itself. */
+
+const told = value => ({ kind: 'told', value })
+const refused = { kind: 'silent', why: REFUSED }
+const late = { kind: 'silent', why: NO_ANSWER }
+/** Mostly generates `usual`, because the interesting reports are close to a healthy cluster. */
+const mostly = (usual, ...others) =>
+  fc.oneof(
+    { weight: 6, arbitrary: fc.constant(usual) },
+    { weight: 1, arbitrary: fc.constantFrom(...others) },
+  )
+
+const state = (name, readyToBecomeActive = true) => told({ state: name, readyToBecomeActive })
+const LEASE = { leaseMs: 4_000, quorum: 'jn', problem: '', isFrozen: false }
+const report = (more = {}) =>
+  told({
+    ...{ atMs: 0, pauses: [], problems: [], fencingProofs: [], lease: LEASE },
+    ...{ health: { state: 'healthy' }, role: 'standby', session: { state: 'connected' } },
+    ...more,
+  })
+const PAUSE = { reason: 'disks', owner: 'hdfs', sinceMs: 0, untilMs: 1 }
+
+const nameNode = (id, usual) =>
+  fc.record(
+    {
+      id: fc.constant(id),
+      address: fc.constant(`${id}:8020`),
+      host: fc.constant(id),
+      status: mostly(state(usual), state('active'), state('standby', false), refused, late),
+      health: mostly(told(''), told('no disk space'), late),
+      lastTxid: fc.constant(told(9)),
+      safeMode: mostly(told(''), told('Safe mode is ON. The reported blocks 0 needs additional 7')),
+      controller: mostly(
+        report(),
+        ...[refused, late, told(null)],
+        ...[report({ pauses: [PAUSE] }), report({ silence: { text: 'stuck', isProven: true } })],
+      ).map(answer => ({ address: `${id}:8019`, answer })),
+      fencing: mostly([], ['no such method']).map(mistakes => {
+        return { methods: ['sshfence'], mistakes, failures: told([]) }
+      }),
+    },
+    { noNullPrototype: true },
+  )
+
+const serving = told({ mode: 'follower', zxid: '0x1' })
+const server = id =>
+  mostly(
+    { answer: serving },
+    ...[refused, late, told(null)].map(answer => ({ answer })),
+    { answer: serving, isDiskFull: true },
+    { answer: told(null), isBlank: true },
+  ).map(facts => ({ address: `zk${id}:2181`, ...facts }))
+
+const journal = (...faults) => told({ lastTxid: 9, epoch: 1, isBehind: false, faults })
+const FAULTS = ['otherCluster', 'diskFull', 'restarted', 'newerEpoch', 'outOfSync']
+const journalNode = id =>
+  fc
+    .oneof(
+      { weight: 3, arbitrary: fc.constant(journal()) },
+      fc.constantFrom(refused, late, told(null), ...FAULTS.map(fault => journal(fault))),
+    )
+    .map(answer => ({ address: `jn${id}:8485`, answer }))
+
+const lockOf = namenodeId => ({ namenodeId, controllerAddress: `${namenodeId}:8019`, sinceMs: 0 })
+const election = (more = {}) =>
+  told({ isFormatted: true, lock: lockOf('nn1'), breadcrumb: 'nn1', pauses: [], ...more })
+
+const clusters = fc
+  .record({
+    nameNodes: fc.tuple(nameNode('nn1', 'active'), nameNode('nn2', 'standby')),
+    coordinationServers: fc.tuple(server(1), server(2), server(3)),
+    journalNodes: fc.tuple(journalNode(1), journalNode(2), journalNode(3)),
+    election: mostly(
+      election(),
+      { kind: 'silent', why: 'no server accepts a session' },
+      { kind: 'withheld', why: 'no permission' },
+      election({ lock: undefined }),
+      election({ lock: lockOf('nn2') }),
+      election({ isFormatted: false, lock: undefined, breadcrumb: undefined }),
+    ),
+  })
+  .map((parts): NameserviceFacts => {
+    const fixed = { nameservice: 'ns', atMs: 0, adviceOnRights: 'sudo', misconfigured: '' }
+    return { ...fixed, sessionTimeoutMs: 10_000, ...parts }
+  })
+
+const has = ({ findings }: NameserviceStatus, ...severities: string[]): boolean =>
+  findings.some(({ severity }) => severities.includes(severity))
+const countOf = (list, isIt): number => list.filter(isIt).length
+const adviceOf = ({ findings }: NameserviceStatus): string =>
+  findings.map(({ remedy }) => remedy).join('\n')
+const saysNobody = ({ verdict }: NameserviceStatus): boolean =>
+  verdict.survival.startsWith('No standby can take over')
+
+/** Each entry returns true if the report keeps the rule that its name states. */
+const RULES: Record<string, (status: NameserviceStatus, facts) => boolean> = {
+  'the exit code is 0 exactly if nothing worse than a warning was found': status =>
+    (EXIT_CODES[status.verdict.outcome] === 0) === !has(status, 'critical', 'error', 'unclear'),
+  'the exit code is 2 exactly if not one NameNode is active': ({ verdict, nameNodes, findings }) =>
+    findings[0]?.rule === 'nothing-answers' ||
+    (EXIT_CODES[verdict.outcome] === 2) === (countOf(nameNodes, n => n.state === 'active') !== 1),
+  'green needs two JournalNodes that accept edits, and two that accept a new writer': status => {
+    const accepting = (...faults) =>
+      countOf(status.journalNodes, n => n.lastTxid && !n.faults.some(f => faults.includes(f)))
+    const least = Math.min(accepting(...FAULTS.slice(1)), accepting(...FAULTS.slice(0, 2)))
+    return status.verdict.outcome !== 'ready' || least >= 2
+  },
+  'green needs two coordination servers with room on their disks': status =>
+    status.verdict.outcome !== 'ready' ||
+    countOf(status.coordinationServers, s => s.isDiskFull) < 2,
+  'the estimate promises a takeover only if the verdict allows one': status =>
+    !/takes over in/.test(status.hostLoss?.text ?? '') ||
+    (EXIT_CODES[status.verdict.outcome] < 2 && !saysNobody(status)),
+  'no advice promises a takeover that the verdict rules out': status =>
+    !saysNobody(status) || !/nn\d takes? over (?:by itself|and begin)/.test(adviceOf(status)),
+  'no finding rules out a takeover that the verdict promises': ({ verdict, findings }) =>
+    !/^nn\d (?:can take|takes|is about to take) over/.test(verdict.survival) ||
+    findings.every(({ why }) => !/no other can take over|No failover|cannot be replaced/.test(why)),
+  'a verdict against a takeover gives the reason': ({ verdict }) =>
+    verdict.survival !== 'No standby can take over',
+  'a component is called down only if it refuses connections': ({ verdict }, facts) =>
+    facts.nameNodes.every(
+      ({ id, status, controller }) =>
+        (status === refused || !new RegExp(`(?<!of )${id} is down`).test(verdict.text)) &&
+        (controller.answer === refused || !verdict.text.includes(`of ${id} is down`)),
+    ),
+  'the coordination service is called down only if two servers certainly do not serve': (
+    { verdict },
+    { coordinationServers: servers },
+  ) =>
+    !verdict.text.includes('service is down') ||
+    countOf(servers, s => s.answer === late || (s.answer === serving && !s.isDiskFull)) < 2,
+  'late JournalNodes alone never mean that the NameNode cannot write': ({ verdict }, facts) =>
+    !verdict.text.includes('but cannot write') ||
+    countOf(facts.journalNodes, n => n.answer === late || n.answer.value?.faults.length === 0) < 2,
+  'no advice starts a server or a JournalNode that answers': (status, facts) =>
+    [...facts.coordinationServers, ...facts.journalNodes].every(
+      ({ address, answer }) =>
+        answer.kind !== 'told' ||
+        !new RegExp(`systemctl start [^;\\n]*${address}`).test(adviceOf(status)),
+    ),
+  'no advice rolls the edit log while the active NameNode cannot write': status =>
+    !/unable to write|cannot write/.test(status.verdict.serving) ||
+    !adviceOf(status).includes('-rollEdits'),
+}
+
+const IS_FULL = import.meta.env.MODE === 'full'
+
+test('the verdict, the findings, the estimate and the exit code of one report are consistent', () => {
+  const isConsistent = fc.property(clusters, facts => {
+    const status = buildStatus(facts)
+    const broken = Object.keys(RULES).filter(name => !RULES[name]?.(status, facts))
+    if (broken.length > 0)
+      expect.fail(`${broken.join('; ')}\n${status.verdict.text}\n${adviceOf(status)}`)
+  })
+  fc.assert(isConsistent, IS_FULL ? { numRuns: 100_000 } : { seed: 1, numRuns: 1_500 })
+})

@@ -1,0 +1,49 @@
+import { expect, test } from 'vitest'
+import { faultsOf, judgeJournalNodes } from './journal-faults.ts'
+
+const OURS = { clusterId: 'c1', namespaceId: 7 }
+const told = value => ({ kind: 'told', value })
+
+function sample({ lastTxid = 9, epoch = 2, isInProgress = true, ...beans } = {}) {
+  const usual = { namespaces: [OURS], lastWrittenTxid: lastTxid, batchCount: 4, writerEpoch: 2 }
+  const jmx = told({ ...usual, isDiskFull: false, ...beans })
+  return told({ lastTxid, epoch, committedTxid: 0, isInProgress, beans: jmx })
+}
+
+const OTHER = { namespaces: [{ clusterId: 'c2', namespaceId: 7 }], lastTxid: 500 }
+
+test.each([
+  ['is like the others', {}, {}, []],
+  ['has another cluster id and more edits', OTHER, {}, ['otherCluster']],
+  [
+    'differs from the majority, and no NameNode tells',
+    OTHER,
+    { namespace: undefined },
+    ['otherCluster'],
+  ],
+  ['has another namespace id', { namespaces: [{ ...OURS, namespaceId: 8 }] }, {}, ['otherCluster']],
+  ['also serves another cluster', { namespaces: [...OTHER.namespaces, OURS] }, {}, []],
+  ['reports only its cluster id', { namespaces: [{ clusterId: 'c1' }] }, {}, []],
+  ['reports no namespace', { namespaces: [] }, {}, []],
+  ['has a full disk', { isDiskFull: true }, { isActive: false }, ['diskFull']],
+  ['has written nothing since its start', { batchCount: 0 }, {}, ['restarted']],
+  ['was restarted while no NameNode is active', { batchCount: 0 }, { isActive: false }, []],
+  ['was restarted between two segments', { batchCount: 0, isInProgress: false }, {}, []],
+  ['has written since it cached its metrics', { batchCount: 0, lastWrittenTxid: 7 }, {}, []],
+  ['has promised a newer epoch', { epoch: 3 }, {}, ['newerEpoch']],
+  ['lacks committed edits', { lastTxid: 8 }, {}, ['outOfSync']],
+  ['has an edit that is not committed yet', { lastTxid: 10 }, {}, []],
+])('the faults are found of a JournalNode that %s', (_, differs, writer, faults) => {
+  const nodes = [sample(differs), sample(), sample()].map((first, at) => {
+    return { address: `jn${at}`, first, last: first }
+  })
+  const judged = judgeJournalNodes(nodes, { namespace: OURS, isActive: true, ...writer })
+  expect(judged.map(faultsOf)).toEqual([faults, [], []])
+})
+
+test('a JournalNode that lags but still takes edits counts for the majority', () => {
+  const slow = { address: 'jn0', first: sample({ lastTxid: 5 }), last: sample({ lastTxid: 6 }) }
+  const others = ['jn1', 'jn2'].map(address => ({ address, first: sample(), last: sample() }))
+  const [judged] = judgeJournalNodes([slow, ...others], { namespace: OURS, isActive: true })
+  expect(judged?.answer).toMatchObject({ value: { isBehind: true, faults: [] } })
+})

@@ -1,0 +1,166 @@
+/**
+ * Decides which JournalNodes count for a majority. One counts only if it would accept both the next
+ * edit of the active NameNode and a new writer. `baton status`, `check`, `switchover` and
+ * `journal ls` all use this definition.
+ */
+import { majorityOf } from '@baton/journal'
+import { valueOf } from './answers.ts'
+import type { Answer, JournalFacts, JournalFault, JournalNodeFacts } from './facts.ts'
+
+interface FaultKind {
+  readonly refusesEdits: boolean
+  readonly refusesNewWriter: boolean
+  /** Completes the sentence "This JournalNode …". */
+  readonly text: string
+}
+
+export const JOURNAL_FAULTS: Readonly<Record<JournalFault, FaultKind>> = {
+  // Of all calls of a writer, only `newEpoch` compares the namespace (Hadoop 3.5 `Journal`).
+  otherCluster: {
+    refusesEdits: false,
+    refusesNewWriter: true,
+    text: 'has the VERSION file of another cluster',
+  },
+  diskFull: { refusesEdits: true, refusesNewWriter: true, text: 'has a full disk' },
+  restarted: {
+    refusesEdits: true,
+    refusesNewWriter: false,
+    text: 'was restarted during the current segment of the edit log',
+  },
+  newerEpoch: {
+    refusesEdits: true,
+    refusesNewWriter: false,
+    text: 'has promised a newer epoch than that of its last writer',
+  },
+  outOfSync: {
+    refusesEdits: true,
+    refusesNewWriter: false,
+    text: 'lacks edits that the others have',
+  },
+}
+
+export interface Namespace {
+  readonly clusterId: string
+  /** Undefined for older JournalNodes of Hadoop, which report only the cluster id. */
+  readonly namespaceId: number | undefined
+}
+
+/** What a JournalNode reported about a journal at one moment. */
+export interface JournalSample extends Omit<JournalFacts, 'isBehind' | 'faults'> {
+  readonly committedTxid: number
+  /** True if the newest segment is in progress. */
+  readonly isInProgress: boolean
+  readonly beans: Answer<JournalBeans>
+}
+
+/** The values that only `/jmx` has. Hadoop caches all but `namespaces` for up to ten seconds. */
+export interface JournalBeans {
+  /** The namespaces of all formatted journals of the JournalNode. Empty if it does not say. */
+  readonly namespaces: readonly Namespace[]
+  readonly lastWrittenTxid: number
+  /** The number of batches of edits that the JournalNode has written since its start. */
+  readonly batchCount: number
+  readonly writerEpoch: number
+  /** Always false for Hadoop's JournalNode, which does not report it. */
+  readonly isDiskFull: boolean
+}
+
+export interface SampledJournalNode {
+  readonly address: string
+  readonly first: Answer<JournalSample | null>
+  /** A later answer if the JournalNode was queried again. Otherwise the first answer. */
+  readonly last: Answer<JournalSample | null>
+}
+
+export interface Writer {
+  /** The namespace of the NameNodes. Undefined if none of them reports it to this user. */
+  readonly namespace: Namespace | undefined
+  readonly isActive: boolean
+}
+
+export function judgeJournalNodes(
+  nodes: readonly SampledJournalNode[],
+  { namespace, isActive }: Writer,
+): readonly JournalNodeFacts[] {
+  const majority = majorityOf(nodes.length)
+  const samples = nodes.flatMap(({ first }) => valueOf(first) ?? [])
+  const own = namespace ?? findCommonNamespace(samples, majority)
+  const isForeign = (sample: JournalSample): boolean =>
+    own !== undefined && namespacesOf(sample).length > 0 && !hasNamespace(sample, own)
+  const ours = samples.filter(sample => !isForeign(sample))
+  const txids = ours.map(({ lastTxid }) => lastTxid).sort((a, b) => b - a)
+  const committedTxid = Math.max(txids[majority - 1] ?? 0, ...ours.map(one => one.committedTxid))
+  return nodes.map(({ address, first, last }): JournalNodeFacts => {
+    if (last.kind !== 'told') return { address, answer: last }
+    if (last.value === null) return { address, answer: { kind: 'told', value: null } }
+    const sample = last.value
+    const { beans, isInProgress, lastTxid, epoch, reportsLeaseProbes = false } = sample
+    const jmx = valueOf(beans)
+    // The cached values are still true if the JournalNode has written nothing since.
+    const isIdle = isActive && jmx?.lastWrittenTxid === lastTxid
+    const found: Readonly<Record<JournalFault, boolean>> = {
+      otherCluster: isForeign(sample),
+      diskFull: jmx?.isDiskFull === true,
+      // Every segment begins with a batch, and a JournalNode does not reopen one after its start.
+      restarted: isIdle && isInProgress && jmx.batchCount === 0,
+      newerEpoch: isIdle && epoch > jmx.writerEpoch,
+      outOfSync: isActive && lastTxid < committedTxid && lastTxid === valueOf(first)?.lastTxid,
+    }
+    const faults = (Object.keys(found) as JournalFault[]).filter(fault => found[fault])
+    const isBehind = !found.otherCluster && lastTxid < (txids[0] ?? 0)
+    const unchecked = beans.kind === 'told' ? undefined : beans.why
+    return {
+      address,
+      answer: {
+        kind: 'told',
+        value: { lastTxid, epoch, reportsLeaseProbes, isBehind, faults, unchecked },
+      },
+    }
+  })
+}
+
+function namespacesOf({ beans }: JournalSample): readonly Namespace[] {
+  return valueOf(beans)?.namespaces ?? []
+}
+
+function hasNamespace(sample: JournalSample, wanted: Namespace): boolean {
+  return namespacesOf(sample).some(
+    ({ clusterId, namespaceId = wanted.namespaceId }) =>
+      clusterId === wanted.clusterId && namespaceId === (wanted.namespaceId ?? namespaceId),
+  )
+}
+
+/** Returns the namespace that a majority of the JournalNodes has, if there is exactly one. */
+function findCommonNamespace(
+  samples: readonly JournalSample[],
+  majority: number,
+): Namespace | undefined {
+  const common = samples
+    .flatMap(namespacesOf)
+    .filter(one => samples.filter(sample => hasNamespace(sample, one)).length >= majority)
+  const ids = new Set(common.map(({ clusterId, namespaceId }) => `${clusterId} ${namespaceId}`))
+  return ids.size === 1 ? common[0] : undefined
+}
+
+export function faultsOf({ answer }: JournalNodeFacts): readonly JournalFault[] {
+  return valueOf(answer)?.faults ?? []
+}
+
+/** True if a JournalNode is unreachable or not formatted. */
+export function isMissing({ answer }: JournalNodeFacts): boolean {
+  return answer.kind === 'silent' || (answer.kind === 'told' && answer.value === null)
+}
+
+export function refusesEdits(node: JournalNodeFacts): boolean {
+  return isMissing(node) || faultsOf(node).some(fault => JOURNAL_FAULTS[fault].refusesEdits)
+}
+
+export function refusesNewWriter(node: JournalNodeFacts): boolean {
+  return isMissing(node) || faultsOf(node).some(fault => JOURNAL_FAULTS[fault].refusesNewWriter)
+}
+
+/** True if the members for which `isOut` is true leave no majority. */
+export function lacksMajority<T>(members: readonly T[], isOut: (member: T) => boolean): boolean {
+  const outCount = members.filter(isOut).length
+  return outCount > 0 && members.length - outCount < majorityOf(members.length)
+}

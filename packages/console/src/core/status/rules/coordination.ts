@@ -1,0 +1,213 @@
+/** Rules for the coordination service. */
+import { majorityOf } from '@baton/journal'
+import { hostOf, isLate, reportOf, valueOf, whyNot } from '../answers.ts'
+import { commandForLog, commandTo } from '../commands.ts'
+import { NO_ANSWER, REFUSED, type CoordinationServerFacts, type NameNodeFacts } from '../facts.ts'
+import { lacksMajority } from '../journal-faults.ts'
+import type { View } from '../view.ts'
+import { adviseRecovery, adviseStarts } from './members.ts'
+import type { Found, Rule } from './rule.ts'
+
+const NEVER_RESTART_ACTIVE =
+  'restart the active NameNode before the service is back: no NameNode could become active again'
+
+/** Returns the NameNodes whose controllers report that they take part in the election. */
+function listParticipants({ nameNodes }: View): readonly NameNodeFacts[] {
+  return nameNodes.filter(({ controller }) => {
+    const report = reportOf(controller)
+    const isIn = report?.role === 'active' || report?.role === 'standby'
+    return isIn && report.session.state === 'connected'
+  })
+}
+
+/**
+ * True if the controllers seem to use other ZooKeeper servers, or another parent znode, than the
+ * configuration on this host names.
+ */
+function usesOtherEnsemble(view: View): boolean {
+  const { election, electionState: asked, coordinationServers } = view
+  const isMissed =
+    election?.kind === 'silent'
+      ? coordinationServers.every(({ answer }) => answer.kind === 'silent' && !isLate(answer))
+      : asked?.isFormatted === false
+  return isMissed && listParticipants(view).length > 0
+}
+
+function isServing({ answer, isDiskFull }: CoordinationServerFacts): boolean {
+  const mode = valueOf(answer)?.mode
+  return mode !== undefined && mode !== 'read-only' && isDiskFull !== true
+}
+
+/** True if a server certainly takes no part. One that answers too late may well be working. */
+function isOut(server: CoordinationServerFacts): boolean {
+  const { answer } = server
+  return whyNot(answer) === REFUSED || (answer.kind === 'told' && !isServing(server))
+}
+
+/** True if no write can be committed, and full disks are among the reasons. */
+function isBlockedByDisks({ coordinationServers }: View): boolean {
+  const voters = coordinationServers.filter(({ answer }) => valueOf(answer)?.mode !== 'observer')
+  const isUseless = (server: CoordinationServerFacts): boolean =>
+    isOut(server) || server.answer.kind === 'silent'
+  return voters.some(({ isDiskFull }) => isDiskFull) && lacksMajority(voters, isUseless)
+}
+
+/** True if the election could not be read in time, though servers or controllers say that it works. */
+function isOnlySlow(view: View): boolean {
+  const { election, coordinationServers: servers } = view
+  if (election?.kind !== 'silent' || usesOtherEnsemble(view) || isBlockedByDisks(view)) return false
+  const seemsToWork = servers.some(isServing) || listParticipants(view).length > 0
+  return seemsToWork && !lacksMajority(servers, isOut)
+}
+
+function lostService(view: View): Found {
+  const { active, election, coordinationServers: servers } = view
+  const count = `${servers.filter(isServing).length} of ${servers.length} servers are serving`
+  const so =
+    active.length > 0
+      ? 'The active NameNode keeps working, but cannot be replaced'
+      : 'Until a majority is serving, no NameNode becomes active'
+  return {
+    about: 'coordination service',
+    why: `${election && whyNot(election)}; ${count}. ${so}`,
+    remedy: adviseOnLostService(view),
+    gist: `the coordination service ${lacksMajority(servers, isOut) ? 'is down' : 'does not answer'}`,
+    ...(active.length > 0 && { never: NEVER_RESTART_ACTIVE }),
+  }
+}
+
+function adviseOnLostService(view: View): string {
+  const { coordinationServers: servers } = view
+  const missing = servers.filter(({ answer }) => answer.kind === 'silent')
+  if (missing.length > 0) return adviseStarts(view, 'server', missing, 'start the missing servers')
+  const blank = servers.filter(({ isBlank }) => isBlank)
+  const keptCount = servers.length - blank.length
+  const neededCount = majorityOf(servers.length) - keptCount
+  if (keptCount === 0 || neededCount <= 0) {
+    return `their logs say why they find no leader: ${commandForLog(view, 'server')}`
+  }
+  const hostsOf = (list: readonly CoordinationServerFacts[]): string =>
+    list.map(({ address }) => hostOf(address)).join(', ')
+  return (
+    `the servers on ${hostsOf(blank)} have lost their data. If their disks are only not mounted, mount them.` +
+    ` Otherwise give up the writes that only they had: create the file initialize in dataDir on ${hostsOf(blank.slice(0, neededCount))},` +
+    ` as the server's user, then ${commandTo(view, 'restart', 'server')} there ("Lost majority" in deploy/backup.md)`
+  )
+}
+
+export const LOST_COORDINATION_RULES: readonly Rule[] = [
+  {
+    name: 'coordination-down',
+    severity: 'error',
+    find: view => {
+      const { election, coordinationServers: servers } = view
+      if (election?.kind !== 'silent' || usesOtherEnsemble(view) || isOnlySlow(view)) return []
+      const allAnswer = servers.every(({ answer }) => answer.kind !== 'silent')
+      return allAnswer && isBlockedByDisks(view) ? [] : [lostService(view)]
+    },
+  },
+  {
+    name: 'coordination-disk-full',
+    severity: view => (isBlockedByDisks(view) ? 'error' : 'warning'),
+    find: view =>
+      view.coordinationServers
+        .filter(({ isDiskFull }) => isDiskFull)
+        .map(({ address }) => ({
+          about: address,
+          why: 'this coordination server has a full disk, so it cannot store the writes that a failover needs',
+          remedy: `on ${hostOf(address)}: free some space on the disks of dataDir and dataLogDir. The server then continues by itself`,
+          never: 'delete its newest snapshot or txn logs by hand',
+          ...(isBlockedByDisks(view) && { gist: `the disk of ${address} is full` }),
+        })),
+  },
+  {
+    name: 'coordination-slow',
+    severity: 'unclear',
+    find: view => {
+      if (!isOnlySlow(view)) return []
+      const why = `it seems to work, but the lock could not be read: ${NO_ANSWER}`
+      const remedy = `check again. If nothing has changed, the servers or this host are overloaded, or a firewall is in the way: ${commandForLog(view, 'server')} on the servers`
+      const gist = 'no answer from the coordination service'
+      return [{ about: 'coordination service', why, remedy, gist }]
+    },
+  },
+  {
+    name: 'not-formatted',
+    severity: 'error',
+    find: view => {
+      const { electionState: election, nameservice, nameNodes } = view
+      if (election?.isFormatted !== false || usesOtherEnsemble(view)) return []
+      const about = 'coordination service'
+      const gist = 'the znode of the controllers is missing'
+      // A controller waits for the election's parent znode only if it has used that znode before.
+      // So in this case ZooKeeper has lost the znode, and the configured path is not wrong.
+      if (nameNodes.some(({ controller }) => reportOf(controller)?.task === 'awaitParent')) {
+        const why = `it has lost the znode of the controllers of ${nameservice}. No failover is possible until it is created again`
+        const remedy = 'baton zkfc -formatZK on one host: the controllers continue by themselves'
+        return [{ about, why, remedy, gist }]
+      }
+      const why = `it has no znode for the controllers of ${nameservice}`
+      const remedy =
+        'if the nameservice is new: baton zkfc -formatZK. Otherwise its name, ha.zookeeper.quorum or' +
+        ' ha.zookeeper.parent-znode is misspelt: correct it, and do not format'
+      return [{ about, why, remedy, gist }]
+    },
+  },
+]
+
+export const COORDINATION_SERVER_RULES: readonly Rule[] = [
+  {
+    name: 'wrong-coordination',
+    severity: 'warning',
+    find: view => {
+      if (!usesOtherEnsemble(view)) return []
+      const [participant] = listParticipants(view)
+      const servers = view.coordinationServers.map(({ address }) => address).join(', ')
+      const what =
+        view.electionState === undefined
+          ? 'no server answers'
+          : "the controllers' znode does not exist"
+      const why = `the configuration of this host names ${servers}, where ${what}. The controllers are working, so they must use different settings`
+      const remedy =
+        'do not start or format anything. Correct ha.zookeeper.quorum or ha.zookeeper.parent-znode in' +
+        ` core-site.xml of this host: the file of ${participant?.host} is correct`
+      return [{ about: 'coordination service', why, remedy }]
+    },
+  },
+  {
+    name: 'coordination-server-down',
+    severity: 'warning',
+    find: view => {
+      if (view.election?.kind === 'silent' && !isOnlySlow(view)) return []
+      return view.coordinationServers.flatMap(member => {
+        const { address, answer, isDiskFull, isBlank } = member
+        if (answer.kind === 'silent') {
+          const why = `this coordination server is missing: ${answer.why}`
+          return [{ about: address, why, remedy: adviseRecovery(view, 'server', member) }]
+        }
+        if (valueOf(answer) !== null || isDiskFull === true) return []
+        const why = `this coordination server is running, but has ${isBlank ? 'no data and ' : ''}no leader`
+        const remedy = `if that lasts, its log says why: ${commandForLog(view, 'server')} on ${hostOf(address)}`
+        return [{ about: address, why, remedy }]
+      })
+    },
+  },
+  {
+    name: 'quorum-out-of-date',
+    // A member that `ha.zookeeper.quorum` omits is only a notice, because operators may leave out
+    // observers on purpose. A listed server that is no longer a member is a warning.
+    severity: ({ staleQuorum }) => (staleQuorum?.removed.length ? 'warning' : 'notice'),
+    find: ({ staleQuorum, coordinationServers }) => {
+      const { removed = [], added = [], chroot = '' } = staleQuorum ?? {}
+      const faults = [
+        ...(removed.length === 0 ? [] : [`still names ${removed.join(', ')}`]),
+        ...(added.length === 0 ? [] : [`lacks ${added.join(', ')}`]),
+      ]
+      if (faults.length === 0) return []
+      const why = `the list of servers was changed, and the configuration of this host ${faults.join(' and ')}`
+      const members = coordinationServers.map(({ address }) => address).join(',')
+      const remedy = `set ha.zookeeper.quorum to ${members}${chroot} in core-site.xml of all hosts, then restart the controllers one after the other. This is not urgent: Baton's controllers already use the new list`
+      return [{ about: 'coordination service', why, remedy }]
+    },
+  },
+]

@@ -1,0 +1,212 @@
+/** Rules for the JournalNodes. `journal-faults.ts` decides which of them count for a majority. */
+import { hostOf, isLate, valueOf, whyNot } from '../answers.ts'
+import { commandTo } from '../commands.ts'
+import { startCommandFor } from '../facts.ts'
+import type { JournalFault, JournalNodeFacts, NameNodeFacts } from '../facts.ts'
+import { faultsOf, isMissing, JOURNAL_FAULTS, lacksMajority } from '../journal-faults.ts'
+import { refusesEdits, refusesNewWriter } from '../journal-faults.ts'
+import { isJournalUnsure, type View } from '../view.ts'
+import { adviseRecovery, adviseStarts } from './members.ts'
+import type { Found, Rule } from './rule.ts'
+
+const ABOUT = 'JournalNodes'
+const ROLL = 'hdfs dfsadmin -rollEdits'
+
+export const LOST_JOURNAL_RULES: readonly Rule[] = [
+  {
+    name: 'journal-majority',
+    // Without a majority of the JournalNodes, the active NameNode cannot write edits, and it exits
+    // when it tries.
+    severity: 'critical',
+    find: view => (view.isJournalLost && !needsOnlyNewWriter(view) ? [lostMajority(view)] : []),
+  },
+  {
+    name: 'journal-out-of-sync',
+    severity: 'critical',
+    find: view =>
+      (needsOnlyNewWriter(view) ? view.active.slice(0, 1) : []).map(active => ({
+        about: ABOUT,
+        why: `too few accept the edits of ${active.id}, so it shuts down at its next write${nameFaults(view)}`,
+        remedy: adviseNewWriter(view, active),
+      })),
+  },
+  {
+    name: 'journal-refuses-writer',
+    severity: 'error',
+    find: view => {
+      const { journalNodes = [], isJournalLost, isNewWriterRefused } = view
+      if (isJournalLost || !isNewWriterRefused) return []
+      const count = journalNodes.filter(node => !refusesNewWriter(node)).length
+      const gist = `${count} of ${journalNodes.length} JournalNodes would accept a new writer`
+      const why = `${gist}, but a NameNode needs a majority to become active${nameFaults(view)}`
+      return [{ about: ABOUT, why, remedy: adviseOnMajority(view), gist }]
+    },
+  },
+]
+
+export const JOURNAL_NODE_RULES: readonly Rule[] = [
+  {
+    name: 'journalnode-down',
+    severity: 'warning',
+    find: view => {
+      const { journalNodes = [], isJournalLost, isNewWriterRefused } = view
+      if (isJournalLost || isNewWriterRefused) return []
+      return journalNodes.filter(isMissing).map(member => {
+        const { address, answer } = member
+        const isBlank = answer.kind === 'told'
+        return {
+          about: address,
+          why: `this JournalNode is missing: ${isBlank ? 'it has no data yet' : whyNot(answer)}`,
+          remedy: isBlank
+            ? 'do not format it: it copies everything from the others. baton journal ls says what it waits for'
+            : adviseRecovery(view, 'journalnode', member),
+        }
+      })
+    },
+  },
+  {
+    name: 'journalnode-disk-full',
+    severity: 'warning',
+    find: view =>
+      withFault(view, 'diskFull').map(({ address }) => ({
+        about: address,
+        why: `this JournalNode ${JOURNAL_FAULTS.diskFull.text}, so it cannot begin a segment or accept a new writer`,
+        remedy: `on ${hostOf(address)}: free some space on the disk of dfs.journalnode.edits.dir`,
+        never: 'delete files of the journal by hand: a NameNode may still need those edits',
+      })),
+  },
+  {
+    name: 'journalnode-other-cluster',
+    severity: 'warning',
+    find: view =>
+      withFault(view, 'otherCluster').map(node => ({
+        about: node.address,
+        why: `this JournalNode ${JOURNAL_FAULTS.otherCluster.text}, so it would refuse a NameNode that takes over`,
+        remedy: adviseOnOtherCluster(view, node),
+        never: 'use hdfs namenode -format or -initializeSharedEdits: they erase all JournalNodes',
+      })),
+  },
+  {
+    name: 'journalnode-restarted',
+    severity: 'warning',
+    find: view =>
+      (view.isJournalLost ? [] : withFault(view, 'restarted')).map(({ address }) => ({
+        about: address,
+        why: `this JournalNode ${JOURNAL_FAULTS.restarted.text}, so it accepts no edits until the next segment begins`,
+        remedy: mayRoll(view)
+          ? `begin a new segment with ${ROLL}, or wait up to two minutes for the standby to do so`
+          : 'wait: a new segment begins within two minutes, once a NameNode is active and out of safe mode',
+        never: 'restart another JournalNode before that: the active NameNode would shut down',
+      })),
+  },
+  {
+    name: 'journalnode-behind',
+    severity: 'warning',
+    find: view =>
+      (view.isJournalLost ? [] : (view.journalNodes ?? [])).flatMap(node => {
+        const [fault = valueOf(node.answer)?.isBehind ? 'outOfSync' : undefined] = faultsOf(node)
+        if (fault !== 'outOfSync' && fault !== 'newerEpoch') return []
+        const now = mayRoll(view) ? `, or at once after ${ROLL}` : ''
+        return {
+          about: node.address,
+          why: `this JournalNode ${JOURNAL_FAULTS[fault].text}`,
+          remedy: `the NameNode writes to it again from the next segment on, within two minutes${now}. If it stays behind, check its log and whether its disk is full`,
+        }
+      }),
+  },
+]
+
+/** Returns the JournalNodes whose first fault is `fault`. Other faults wait until it is corrected. */
+function withFault({ journalNodes = [] }: View, fault: JournalFault): readonly JournalNodeFacts[] {
+  return journalNodes.filter(node => faultsOf(node)[0] === fault)
+}
+
+/** A roll writes an edit, so it would end a NameNode that has lost the majority. Safe mode refuses it. */
+function mayRoll({ active, isJournalLost }: View): boolean {
+  return !isJournalLost && active.some(({ safeMode }) => (valueOf(safeMode) ?? '') === '')
+}
+
+/** True if the active NameNode cannot write, though all that the JournalNodes need is a new writer. */
+function needsOnlyNewWriter(view: View): boolean {
+  const { journalNodes = [], isJournalLost, isNewWriterRefused } = view
+  const allAnswer = journalNodes.every(({ answer }) => answer.kind !== 'silent')
+  return isJournalLost && !isNewWriterRefused && allAnswer
+}
+
+function nameFaults({ journalNodes = [] }: View): string {
+  const named = journalNodes.flatMap(node =>
+    faultsOf(node)
+      .slice(0, 1)
+      .map(fault => `${node.address} ${JOURNAL_FAULTS[fault].text}`),
+  )
+  return named.length === 0 ? '' : `. ${named.join('; ')}`
+}
+
+function lostMajority(view: View): Found {
+  const { active, journalNodes = [] } = view
+  const isOut = active.length > 0 ? refusesEdits : refusesNewWriter
+  const count = `${journalNodes.filter(node => !isOut(node)).length} of ${journalNodes.length}`
+  const lateCount = journalNodes.filter(({ answer }) => isLate(answer)).length
+  const isUnsure = isJournalUnsure(view)
+  const so =
+    active.length === 0
+      ? 'without it no NameNode becomes active'
+      : `${isUnsure ? 'without it ' : ''}the active NameNode shuts down at its next write${view.isNewWriterRefused ? ', and no other can take over' : ''}`
+  return {
+    about: ABOUT,
+    why: `${count} are ${isUnsure ? 'known to be ' : ''}available, but a majority is needed: ${so}${nameFaults(view)}`,
+    remedy: adviseOnMajority(view),
+    ...(view.isNewWriterRefused && {
+      gist: isUnsure
+        ? `no answer from ${lateCount} of ${journalNodes.length} JournalNodes`
+        : `${count} JournalNodes are available`,
+    }),
+    ...(active.length > 0 &&
+      view.isNewWriterRefused && {
+        never:
+          'use haadmin -failover before that: the old and the new active NameNode both' +
+          ' need that majority, and both would shut down',
+      }),
+  }
+}
+
+function adviseOnMajority(view: View): string {
+  const { journalNodes = [] } = view
+  const silent = journalNodes.filter(({ answer }) => answer.kind === 'silent')
+  if (silent.length > 0) return adviseStarts(view, 'journalnode', silent, 'start them')
+  if (!lacksMajority(journalNodes, isMissing))
+    return 'correct the JournalNodes that are named below'
+  return (
+    'they are running, but have no data. In a new cluster: hdfs namenode -format. Otherwise their disks' +
+    ' were lost, or dfs.journalnode.edits.dir names another directory: do not format'
+  )
+}
+
+/** The active NameNode cannot be kept, because it has to write an edit to begin a new segment. */
+function adviseNewWriter(view: View, active: NameNodeFacts): string {
+  const { candidates, election } = view
+  const [next] = candidates
+  if (next === undefined) {
+    return 'correct the problems below, so that a standby can take over'
+  }
+  const how =
+    election === undefined
+      ? `baton haadmin -failover ${active.id} ${next.id}`
+      : `on ${active.host}, kill its process (kill -9), then ${startCommandFor(active)}`
+  return `let ${next.id} take over and begin a new segment: ${how}`
+}
+
+function adviseOnOtherCluster(view: View, node: JournalNodeFacts): string {
+  const { journalNodes = [] } = view
+  const key = 'dfs.namenode.shared.edits.dir'
+  if (lacksMajority(journalNodes, one => faultsOf(one).includes('otherCluster'))) {
+    return `do not move any files. Check that ${key} and dfs.journalnode.edits.dir are those of this cluster`
+  }
+  if (lacksMajority(journalNodes, one => one === node || refusesEdits(one))) {
+    return 'first correct the other JournalNodes, because there is no majority without this one'
+  }
+  return (
+    `if it serves that other cluster, correct ${key}. Otherwise, on ${hostOf(node.address)}: move the directory of the journal out of` +
+    ` dfs.journalnode.edits.dir, then ${commandTo(view, 'restart', 'journalnode')}. Baton's JournalNode then copies everything from the others`
+  )
+}

@@ -1,0 +1,39 @@
+/** Reads the values of a journal that only the JournalNode's `/jmx` has. */
+import type { HttpAccess } from '@baton/runtime'
+import type { JournalBeans, Namespace } from '../core/status/journal-faults.ts'
+import { NotInAnswer } from './answer-of.ts'
+import { askBean } from './ask-bean.ts'
+
+export async function askJournalBeans(
+  access: HttpAccess,
+  web: string,
+  journalId: string,
+): Promise<JournalBeans> {
+  const ask = (name: string): ReturnType<typeof askBean> =>
+    askBean(access, web, `qry=${encodeURIComponent(`Hadoop:service=JournalNode,name=${name}`)}`)
+  const [info, journal] = await Promise.all([ask('JournalNodeInfo'), ask(`Journal-${journalId}`)])
+  const numberOf = (name: string): number => {
+    const value = journal[name]
+    if (typeof value !== 'number') throw new NotInAnswer(`its metrics do not include ${name}`)
+    return value
+  }
+  return {
+    namespaces: namespacesIn(info),
+    lastWrittenTxid: numberOf('LastWrittenTxId'),
+    batchCount: numberOf('BatchesWritten'),
+    writerEpoch: numberOf('LastWriterEpoch'),
+    isDiskFull: journal['DiskFull'] === 1,
+  }
+}
+
+/** Older releases of Hadoop lack `StorageInfos` (HDFS-16461), and still older ones `ClusterIds`. */
+function namespacesIn(info: Readonly<Record<string, unknown>>): readonly Namespace[] {
+  const list = (name: string): readonly string[] => [info[name] ?? []].flat().map(String)
+  const whole = list('StorageInfos').flatMap(text => {
+    const clusterId = /ClusterId=([^,}]+)/.exec(text)?.[1]
+    const namespaceId = Number(/NamespaceId=(-?\d+)/.exec(text)?.[1] ?? 0)
+    return clusterId === undefined || namespaceId === 0 ? [] : { clusterId, namespaceId }
+  })
+  if (whole.length > 0) return whole
+  return list('ClusterIds').map(clusterId => ({ clusterId, namespaceId: undefined }))
+}

@@ -1,0 +1,65 @@
+import { expect, test } from 'vitest'
+import { adviseOnUnit, commandTo } from '../core/status/commands.ts'
+import { REFUSED } from '../core/status/facts.ts'
+import { readHostSetup } from './host-setup.ts'
+
+const unit = (name, more = '') =>
+  `Id=${name}.service\nLoadState=loaded\n${more.replaceAll(' ', '\n')}`
+const STOPPED = 'ActiveState=inactive SubState=dead NRestarts=0'
+const LOOPS = 'ActiveState=activating SubState=auto-restart NRestarts=9'
+const LOG = '{"level":"error","msg":"cannot start","error":"no myid"}\n{"level":"info","msg":"bye"}'
+
+test.each([
+  ['has no systemd', 'namenode', [], 'hdfs --daemon start namenode'],
+  ['has no systemd for the controller', 'zkfc', [], /^hdfs --daemon start zkfc/],
+  [
+    'has a unit for the NameNode',
+    'namenode',
+    [unit('hdfs-namenode', STOPPED)],
+    'systemctl start hdfs-namenode',
+  ],
+  [
+    'has one only for a SecondaryNameNode',
+    'namenode',
+    [unit('hdfs-secondarynamenode', STOPPED)],
+    /^hdfs --daemon/,
+  ],
+  [
+    'uses an init script',
+    'namenode',
+    [unit('namenode', 'ActiveState=active SubState=exited RemainAfterExit=yes')],
+    'systemctl restart namenode',
+  ],
+  [
+    "still runs Java's controller",
+    'zkfc',
+    [unit('baton-zkfc', STOPPED), unit('hdfs-zkfc', `${STOPPED} UnitFileState=enabled`)],
+    'systemctl start hdfs-zkfc',
+  ],
+  [
+    'is starting the daemon',
+    'server',
+    [unit('baton-server', 'ActiveState=activating NRestarts=0')],
+    /^wait: /,
+  ],
+  [
+    'restarts it in a loop',
+    'server',
+    [unit('baton-server', LOOPS)],
+    /^systemd is restarting .* correct this: cannot start: no myid$/,
+  ],
+  [
+    'has given up',
+    'server',
+    [unit('baton-server', 'ActiveState=failed')],
+    /\(cannot start: no myid\), then systemctl start baton-server$/,
+  ],
+])('the advice fits a host that %s', async (_, daemon, units, advice) => {
+  const run = async ([program]) => ({ stdout: program === 'systemctl' ? units.join('\n\n') : LOG })
+  const view = { setup: await readHostSetup({ run }, {}, { [daemon]: 'here' }) }
+  const refused = { kind: 'silent', why: REFUSED }
+  expect(adviseOnUnit(view, daemon, 'here', refused) ?? commandTo(view, 'start', daemon)).toMatch(
+    advice,
+  )
+  expect(adviseOnUnit(view, daemon, 'elsewhere', refused)).toBeUndefined()
+})

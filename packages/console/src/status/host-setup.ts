@@ -1,0 +1,161 @@
+/** Asks systemd how this host runs the daemons, and why a unit has exited. */
+import { isLoopbackOrAny, type Configuration } from '@baton/hadoop'
+import { visibleText, type Exec, type Runtime } from '@baton/runtime'
+import { hostOf } from '../core/status/answers.ts'
+import { ANSWER_WITHIN_MS } from '../core/status/facts.ts'
+import type { Daemon, HostSetup, NameserviceFacts, Unit } from '../core/status/facts.ts'
+import { atMostEvery } from './at-most-every.ts'
+
+export interface HostSetupOptions {
+  readonly runtime: Pick<Runtime, 'clock' | 'exec' | 'network'>
+  readonly conf: Configuration
+  readonly environment: Readonly<Record<string, string | undefined>>
+  /** The IP addresses of this host. */
+  readonly localAddresses: readonly string[]
+}
+
+type Members = Pick<NameserviceFacts, 'nameNodes' | 'coordinationServers' | 'journalNodes'>
+/** For each daemon that runs on this host, the name of the host in its address. */
+type LocalHosts = Readonly<Partial<Record<Daemon, string>>>
+
+const ASKED_EVERY_MS = 2_000
+/** The names of Baton's units, and of those that distributions give the Java daemons. */
+const UNIT_NAMES: Readonly<Record<Daemon, RegExp>> = {
+  server: /^(?:baton-server|zookeeper)/,
+  journalnode: /journalnode/,
+  namenode: /(?:^|[^a-z])namenode/,
+  zkfc: /zkfc/,
+}
+/** A pattern finds only units in use. Baton's are named, so that they are found in any case. */
+const SHOW = [
+  'systemctl',
+  'show',
+  '--all',
+  '--property=Id,LoadState,ActiveState,SubState,UnitFileState,NRestarts,RemainAfterExit',
+  ...['baton-server', 'baton-journalnode', 'baton-zkfc'].map(name => `${name}.service`),
+  ...['*namenode*', '*journalnode*', '*zkfc*', 'zookeeper*'].map(name => `${name}.service`),
+]
+const ERROR_CHARS_MAX = 300
+
+type Properties = Readonly<Record<string, string | undefined>>
+
+/** The returned function resolves with undefined if systemd does not answer in time. */
+export function hostSetupReader(
+  options: HostSetupOptions,
+  members: Members,
+): () => Promise<HostSetup | undefined> {
+  const hosts = findLocalHosts(options, members)
+  return atMostEvery(options.runtime.clock, ASKED_EVERY_MS, async () =>
+    readHostSetup(options.runtime.exec, options.environment, await hosts),
+  )
+}
+
+export async function isThisHost(options: HostSetupOptions, host: string): Promise<boolean> {
+  const ips = await options.runtime.network.resolve(host).catch(() => []) // treated as remote
+  return ips.some(ip => options.localAddresses.includes(ip) || isLoopbackOrAny(ip))
+}
+
+/** If several daemons of one kind are local, the one beside this host's own NameNode counts. */
+async function findLocalHosts(options: HostSetupOptions, members: Members): Promise<LocalHosts> {
+  const { nameNodes, coordinationServers, journalNodes = [] } = members
+  const ownId = options.conf.getTrimmed('dfs.ha.namenode.id')
+  const ownHost = nameNodes.find(({ id }) => id === ownId)?.host
+  const find = async (list: readonly { readonly address: string }[]) => {
+    const hosts = list.map(({ address }) => hostOf(address))
+    const isLocal = await Promise.all(hosts.map(host => isThisHost(options, host)))
+    const local = hosts.filter((_, at) => isLocal[at])
+    return local.length === 1 ? local[0] : local.find(host => host === ownHost)
+  }
+  const [namenode, server, journalnode] = await Promise.all(
+    [nameNodes, coordinationServers, journalNodes].map(find),
+  )
+  return {
+    ...(namenode && { namenode, zkfc: namenode }),
+    ...(server && { server }),
+    ...(journalnode && { journalnode }),
+  }
+}
+
+export async function readHostSetup(
+  exec: Exec,
+  environment: HostSetupOptions['environment'],
+  hosts: LocalHosts,
+): Promise<HostSetup | undefined> {
+  const env = { PATH: environment['PATH'] ?? '/usr/bin:/bin', LC_ALL: 'C' }
+  const run = (command: readonly string[]): ReturnType<Exec['run']> =>
+    exec.run(command, { env, timeoutMs: ANSWER_WITHIN_MS })
+  const { stdout, timedOut } = await run(SHOW)
+  if (timedOut) return undefined
+  const loaded = stdout
+    .split('\n\n')
+    .map((block): Properties => Object.fromEntries(block.split('\n').map(line => line.split('='))))
+    .filter(({ LoadState }) => LoadState === 'loaded')
+    .sort((a, b) => rankUse(b) - rankUse(a))
+  const units: Partial<Record<Daemon, Unit>> = {}
+  for (const daemon of Object.keys(UNIT_NAMES) as Daemon[]) {
+    const found = loaded.find(({ Id = '' }) => UNIT_NAMES[daemon].test(Id))
+    if (found === undefined) continue
+    const { Id = '', RemainAfterExit } = found
+    const state = stateOf(found)
+    // The field leaves out systemd's own lines about the unit.
+    const journal = [
+      'journalctl',
+      `_SYSTEMD_UNIT=${Id}`,
+      '--since=-10min',
+      '-n',
+      '30',
+      '-qo',
+      'cat',
+    ]
+    const hasExited = state === 'restarting' || state === 'failed'
+    units[daemon] = {
+      name: Id.replace(/\.service$/, ''),
+      host: hosts[daemon],
+      state,
+      staysActive: RemainAfterExit === 'yes',
+      lastError: hasExited ? findLastError((await run(journal)).stdout, daemon) : '',
+    }
+  }
+  return { units, isWithoutSystemd: loaded.length === 0 && Object.keys(hosts).length > 0 }
+}
+
+/** If a daemon has both Baton's unit and Java's, the one that runs or is enabled counts. */
+function rankUse({ ActiveState, UnitFileState }: Properties): number {
+  const isRunning = ActiveState !== 'inactive' && ActiveState !== 'failed'
+  return Number(isRunning) * 2 + Number(UnitFileState === 'enabled')
+}
+
+function stateOf({ ActiveState, SubState = '', NRestarts = '0' }: Properties): Unit['state'] {
+  if (ActiveState === 'failed') return 'failed'
+  if (SubState.startsWith('auto-restart')) return 'restarting'
+  if (SubState === 'exited' || (ActiveState !== 'active' && ActiveState !== 'activating')) {
+    return 'stopped'
+  }
+  return NRestarts === '0' ? 'starting' : 'restarting'
+}
+
+/**
+ * Finds the last error in a unit's output. Baton's daemons log JSON, and print an error that ends
+ * their start as plain text. Of a NameNode's lines, only those that name an error count.
+ */
+function findLastError(output: string, daemon: Daemon): string {
+  // An indented line continues the message before it.
+  const lines = output.replaceAll(/\n[ \t]+/g, ' ').split('\n')
+  const errors = lines.flatMap(line => {
+    if (line.startsWith('{')) return errorInJson(line)
+    const isError = daemon === 'namenode' ? /ERROR|FATAL|Exception/.test(line) : line !== ''
+    return isError && !/ (?:INFO|WARN) /.test(line) ? line : []
+  })
+  return visibleText(errors.at(-1) ?? '').slice(0, ERROR_CHARS_MAX)
+}
+
+function errorInJson(line: string): readonly string[] {
+  try {
+    const { level, msg, error } = JSON.parse(line) as Readonly<Record<string, unknown>>
+    if (level !== 'error' && level !== 'fatal') return []
+    return [[msg, error].filter(part => typeof part === 'string').join(': ')]
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error
+    return [] // The journal splits a very long line.
+  }
+}
