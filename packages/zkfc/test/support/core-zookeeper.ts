@@ -60,7 +60,7 @@ export class CoreZooKeeper {
     const world = this.#world
     this.#link = undefined
     world.later(() => {
-      const session = world.core.elector.session.state
+      const session = world.core.session.state
       if (session.handle !== handle || session.link !== 'connecting') return
       const id = (this.#lastSession += 1n)
       this.#alive.add(id)
