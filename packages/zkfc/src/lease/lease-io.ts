@@ -51,7 +51,7 @@ const RELOAD_MS = 5000
  */
 const PREPARE_MS_MAX = 1000
 
-/** Performs the I/O for `core/lease-keeper.ts`: requests, signals and the lease file. */
+/** Performs the I/O for `core/lease/lease-keeper.ts`: requests, signals and the lease file. */
 export class LeaseIo {
   readonly #options: LeaseIoOptions
   readonly #core: LeaseKeeper

@@ -130,9 +130,11 @@ export class ActiveProcess {
 
   #ask(): void {
     const { proof, identity } = this.state
-    if (proof === null || identity === null) return
-    proof.waiting = this.#context.nextId()
+    if (proof === null) return
     proof.retryMs = Infinity
+    // A NameNode has answered on a new connection, so the check ends unproven at its time limit.
+    if (identity === null) return
+    proof.waiting = this.#context.nextId()
     this.#context.emit({ kind: 'proveGone', id: proof.waiting, identity })
   }
 
