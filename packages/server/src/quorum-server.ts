@@ -36,8 +36,9 @@ import { QuorumPeer } from './zab/quorum-peer.ts'
 import { QuorumWatch } from './zab/quorum-watch.ts'
 import { clientPlace, samePlace } from './core/membership/client-place.ts'
 import type { ClientPlace } from './core/membership/client-place.ts'
+import type { MembershipUpdate } from './core/membership/reconfig-log.ts'
 import { reportedMembership } from './core/membership/reconfiguration.ts'
-import { MembershipTracker, type MembershipTrackerOptions } from './core/membership/server-lists.ts'
+import { MembershipTracker, replacesOwn } from './core/membership/membership-tracker.ts'
 import { TreeComparison } from './zab/tree-comparison.ts'
 
 interface QuorumOptions extends OpenedOptions {
@@ -156,11 +157,9 @@ export class EnsembleMember {
     })
     this.#serving = this.#driver.serving
     const { changed } = parts
-    const keep: MembershipTrackerOptions['keep'] = (list, as) =>
-      void changed.save(list, as).catch((error: Error) => this.#driver.fail(error))
     const { clock, random } = runtime
     const { reconfigEnabled } = config
-    const options = { quorum, reconfigEnabled, served, changed, keep, random }
+    const options = { quorum, reconfigEnabled, served, changed, random }
     const lists = new MembershipTracker(options, clock.now())
     this.#lists = lists
     this.#clientPlace = clientPlace(config, lists.own, quorum.myId)
@@ -188,7 +187,11 @@ export class EnsembleMember {
       served,
       founding: parts.founding,
       lists,
-      onMembershipChanged: () => {
+      applyMembership: (updates: readonly MembershipUpdate[]) => {
+        for (const { toSave } of updates) {
+          void changed.save(toSave).catch((error: Error) => this.#driver.fail(error))
+        }
+        if (!replacesOwn(updates)) return
         this.#peer.onMembershipChanged()
         void network.onMembershipChanged()
         void this.#moveClients()

@@ -9,8 +9,9 @@ import {
   sameQuorums,
 } from '../../../packages/server/src/core/membership/quorum-verifier.ts'
 import type { QuorumVerifier } from '../../../packages/server/src/core/membership/quorum-verifier.ts'
-import { jointMemberships } from '../../../packages/server/src/core/membership/served-lists.ts'
-import { MembershipTracker } from '../../../packages/server/src/core/membership/server-lists.ts'
+import { jointMemberships } from '../../../packages/server/src/core/membership/served-memberships.ts'
+import { MembershipTracker } from '../../../packages/server/src/core/membership/membership-tracker.ts'
+import type { MembershipUpdate } from '../../../packages/server/src/core/membership/reconfig-log.ts'
 import type { LeaderState } from '../../../packages/server/src/core/zab/leader-state.ts'
 import { lastZxidOf } from './entries.ts'
 import { ZabProblem } from './zab-state.ts'
@@ -132,7 +133,7 @@ export class ZabLists {
 
   /**
    * Creates the real `MembershipTracker`, which tracks a server's quorum configurations, from the
-   * model state `server`. When the tracker saves something to disk, it updates `server` instead.
+   * model state `server`.
    */
   knownTo(server: ZabServer, sid: number): MembershipTracker {
     const { served, current, log, unsynced } = server
@@ -143,27 +144,26 @@ export class ZabLists {
       reconfigEnabled: true,
       served: { path: '', lists: { epoch: served.epoch, lists: this.of(served.lists) } },
       changed: {
-        get list() {
-          return kept(server.changed)
-        },
-        get previous() {
-          return kept(server.previous)
-        },
+        list: kept(server.changed),
+        previous: kept(server.previous),
         // The configuration from the last `reconfig` stays in force until zoo.cfg is edited. The
         // model never combines edits of zoo.cfg with `reconfig`, so this value is always true.
         isInForce: true,
-      },
-      keep: (list, as) => {
-        if (as === 'superseded')
-          throw new ZabProblem('it takes the list of zoo.cfg for a newer one')
-        server.previous = server.changed
-        server.changed = this.numberOf(list)
       },
     }
     const lists = new MembershipTracker(options, 0)
     for (const list of server.logged) lists.onLogged(Buffer.from(this.at(list).text))
     lists.recount({ lastLoggedZxid: lastZxidOf([...log, ...unsynced]), currentEpoch: current })
     return lists
+  }
+
+  /** Writes the updates of a `MembershipTracker` to the disk of `server`. */
+  save(server: ZabServer, updates: readonly MembershipUpdate[] = []): void {
+    for (const { toSave } of updates) {
+      if (!toSave.isInForce) throw new ZabProblem('it takes the list of zoo.cfg for a newer one')
+      server.previous = toSave.previous === undefined ? null : this.numberOf(toSave.previous)
+      server.changed = this.numberOf(toSave.list)
+    }
   }
 }
 

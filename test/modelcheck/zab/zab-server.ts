@@ -28,9 +28,9 @@ import type { QuorumVerifier } from '../../../packages/server/src/core/membershi
 import {
   jointMemberships,
   formatMemberships,
-} from '../../../packages/server/src/core/membership/served-lists.ts'
+} from '../../../packages/server/src/core/membership/served-memberships.ts'
 import { epochOf } from '../../../packages/server/src/core/tree/zxid.ts'
-import type { MembershipTracker } from '../../../packages/server/src/core/membership/server-lists.ts'
+import type { MembershipTracker } from '../../../packages/server/src/core/membership/membership-tracker.ts'
 import { lastZxidOf, upTo } from './entries.ts'
 import { newServer, ZabProblem } from './zab-state.ts'
 import type { OnWay, ZabEvent, ZabInput, ZabOptions, ZabOutcome, ZabServer } from './zab-state.ts'
@@ -87,7 +87,10 @@ class Driver implements ZabOutcome {
       case 'stepDown':
         return this.#stepDown()
       case 'hear':
-        return void this.#lists?.adoptFrom(input.from, this.#options.lists.at(input.list).text)
+        return this.#options.lists.save(
+          this.#server,
+          this.#lists?.adoptFrom(input.from, this.#options.lists.at(input.list).text),
+        )
       case 'timeout':
         return this.#step({ kind: 'tick' }, LATE)
       default:
@@ -379,7 +382,8 @@ class Driver implements ZabOutcome {
 
   #onServes(epoch: number, zxid: number): void {
     const { lists } = this.#options
-    this.#lists?.onLeaderServes(lists.at(this.#server.leaderMembership), { epoch, zxid })
+    const led = lists.at(this.#server.leaderMembership)
+    lists.save(this.#server, this.#lists?.onLeaderServes(led, { epoch, zxid }))
   }
 
   #sendToLearner(id: number, packet: OutgoingPacket, snapshot?: Omit<OnWay, 'packet'>): void {
@@ -398,7 +402,7 @@ class Driver implements ZabOutcome {
     }
     server.applied = zxid
     this.events.push({ kind: 'delivered', log: upTo(this.#wholeLog, zxid) })
-    this.#lists?.onCommitted(zxid)
+    this.#options.lists.save(this.#server, this.#lists?.onCommitted(zxid))
   }
 
   /** Sends a learner the history that it lacks, as the real synchronize-learner.ts does. */

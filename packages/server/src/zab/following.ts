@@ -348,7 +348,8 @@ export class Following implements PeerRole {
 
   /** Called when all txns up to `zxid` are committed. */
   #onCommitted(zxid: number): void {
-    if (this.#context.lists.onCommitted(zxid)) this.#context.onMembershipChanged()
+    const updates = this.#context.lists.onCommitted(zxid)
+    if (updates.length > 0) this.#context.applyMembership(updates)
     this.#reconnectIfTypeChanged()
   }
 
@@ -488,10 +489,10 @@ export class Following implements PeerRole {
       },
     })
     serving.serve(this.#proposer)
-    const { lists, onMembershipChanged } = this.#context
+    const { lists, applyMembership } = this.#context
     const list = readQuorumText(this.#leaderMembership) ?? lists.own
     const { sid: leader } = this.#leader
-    if (lists.onLeaderServes(list, { epoch, zxid: committedZxid, leader })) onMembershipChanged()
+    applyMembership(lists.onLeaderServes(list, { epoch, zxid: committedZxid, leader }))
     this.#reconnectIfTypeChanged()
   }
 

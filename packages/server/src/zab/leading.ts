@@ -32,7 +32,7 @@ import { SessionReports } from '../core/zab/session-reports.ts'
 import { Leader } from '../core/zab/leader.ts'
 import type { QuorumVerifier } from '../core/membership/quorum-verifier.ts'
 import type { Ensemble } from '../core/membership/reconfiguration.ts'
-import { jointMemberships } from '../core/membership/served-lists.ts'
+import { jointMemberships } from '../core/membership/served-memberships.ts'
 import { counterOf, epochOf, NO_ZXID, zxidOf } from '../core/tree/zxid.ts'
 import { computeLimitsMs } from './peer-context.ts'
 import type { PeerContext, PeerRole, RoleBegin } from './peer-context.ts'
@@ -410,7 +410,7 @@ export class Leading implements PeerRole {
 
   /** Applies the rest of the history, which is now committed, and starts to accept requests. */
   #serve(epoch: number): void {
-    const { config, log, logger, serving, lists, onMembershipChanged } = this.#context
+    const { config, log, logger, serving, lists, applyMembership } = this.#context
     for (const { header, txn } of log.deliverUpTo(log.lastLoggedZxid)) serving.deliver(header, txn)
     this.#proposer = serving.makeProposer(zxidOf(epoch, 0), {
       name: 'leader',
@@ -421,7 +421,7 @@ export class Leading implements PeerRole {
       onZxidsUsedUp: () => this.#onEnd('the epoch has no zxid left'),
     })
     serving.serve(this.#proposer)
-    if (lists.onLeaderServes(this.#list, { epoch, zxid: log.lastLoggedZxid })) onMembershipChanged()
+    applyMembership(lists.onLeaderServes(this.#list, { epoch, zxid: log.lastLoggedZxid }))
     if (this.#changesMembership) this.#proposer.proposeNoOp()
     if (config.reconfigEnabled && epochOf(lists.own.version) > epoch) {
       logger.warn({ dynamicConfigFile: config.dynamicConfigFile }, MEMBERSHIP_OF_OTHER_DATA)
@@ -446,7 +446,8 @@ export class Leading implements PeerRole {
   }
 
   #onCommitted(zxid: number): void {
-    if (this.#context.lists.onCommitted(zxid)) this.#context.onMembershipChanged()
+    const updates = this.#context.lists.onCommitted(zxid)
+    if (updates.length > 0) this.#context.applyMembership(updates)
   }
 
   #propose(request: Request): void {

@@ -15,9 +15,10 @@ import type { DataTree } from '../core/tree/data-tree.ts'
 import type { History } from '../core/zab/inputs-and-effects.ts'
 import type { QuorumVerifier } from '../core/membership/quorum-verifier.ts'
 import { readQuorumText } from '../core/membership/quorum-text.ts'
+import type { MembershipUpdate } from '../core/membership/reconfig-log.ts'
 import { INITIAL_VERSION, reportedMembership } from '../core/membership/reconfiguration.ts'
 import type { ReplicatedLog } from '../storage/replicated-log.ts'
-import type { MembershipTracker } from '../core/membership/server-lists.ts'
+import type { MembershipTracker } from '../core/membership/membership-tracker.ts'
 import type { TreeComparison } from './tree-comparison.ts'
 
 export interface PeerContext {
@@ -38,8 +39,8 @@ export interface PeerContext {
   readonly served: ServedMembershipsFile
   readonly founding: FoundingFile
   readonly lists: MembershipTracker
-  /** Called after this server has adopted another quorum configuration. */
-  readonly onMembershipChanged: () => void
+  /** Saves the updates that `lists` has returned, and switches to a new quorum configuration. */
+  readonly applyMembership: (updates: readonly MembershipUpdate[]) => void
   readonly serving: ZooKeeperServer
   readonly comparison: TreeComparison
   readonly ownHistory: OwnHistory

@@ -55,7 +55,7 @@ import { Leading } from './leading.ts'
 import type { Advice } from '../core/membership/list-advice.ts'
 import { computeLimitsMs } from './peer-context.ts'
 import type { PeerContext, PeerRole, RoleBegin } from './peer-context.ts'
-import type { MembershipTracker } from '../core/membership/server-lists.ts'
+import type { MembershipTracker } from '../core/membership/membership-tracker.ts'
 
 export interface QuorumPeerOptions {
   readonly context: PeerContext
@@ -149,8 +149,7 @@ export class QuorumPeer {
         if (abstains) this.#abstaining.add(from)
         else this.#abstaining.delete(from)
         const isSettled = message.state !== 'looking' && this.#role === undefined
-        if (isSettled && this.#lists.adoptFrom(from, message.config))
-          this.#context.onMembershipChanged()
+        if (isSettled) this.#context.applyMembership(this.#lists.adoptFrom(from, message.config))
         const heard = { isLooking: message.state === 'looking', hasHistory: hasHistory(message) }
         this.#lists.onNotification(from, { ...message, ...heard })
         this.#hasHeardOfHistory ||= heard.hasHistory

@@ -24,7 +24,7 @@
  * without it. `blank-vote.ts` has the one exception. An observer also abstains, and asks for the
  * leader with NO_VOTE.
  *
- * Quorum configurations may differ during a change (`served-lists.ts`). A server that is in none of
+ * Quorum configurations may differ during a change (`served-memberships.ts`). A server that is in none of
  * our configurations still gets replies. A leader is also joined if a quorum of the leader's own
  * configuration names it, so a new server finds the leader before most new members run. A server
  * that is not a candidate votes for others, starting with the first vote that it receives. A

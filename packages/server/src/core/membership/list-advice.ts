@@ -1,10 +1,10 @@
 /**
  * Log messages that guide an operator through a change of the quorum configuration by rolling
- * restarts. Each says what the state is and what to do next. The rules are in `served-lists.ts`.
+ * restarts. Each says what the state is and what to do next. The rules are in `served-memberships.ts`.
  */
 import { sameQuorums } from './quorum-verifier.ts'
 import type { QuorumVerifier } from './quorum-verifier.ts'
-import { jointMemberships } from './served-lists.ts'
+import { jointMemberships } from './served-memberships.ts'
 
 export interface MembershipView {
   readonly sid: number

@@ -7,7 +7,7 @@ import { hasForeignHistory } from './follower-state.ts'
 import type { FollowerOptions, FollowerState } from './follower-state.ts'
 import { Follower } from './follower.ts'
 import type { FollowerInput } from './inputs-and-effects.ts'
-import { formatMemberships } from '../membership/served-lists.ts'
+import { formatMemberships } from '../membership/served-memberships.ts'
 
 const [THREE, FIVE] = [ensemble(3), ensemble(5)]
 const E4 = zxidOf(4, 7)

@@ -32,7 +32,7 @@ export interface FollowerOptions {
   readonly isFounded: boolean
   /** The lowest zxid that the log can be truncated to (see `AckEpoch`). */
   readonly baseZxid: number
-  /** The quorum configurations under which this server's txns were written (`served-lists.ts`). */
+  /** The quorum configurations under which this server's txns were written (`served-memberships.ts`). */
   readonly historyMemberships: readonly QuorumVerifier[]
   /**
    * The time at which this server's ensemble was first formed. The learner compares this with the

@@ -4,7 +4,7 @@
  *
  * The learner reports its accepted epoch. It saves the leader's larger epoch, and then sends
  * ACKEPOCH with its last zxid. It stores the configurations that the leader counts
- * (`served-lists.ts`), and receives the leader's history by DIFF, TRUNC or SNAP.
+ * (`served-memberships.ts`), and receives the leader's history by DIFF, TRUNC or SNAP.
  *
  * At NEWLEADER it first syncs everything that it has received, then saves the current epoch, and
  * only then sends ACK. ZOOKEEPER-3911, 4643, 4646 and 4785 were each caused by an ACK that came too
@@ -38,7 +38,7 @@ import {
 import type { FollowerOptions, FollowerPhase, FollowerState } from './follower-state.ts'
 import { foundingToKeep, hasForeignFounding } from './founding.ts'
 import type { FollowerEffect, FollowerInput, History } from './inputs-and-effects.ts'
-import { jointMemberships, parseMemberships } from '../membership/served-lists.ts'
+import { jointMemberships, parseMemberships } from '../membership/served-memberships.ts'
 import { counterOf, epochOf, formatZxid, zxidOf } from '../tree/zxid.ts'
 
 export type { FollowerOptions, FollowerState } from './follower-state.ts'

@@ -24,7 +24,7 @@ export type DiskCompletion =
   /** Everything appended up to `zxid` is durable. */
   | { readonly kind: 'logSynced'; readonly zxid: number }
 
-/** Asks the driver to save the quorum configurations durably (see `served-lists.ts`). */
+/** Asks the driver to save the quorum configurations durably (see `served-memberships.ts`). */
 export interface SaveMemberships {
   readonly kind: 'saveMemberships'
   readonly epoch: number

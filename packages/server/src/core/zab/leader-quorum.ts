@@ -1,6 +1,6 @@
 /**
  * Decides whether a leader has enough learners: a quorum of each configuration that counts
- * (`served-lists.ts`).
+ * (`served-memberships.ts`).
  *
  * A learner without an epoch may have lost its disk, if the leader has a history. Its accepted
  * epoch and its last zxid then do not count towards a quorum. The exception is when all voters are
@@ -21,7 +21,7 @@ import { epochOf } from '../tree/zxid.ts'
 import { currentMembership } from './leader-state.ts'
 import type { LeaderOptions, LeaderState, LearnerState } from './leader-state.ts'
 import type { QuorumVerifier } from '../membership/quorum-verifier.ts'
-import { jointMemberships } from '../membership/served-lists.ts'
+import { jointMemberships } from '../membership/served-memberships.ts'
 
 type Condition = (learner: LearnerState) => boolean
 

@@ -6,7 +6,7 @@ export interface LeaderOptions {
   readonly sid: number
   /** This server's quorum configuration when it began to lead. */
   readonly verifier: QuorumVerifier
-  /** The quorum configurations under which the leader's txns were written (`served-lists.ts`). */
+  /** The quorum configurations under which the leader's txns were written (`served-memberships.ts`). */
   readonly historyMemberships: readonly QuorumVerifier[]
   /** The time at which the leader's ensemble was first formed, if known (see `founding.ts`). */
   readonly foundedAtMs?: number | undefined

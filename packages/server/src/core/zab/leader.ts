@@ -11,7 +11,7 @@
  *   it and all earlier proposals are committed.
  *
  * Until the leader serves, it needs a quorum of its own configuration and of every configuration
- * that its history was written under (`served-lists.ts`).
+ * that its history was written under (`served-memberships.ts`).
  *
  * A learner counts towards a quorum only up to its last ACK, and the leader only as far as its own
  * log is synced. A learner that may have lost its disk does not count in discovery
@@ -61,7 +61,7 @@ import type {
   LearnerState,
 } from './leader-state.ts'
 import { OutstandingProposals } from './outstanding-proposals.ts'
-import { withoutVersion } from '../membership/served-lists.ts'
+import { withoutVersion } from '../membership/served-memberships.ts'
 import { counterOf, EPOCH_MAX, epochOf, formatZxid, NO_ZXID, zxidOf } from '../tree/zxid.ts'
 
 export class Leader implements Core<LeaderInput, LeaderEffect> {

@@ -13,7 +13,7 @@
  *
  * The second configuration applies as long as zoo.cfg matches the first. Once an operator edits
  * zoo.cfg, zoo.cfg applies again, and the change is made by restarts
- * (`core/membership/served-lists.ts`).
+ * (`core/membership/served-memberships.ts`).
  *
  * After a second `reconfig`, a third configuration follows: the one that the last change replaced.
  */
@@ -21,7 +21,8 @@ import { readFile, replaceFile } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
 import { configDifference } from '../../core/membership/list-difference.ts'
 import type { QuorumVerifier } from '../../core/membership/quorum-verifier.ts'
-import { parseMemberships, formatMemberships } from '../../core/membership/served-lists.ts'
+import { parseMemberships, formatMemberships } from '../../core/membership/served-memberships.ts'
+import type { MembershipUpdate } from '../../core/membership/reconfig-log.ts'
 import { VERSION_DIRECTORY } from '../files/data-files.ts'
 import type { FullDisk } from '../files/full-disk.ts'
 import { DamageError } from '../files/persistence-error.ts'
@@ -94,17 +95,12 @@ export class ChangedMembershipFile {
     return configDifference(before.text, configured.text) === undefined
   }
 
-  /**
-   * Stores a quorum configuration. If `as` is `inForce`, the configuration applies until zoo.cfg is
-   * edited. If `as` is `superseded`, it does not apply, because the current zoo.cfg is already
-   * newer. Saves run in order, and the file is durable when the promise resolves.
-   */
-  save(list: QuorumVerifier, as: 'inForce' | 'superseded'): Promise<void> {
-    const before = as === 'inForce' ? this.#configured : list
-    if (list !== this.#list) this.#previous = this.#list
-    this.#before = before
-    this.#list = list
-    const lists = [before, list, this.#previous].filter(one => one !== undefined)
+  /** Replaces the file. Saves run in order, and the file is durable when the promise resolves. */
+  save({ list, previous, isInForce }: MembershipUpdate['toSave']): Promise<void> {
+    // A first configuration that differs from zoo.cfg says that zoo.cfg is newer than `list`.
+    const before = isInForce ? this.#configured : list
+    ;[this.#before, this.#list, this.#previous] = [before, list, previous]
+    const lists = [before, list, previous].filter(one => one !== undefined)
     const text = `${formatMemberships(lists)}\n`
     const write = (): Promise<void> => replaceFile(this.#disk, this.path, Buffer.from(text))
     // Retry while the disk is full. The change cannot be lost meanwhile, because the `reconfig` txn

@@ -1,6 +1,6 @@
 /**
  * The file `lastServers`, which stores the quorum configurations that this data was written under
- * (`core/membership/served-lists.ts`). It lies beside the epoch files:
+ * (`core/membership/served-memberships.ts`). It lies beside the epoch files:
  *
  *   epoch=5
  *   server.1=zk1:2888:3888:participant
@@ -19,8 +19,8 @@ import {
   NO_MEMBERSHIPS,
   parseMemberships,
   formatMemberships,
-} from '../../core/membership/served-lists.ts'
-import type { ServedMemberships } from '../../core/membership/served-lists.ts'
+} from '../../core/membership/served-memberships.ts'
+import type { ServedMemberships } from '../../core/membership/served-memberships.ts'
 import { removeDurably, VERSION_DIRECTORY } from '../files/data-files.ts'
 import { DamageError } from '../files/persistence-error.ts'
 

@@ -7,7 +7,7 @@ import {
   jointMemberships,
   parseMemberships,
   formatMemberships,
-} from './served-lists.ts'
+} from './served-memberships.ts'
 
 const [THREE, FIVE] = [ensemble(3), ensemble(5)]
 

@@ -6,7 +6,7 @@ import { ChangedMembershipFile } from '../../storage/quorum-state/changed-member
 import { ServedMembershipsFile } from '../../storage/quorum-state/served-memberships-file.ts'
 import { zxidOf } from '../tree/zxid.ts'
 import { readQuorumText } from './quorum-text.ts'
-import { MembershipTracker } from './server-lists.ts'
+import { MembershipTracker, replacesOwn } from './membership-tracker.ts'
 
 const CHANGED_AT = zxidOf(4, 7)
 
@@ -22,8 +22,17 @@ async function listsOf(voters, { disk = new MemoryDisk(), epoch = 4, led = 3 } =
   await served.save({ epoch, lists: [ensemble(led)] })
   const quorum = { myId: 2, verifier: ensemble(voters) }
   const file = await ChangedMembershipFile.open(disk, '/data', quorum.verifier)
-  const keep = (list, as) => void file.save(list, as)
-  return new MembershipTracker({ quorum, served, changed: file, keep }, 0)
+  const lists = new MembershipTracker({ quorum, served, changed: file }, 0)
+  files.set(lists, file)
+  return lists
+}
+
+const files = new WeakMap()
+
+/** Saves the updates as the server does. Returns true if the server's configuration has changed. */
+async function save(lists, updates) {
+  for (const { toSave } of updates) await files.get(lists).save(toSave)
+  return replacesOwn(updates)
 }
 
 const listVoters = list => [...list.voters]
@@ -35,7 +44,7 @@ test('until a server knows that a reconfig is committed, it requires a quorum in
   expect(lists.all.containsQuorum(new Set([3, 4, 5]))).toBe(false)
   expect(lists.all.containsQuorum(new Set([2, 3, 4]))).toBe(true)
   expect(listVoters(lists.own)).toEqual([1, 2, 3])
-  expect(lists.onCommitted(CHANGED_AT)).toBe(true)
+  expect(await save(lists, lists.onCommitted(CHANGED_AT))).toBe(true)
   lists.recount({ lastLoggedZxid: CHANGED_AT, currentEpoch: 4 })
   expect(lists.all.containsQuorum(new Set([3, 4, 5]))).toBe(true)
 })
@@ -58,10 +67,8 @@ test('a server that was added and removed in one epoch still votes after a resta
   const before = await listsOf(3, { disk, led: 1 })
   for (const [at, voters] of [4, 1].entries()) {
     before.onLogged(changed(voters, CHANGED_AT + at))
-    before.onCommitted(CHANGED_AT + at)
+    await save(before, before.onCommitted(CHANGED_AT + at))
   }
-  const file = () => String(disk.files.get('/data/version-2/changedServers'))
-  await expect.poll(file).toContain(`version=${(CHANGED_AT + 1).toString(16)}`)
   const lists = await listsOf(3, { disk, led: 1 })
   lists.recount({ lastLoggedZxid: CHANGED_AT + 1, currentEpoch: 4 })
   expect(lists.historyMemberships.map(listVoters)).toEqual([[1, 2, 3, 4], [1]])
@@ -79,8 +86,7 @@ test('a restarted server uses the result of a reconfig until its zoo.cfg is edit
   const disk = new MemoryDisk()
   const before = await listsOf(3, { disk })
   before.onLogged(changed(4))
-  before.onCommitted(CHANGED_AT)
-  await expect.poll(() => disk.files.has('/data/version-2/changedServers')).toBe(true)
+  await save(before, before.onCommitted(CHANGED_AT))
   expect(listVoters((await listsOf(3, { disk })).own)).toEqual([1, 2, 3, 4])
   expect(listVoters((await listsOf(5, { disk })).own)).toEqual([1, 2, 3, 4, 5])
 })
@@ -89,8 +95,8 @@ test('a zoo.cfg that names the dynamic file of an earlier reconfig does not over
   const disk = new MemoryDisk()
   const file = await ChangedMembershipFile.open(disk, '/data', ensemble(3))
   const [first, second] = [changed(4), changed(5, CHANGED_AT + 1)].map(String).map(readQuorumText)
-  await file.save(first, 'inForce')
-  await file.save(second, 'inForce')
+  await file.save({ list: first, isInForce: true })
+  await file.save({ list: second, previous: first, isInForce: true })
   expect((await ChangedMembershipFile.open(disk, '/data', first)).isInForce).toBe(true)
   const edited = readQuorumText(String(changed(2, CHANGED_AT + 1)))
   expect((await ChangedMembershipFile.open(disk, '/data', edited)).isInForce).toBe(false)
@@ -106,10 +112,10 @@ test('a logged reconfig is discarded if a later leader used another configuratio
 test('a server adopts the configuration in a notification only from a known member at its known address', async () => {
   const lists = await listsOf(3)
   const foreign = changed(4).toString().replace('s1:2888:3888', 'x:2888:3888')
-  expect(lists.adoptFrom(4, changed(4).toString())).toBe(false)
-  expect(lists.adoptFrom(1, foreign)).toBe(false)
-  expect(lists.adoptFrom(1, ensemble(4).text)).toBe(false)
-  expect(lists.adoptFrom(1, changed(4).toString())).toBe(true)
+  expect(await save(lists, lists.adoptFrom(4, changed(4).toString()))).toBe(false)
+  expect(await save(lists, lists.adoptFrom(1, foreign))).toBe(false)
+  expect(await save(lists, lists.adoptFrom(1, ensemble(4).text))).toBe(false)
+  expect(await save(lists, lists.adoptFrom(1, changed(4).toString()))).toBe(true)
   expect(listVoters(lists.own)).toEqual([1, 2, 3, 4])
 })
 
@@ -123,32 +129,37 @@ test('a server uses the configuration of a logged reconfig if the last leader us
 test('a server discards an uncommitted reconfig from its log when the leader of a later epoch starts serving with the old configuration', async () => {
   const lists = await listsOf(3)
   lists.onLogged(changed(5))
-  expect(lists.onLeaderServes(ensemble(3), { epoch: 5, zxid: CHANGED_AT })).toBe(false)
-  expect(lists.onCommitted(zxidOf(5, 1))).toBe(false)
+  expect(await save(lists, lists.onLeaderServes(ensemble(3), { epoch: 5, zxid: CHANGED_AT }))).toBe(
+    false,
+  )
+  expect(await save(lists, lists.onCommitted(zxidOf(5, 1)))).toBe(false)
   expect(listVoters(lists.own)).toEqual([1, 2, 3])
 })
 
 test('a configuration that a Java leader has only proposed is not adopted', async () => {
   const lists = await listsOf(3)
   const list = readQuorumText(changed(4).toString())
-  expect(lists.onLeaderServes(list, { epoch: 4, zxid: CHANGED_AT - 1 })).toBe(false)
-  expect(lists.onLeaderServes(list, { epoch: 4, zxid: CHANGED_AT })).toBe(true)
+  expect(await save(lists, lists.onLeaderServes(list, { epoch: 4, zxid: CHANGED_AT - 1 }))).toBe(
+    false,
+  )
+  expect(await save(lists, lists.onLeaderServes(list, { epoch: 4, zxid: CHANGED_AT }))).toBe(true)
 })
 
 test('a joining server keeps the configuration of its zoo.cfg if the leader does not list it yet', async () => {
   const disk = new MemoryDisk()
   const led = readQuorumText(changed(1).toString())
   const lists = await listsOf(3, { disk, led: 1 })
-  expect(lists.onLeaderServes(led, { epoch: 4, zxid: CHANGED_AT })).toBe(false)
+  expect(await save(lists, lists.onLeaderServes(led, { epoch: 4, zxid: CHANGED_AT }))).toBe(false)
   expect(listVoters(lists.own)).toEqual([1, 2, 3])
-  await expect.poll(() => disk.files.has('/data/version-2/changedServers')).toBe(true)
   expect(listVoters((await listsOf(3, { disk })).own)).toEqual([1, 2, 3])
 })
 
 test('a server returns to the configuration in its zoo.cfg once the other servers were restarted with it', async () => {
   const lists = await listsOf(3)
   const before = readQuorumText(changed(4).toString())
-  expect(lists.onLeaderServes(before, { epoch: 4, zxid: CHANGED_AT })).toBe(true)
-  expect(lists.onLeaderServes(ensemble(3), { epoch: 5, zxid: zxidOf(4, 9) })).toBe(true)
+  expect(await save(lists, lists.onLeaderServes(before, { epoch: 4, zxid: CHANGED_AT }))).toBe(true)
+  expect(
+    await save(lists, lists.onLeaderServes(ensemble(3), { epoch: 5, zxid: zxidOf(4, 9) })),
+  ).toBe(true)
   expect(listVoters(lists.own)).toEqual([1, 2, 3])
 })

@@ -1,0 +1,247 @@
+/**
+ * Answers a server's questions about quorum configurations. It passes data between four parts, none
+ * of which knows another's state:
+ *
+ *   reconfig-log.ts          which configurations are logged, and which is committed
+ *   counted-memberships.ts   in which of them a quorum is needed
+ *   peer-memberships.ts      which configurations the other servers have
+ *   candidacy.ts             whether this server may lead
+ *
+ * As in Raft, a server uses the newest configuration in its log. Until it knows that this
+ * configuration is committed, it also needs a quorum of the earlier ones.
+ *
+ * With `reconfigEnabled`, an observer can become a voter in two ways:
+ *
+ * - A server connects as an observer only while the leader's configuration lists it as one.
+ *   Otherwise it connects as a follower, as in ZooKeeper (3.9 `QuorumPeer.updateLearnerType`). It
+ *   then acknowledges proposals, including the `reconfig` that adds it. This is safe because the
+ *   leader counts an ACK only for the configurations in which its sender is a voter.
+ * - An observer hears of its promotion only with the commit. If the leader dies before that, the
+ *   servers that logged the `reconfig` need a quorum of the new configuration, which may need the
+ *   observer. So an observer repeats the best vote that it hears, and the new leader counts it
+ *   until it serves (`leader-quorum.ts`). Servers that know it only as an observer ignore its vote.
+ */
+import type { Random } from '@baton/runtime'
+import { Candidacy, isChanging, observesIn, type CandidateMemberships } from './candidacy.ts'
+import { countMemberships, type CountedMemberships } from './counted-memberships.ts'
+import {
+  adviceBesideOtherEnsemble,
+  adviceToLeader,
+  adviceToLearner,
+  adviceWithoutLeader,
+  adviceToRemoved,
+} from './list-advice.ts'
+import type { Advice } from './list-advice.ts'
+import { isSamePlace } from './list-difference.ts'
+import { PeerMemberships, type Heard } from './peer-memberships.ts'
+import { readQuorumText } from './quorum-text.ts'
+import type { QuorumVerifier } from './quorum-verifier.ts'
+import { ReconfigLog, type ChangedMembership, type MembershipUpdate } from './reconfig-log.ts'
+import type { HistoryEnd, ServedMemberships } from './served-memberships.ts'
+
+export interface MembershipTrackerOptions {
+  readonly quorum: {
+    readonly myId: number
+    readonly verifier: QuorumVerifier
+  }
+  readonly reconfigEnabled: boolean
+  /** The file `lastServers`. Each new leader replaces its content. */
+  readonly served: { readonly lists: ServedMemberships; readonly path: string }
+  /** The content of the file `changedServers` at the start. */
+  readonly changed: ChangedMembership
+  readonly random: Random
+}
+
+const NO_UPDATES: readonly MembershipUpdate[] = []
+
+/** Returns true if one of the updates has replaced the server's own configuration. */
+export function replacesOwn(updates: readonly MembershipUpdate[]): boolean {
+  return updates.some(({ replaced }) => replaced !== undefined)
+}
+
+export class MembershipTracker {
+  readonly #options: MembershipTrackerOptions
+  readonly #myId: number
+  readonly #log: ReconfigLog
+  readonly #peers = new PeerMemberships()
+  readonly #candidacy: Candidacy
+  /** The result of the last `recount`. */
+  #counted: CountedMemberships
+
+  constructor(options: MembershipTrackerOptions, nowMs: number) {
+    const { quorum, served, changed, random } = options
+    const { myId, verifier: configured } = quorum
+    this.#options = options
+    this.#myId = myId
+    this.#log = new ReconfigLog({ myId, configured, served: served.lists.lists, changed })
+    this.#candidacy = new Candidacy(myId, random, nowMs)
+    this.#counted = { pending: undefined, history: [], older: [], all: this.own }
+  }
+
+  /** The newest configuration that this server knows to be committed. */
+  get own(): QuorumVerifier {
+    return this.#log.own
+  }
+
+  /** The configuration that this server would lead with. It may be logged but not yet committed. */
+  get current(): QuorumVerifier {
+    return this.#counted.pending ?? this.own
+  }
+
+  /** The quorum configurations under which this server's txns were written. */
+  get historyMemberships(): readonly QuorumVerifier[] {
+    return this.#counted.history
+  }
+
+  /** A verifier that requires a quorum in the current configuration and in each older one. */
+  get all(): QuorumVerifier {
+    return this.#counted.all
+  }
+
+  /** Logged configurations that may not be committed yet, oldest first. */
+  get loggedMemberships(): readonly QuorumVerifier[] {
+    return this.#log.logged
+  }
+
+  /** True if this server connects to the leader as an observer, and false if as a follower. */
+  get isObserver(): boolean {
+    if (!observesIn(this.own, this.#myId)) return false
+    return !this.#options.reconfigEnabled || observesIn(this.#log.leaderMembership, this.#myId)
+  }
+
+  /** True if this server repeats the best vote that it has received when it has none of its own. */
+  get lendsVote(): boolean {
+    return this.#options.reconfigEnabled || !this.isObserver
+  }
+
+  /** Recomputes the configurations in which a quorum is needed, from the last zxid and epoch. */
+  recount(historyEnd: HistoryEnd): void {
+    const { own, changed, logged } = this.#log
+    const served = this.#options.served.lists
+    this.#counted = countMemberships({ myId: this.#myId, own, served, changed, logged, historyEnd })
+  }
+
+  // The methods below follow the `reconfig` txns. The caller must save the updates that they return.
+
+  /** Records the data of a `reconfig` txn that was logged, and returns its configuration. */
+  onLogged(data: Uint8Array | null | undefined): QuorumVerifier | undefined {
+    const list = readQuorumText(Buffer.from(data ?? []).toString())
+    if (list !== undefined) this.#log.append(list)
+    return list
+  }
+
+  onTruncated(zxid: number): void {
+    this.#log.truncate(zxid)
+  }
+
+  /** Records that all txns up to `zxid` are committed. */
+  onCommitted(zxid: number): readonly MembershipUpdate[] {
+    return this.#log.logged.length === 0 ? NO_UPDATES : this.#apply(this.#log.commitUpTo(zxid))
+  }
+
+  /**
+   * Is called when this server starts to serve. The history is committed up to `zxid`, and `list`
+   * is the leader's quorum configuration. A learner also passes the id of its `leader`.
+   */
+  onLeaderServes(
+    list: QuorumVerifier,
+    { epoch, zxid, leader }: { epoch: number; zxid: number; leader?: number },
+  ): readonly MembershipUpdate[] {
+    // A Java leader may send a configuration that it has only proposed.
+    const isCommitted = list.version <= zxid
+    if (isCommitted && leader !== undefined) this.#peers.onLeaderMembership(leader, list)
+    this.#log.beginEpoch(epoch, list)
+    const adopted = isCommitted ? this.#apply(this.#log.commit(list)) : NO_UPDATES
+    const updates = [...adopted, ...this.onCommitted(zxid)]
+    if (replacesOwn(updates)) return updates
+    return [...updates, ...this.#apply(this.#log.returnToConfigured(list))]
+  }
+
+  /**
+   * Adopts the quorum configuration in a notification from a server that has a leader. The sender
+   * must be a known member at its known address. Otherwise a server of another ensemble that
+   * connects by mistake could change this server's configuration.
+   */
+  adoptFrom(sid: number, text: string | undefined): readonly MembershipUpdate[] {
+    const list = readQuorumText(text ?? '')
+    const [known, told] = [this.own.servers.get(sid), list?.servers.get(sid)]
+    if (list === undefined || known === undefined || told === undefined) return NO_UPDATES
+    if (!isSamePlace(known.electionAddress, told.electionAddress)) return NO_UPDATES
+    return this.#apply(this.#log.commit(list))
+  }
+
+  #apply(update: MembershipUpdate | undefined): readonly MembershipUpdate[] {
+    if (update === undefined) return NO_UPDATES
+    if (update.replaced !== undefined) this.#peers.onOwnReplaced(update.replaced, this.own)
+    return [update]
+  }
+
+  // The methods below follow the other servers.
+
+  onNotification(sid: number, message: Heard): void {
+    this.#peers.onNotification(sid, message, this.all)
+  }
+
+  onDisconnected(sid: number): void {
+    this.#peers.onDisconnected(sid)
+  }
+
+  onOtherEnsemble(leader: number | undefined, epoch: number): void {
+    if (leader !== undefined) this.#peers.onOtherEnsemble(leader, epoch)
+  }
+
+  /** True if the sender of a notification, or the server that it votes for, has a foreign history. */
+  isOfOtherEnsemble(sid: number, { leader }: Pick<Heard, 'leader'>): boolean {
+    return this.#peers.leadsOtherEnsemble(sid) || this.#peers.leadsOtherEnsemble(leader)
+  }
+
+  membershipOf(sid: number): QuorumVerifier {
+    return this.#peers.membershipOf(sid, this.own)
+  }
+
+  // The methods below apply the rules for candidates, which `candidacy.ts` describes.
+
+  get #asCandidate(): CandidateMemberships {
+    const { own, current } = this
+    const successor = this.#peers.successorOf(own, this.#myId)
+    return { own, current, older: this.#counted.older, successor }
+  }
+
+  get isChanging(): boolean {
+    return isChanging(this.#asCandidate)
+  }
+
+  onServing(): void {
+    this.#candidacy.onServing()
+  }
+
+  onRoleEnded(nowMs: number): void {
+    this.#candidacy.onRoleEnded(nowMs)
+  }
+
+  mayLead(nowMs: number): boolean {
+    return this.#candidacy.mayLead(this.#asCandidate, nowMs)
+  }
+
+  lookAgainAt(nowMs: number): number | undefined {
+    return this.#candidacy.lookAgainAt(this.#asCandidate, nowMs)
+  }
+
+  shouldStepDown(synced: ReadonlySet<number>, nowMs: number): boolean {
+    return this.#candidacy.shouldStepDown(this.#asCandidate, synced, nowMs)
+  }
+
+  /** Returns advice for the operator if the servers' configurations differ. */
+  advice(leader: number | undefined): Advice | undefined {
+    const { own, historyMemberships } = this
+    const sid = this.#myId
+    const view = { ...this.#peers.view(own), sid, own, historyMemberships }
+    if (own.version > 0 && !own.servers.has(sid)) return adviceToRemoved(view)
+    const stranger = this.#peers.foreignLeader
+    if (stranger !== undefined) return adviceBesideOtherEnsemble(view, { stranger, leader })
+    if (leader === undefined) return adviceWithoutLeader(view, this.#options.served.path)
+    if (leader !== sid) return adviceToLearner(view, leader)
+    // Give no advice if this leader will soon step down. The next leader logs the remaining steps.
+    return this.#asCandidate.successor === undefined ? adviceToLeader(view) : undefined
+  }
+}
