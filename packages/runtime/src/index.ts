@@ -1,4 +1,5 @@
 export * from './address.ts'
+export * from './ip-literal.ts'
 export * from './assert.ts'
 export * from './phases.ts'
 export * from './build.ts'

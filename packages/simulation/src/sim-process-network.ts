@@ -1,4 +1,5 @@
 import {
+  isLoopback,
   type Address,
   type Connection,
   type ConnectOptions,
@@ -11,7 +12,6 @@ import { SimConnection } from './sim-connection.ts'
 import type { Listening, SimNetwork } from './sim-network.ts'
 import type { Machine, Owner } from './world.ts'
 
-const LOOPBACK_NAMES = new Set(['127.0.0.1', 'localhost', '::1'])
 const WILDCARDS = new Set(['0.0.0.0', '::'])
 const BACKLOG_MAX = 511
 const SYN_RETRIES_MAX = 6
@@ -108,7 +108,7 @@ export class SimProcessNetwork implements Network {
 
   reverse(ip: string): Promise<string> {
     return this.#answer(() => {
-      if (LOOPBACK_NAMES.has(ip)) return 'localhost'
+      if (isLoopback(ip)) return 'localhost'
       return this.#network.find(ip)?.name ?? ip
     })
   }
@@ -224,10 +224,6 @@ function accept(listening: Listening, server: SimConnection): boolean {
     else server.destroy('the listener is closed')
   })
   return true
-}
-
-function isLoopback(name: string): boolean {
-  return LOOPBACK_NAMES.has(name)
 }
 
 function isLocal(network: SimNetwork, host: Machine, name: string): boolean {

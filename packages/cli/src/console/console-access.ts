@@ -1,6 +1,6 @@
 /** Sets up the console's authentication and HTTPS from Hadoop's keys and the command's flags. */
 import { stat } from 'node:fs/promises'
-import { PasswordLogIn, isLoopback } from '@baton/console/node'
+import { PasswordLogIn, isLocalWebHost } from '@baton/console/node'
 import type { ConsoleAccess } from '@baton/console/node'
 import {
   canonicalHostName,
@@ -47,7 +47,7 @@ export async function openAccess(options: AccessOptions, world: World): Promise<
   if (
     options.passwordFile !== undefined &&
     !options.isSecured &&
-    !isLoopback(options.address.host)
+    !isLocalWebHost(options.address.host)
   ) {
     logger.warn({}, 'passwords are sent unencrypted: use --https, or a proxy with TLS')
   }
@@ -73,7 +73,7 @@ async function openLogIn(
   { conf, runtime, hostName }: World,
 ): Promise<ConsoleAccess['logIn']> {
   if (passwordFile !== undefined) return readPasswords(passwordFile, runtime)
-  if (withoutLogin || isLoopback(address.host)) return undefined
+  if (withoutLogin || isLocalWebHost(address.host)) return undefined
   if (isKerberosOn(conf) || conf.getTrimmed(HTTP_TYPE)?.toLowerCase() === 'kerberos') {
     const named = ANY_HOST.has(address.host) ? hostName : address.host
     const webHost = await canonicalHostName(named, runtime.network)

@@ -1,8 +1,13 @@
 /** The console's read-only web server. It serves the page, its event stream, JSON and metrics. */
 import { readFile } from 'node:fs/promises'
-import { isIP } from 'node:net'
 import { join } from 'node:path'
-import { formatAddress, PROMETHEUS_TYPE, silentLogger, textAnswer } from '@baton/runtime'
+import {
+  isLoopback,
+  formatAddress,
+  PROMETHEUS_TYPE,
+  silentLogger,
+  textAnswer,
+} from '@baton/runtime'
 import type {
   Address,
   HttpAnswer,
@@ -115,13 +120,13 @@ const notFound: Route = () =>
  */
 function refuseForeignHost(request: HttpRequest, { host, port }: Address): HttpAnswer | undefined {
   const asked = (request.header('host') ?? '').replace(/:\d*$/, '').toLowerCase()
-  if (!isLoopback(host) || isLoopback(asked) || asked === host.toLowerCase()) return undefined
+  if (!isLocalWebHost(host) || isLocalWebHost(asked) || asked === host.toLowerCase())
+    return undefined
   const known = formatAddress({ host: 'localhost', port })
   return textAnswer(421, `This server does not accept that host name. Use http://${known}/\n`)
 }
 
-export function isLoopback(name: string): boolean {
-  const host = name.replace(/^\[(.*)\]$/, '$1')
-  if (isIP(host) === 4) return host.startsWith('127.')
-  return host === '::1' || host === 'localhost' || host.endsWith('.localhost')
+/** Whether a browser takes this host of a URL for its own machine, as it does `*.localhost`. */
+export function isLocalWebHost(host: string): boolean {
+  return isLoopback(host.replace(/^\[(.*)\]$/, '$1')) || host.endsWith('.localhost')
 }

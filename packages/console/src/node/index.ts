@@ -1,4 +1,4 @@
-export { isLoopback, serveConsole } from './console-server.ts'
+export { isLocalWebHost, serveConsole } from './console-server.ts'
 export type { ConsoleAccess } from './console-server.ts'
 export { PasswordLogIn } from './password-log-in.ts'
 export { byHttp, byProgram, type Deliver } from '../notify/delivery.ts'

@@ -4,17 +4,19 @@
  * the content of these znodes byte by byte), the environment variables of fencing commands, and the
  * output of haadmin.
  */
-import { preferredIp, type Address, type Network } from '@baton/runtime'
+import {
+  ipv4Bytes,
+  ipv6Groups,
+  isLoopback,
+  preferredIp,
+  type Address,
+  type Network,
+} from '@baton/runtime'
 import type { Configuration } from './configuration.ts'
 
 /** True if `host` is an IPv4 address in dotted notation or an IPv6 address, rather than a name. */
 export function isIpLiteral(host: string): boolean {
-  return isIpv4(host) || (host.includes(':') && /^[0-9a-fA-F:.]+$/.test(host))
-}
-
-function isIpv4(host: string): boolean {
-  const parts = host.split('.')
-  return parts.length === 4 && parts.every(part => /^[0-9]{1,3}$/.test(part) && Number(part) < 256)
+  return (ipv4Bytes(host) ?? ipv6Groups(host)) !== undefined
 }
 
 /**
@@ -100,27 +102,13 @@ export async function resolveJavaAddressText(
 
 /** Expands an IPv6 literal as Java prints it: eight groups, no leading zeros and no `::`. */
 function fullLiteral(ip: string): string {
-  if (!ip.includes(':')) return ip
   const [plain = ip] = ip.split('%')
-  const [head = '', tail] = expandIpv4Tail(plain).split('::')
-  const left = head === '' ? [] : head.split(':')
-  const right = tail === undefined || tail === '' ? [] : tail.split(':')
-  const missing = Math.max(0, 8 - left.length - right.length)
-  const groups =
-    tail === undefined ? left : [...left, ...new Array<string>(missing).fill('0'), ...right]
-  return groups.map(group => parseInt(group, 16).toString(16)).join(':')
+  const groups = ipv6Groups(plain)
+  return groups === undefined ? ip : groups.map(group => group.toString(16)).join(':')
 }
 
-function expandIpv4Tail(ip: string): string {
-  const at = ip.lastIndexOf(':')
-  const tail = ip.slice(at + 1)
-  if (!isIpv4(tail)) return ip
-  const [a = 0, b = 0, c = 0, d = 0] = tail.split('.').map(Number)
-  return `${ip.slice(0, at + 1)}${(a * 256 + b).toString(16)}:${(c * 256 + d).toString(16)}`
-}
-
-/** True for 127.0.0.0/8, ::1 and the wildcard addresses, which always refer to this machine. */
+/** True for a loopback address or a wildcard address. Both always refer to this machine. */
 export function isLoopbackOrAny(ip: string): boolean {
-  if (isIpv4(ip)) return ip.startsWith('127.') || ip === '0.0.0.0'
-  return ['0:0:0:0:0:0:0:1', '0:0:0:0:0:0:0:0'].includes(fullLiteral(ip))
+  const literal = fullLiteral(ip)
+  return isLoopback(literal) || literal === '0.0.0.0' || literal === '0:0:0:0:0:0:0:0'
 }

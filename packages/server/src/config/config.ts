@@ -8,7 +8,7 @@
  * The same settings may be given as JVM flags. zoo.cfg overrides the flags, as in ZooKeeper, and
  * `baton -D` overrides both.
  */
-import { nearest, parseProperties, type Address, type Property } from '@baton/runtime'
+import { isLoopback, nearest, parseProperties, type Address, type Property } from '@baton/runtime'
 import {
   readSettings,
   row,
@@ -20,7 +20,7 @@ import { ZOOKEEPER_TLS_KEYS } from '@baton/security'
 import { FOUR_LETTER_WORDS } from '../core/clients/first-bytes.ts'
 import { buildAuthConfig, isAuthListKey, type AuthConfig } from './auth-config.ts'
 import { ConfigError } from './config-error.ts'
-import { isLoopback, standaloneHosts, type Hosts } from './default-hosts.ts'
+import { standaloneHosts, type Hosts } from './default-hosts.ts'
 import { isTolerant } from './java-values.ts'
 import { buildQuorumConfig, type QuorumConfig } from './quorum-config.ts'
 import { isServerKey, readServerLines, type ServerLines } from '../core/membership/server-lines.ts'

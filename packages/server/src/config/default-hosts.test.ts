@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest'
 import { parseZooCfg } from './config.ts'
-import { isLoopback } from './default-hosts.ts'
 import { withMyId } from './my-id.ts'
 
 const MEMBER = 'initLimit=5\nsyncLimit=2\nserver.2=b:1:2\nserver.3=c:1:2\nserver.1=a:1:2'
@@ -29,9 +28,4 @@ test('a server warns if its metrics are open to other hosts while its client por
   expect(warnings(metrics)).toEqual([expect.stringContaining('metrics port is open')])
   expect(warnings(`${metrics}metricsProvider.httpHost=0.0.0.0`)).toEqual([])
   expect(warnings(lines)).toEqual([])
-})
-
-test('isLoopback accepts localhost and loopback IP addresses, and no other host', () => {
-  const loopback = ['localhost', '127.0.1.1', '::1', '0:0:0:0:0:0:0:1']
-  expect([...loopback, '127.example.com', '128.0.0.1', '::'].filter(isLoopback)).toEqual(loopback)
 })

@@ -6,7 +6,7 @@
  * in the server's own `server.N` line, and the address of the plain client port. The plain port can
  * therefore add an address, but never removes one.
  */
-import { ipv4Bytes, ipv6Groups } from '../core/ip-literal.ts'
+import { isLoopback } from '@baton/runtime'
 
 /**
  * The hosts on which a port listens. A failure to bind the first host is an error. A failure to
@@ -40,10 +40,4 @@ export function standaloneHosts(configuredClientHost: string | undefined): Hosts
 /** Whether the address means every interface. */
 export function isWildcard(host: string | undefined): boolean {
   return host === '0.0.0.0' || host === '::'
-}
-
-/** Whether the host is `localhost` or a loopback address. Other names are not resolved. */
-export function isLoopback(host: string): boolean {
-  if (host === 'localhost' || ipv4Bytes(host)?.[0] === 127) return true
-  return ipv6Groups(host)?.join(':') === '0:0:0:0:0:0:0:1'
 }

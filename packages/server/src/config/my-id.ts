@@ -3,10 +3,10 @@
  * server id comes from the file `myid` in the data directory.
  */
 import { textOfFile } from '@baton/security'
-import { formatAddress, readFile, type Disk } from '@baton/runtime'
+import { isLoopback, formatAddress, readFile, type Disk } from '@baton/runtime'
 import { ConfigError } from './config-error.ts'
 import type { ServerConfig } from './config.ts'
-import { isLoopback, isWildcard, memberHosts } from './default-hosts.ts'
+import { isWildcard, memberHosts } from './default-hosts.ts'
 import { bindHost, type QuorumConfig } from './quorum-config.ts'
 import type { QuorumServer, QuorumVerifier } from '../core/membership/quorum-verifier.ts'
 

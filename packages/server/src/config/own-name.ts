@@ -3,8 +3,7 @@
  * resolve only after the process has started. And installers often map the name to a loopback
  * address in /etc/hosts, which other servers cannot reach.
  */
-import { NetworkError, sleep, type Runtime } from '@baton/runtime'
-import { isLoopback } from './default-hosts.ts'
+import { isLoopback, NetworkError, sleep, type Runtime } from '@baton/runtime'
 import { quorumBindAddresses } from './quorum-config.ts'
 import type { ServerConfig } from './config.ts'
 

@@ -142,8 +142,16 @@ function matchKeyOrPrefix(names: { has(name: string): boolean }, key: string): s
 
 const FILE_ONLY = new Set([
   ...SERVER_SETTINGS.flatMap(({ key, fileOnly }) => (fileOnly ? [key] : [])),
-  ...['connectToLearnerMasterLimit', 'electionAlg', 'group.', 'jvm.', 'metricsProvider.'],
-  ...['observerMasterPort', 'oraclePath', 'quorum.', 'server.', 'sslQuorumReloadCertFiles'],
+  'connectToLearnerMasterLimit',
+  'electionAlg',
+  'group.',
+  'jvm.',
+  'metricsProvider.',
+  'observerMasterPort',
+  'oraclePath',
+  'quorum.',
+  'server.',
+  'sslQuorumReloadCertFiles',
   'weight.',
 ])
 

@@ -9,7 +9,8 @@ export type MonitorValue =
   | { readonly name: string; readonly value: number; readonly isDecimal: true }
 
 const whole = (name: string, value: string | number): MonitorValue => ({
-  ...{ name, value },
+  name,
+  value,
   isDecimal: false,
 })
 const decimal = (name: string, value: number): MonitorValue => ({ name, value, isDecimal: true })

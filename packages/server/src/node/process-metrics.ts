@@ -58,7 +58,9 @@ function countCollections(): Map<string, { count: number; totalMs: number }> {
 }
 
 const gauge = (name: string, help: string, samples: readonly Sample[]): Metric => ({
-  ...{ name, help, samples },
+  name,
+  help,
+  samples,
   type: 'gauge',
 })
 

@@ -20,7 +20,7 @@ import { JuteError, Reader, Writer } from '@baton/jute'
 import { sameBytes, type Cancel, type Clock, type Logger } from '@baton/runtime'
 import type { ServerConfig } from '../config/config.ts'
 import type { ServerCnxn } from '../clients/connections/server-cnxn.ts'
-import type { RequestPipeline, TurnTime } from '../core/requests/request-pipeline.ts'
+import type { RequestPipeline, SessionCnxn, TurnTime } from '../core/requests/request-pipeline.ts'
 import { toHexString } from '../core/requests/request.ts'
 import { isOrdering } from '../core/requests/serving-role.ts'
 import {
@@ -278,7 +278,7 @@ export class SessionGate {
   }
 
   #confirm(cnxn: ServerCnxn, session: Session): void {
-    const old = session.cnxn as ServerCnxn | undefined
+    const old = session.cnxn
     this.#attach(cnxn, session)
     old?.close('the client has reconnected on another connection')
     cnxn.establish(this.#response(session, cnxn))
@@ -310,14 +310,14 @@ export class SessionGate {
    */
   onCreateSession(id: bigint, timeoutMs: number): void {
     const known = this.#options.sessions.get(id)
-    const cnxn = known?.committed === true ? (known.cnxn as ServerCnxn | undefined) : undefined
+    const cnxn = known?.committed === true ? known.cnxn : undefined
     cnxn?.close('the client has reconnected on another connection')
     this.commit(id, timeoutMs)
   }
 
   /** Closes the connection of a session whose createSession txn was never committed. */
   drop({ id, cnxn }: Session): void {
-    ;(cnxn as ServerCnxn | undefined)?.close('the creation of its session was not committed')
+    cnxn?.close('the creation of its session was not committed')
     this.#options.pipeline.commit.forget(id)
   }
 
@@ -343,8 +343,7 @@ export class SessionGate {
   /** Removes a session and closes its connection to this server. */
   end(id: bigint): void {
     for (const tracker of [this.#options.sessions, this.#local]) {
-      const cnxn = tracker.get(id)?.cnxn as ServerCnxn | undefined
-      cnxn?.close('its session was closed')
+      tracker.get(id)?.cnxn?.close('its session was closed')
       tracker.remove(id)
     }
     this.#options.pipeline.commit.forget(id)
@@ -374,7 +373,7 @@ export class SessionGate {
    * Upgrades a local session to a global one, so that it can own ephemeral znodes. Returns false if
    * the configuration does not allow upgrades.
    */
-  upgrade(cnxn: ServerCnxn): boolean {
+  upgrade(cnxn: SessionCnxn): boolean {
     const { session } = cnxn
     const { config, sessions, pipeline, time } = this.#options
     const isAllowed = config.quorum?.localSessionsUpgradingEnabled === true

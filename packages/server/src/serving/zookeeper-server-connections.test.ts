@@ -154,19 +154,31 @@ test('if the unread output of all clients together exceeds its limit, the client
   withServer(
     async world => {
       const writer = await world.session()
-      await writer.call(OpCode.create, create('/large', 0))
-      await writer.call(OpCode.setData, setData('/large', 'x'.repeat(900_000)))
+      for (const [path, bytes] of Object.entries({ '/small': 700_000, '/large': 1_000_000 })) {
+        await writer.call(OpCode.create, create(path, 0))
+        await writer.call(OpCode.setData, setData(path, 'x'.repeat(bytes)))
+      }
+      // The oldest and the newest clients read the small znode, so their age cannot protect them.
+      const paths = Array.from({ length: 30 }, (_, n) => (n < 5 || n >= 25 ? '/small' : '/large'))
       const readers = []
-      for (let n = 0; n < 30; n++) {
+      for (const path of paths) {
         const reader = await world.session({ timeoutMs: 20_000 })
         reader.connection.pause()
-        for (let asked = 0; asked <= n % 4; asked++) reader.send(OpCode.getData, read('/large'))
-        readers.push(reader)
-        await world.sleep(100)
+        // The client's kernel takes the first reply. The second stays in the server's queue.
+        for (let count = 0; count < 2; count++) {
+          reader.send(OpCode.getData, read(path))
+          await world.sleep(50)
+        }
+        readers.push({ path, reader })
       }
-      const open = Number(/^Connections: (\d+)$/m.exec(await world.word('srvr'))?.[1])
-      expect(open).toBeGreaterThan(6)
-      expect(open).toBeLessThan(25)
+      const answered = { '/small': 0, '/large': 0 }
+      for (const { path, reader } of readers) {
+        reader.connection.resume()
+        await reader.replyOrEnd()
+        if ((await reader.replyOrEnd()) !== undefined) answered[path]++
+      }
+      // Of the limit of 8 MiB, the ten small replies leave room for five large ones.
+      expect(answered).toEqual({ '/small': 10, '/large': 5 })
     },
     { config: 'baton.server.outputQueueBytesMax=1048576\n' },
   ))

@@ -1,7 +1,7 @@
 /** Tests a server whose process is paused for a while. */
-import { OpCode } from '@baton/jute'
+import { CreateMode, ErrorCode, OpCode } from '@baton/jute'
 import { expect, test } from 'vitest'
-import { read } from '../../test/support/pipeline-world.ts'
+import { create, read } from '../../test/support/pipeline-world.ts'
 import { withServer } from '../../test/support/server-world.ts'
 
 /**
@@ -12,6 +12,7 @@ test.each([0, 130, 510, 720, 990])(
   offsetMs =>
     withServer(async world => {
       const client = await world.session()
+      await client.call(OpCode.create, create('/mine', CreateMode.ephemeral))
       await world.sleep(1000 - (world.sim.now % 1000) + offsetMs)
       world.server?.pause()
       const stop = world.client.clock.every(1000, () => client.send(OpCode.ping, undefined, -2))
@@ -19,11 +20,13 @@ test.each([0, 130, 510, 720, 990])(
       world.server?.resume()
       await world.sleep(2000)
       stop()
-      client.send(OpCode.exists, read('/'), 7)
-      const answers: number[] = []
-      for (let reply = await client.reply(); reply.xid !== 7; reply = await client.reply()) {
-        answers.push(reply.xid)
-      }
-      expect(answers.length).toBeGreaterThan(29)
+      client.send(OpCode.exists, read('/mine'), 7)
+      const pingErrors: number[] = []
+      let reply = await client.reply()
+      for (; reply.xid !== 7; reply = await client.reply()) pingErrors.push(reply.err)
+      expect(pingErrors.length).toBeGreaterThan(29)
+      expect(new Set(pingErrors)).toEqual(new Set([ErrorCode.ok]))
+      // The session's ephemeral znode still exists.
+      expect(reply.err).toBe(ErrorCode.ok)
     }),
 )

@@ -292,7 +292,7 @@ export class ZooKeeperServer implements Deliveries {
       this.#factory.closeAll('this server has rolled back changes that the client may have seen')
     }
     for (const watcher of tree.adoptWatches(old)) {
-      ;(watcher as ServerCnxn).close('its persistent watches missed changes')
+      watcher.close('its persistent watches missed changes')
     }
     this.setSessions(sessions)
   }
@@ -353,9 +353,7 @@ export class ZooKeeperServer implements Deliveries {
       deliveries: this,
       now: () => this.#gate.now(),
       wallTime: () => clock.wallTime(),
-      onMoved: ({ cnxn }) => {
-        ;(cnxn as ServerCnxn | undefined)?.close('its session moved to another server')
-      },
+      onMoved: ({ cnxn }) => cnxn?.close('its session moved to another server'),
     })
   }
 
@@ -423,7 +421,7 @@ export class ZooKeeperServer implements Deliveries {
         onSessionCreated: (id, timeoutMs) => this.#gate.onCreateSession(id, timeoutMs),
         onSessionClosed: id => this.#gate.end(id),
       },
-      upgradeSession: cnxn => this.#gate.upgrade(cnxn as ServerCnxn),
+      upgradeSession: cnxn => this.#gate.upgrade(cnxn),
     })
   }
 

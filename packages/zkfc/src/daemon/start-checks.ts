@@ -11,7 +11,7 @@ import {
   ZKFCProtocol,
 } from '@baton/hadoop'
 import type { Configuration, Identity, KerberosService } from '@baton/hadoop'
-import { formatAddress, NetworkError, parentDirectory } from '@baton/runtime'
+import { isLoopback, formatAddress, NetworkError, parentDirectory } from '@baton/runtime'
 import type { Address, Runtime } from '@baton/runtime'
 import { BadFencingConfigurationError, NodeFencer } from '../fencing/index.ts'
 import { createOtherTargets, createTarget } from '../config/ha-service-target.ts'
@@ -192,7 +192,7 @@ const BIND_FAILURES: Readonly<Record<string, (address: Address) => string>> = {
  */
 export function loopbackWarning({ local, others }: Targets): string | undefined {
   const isOnLoopback = ({ name }: HaServiceTarget): boolean =>
-    /\/(?:127\.|\[(?:0:){7}1\])/.test(name)
+    isLoopback(/\/\[?([^\]]+)\]?:\d+$/.exec(name)?.[1] ?? '')
   const isBoundElsewhere = ['servicerpc', 'rpc'].some(
     kind => (local.conf.getTrimmed(`dfs.namenode.${kind}-bind-host`) ?? '') !== '',
   )

@@ -444,7 +444,7 @@ export function describeWeakness(all: readonly Address[], what: string): string 
 }
 
 export function isLocal(host: string): boolean {
-  return host === 'localhost' || isLoopbackOrAny(host)
+  return isLoopbackOrAny(host)
 }
 
 function isOnJournal(conf: Configuration): boolean {

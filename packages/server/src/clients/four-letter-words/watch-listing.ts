@@ -4,7 +4,6 @@
  * so the list is not a consistent snapshot.
  */
 import type { DataTree } from '../../core/tree/data-tree.ts'
-import type { ServerCnxn } from '../connections/server-cnxn.ts'
 
 /** A long computation. It yields '' wherever the caller may pause it, and returns its result. */
 export type Gathering<T> = Generator<'', T>
@@ -28,7 +27,7 @@ function* gather<K, V>(
   const found = new Map<K, V[]>()
   let count = 0
   for (const [path, watcher] of tree.dataWatches.entries()) {
-    const [key, value] = pairOf(path, (watcher as ServerCnxn).sessionId)
+    const [key, value] = pairOf(path, watcher.sessionId)
     const values = found.get(key)
     if (values === undefined) found.set(key, [value])
     else values.push(value)

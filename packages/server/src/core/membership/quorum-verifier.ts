@@ -13,8 +13,7 @@
  * peers in notifications and NEWLEADER, and to clients as the data of /zookeeper/config. Java
  * prints servers in HashMap order, which is ascending as long as the ids are below 16.
  */
-import { assert, type Address } from '@baton/runtime'
-import { ipv6Groups } from '../ip-literal.ts'
+import { ipv6Groups, assert, type Address } from '@baton/runtime'
 import type { PeerAddresses } from './server-line.ts'
 
 /** The largest server id that a JavaScript number holds exactly. Java allows any long. */

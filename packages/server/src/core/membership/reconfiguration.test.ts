@@ -6,7 +6,7 @@ const RULES = { version: 0x200000005, standaloneEnabled: true }
 const LINES = 'server.1=s1:2888:3888,server.2=s2:2888:3888'
 
 test('a bulk reconfig accepts the text of /zookeeper/config, including its version', () => {
-  const list = changedMembership(ensemble(3), { members: ensemble(2).text }, RULES)
+  const { list } = changedMembership(ensemble(3), { members: ensemble(2).text }, RULES)
   expect(list).toMatchObject({ voters: new Set([1, 2]), version: RULES.version })
 })
 
@@ -24,7 +24,7 @@ test.each([
   [{ members: 'server.1=1111:1234:1235;1236,server.3=1114:1240:1241;1242' }, [1, 3], []],
   [{ members: `${LINES},group.1=1:2,weight.1=3` }, [1, 2], []],
 ])('the reconfig request %j is accepted, as in ZooKeeper', (request, voters, observers) => {
-  const list = changedMembership(ensemble(3), request, RULES)
+  const { list } = changedMembership(ensemble(3), request, RULES)
   expect([...list.voters]).toEqual(voters)
   expect([...list.servers.keys()].filter(sid => !list.voters.has(sid))).toEqual(observers)
 })
@@ -38,10 +38,13 @@ test.each([
   { joining: 'weight.1=5' },
   { leaving: '1.5' },
 ])('the invalid reconfig request %j is refused as a whole', asked => {
-  expect(changedMembership(ensemble(3), asked, RULES)).toBeTypeOf('string')
+  expect(changedMembership(ensemble(3), asked, RULES)).toEqual({
+    ok: false,
+    problem: expect.any(String),
+  })
 })
 
 test('a reconfig is refused if its version would be older than the current version', () => {
   const copied = { ...ensemble(3), version: 0x500000007 }
-  expect(changedMembership(copied, { leaving: '3' }, RULES)).toMatch(/version 500000007/)
+  expect(changedMembership(copied, { leaving: '3' }, RULES).problem).toMatch(/version 500000007/)
 })

@@ -63,21 +63,27 @@ export interface MembershipChangeRequest {
   readonly members: string | undefined
 }
 
+export type MembershipChangeResult =
+  | { readonly ok: true; readonly list: QuorumVerifier }
+  | { readonly ok: false; readonly problem: string }
+
+const invalid = (problem: string): MembershipChangeResult => ({ ok: false, problem })
+
 /**
- * Returns the new configuration, or a string that says why the request is invalid. `version` is the
- * zxid of the txn, or 0 for a dry run.
+ * Returns the new configuration, or the reason why the request is invalid. `version` is the zxid of
+ * the txn, or 0 for a dry run.
  */
 export function changedMembership(
   present: QuorumVerifier,
   { joining, leaving, members }: MembershipChangeRequest,
   { version, ...rules }: { readonly version: number } & MembershipRules,
-): QuorumVerifier | string {
+): MembershipChangeResult {
   // The version must grow. Otherwise the leader would use the new configuration, but the other
   // servers would ignore it.
   if (version > 0 && version <= present.version) {
-    return (
+    return invalid(
       `the list has version ${present.version.toString(16)}, which is newer than the last zxid ` +
-      'of the data'
+        'of the data',
     )
   }
   const problems: string[] = []
@@ -93,9 +99,9 @@ export function changedMembership(
   let lines = members === undefined ? undefined : read(members)
   if (lines === undefined) {
     if (/^(group|weight)\./m.test(present.text)) {
-      return (
+      return invalid(
         'the list has groups or weights, so servers cannot be added or removed one by one: give ' +
-        'the whole list'
+          'the whole list',
       )
     }
     const leavingIds = splitAtCommas(leaving)
@@ -116,13 +122,13 @@ export function changedMembership(
   }
   const made =
     problems.length > 0 ? undefined : membershipOf(lines, version, text => problems.push(text))
-  if (made === undefined) return problems.join('; ')
+  if (made === undefined) return invalid(problems.join('; '))
   const several = [...made.servers.values()].some(server => server.otherAddresses !== undefined)
   if (several && rules.multiAddressEnabled === false)
-    return 'several addresses need multiAddress.enabled=true'
+    return invalid('several addresses need multiAddress.enabled=true')
   const least = rules.standaloneEnabled ? 2 : 1
-  if (made.voters.size < least) return `the list needs at least ${least} voting server(s)`
-  return made
+  if (made.voters.size < least) return invalid(`the list needs at least ${least} voting server(s)`)
+  return { ok: true, list: made }
 }
 
 function splitAtCommas(text = ''): readonly string[] {

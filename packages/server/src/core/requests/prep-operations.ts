@@ -358,8 +358,9 @@ export function reconfig(
   }
   const { standaloneEnabled, multiAddressEnabled } = ensemble.rules
   const rules = { version: context.zxid, standaloneEnabled, multiAddressEnabled }
-  const list = changedMembership(ensemble.list(), asked, rules)
-  if (typeof list === 'string') return ErrorCode.badArguments
+  const result = changedMembership(ensemble.list(), asked, rules)
+  if (!result.ok) return ErrorCode.badArguments
+  const { list } = result
   if (!ensemble.isInSync(list)) return ErrorCode.newConfigNoQuorum
   const node = prep.changes.get(CONFIG_PATH)
   if (node === undefined) return ErrorCode.noNode

@@ -16,6 +16,7 @@
 import { ErrorCode, JuteError, OpCode, type AnyType } from '@baton/jute'
 import { assert } from '@baton/runtime'
 import type { RequestThrottleValues } from '../../config/server-settings.ts'
+import type { Session } from '../tree/session-tracker.ts'
 import type { DataTree } from '../tree/data-tree.ts'
 import { CommitProcessor } from './commit-processor.ts'
 import { FinalRequestProcessor } from './final-request-processor.ts'
@@ -62,6 +63,7 @@ interface Frame {
 
 /** A connection with the request queue of its session. */
 export interface SessionCnxn extends ClientCnxn {
+  session: Session | undefined
   readonly queue: SessionQueue | undefined
   /** Whether the session is a local session, which only this server knows. */
   readonly isLocal: boolean

@@ -6,7 +6,6 @@ import type { Watcher } from '../tree/watch-manager.ts'
 
 /** The part of a client connection that the pipeline uses. */
 export interface ClientCnxn extends Watcher {
-  readonly sessionId: bigint
   readonly ids: readonly Id[]
   /** Whether the connection is closed. No watch may be set for a closed connection. */
   readonly isClosed: boolean
@@ -18,8 +17,6 @@ export interface ClientCnxn extends Watcher {
   onAnswered(xid: number, type: number, latencyMs: number): void
   /** Sends the connect response, after the createSession txn has been applied. */
   finishSessionInit(): void
-  /** Sends the buffered output, and then closes the connection. */
-  close(reason: string): void
   /** Closes the connection and logs a warning. `fields` has the details that vary between calls. */
   reject(reason: string, fields?: object): void
 }

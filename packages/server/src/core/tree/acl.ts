@@ -7,7 +7,7 @@
 import { createHash } from 'node:crypto'
 import type { ACL, ClientInfo, Id } from '@baton/jute'
 import { isX500Name } from '@baton/security'
-import { ipv4Bytes, ipv6Groups } from '../ip-literal.ts'
+import { ipv4Bytes, ipv6Groups } from '@baton/runtime'
 
 export const SUPER_ID: Id = { scheme: 'super', id: '' }
 

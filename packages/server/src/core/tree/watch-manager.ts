@@ -12,6 +12,9 @@ import type { ACL, EventType } from '@baton/jute'
 
 /** A client connection that receives watch events. Watchers are compared by identity. */
 export interface Watcher {
+  readonly sessionId: bigint
+  /** Sends the buffered output, and then closes the connection. */
+  close(reason: string): void
   process(event: WatchEvent): void
 }
 

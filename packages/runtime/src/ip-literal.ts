@@ -17,6 +17,12 @@ export function ipv6Groups(text: string): readonly number[] | undefined {
   return all.includes(NO_GROUP) ? undefined : all
 }
 
+/** Whether the host is `localhost` or a loopback address. Other names are not resolved. */
+export function isLoopback(host: string): boolean {
+  if (host === 'localhost' || ipv4Bytes(host)?.[0] === 127) return true
+  return ipv6Groups(host)?.join(':') === '0:0:0:0:0:0:0:1'
+}
+
 const NO_GROUP = -1
 
 function parseGroups(part: string): readonly number[] {
