@@ -15,7 +15,7 @@ interface Options {
 export function referenceNamenodeCommand(): BatonCommand {
   return new BatonCommand('reference-namenode')
     .description('run a small stand-in for a NameNode, for tests without Hadoop')
-    .option('--conf <dir>', 'the directory with the site files (default: HADOOP_CONF_DIR)')
+    .option('--conf <directory>', 'the directory with the site files (default: HADOOP_CONF_DIR)')
     .requiredOption('--id <namenode>', 'the id of this NameNode')
     .addOption(nameserviceOption())
     .addOption(new Option('--safemode', 'start in safe mode').conflicts('format'))
@@ -34,7 +34,7 @@ JournalNode has data. With --force, it first deletes all edits.`)
 2 for wrong arguments.`)
     .runs<Options>(async ({ io, options, ...generic }) => {
       const conf = options.conf ?? generic.conf ?? io.env['HADOOP_CONF_DIR'] ?? ''
-      if (conf === '') throw new UsageError("required option '--conf <dir>' not specified")
+      if (conf === '') throw new UsageError("required option '--conf <directory>' not specified")
       if (options.force && !options.format)
         throw new UsageError('--force can be used only with --format')
       const { runReferenceNameNode } = await import('@baton/reference-namenode/node')
