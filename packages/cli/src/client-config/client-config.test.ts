@@ -50,8 +50,8 @@ test('the XML is a site file with the same settings as the JSON, and a reason fo
 })
 
 test.each([
-  [10_000, '13000'],
-  [4_000, '7000'],
+  [10_000, '13500'],
+  [4_000, '7500'],
   [1_000, '5000'],
 ])('with a session timeout of %d ms, a call times out after %s ms', async (sessionMs, value) => {
   const settings = await recommended(`ha.zookeeper.session-timeout.ms=${sessionMs}`)

@@ -36,8 +36,8 @@ export interface SettingsGroup {
 
 /** How long after the session timeout another NameNode is usually active. */
 export const ACTIVATION_MS = 2_000
-/** How much longer than a usual failover a client waits for an answer. */
-const MARGIN_MS = 1_000
+/** How much longer a failover takes if the dead host also led the coordination service. */
+const LEADER_ELECTION_MS = 1_500
 /** With a shorter timeout, ordinary pauses of a NameNode would make clients repeat their calls. */
 const CALL_TIMEOUT_MIN_MS = 5_000
 const SLEEP_MS = 500
@@ -139,7 +139,7 @@ function proxyProvider(conf: Configuration, nameservice: string): ClientSetting 
 }
 
 function timeoutSettings(sessionMs: number): readonly ClientSetting[] {
-  const timeoutMs = Math.max(CALL_TIMEOUT_MIN_MS, sessionMs + ACTIVATION_MS + MARGIN_MS)
+  const timeoutMs = Math.max(CALL_TIMEOUT_MIN_MS, sessionMs + ACTIVATION_MS + LEADER_ELECTION_MS)
   return [
     setting(
       'ipc.client.ping',
