@@ -3,7 +3,7 @@
  * its tarball, so the tests run only if BATON_TEST_HADOOP_HOME names an unpacked one. Three
  * loopback addresses play the hosts, and a stand-in for ssh runs their commands on this machine.
  */
-import { cpSync, existsSync, globSync, mkdirSync, readFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, readFileSync } from 'node:fs'
 import { rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
@@ -25,6 +25,11 @@ let directory = ''
 const profile = (): string => join(directory, 'conf/shellprofile.d/baton.sh')
 const pidFile = (host: Host, daemon: string): string =>
   join(directory, `host${host}/pids/hadoop-test-${daemon}.pid`)
+
+function pidFiles(): readonly string[] {
+  const daemons = ['namenode', 'journalnode', 'zkfc']
+  return HOSTS.flatMap(host => daemons.map(daemon => pidFile(host, daemon))).filter(existsSync)
+}
 
 /** Runs a shell command on a host. */
 function on(host: Host, command: string): Promise<Ended> {
@@ -80,6 +85,8 @@ function writeScripts(): void {
     `HADOOP_LOG_DIR=${directory}/host$TEST_HOST/logs`,
     'HADOOP_IDENT_STRING=test',
     'HADOOP_SSH_OPTS=',
+    // For root, the scripts go through su, which resets the PATH.
+    `PATH=${directory}/bin:$PATH`,
     'USER=$(id -un)',
     ...users.map(name => `HDFS_${name}_USER=$USER`),
   ]
@@ -124,7 +131,7 @@ async function configure(connectString: string): Promise<void> {
 
 /** Kills the daemons that a failed test has left behind. They are not children of this process. */
 function killDaemons(): void {
-  for (const file of globSync(join(directory, 'host*/pids/*.pid'))) {
+  for (const file of pidFiles()) {
     const pid = Number(readFileSync(file, 'utf8'))
     const commandLine = `/proc/${pid}/cmdline`
     if (existsSync(commandLine) && readFileSync(commandLine, 'utf8').includes(directory)) {
@@ -194,7 +201,7 @@ describe.skipIf(HADOOP_HOME === '')("Hadoop's scripts with Baton's shell profile
 
   test('stop-dfs.sh stops the daemons of both kinds, and the cluster starts again', async () => {
     expect(await succeed(2, 'stop-dfs.sh')).not.toMatch(/(zkfc|journalnode) did not stop/)
-    expect(globSync(join(directory, 'host*/pids/*.pid'))).toEqual([])
+    expect(pidFiles()).toEqual([])
     expect((await run(['pgrep', '-af', `Dproc_.*${directory}`])).stdout).toBe('')
     await succeed(2, 'start-dfs.sh')
     await untilSettled()
