@@ -1,29 +1,27 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import type { Application } from '../../harness/application.ts'
 import { Teardown, until } from '../../harness/child.ts'
 import { eventsIn } from '../../harness/controller-events.ts'
 import type { NameNodeId } from '../../harness/hadoop-cluster.ts'
 import { HdfsCluster } from '../../harness/hdfs-cluster.ts'
 
 /*
- * Tests real NameNodes that real DataNodes cannot reach. Each test continues where the previous one
- * ended.
+ * Tests real NameNodes that real DataNodes cannot reach. Each test begins with nn1 active.
  */
 
 const HANDOVER_AFTER_MS = 8_000
 const teardown = new Teardown()
 let cluster: HdfsCluster
-let application: Application
 
 beforeAll(async () => {
   cluster = await HdfsCluster.start(teardown, 'baton', {
     hdfs: {
+      // Otherwise a NameNode whose image has no blocks would leave safe mode at once.
+      'dfs.namenode.safemode.min.datanodes': '1',
       'dfs.heartbeat.interval': '1',
       'dfs.namenode.stale.datanode.interval': '8000',
       'baton.zkfc.handover.after.ms': String(HANDOVER_AFTER_MS),
     },
   })
-  application = await cluster.startApplication('writer')
   await cluster.hosts.untilReady('nn1')
 })
 
@@ -79,18 +77,19 @@ test('status reports a standby that no DataNode reaches, and switchover refuses 
   expect(switchover.text).toMatch(/NO +DataNodes that reach nn2/)
   expect(switchover.exitCode).toBe(1)
   expect(await cluster.hadoop.active()).toBe('nn1')
+  cluster.hosts.fabric.heal()
 })
 
 test('an active NameNode that is stuck in startup safe mode hands its role back, but not during a pause', async () => {
   const { hadoop, hosts } = cluster
+  const application = await cluster.startApplication('writer')
+  await cluster.blockDataNodes('nn2')
   await hadoop.nameNodes.get('nn2')?.kill()
   await hosts.startNameNode('nn2')
-  await until('nn2 is in safe mode', async () => {
-    return (await untilFinding('not-ready', 'nn2')).status.nameNodes[1].isInSafeMode
-  })
   await hadoop.failOver('baton', 'nn2')
   expect((await hadoop.baton('pause', ['--reason', 'test'])).exitCode).toBe(0)
-  const { exitCode, finding } = await untilFinding('active-cannot-serve', 'nn2')
+  const { exitCode, status, finding } = await untilFinding('active-cannot-serve', 'nn2')
+  expect(status.nameNodes[1].isInSafeMode).toBe(true)
   expect([exitCode, finding.severity]).toEqual([1, 'error'])
   await expectToStayActive('nn2')
   expect((await hadoop.baton('resume', [])).exitCode).toBe(0)
@@ -101,14 +100,11 @@ test('an active NameNode that is stuck in startup safe mode hands its role back,
   await application.child.stop()
 })
 
-test('safe mode that an administrator entered causes no failover, even if no DataNode reaches the NameNode', async () => {
+test('an active NameNode that no DataNode reaches hands its role over, but not in a safe mode that an administrator entered', async () => {
   await setSafeMode('nn1', 'enter')
   await cluster.blockDataNodes('nn1')
   await untilFinding('active-without-datanodes', 'nn1')
   await expectToStayActive('nn1')
-})
-
-test('an active NameNode that no DataNode reaches hands its role over', async () => {
   await setSafeMode('nn1', 'leave')
   await expectHandover('nn2', 'no DataNode reaches nn1')
   await cluster.startApplication('after')
