@@ -29,7 +29,8 @@ export interface Summary {
 export function summarize(status: NameserviceStatus): Summary {
   const { nameservice: name, verdict: judged, hostLoss, nameNodes } = status
   const { outcome, severity, serving, survival } = judged
-  const tone = severity === 'critical' ? 'alarm' : outcome === 'ready' ? 'calm' : 'wary'
+  const isCalm = outcome === 'ready' && severity !== 'error'
+  const tone = severity === 'critical' ? 'alarm' : isCalm ? 'calm' : 'wary'
   const more = survival === '' ? undefined : sentence(survival)
   const active = nameNodes.find(({ state }) => state === 'active')?.id
   const lost = hostLoss === null ? undefined : `if the host of ${active} is gone, ${hostLoss.text}`

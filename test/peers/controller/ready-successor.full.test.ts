@@ -1,8 +1,11 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Teardown, until } from '../../harness/child.ts'
 import { eventsIn } from '../../harness/controller-events.ts'
 import type { NameNodeId } from '../../harness/hadoop-cluster.ts'
 import { HdfsCluster } from '../../harness/hdfs-cluster.ts'
+import { classesOf } from '../../harness/java.ts'
 
 /*
  * Tests real NameNodes that real DataNodes cannot reach. Each test begins with nn1 active.
@@ -14,6 +17,8 @@ let cluster: HdfsCluster
 
 beforeAll(async () => {
   cluster = await HdfsCluster.start(teardown, 'baton', {
+    nameNodeProgram: 'TroubledNameNode',
+    classPath: [classesOf('TroubledNameNode')],
     hdfs: {
       // Otherwise a NameNode whose image has no blocks would leave safe mode at once.
       'dfs.namenode.safemode.min.datanodes': '1',
@@ -67,6 +72,15 @@ async function expectHandover(to: NameNodeId, reason: string): Promise<void> {
     undefined,
   ])
 }
+
+test('an active NameNode that is too busy to process heartbeats keeps its role', async () => {
+  const { hadoop } = cluster
+  const kinds = () => eventsIn(hadoop.controllers.get('nn1')?.log ?? '').map(({ kind }) => kind)
+  writeFileSync(join(hadoop.directory, 'trouble-nn1'), 'work 40')
+  await until('nn1 has been busy, and answers again', () => kinds().includes('silenceEnded'))
+  await expectToStayActive('nn1')
+  expect(kinds()).not.toContain('cedeRequested')
+})
 
 test('status reports a standby that no DataNode reaches, and switchover refuses it', async () => {
   await cluster.blockDataNodes('nn2')

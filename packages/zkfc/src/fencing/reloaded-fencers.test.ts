@@ -66,7 +66,11 @@ test('an invalid change to the fencing configuration is ignored, and is reported
 })
 
 test('the controller reports changed configuration keys that take effect only after a restart', async () => {
-  const more = { 'ha.zookeeper.session-timeout.ms': '5000', 'dfs.replication': '2' }
+  const more = {
+    'ha.zookeeper.session-timeout.ms': '5000',
+    'dfs.replication': '2',
+    'dfs.ha.tail-edits.period': '0ms',
+  }
   const { reloaded } = started(() => confOf('shell(first)', more))
   await reloaded.refresh()
   expect(reloaded.problems).toEqual([

@@ -22,7 +22,7 @@ const WAIT_LIMIT_MS = 200
 
 /** Matches the keys that affect the controller but are read only at startup. */
 const READ_AT_START =
-  /^(?:ha\.|dfs\.ha\.(?!fencing\.)|baton\.(?:zkfc|events)\.|dfs\.(?:nameservices|nameservice\.id|internal\.nameservices|cluster\.administrators)$|dfs\.namenode\.(?:shared\.edits\.dir|(?:service|lifeline\.)?rpc-|https?-)|hadoop\.security\.|ipc\.client\.connect\.timeout$)/
+  /^(?:ha\.|dfs\.ha\.(?!fencing\.|tail-edits\.)|baton\.(?:zkfc|events)\.|dfs\.(?:nameservices|nameservice\.id|internal\.nameservices|cluster\.administrators)$|dfs\.namenode\.(?:shared\.edits\.dir|(?:service|lifeline\.)?rpc-|https?-)|hadoop\.security\.|ipc\.client\.connect\.timeout$)/
 
 export interface ReloadedFencersOptions {
   readonly runtime: Runtime

@@ -112,9 +112,9 @@ function describeWriteProblem({ active, isJournalLost, dueHandover }: View): str
   if (isJournalLost) return ', but cannot write'
   const isStuck = active.some(one => reportOf(one.controller)?.silence?.isProven === true)
   if (isStuck) return ', but hangs'
-  if (dueHandover?.reason.kind === 'noDataNodes') return ', but no DataNode reaches it'
   const isReadOnly = active.some(({ safeMode }) => (valueOf(safeMode) ?? '') !== '')
-  return isReadOnly ? ' and in safe mode, so clients cannot write' : ''
+  if (isReadOnly) return ' and in safe mode, so clients cannot write'
+  return dueHandover === undefined ? '' : ', but no DataNode reaches it'
 }
 
 const NOBODY = 'No standby can take over: '
