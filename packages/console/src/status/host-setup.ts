@@ -97,19 +97,14 @@ export async function readHostSetup(
     if (found === undefined) continue
     const { Id = '', RemainAfterExit } = found
     const state = stateOf(found)
-    // The field leaves out systemd's own lines about the unit.
-    const journal = [
-      'journalctl',
-      `_SYSTEMD_UNIT=${Id}`,
-      '--since=-10min',
-      '-n',
-      '30',
-      '-qo',
-      'cat',
-    ]
+    const name = Id.replace(/\.service$/, '')
+    // These fields leave out systemd's own lines. Of a process that exits at once, journald may know
+    // only the identifier.
+    const matches = [`_SYSTEMD_UNIT=${Id}`, '+', `SYSLOG_IDENTIFIER=${name}`]
+    const journal = ['journalctl', '--since=-10min', '-n', '30', '-qo', 'cat', ...matches]
     const hasExited = state === 'restarting' || state === 'failed'
     units[daemon] = {
-      name: Id.replace(/\.service$/, ''),
+      name,
       host: hosts[daemon],
       state,
       staysActive: RemainAfterExit === 'yes',
