@@ -82,7 +82,7 @@ function commandsIn(text: string, hosts: Hosts, operatorHost: Host): readonly Ac
     const words = pattern.exec(command)?.slice(1) ?? []
     const before = text.slice(0, index).match(HOST)?.slice(-1)
     const after = text.slice(index + command.length, found[at + 1]?.index)
-    const named = /^ (?:on|\(on)/.test(after) ? after.match(HOST) : before
+    const named = /^ (?:on|\(on)/.test(after) ? (after.match(HOST) ?? before) : before
     const places = named?.map(address => hosts.host(address)) ?? [operatorHost]
     return places.map(host => ({
       name: `${host.name}: ${hosts.named(command)}`,
