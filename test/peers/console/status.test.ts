@@ -21,13 +21,19 @@ beforeAll(async () => {
 })
 afterAll(() => teardown.run())
 
-/** Waits for a complete status. On a busy machine, a NameNode may miss the command's time limit. */
+/** Waits for a complete status. On a busy machine, a daemon may miss the command's time limit. */
 function readStatus() {
-  return until('the NameNodes answer every question of the status', async () => {
+  return until('the daemons answer every question of the status', async () => {
     const { exitCode, stdout } = await cluster.baton('status', ['--json'])
     const [status] = JSON.parse(stdout).nameservices
     const rules: string[] = status.findings.map(({ rule }: { rule: string }) => rule)
-    return !rules.includes('not-told') && { exitCode, rules, ...status }
+    const lateRules = [
+      'not-told',
+      'journalnode-not-checked',
+      'journalnode-down',
+      'coordination-slow',
+    ]
+    return !rules.some(rule => lateRules.includes(rule)) && { exitCode, rules, ...status }
   })
 }
 
