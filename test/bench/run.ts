@@ -39,7 +39,7 @@ bench('applications', ROW_NAMES, benchApplications, 3)
     '--clusters <count>',
     'how many clusters run at once; each needs 1.3 GB',
     text => Math.max(1, wholeNumber(text)),
-    12,
+    10,
   )
   .option(
     '--results <file>',

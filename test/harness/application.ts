@@ -42,6 +42,16 @@ export class Application {
     await until(`${this.child.name} works`, () => this.hasWorkedSince(since), options)
   }
 
+  /** Suspends the work, which leaves the processors to other clusters. The log stays open. */
+  rest(): void {
+    this.child.type('rest')
+  }
+
+  async resume(): Promise<void> {
+    this.child.type('work')
+    await this.untilWorks()
+  }
+
   /** Returns the steps that have failed so far and that ended at or after `since`. */
   failures(since = 0): readonly string[] {
     return this.#lines('failed').filter(line => parseStep(line).endedAt >= since)

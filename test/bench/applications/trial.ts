@@ -29,7 +29,7 @@ export function createTemplate(teardown: Teardown, row: Row): Promise<string> {
   })
 }
 
-/** One run of one row: a new cluster, in which two applications work until the failure comes. */
+/** One run of one row: a new cluster, whose two applications rest until just before the failure. */
 export class Trial {
   readonly #row: Row
   readonly #kind: ControllerKind
@@ -57,7 +57,9 @@ export class Trial {
     const javaFlags = row.hasMillionFiles ? LARGE_HEAP : QUICK_JAVA
     const cluster = await HdfsCluster.start(teardown, kind, { ...row.options, template, javaFlags })
     const standard = await cluster.startApplication('default')
+    standard.rest()
     const configured = await cluster.startApplication('configured', await cluster.clientConfig())
+    configured.rest()
     const trial = new Trial(row, kind, cluster, [standard, configured])
     await trial.#prepare()
     return trial
@@ -87,6 +89,7 @@ export class Trial {
    * is over. After that, only an application that waits for its own timeout is left.
    */
   async measure(onTakenOver: () => void): Promise<Outcome> {
+    await Promise.all(this.#applications.map(application => application.resume()))
     await this.#checkRoles()
     const isExpected = this.#kind === 'baton' || !this.#row.isHostLost
     const withinMs = isExpected ? EXPECTED_WITHIN_MS : UNEXPECTED_WITHIN_MS
@@ -98,7 +101,10 @@ export class Trial {
     if (servesAt === undefined) return { kind: 'noFailover', waitedMs: withinMs }
     const load = loadavg()[0] ?? 0
     const [standard, configured] = this.#applications
-    const reports = [standard.report(faultAt), configured.report(faultAt)] as const
+    const reports = [
+      standard.report(faultAt),
+      configured.report(faultAt).finally(() => configured.rest()),
+    ] as const
     const recovered = Promise.allSettled(this.#row.isHostLost ? reports.slice(1) : reports)
     void Promise.race([recovered, sleep(RECOVERY_MS_MAX, null, { ref: false })]).then(onTakenOver)
     const [withDefaults, withClientConfig] = await Promise.all(reports)

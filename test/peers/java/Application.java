@@ -15,7 +15,8 @@ import org.apache.hadoop.hdfs.HdfsConfiguration;
 /**
  * Application ROOT [KEY=VALUE]...: uses HDFS through Hadoop's own client, and never repeats a call
  * itself. Three threads create directories, write small files, and append to a log with hflush.
- * For each line on standard input, the program reads back everything that HDFS has acknowledged.
+ * On standard input, the line "verify" makes the program read back everything that HDFS has
+ * acknowledged. The line "rest" suspends the threads after their current step, until "work".
  *
  * It prints these lines, with times in milliseconds since 1970:
  *
@@ -26,6 +27,7 @@ import org.apache.hadoop.hdfs.HdfsConfiguration;
  */
 public class Application {
   private static final int RECORD_BYTES = 4096;
+  private static volatile boolean isResting;
 
   private interface Step {
     void run(int number) throws IOException;
@@ -58,7 +60,8 @@ public class Application {
           print("failed", getName(), start, System.currentTimeMillis(), error);
         }
         try {
-          Thread.sleep(restMs);
+          do Thread.sleep(restMs);
+          while (isResting);
         } catch (InterruptedException interrupted) {
           return;
         }
@@ -90,7 +93,10 @@ public class Application {
     List<Work> works = List.of(directories(fs, root), files(fs, root), log(fs, root));
     works.forEach(Thread::start);
     BufferedReader input = new BufferedReader(new InputStreamReader(System.in));
-    while (input.readLine() != null) print("verified", works.stream().mapToInt(Work::verify).sum());
+    for (String line = input.readLine(); line != null; line = input.readLine()) {
+      if (line.equals("verify")) print("verified", works.stream().mapToInt(Work::verify).sum());
+      else isResting = line.equals("rest");
+    }
   }
 
   private static Work directories(FileSystem fs, Path root) {
