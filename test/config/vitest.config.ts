@@ -9,6 +9,8 @@ const PEERS = 'test/peers/**'
  */
 const FULL = '**/*.full.test.ts'
 const ALL = ['packages/*/src/**/*.test.ts', 'test/**/*.test.ts']
+const SCENARIOS = 'test/scenarios/scenarios.test.ts'
+const GOLDEN = 'packages/zkfc/src/core/controller/zk-failover-controller-golden.test.ts'
 
 /**
  * The slow test files. Each takes a second or more, because it repeats a case for many seeds or
@@ -61,6 +63,11 @@ export default defineConfig(({ mode }) => ({
     root: new URL('../..', import.meta.url).pathname,
     globalSetup: ['test/harness/clean-up.ts', 'test/config/bundle-program.ts'],
     provide: { needsSources },
+    // Tests read these files and do not import them, so watch mode would not notice a change.
+    watchTriggerPatterns: [
+      { pattern: /\/test\/scenarios\/.*\.txt$/, testsToRun: () => SCENARIOS },
+      { pattern: /\/zkfc\/test\/golden\/.*\.txt$/, testsToRun: () => GOLDEN },
+    ],
     coverage: {
       include: ['packages/*/src/**/*.ts'],
       exclude: ['**/gen/**'],

@@ -17,7 +17,8 @@ import { expect } from 'vitest'
 export async function play(file, run) {
   const text = readFileSync(file, 'utf8')
   const found = await playText(text, run)
-  if (process.env['UPDATE_SCENARIOS'] === '1') writeFileSync(file, found)
+  // An unchanged file is not written, because watch mode would then play it again without end.
+  if (process.env['UPDATE_SCENARIOS'] === '1' && found !== text) writeFileSync(file, found)
   else expect(found, 'UPDATE_SCENARIOS=1 writes the actual output into the file').toBe(text)
 }
 
