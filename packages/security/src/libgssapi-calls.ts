@@ -184,8 +184,14 @@ export async function acquireCredential(
   const lifeSeconds: [number] = [0]
   await calls.runOnThread(
     calls.native.acquire_cred_from,
-    ...[name, LIFE_DEFAULT, form === 'spnego' ? KRB5_AND_SPNEGO : KRB5_ALONE],
-    ...[usage, { count: elements.length, elements }, credential, null, lifeSeconds],
+    name,
+    LIFE_DEFAULT,
+    form === 'spnego' ? KRB5_AND_SPNEGO : KRB5_ALONE,
+    usage,
+    { count: elements.length, elements },
+    credential,
+    null,
+    lifeSeconds,
   )
   if (form === 'spnego') calls.run(calls.native.set_neg_mechs, credential[0], KRB5_ALONE)
   return { credential: credential[0], lifeMs: lifeSeconds[0] * 1_000 }
@@ -216,8 +222,18 @@ export async function initiatorStep(
   const lifeSeconds: [number] = [0]
   const major = await calls.runOnThread(
     calls.native.init_sec_context,
-    ...[credential, context, target, KRB5_MECHANISM, INITIATOR_FLAGS, LIFE_DEFAULT],
-    ...[null, given, null, answer, null, lifeSeconds],
+    credential,
+    context,
+    target,
+    KRB5_MECHANISM,
+    INITIATOR_FLAGS,
+    LIFE_DEFAULT,
+    null,
+    given,
+    null,
+    answer,
+    null,
+    lifeSeconds,
   )
   const isDone = major === COMPLETE
   return { isDone, answer: calls.take(answer), lifeMs: lifeSeconds[0] * 1_000 }

@@ -311,8 +311,16 @@ class Accepting implements Side {
     const mechanism: [Pointer] = [null]
     const major = await calls.runOnThread(
       calls.native.accept_sec_context,
-      ...[context, this.#credential, toGssBuffer(token ?? new Uint8Array(0)), null, initiator],
-      ...[mechanism, answer, null, null, null],
+      context,
+      this.#credential,
+      toGssBuffer(token ?? new Uint8Array(0)),
+      null,
+      initiator,
+      mechanism,
+      answer,
+      null,
+      null,
+      null,
     )
     this.#initiator = initiator[0]
     const next = calls.take(answer)
