@@ -25,9 +25,10 @@ import { SILENCE_CHECK_MS } from './silent-host.ts'
  * host is silent too. On a host that answers, the controller may have crashed and left its NameNode
  * running. `sshfence` can reach such a host, and gets the whole lease time to kill that NameNode.
  *
- * As after any fence, the core reads the lock again before it activates the local NameNode. If the
- * fence is aborted after step 2, the old NameNode can no longer write, and the next attempt starts
- * from step 1. The package's README has the safety argument and the remaining limits.
+ * As after any fence, the core goes on only if its session still holds the lock (`LockCheck`). If
+ * the fence is aborted after step 2, the old NameNode can no longer write, and the next attempt
+ * starts from step 1. The package's README has the safety argument, and `deploy/limits.md` the
+ * cases in which it does not hold.
  */
 export interface LeaseFenceOptions {
   readonly clock: Pick<Clock, 'now' | 'after'>

@@ -1,6 +1,8 @@
 /**
  * Decides in which quorum configurations a server needs a quorum to elect a leader or to become
- * one. `served-memberships.ts` explains why this is safe. The result is built in three steps:
+ * one. `served-memberships.ts` explains why this is safe for a change by restarts. A `reconfig`
+ * follows the same rule: the old configuration counts until the new one is known to be committed.
+ * The result is built in three steps:
  *
  * 1. The established configuration: the one under which the server's last txns were committed.
  * 2. If that configuration has removed this server, the earlier ones in which it was a voter.

@@ -11,7 +11,7 @@
  *
  * A txn may be at most twice `jute.maxbuffer`, because followers refuse larger ones. So a
  * closeSession txn lists only as many ephemeral znodes as fit, although all are deleted. The limits
- * of a single connection are in `clients/server-cnxn.ts`.
+ * of a single connection are in `clients/connections/server-cnxn.ts`.
  */
 import { ErrorCode, JuteError, OpCode, type AnyType } from '@baton/jute'
 import { assert } from '@baton/runtime'

@@ -42,6 +42,10 @@ import type { ZkSession } from './zk-session.ts'
  *
  * `PHASES` enforces the order of the steps, and `#assertSafe` their preconditions.
  *
+ * If the old NameNode's host is cut off, it counts as fenced in point 3 once its controller must
+ * have frozen it (`src/lease/lease-fence.ts`). After a pause, or if ZooKeeper has lost the
+ * breadcrumb, `RoleKeeper` first restores point 2. `deploy/limits.md` lists the cases that remain.
+ *
  * After a failure the controller releases the lock, so that another controller can try, and backs
  * off. There is one exception. If our NameNode is active, and the breadcrumb names it together with
  * a NameNode that cannot be fenced, the lock is kept: a demotion would gain nothing.

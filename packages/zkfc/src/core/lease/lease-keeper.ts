@@ -24,7 +24,7 @@ import type { WaitingClients } from './waiting-clients.ts'
 /*
  * Keeps the lease of an active NameNode. The lease is this controller's guarantee to freeze its
  * NameNode with SIGSTOP before another NameNode can take over without a fencing method. The
- * controller that takes over (the successor) runs `fencing/lease-fence.ts`: it takes the lock,
+ * controller that takes over (the successor) runs `src/lease/lease-fence.ts`: it takes the lock,
  * raises the epoch at a majority of the JournalNodes, and then waits until the lease has expired.
  *
  * The controller keeps asking the JournalNodes and ZooKeeper whether a successor is taking over.
