@@ -23,16 +23,17 @@ export function readStaleIntervalMs(conf: Configuration): number {
  * Resolves to undefined if the web port does not give the numbers. `NumStaleDataNodes` is cheap,
  * but the NameNode updates it only every five minutes, and not at all in startup safe mode
  * (`HeartbeatManager.heartbeatCheck`). `lastContact` in `LiveNodes` is always current. None of
- * these attributes needs the namespace lock.
+ * these attributes needs the namespace lock. With `mustList`, `LiveNodes` is always read.
  */
 export async function fetchDataNodeContact(
   web: NameNodeWeb,
   staleIntervalMs: number,
+  mustList = false,
 ): Promise<DataNodeContact | undefined> {
   const liveCount = await fetchAttribute(web, 'FSNamesystemState', 'NumLiveDataNodes')
   if (typeof liveCount !== 'number') return undefined
   if (liveCount === 0) return { liveCount, heardCount: 0 }
-  if (liveCount > LISTED_COUNT_MAX) {
+  if (liveCount > LISTED_COUNT_MAX && !mustList) {
     const staleCount = await fetchAttribute(web, 'FSNamesystemState', 'NumStaleDataNodes')
     if (typeof staleCount !== 'number') return undefined
     if (staleCount <= liveCount / 2) return { liveCount, heardCount: liveCount - staleCount }

@@ -5,14 +5,14 @@ import type { HaServiceTarget } from '../config/ha-service-target.ts'
 import { ControlClient } from '../control/control-client.ts'
 import { formatCallerContext } from '../core/controller/reason.ts'
 import type { ControllerReport } from '../core/controller/report.ts'
-import { findObstacle, preventsServing } from '../core/readiness/readiness.ts'
-import type { ServingFacts } from '../core/readiness/readiness.ts'
-import { HandoverPolicy, isOutranked } from '../core/readiness/succession.ts'
+import { findObstacle } from '../core/readiness/readiness.ts'
+import { HandoverPolicy, isOutranked, lacksDataNodes } from '../core/readiness/succession.ts'
 import type { HandoverOrder, Survey } from '../core/readiness/succession.ts'
 import type { EventSender } from '../history/event-sender.ts'
-import { fetchAttribute, fetchDataNodeContact, readStaleIntervalMs } from './data-node-contact.ts'
+import { readStaleIntervalMs } from './data-node-contact.ts'
 import { fetchServiceStatus } from './ha-service-client.ts'
-import { fetchTxid } from './thread-dump.ts'
+import { fetchServingFacts } from './serving-facts.ts'
+import type { FactSource } from './serving-facts.ts'
 
 export interface ReadinessWatchOptions {
   readonly clock: Clock
@@ -56,11 +56,9 @@ export class ReadinessWatch {
     return this.#last !== undefined && isOutranked(this.#last)
   }
 
-  /** True if the last survey showed that another NameNode could not serve clients. */
+  /** True if the last survey showed that too few DataNodes reach another NameNode. */
   cannotServe(namenodeId: string): boolean {
-    if (this.#last === undefined) return false
-    const all = [this.#last.own, ...this.#last.others]
-    return all.some(node => node.id === namenodeId && preventsServing(findObstacle(node, all)))
+    return this.#last !== undefined && lacksDataNodes(this.#last, namenodeId)
   }
 
   start(): void {
@@ -93,36 +91,23 @@ export class ReadinessWatch {
   }
 
   async #survey(): Promise<Survey> {
-    const { local, others: targets, wouldTakeOver } = this.#options
-    const [own, others] = await Promise.all([
-      this.#query(local),
-      Promise.all(targets.map(target => this.#query(target))),
-    ])
+    const { ipc, webAccess, local, others: targets, wouldTakeOver } = this.#options
+    const sourceOf = ({ ref, web, address }: HaServiceTarget): FactSource => ({
+      id: ref.namenodeId,
+      web: { access: webAccess, url: web },
+      fetchStatus: () => fetchServiceStatus(ipc, address, QUERY_LIMIT_MS),
+    })
+    const { own, others } = await fetchServingFacts(
+      sourceOf(local),
+      targets.map(sourceOf),
+      this.#staleIntervalMs,
+    )
     // The other controllers matter only if our NameNode is not ready. They are not asked otherwise,
     // because Hadoop's controller logs each request that it does not know.
     const asked = findObstacle(own, [own, ...others]) === undefined ? [] : targets
     const answers = await Promise.all(asked.map(wouldTakeOver))
     const waitingIds = asked.filter((_, at) => answers[at]).map(({ ref }) => ref.namenodeId)
     return { own, others, waitingIds }
-  }
-
-  async #query(target: HaServiceTarget): Promise<ServingFacts> {
-    const { ipc, webAccess } = this.#options
-    const web = { access: webAccess, url: target.web }
-    const id = target.ref.namenodeId
-    const [status, safeMode] = await Promise.all([
-      fetchServiceStatus(ipc, target.address, QUERY_LIMIT_MS),
-      fetchAttribute(web, 'NameNodeInfo', 'Safemode'),
-    ])
-    // Without the safe mode message, a safe mode that an administrator entered could be overlooked.
-    if (typeof safeMode !== 'string') {
-      return { id, status, safeMode: undefined, dataNodes: undefined, lastTxid: undefined }
-    }
-    const [dataNodes, lastTxid] = await Promise.all([
-      fetchDataNodeContact(web, this.#staleIntervalMs),
-      fetchTxid(web),
-    ])
-    return { id, status, safeMode, dataNodes, lastTxid }
   }
 
   /** Sends our NameNode a request that needs the namespace lock, as a heartbeat does. */

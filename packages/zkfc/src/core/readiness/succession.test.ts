@@ -1,9 +1,15 @@
 import { expect, test } from 'vitest'
 import type { ServingFacts } from './readiness.ts'
-import { HandoverPolicy, isOutranked, type HandoverInput } from './succession.ts'
+import { HandoverPolicy, isOutranked, lacksDataNodes, type HandoverInput } from './succession.ts'
 
 const STARTING = { safeMode: 'Safe mode is ON. The reported blocks 0 needs additional 7 blocks' }
 const MANUAL = { safeMode: 'Safe mode is ON. It was turned on manually.' }
+const OLD_IMAGE = {
+  safeMode:
+    'Safe mode is ON. The reported blocks 7 has reached the threshold 0.9990 of total blocks 7. ' +
+    'The minimum number of live datanodes is not required. Name node detected blocks with ' +
+    'generation stamps in future. This means that Name node metadata is inconsistent.',
+}
 const BLIND = { dataNodes: { liveCount: 3, heardCount: 0 } }
 const UNKNOWN = { safeMode: undefined, dataNodes: undefined, lastTxid: undefined }
 
@@ -46,6 +52,7 @@ test.each([
 test.each([
   ['an administrator has put it into safe mode', () => survey(MANUAL)],
   ['it is in manual safe mode and no DataNode reaches it', () => survey({ ...MANUAL, ...BLIND })],
+  ['its safe mode protects blocks that are newer than its image', () => survey(OLD_IMAGE)],
   ['some DataNodes still reach it', () => survey({ dataNodes: { liveCount: 3, heardCount: 1 } })],
   ['no DataNode reaches the standby either', () => survey({ ...STARTING, ...BLIND }, BLIND)],
   ['the standby is in startup safe mode too', () => survey(STARTING, STARTING)],
@@ -99,4 +106,9 @@ test.each([
 ])('whether a standby lets another one try the lock first if it %s', (_, own, others, expected) => {
   const waitingIds = ['nn3']
   expect(isOutranked({ own: node('nn2', 'standby', own), others, waitingIds })).toBe(expected)
+})
+
+test('a survey rules out a successor without DataNodes, but not one that was in safe mode', () => {
+  expect(lacksDataNodes(survey({}, BLIND), 'nn2')).toBe(true)
+  expect(lacksDataNodes(survey({}, STARTING), 'nn2')).toBe(false)
 })

@@ -25,6 +25,16 @@ export function isOutranked({ own, others, waitingIds }: Survey): boolean {
   return others.length > 1 && findObstacle(own, all) !== undefined && others.some(isBetter)
 }
 
+/**
+ * True if the survey showed that too few DataNodes reach another NameNode. Its safe mode is left
+ * out: a survey may be 10 s old, and the NameNode reports the current safe mode with its HA state.
+ */
+export function lacksDataNodes({ own, others }: Survey, id: string): boolean {
+  const node = others.find(other => other.id === id)
+  const kind = node && findObstacle(node, [own, ...others])?.kind
+  return kind === 'noDataNodes' || kind === 'fewDataNodes'
+}
+
 /** The shortest time between two handovers that one controller starts, whatever their result. */
 export const HANDOVER_INTERVAL_MS = 600_000
 /** If two surveys are further apart than this, nothing is known about the time between them. */

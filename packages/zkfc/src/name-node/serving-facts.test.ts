@@ -1,0 +1,35 @@
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { createNodeRuntime } from '@baton/runtime/node'
+import { expect, onTestFinished, test } from 'vitest'
+import { fetchServingFacts } from './serving-facts.ts'
+import type { FactSource } from './serving-facts.ts'
+
+const COUNT = 300
+const STALE_MS = 30_000
+const { network } = createNodeRuntime()
+/** The clock stands still, so that no request times out on a busy machine. */
+const clock = { now: () => 0, after: () => () => {} }
+
+/** Serves the beans of a NameNode whose DataNodes have all been silent for two minutes. */
+async function nameNode(id: string, countedStale: number): Promise<FactSource> {
+  const nodes = Array.from({ length: COUNT }, (_, at) => [`dn${at}:9866`, { lastContact: 120 }])
+  const bean = {
+    Safemode: '',
+    NumLiveDataNodes: COUNT,
+    NumStaleDataNodes: countedStale,
+    LiveNodes: JSON.stringify(Object.fromEntries(nodes)),
+  }
+  const server = createServer((_, response) => response.end(JSON.stringify({ beans: [bean] })))
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => void server.close())
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+  return { id, web: { access: { clock, network }, url }, fetchStatus: async () => undefined }
+}
+
+test('if all DataNodes of a large cluster are down, a standby that has not counted them yet looks no better than the active NameNode', async () => {
+  const [active, standby] = await Promise.all([nameNode('nn1', COUNT), nameNode('nn2', 0)])
+  const { own, others } = await fetchServingFacts(active, [standby], STALE_MS)
+  expect([own, ...others].map(({ dataNodes }) => dataNodes?.heardCount)).toEqual([0, 0])
+})

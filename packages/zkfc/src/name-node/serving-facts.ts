@@ -1,0 +1,45 @@
+/** Queries the NameNodes for the facts from which their readiness follows. */
+import type { ServingFacts } from '../core/readiness/readiness.ts'
+import type { Survey } from '../core/readiness/succession.ts'
+import { fetchAttribute, fetchDataNodeContact } from './data-node-contact.ts'
+import { fetchTxid } from './thread-dump.ts'
+import type { NameNodeWeb } from './thread-dump.ts'
+
+export interface FactSource {
+  readonly id: string
+  readonly web: NameNodeWeb
+  readonly fetchStatus: () => Promise<ServingFacts['status']>
+}
+
+export async function fetchServingFacts(
+  local: FactSource,
+  remotes: readonly FactSource[],
+  staleIntervalMs: number,
+): Promise<Pick<Survey, 'own' | 'others'>> {
+  const own = await query(local, staleIntervalMs, false)
+  // If all DataNodes are down, another NameNode may go on counting them as fine for five minutes.
+  // That must not lead to a handover, so the others have to list their last heartbeats.
+  const mustList = own.dataNodes?.heardCount === 0
+  const others = await Promise.all(remotes.map(one => query(one, staleIntervalMs, mustList)))
+  return { own, others }
+}
+
+async function query(
+  { id, web, fetchStatus }: FactSource,
+  staleIntervalMs: number,
+  mustList: boolean,
+): Promise<ServingFacts> {
+  const [status, safeMode] = await Promise.all([
+    fetchStatus(),
+    fetchAttribute(web, 'NameNodeInfo', 'Safemode'),
+  ])
+  // Without the safe mode message, a safe mode that an administrator entered could be overlooked.
+  if (typeof safeMode !== 'string') {
+    return { id, status, safeMode: undefined, dataNodes: undefined, lastTxid: undefined }
+  }
+  const [dataNodes, lastTxid] = await Promise.all([
+    fetchDataNodeContact(web, staleIntervalMs, mustList),
+    fetchTxid(web),
+  ])
+  return { id, status, safeMode, dataNodes, lastTxid }
+}
