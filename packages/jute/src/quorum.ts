@@ -121,6 +121,8 @@ export const AckEpoch = record('AckEpoch', {
   baseZxid: trailing(long),
   /** The learner offers to give up on a leader whose host is unreachable for this long. 0: never. */
   hostTimeoutMs: trailing(int),
+  /** That offer applies only after this time, because the learner has had a false alarm. */
+  hostTimeoutDelayMs: trailing(int),
 })
 
 /** The data of HOSTTIMEOUT: the timeout that the leader and its learners use from now on. */

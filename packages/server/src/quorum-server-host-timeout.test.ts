@@ -25,7 +25,9 @@ test('all servers use the longest host timeout of a voter, and none while a vote
       const { write } = AckEpoch
       const older = vi.spyOn(AckEpoch, 'write')
       onTestFinished(() => older.mockRestore())
-      older.mockImplementation((to, ack) => write(to, { ...ack, hostTimeoutMs: undefined }))
+      older.mockImplementation((to, ack) =>
+        write(to, { ...ack, hostTimeoutMs: undefined, hostTimeoutDelayMs: undefined }),
+      )
       world.kill(follower)
       world.start(follower)
       await world.until('it follows', 5_000, async () => (await world.mode(follower)) !== '')

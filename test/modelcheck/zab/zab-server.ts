@@ -42,7 +42,12 @@ const LATE = 1e9
  * model identifies a txn by its zxid.
  */
 const TXN = Buffer.from([1])
-const LIMITS = { tickMs: 1_000, initLimitMs: 10_000, syncLimitMs: 5_000, hostTimeoutMs: 2_000 }
+const LIMITS = {
+  tickMs: 1_000,
+  initLimitMs: 10_000,
+  syncLimitMs: 5_000,
+  hostTimeoutOffer: { timeoutMs: 2_000, delayMs: 0 },
+}
 
 /** Applies an input to `server`, in place. */
 export function stepZabServer(options: ZabOptions, server: ZabServer, input: ZabInput): ZabOutcome {

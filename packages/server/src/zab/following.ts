@@ -104,7 +104,7 @@ export class Following implements PeerRole {
       sid: quorum.myId,
       observer: isObserver,
       ...computeLimitsMs(context),
-      hostTimeoutMs: begin.hostTimeoutOfferMs(),
+      hostTimeoutOffer: begin.hostTimeoutOffer(),
       // This tells the leader that the history is empty because the ensemble is new, and not
       // because the disk was wiped.
       isFounded: !epochs.blank && epochs.current === 0,

@@ -24,7 +24,7 @@ import { LearnerCnxn } from './learner-cnxn.ts'
 import type { Proposer } from '../core/requests/proposer.ts'
 import type { Request } from '../core/requests/request.ts'
 import type { History, LeaderEffect, LeaderInput } from '../core/zab/inputs-and-effects.ts'
-import { agreedHostTimeoutMs } from '../core/zab/host-timeout.ts'
+import { agreedHostTimeoutMs, offeredTimeoutMs } from '../core/zab/host-timeout.ts'
 import { isQuorum } from '../core/zab/leader-quorum.ts'
 import { currentMembership, hasOurHistory, LEARNER_PHASES } from '../core/zab/leader-state.ts'
 import type { LeaderOptions, LearnerState } from '../core/zab/leader-state.ts'
@@ -198,22 +198,22 @@ export class Leading implements PeerRole {
   /** Chooses the host timeout, and sends it to each synchronized learner that has another one. */
   #agreeOnHostTimeout(): void {
     const { state } = this.#core
-    const offersMs = this.#hostTimeoutOffersMs.set(
-      this.#options.sid,
-      this.#begin.hostTimeoutOfferMs(),
-    )
-    for (const { sid, phase, hostTimeoutMs = 0 } of state.learners.values()) {
-      if (LEARNER_PHASES[phase].history !== 'own') offersMs.set(sid, hostTimeoutMs)
+    const now = this.#context.runtime.clock.now()
+    const offersMs = this.#hostTimeoutOffersMs
+    offersMs.set(this.#options.sid, offeredTimeoutMs(this.#begin.hostTimeoutOffer(), 0))
+    for (const { sid, phase, hostTimeoutOffer, syncBeganAt } of state.learners.values()) {
+      if (LEARNER_PHASES[phase].history === 'own') continue
+      offersMs.set(sid, offeredTimeoutMs(hostTimeoutOffer, now - syncBeganAt))
     }
     const { voters } = currentMembership(this.#options, state)
     const proposedVoters = state.change?.list.voters ?? []
     const timeoutMs = agreedHostTimeoutMs([...voters, ...proposedVoters], offersMs)
     this.hostTimeoutMs = timeoutMs
-    for (const [id, { phase, hostTimeoutMs: offeredMs }] of state.learners) {
+    for (const [id, { phase, hostTimeoutOffer, syncBeganAt }] of state.learners) {
       const learner = this.#learners.get(id)
       if (learner === undefined || phase !== 'upToDate') continue
       // An observer that has offered no timeout gets none. It may not know the packet.
-      const ownMs = offeredMs === undefined || offeredMs <= 0 ? 0 : timeoutMs
+      const ownMs = offeredTimeoutMs(hostTimeoutOffer, now - syncBeganAt) > 0 ? timeoutMs : 0
       if (ownMs === learner.watch.timeoutMs) continue
       learner.watch.setTimeoutMs(ownMs)
       learner.cnxn.send(PacketType.hostTimeout, NO_ZXID, encode(HostTimeout, { timeoutMs: ownMs }))

@@ -20,6 +20,7 @@ import { INITIAL_VERSION, reportedMembership } from '../core/membership/reconfig
 import type { ReplicatedLog } from '../storage/replicated-log.ts'
 import type { MembershipTracker } from '../core/membership/membership-tracker.ts'
 import type { TreeComparison } from './tree-comparison.ts'
+import type { OfferTerms } from '../core/zab/host-timeout.ts'
 
 export interface PeerContext {
   readonly runtime: ServerRuntime
@@ -80,8 +81,8 @@ export interface RoleBegin {
   readonly snapshotRequestEpoch?: number | undefined
   /** The delay before the learner connects, if the leader recently refused it. The default is 0. */
   readonly delayMs?: number
-  /** Returns the host timeout that this server offers, or 0 for none. */
-  readonly hostTimeoutOfferMs: () => number
+  /** Returns the host timeout that this server offers now. */
+  readonly hostTimeoutOffer: () => OfferTerms
   /** Is called just before the role ends because the hosts of these servers are unreachable. */
   readonly onUnreachable: (sids: readonly number[]) => void
 }

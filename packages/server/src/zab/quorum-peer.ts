@@ -393,7 +393,7 @@ export class QuorumPeer {
       founding,
       delayMs,
       snapshotRequestEpoch,
-      hostTimeoutOfferMs: () => this.#hostTimeout.timeoutMs(this.#context.runtime.clock.now()),
+      hostTimeoutOffer: () => this.#hostTimeout.termsAt(this.#context.runtime.clock.now()),
       onUnreachable: sids => this.#onUnreachable(sids),
     }
     logger.info({ state, leader: vote.leader, founding }, 'elected')

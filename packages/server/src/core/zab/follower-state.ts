@@ -3,6 +3,7 @@ import { epochOf } from '../tree/zxid.ts'
 import type { History } from './inputs-and-effects.ts'
 import { sameQuorums } from '../membership/quorum-verifier.ts'
 import type { QuorumVerifier } from '../membership/quorum-verifier.ts'
+import type { OfferTerms } from './host-timeout.ts'
 
 /**
  * Identifies the ensemble that this server's data belongs to. `atMs` is the time at which that
@@ -24,7 +25,7 @@ export interface FollowerOptions {
   readonly initLimitMs: number
   readonly syncLimitMs: number
   /** The host timeout to offer to the leader (see `host-timeout.ts`). */
-  readonly hostTimeoutMs?: number
+  readonly hostTimeoutOffer?: OfferTerms
   /**
    * True if this server has not completed any epoch, but its history is valid and not the result of
    * a lost disk. That is the case in a new ensemble (see `EpochFiles`).

@@ -202,8 +202,9 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
 
   #ackEpoch(currentEpoch: number): void {
     this.#enter('agreed')
-    const { baseZxid, snapshotRequestEpoch, hostTimeoutMs } = this.#options
-    const data = encode(AckEpoch, { currentEpoch, baseZxid, hostTimeoutMs })
+    const { baseZxid, snapshotRequestEpoch, hostTimeoutOffer } = this.#options
+    const { timeoutMs: hostTimeoutMs, delayMs: hostTimeoutDelayMs } = hostTimeoutOffer ?? {}
+    const data = encode(AckEpoch, { currentEpoch, baseZxid, hostTimeoutMs, hostTimeoutDelayMs })
     // To make the leader send a snapshot, report a zxid that is not in the leader's log. Reporting
     // a false zxid is safe only if this ACKEPOCH does not count towards the leader's quorum.
     const { state } = this

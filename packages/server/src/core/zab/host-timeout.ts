@@ -81,6 +81,19 @@ export class Reachability implements Core<ReachabilityInput, ReachabilityEffect>
 /** After a false alarm, a server offers no host timeout for this long. */
 export const FALSE_ALARM_PAUSE_MS = 600_000
 
+/** A learner makes its offer only once per connection, so the offer says when a pause ends. */
+export interface OfferTerms {
+  /** The timeout, or 0 for none. */
+  readonly timeoutMs: number
+  /** The time until the pause after a false alarm ends, or 0. */
+  readonly delayMs: number
+}
+
+/** Returns the timeout that an offer amounts to when it is `ageMs` old. */
+export function offeredTimeoutMs(terms: OfferTerms | undefined, ageMs: number): number {
+  return terms === undefined || ageMs < terms.delayMs ? 0 : terms.timeoutMs
+}
+
 /**
  * The host timeout that this server offers. If a host that it gave up on returns within
  * `syncLimit`, ZooKeeper would have needed no election. The server then offers no timeout for a
@@ -98,9 +111,8 @@ export class HostTimeoutOffer {
     this.#timeoutMs = limits.hostTimeoutMs < limits.syncLimitMs ? limits.hostTimeoutMs : 0
   }
 
-  /** Returns the timeout to offer, or 0 for none. */
-  timeoutMs(now: number): number {
-    return now < this.#pausedUntil ? 0 : this.#timeoutMs
+  termsAt(now: number): OfferTerms {
+    return { timeoutMs: this.#timeoutMs, delayMs: Math.ceil(Math.max(0, this.#pausedUntil - now)) }
   }
 
   /** Records that this server has ended its role because these servers were unreachable. */

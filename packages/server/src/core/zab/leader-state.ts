@@ -1,6 +1,7 @@
 /** The leader's state. It is plain data, so that the model checker can copy and compare it. */
 import type { History } from './inputs-and-effects.ts'
 import type { QuorumVerifier } from '../membership/quorum-verifier.ts'
+import type { OfferTerms } from './host-timeout.ts'
 
 export interface LeaderOptions {
   readonly sid: number
@@ -90,7 +91,7 @@ export interface LearnerState {
   /** True if the learner is a Java server: its ACKEPOCH lacked the fields that Baton adds. */
   isJava: boolean
   /** The host timeout that the learner has offered, or undefined if it does not know that feature. */
-  hostTimeoutMs: number | undefined
+  hostTimeoutOffer: OfferTerms | undefined
   ackedZxid: number
   syncBeganAt: number
   heardAt: number
@@ -218,7 +219,7 @@ export function newLearner(now: number): LearnerState {
     lastZxid: 0,
     baseZxid: 0,
     isJava: false,
-    hostTimeoutMs: undefined,
+    hostTimeoutOffer: undefined,
     ackedZxid: 0,
     syncBeganAt: now,
     heardAt: now,

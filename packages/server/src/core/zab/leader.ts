@@ -251,7 +251,8 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
     learner.lastZxid = zxid
     learner.baseZxid = said.baseZxid ?? 0
     learner.isJava = said.baseZxid === undefined
-    learner.hostTimeoutMs = said.hostTimeoutMs
+    const { hostTimeoutMs: timeoutMs, hostTimeoutDelayMs: delayMs = 0 } = said
+    learner.hostTimeoutOffer = timeoutMs === undefined ? undefined : { timeoutMs, delayMs }
     learner.promised = epoch === PROMISED_BEFORE
     learner.counts = !learner.promised && mayCount(this.state, learner, epoch)
     this.#answer(id, learner)
