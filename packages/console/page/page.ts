@@ -128,8 +128,10 @@ function buildParts(): readonly Part[] {
     const content = (): Child => [
       findings(one.nameNodes.map(heardFinding)),
       failovers({
-        ...{ failovers: historyFor(one.nameservice).failovers, problems: [] },
-        ...{ open: toggled, soFar: undefined },
+        failovers: historyFor(one.nameservice).failovers,
+        problems: [],
+        open: toggled,
+        soFar: undefined,
       }),
     ]
     return { ...summarizeOtherCluster(one), content }

@@ -113,7 +113,10 @@ function talk(to: 'left' | 'right', what: string, left: Column, right: Column): 
   const line = (name: string, x: readonly [number, number], y: readonly [number, number]) =>
     drawing('line', {
       class: name,
-      ...{ x1: `${x[0]}%`, x2: `${x[1]}%`, y1: `${y[0].toFixed(2)}%`, y2: `${y[1].toFixed(2)}%` },
+      x1: `${x[0]}%`,
+      x2: `${x[1]}%`,
+      y1: `${y[0].toFixed(2)}%`,
+      y2: `${y[1].toFixed(2)}%`,
     })
   return element(
     'div',

@@ -73,7 +73,8 @@ export async function serveConsole(
     [
       '/events',
       () => ({
-        ...{ status: 200, headers: EVENT_STREAM_HEADERS },
+        status: 200,
+        headers: EVENT_STREAM_HEADERS,
         body: reader => feed.join(new EventStream(reader)),
       }),
     ],

@@ -101,7 +101,8 @@ export class NameserviceWatch {
     this.#coordination = coordination
     this.#journal = journal
     const client = new IpcClient(runtime, {
-      ...{ user, callerContext: 'CLI' },
+      user,
+      callerContext: 'CLI',
       ...(logIn && { logIn }),
     })
     const web = { ...runtime, httpsNetwork, ticketFor: webTicket }
@@ -115,7 +116,9 @@ export class NameserviceWatch {
     )
     this.#control = new ControlClient(client, CALL_LIMITS)
     this.#lastActive = lastActiveReader({
-      ...{ runtime, nameservice: options.nameservice, nodes: this.nameNodeIds },
+      runtime,
+      nameservice: options.nameservice,
+      nodes: this.nameNodeIds,
       sessionTimeoutMs: options.conf.read(CONTROLLER_KEYS.sessionTimeoutMs),
       directories: stateDirectories(options.conf),
       askEvents: async id => (await this.askEvents(id, {}))?.events ?? [],
@@ -173,8 +176,12 @@ export class NameserviceWatch {
     const lastActive = nameNodes.some(isActive) ? undefined : await this.#lastActive(reports)
     const facts: NameserviceFacts = {
       lastActive,
-      ...{ nameservice, atMs: clock.wallTime(), adviceOnRights: adviceOnRights(this.#options) },
-      ...{ nameNodes, ...coordination, journalNodes },
+      nameservice,
+      atMs: clock.wallTime(),
+      adviceOnRights: adviceOnRights(this.#options),
+      nameNodes,
+      ...coordination,
+      journalNodes,
       misconfigured: this.#coordination?.misconfigured ?? '',
       sessionTimeoutMs: this.#options.conf.read(CONTROLLER_KEYS.sessionTimeoutMs),
     }

@@ -7,6 +7,8 @@
  * - `perhaps`: a standby takes over only if the operator's script can fence the lost host.
  * - `nobody`: no standby takes over, because only `sshfence` is left or a person must decide.
  */
+import { fail, succeed } from '@baton/runtime'
+import type { Result } from '@baton/runtime'
 import { fencesNothing, isLeftToPeople, needsHost } from '@baton/zkfc'
 import type { FencingProof, LeaseReport } from '@baton/zkfc'
 import { collectProofs, reportOf } from './answers.ts'
@@ -62,14 +64,15 @@ function predictTakeover(
     const text = `${id} takes over, but ${active.id} may keep running: ${methods[idle]} fences nothing`
     return { outcome: 'unfenced', text }
   }
-  const why = leaseMsOrReason(facts, active, reportOf(controller)?.lease, id)
-  if (typeof why === 'number') {
-    const { totalMs, delays } = estimateTakeover(facts, { active, standby }, why)
+  const leaseMs = usableLeaseMs(facts, active, reportOf(controller)?.lease, id)
+  if (leaseMs.ok) {
+    const { totalMs, delays } = estimateTakeover(facts, { active, standby }, leaseMs.value)
     const parts = delays.length === 0 ? '' : ` (including ${delays.join(' and ')})`
     const tried = idle < 0 ? methods : methods.slice(0, idle)
     const text = `${id} takes over in about ${secondsText(totalMs)}${parts}${describeScriptDelay(tried, rehearsed)}`
     return { outcome: 'covered', text }
   }
+  const why = leaseMs.reason
   const able = methods.filter(method => !needsHost(method))
   if (able.length === 0) {
     const ssh = methods.length === 0 ? 'no fencing method is known' : 'sshfence needs that host'
@@ -93,33 +96,38 @@ function describeScriptDelay(methods: readonly string[], proofs: readonly Fencin
 }
 
 /**
- * Returns the duration in ms of the lease that the active NameNode's controller holds. If a
- * failover cannot rely on that lease, it returns a text that says why.
+ * Returns the duration in ms of the lease that the active NameNode's controller holds. Fails if a
+ * failover cannot rely on that lease.
  */
-function leaseMsOrReason(
+function usableLeaseMs(
   { journalNodes }: NameserviceFacts,
   active: NameNodeFacts,
   takers: LeaseReport | null | undefined,
   taker: string,
-): string | number {
+): Result<number> {
   const own = reportOf(active.controller)?.lease
   const silent = own === undefined ? active.id : taker
   if (active.controller?.answer.kind === 'silent') {
-    return `the controller of ${active.id} does not answer`
+    return fail(`the controller of ${active.id} does not answer`)
   }
   if (own === undefined || takers === undefined) {
-    return `the controller of ${silent} is Hadoop's own, is of an earlier release, or does not answer`
+    return fail(
+      `the controller of ${silent} is Hadoop's own, is of an earlier release, or does not answer`,
+    )
   }
   if (own === null || takers === null) {
-    return journalNodes === undefined
-      ? 'the shared edits are not on JournalNodes'
-      : `the controller of ${own === null ? active.id : taker} uses no lease (baton.zkfc.lease.ms)`
+    if (journalNodes === undefined) return fail('the shared edits are not on JournalNodes')
+    const without = own === null ? active.id : taker
+    return fail(`the controller of ${without} uses no lease (baton.zkfc.lease.ms)`)
   }
   if (own.freezeProblem !== undefined) {
-    return `the controller of ${active.id} cannot use a lease: ${own.freezeProblem.cause}`
+    return fail(`the controller of ${active.id} cannot use a lease: ${own.freezeProblem.cause}`)
   }
-  if (own.problem === null) return `the controller of ${active.id} has no lease yet`
-  if (own.problem !== '') return `the controller of ${active.id} cannot use a lease: ${own.problem}`
-  if (own.quorum === takers.quorum) return own.leaseMs
-  return `${active.id} and ${taker} are configured with different JournalNodes (${own.quorum}; ${takers.quorum})`
+  if (own.problem === null) return fail(`the controller of ${active.id} has no lease yet`)
+  if (own.problem !== '')
+    return fail(`the controller of ${active.id} cannot use a lease: ${own.problem}`)
+  if (own.quorum === takers.quorum) return succeed(own.leaseMs)
+  return fail(
+    `${active.id} and ${taker} are configured with different JournalNodes (${own.quorum}; ${takers.quorum})`,
+  )
 }

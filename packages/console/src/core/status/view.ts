@@ -63,7 +63,11 @@ export function buildView(facts: NameserviceFacts): View {
     active.length === 0 ? isNewWriterRefused : lacksMajority(journalNodes, refusesEdits)
   return {
     ...facts,
-    ...{ nameNodes, active, pauses, candidates, wrongAddresses },
+    nameNodes,
+    active,
+    pauses,
+    candidates,
+    wrongAddresses,
     others: nameNodes.filter(node => !isIn('active')(node) && !isIn('observer')(node)),
     dueHandover: findDueHandover(nameNodes),
     electionState: election,

@@ -17,7 +17,8 @@ export const UNCLEAR_RULES: readonly Rule[] = [
         ? []
         : [
             {
-              ...{ about: 'configuration', why },
+              about: 'configuration',
+              why,
               remedy: 'correct it: no controller starts with this configuration',
               gist: 'the settings of this host for the coordination service cannot be used',
             },
