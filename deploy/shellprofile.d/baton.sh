@@ -56,7 +56,10 @@ function baton_find_program {
 function baton_start {
   local daemon=$1 pidfile=$3
   shift 3
-  echo $$ >"${pidfile}" || hadoop_error "ERROR: Cannot write the pid of ${daemon} to ${pidfile}."
+  # This may be a subshell, in which $$ is the pid of the calling script. That script writes the file
+  # too, and on a busy host it can come first, so both must write the same pid.
+  echo "${BASHPID}" >"${pidfile}" ||
+    hadoop_error "ERROR: Cannot write the pid of ${daemon} to ${pidfile}."
 
   # Hadoop recognizes its daemons by -Dproc_NAME on the command line. Site files may refer to the
   # other three, which are system properties in Java.

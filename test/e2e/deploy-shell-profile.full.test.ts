@@ -18,7 +18,8 @@ const HDFS = `
   daemon=$1
   shift
   "hdfs_subcommand_$daemon" "$@"
-  hadoop_start_daemon "$daemon" "$HADOOP_CLASSNAME" "$HADOOP_LOG_DIR/pid" "$@"`
+  hadoop_start_daemon "$daemon" "$HADOOP_CLASSNAME" "$HADOOP_LOG_DIR/pid" "$@" &
+  wait $!`
 
 let temporary: ReturnType<typeof temporaryDirectory>
 const inside = (path: string): string => join(temporary.path, path)

@@ -35,7 +35,6 @@ function pidFiles(): readonly string[] {
 function on(host: Host, command: string): Promise<Ended> {
   const path = [`${directory}/bin`, `${HADOOP_HOME}/bin`, `${HADOOP_HOME}/sbin`]
   const env = {
-    HADOOP_HOME,
     HADOOP_CONF_DIR: join(directory, 'conf'),
     PATH: [...path, process.env['PATH']].join(':'),
   }
@@ -71,7 +70,13 @@ function untilSettled(): Promise<{ active: Host; standby: Host }> {
 function writeScripts(): void {
   mkdirSync(join(directory, 'bin'))
   const scripts = {
-    ssh: 'export TEST_HOST=${1##*.}; shift; [[ $1 == -- ]] && shift; exec bash -c "$*"',
+    // Like ssh, the stand-in drops the variables that the calling script has set.
+    ssh: [
+      'kept=(TEST_HOST="${1##*.}" HADOOP_CONF_DIR="$HADOOP_CONF_DIR" PATH="$PATH" TMPDIR="$TMPDIR")',
+      'shift',
+      '[[ $1 == -- ]] && shift',
+      'exec env -i "${kept[@]}" bash -c "$*"',
+    ].join('\n'),
     baton: `exec ${BATON.join(' ')} "$@"`,
   }
   for (const [name, line] of Object.entries(scripts)) {
