@@ -83,7 +83,7 @@ export class LeaseIo {
 
   /** True if this controller has frozen its NameNode with SIGSTOP. */
   get isFrozen(): boolean {
-    return this.#core.state.phase === 'frozen'
+    return this.#core.view.phase === 'frozen'
   }
 
   /** True if this controller enforces a lease for its NameNode, or is still preparing one. */
@@ -92,12 +92,12 @@ export class LeaseIo {
   }
 
   get #isPending(): boolean {
-    const { phase, problem } = this.#core.state
+    const { phase, problem } = this.#core.view
     return this.#role?.kind === 'findingProcess' || (phase === 'preparing' && problem === null)
   }
 
   get report(): LeaseReport {
-    const { problem, isFreezeVerified } = this.#core.state
+    const { problem, isFreezeVerified } = this.#core.view
     return { ...this.#offer, problem, isFrozen: this.isFrozen && isFreezeVerified }
   }
 
@@ -110,7 +110,7 @@ export class LeaseIo {
     const { processes } = this.#options
     const record = await this.#readFile()
     // After a repeated attempt, the keeper may already have begun a lease of its own.
-    if (this.#core.state.phase !== 'off') return
+    if (this.#core.view.phase !== 'off') return
     if (record === undefined || processes.signal(record.identity, 'probe') !== 'done') return
     this.#step({ kind: 'restored', record, isStopped: processes.isStopped(record.identity) })
   }
@@ -179,7 +179,7 @@ export class LeaseIo {
   async withdraw(): Promise<void> {
     const { runtime, znode, path } = this.#options
     this.#isWithdrawn = true
-    if (this.#core.state.phase === 'off') return
+    if (this.#core.view.phase === 'off') return
     const isRemoved = await within(runtime.clock, WITHDRAW_MS_MAX, znode.withdraw())
     // A NameNode that is frozen with SIGSTOP stays frozen when the controller stops. `close` logs
     // that, so nothing is logged here.
@@ -210,7 +210,7 @@ export class LeaseIo {
   }
 
   get #isOwed(): boolean {
-    const { phase, identity } = this.#core.state
+    const { phase, identity } = this.#core.view
     if (phase === 'preparing' || identity === null) return false
     return this.#options.processes.signal(identity, 'probe') === 'done'
   }
@@ -229,7 +229,7 @@ export class LeaseIo {
   }
 
   #reportLeftFrozen(): void {
-    const pid = this.#core.state.identity?.pid
+    const pid = this.#core.view.identity?.pid
     const cause =
       `this controller is stopping and leaves the NameNode (process ${pid}) frozen, because ` +
       'another NameNode may be active. Start the controller again, and it will resume or kill ' +

@@ -1,3 +1,5 @@
+import { enterPhase } from '@baton/runtime'
+import type { PhaseTable } from '@baton/runtime'
 import type { ZkResult } from '../inputs-and-effects.ts'
 import type { StepContext } from '../step-context.ts'
 import type { Outcome, SessionUser } from './session-user.ts'
@@ -9,6 +11,14 @@ export type InactivityProof = 'standbyConfirmed' | 'processGone'
 
 const RELEASE: Outcome = { kind: 'release' }
 
+type Phase = 'quitRead' | 'quitWrite'
+
+/** After a lost connection, the breadcrumb is read again. */
+const PHASES: PhaseTable<Phase> = {
+  quitRead: { next: ['quitWrite', 'quitRead'] },
+  quitWrite: { next: ['quitRead'] },
+}
+
 /*
  * Deletes our breadcrumb while the controller leaves the election and still holds the lock (Java:
  * tryDeleteOwnBreadCrumbNode). The breadcrumb must contain our own data, and is deleted at the
@@ -17,7 +27,7 @@ const RELEASE: Outcome = { kind: 'release' }
  */
 export class BreadcrumbRemoval implements SessionUser {
   readonly deadline: number
-  #phase: 'quitRead' | 'quitWrite' = 'quitRead'
+  private readonly state: { phase: Phase } = { phase: 'quitRead' }
   readonly #context: StepContext
   readonly #session: ZkSession
   readonly #proof: InactivityProof
@@ -35,11 +45,11 @@ export class BreadcrumbRemoval implements SessionUser {
   }
 
   get phase(): string {
-    return this.#phase
+    return this.state.phase
   }
 
   start(): void {
-    this.#phase = 'quitRead'
+    enterPhase(PHASES, this.state, 'quitRead')
     this.#session.ask({ op: 'getData', path: 'crumb' })
   }
 
@@ -55,13 +65,13 @@ export class BreadcrumbRemoval implements SessionUser {
     this.#isAsked = false
     if (isAbsent(result)) return RELEASE
     if (!result.ok) return this.#keepBreadcrumb()
-    if (this.#phase === 'quitWrite') {
+    if (this.state.phase === 'quitWrite') {
       this.#context.event({ kind: 'breadcrumbDeleted', proof: this.#proof })
       return RELEASE
     }
     const { version } = result
     if (version === undefined || !this.#session.hasOwnData(result)) return this.#keepBreadcrumb()
-    this.#phase = 'quitWrite'
+    enterPhase(PHASES, this.state, 'quitWrite')
     this.#isAsked = true
     this.#session.ask({ op: 'delete', path: 'crumb', version })
     return undefined

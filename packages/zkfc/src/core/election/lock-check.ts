@@ -1,5 +1,20 @@
+import { enterPhase } from '@baton/runtime'
+import type { PhaseTable } from '@baton/runtime'
 import type { ZkResult } from '../inputs-and-effects.ts'
 import type { ZkSession } from './zk-session.ts'
+
+type Phase = 'passed' | 'parked' | 'verifySync' | 'verifyLock'
+
+/** A check can begin again, or be canceled, in every phase. */
+const ANY_TIME = ['passed', 'parked', 'verifySync'] as const
+
+const PHASES: PhaseTable<Phase> = {
+  passed: { next: ANY_TIME },
+  /** The check waits for a connection to ZooKeeper. */
+  parked: { next: ANY_TIME },
+  verifySync: { next: ['verifyLock', ...ANY_TIME] },
+  verifyLock: { next: ANY_TIME },
+}
 
 /**
  * Checks before each step of an activation that this session still holds the lock.
@@ -13,8 +28,7 @@ import type { ZkSession } from './zk-session.ts'
  * it the lock, lasts for another two thirds of the timeout, in which the step can run.
  */
 export class LockCheck {
-  /** In the phase `parked`, the check waits for a connection to ZooKeeper. */
-  #phase: 'passed' | 'parked' | 'verifySync' | 'verifyLock' = 'passed'
+  private readonly state: { phase: Phase } = { phase: 'passed' }
   readonly #session: ZkSession
 
   constructor(session: ZkSession) {
@@ -22,21 +36,21 @@ export class LockCheck {
   }
 
   get phase(): string {
-    return this.#phase
+    return this.state.phase
   }
 
   get isPassed(): boolean {
-    return this.#phase === 'passed'
+    return this.state.phase === 'passed'
   }
 
   /** Returns true if a step may run now. Otherwise it begins to verify the lock, if it can. */
   passes(needsRecentContact: boolean): boolean {
     const session = this.#session
     const isOurs = needsRecentContact ? session.hasRecentContact : session.isTrusted
-    if (!session.isConnected) this.#phase = 'parked'
-    else if (isOurs) this.#phase = 'passed'
+    if (!session.isConnected) enterPhase(PHASES, this.state, 'parked')
+    else if (isOurs) enterPhase(PHASES, this.state, 'passed')
     else {
-      this.#phase = 'verifySync'
+      enterPhase(PHASES, this.state, 'verifySync')
       session.ask({ op: 'sync', path: 'lock' })
     }
     return this.isPassed
@@ -44,19 +58,19 @@ export class LockCheck {
 
   /** Handles a reply from ZooKeeper. After `held`, the caller must call `passes` again. */
   onReply(result: ZkResult): 'pending' | 'held' | 'lost' | 'failed' {
-    if (this.#phase === 'verifySync') {
+    if (this.state.phase === 'verifySync') {
       if (!result.ok) return 'failed'
-      this.#phase = 'verifyLock'
+      enterPhase(PHASES, this.state, 'verifyLock')
       this.#session.ask({ op: 'getData', path: 'lock' })
       return 'pending'
     }
-    if (this.#phase !== 'verifyLock') return 'pending'
+    if (this.state.phase !== 'verifyLock') return 'pending'
     if (!this.#session.owns(result)) return 'lost'
     this.#session.trust()
     return 'held'
   }
 
   cancel(): void {
-    this.#phase = 'passed'
+    enterPhase(PHASES, this.state, 'passed')
   }
 }

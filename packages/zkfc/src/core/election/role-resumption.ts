@@ -1,13 +1,24 @@
+import { enterPhase } from '@baton/runtime'
+import type { PhaseTable } from '@baton/runtime'
 import type { ZkResult } from '../inputs-and-effects.ts'
 import type { StepContext } from '../step-context.ts'
 import type { Outcome, SessionUser } from './session-user.ts'
 import { codeOf } from './zk-results.ts'
 import type { ZkSession } from './zk-session.ts'
 
+type Phase = 'resumeSync' | 'resumeLock' | 'resumeCrumb' | 'resumeHold'
+
+/** After a lost connection, the checks begin again with `resumeSync`. */
+const PHASES: PhaseTable<Phase> = {
+  resumeSync: { next: ['resumeLock', 'resumeSync'] },
+  resumeLock: { next: ['resumeCrumb', 'resumeSync'] },
+  resumeCrumb: { next: ['resumeHold', 'resumeSync'] },
+  /** The znodes are ours, and the controller waits until it finds its NameNode healthy. */
+  resumeHold: { next: ['resumeSync'] },
+}
+
 /*
  * Lets a restarted controller reattach to its stored session and keep the active role.
- *
- *   resumeSync -> resumeLock -> resumeCrumb -> resumeHold -> (proven)
  *
  * The role is kept only if all of this holds after a `sync`: the session owns the lock, the lock
  * and the breadcrumb contain our data, and the NameNode is found healthy within the session
@@ -19,7 +30,7 @@ import type { ZkSession } from './zk-session.ts'
  * could not be distinguished from a reboot of the host.
  */
 export class RoleResumption implements SessionUser {
-  #phase: 'resumeSync' | 'resumeLock' | 'resumeCrumb' | 'resumeHold' = 'resumeSync'
+  private readonly state: { phase: Phase } = { phase: 'resumeSync' }
   readonly #context: StepContext
   readonly #session: ZkSession
   readonly #untilMs: number
@@ -34,15 +45,15 @@ export class RoleResumption implements SessionUser {
   }
 
   get phase(): string {
-    return this.#phase
+    return this.state.phase
   }
 
   get deadline(): number {
-    return this.#phase === 'resumeHold' ? this.#untilMs : Infinity
+    return this.state.phase === 'resumeHold' ? this.#untilMs : Infinity
   }
 
   start(): undefined {
-    this.#phase = 'resumeSync'
+    enterPhase(PHASES, this.state, 'resumeSync')
     this.#session.ask({ op: 'sync', path: 'lock' })
   }
 
@@ -56,7 +67,7 @@ export class RoleResumption implements SessionUser {
 
   onReply(result: ZkResult): Outcome | undefined {
     const session = this.#session
-    switch (this.#phase) {
+    switch (this.state.phase) {
       case 'resumeSync':
         if (!result.ok) return this.#fail(`sync failed: ${codeOf(result)}`)
         return this.#read('resumeLock', 'lock')
@@ -68,7 +79,7 @@ export class RoleResumption implements SessionUser {
         if (!session.hasOwnData(result)) {
           return this.#fail('the breadcrumb was not written by this controller')
         }
-        this.#phase = 'resumeHold'
+        enterPhase(PHASES, this.state, 'resumeHold')
         return session.isWanted ? this.onJoined() : undefined
       case 'resumeHold':
         return undefined
@@ -76,13 +87,13 @@ export class RoleResumption implements SessionUser {
   }
 
   #read(phase: 'resumeLock' | 'resumeCrumb', path: 'lock' | 'crumb'): undefined {
-    this.#phase = phase
+    enterPhase(PHASES, this.state, phase)
     this.#session.ask({ op: 'getData', path })
   }
 
   /** Called when the restarted controller has found its NameNode healthy and joins the election. */
   onJoined(): Outcome | undefined {
-    if (this.#phase !== 'resumeHold') return undefined
+    if (this.state.phase !== 'resumeHold') return undefined
     this.#report(true)
     return { kind: 'resumed' }
   }

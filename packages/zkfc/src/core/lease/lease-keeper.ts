@@ -226,7 +226,7 @@ function initialState(): LeaseState {
 }
 
 export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
-  readonly state = initialState()
+  private readonly state = initialState()
   readonly #settings: LeaseSettings
   readonly #effects = new Effects<LeaseEffect>()
   #now = 0
@@ -240,6 +240,12 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     const { phase, roundMs, signalMs, mustAskFirst } = this.state
     const freezeAtMs = phase === 'kept' && !mustAskFirst ? this.#freezeAtMs : Infinity
     return Math.min(roundMs, signalMs, freezeAtMs, this.#renewAtMs)
+  }
+
+  /** What the driver needs to know for its reports and at a stop. */
+  get view(): Readonly<Pick<LeaseState, 'phase' | 'identity' | 'problem' | 'isFreezeVerified'>> {
+    const { phase, identity, problem, isFreezeVerified } = this.state
+    return { phase, identity, problem, isFreezeVerified }
   }
 
   /**
