@@ -40,7 +40,7 @@ test('the error for an unexpected argument names it and suggests the options tha
   const { rc, stderr } = await run([...configuration, 'switchover', 'nn2', 'disks'])
   const options = '--ns, --to, --reason, --at'
   expect(stderr).toBe(
-    `baton switchover: unexpected argument "disks"; if it is the value of an option, add the option (${options}) (see --help)\n`,
+    `baton switchover: unexpected argument "disks": the command takes only one namenode; if it is the value of an option, add the option (${options}) (see --help)\n`,
   )
   expect(rc).toBe(2)
 })

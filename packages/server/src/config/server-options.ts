@@ -19,4 +19,3 @@ export interface ServerOptions {
    */
   readonly owner?: ServerProcess
 }
-

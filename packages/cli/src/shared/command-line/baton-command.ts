@@ -235,7 +235,9 @@ export class BatonCommand extends Command {
       names.length === 0
         ? ''
         : `; if it is the value of an option, add the option (${names.join(', ')})`
-    return `unexpected argument "${this.args[this.registeredArguments.length]}"${advice}`
+    const [only, second] = this.registeredArguments
+    const takes = only && !second ? `: the command takes only one ${only.name()}` : ''
+    return `unexpected argument "${this.args[this.registeredArguments.length]}"${takes}${advice}`
   }
 
   /** Prints an error of this command and returns the exit code. Throws an unexpected error again. */
