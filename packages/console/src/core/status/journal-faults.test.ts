@@ -30,6 +30,8 @@ test.each([
   ['was restarted while no NameNode is active', { batchCount: 0 }, { isActive: false }, []],
   ['was restarted between two segments', { batchCount: 0, isInProgress: false }, {}, []],
   ['has written since it cached its metrics', { batchCount: 0, lastWrittenTxid: 7 }, {}, []],
+  ['cached its metrics at its start', { batchCount: 0, lastWrittenTxid: 0 }, {}, ['restarted']],
+  ['got a new writer since then', { batchCount: 0, lastWrittenTxid: 0, epoch: 3 }, {}, []],
   ['has promised a newer epoch', { epoch: 3 }, {}, ['newerEpoch']],
   ['lacks committed edits', { lastTxid: 8 }, {}, ['outOfSync']],
   ['has an edit that is not committed yet', { lastTxid: 10 }, {}, []],

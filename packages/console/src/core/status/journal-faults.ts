@@ -98,11 +98,14 @@ export function judgeJournalNodes(
     const jmx = valueOf(beans)
     // The cached values are still true if the JournalNode has written nothing since.
     const isIdle = isActive && jmx?.lastWrittenTxid === lastTxid
+    // Hadoop first fills its cache before it has scanned the segments, with the txid 0. Unless a new
+    // writer has come since, assume that the JournalNode is still outside the segment.
+    const isJustOpened = isActive && jmx?.lastWrittenTxid === 0 && epoch === jmx.writerEpoch
     const found: Readonly<Record<JournalFault, boolean>> = {
       otherCluster: isForeign(sample),
       diskFull: jmx?.isDiskFull === true,
       // Every segment begins with a batch, and a JournalNode does not reopen one after its start.
-      restarted: isIdle && isInProgress && jmx.batchCount === 0,
+      restarted: (isIdle || isJustOpened) && isInProgress && jmx.batchCount === 0,
       newerEpoch: isIdle && epoch > jmx.writerEpoch,
       outOfSync: isActive && lastTxid < committedTxid && lastTxid === valueOf(first)?.lastTxid,
     }
