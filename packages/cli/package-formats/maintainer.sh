@@ -54,7 +54,9 @@ restart_services() {
 
 stop_services() {
   has_systemd || return 0
-  for unit in $(services); do
+  # In reverse order of their names, the controller comes first. It needs the other services to
+  # hand the active role over.
+  for unit in $(services | sort -r); do
     say "stopping $unit"
     systemctl stop "$unit" || say "$unit did not stop: see journalctl -u $unit" >&2
   done

@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { Teardown, until } from '../../harness/child.ts'
 import { temporaryDirectory } from '../../harness/paths.ts'
 import { bootHadoopHosts } from '../../harness/systemd/hadoop-hosts.ts'
@@ -16,7 +16,8 @@ async function install(host: SystemdHost, file: string): Promise<void> {
 
 /** Repeats a command until it succeeds. */
 async function untilSucceeds(host: SystemdHost, script: string): Promise<void> {
-  await until(script, async () => (await host.run(script)).exitCode === 0, { everyMs: 1000 })
+  const succeeds = () => host.mustRun(script)
+  await vi.waitFor(succeeds, { timeout: 120_000, interval: 1000 })
 }
 
 /** Follows "First start" of the manual, with the sample files of the installed package. */
