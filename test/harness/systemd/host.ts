@@ -78,9 +78,11 @@ export class SystemdHost {
     const command = network.command(['sh', POWER, cgroup, this.#folder, root, this.name])
     const [program = '', ...args] = command
     // Without TMPDIR, the script is not killed by clean-up.sh, and can remove the host's cgroups.
+    // Its output is not a pipe, which would kill it with SIGPIPE after the tests were killed.
     const process = execa(program, args, {
       env: { PATH },
       extendEnv: false,
+      stdio: ['pipe', 'ignore', 'ignore'],
       detached: true,
       cleanup: false,
       reject: false,
