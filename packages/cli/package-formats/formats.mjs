@@ -19,6 +19,7 @@ export const DEFAULT_MAINTAINER = 'The developers of Baton <baton-ha@localhost>'
 const DEFAULT_MAINTAINER_OVERRIDE = `\
 # The project has no mail address. Whoever distributes this package sets one with --maintainer.
 baton-ha: bogus-mail-host *
+baton-ha: bogus-mail-host-in-debian-changelog *
 `
 
 const SUMMARY = 'keeps HDFS up when a NameNode dies'
