@@ -46,6 +46,8 @@ export interface LeaseFenceOptions {
 
 export class LeaseFence {
   readonly #options: LeaseFenceOptions
+  /** The host that was last found silent. `tryFence` need not repeat the check of `isGone`. */
+  #silent: { readonly host: string; readonly atMs: number } | undefined
 
   constructor(options: LeaseFenceOptions) {
     this.#options = options
@@ -103,16 +105,25 @@ export class LeaseFence {
     { probeAgesMs }: ProbeAges,
     signal: AbortSignal,
   ): Promise<boolean> {
-    const { clock, firstSeenMs, isHostSilent } = this.#options
+    const { clock, firstSeenMs } = this.#options
     const nowMs = clock.now()
     const renewalAgeMs = nowMs - (firstSeenMs(node.namenodeId, zxid) ?? nowMs)
     const waitMs = remainingLeaseMs({ ...offer, renewalAgeMs, probeAgesMs })
     if (waitMs >= offer.leaseMs + LEASE_MARGIN_MS) return false
     const expiryMs = nowMs + waitMs
     await sleep(clock, Math.max(0, waitMs - SILENCE_CHECK_MS), signal)
-    if (signal.aborted || !(await isHostSilent(node, signal))) return false
+    if (signal.aborted || !(await this.#isHostSilent(node, signal))) return false
     await sleep(clock, Math.max(0, expiryMs - clock.now()), signal)
     return !signal.aborted
+  }
+
+  async #isHostSilent(node: NodeRef, signal: AbortSignal): Promise<boolean> {
+    const { clock, isHostSilent } = this.#options
+    const known = this.#silent
+    if (known?.host === node.host && clock.now() - known.atMs < SILENCE_CHECK_MS) return true
+    if (!(await isHostSilent(node, signal))) return false
+    this.#silent = { host: node.host, atMs: clock.now() }
+    return true
   }
 }
 
