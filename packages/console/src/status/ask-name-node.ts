@@ -40,17 +40,31 @@ export async function askNameNode(
 /** The list of DataNodes can be large, so a status that is polled every second reuses it. */
 const DATANODES_EVERY_MS = 5_000
 
-/** Returns a function that queries the NameNode's contact with the DataNodes. */
+/** Returns a function that queries the contact of each NameNode with the DataNodes. */
 export function dataNodeReader(
-  { web, lastAnswers }: NameNodeTools,
-  target: HaServiceTarget,
+  { web, lastAnswers }: Pick<NameNodeTools, 'web' | 'lastAnswers'>,
+  targets: readonly Pick<HaServiceTarget, 'conf' | 'web'>[],
   clock: Pick<Clock, 'now'>,
-): () => Promise<DataNodeContact | undefined> {
-  const staleIntervalMs = readStaleIntervalMs(target.conf)
-  const ask = atMostEvery(clock, DATANODES_EVERY_MS, () =>
-    fetchDataNodeContact({ access: web, url: target.web }, staleIntervalMs),
-  )
-  return () => lastAnswers.orLast(`DataNodes of ${target.ref.namenodeId}`, ask(), () => true)
+): () => Promise<readonly (DataNodeContact | undefined)[]> {
+  const createQueries = (mustList: boolean) =>
+    targets.map(({ conf, web: url }) => {
+      const staleIntervalMs = readStaleIntervalMs(conf)
+      const ask = atMostEvery(clock, DATANODES_EVERY_MS, () =>
+        fetchDataNodeContact({ access: web, url }, staleIntervalMs, mustList),
+      )
+      const key = `${mustList ? 'list' : 'count'} of DataNodes at ${url}`
+      return () => lastAnswers.orLast(key, ask(), () => true)
+    })
+  const [counts, lists] = [createQueries(false), createQueries(true)]
+  return async () => {
+    const counted = await Promise.all(counts.map(ask => ask()))
+    if (!counted.some(contact => contact?.heardCount === 0)) return counted
+    // If all DataNodes are down, another NameNode may go on counting them as fine for five minutes.
+    // A failover would not help then, so the others have to list their last heartbeats.
+    return Promise.all(
+      lists.map(async (ask, at) => ((counted[at]?.heardCount ?? 0) > 0 ? ask() : counted[at])),
+    )
+  }
 }
 
 export function askState(

@@ -21,7 +21,7 @@ import {
   stateDirectories,
   withTicketLogin,
 } from '@baton/zkfc'
-import type { DataNodeContact, EventsPage, EventsRequest, HaServiceTarget } from '@baton/zkfc'
+import type { EventsPage, EventsRequest, HaServiceTarget } from '@baton/zkfc'
 import { toControllerAnswer, CALL_LIMITS } from './answer-of.ts'
 import { askCoordinationServer } from './ask-coordination-server.ts'
 import { askJournalNodes, askNamespace } from './ask-journal-nodes.ts'
@@ -82,7 +82,7 @@ export class NameserviceWatch {
   readonly #parts: readonly Part[]
   readonly #coordination: Coordination | undefined
   readonly #journal: JournalPeers | undefined
-  readonly #askDataNodes: readonly (() => Promise<DataNodeContact | undefined>)[]
+  readonly #askDataNodes: ReturnType<typeof dataNodeReader>
   readonly #findNameNodesOn: (host: string) => Promise<readonly string[]>
   readonly #namespace: () => ReturnType<typeof askNamespace>
   #setup: ReturnType<typeof hostSetupReader> | undefined
@@ -108,7 +108,7 @@ export class NameserviceWatch {
     const web = { ...runtime, httpsNetwork, ticketFor: webTicket }
     this.#tools = { client, web, lastAnswers: new LastAnswers(runtime.clock) }
     const targets = parts.map(({ target }) => target)
-    this.#askDataNodes = targets.map(target => dataNodeReader(this.#tools, target, runtime.clock))
+    this.#askDataNodes = dataNodeReader(this.#tools, targets, runtime.clock)
     this.#findNameNodesOn = sharedHostFinder(runtime, targets)
     const addresses = targets.map(({ address }) => address)
     this.#namespace = atMostEvery(runtime.clock, NAMESPACE_EVERY_MS, () =>
@@ -256,7 +256,11 @@ export class NameserviceWatch {
   }
 
   async #askNameNodes(): Promise<readonly NameNodeFacts[]> {
-    const first = await Promise.all(this.#parts.map((part, at) => this.#askNameNode(part, at)))
+    const [answers, contacts] = await Promise.all([
+      Promise.all(this.#parts.map(part => this.#askNameNode(part))),
+      this.#askDataNodes(),
+    ])
+    const first = answers.map((node, at) => ({ ...node, dataNodes: contacts[at] }))
     const active = first.flatMap((node, at) => (isActive(node) ? [at] : []))
     const found = active.length < 2 ? first : await this.#askActiveAgain(first, active)
     // Only the HDFS superuser may call monitorHealth. So if a NameNode answered that call, this
@@ -283,12 +287,11 @@ export class NameserviceWatch {
     )
   }
 
-  async #askNameNode({ target }: Part, at: number): Promise<Asked> {
+  async #askNameNode({ target }: Part): Promise<Omit<Asked, 'dataNodes'>> {
     const { lastAnswers } = this.#tools
     const id = target.ref.namenodeId
-    const [own, dataNodes, controller] = await Promise.all([
+    const [own, controller] = await Promise.all([
       askNameNode(this.#tools, target),
-      this.#askDataNodes[at]?.(),
       this.#coordination &&
         lastAnswers.orLastSilence(
           `controller of ${id}`,
@@ -302,7 +305,6 @@ export class NameserviceWatch {
       host: target.address.host,
       startCommand: this.#options.startCommand?.(id),
       ...own,
-      dataNodes,
       controller: controller === undefined ? undefined : { address, answer: controller },
     }
   }
