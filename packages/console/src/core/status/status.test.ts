@@ -946,6 +946,24 @@ test.each([
   )
 })
 
+test('a safe mode that protects blocks from the future gets no advice to wait or to fail over', () => {
+  const safeMode = tell(
+    'Safe mode is ON. The reported blocks 7 has reached the threshold 0.9990 of total blocks 7.' +
+      ' Name node detected blocks with generation stamps in future.',
+  )
+  const nameNodes = [
+    nameNode('nn1', 'active', { ...reached(3), safeMode }),
+    nameNode('nn2', 'standby', reached(3)),
+  ]
+  expect(buildStatus({ ...well, nameNodes }).findings).toMatchObject([
+    {
+      rule: 'active-in-safe-mode',
+      remedy: expect.stringMatching(/^this safe mode does not end by itself/),
+      never: expect.stringMatching(/^fail over/),
+    },
+  ])
+})
+
 test('the status shows the result and the age of a fencing dry run that another host performed', () => {
   const nameNodes = [
     nameNode('nn1', 'active', { fencing: notTried }),

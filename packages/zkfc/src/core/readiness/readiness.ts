@@ -51,12 +51,14 @@ export const LAG_TXNS_MAX = 1_000_000
 const STARTUP_SAFE_MODE = /The reported blocks|The number of live datanodes/
 
 /**
- * Hadoop adds this to that message if DataNodes have blocks that are newer than the namespace, as
+ * True if a safe mode message says that DataNodes have blocks that are newer than the namespace, as
  * after a start from an old image. The NameNode then stays in safe mode to protect these blocks.
  * Only an active NameNode detects them. A standby leaves safe mode, and would delete them once it
  * is active (`BlockManagerSafeMode.checkBlocksWithFutureGS`).
  */
-const BLOCKS_FROM_FUTURE = /generation stamps in future/
+export function hasBlocksFromFuture(safeMode: string): boolean {
+  return safeMode.includes('generation stamps in future')
+}
 
 /** Returns why `node` is not ready, or undefined if it is. `all` are the NameNodes to compare. */
 export function findObstacle(
@@ -65,7 +67,7 @@ export function findObstacle(
 ): Obstacle | undefined {
   const { id, dataNodes, lastTxid } = node
   const safeMode = safeModeMessage(node)
-  const endsByItself = STARTUP_SAFE_MODE.test(safeMode) && !BLOCKS_FROM_FUTURE.test(safeMode)
+  const endsByItself = STARTUP_SAFE_MODE.test(safeMode) && !hasBlocksFromFuture(safeMode)
   if (safeMode !== '' && !endsByItself) return { kind: 'safeMode', text: `${id} is in safe mode` }
   const mostHeard = Math.max(0, ...all.map(other => other.dataNodes?.heardCount ?? 0))
   const heard = dataNodes?.heardCount ?? mostHeard

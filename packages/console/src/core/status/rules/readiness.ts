@@ -1,5 +1,5 @@
 /** The rules for NameNodes that run, but cannot serve clients or would be slow to take over. */
-import { LAG_TXNS_MAX, preventsServing } from '@baton/zkfc'
+import { hasBlocksFromFuture, LAG_TXNS_MAX, preventsServing } from '@baton/zkfc'
 import { reportOf, valueOf } from '../answers.ts'
 import { startCommandFor, type NameNodeFacts } from '../facts.ts'
 import { whyNotReady } from '../readiness.ts'
@@ -8,6 +8,13 @@ import type { View } from '../view.ts'
 import { errorIfNoCandidate, type Found, type Rule } from './rule.ts'
 
 const LEAVE_BY_HAND = 'If somebody put it there by hand: hdfs dfsadmin -safemode leave'
+const ADVICE_ON_FUTURE_BLOCKS = {
+  remedy:
+    'this safe mode does not end by itself: the DataNodes have blocks that are newer than the namespace.' +
+    ' Stop all NameNodes, the standbys first, and start them from the newest fsimage and edits.' +
+    ' Only if you have gone back to an older state on purpose: hdfs dfsadmin -safemode forceExit, which deletes those blocks',
+  never: 'fail over before that: a standby does not notice those blocks, and would delete them',
+}
 
 export const READINESS_RULES: readonly Rule[] = [
   {
@@ -52,7 +59,8 @@ export const ACTIVE_SERVICE_RULES: readonly Rule[] = [
         const why = valueOf(safeMode) ?? ''
         if (why === '' || dueHandover !== undefined) return []
         const remedy = `wait: after a start it leaves safe mode once enough DataNodes have reported their blocks. ${LEAVE_BY_HAND}`
-        return [{ about: id, why: `clients cannot write: ${why}`, remedy }]
+        const advice = hasBlocksFromFuture(why) ? ADVICE_ON_FUTURE_BLOCKS : { remedy }
+        return [{ about: id, why: `clients cannot write: ${why}`, ...advice }]
       }),
   },
   {
@@ -86,8 +94,9 @@ function explainUnready({ nameNodes }: View, node: NameNodeFacts): Found | undef
     message === ''
       ? 'wait until it is ready. If that does not happen, check its log'
       : `wait: it leaves safe mode once enough DataNodes have reported their blocks. ${LEAVE_BY_HAND}`
+  const advice = hasBlocksFromFuture(message) ? ADVICE_ON_FUTURE_BLOCKS : { remedy }
   const why = `it is not ready to become active: ${reason}`
-  return { about: id, why, remedy, gist: `${id} is not ready` }
+  return { about: id, why, ...advice, gist: `${id} is not ready` }
 }
 
 function adviseConnection({ address }: NameNodeFacts): string {
