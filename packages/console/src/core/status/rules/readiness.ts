@@ -43,6 +43,7 @@ export const READINESS_RULES: readonly Rule[] = [
         remedy:
           'set dfs.ha.tail-edits.in-progress to true and dfs.ha.tail-edits.period to 0ms for the' +
           ' NameNodes and JournalNodes, and restart the JournalNodes one at a time.' +
+          ' After each one, wait until baton journal ls exits with 0, or the active NameNode shuts down.' +
           ` Then on ${node.host}: stop the NameNode process of ${node.id}, and run ${startCommandFor(node)}.` +
           ` If these keys are set already, check the log of ${node.id} instead`,
       })),
