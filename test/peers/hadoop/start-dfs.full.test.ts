@@ -188,7 +188,9 @@ describe.skipIf(HADOOP_HOME === '')("Hadoop's scripts with Baton's shell profile
   test('as with Java, the standby takes over when the other controller is stopped', async () => {
     const { active, standby } = await untilSettled()
     await succeed(active, 'hdfs --daemon stop zkfc')
-    expect((await on(active, 'hdfs --daemon status zkfc')).exitCode).toBe(3)
+    // Hadoop 3.4.1 prints the state, and exits with 0 also for a daemon that is stopped.
+    const { exitCode, stdout } = await on(active, 'hdfs --daemon status zkfc')
+    expect(`${exitCode} ${stdout}`).toMatch(/^3 |zkfc is stopped/)
     await until('the standby is active', async () => (await stateOf(standby)) === 'active', {
       everyMs: 1_000,
     })
