@@ -955,7 +955,9 @@ test('a safe mode that protects blocks from the future gets no advice to wait or
     nameNode('nn1', 'active', { ...reached(3), safeMode }),
     nameNode('nn2', 'standby', reached(3)),
   ]
-  expect(buildStatus({ ...well, nameNodes }).findings).toMatchObject([
+  const { verdict, findings } = buildStatus({ ...well, nameNodes })
+  expect(verdict.outcome).toBe('notReady')
+  expect(findings).toMatchObject([
     {
       rule: 'active-in-safe-mode',
       remedy: expect.stringMatching(/^this safe mode does not end by itself/),

@@ -54,7 +54,10 @@ export const READINESS_RULES: readonly Rule[] = [
 export const ACTIVE_SERVICE_RULES: readonly Rule[] = [
   {
     name: 'active-in-safe-mode',
-    severity: 'warning',
+    severity: ({ active }) =>
+      active.some(({ safeMode }) => hasBlocksFromFuture(valueOf(safeMode) ?? ''))
+        ? 'error'
+        : 'warning',
     find: ({ active, dueHandover }) =>
       active.flatMap(({ id, safeMode }) => {
         const why = valueOf(safeMode) ?? ''
