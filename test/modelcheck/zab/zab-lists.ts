@@ -142,9 +142,9 @@ export class ZabLists {
     const options = {
       quorum: { myId: sid, verifier: this.at(server.list) },
       reconfigEnabled: true,
-      served: { path: '', lists: { epoch: served.epoch, lists: this.of(served.lists) } },
+      served: { path: '', content: { epoch: served.epoch, memberships: this.of(served.lists) } },
       changed: {
-        list: kept(server.changed),
+        latest: kept(server.changed),
         previous: kept(server.previous),
         // The configuration from the last `reconfig` stays in force until zoo.cfg is edited. The
         // model never combines edits of zoo.cfg with `reconfig`, so this value is always true.
@@ -162,7 +162,7 @@ export class ZabLists {
     for (const { toSave } of updates) {
       if (!toSave.isInForce) throw new ZabProblem('it takes the list of zoo.cfg for a newer one')
       server.previous = toSave.previous === undefined ? null : this.numberOf(toSave.previous)
-      server.changed = this.numberOf(toSave.list)
+      server.changed = this.numberOf(toSave.latest)
     }
   }
 }

@@ -151,7 +151,7 @@ async function readChangedMembership(
   if (quorum === undefined) return undefined
   try {
     const file = await ChangedMembershipFile.open(disk, dataDir, quorum.verifier)
-    return file.isInForce ? file.list : undefined
+    return file.isInForce ? file.latest : undefined
   } catch (error) {
     // Do not report a failure to read the server's stored membership. The data directory may be
     // readable only by the server's user, and the server itself reports a damaged file.

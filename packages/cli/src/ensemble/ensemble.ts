@@ -112,7 +112,7 @@ async function change(run: Invocation<Options>, { joining, leaving }: Asked): Pr
     const result = changedMembership(before.list, asked, { version: 0, standaloneEnabled: false })
     if (!result.ok)
       throw new CommandFailure(`the new membership would be invalid: ${result.problem}`)
-    const after = result.list
+    const after = result.membership
     const joined = joining && readQuorumText(joining)?.servers.values().next().value
     // If the change adds a server with a new id, wait until that server has synced with the leader,
     // and query its state. If the change only edits the `server.N` line of an existing member,

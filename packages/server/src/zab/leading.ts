@@ -434,7 +434,7 @@ export class Leading implements PeerRole {
     return {
       // Prefer the `Leader` state machine's configuration. A request that waited for a `reconfig`
       // can run before `lists` has been updated with the result of that `reconfig`.
-      list: () => this.#core.state.list ?? lists.own,
+      membership: () => this.#core.state.list ?? lists.own,
       isChanging: () => this.#core.state.change !== null,
       isInSync: list => list.containsQuorum(new Set([quorum.myId, ...this.#syncedFollowers])),
       rules: quorum,

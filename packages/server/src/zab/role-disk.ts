@@ -65,7 +65,7 @@ export class RoleDisk {
     const { served, founding } = this.#context
     return this.#save({ kind: 'membershipsSaved' }, async () => {
       await founding.save(foundedAtMs)
-      await served.save({ epoch, lists })
+      await served.save({ epoch, memberships: lists })
     })
   }
 

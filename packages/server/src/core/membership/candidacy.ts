@@ -1,13 +1,13 @@
 /**
- * Decides whether a server may be the leader while the quorum configuration changes. These rules
- * only help the ensemble to find a leader. Safety does not depend on them.
+ * Decides whether a server may be the leader while the membership changes. These rules only help
+ * the ensemble to find a leader. Safety does not depend on them.
  *
- * During a change, the server with the best vote may be unable to lead: its new configuration has
- * no majority yet, or the servers with the old configuration do not know it. It may also be a poor
- * choice, because the new configuration leaves it out. No server can tell these cases apart on its
+ * During a change, the server with the best vote may be unable to lead: its new membership has no
+ * majority yet, or the servers with the old membership do not know it. It may also be a poor
+ * choice, because the new membership leaves it out. No server can tell these cases apart on its
  * own, so candidates take turns. In the first period, the candidates are the servers that vote in
- * all configurations. In the second period they are the other servers, and after that they are
- * chosen at random.
+ * all memberships. In the second period they are the other servers, and after that they are chosen
+ * at random.
  */
 import type { Random } from '@baton/runtime'
 import type { QuorumVerifier } from './quorum-verifier.ts'
@@ -15,19 +15,19 @@ import type { QuorumVerifier } from './quorum-verifier.ts'
 const PERIOD_MS = 1_000
 const STEP_DOWN_AGAIN_MS = 60_000
 
-/** The quorum configurations of one server. */
+/** The memberships of one server. */
 export interface CandidateMemberships {
-  /** The committed configuration. */
+  /** The committed membership. */
   readonly own: QuorumVerifier
-  /** The configuration that the server would lead with. */
+  /** The membership that the server would lead with. */
   readonly current: QuorumVerifier
-  /** The earlier configurations in which the server still needs a quorum. */
+  /** The earlier memberships in which the server still needs a quorum. */
   readonly older: readonly QuorumVerifier[]
-  /** The configuration that is replacing `own` on the other servers, if there is one. */
+  /** The membership that is replacing `own` on the other servers, if there is one. */
   readonly successor: QuorumVerifier | undefined
 }
 
-/** True if an older configuration still needs a quorum, or a newer one is replacing this one. */
+/** True if an older membership still needs a quorum, or a newer one is replacing this one. */
 export function isChanging({ older, successor }: CandidateMemberships): boolean {
   return older.length > 0 || successor !== undefined
 }
@@ -68,7 +68,7 @@ export class Candidacy {
     if (!isChanging(memberships)) return true
     const period = this.#periodAt(nowMs)
     if (period > 1) return this.#random.int(2) === 0
-    const votesInAll = [...older, current].every(list => list.weightOf(this.#myId) > 0)
+    const votesInAll = [...older, current].every(membership => membership.weightOf(this.#myId) > 0)
     const isFirst = votesInAll && successor === undefined
     return isFirst === (period === 0)
   }
@@ -84,10 +84,10 @@ export class Candidacy {
   }
 
   /**
-   * Returns true if this leader should step down so that a server of the new quorum configuration
-   * can lead. `synced` has the ids of the learners that are in sync. If this server is elected
-   * again after stepping down, no other server was able to lead, so it waits twice as long before
-   * it steps down again.
+   * Returns true if this leader should step down so that a server of the new membership can lead.
+   * `synced` has the ids of the learners that are in sync. If this server is elected again after
+   * stepping down, no other server was able to lead, so it waits twice as long before it steps down
+   * again.
    */
   shouldStepDown(
     { own, successor }: CandidateMemberships,
@@ -96,7 +96,7 @@ export class Candidacy {
   ): boolean {
     const next = own.weightOf(this.#myId) > 0 ? successor : own
     if (next?.containsQuorum(synced) !== true || nowMs < this.#mayStepDownAtMs) return false
-    // The next leader must vote in both configurations, or servers with the old one cannot find it.
+    // The next leader must vote in both memberships, or servers with the old one cannot find it.
     if (![...synced].some(sid => own.weightOf(sid) > 0 && next.weightOf(sid) > 0)) return false
     this.#mayStepDownAtMs = nowMs + this.#stepDownAgainMs
     this.#stepDownAgainMs *= 2

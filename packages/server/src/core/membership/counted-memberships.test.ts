@@ -3,8 +3,8 @@ import { zxidOf } from '../tree/zxid.ts'
 import { countMemberships } from './counted-memberships.ts'
 import { majority } from './quorum-verifier.ts'
 
-/** Parses a configuration such as `123`, or `1234@4.7` if the txn 7 of epoch 4 has made it. */
-function membership(text) {
+/** Parses a membership such as `123`, or `1234@4.7` if the txn 7 of epoch 4 has made it. */
+function parse(text) {
   if (text === undefined) return undefined
   const [sids, made = '0.0'] = text.split('@')
   const servers = [...sids].map(sid => ({
@@ -19,15 +19,15 @@ function membership(text) {
 function count({ own, served = [], epoch = 4, changed, previous, logged = [] }) {
   return countMemberships({
     myId: 2,
-    own: membership(own ?? changed),
-    served: { epoch: 4, lists: served.map(membership) },
-    changed: { list: membership(changed), previous: membership(previous) },
-    logged: logged.map(membership),
+    own: parse(own ?? changed),
+    served: { epoch: 4, memberships: served.map(parse) },
+    changed: { latest: parse(changed), previous: parse(previous) },
+    logged: logged.map(parse),
     historyEnd: { lastLoggedZxid: zxidOf(epoch, 9), currentEpoch: Math.max(4, epoch) },
   })
 }
 
-/** The situation, the facts, and the configurations that count. The server would lead with the last. */
+/** The situation, the facts, and the memberships that count. The server leads with the last. */
 // oxfmt-ignore
 const TABLE = [
   ['nothing is stored',                            { own: '123' },                                                 '123'],
@@ -52,9 +52,9 @@ const TABLE = [
   ['this server joined and left under one leader', { changed: '13@4.8', previous: '123@4.7', served: ['1'] },      '123 13'],
 ]
 
-test.each(TABLE)('if %s, the right configurations count', (_, facts, expected) => {
+test.each(TABLE)('if %s, the right memberships count', (_, facts, expected) => {
   const { older, pending, all } = count(facts)
-  const counted = [...older, pending ?? membership(facts.own ?? facts.changed)]
+  const counted = [...older, pending ?? parse(facts.own ?? facts.changed)]
   expect(counted.map(({ voters }) => [...voters].join('')).join(' ')).toBe(expected)
 
   for (let bits = 0; bits < 2 ** 7; bits++) {
@@ -64,7 +64,7 @@ test.each(TABLE)('if %s, the right configurations count', (_, facts, expected) =
   }
 })
 
-test('a logged configuration that is not newer than the committed one is refused', () => {
+test('a logged membership that is not newer than the committed one is refused', () => {
   const facts = { changed: '245@4.7', served: ['123'], logged: ['12@4.6'] }
   expect(() => count(facts)).toThrow('must be newer')
 })

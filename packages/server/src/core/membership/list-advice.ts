@@ -1,6 +1,6 @@
 /**
- * Log messages that guide an operator through a change of the quorum configuration by rolling
- * restarts. Each says what the state is and what to do next. The rules are in `served-memberships.ts`.
+ * Log messages that guide an operator through a change of the membership by rolling restarts. Each
+ * says what the state is and what to do next. The rules are in `served-memberships.ts`.
  */
 import { sameQuorums } from './quorum-verifier.ts'
 import type { QuorumVerifier } from './quorum-verifier.ts'
@@ -8,17 +8,17 @@ import { jointMemberships } from './served-memberships.ts'
 
 export interface MembershipView {
   readonly sid: number
-  /** This server's quorum configuration. */
+  /** This server's membership. */
   readonly own: QuorumVerifier
-  /** The quorum configurations under which this server's txns were written. */
+  /** The memberships under which this server's txns were written. */
   readonly historyMemberships: readonly QuorumVerifier[]
-  /** The quorum configuration of each connected server. */
+  /** The membership of each connected server. */
   readonly others: ReadonlyMap<number, QuorumVerifier>
   /** Servers that have no data and no leader. */
   readonly blank: ReadonlySet<number>
   /**
-   * A leader that is in none of this server's quorum configurations. `told` is the id of the server
-   * that reported this leader.
+   * A leader that is in none of this server's memberships. `told` is the id of the server that
+   * reported this leader.
    */
   readonly unknownLeader: { readonly leader: number; readonly told: number } | undefined
 }
@@ -29,7 +29,7 @@ export interface Advice {
   readonly isDue: boolean
 }
 
-/** Returns what a new leader logs for the operator while the quorum configuration changes. */
+/** Returns what a new leader logs for the operator while the membership changes. */
 export function adviceToLeader(view: MembershipView): Advice | undefined {
   const { own, historyMemberships } = view
   if (jointMemberships(own, historyMemberships).length === 1) return undefined
@@ -41,36 +41,38 @@ export function adviceToLeader(view: MembershipView): Advice | undefined {
 /** Returns what a new learner of `leader` logs for the operator during a membership change. */
 export function adviceToLearner(view: MembershipView, leader: number): Advice | undefined {
   const { sid, own, historyMemberships, others } = view
-  const list = others.get(leader)
-  if (list === undefined || sameQuorums(list, own)) return undefined
-  const now = `server ${leader} leads with the list of servers ${formatVoters(list)}`
+  const membership = others.get(leader)
+  if (membership === undefined || sameQuorums(membership, own)) return undefined
+  const now = `server ${leader} leads with the list of servers ${formatVoters(membership)}`
   if (historyMemberships.some(before => sameQuorums(before, own))) {
-    const next = list.servers.has(sid)
+    const next = membership.servers.has(sid)
       ? "Restart this server with the leader's list"
       : "This server is not in the leader's list, so stop it"
     const text = `${now}, but this server still has the old list ${formatVoters(own)}. ${next}`
     return { text, isDue: true }
   }
-  const obstacle = own.servers.has(leader) ? undefined : describeObstacle(view, list)
+  const obstacle = own.servers.has(leader) ? undefined : describeObstacle(view, membership)
   if (obstacle !== undefined) {
-    const both = formatVoters({ voters: new Set([...list.voters, ...own.voters]) })
+    const both = formatVoters({ voters: new Set([...membership.voters, ...own.voters]) })
     const next =
       `change the list in two steps. First restart all servers with the list ${both}. ` +
       `When that list has a leader, restart them with the list ${formatVoters(own)}`
     return { text: `${now}. ${obstacle}${next}`, isDue: true }
   }
   const next = `To change the list to ${formatVoters(own)}, ${describeRemainingSteps(view, leader)}`
-  const voteless = list.voters.has(sid) ? '' : '. Until then, this server follows without a vote'
+  const voteless = membership.voters.has(sid)
+    ? ''
+    : '. Until then, this server follows without a vote'
   return { text: `${now}. ${next}${voteless}`, isDue: true }
 }
 
 /**
- * Explains why no server with our quorum configuration can take over from a leader that has the
- * configuration `list`. The caller appends the remedy. Returns undefined if there is no obstacle.
+ * Explains why no server with our membership can take over from a leader that has `membership`. The
+ * caller appends the remedy. Returns undefined if there is no obstacle.
  */
 function describeObstacle(
   { sid, own, others, blank }: MembershipView,
-  list: QuorumVerifier,
+  membership: QuorumVerifier,
 ): string | undefined {
   const lost = [...own.voters].filter(voter => blank.has(voter))
   if (lost.length > 0) {
@@ -79,8 +81,8 @@ function describeObstacle(
       'leader, because the leader is not in the new list. To solve this, '
     )
   }
-  // Servers with the old configuration can only vote for servers that are in it.
-  const inBoth = [...own.voters].filter(voter => list.voters.has(voter))
+  // Servers with the old membership can only vote for servers that are in it.
+  const inBoth = [...own.voters].filter(voter => membership.voters.has(voter))
   if (inBoth.some(voter => voter === sid || others.has(voter))) return undefined
   if (inBoth.length === 0) return 'No server is in both the old and the new list, so '
   const who = formatVoters({ voters: new Set(inBoth) })
@@ -92,17 +94,17 @@ function describeObstacle(
 
 /**
  * The part of a log message that tells the operator when removed servers may be stopped. Until that
- * time, the ensemble still needs a majority of the old quorum configuration.
+ * time, the ensemble still needs a majority of the old membership.
  */
 const ONCE_SERVED = ' once a server logs that the new list applies from now on'
 
 /**
  * Tells the operator which servers must still be restarted or stopped, so that all servers have the
- * same quorum configuration as this server. The leader is listed last.
+ * same membership as this server. The leader is listed last.
  */
 function describeRemainingSteps({ own, others }: MembershipView, leader = -1): string {
   const old = [...others]
-    .filter(([, list]) => !sameQuorums(list, own))
+    .filter(([, membership]) => !sameQuorums(membership, own))
     .map(([sid]) => sid)
     .sort((one, other) => Number(one === leader) - Number(other === leader) || one - other)
   const staying = old.filter(sid => own.servers.has(sid))
@@ -115,9 +117,9 @@ function describeRemainingSteps({ own, others }: MembershipView, leader = -1): s
 }
 
 /**
- * Returns advice for a server that finds no leader. Either an old configuration has no connected
- * majority, or the leader is not in this server's configuration. `file` is the path of the file
- * that stores the old configurations.
+ * Returns advice for a server that finds no leader. Either an old membership has no connected
+ * majority, or the leader is not in this server's membership. `file` is the path of the file that
+ * stores the old memberships.
  */
 export function adviceWithoutLeader(
   { sid, own, historyMemberships, others, unknownLeader }: MembershipView,
@@ -133,7 +135,7 @@ export function adviceWithoutLeader(
   const heard = new Set([sid, ...others.keys()])
   const lacking = jointMemberships(own, historyMemberships)
     .slice(0, -1)
-    .find(list => !list.containsQuorum(heard))
+    .find(membership => !membership.containsQuorum(heard))
   if (lacking === undefined) return undefined
   const missing = [...lacking.voters].filter(voter => !heard.has(voter))
   const text =
@@ -155,7 +157,7 @@ export function adviceBesideOtherEnsemble(
   { stranger, leader }: { readonly stranger: number; readonly leader: number | undefined },
 ): Advice {
   const giveUp = 'empty its data directory except for myid, and start it'
-  const isMembershipChanged = historyMemberships.some(list => !sameQuorums(list, own))
+  const isMembershipChanged = historyMemberships.some(membership => !sameQuorums(membership, own))
   if (isMembershipChanged) {
     const text =
       `server ${stranger} belongs to an ensemble that was formed without this server's data. ` +

@@ -63,7 +63,7 @@ for (const [name, theirs, difference] of rows) {
   })
 }
 
-test('only the first three lines in which two quorum configurations differ are reported', () => {
+test('only the first three lines in which two memberships differ are reported', () => {
   const lines = (port: number): string =>
     [1, 2, 3, 4, 5].map(sid => `server.${sid}=h${sid}:2888:${port}:participant`).join('\n')
   expect(configDifference(lines(1), lines(2))).toBe(

@@ -1,7 +1,6 @@
 /**
  * Checks whether two servers describe the same ensemble. Notifications carry the sender's
- * configuration as text (`server.N=host:port:port:participant`, `group.N=`, `weight.N=`,
- * `version=`).
+ * membership as text (`server.N=host:port:port:participant`, `group.N=`, `weight.N=`, `version=`).
  *
  * The voters must be the same, because different sets of voters can elect two leaders. The ports
  * must be the same too. Hosts may differ if a server lists itself with a wildcard address, or if
@@ -18,7 +17,7 @@ import type { PeerAddresses } from './server-line.ts'
 const WILDCARDS: ReadonlySet<string> = new Set(['0.0.0.0', '::', '0:0:0:0:0:0:0:0'])
 const REPORTED_LINES_MAX = 3
 
-/** Describes how the other server's configuration differs from ours. Undefined if it does not. */
+/** Describes how the other server's membership differs from ours. Undefined if it does not. */
 export function configDifference(ours: string, theirs: string): string | undefined {
   if (ours === theirs) return undefined
   const [here, there] = [parseMembershipText(ours), parseMembershipText(theirs)]
@@ -38,8 +37,8 @@ export function isSamePlace(one: Address, other: Address): boolean {
 }
 
 /**
- * Returns the quorum address of the peer `known` according to `told`, the configuration that the
- * peer itself sent. That address differs from the address in `known` if the peer or this server has
+ * Returns the quorum address of the peer `known` according to `told`, the membership that the peer
+ * itself sent. That address differs from the address in `known` if the peer or this server has
  * missed a `reconfig`. If `told` has a wildcard host, the host from `known` is used.
  */
 export function quorumAddressBy(told: QuorumVerifier, known: QuorumServer): Address {
@@ -75,8 +74,8 @@ function lineDifference(here: MembershipText, there: MembershipText): string | u
 }
 
 /**
- * Compares the addresses that two configurations have for the same server. The configurations agree
- * if they have at least one address in common.
+ * Compares the addresses that two memberships have for the same server. The memberships agree if
+ * they have at least one address in common.
  */
 function compareAddresses(
   ours: readonly PeerAddresses[],

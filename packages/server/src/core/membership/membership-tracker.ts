@@ -1,23 +1,23 @@
 /**
- * Answers a server's questions about quorum configurations. It passes data between four parts, none
- * of which knows another's state:
+ * Answers a server's questions about memberships. It passes data between four parts, none of which
+ * knows another's state:
  *
- *   reconfig-log.ts          which configurations are logged, and which is committed
+ *   reconfig-log.ts          which memberships are logged, and which is committed
  *   counted-memberships.ts   in which of them a quorum is needed
- *   peer-memberships.ts      which configurations the other servers have
+ *   peer-memberships.ts      which memberships the other servers have
  *   candidacy.ts             whether this server may lead
  *
- * As in Raft, a server uses the newest configuration in its log. Until it knows that this
- * configuration is committed, it also needs a quorum of the earlier ones.
+ * As in Raft, a server uses the newest membership in its log. Until it knows that this membership
+ * is committed, it also needs a quorum of the earlier ones.
  *
  * With `reconfigEnabled`, an observer can become a voter in two ways:
  *
- * - A server connects as an observer only while the leader's configuration lists it as one.
+ * - A server connects as an observer only while the leader's membership lists it as one.
  *   Otherwise it connects as a follower, as in ZooKeeper (3.9 `QuorumPeer.updateLearnerType`). It
  *   then acknowledges proposals, including the `reconfig` that adds it. This is safe because the
- *   leader counts an ACK only for the configurations in which its sender is a voter.
+ *   leader counts an ACK only for the memberships in which its sender is a voter.
  * - An observer hears of its promotion only with the commit. If the leader dies before that, the
- *   servers that logged the `reconfig` need a quorum of the new configuration, which may need the
+ *   servers that logged the `reconfig` need a quorum of the new membership, which may need the
  *   observer. So an observer repeats the best vote that it hears, and the new leader counts it
  *   until it serves (`leader-quorum.ts`). Servers that know it only as an observer ignore its vote.
  */
@@ -46,7 +46,7 @@ export interface MembershipTrackerOptions {
   }
   readonly reconfigEnabled: boolean
   /** The file `lastServers`. Each new leader replaces its content. */
-  readonly served: { readonly lists: ServedMemberships; readonly path: string }
+  readonly served: { readonly content: ServedMemberships; readonly path: string }
   /** The content of the file `changedServers` at the start. */
   readonly changed: ChangedMembership
   readonly random: Random
@@ -54,7 +54,7 @@ export interface MembershipTrackerOptions {
 
 const NO_UPDATES: readonly MembershipUpdate[] = []
 
-/** Returns true if one of the updates has replaced the server's own configuration. */
+/** Returns true if one of the updates has replaced the server's own membership. */
 export function replacesOwn(updates: readonly MembershipUpdate[]): boolean {
   return updates.some(({ replaced }) => replaced !== undefined)
 }
@@ -73,32 +73,32 @@ export class MembershipTracker {
     const { myId, verifier: configured } = quorum
     this.#options = options
     this.#myId = myId
-    this.#log = new ReconfigLog({ myId, configured, served: served.lists.lists, changed })
+    this.#log = new ReconfigLog({ myId, configured, served: served.content.memberships, changed })
     this.#candidacy = new Candidacy(myId, random, nowMs)
     this.#counted = { pending: undefined, history: [], older: [], all: this.own }
   }
 
-  /** The newest configuration that this server knows to be committed. */
+  /** The newest membership that this server knows to be committed. */
   get own(): QuorumVerifier {
     return this.#log.own
   }
 
-  /** The configuration that this server would lead with. It may be logged but not yet committed. */
+  /** The membership that this server would lead with. It may be logged but not yet committed. */
   get current(): QuorumVerifier {
     return this.#counted.pending ?? this.own
   }
 
-  /** The quorum configurations under which this server's txns were written. */
+  /** The memberships under which this server's txns were written. */
   get historyMemberships(): readonly QuorumVerifier[] {
     return this.#counted.history
   }
 
-  /** A verifier that requires a quorum in the current configuration and in each older one. */
+  /** A verifier that requires a quorum in the current membership and in each older one. */
   get all(): QuorumVerifier {
     return this.#counted.all
   }
 
-  /** Logged configurations that may not be committed yet, oldest first. */
+  /** Logged memberships that may not be committed yet, oldest first. */
   get loggedMemberships(): readonly QuorumVerifier[] {
     return this.#log.logged
   }
@@ -114,20 +114,20 @@ export class MembershipTracker {
     return this.#options.reconfigEnabled || !this.isObserver
   }
 
-  /** Recomputes the configurations in which a quorum is needed, from the last zxid and epoch. */
+  /** Recomputes the memberships in which a quorum is needed, from the last zxid and epoch. */
   recount(historyEnd: HistoryEnd): void {
     const { own, changed, logged } = this.#log
-    const served = this.#options.served.lists
+    const served = this.#options.served.content
     this.#counted = countMemberships({ myId: this.#myId, own, served, changed, logged, historyEnd })
   }
 
   // The methods below follow the `reconfig` txns. The caller must save the updates that they return.
 
-  /** Records the data of a `reconfig` txn that was logged, and returns its configuration. */
+  /** Records the data of a `reconfig` txn that was logged, and returns its membership. */
   onLogged(data: Uint8Array | null | undefined): QuorumVerifier | undefined {
-    const list = readQuorumText(Buffer.from(data ?? []).toString())
-    if (list !== undefined) this.#log.append(list)
-    return list
+    const membership = readQuorumText(Buffer.from(data ?? []).toString())
+    if (membership !== undefined) this.#log.append(membership)
+    return membership
   }
 
   onTruncated(zxid: number): void {
@@ -140,34 +140,34 @@ export class MembershipTracker {
   }
 
   /**
-   * Is called when this server starts to serve. The history is committed up to `zxid`, and `list`
-   * is the leader's quorum configuration. A learner also passes the id of its `leader`.
+   * Is called when this server starts to serve. The history is committed up to `zxid`, and
+   * `membership` is the leader's membership. A learner also passes the id of its `leader`.
    */
   onLeaderServes(
-    list: QuorumVerifier,
+    membership: QuorumVerifier,
     { epoch, zxid, leader }: { epoch: number; zxid: number; leader?: number },
   ): readonly MembershipUpdate[] {
-    // A Java leader may send a configuration that it has only proposed.
-    const isCommitted = list.version <= zxid
-    if (isCommitted && leader !== undefined) this.#peers.onLeaderMembership(leader, list)
-    this.#log.beginEpoch(epoch, list)
-    const adopted = isCommitted ? this.#apply(this.#log.commit(list)) : NO_UPDATES
+    // A Java leader may send a membership that it has only proposed.
+    const isCommitted = membership.version <= zxid
+    if (isCommitted && leader !== undefined) this.#peers.onLeaderMembership(leader, membership)
+    this.#log.beginEpoch(epoch, membership)
+    const adopted = isCommitted ? this.#apply(this.#log.commit(membership)) : NO_UPDATES
     const updates = [...adopted, ...this.onCommitted(zxid)]
     if (replacesOwn(updates)) return updates
-    return [...updates, ...this.#apply(this.#log.returnToConfigured(list))]
+    return [...updates, ...this.#apply(this.#log.returnToConfigured(membership))]
   }
 
   /**
-   * Adopts the quorum configuration in a notification from a server that has a leader. The sender
-   * must be a known member at its known address. Otherwise a server of another ensemble that
-   * connects by mistake could change this server's configuration.
+   * Adopts the membership in a notification from a server that has a leader. The sender must be a
+   * known member at its known address. Otherwise a server of another ensemble that connects by
+   * mistake could change this server's membership.
    */
   adoptFrom(sid: number, text: string | undefined): readonly MembershipUpdate[] {
-    const list = readQuorumText(text ?? '')
-    const [known, told] = [this.own.servers.get(sid), list?.servers.get(sid)]
-    if (list === undefined || known === undefined || told === undefined) return NO_UPDATES
+    const membership = readQuorumText(text ?? '')
+    const [known, told] = [this.own.servers.get(sid), membership?.servers.get(sid)]
+    if (membership === undefined || known === undefined || told === undefined) return NO_UPDATES
     if (!isSamePlace(known.electionAddress, told.electionAddress)) return NO_UPDATES
-    return this.#apply(this.#log.commit(list))
+    return this.#apply(this.#log.commit(membership))
   }
 
   #apply(update: MembershipUpdate | undefined): readonly MembershipUpdate[] {
@@ -231,7 +231,7 @@ export class MembershipTracker {
     return this.#candidacy.shouldStepDown(this.#asCandidate, synced, nowMs)
   }
 
-  /** Returns advice for the operator if the servers' configurations differ. */
+  /** Returns advice for the operator if the servers' memberships differ. */
   advice(leader: number | undefined): Advice | undefined {
     const { own, historyMemberships } = this
     const sid = this.#myId

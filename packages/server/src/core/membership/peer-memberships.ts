@@ -1,4 +1,4 @@
-/** What the other servers have said about their quorum configurations and their leaders. */
+/** What the other servers have said about their memberships and their leaders. */
 import type { MembershipView } from './list-advice.ts'
 import { readQuorumText } from './quorum-text.ts'
 import type { QuorumVerifier } from './quorum-verifier.ts'
@@ -10,12 +10,12 @@ export interface Heard {
   readonly hasHistory: boolean
   readonly leader: number
   readonly peerEpoch: number
-  /** The sender's configuration, as text. */
+  /** The sender's membership, as text. */
   readonly config: string | undefined
 }
 
 export class PeerMemberships {
-  /** The configuration in each server's latest notification, as text. */
+  /** The membership in each server's latest notification, as text. */
   readonly #texts = new Map<number, string>()
   readonly #connected = new Set<number>()
   /** Servers that have no data and are looking for a leader. */
@@ -27,7 +27,7 @@ export class PeerMemberships {
    */
   readonly #otherEnsembles = new Map<number, number>()
 
-  /** Records a notification. `known` has all servers of this server's configurations. */
+  /** Records a notification. `known` has all servers of this server's memberships. */
   onNotification(sid: number, message: Heard, known: QuorumVerifier): void {
     this.#connected.add(sid)
     this.#texts.set(sid, message.config ?? '')
@@ -47,12 +47,12 @@ export class PeerMemberships {
     this.#otherEnsembles.delete(sid)
   }
 
-  /** Records the configuration in a leader's NEWLEADER, which may be newer than its notification. */
-  onLeaderMembership(leader: number, list: QuorumVerifier): void {
-    this.#texts.set(leader, list.text)
+  /** Records the membership in a leader's NEWLEADER, which may be newer than its notification. */
+  onLeaderMembership(leader: number, membership: QuorumVerifier): void {
+    this.#texts.set(leader, membership.text)
   }
 
-  /** Assumes that the servers that shared this server's configuration have switched with it. */
+  /** Assumes that the servers that shared this server's membership have switched with it. */
   onOwnReplaced(before: QuorumVerifier, after: QuorumVerifier): void {
     for (const [sid, text] of this.#texts)
       if (text === before.text) this.#texts.set(sid, after.text)
@@ -72,14 +72,14 @@ export class PeerMemberships {
   }
 
   /**
-   * Returns the configuration that server `sid` last sent. If it sent none, as ZooKeeper before 3.5
+   * Returns the membership that server `sid` last sent. If it sent none, as ZooKeeper before 3.5
    * does, returns `own`.
    */
   membershipOf(sid: number, own: QuorumVerifier): QuorumVerifier {
     return readQuorumText(this.#texts.get(sid) ?? '') ?? own
   }
 
-  /** Returns the configuration that is replacing `own` on the other servers, if there is one. */
+  /** Returns the membership that is replacing `own` on the other servers, if there is one. */
   successorOf(own: QuorumVerifier, myId: number): QuorumVerifier | undefined {
     if ([...this.#texts.values()].every(text => text === own.text)) return undefined
     return findSuccessor({ sid: myId, own }, this.view(own).others)

@@ -22,10 +22,13 @@ test('the TLS port that ZooKeeper 3.10 adds to a server line is ignored', () => 
 
 test.each([
   ['an empty text', ''],
-  ['a list with only observers', 'server.1=a:1:2:observer'],
+  ['a membership with only observers', 'server.1=a:1:2:observer'],
   ['an incomplete server line', 'server.1=a:1'],
-  ['a list with the same server id twice', 'server.1=a:1:2\nserver.1=b:1:2'],
-  ['a list with groups and a voter outside them', 'server.1=a:1:2\nserver.2=b:1:2\ngroup.1=1'],
+  ['a membership with the same server id twice', 'server.1=a:1:2\nserver.1=b:1:2'],
+  [
+    'a membership with groups and a voter outside them',
+    'server.1=a:1:2\nserver.2=b:1:2\ngroup.1=1',
+  ],
 ])('%s is not accepted as a quorum configuration', (_, text) => {
   expect(readQuorumText(text)).toBeUndefined()
 })

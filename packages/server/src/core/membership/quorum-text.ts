@@ -1,5 +1,5 @@
 /**
- * Parses a quorum configuration from another server's message or from a data file. The format is
+ * Parses a membership from another server's message or from a data file. The format is
  * `QuorumVerifier.text`, the same as Java's `QuorumVerifier.toString()`. The writer has already
  * validated it, so this reads only what is needed to count quorums and to reach the servers.
  */
@@ -15,8 +15,8 @@ export interface MembershipText extends QuorumGroups {
 }
 
 /**
- * Parses the lines of a quorum configuration without checking that they are consistent. Returns
- * undefined if a `server.N` line is invalid.
+ * Parses the lines of a membership without checking that they are consistent. Returns undefined if
+ * a `server.N` line is invalid.
  */
 export function parseMembershipText(text: string): MembershipText | undefined {
   const servers: QuorumServer[] = []
@@ -38,7 +38,7 @@ export function parseMembershipText(text: string): MembershipText | undefined {
   return { servers, groups, weights, version }
 }
 
-/** Parses a quorum configuration. Returns undefined if the text is invalid or has no voter. */
+/** Parses a membership. Returns undefined if the text is invalid or has no voter. */
 export function readQuorumText(text: string): QuorumVerifier | undefined {
   const read = parseMembershipText(text)
   if (read === undefined) return undefined

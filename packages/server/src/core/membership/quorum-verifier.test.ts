@@ -49,7 +49,7 @@ function answers(verifier: QuorumVerifier): string {
   return text
 }
 
-/** What Java 3.9.5 answers for the same configuration and all 128 sets. */
+/** What Java 3.9.5 answers for the same membership and all 128 sets. */
 const JAVA_ANSWERS = [
   [
     'a majority of four',
@@ -94,7 +94,7 @@ test('observers and unknown servers do not count towards a majority', () => {
   expect([1, 3, 9].map(sid => verifier.weightOf(sid))).toEqual([1, 0, 0])
 })
 
-test('a configuration without voters has no quorum', () => {
+test('a membership without voters has no quorum', () => {
   const verifier = majority([server(1, { observer: true })], 0)
   expect(verifier.containsQuorum(new Set([1]))).toBe(false)
 })
@@ -132,7 +132,7 @@ test('any two quorums have a voter in common, whatever the groups and weights', 
   )
 })
 
-test('a majority configuration is printed as Java prints it', () => {
+test('a majority membership is printed as Java prints it', () => {
   const clients = majority(
     [at(1, '127.0.0.1'), at(2, 'localhost'), { ...at(3, 'a.invalid', '0.0.0.0'), observer: true }],
     0x1a0000000f,

@@ -9,9 +9,9 @@
  * Observers never count towards a quorum. Ids of servers that do not vote are ignored here, while
  * Java's `QuorumMaj` counts every id that it is given.
  *
- * `text` is byte for byte what ZooKeeper 3.9.5 prints for the same configuration. It is sent to
- * peers in notifications and NEWLEADER, and to clients as the data of /zookeeper/config. Java
- * prints servers in HashMap order, which is ascending as long as the ids are below 16.
+ * `text` is byte for byte what ZooKeeper 3.9.5 prints for the same membership. It is sent to peers
+ * in notifications and NEWLEADER, and to clients as the data of /zookeeper/config. Java prints
+ * servers in HashMap order, which is ascending as long as the ids are below 16.
  */
 import { ipv6Groups, assert, type Address } from '@baton/runtime'
 import type { PeerAddresses } from './server-line.ts'
@@ -42,7 +42,7 @@ export interface QuorumVerifier {
    */
   weightOf(sid: number): number
   containsQuorum(sids: ReadonlySet<number>): boolean
-  /** The zxid of the `reconfig` that created this configuration, or 0 if it comes from zoo.cfg. */
+  /** The zxid of the `reconfig` that created this membership, or 0 if it comes from zoo.cfg. */
   readonly version: number
   readonly text: string
 }
@@ -54,15 +54,15 @@ export interface QuorumGroups {
   readonly weights: ReadonlyMap<number, number>
 }
 
-/** True if both configurations have the same quorums. Addresses and observers are ignored. */
+/** True if both memberships have the same quorums. Addresses and observers are ignored. */
 export function sameQuorums(one: QuorumVerifier, other: QuorumVerifier): boolean {
   return one === other || quorumKey(one) === quorumKey(other)
 }
 
-export function withVersion(list: QuorumVerifier, version: number): QuorumVerifier {
-  if (list.version === version) return list
-  const text = list.text.replace(/version=[0-9a-f]+$/, `version=${version.toString(16)}`)
-  return { ...list, version, text }
+export function withVersion(membership: QuorumVerifier, version: number): QuorumVerifier {
+  if (membership.version === version) return membership
+  const text = membership.text.replace(/version=[0-9a-f]+$/, `version=${version.toString(16)}`)
+  return { ...membership, version, text }
 }
 
 function quorumKey({ voters, text }: QuorumVerifier): string {
@@ -71,20 +71,19 @@ function quorumKey({ voters, text }: QuorumVerifier): string {
 }
 
 /**
- * Combines configurations into one verifier that requires a quorum of each (joint consensus;
- * Ongaro, "Consensus: bridging theory and practice", section 4.3). The version and the text are
- * those of `own`. A server's address comes from the first configuration that has it, starting with
- * `own`.
+ * Combines memberships into one verifier that requires a quorum of each (joint consensus; Ongaro,
+ * "Consensus: bridging theory and practice", section 4.3). The version and the text are those of
+ * `own`. A server's address comes from the first membership that has it, starting with `own`.
  */
 export function jointly(own: QuorumVerifier, others: readonly QuorumVerifier[]): QuorumVerifier {
   if (others.length === 0) return own
-  const lists = [own, ...others]
-  const servers = new Map(lists.toReversed().flatMap(list => [...list.servers]))
+  const memberships = [own, ...others]
+  const servers = new Map(memberships.toReversed().flatMap(membership => [...membership.servers]))
   return {
     servers,
-    voters: new Set(lists.flatMap(list => [...list.voters])),
-    weightOf: sid => Math.max(...lists.map(list => list.weightOf(sid))),
-    containsQuorum: sids => lists.every(list => list.containsQuorum(sids)),
+    voters: new Set(memberships.flatMap(membership => [...membership.voters])),
+    weightOf: sid => Math.max(...memberships.map(membership => membership.weightOf(sid))),
+    containsQuorum: sids => memberships.every(membership => membership.containsQuorum(sids)),
     version: own.version,
     text: own.text,
   }
@@ -222,7 +221,7 @@ function weightLines(voters: ReadonlySet<number>, weights: ReadonlyMap<number, n
  * Sorts ids as a Java HashMap of Long iterates them. It has 16 buckets, chosen by the low bits, and
  * doubles them when it is more than three quarters full. Ids in the same bucket are sorted here,
  * while Java's order depends on the other keys of the file. That is harmless, because peers compare
- * the parsed configuration and not its bytes.
+ * the parsed membership and not its bytes.
  */
 function inHashMapOrder(ids: readonly number[]): readonly number[] {
   let buckets = 16

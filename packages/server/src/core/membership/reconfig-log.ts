@@ -1,13 +1,13 @@
 /**
- * The quorum configurations of one server's `reconfig` txns: which are logged, and which is
- * committed. The version of such a configuration is the zxid of its txn.
+ * The memberships of one server's `reconfig` txns: which are logged, and which is committed. The
+ * version of such a membership is the zxid of its txn.
  *
  * A server learns of a commit from the leader's COMMIT or NEWLEADER, or from an election
  * notification of a member. Each method that commits returns a `MembershipUpdate`, which the caller
  * writes to the file `changedServers`. Nothing waits for that write: until it is done, a restart
- * finds the `reconfig` in the txn log.
+ * finds the `reconfig` in the txn log or in the snapshot.
  *
- * The committed configuration competes with the one in zoo.cfg. It is in force until the operator
+ * The committed membership competes with the one in zoo.cfg. It is in force until the operator
  * edits zoo.cfg.
  */
 import { assert } from '@baton/runtime'
@@ -18,24 +18,24 @@ import type { QuorumVerifier } from './quorum-verifier.ts'
 /** The content of the file `changedServers`. */
 export interface ChangedMembership {
   /** The result of the last committed `reconfig`, even if zoo.cfg has been edited since. */
-  readonly list: QuorumVerifier | undefined
-  /** The configuration that `list` replaced, if that also came from a `reconfig`. */
+  readonly latest: QuorumVerifier | undefined
+  /** The membership that `latest` replaced, if that also came from a `reconfig`. */
   readonly previous: QuorumVerifier | undefined
-  /** True if `list` applies, and false if zoo.cfg is newer. */
+  /** True if `latest` applies, and false if zoo.cfg is newer. */
   readonly isInForce: boolean
 }
 
 export interface MembershipUpdate {
-  readonly toSave: ChangedMembership & { readonly list: QuorumVerifier }
-  /** The configuration that this server has stopped using, or undefined if it keeps its own. */
+  readonly toSave: ChangedMembership & { readonly latest: QuorumVerifier }
+  /** The membership that this server has stopped using, or undefined if it keeps its own. */
   readonly replaced: QuorumVerifier | undefined
 }
 
 export interface ReconfigLogOptions {
   readonly myId: number
-  /** The configuration in zoo.cfg. */
+  /** The membership in zoo.cfg. */
   readonly configured: QuorumVerifier
-  /** The configurations that the last leader counted. */
+  /** The memberships that the last leader counted. */
   readonly served: readonly QuorumVerifier[]
   readonly changed: ChangedMembership
 }
@@ -47,27 +47,29 @@ export class ReconfigLog {
   #logged: readonly QuorumVerifier[] = []
   #leaderMembership: QuorumVerifier | undefined
   /**
-   * True if zoo.cfg has a configuration that no leader has used yet. The server is then joining,
-   * and keeps that configuration until a `reconfig` lists the server.
+   * True if zoo.cfg has a membership that no leader has used yet. The server is then joining, and
+   * keeps that membership until a `reconfig` lists the server.
    */
   #isNewlyConfigured: boolean
 
   constructor({ myId, configured, served, changed }: ReconfigLogOptions) {
-    const { list, previous, isInForce } = changed
+    const { latest, previous, isInForce } = changed
     this.#myId = myId
     this.#configured = configured
-    this.#changed = { list, previous, isInForce }
-    const isKnown = [...served, list].some(one => one !== undefined && sameQuorums(one, configured))
+    this.#changed = { latest, previous, isInForce }
+    const isKnown = [...served, latest].some(
+      one => one !== undefined && sameQuorums(one, configured),
+    )
     this.#isNewlyConfigured = !isInForce && !isKnown
   }
 
-  /** The configuration that this server uses: the last committed one, or that of zoo.cfg. */
+  /** The membership that this server uses: the last committed one, or that of zoo.cfg. */
   get own(): QuorumVerifier {
-    const { list, isInForce } = this.#changed
-    return isInForce && list !== undefined ? list : this.#configured
+    const { latest, isInForce } = this.#changed
+    return isInForce && latest !== undefined ? latest : this.#configured
   }
 
-  /** The newest known configuration of the leader. It differs from `own` on a joining server. */
+  /** The newest known membership of the leader. It differs from `own` on a joining server. */
   get leaderMembership(): QuorumVerifier {
     return this.#leaderMembership ?? this.own
   }
@@ -76,65 +78,72 @@ export class ReconfigLog {
     return this.#changed
   }
 
-  /** The logged configurations that are not known to be committed, oldest first. */
+  /** The logged memberships that are not known to be committed, oldest first. */
   get logged(): readonly QuorumVerifier[] {
     return this.#logged
   }
 
   get #committedVersion(): number {
-    return Math.max(this.#changed.list?.version ?? 0, this.#configured.version)
+    return Math.max(this.#changed.latest?.version ?? 0, this.#configured.version)
   }
 
-  /** Records a logged configuration. One that is not newer than all known ones is a repetition. */
-  append(list: QuorumVerifier): void {
+  /** Records a logged membership. One that is not newer than all known ones is a repetition. */
+  append(membership: QuorumVerifier): void {
     const last = this.#logged.at(-1)?.version ?? this.#committedVersion
-    if (list.version > last) this.#logged = [...this.#logged, list]
+    if (membership.version > last) this.#logged = [...this.#logged, membership]
   }
 
-  /** Forgets the configurations that were logged after `zxid`. */
+  /** Forgets the memberships that were logged after `zxid`. */
   truncate(zxid: number): void {
     this.#logged = this.#logged.filter(({ version }) => version <= zxid)
   }
 
-  /** Records that a leader serves with `list`. It will commit no `reconfig` of an earlier epoch. */
-  beginEpoch(epoch: number, list: QuorumVerifier): void {
-    this.#leaderMembership = list
+  /**
+   * Records that a leader serves with `membership`. A `reconfig` of an earlier epoch has then
+   * either created that membership, or has no effect on the quorums (`counted-memberships.ts`).
+   */
+  beginEpoch(epoch: number, membership: QuorumVerifier): void {
+    this.#leaderMembership = membership
     this.#logged = this.#logged.filter(({ version }) => epochOf(version) >= epoch)
   }
 
   /** Records that all txns up to `zxid` are committed. */
   commitUpTo(zxid: number): MembershipUpdate | undefined {
-    const list = this.#logged.findLast(({ version }) => version <= zxid)
-    return list && this.commit(list)
+    const membership = this.#logged.findLast(({ version }) => version <= zxid)
+    return membership && this.commit(membership)
   }
 
-  /** Records that `list` is committed. Does nothing unless it is the newest committed one. */
-  commit(list: QuorumVerifier): MembershipUpdate | undefined {
-    if (list.version <= this.#committedVersion) return undefined
-    this.#leaderMembership = list
-    this.#logged = this.#logged.filter(({ version }) => version > list.version)
-    if (list.servers.has(this.#myId)) this.#isNewlyConfigured = false
-    return this.#update({ list, previous: this.#changed.list, isInForce: !this.#isNewlyConfigured })
+  /** Records that `membership` is committed. Does nothing unless it is the newest committed one. */
+  commit(membership: QuorumVerifier): MembershipUpdate | undefined {
+    if (membership.version <= this.#committedVersion) return undefined
+    this.#leaderMembership = membership
+    this.#logged = this.#logged.filter(({ version }) => version > membership.version)
+    if (membership.servers.has(this.#myId)) this.#isNewlyConfigured = false
+    return this.#update({
+      latest: membership,
+      previous: this.#changed.latest,
+      isInForce: !this.#isNewlyConfigured,
+    })
   }
 
   /**
-   * Switches back to the configuration in zoo.cfg if the leader uses it (`led`). This is needed when
-   * this server has adopted an older configuration from the other servers, and those were then
-   * restarted with the configuration in zoo.cfg.
+   * Switches back to the membership in zoo.cfg if the leader uses it (`led`). This is needed when
+   * this server has adopted an older membership from the other servers, and those were then
+   * restarted with the membership in zoo.cfg.
    */
   returnToConfigured(led: QuorumVerifier): MembershipUpdate | undefined {
     if (!sameQuorums(led, this.#configured)) return undefined
     this.#isNewlyConfigured = false
-    const { list, previous } = this.#changed
-    if (list === undefined || sameQuorums(led, this.own)) return undefined
-    return this.#update({ list, previous, isInForce: false })
+    const { latest, previous } = this.#changed
+    if (latest === undefined || sameQuorums(led, this.own)) return undefined
+    return this.#update({ latest, previous, isInForce: false })
   }
 
   #update(toSave: MembershipUpdate['toSave']): MembershipUpdate {
     const before = this.own
     assert(
-      toSave.list.version >= (this.#changed.list?.version ?? 0),
-      'a committed configuration must not be replaced by an older one',
+      toSave.latest.version >= (this.#changed.latest?.version ?? 0),
+      'a committed membership must not be replaced by an older one',
     )
     this.#changed = toSave
     return { toSave, replaced: this.own === before ? undefined : before }

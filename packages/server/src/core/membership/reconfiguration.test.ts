@@ -6,8 +6,8 @@ const RULES = { version: 0x200000005, standaloneEnabled: true }
 const LINES = 'server.1=s1:2888:3888,server.2=s2:2888:3888'
 
 test('a bulk reconfig accepts the text of /zookeeper/config, including its version', () => {
-  const { list } = changedMembership(ensemble(3), { members: ensemble(2).text }, RULES)
-  expect(list).toMatchObject({ voters: new Set([1, 2]), version: RULES.version })
+  const { membership } = changedMembership(ensemble(3), { members: ensemble(2).text }, RULES)
+  expect(membership).toMatchObject({ voters: new Set([1, 2]), version: RULES.version })
 })
 
 test.each([
@@ -24,9 +24,11 @@ test.each([
   [{ members: 'server.1=1111:1234:1235;1236,server.3=1114:1240:1241;1242' }, [1, 3], []],
   [{ members: `${LINES},group.1=1:2,weight.1=3` }, [1, 2], []],
 ])('the reconfig request %j is accepted, as in ZooKeeper', (request, voters, observers) => {
-  const { list } = changedMembership(ensemble(3), request, RULES)
-  expect([...list.voters]).toEqual(voters)
-  expect([...list.servers.keys()].filter(sid => !list.voters.has(sid))).toEqual(observers)
+  const { membership } = changedMembership(ensemble(3), request, RULES)
+  expect([...membership.voters]).toEqual(voters)
+  expect([...membership.servers.keys()].filter(sid => !membership.voters.has(sid))).toEqual(
+    observers,
+  )
 })
 
 test.each([

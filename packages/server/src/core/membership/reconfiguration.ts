@@ -1,7 +1,7 @@
 /**
- * Computes the quorum configuration that results from a `reconfig` request (ZooKeeper 3.9
+ * Computes the membership that results from a `reconfig` request (ZooKeeper 3.9
  * `PrepRequestProcessor`). An incremental request adds and removes servers, and needs majority
- * quorums. A bulk request names the whole new configuration.
+ * quorums. A bulk request names the whole new membership.
  */
 import { parseProperties } from '@baton/runtime'
 import { zxidOf } from '../tree/zxid.ts'
@@ -10,44 +10,46 @@ import type { QuorumVerifier } from './quorum-verifier.ts'
 import { isServerKey, membershipOf, readServerLines } from './server-lines.ts'
 
 /**
- * The configuration version that clients see until the first `reconfig`: the zxid at which epoch 1
+ * The membership version that clients see until the first `reconfig`: the zxid at which epoch 1
  * begins. ZooKeeper's first leader assigns this version (3.9 `Leader.lead`), and it is lower than
  * the zxid of any `reconfig`.
  *
- * In messages between servers, the version stays 0. A configuration with a higher version would
+ * In messages between servers, the version stays 0. A membership with a higher version would
  * override an edited zoo.cfg, and so undo a membership change made by rolling restarts.
  */
 export const INITIAL_VERSION = zxidOf(1, 0)
 
-/** Returns the configuration as `/zookeeper/config` and the `conf` command show it. */
+/** Returns the membership as `/zookeeper/config` and the `conf` command show it. */
 export function reportedMembership(
-  list: QuorumVerifier,
+  membership: QuorumVerifier,
   { reconfigEnabled }: { readonly reconfigEnabled: boolean },
 ): QuorumVerifier {
-  return reconfigEnabled && list.version === 0 ? withVersion(list, INITIAL_VERSION) : list
+  return reconfigEnabled && membership.version === 0
+    ? withVersion(membership, INITIAL_VERSION)
+    : membership
 }
 
 /**
- * Whether the quorum configuration has the version that a conditional `reconfig` expects. The
- * initial configuration matches both `INITIAL_VERSION` and 0. Clients see 0 on older releases of
- * Baton, and on ZooKeeper servers that follow a Baton leader.
+ * Whether the membership has the version that a conditional `reconfig` expects. The initial
+ * membership matches both `INITIAL_VERSION` and 0. Clients see 0 on older releases of Baton, and on
+ * ZooKeeper servers that follow a Baton leader.
  */
-export function hasVersion(list: QuorumVerifier, version: number): boolean {
-  return version === list.version || (list.version === 0 && version === INITIAL_VERSION)
+export function hasVersion(membership: QuorumVerifier, version: number): boolean {
+  return version === membership.version || (membership.version === 0 && version === INITIAL_VERSION)
 }
 
 /** The leader's view of the ensemble, which it needs to check a `reconfig`. */
 export interface Ensemble {
-  /** Returns the committed quorum configuration. */
-  list(): QuorumVerifier
+  /** Returns the committed membership. */
+  membership(): QuorumVerifier
   /** True if another `reconfig` is proposed and not yet committed. */
   isChanging(): boolean
-  /** True if a quorum of the configuration `list` is connected and has all committed txns. */
-  isInSync(list: QuorumVerifier): boolean
+  /** True if a quorum of `membership` is connected and has all committed txns. */
+  isInSync(membership: QuorumVerifier): boolean
   readonly rules: MembershipRules
 }
 
-/** The settings of zoo.cfg that limit a new configuration. */
+/** The settings of zoo.cfg that limit a new membership. */
 export interface MembershipRules {
   readonly standaloneEnabled: boolean
   /** Whether a server may have several addresses. If undefined, this is not checked. */
@@ -59,18 +61,18 @@ export interface MembershipChangeRequest {
   readonly joining: string | undefined
   /** The ids of the servers to remove, separated by commas. */
   readonly leaving: string | undefined
-  /** A whole configuration, with its lines separated by commas or line breaks. */
+  /** A whole membership, with its lines separated by commas or line breaks. */
   readonly members: string | undefined
 }
 
 export type MembershipChangeResult =
-  | { readonly ok: true; readonly list: QuorumVerifier }
+  | { readonly ok: true; readonly membership: QuorumVerifier }
   | { readonly ok: false; readonly problem: string }
 
 const invalid = (problem: string): MembershipChangeResult => ({ ok: false, problem })
 
 /**
- * Returns the new configuration, or the reason why the request is invalid. `version` is the zxid of
+ * Returns the new membership, or the reason why the request is invalid. `version` is the zxid of
  * the txn, or 0 for a dry run.
  */
 export function changedMembership(
@@ -78,7 +80,7 @@ export function changedMembership(
   { joining, leaving, members }: MembershipChangeRequest,
   { version, ...rules }: { readonly version: number } & MembershipRules,
 ): MembershipChangeResult {
-  // The version must grow. Otherwise the leader would use the new configuration, but the other
+  // The version must grow. Otherwise the leader would use the new membership, but the other
   // servers would ignore it.
   if (version > 0 && version <= present.version) {
     return invalid(
@@ -128,7 +130,7 @@ export function changedMembership(
     return invalid('several addresses need multiAddress.enabled=true')
   const least = rules.standaloneEnabled ? 2 : 1
   if (made.voters.size < least) return invalid(`the list needs at least ${least} voting server(s)`)
-  return { ok: true, list: made }
+  return { ok: true, membership: made }
 }
 
 function splitAtCommas(text = ''): readonly string[] {

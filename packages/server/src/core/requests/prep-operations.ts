@@ -350,7 +350,8 @@ export function reconfig(
   if (ensemble === undefined) return ErrorCode.unimplemented
   if (ensemble.isChanging()) return ErrorCode.reconfigInProgress
   const { curConfigId } = record
-  if (curConfigId !== -1 && !hasVersion(ensemble.list(), curConfigId)) return ErrorCode.badVersion
+  if (curConfigId !== -1 && !hasVersion(ensemble.membership(), curConfigId))
+    return ErrorCode.badVersion
   const asked = {
     joining: record.joiningServers?.toString(),
     leaving: record.leavingServers?.toString(),
@@ -358,14 +359,14 @@ export function reconfig(
   }
   const { standaloneEnabled, multiAddressEnabled } = ensemble.rules
   const rules = { version: context.zxid, standaloneEnabled, multiAddressEnabled }
-  const result = changedMembership(ensemble.list(), asked, rules)
+  const result = changedMembership(ensemble.membership(), asked, rules)
   if (!result.ok) return ErrorCode.badArguments
-  const { list } = result
-  if (!ensemble.isInSync(list)) return ErrorCode.newConfigNoQuorum
+  const { membership } = result
+  if (!ensemble.isInSync(membership)) return ErrorCode.newConfigNoQuorum
   const node = prep.changes.get(CONFIG_PATH)
   if (node === undefined) return ErrorCode.noNode
   if (!prep.allows(node.acl, rights, context)) return ErrorCode.noAuth
-  const data = Buffer.from(list.text)
+  const data = Buffer.from(membership.text)
   prep.changes.add(context.zxid, changed(node, { version: -1, dataBytes: data.length }))
   return { type: OpCode.reconfig, body: { path: CONFIG_PATH, data, version: -1 } }
 }

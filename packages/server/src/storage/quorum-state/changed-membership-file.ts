@@ -37,7 +37,7 @@ export class ChangedMembershipFile {
   readonly #configured: QuorumVerifier
   /** The configuration that zoo.cfg had at the time of the `reconfig`. */
   #before: QuorumVerifier | undefined
-  #list: QuorumVerifier | undefined
+  #latest: QuorumVerifier | undefined
   #previous: QuorumVerifier | undefined
   #written: Promise<void> = Promise.resolve()
 
@@ -62,46 +62,46 @@ export class ChangedMembershipFile {
     const file = new ChangedMembershipFile(disk, path, configured, fullDisk)
     const bytes = await readFile(disk, file.path, TEXT_BYTES_MAX)
     if (bytes === undefined) return file
-    const lists = parseMemberships(Buffer.from(bytes).toString().trimEnd())
-    if (lists?.length !== 2 && lists?.length !== 3) {
+    const memberships = parseMemberships(Buffer.from(bytes).toString().trimEnd())
+    if (memberships?.length !== 2 && memberships?.length !== 3) {
       throw new DamageError(
         file.path,
         'this file should hold the result of the last reconfig, but cannot be parsed. Write the ' +
           'current list of servers into zoo.cfg and remove this file',
       )
     }
-    ;[file.#before, file.#list, file.#previous] = lists
+    ;[file.#before, file.#latest, file.#previous] = memberships
     return file
   }
 
   /** The newest committed configuration, even if zoo.cfg has been edited since. */
-  get list(): QuorumVerifier | undefined {
-    return this.#list
+  get latest(): QuorumVerifier | undefined {
+    return this.#latest
   }
 
-  /** The configuration that `list` replaced, if that also came from a `reconfig`. */
+  /** The configuration that `latest` replaced, if that also came from a `reconfig`. */
   get previous(): QuorumVerifier | undefined {
     return this.#previous
   }
 
   /** True if zoo.cfg has not been edited since the `reconfig`. */
   get isInForce(): boolean {
-    const [before, list, configured] = [this.#before, this.#list, this.#configured]
-    if (before === undefined || list === undefined) return false
+    const [before, latest, configured] = [this.#before, this.#latest, this.#configured]
+    if (before === undefined || latest === undefined) return false
     // If the configured version lies between the two stored versions, no operator has edited it.
     // This server updated `dynamicConfigFile` for an earlier `reconfig`, but failed to update it
     // for the latest one.
-    if (before.version < configured.version && configured.version < list.version) return true
+    if (before.version < configured.version && configured.version < latest.version) return true
     return configDifference(before.text, configured.text) === undefined
   }
 
   /** Replaces the file. Saves run in order, and the file is durable when the promise resolves. */
-  save({ list, previous, isInForce }: MembershipUpdate['toSave']): Promise<void> {
-    // A first configuration that differs from zoo.cfg says that zoo.cfg is newer than `list`.
-    const before = isInForce ? this.#configured : list
-    ;[this.#before, this.#list, this.#previous] = [before, list, previous]
-    const lists = [before, list, previous].filter(one => one !== undefined)
-    const text = `${formatMemberships(lists)}\n`
+  save({ latest, previous, isInForce }: MembershipUpdate['toSave']): Promise<void> {
+    // A first configuration that differs from zoo.cfg says that zoo.cfg is newer than `latest`.
+    const before = isInForce ? this.#configured : latest
+    ;[this.#before, this.#latest, this.#previous] = [before, latest, previous]
+    const memberships = [before, latest, previous].filter(one => one !== undefined)
+    const text = `${formatMemberships(memberships)}\n`
     const write = (): Promise<void> => replaceFile(this.#disk, this.path, Buffer.from(text))
     // Retry while the disk is full. The change cannot be lost meanwhile, because the `reconfig` txn
     // is in the txn log.

@@ -7,17 +7,17 @@ import { ServedMembershipsFile } from './served-memberships-file.ts'
 const PATH = `${DIRECTORY}/lastServers`
 
 test('without the file lastServers, a server knows no earlier quorum configuration', async () => {
-  const { lists } = await ServedMembershipsFile.open(new MemoryDisk(), '/data')
-  expect(lists).toEqual({ epoch: 0, lists: [] })
+  const { content } = await ServedMembershipsFile.open(new MemoryDisk(), '/data')
+  expect(content).toEqual({ epoch: 0, memberships: [] })
 })
 
 test('quorum configurations that were saved in lastServers are read back after reopening', async () => {
   const disk = new MemoryDisk()
   const file = await ServedMembershipsFile.open(disk, '/data')
-  await file.save({ epoch: 7, lists: [ensemble(3), ensemble(5, 1)] })
-  const { epoch, lists } = (await ServedMembershipsFile.open(disk, '/data')).lists
+  await file.save({ epoch: 7, memberships: [ensemble(3), ensemble(5, 1)] })
+  const { epoch, memberships } = (await ServedMembershipsFile.open(disk, '/data')).content
   expect(epoch).toBe(7)
-  expect(lists.map(({ text }) => text)).toEqual([ensemble(3).text, ensemble(5, 1).text])
+  expect(memberships.map(({ text }) => text)).toEqual([ensemble(3).text, ensemble(5, 1).text])
 })
 
 test.each(['', 'epoch=7\n', 'epoch=7\nserver.1', 'server.1=a:1:2\nversion=0'])(
@@ -34,7 +34,12 @@ test.each(['', 'epoch=7\n', 'epoch=7\nserver.1', 'server.1=a:1:2\nversion=0'])(
 test('a standalone server deletes the file lastServers', async () => {
   const disk = new MemoryDisk()
   await ServedMembershipsFile.forget(disk, '/data')
-  await (await ServedMembershipsFile.open(disk, '/data')).save({ epoch: 7, lists: [ensemble(3)] })
+  await (
+    await ServedMembershipsFile.open(disk, '/data')
+  ).save({ epoch: 7, memberships: [ensemble(3)] })
   await ServedMembershipsFile.forget(disk, '/data')
-  expect((await ServedMembershipsFile.open(disk, '/data')).lists).toEqual({ epoch: 0, lists: [] })
+  expect((await ServedMembershipsFile.open(disk, '/data')).content).toEqual({
+    epoch: 0,
+    memberships: [],
+  })
 })

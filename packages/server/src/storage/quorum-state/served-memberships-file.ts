@@ -35,12 +35,12 @@ function servedMembershipsPath(dataDir: string): string {
 export class ServedMembershipsFile {
   readonly path: string
   readonly #disk: Disk
-  #lists: ServedMemberships
+  #content: ServedMemberships
 
-  private constructor(disk: Disk, path: string, lists: ServedMemberships) {
+  private constructor(disk: Disk, path: string, content: ServedMemberships) {
     this.#disk = disk
     this.path = path
-    this.#lists = lists
+    this.#content = content
   }
 
   /** Reads the file `lastServers`. Rejects with `DamageError` if the file exists but is invalid. */
@@ -63,22 +63,22 @@ export class ServedMembershipsFile {
     if ((await disk.stat(path)) !== undefined) await removeDurably(disk, path)
   }
 
-  get lists(): ServedMemberships {
-    return this.#lists
+  get content(): ServedMemberships {
+    return this.#content
   }
 
   /** Replaces the file. The new content is durable when this resolves. */
-  async save(lists: ServedMemberships): Promise<void> {
-    const text = `epoch=${lists.epoch}\n${formatMemberships(lists.lists)}\n`
+  async save(content: ServedMemberships): Promise<void> {
+    const text = `epoch=${content.epoch}\n${formatMemberships(content.memberships)}\n`
     await replaceFile(this.#disk, this.path, Buffer.from(text))
-    this.#lists = lists
+    this.#content = content
   }
 }
 
 function parseFile(path: string, bytes: Uint8Array): ServedMemberships {
   const [, epoch, text = ''] = TEXT.exec(Buffer.from(bytes).toString()) ?? []
-  const lists = parseMemberships(text.trimEnd())
-  if (epoch !== undefined && lists !== undefined) return { epoch: Number(epoch), lists }
+  const memberships = parseMemberships(text.trimEnd())
+  if (epoch !== undefined && memberships !== undefined) return { epoch: Number(epoch), memberships }
   throw new DamageError(
     path,
     'this file should hold the list of servers of the last leader, but cannot be parsed. If ' +
