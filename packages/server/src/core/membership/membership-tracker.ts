@@ -65,7 +65,18 @@ export class MembershipTracker {
   readonly #log: ReconfigLog
   readonly #peers = new PeerMemberships()
   readonly #candidacy: Candidacy
-  /** The result of the last `recount`. */
+  /**
+   * The result of the last `recount`. `QuorumPeer` recounts before every election, and whenever
+   * `own` is replaced. In between, the result lags behind the log, which cannot affect safety:
+   *
+   * - Txns are logged or truncated only in a role, and Zab does not read this result. A role takes
+   *   a copy when it begins, and a leader tracks its own `reconfig` in `LeaderState.change`.
+   * - Without a role, a server can only learn of a commit (`adoptFrom`). Until the next recount, it
+   *   counts like a server that has not heard that notification.
+   *
+   * During a role, the result serves to find addresses, to decide when to give up the role, and to
+   * advise the operator. The advice needs the lag: it names the memberships before the election.
+   */
   #counted: CountedMemberships
 
   constructor(options: MembershipTrackerOptions, nowMs: number) {
