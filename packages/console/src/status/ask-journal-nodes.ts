@@ -98,7 +98,7 @@ async function askJournal(
   const request = { jid: { identifier: journalId }, ...(nameServiceId && { nameServiceId }) }
   const { getJournalState, getEditLogManifest } = QJournalProtocol
   const [state, { logs, committedTxnId: committedTxid = 0 }] = await Promise.all([
-    client.call(address, getJournalState, request, CALL_LIMITS),
+    client.call(address, getJournalState, { ...request, wantsLeaseProbeAge: true }, CALL_LIMITS),
     wholeManifest((sinceTxId, inProgressOk) =>
       client.call(
         address,

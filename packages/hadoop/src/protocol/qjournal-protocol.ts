@@ -121,7 +121,11 @@ export interface AcceptRecoveryRequest extends WriterRequestBase {
   /** The URL from which the segment can be downloaded. */
   readonly fromURL: string
 }
-export interface GetJournalStateRequest extends JournalRequestBase {
+export interface LeaseProbeAgeRequest {
+  /** Asks Baton's JournalNode to add `leaseProbeAgeMs` to its answer. Hadoop's ignores the field. */
+  readonly wantsLeaseProbeAge?: boolean
+}
+export interface GetJournalStateRequest extends JournalRequestBase, LeaseProbeAgeRequest {
   /**
    * Baton's controller sets this if the answer may extend its lease. Only Baton's JournalNode knows
    * the field.
@@ -131,7 +135,6 @@ export interface GetJournalStateRequest extends JournalRequestBase {
 export interface LeaseProbeAge {
   /**
    * The time since the JournalNode last answered a lease probe, or since it opened the journal.
-   * Only Baton's JournalNode sends the field.
    */
   readonly leaseProbeAgeMs?: number
 }
@@ -149,7 +152,7 @@ export interface FormatRequest extends JournalRequestBase {
   /** If true, the JournalNode formats the journal even if its directory already contains files. */
   readonly force?: boolean
 }
-export interface NewEpochRequest extends JournalRequestBase {
+export interface NewEpochRequest extends JournalRequestBase, LeaseProbeAgeRequest {
   readonly nsInfo: NamespaceInfo
   readonly epoch: number
 }

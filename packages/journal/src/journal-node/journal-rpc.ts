@@ -8,6 +8,8 @@ import type {
   Handler,
   IpcServer,
   JournalId,
+  LeaseProbeAge,
+  LeaseProbeAgeRequest,
   Method,
   RequestInfo,
   StorageInfo,
@@ -54,8 +56,8 @@ export function registerJournalProtocols(server: IpcServer, node: CalledNode): v
     getJournalState: ask(node, methods.getJournalState, (journal, request) => {
       formatted(journal)
       if (request.isLeaseProbe === true) journal.noteLeaseProbe()
-      const { state, leaseProbeAgeMs } = journal
-      return { lastPromisedEpoch: state.promisedEpoch, leaseProbeAgeMs, ...endPoint(node) }
+      const lastPromisedEpoch = journal.state.promisedEpoch
+      return { lastPromisedEpoch, ...endPoint(node), ...reportProbeAge(journal, request) }
     }),
     getJournalCTime: ask(node, methods.getJournalCTime, journal => ({
       resultCTime: formatted(journal).cTime,
@@ -71,7 +73,7 @@ export function registerJournalProtocols(server: IpcServer, node: CalledNode): v
       const journal = await journalInUse(node, request.jid.identifier, request.nameServiceId)
       const response = await call<object>(journal, 'newEpoch', request, context)
       // The age is read after the promise, so it covers every probe that saw the old epoch.
-      return { ...response, leaseProbeAgeMs: journal.leaseProbeAgeMs }
+      return { ...response, ...reportProbeAge(journal, request) }
     }),
     doPreUpgrade: pass(node, 'doPreUpgrade', methods.doPreUpgrade),
     doUpgrade: pass(node, 'doUpgrade', methods.doUpgrade),
@@ -174,6 +176,11 @@ function call<Response>(
 function formatted({ id, state, storage }: JournalDriver): StorageInfo {
   if (state.info !== undefined) return state.info
   throw notFormatted(storage.directory, id, state.waitsFor)
+}
+
+/** Only Baton's own callers ask for the age, so a NameNode gets exactly Hadoop's answer. */
+function reportProbeAge(journal: JournalDriver, request: LeaseProbeAgeRequest): LeaseProbeAge {
+  return request.wantsLeaseProbeAge === true ? { leaseProbeAgeMs: journal.leaseProbeAgeMs } : {}
 }
 
 function endPoint(node: CalledNode): { readonly httpPort: number; readonly fromURL: string } {

@@ -95,7 +95,7 @@ export class JournalEpochs {
     const states = await this.#readStates(ipc, limits)
     if (!states.ok) return states
     const epoch = Math.max(...states.value.map(({ lastPromisedEpoch }) => lastPromisedEpoch)) + 1
-    const request = { ...this.#journal, nsInfo, epoch }
+    const request = { ...this.#journal, nsInfo, epoch, wantsLeaseProbeAge: true }
     const longer = { ...limits, limitMs: limits.newEpochLimitMs }
     const promised = await awaitMajority(
       this.#callAll(ipc, QJournalProtocol.newEpoch, request, longer),
@@ -109,9 +109,8 @@ export class JournalEpochs {
     ipc: IpcClient,
     limits: CallLimits,
   ): Promise<Result<readonly GetJournalStateResponse[]>> {
-    return awaitMajority(
-      this.#callAll(ipc, QJournalProtocol.getJournalState, this.#journal, limits),
-    )
+    const request = { ...this.#journal, wantsLeaseProbeAge: true }
+    return awaitMajority(this.#callAll(ipc, QJournalProtocol.getJournalState, request, limits))
   }
 
   get #journal(): { jid: { identifier: string }; nameServiceId: string | undefined } {
