@@ -196,7 +196,8 @@ export class QuorumPeer {
     logger.info({ servers: own.text }, 'the list of servers was changed by reconfig')
     this.#countMemberships()
     this.#manager.connectAll()
-    if (this.#role === undefined) this.#startElection()
+    // While the last role is closing, no election may begin. `#endRole` begins it afterwards.
+    if (this.#role === undefined && this.#ending === undefined) this.#startElection()
   }
 
   get role(): PeerRole | undefined {
