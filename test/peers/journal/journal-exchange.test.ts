@@ -50,17 +50,21 @@ function heldBy(index: number): Held {
 }
 
 /**
- * Restarts a JournalNode as `kind` on the same directory, and waits until it finalizes a new
- * segment.
+ * Restarts a JournalNode as `kind` on the same directory, and waits until it takes part in a new
+ * segment and has a new finalized one. A finalized segment alone proves nothing, because the
+ * JournalNode may have copied it from the others while the NameNode writes the next one without it.
  */
 async function restart(index: number, kind: JournalNodeKind): Promise<void> {
   const before = await cluster.active()
   await cluster.journalNodes.get(index)?.stop()
+  const newestOpen = (): number => Math.max(...heldBy(index).inProgress)
+  const leftOpen = newestOpen()
   const child = await cluster.startJournalNode(index, kind)
   const newest = (): number => Math.max(...heldBy(index).finalized)
   const known = newest()
   const watch = [child, ...cluster.nameNodes.values()]
-  await until(`JournalNode ${index} (${kind}) finalizes again`, () => newest() > known, { watch })
+  const isBack = (): boolean => newest() > known && newestOpen() > leftOpen
+  await until(`JournalNode ${index} (${kind}) takes part again`, isBack, { watch })
   expect(await cluster.active()).toBe(before)
 }
 
