@@ -164,7 +164,7 @@ function renderServices(status: NameserviceStatus): readonly string[] {
     const leader = serving.find(({ mode }) => mode === 'leader')
     const led = leader === undefined ? '' : `, led by ${leader.address}`
     const lateCount = servers.filter(({ silence }) => silence?.startsWith('no answer')).length
-    const late = lateCount === 0 ? '' : `, no answer from ${lateCount}`
+    const late = lateCount === 0 ? '' : `, no answer from ${lateCount} of ${servers.length}`
     lines.push(
       '',
       `coordination service: ${serving.length} of ${servers.length} servers serve${led}${late}`,

@@ -16,7 +16,10 @@ export async function askBean(
   const { status, text } = await askHttp(access, `${web}/jmx?${query}`, LIMITS)
   if (status !== 200) throw new NotInAnswer(`its web port answers with HTTP status ${status}`)
   const [bean] = beansIn(text)
-  if (bean === undefined) throw new NotInAnswer('another program answers at its web port')
+  if (bean === undefined) {
+    // A NameNode opens its web port before it has registered its beans.
+    throw new NotInAnswer('it is still starting, or another program answers at its web port')
+  }
   return bean
 }
 

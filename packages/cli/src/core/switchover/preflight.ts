@@ -219,7 +219,7 @@ function controllerCheck({ id, controller }: NameNodeStatus): Check {
   // A controller refuses to take part in a failover until its health check has succeeded.
   const health = controller?.report?.health?.state ?? 'healthy'
   if (health !== 'healthy') {
-    return { name: `controller of ${id}`, value: `has not seen ${id} healthy yet`, isOk: false }
+    return { name: `controller of ${id}`, value: `does not see ${id} as healthy`, isOk: false }
   }
   return {
     name: `controller of ${id}`,

@@ -1,7 +1,7 @@
 /** Helpers that read what a NameNode, a controller or another server answered to a status query. */
 import { isLeftToPeople } from '@baton/zkfc'
 import type { ControllerReport, FencingProof } from '@baton/zkfc'
-import type { Answer, NameNodeFacts } from './facts.ts'
+import type { Answer, CoordinationServerFacts, NameNodeFacts } from './facts.ts'
 
 export function reportOf(controller: NameNodeFacts['controller']): ControllerReport | undefined {
   return (controller && valueOf(controller.answer)) ?? undefined
@@ -69,6 +69,11 @@ export function whyNot(answer: Answer<unknown>): string {
 /** True if the query timed out. The component may be working, so it must not be called down. */
 export function isLate(answer: Answer<unknown>): boolean {
   return answer.kind === 'silent' && answer.why.startsWith('no answer')
+}
+
+export function isServing({ answer, isDiskFull }: CoordinationServerFacts): boolean {
+  const mode = valueOf(answer)?.mode
+  return mode !== undefined && mode !== 'read-only' && isDiskFull !== true
 }
 
 export function joinIds(nodes: readonly Pick<NameNodeFacts, 'id'>[]): string {

@@ -7,12 +7,14 @@
  * - `perhaps`: a standby takes over only if the operator's script can fence the lost host.
  * - `nobody`: no standby takes over, because only `sshfence` is left or a person must decide.
  */
+import { majorityOf } from '@baton/journal'
 import { fail, succeed } from '@baton/runtime'
 import type { Result } from '@baton/runtime'
 import { fencesNothing, isLeftToPeople, needsHost } from '@baton/zkfc'
 import type { FencingProof, LeaseReport } from '@baton/zkfc'
-import { collectProofs, reportOf } from './answers.ts'
+import { collectProofs, isServing, reportOf, valueOf } from './answers.ts'
 import type { NameNodeFacts, NameserviceFacts } from './facts.ts'
+import { refusesNewWriter } from './journal-faults.ts'
 import { estimateTakeover, secondsText } from './takeover-time.ts'
 
 export interface HostLoss {
@@ -36,7 +38,32 @@ export function predictHostLoss(
 ): HostLoss | undefined {
   if (facts.election === undefined || active === undefined || second !== undefined) return undefined
   const all = candidates.map(candidate => predictTakeover(facts, active, candidate))
-  return BEST_FIRST.flatMap(outcome => all.filter(one => one.outcome === outcome))[0]
+  const [best] = BEST_FIRST.flatMap(outcome => all.filter(one => one.outcome === outcome))
+  if (best === undefined || best.outcome === 'nobody') return best
+  return { ...best, text: best.text + describeMajorityRisk(facts) }
+}
+
+/**
+ * Warns that the lost host may also run a member that a majority needs, because other members have
+ * already failed. The facts do not say which members share a host with a NameNode.
+ */
+function describeMajorityRisk({
+  coordinationServers,
+  journalNodes = [],
+}: NameserviceFacts): string {
+  const voters = coordinationServers.filter(({ answer }) => valueOf(answer)?.mode !== 'observer')
+  const needed = [
+    hasLostSpares(voters, isServing) ? ['coordination servers'] : [],
+    hasLostSpares(journalNodes, node => !refusesNewWriter(node)) ? ['JournalNodes'] : [],
+  ].flat()
+  if (needed.length === 0) return ''
+  return `. But no standby takes over if that host also runs one of the remaining ${needed.join(' or ')}`
+}
+
+/** True if some members have failed, and the working ones are exactly a majority. */
+function hasLostSpares<T>(members: readonly T[], isWorking: (member: T) => boolean): boolean {
+  const workingCount = members.filter(isWorking).length
+  return workingCount < members.length && workingCount === majorityOf(members.length)
 }
 
 function predictTakeover(

@@ -912,6 +912,15 @@ test.each([
   expect(hostLoss?.text).toBe(`nn2 takes over in about ${time}`)
 })
 
+test.each([
+  ['coordination servers', { coordinationServers: [server(1, silent), ...serving.slice(1)] }],
+  ['JournalNodes', { journalNodes: [journalNode(1, silent), ...journalNodes.slice(1)] }],
+])('the prediction for a host loss warns if none of the %s can be spared', (members, differs) => {
+  expect(buildStatus({ ...well, ...differs }).hostLoss?.text).toBe(
+    `nn2 takes over in about 19 s. But no standby takes over if that host also runs one of the remaining ${members}`,
+  )
+})
+
 const reached = (heardCount: number) => ({ dataNodes: { liveCount: 3, heardCount } })
 const starting = { safeMode: tell('Safe mode is ON. The reported blocks 0 needs additional 7') }
 const manual = { safeMode: tell('Safe mode is ON. It was turned on manually.') }

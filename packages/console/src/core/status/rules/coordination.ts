@@ -1,6 +1,6 @@
 /** Rules for the coordination service. */
 import { majorityOf } from '@baton/journal'
-import { hostOf, isLate, reportOf, valueOf, whyNot } from '../answers.ts'
+import { hostOf, isLate, isServing, reportOf, valueOf, whyNot } from '../answers.ts'
 import { commandForLog, commandTo } from '../commands.ts'
 import { NO_ANSWER, REFUSED, type CoordinationServerFacts, type NameNodeFacts } from '../facts.ts'
 import { lacksMajority } from '../journal-faults.ts'
@@ -31,11 +31,6 @@ function usesOtherEnsemble(view: View): boolean {
       ? coordinationServers.every(({ answer }) => answer.kind === 'silent' && !isLate(answer))
       : asked?.isFormatted === false
   return isMissed && listParticipants(view).length > 0
-}
-
-function isServing({ answer, isDiskFull }: CoordinationServerFacts): boolean {
-  const mode = valueOf(answer)?.mode
-  return mode !== undefined && mode !== 'read-only' && isDiskFull !== true
 }
 
 /** True if a server certainly takes no part. One that answers too late may well be working. */

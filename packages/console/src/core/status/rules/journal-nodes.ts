@@ -193,7 +193,7 @@ function adviseNewWriter(view: View, active: NameNodeFacts): string {
     election === undefined
       ? `baton haadmin -failover ${active.id} ${next.id}`
       : `on ${active.host}, kill its process (kill -9), then ${startCommandFor(active)}`
-  return `let ${next.id} take over and begin a new segment: ${how}`
+  return `let ${next.id} take over from ${active.id} and begin a new segment: ${how}`
 }
 
 function adviseOnOtherCluster(view: View, node: JournalNodeFacts): string {

@@ -51,7 +51,7 @@ export const OUTAGE_RULES: readonly Rule[] = [
       frozen(view).map(({ id, host }) => ({
         about: id,
         why: 'its own controller has frozen it. The controller reaches neither the JournalNodes nor the coordination service, so another NameNode may be active by now',
-        remedy: `restore the network of ${host}, or start the missing components listed below. The NameNode then continues, or is killed if another one has taken over`,
+        remedy: `restore the network of ${host}. Follow the advice below only if another host reports the same problems: from a host that is cut off, working daemons seem to be down. The NameNode then continues, or is killed if another one has taken over`,
         never: 'resume it by hand (kill -CONT): clients could read old data from it',
         gist: `${id} is frozen`,
       })),

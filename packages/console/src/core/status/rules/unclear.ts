@@ -81,7 +81,7 @@ export const NOTICE_RULES: readonly Rule[] = [
         const remedy = !isSuperuser(nameNodes)
           ? `on the host of the standby: ${adviceOnRights}`
           : failures.why === ONLY_FROM_OTHER_HOST
-            ? 'run baton status on the host of the standby'
+            ? 'run baton status on the host of the standby, once that host is up'
             : 'test them by hand: deploy/fencing.md'
         return [{ about: `fencing of ${id}`, why, remedy }]
       }),
