@@ -42,10 +42,10 @@ import { hostSetupReader, isThisHost } from './host-setup.ts'
 import { commandTo } from '../core/status/commands.ts'
 import { adviceOnRights } from './advice-on-rights.ts'
 import { lastActiveReader } from './last-active.ts'
-import { sharedHostFinder } from './shared-hosts.ts'
+import { hostFinder } from './shared-hosts.ts'
 import { LastAnswers } from './last-answers.ts'
 import { buildStatus, type NameserviceStatus } from '../core/status/status.ts'
-import { collectProofs, reportOf, valueOf } from '../core/status/answers.ts'
+import { collectProofs, hostOf, reportOf, valueOf } from '../core/status/answers.ts'
 
 export interface NameserviceWatchOptions {
   readonly runtime: Runtime
@@ -83,7 +83,7 @@ export class NameserviceWatch {
   readonly #coordination: Coordination | undefined
   readonly #journal: JournalPeers | undefined
   readonly #askDataNodes: ReturnType<typeof dataNodeReader>
-  readonly #findNameNodesOn: (host: string) => Promise<readonly string[]>
+  readonly #findHosts: ReturnType<typeof hostFinder>
   readonly #namespace: () => ReturnType<typeof askNamespace>
   #setup: ReturnType<typeof hostSetupReader> | undefined
   readonly #lastActive: ReturnType<typeof lastActiveReader>
@@ -109,7 +109,7 @@ export class NameserviceWatch {
     this.#tools = { client, web, lastAnswers: new LastAnswers(runtime.clock) }
     const targets = parts.map(({ target }) => target)
     this.#askDataNodes = dataNodeReader(this.#tools, targets, runtime.clock)
-    this.#findNameNodesOn = sharedHostFinder(runtime, targets)
+    this.#findHosts = hostFinder(runtime, options.localAddresses)
     const addresses = targets.map(({ address }) => address)
     this.#namespace = atMostEvery(runtime.clock, NAMESPACE_EVERY_MS, () =>
       askNamespace(client, addresses),
@@ -174,6 +174,15 @@ export class NameserviceWatch {
     ])
     const reports = nameNodes.flatMap(({ controller }) => reportOf(controller) ?? [])
     const lastActive = nameNodes.some(isActive) ? undefined : await this.#lastActive(reports)
+    const members = [...coordination.coordinationServers, ...(journalNodes ?? [])]
+    const hosts = await this.#findHosts(
+      [...nameNodes, ...members].map(({ address }) => hostOf(address)),
+    )
+    const locate = <T extends { readonly address: string }>(member: T): T => {
+      const host = hosts.find(({ names }) => names.includes(hostOf(member.address)))
+      const beside = nameNodes.filter(({ address }) => host?.names.includes(hostOf(address)))
+      return { ...member, sharesHostWith: beside.map(({ id }) => id) }
+    }
     const facts: NameserviceFacts = {
       lastActive,
       nameservice,
@@ -181,7 +190,9 @@ export class NameserviceWatch {
       adviceOnRights: adviceOnRights(this.#options),
       nameNodes,
       ...coordination,
-      journalNodes,
+      coordinationServers: coordination.coordinationServers.map(locate),
+      journalNodes: journalNodes?.map(locate),
+      hosts,
       misconfigured: this.#coordination?.misconfigured ?? '',
       sessionTimeoutMs: this.#options.conf.read(CONTROLLER_KEYS.sessionTimeoutMs),
     }
@@ -227,9 +238,7 @@ export class NameserviceWatch {
     const ask = async (server: Address): Promise<CoordinationServerFacts> => {
       const address = formatAddress(server)
       const asked = askCoordinationServer(withTls(runtime, tls), server)
-      const facts = await lastAnswers.orLast(address, asked, ({ answer }) => answer.kind !== 'told')
-      if (valueOf(facts.answer)?.mode !== 'leader') return facts
-      return { ...facts, sharesHostWith: await this.#findNameNodesOn(server.host) }
+      return lastAnswers.orLast(address, asked, ({ answer }) => answer.kind !== 'told')
     }
     const [first, configured] = await Promise.all([
       lastAnswers.orLastSilence('election', askElection()),

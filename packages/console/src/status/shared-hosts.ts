@@ -1,37 +1,51 @@
+import { isLoopbackOrAny } from '@baton/hadoop'
 import { NetworkError, type Runtime } from '@baton/runtime'
-import type { HaServiceTarget } from '@baton/zkfc'
+import { ANSWER_WITHIN_MS, type HostFacts } from '../core/status/facts.ts'
 import { atMostEvery } from './at-most-every.ts'
 
 const RESOLVE_EVERY_MS = 60_000
 
 /**
- * Returns a function that lists the ids of the NameNodes on a host. It compares IP addresses,
- * because `ha.zookeeper.quorum` may use another name for the same host.
+ * Returns a function that groups host names by host. It compares IP addresses, because the
+ * configuration often has several names for one host.
  */
-export function sharedHostFinder(
+export function hostFinder(
   { clock, network }: Pick<Runtime, 'clock' | 'network'>,
-  targets: readonly HaServiceTarget[],
-): (host: string) => Promise<readonly string[]> {
+  localAddresses: readonly string[],
+): (names: readonly string[]) => Promise<readonly HostFacts[]> {
   const cache = atMostEvery(
     clock,
     RESOLVE_EVERY_MS,
     () => new Map<string, Promise<readonly string[]>>(),
   )
-  const resolve = (host: string): Promise<readonly string[]> => {
-    const ips =
-      cache().get(host) ??
-      network.resolve(host).catch((error: unknown) => {
-        if (!(error instanceof NetworkError)) throw error
-        return [host]
-      })
-    cache().set(host, ips)
-    return ips
+  // A host that is cut off does not reach its name server either, so the wait is limited.
+  const lookUp = (name: string): Promise<readonly string[]> =>
+    new Promise((resolve, reject) => {
+      const cancel = clock.after(ANSWER_WITHIN_MS, () => resolve([name]))
+      network
+        .resolve(name)
+        .then(resolve, (error: unknown) =>
+          error instanceof NetworkError ? resolve([name]) : reject(error),
+        )
+        .finally(cancel)
+    })
+  const resolve = async (name: string) => {
+    // An address has brackets around an IPv6 literal.
+    const ips = cache().get(name) ?? lookUp(name.replace(/^\[(.*)\]$/, '$1'))
+    cache().set(name, ips)
+    return { name, ips: await ips }
   }
-  return async host => {
-    const hosts = [host, ...targets.map(({ address }) => address.host)]
-    const [own = [], ...others] = await Promise.all(hosts.map(resolve))
-    return targets
-      .filter((_, at) => others[at]?.some(ip => own.includes(ip)))
-      .map(({ ref }) => ref.namenodeId)
+  return async names => {
+    const hosts: { names: string[]; ips: string[] }[] = []
+    for (const { name, ips } of await Promise.all([...new Set(names)].map(resolve))) {
+      const same = hosts.find(host => host.ips.some(ip => ips.includes(ip)))
+      same?.names.push(name)
+      same?.ips.push(...ips)
+      if (same === undefined) hosts.push({ names: [name], ips: [...ips] })
+    }
+    return hosts.map(host => ({
+      names: host.names,
+      isLocal: host.ips.some(ip => localAddresses.includes(ip) || isLoopbackOrAny(ip)),
+    }))
   }
 }

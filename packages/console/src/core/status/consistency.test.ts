@@ -55,7 +55,7 @@ const server = id =>
     ...[refused, late, told(null)].map(answer => ({ answer })),
     { answer: serving, isDiskFull: true },
     { answer: told(null), isBlank: true },
-  ).map(facts => ({ address: `zk${id}:2181`, ...facts }))
+  ).map(facts => ({ address: `zk${id}:2181`, sharesHostWith: [`nn${id}`], ...facts }))
 
 const journal = (...faults) => told({ lastTxid: 9, epoch: 1, isBehind: false, faults })
 const FAULTS = ['otherCluster', 'diskFull', 'restarted', 'newerEpoch', 'outOfSync']
@@ -65,7 +65,7 @@ const journalNode = id =>
       { weight: 3, arbitrary: fc.constant(journal()) },
       fc.constantFrom(refused, late, told(null), ...FAULTS.map(fault => journal(fault))),
     )
-    .map(answer => ({ address: `jn${id}:8485`, answer }))
+    .map(answer => ({ address: `jn${id}:8485`, sharesHostWith: [`nn${id}`], answer }))
 
 const lockOf = namenodeId => ({ namenodeId, controllerAddress: `${namenodeId}:8019`, sinceMs: 0 })
 const election = (more = {}) =>
@@ -117,6 +117,16 @@ const RULES: Record<string, (status: NameserviceStatus, facts) => boolean> = {
   'the estimate promises a takeover only if the verdict allows one': status =>
     !/takes over in/.test(status.hostLoss?.text ?? '') ||
     (EXIT_CODES[status.verdict.outcome] < 2 && !saysNobody(status)),
+  'the estimate promises a takeover only if the members on the other two hosts work': status => {
+    const lost = status.nameNodes.findIndex(({ state }) => state === 'active')
+    return (
+      status.hostLoss?.outcome !== 'covered' ||
+      (status.coordinationServers.every((s, at) => at === lost || (s.mode && !s.isDiskFull)) &&
+        status.journalNodes.every(
+          (n, at) => at === lost || (n.lastTxid && !n.faults.includes('diskFull')),
+        ))
+    )
+  },
   'no advice promises a takeover that the verdict rules out': status =>
     !saysNobody(status) || !/nn\d takes? over (?:by itself|and begin)/.test(adviceOf(status)),
   'no finding rules out a takeover that the verdict promises': ({ verdict, findings }) =>

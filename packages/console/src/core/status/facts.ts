@@ -59,6 +59,15 @@ export interface NameserviceFacts {
   readonly lastActive?: LastActive | undefined
   /** How this host runs the daemons. It is looked up only if there is advice to give. */
   readonly setup?: HostSetup | undefined
+  /** The hosts on which the components run. */
+  readonly hosts?: readonly HostFacts[]
+}
+
+export interface HostFacts {
+  /** The names that the configuration uses for this host. They resolve to a common IP address. */
+  readonly names: readonly string[]
+  /** True for the host that asks, and for every loopback address. */
+  readonly isLocal: boolean
 }
 
 export type Daemon = 'server' | 'journalnode' | 'namenode' | 'zkfc'
@@ -175,7 +184,7 @@ export interface CoordinationServerFacts {
    * but does not serve clients, because it has no leader.
    */
   readonly answer: Answer<ServingServerFacts | null>
-  /** The ids of the NameNodes that run on the same host. Only set for the leader. */
+  /** The ids of the NameNodes that run on the same host. */
   readonly sharesHostWith?: readonly string[]
 }
 
@@ -195,6 +204,8 @@ export interface JournalNodeFacts {
    * formatted, for example because its disk is new.
    */
   readonly answer: Answer<JournalFacts | null>
+  /** The ids of the NameNodes that run on the same host. */
+  readonly sharesHostWith?: readonly string[]
 }
 
 export type JournalFault = 'otherCluster' | 'diskFull' | 'restarted' | 'newerEpoch' | 'outOfSync'

@@ -5,7 +5,8 @@
  * - `covered`: the lease is enough. Both controllers use it, with the same JournalNodes.
  * - `unfenced`: a standby takes over because of a method that succeeds without fencing.
  * - `perhaps`: a standby takes over only if the operator's script can fence the lost host.
- * - `nobody`: no standby takes over, because only `sshfence` is left or a person must decide.
+ * - `nobody`: no standby takes over, because only `sshfence` is left, a person must decide, or no
+ *   majority of the coordination servers or JournalNodes is left.
  */
 import { majorityOf } from '@baton/journal'
 import { fail, succeed } from '@baton/runtime'
@@ -13,6 +14,7 @@ import type { Result } from '@baton/runtime'
 import { fencesNothing, isLeftToPeople, needsHost } from '@baton/zkfc'
 import type { FencingProof, LeaseReport } from '@baton/zkfc'
 import { collectProofs, isServing, reportOf, valueOf } from './answers.ts'
+import type { CoordinationServerFacts, JournalNodeFacts } from './facts.ts'
 import type { NameNodeFacts, NameserviceFacts } from './facts.ts'
 import { refusesNewWriter } from './journal-faults.ts'
 import { estimateTakeover, secondsText } from './takeover-time.ts'
@@ -38,32 +40,40 @@ export function predictHostLoss(
 ): HostLoss | undefined {
   if (facts.election === undefined || active === undefined || second !== undefined) return undefined
   const all = candidates.map(candidate => predictTakeover(facts, active, candidate))
-  const [best] = BEST_FIRST.flatMap(outcome => all.filter(one => one.outcome === outcome))
-  if (best === undefined || best.outcome === 'nobody') return best
-  return { ...best, text: best.text + describeMajorityRisk(facts) }
+  return BEST_FIRST.flatMap(outcome => all.filter(one => one.outcome === outcome))[0]
 }
 
 /**
- * Warns that the lost host may also run a member that a majority needs, because other members have
- * already failed. The facts do not say which members share a host with a NameNode.
+ * Returns a prediction if the host of the NameNode `id` also runs a coordination server or a
+ * JournalNode without which no majority is left. Fencing then makes no difference.
  */
-function describeMajorityRisk({
-  coordinationServers,
-  journalNodes = [],
-}: NameserviceFacts): string {
+export function predictLostMajority(
+  { coordinationServers, journalNodes = [] }: NameserviceFacts,
+  id: string,
+): HostLoss | undefined {
   const voters = coordinationServers.filter(({ answer }) => valueOf(answer)?.mode !== 'observer')
-  const needed = [
-    hasLostSpares(voters, isServing) ? ['coordination servers'] : [],
-    hasLostSpares(journalNodes, node => !refusesNewWriter(node)) ? ['JournalNodes'] : [],
-  ].flat()
-  if (needed.length === 0) return ''
-  return `. But no standby takes over if that host also runs one of the remaining ${needed.join(' or ')}`
+  const mayServe = (server: CoordinationServerFacts): boolean =>
+    server.answer.kind === 'withheld' || isServing(server)
+  const left = [
+    describeMinority(voters, mayServe, id, 'coordination servers'),
+    describeMinority(journalNodes, node => !refusesNewWriter(node), id, 'JournalNodes'),
+  ].filter(text => text !== undefined)
+  if (left.length === 0) return undefined
+  const text = `no standby takes over: without that host, only ${left.join(' and ')} are available, which is no majority`
+  return { outcome: 'nobody', text }
 }
 
-/** True if some members have failed, and the working ones are exactly a majority. */
-function hasLostSpares<T>(members: readonly T[], isWorking: (member: T) => boolean): boolean {
-  const workingCount = members.filter(isWorking).length
-  return workingCount < members.length && workingCount === majorityOf(members.length)
+function describeMinority<T extends CoordinationServerFacts | JournalNodeFacts>(
+  members: readonly T[],
+  isWorking: (member: T) => boolean,
+  id: string,
+  name: string,
+): string | undefined {
+  const elsewhere = members.filter(({ sharesHostWith = [] }) => !sharesHostWith.includes(id))
+  // If all members run on one host, the cluster is a trial, in which that host stands for several.
+  if (elsewhere.length === 0 || elsewhere.length === members.length) return undefined
+  const count = elsewhere.filter(isWorking).length
+  return count < majorityOf(members.length) ? `${count} of ${members.length} ${name}` : undefined
 }
 
 function predictTakeover(

@@ -912,14 +912,57 @@ test.each([
   expect(hostLoss?.text).toBe(`nn2 takes over in about ${time}`)
 })
 
-test.each([
-  ['coordination servers', { coordinationServers: [server(1, silent), ...serving.slice(1)] }],
-  ['JournalNodes', { journalNodes: [journalNode(1, silent), ...journalNodes.slice(1)] }],
-])('the prediction for a host loss warns if none of the %s can be spared', (members, differs) => {
-  expect(buildStatus({ ...well, ...differs }).hostLoss?.text).toBe(
-    `nn2 takes over in about 19 s. But no standby takes over if that host also runs one of the remaining ${members}`,
-  )
+const spread = members => members.map((one, at) => ({ ...one, sharesHostWith: [`nn${at + 1}`] }))
+const together = members => members.map(one => ({ ...one, sharesHostWith: ['nn1', 'nn2'] }))
+const without = (members, at, answer = silent) => members.with(at, { ...members[at], answer })
+const minority = (left: string) => ({
+  outcome: 'nobody',
+  text: `no standby takes over: without that host, only ${left} are available, which is no majority`,
 })
+const COVERED = { outcome: 'covered', text: 'nn2 takes over in about 19 s' }
+test.each([
+  ['all members work', spread(serving), spread(journalNodes), COVERED],
+  [
+    'a server on another host is down',
+    spread(without(serving, 2)),
+    spread(journalNodes),
+    minority('1 of 3 coordination servers'),
+  ],
+  [
+    'a JournalNode on another host has no data',
+    spread(serving),
+    spread(without(journalNodes, 1, tell(null))),
+    minority('1 of 3 JournalNodes'),
+  ],
+  [
+    'only members on that host are down',
+    spread(without(serving, 0)),
+    spread(without(journalNodes, 0)),
+    COVERED,
+  ],
+  [
+    'a server does not report its state',
+    spread(without(serving, 2, withheld)),
+    journalNodes,
+    COVERED,
+  ],
+  ['the members have hosts of their own', without(serving, 2), without(journalNodes, 2), COVERED],
+  [
+    'everything runs on one host',
+    together(without(serving, 2)),
+    together(without(journalNodes, 2)),
+    COVERED,
+  ],
+  ['there is a single server', spread(serving.slice(0, 1)), journalNodes, COVERED],
+])(
+  'the prediction for a host loss counts the majorities if %s',
+  (_, coordinationServers, nodes, expected) => {
+    const status = buildStatus({ ...well, coordinationServers, journalNodes: nodes })
+    expect(status.hostLoss).toEqual(expected)
+    expect(status.verdict.outcome).toBe('ready')
+    expect(status.findings.map(({ rule }) => rule)).not.toContain('host-loss')
+  },
+)
 
 const reached = (heardCount: number) => ({ dataNodes: { liveCount: 3, heardCount } })
 const starting = { safeMode: tell('Safe mode is ON. The reported blocks 0 needs additional 7') }

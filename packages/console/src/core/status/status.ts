@@ -6,7 +6,7 @@ import type { ControllerReport, FencingProof, Obstacle } from '@baton/zkfc'
 import type { Answer, JournalFault, LastActive, NameNodeFacts, NameserviceFacts } from './facts.ts'
 import { pickBestProof, collectProofs, valueOf, whyNot } from './answers.ts'
 import { collectFindings, type Finding } from './findings.ts'
-import type { HostLoss } from './host-loss.ts'
+import { predictLostMajority, type HostLoss } from './host-loss.ts'
 import { countMissingEdits, whyNotReady } from './readiness.ts'
 import { allowsTakeover, decideVerdict, type Verdict } from './verdict.ts'
 import { buildView, type View } from './view.ts'
@@ -104,7 +104,7 @@ export function buildStatus(facts: NameserviceFacts): NameserviceStatus {
     atMs: facts.atMs,
     verdict,
     findings,
-    hostLoss: allowsTakeover(verdict) ? (view.hostLoss ?? null) : null,
+    hostLoss: allowsTakeover(verdict) ? hostLossStatus(view) : null,
     lastActive: lastActiveStatus(view),
     nameNodes: view.nameNodes.map(node => nameNodeStatus(view, node)),
     coordinationServers: facts.coordinationServers.map(
@@ -118,6 +118,12 @@ export function buildStatus(facts: NameserviceFacts): NameserviceStatus {
       return { address, lastTxid, epoch, isBehind, faults, ...silenceField(answer) }
     }),
   }
+}
+
+function hostLossStatus(view: View): HostLoss | null {
+  const [active] = view.active
+  if (view.hostLoss === undefined || active === undefined) return null
+  return predictLostMajority(view, active.id) ?? view.hostLoss
 }
 
 const BOUNDS = { exact: '', least: 'at least ', most: 'at most ' } as const

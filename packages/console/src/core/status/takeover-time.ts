@@ -50,7 +50,10 @@ export function estimateTakeover(
     .flatMap(({ answer }) => valueOf(answer) ?? [])
     .filter(({ mode }) => mode !== 'observer')
   const isAllBaton = voters.every(({ isBaton }) => isBaton)
-  const isLeaderLost = servers.some(({ sharesHostWith }) => sharesHostWith?.includes(active.id))
+  const isLeaderLost = servers.some(
+    ({ answer, sharesHostWith }) =>
+      valueOf(answer)?.mode === 'leader' && sharesHostWith?.includes(active.id),
+  )
   const limitsMs = voters.map(({ hostTimeoutMs }) => hostTimeoutMs || SYNC_LIMIT_MS)
   const electionMs = isLeaderLost ? Math.max(...limitsMs) : 0
   const lockGoneMs = electionMs + facts.sessionTimeoutMs + (isAllBaton ? 0 : JAVA_EXPIRY_DELAY_MS)

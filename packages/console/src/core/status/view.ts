@@ -30,7 +30,10 @@ export interface View extends NameserviceFacts {
   readonly isNewWriterRefused: boolean
   /** The NameNodes whose address in this host's configuration differs from the real one. */
   readonly wrongAddresses: readonly WrongAddress[]
-  /** What happens if the active NameNode's host is lost. Undefined if no failover is possible. */
+  /**
+   * What happens if the active NameNode's host is lost, as far as fencing and the lease decide it.
+   * Undefined if no failover is possible.
+   */
   readonly hostLoss: HostLoss | undefined
 }
 
