@@ -108,7 +108,10 @@ export interface EventDetails {
   electionZnodeMissing: { readonly path: string }
   electionJoined: object
   electionLeft: { readonly needFence: boolean }
-  lockAcquired: object
+  lockAcquired: {
+    /** The session timeout that ZooKeeper has granted. Since 0.2. */
+    readonly sessionTimeoutMs?: number
+  }
   lockLost: object
   lockHeldByOther: { readonly holder?: NodeName }
   breadcrumbRead: { readonly names?: NodeName; readonly own: boolean }

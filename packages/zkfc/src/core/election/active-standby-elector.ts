@@ -375,7 +375,7 @@ export class ActiveStandbyElector implements SessionUser {
   #onWon(): Outcome {
     this.state.role = 'neutral'
     this.#session.trust()
-    this.#context.event({ kind: 'lockAcquired' })
+    this.#context.event({ kind: 'lockAcquired', sessionTimeoutMs: this.#session.timeoutMs })
     this.#context.emit({ kind: 'storeSession', handle: this.#session.handle })
     return { kind: 'won' }
   }

@@ -191,6 +191,11 @@ export class ZkSession {
     }
   }
 
+  /** The session timeout that ZooKeeper has granted, or 0 before the first connection. */
+  get timeoutMs(): number {
+    return this.state.timeoutMs
+  }
+
   #onChanged({ state, sessionId, timeoutMs, dataLoss }: SessionChanged): SessionNews | undefined {
     if (sessionId !== undefined) this.identify(sessionId)
     const why = dataLoss === undefined ? {} : { cause: dataLoss }

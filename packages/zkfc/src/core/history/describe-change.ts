@@ -13,8 +13,21 @@ export function describeChange(change: RoleChange): string {
     ...(withoutActive === undefined
       ? []
       : [`No NameNode was active for ${withoutActiveText(withoutActive)}`]),
+    ...explainEstimate(change),
   ]
   return [`${describeOutcome(change)}: ${why}`, ...more].join('. ')
+}
+
+/** Returns the sentences that say why the start of an outage is unknown, and how it is estimated. */
+function explainEstimate({ from, events, withoutActive }: RoleChange): readonly string[] {
+  if (withoutActive?.ifHostFailed === undefined) return []
+  const { sessionTimeoutMs, disconnectedMs } = withoutActive.ifHostFailed
+  const gap = `Also, the controller of ${events[0]?.namenodeId} could not reach the coordination service for ${durationText(disconnectedMs)}, and the estimate assumes that the host was down by then`
+  return [
+    `The outage began before the lock was free, but the controller of ${from} has not reported when`,
+    `The lock outlives a failed host by the session timeout of ${durationText(sessionTimeoutMs)}`,
+    ...(disconnectedMs === 0 ? [] : [gap]),
+  ]
 }
 
 function fencedText(from = 'it', method: string): string {
@@ -44,8 +57,12 @@ function describeOutcome({ from, to, events }: RoleChange): string {
 
 const PRECISION_WORDS = { exact: '', least: 'at least ', most: 'at most ' } as const
 
-export function withoutActiveText({ durationMs, leastMs, precision }: WithoutActive): string {
+export function withoutActiveText(outage: WithoutActive): string {
+  const { durationMs, leastMs, precision, ifHostFailed } = outage
   const longest = durationText(durationMs)
+  if (ifHostFailed !== undefined) {
+    return `at least ${longest} (about ${durationText(ifHostFailed.durationMs)} if the host failed)`
+  }
   return precision === 'between'
     ? `between ${durationText(leastMs)} and ${longest}`
     : `${PRECISION_WORDS[precision]}${longest}`

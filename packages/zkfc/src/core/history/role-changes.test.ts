@@ -482,3 +482,52 @@ test.each(CASES)('%s', (_name, rows, changes, now) => {
     now,
   )
 })
+
+/** The events of nn2's controller alone, which gets the lock at 100 s and is active 1 s later. */
+const SURVIVOR = (before, crumb = { names: NN1 }, lock = { sessionTimeoutMs: 10_000 }) => [
+  [20, 'nn2', 'lockHeldByOther'],
+  ...before.map(([at, kind, state]) => [at, 'nn2', kind, { state }]),
+  [100_000, 'nn2', 'lockAcquired', lock],
+  [100_001, 'nn2', 'breadcrumbRead', { own: false, ...crumb }],
+  [101_000, 'nn2', 'activationEnded', { outcome: 'active' }],
+  [101_001, 'nn2', 'failoverEnded', { ok: true, steps: [] }],
+]
+const away = (fromAt, untilAt) => [
+  [fromAt, 'sessionChanged', 'disconnected'],
+  [untilAt, 'sessionChanged', 'connected'],
+]
+const lastChange = rows => describeChange(roleChanges(buildEvents(rows), NODES).at(-1))
+
+test.each([
+  ['the session timeout', [], /at least 1.0 s \(about 11.0 s if the host failed\).*of 10.0 s$/],
+  ['a time without a majority', away(61_000, 90_000), /about 40.0 s .*service for 29.0 s/],
+  ['two such times', [...away(61_000, 70_000), ...away(75_000, 90_000)], /about 40.0 s .*24.0 s/],
+  ['no earlier loss of the connection', away(30_000, 60_000), /about 11.0 s .*of 10.0 s$/],
+])('the estimate for an outage after the loss of a host includes %s', (_name, before, text) => {
+  expect(lastChange(SURVIVOR(before))).toMatch(text)
+})
+
+test.each([
+  ['the old controller deleted its breadcrumb', SURVIVOR([], {})],
+  ['an earlier release stored the events', SURVIVOR([], undefined, {})],
+  ['the controller has just started', SURVIVOR([[99_000, 'controllerStarted']])],
+  ['a pause has just ended', SURVIVOR([[99_900, 'resumed']])],
+])('an outage gets no estimate if %s', (_name, rows) => {
+  expect(lastChange(rows)).toMatch(/No NameNode was active for at least 1.0 s$/)
+})
+
+test('a pause is named if only the events of the new active NameNode are known', () => {
+  expect(lastChange(SURVIVOR([[99_900, 'resumed']]))).toContain('; a pause had just ended')
+  expect(lastChange(SURVIVOR([[50_000, 'resumed']]))).not.toContain('pause')
+})
+
+test('a pause is named if the same NameNode becomes active again after it', () => {
+  const text = lastChange([
+    ...NN1_ACTIVE,
+    ...NN1_DIES.slice(0, 2),
+    [61_000, 'nn1', 'resumed'],
+    [61_700, 'nn1', 'activationEnded', { outcome: 'active' }],
+    [61_701, 'nn1', 'failoverEnded', { ok: true, steps: [] }],
+  ])
+  expect(text).toContain('; nn1 was not made active before the end of a pause. No NameNode')
+})

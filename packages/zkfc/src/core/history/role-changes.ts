@@ -1,5 +1,7 @@
 import type { ControllerEvent, EventKind } from '../events.ts'
 import { ALREADY_ACTIVE } from '../events.ts'
+import { LockWatch } from './lock-watch.ts'
+import type { BeforeLock } from './lock-watch.ts'
 
 /**
  * One change of the active NameNode, as the controllers' events show it. It begins with the first
@@ -50,6 +52,15 @@ export interface WithoutActive {
    * controller saw the outage begin.
    */
   readonly precision: 'exact' | 'least' | 'most' | 'between'
+  /**
+   * With `least`: about how long the outage lasted if the old active NameNode's host failed. It is
+   * an estimate and not a bound. Since 0.2.
+   */
+  readonly ifHostFailed?: HostFailureEstimate
+}
+
+export interface HostFailureEstimate extends Omit<BeforeLock, 'estimateMs'> {
+  readonly durationMs: number
 }
 
 /**
@@ -66,6 +77,10 @@ interface Draft {
    */
   readonly unseen: Started | undefined
   readonly events: ControllerEvent[]
+  /** Set only if the first sign of the change is that another controller got the lock. */
+  readonly beforeLock?: BeforeLock | undefined
+  /** True if the change began just after the end of a pause. */
+  readonly isAfterPause?: boolean
 }
 
 /** Events by which a controller shows that its own NameNode is ceasing to be active. */
@@ -184,6 +199,7 @@ class ChangeFinder {
    * NameNode may have exited meanwhile.
    */
   #reattached: Started | undefined
+  readonly #watches = new Map<string, LockWatch>()
 
   constructor(nodes: NameNodeIds, starts: readonly Started[]) {
     this.#nodes = nodes
@@ -191,6 +207,13 @@ class ChangeFinder {
   }
 
   take(event: ControllerEvent): void {
+    const watch = this.#watches.get(event.namenodeId) ?? new LockWatch()
+    this.#watches.set(event.namenodeId, watch)
+    this.#place(event, watch)
+    watch.take(event)
+  }
+
+  #place(event: ControllerEvent, watch: LockWatch): void {
     if (event.kind === 'controllerStarted' && event.namenodeId === this.#active) {
       this.#unseen ??= event
     }
@@ -198,7 +221,7 @@ class ChangeFinder {
       if (FORERUNNERS.has(event.kind) && event.namenodeId === this.#active) {
         this.#forerunners.push(event)
       }
-      if (this.#begins(event)) this.#open(event)
+      if (this.#begins(event)) this.#open(event, watch)
       else return this.#onQuiet(event)
     }
     this.#draft?.events.push(event)
@@ -223,14 +246,17 @@ class ChangeFinder {
     return isKnown && LEAVING[event.kind]?.(event) === true
   }
 
-  #open({ at, kind, namenodeId }: ControllerEvent): void {
+  #open(event: ControllerEvent, watch: LockWatch): void {
+    const { at, kind, namenodeId } = event
     if (kind === 'lockLost') this.#active = namenodeId
     const isConfirmation = CONFIRMING[kind] !== undefined
     const events = isConfirmation
       ? this.#wonAnew
       : this.#forerunners.filter(before => at - before.at <= FORERUNNER_MS_MAX)
     const unseen = this.#unseen ?? (isConfirmation ? this.#reattached : undefined)
-    this.#draft = { from: this.#active, unseen, events }
+    const beforeLock = event.kind === 'lockAcquired' ? watch.before(event) : undefined
+    const isAfterPause = (kind === 'lockAcquired' || isConfirmation) && watch.isJustResumed(at)
+    this.#draft = { from: this.#active, unseen, events, beforeLock, isAfterPause }
     this.#reattached = undefined
     this.#forerunners = []
     this.#wonAnew = []
@@ -326,7 +352,8 @@ class ChangeFinder {
     const start = draft.unseen ?? this.#nextStart(first, from)
     const seenAt = start?.earlier?.activeAtMs
     const isUnseen = draft.unseen !== undefined || this.#wasUnwatched(seenAt, first.at, to)
-    const withoutActive = measureOutage(events, { from, to, seenAt, isUnseen })
+    const measured = measureOutage(events, { from, to, seenAt, isUnseen })
+    const withoutActive = measured && withEstimate(measured, draft)
     this.#changes.push({
       nameserviceId: first.nameserviceId,
       at: first.at,
@@ -334,7 +361,7 @@ class ChangeFinder {
       ...(from === undefined ? {} : { from }),
       ...(to === undefined ? {} : { to }),
       ...(isUnseen && seenAt !== undefined ? { lastActiveAt: seenAt } : {}),
-      why: describeCause(events, from, to) + heldBack(events, from, to),
+      why: describeCause(events, from, to) + heldBack(draft, from, to),
       ...(withoutActive === undefined ? {} : { withoutActive }),
       failedCount: events.filter(isFailedTry).length,
       ...(fencedBy === undefined ? {} : { fencedBy }),
@@ -445,12 +472,18 @@ function describeCause(
  * returns an empty string.
  */
 function heldBack(
-  events: readonly ControllerEvent[],
+  { events, isAfterPause }: Draft,
   from: string | undefined,
   to: string | undefined,
 ): string {
-  const isSo = from !== to && to !== undefined && finderIn(events)('resumed') !== undefined
-  return isSo ? '; nobody took over before the end of a pause' : ''
+  const find = finderIn(events)
+  if (to === undefined || (from === to && find('activationEnded') === undefined)) return ''
+  if (find('resumed') !== undefined) {
+    return from === to
+      ? `; ${to} was not made active before the end of a pause`
+      : '; nobody took over before the end of a pause'
+  }
+  return isAfterPause ? '; a pause had just ended, during which no NameNode is made active' : ''
 }
 
 /**
@@ -519,6 +552,19 @@ function measureOutage(
     return { durationMs: end.at - earliestAt, leastMs: durationMs, precision: 'between' }
   }
   return { durationMs, leastMs: precision === 'most' ? 0 : durationMs, precision }
+}
+
+/**
+ * Adds an estimate to an outage that is measured only from the time at which the lock was free. A
+ * controller that has deleted its breadcrumb was running, so its host had not failed.
+ */
+function withEstimate(outage: WithoutActive, { beforeLock, events }: Draft): WithoutActive {
+  const isAbandoned = finderIn(events)('breadcrumbRead')?.names !== undefined
+  const isFromLock = outage.precision === 'least' && events[0]?.kind === 'lockAcquired'
+  if (beforeLock === undefined || !isAbandoned || !isFromLock) return outage
+  const { estimateMs, sessionTimeoutMs, disconnectedMs } = beforeLock
+  const durationMs = outage.durationMs + estimateMs
+  return { ...outage, ifHostFailed: { durationMs, sessionTimeoutMs, disconnectedMs } }
 }
 
 /** When an outage began. */

@@ -1,0 +1,85 @@
+import type { ControllerEvent, EventOf } from '../events.ts'
+
+/**
+ * What the next active NameNode's controller knows about the time before it got the lock. These are
+ * hints, not bounds: a lock goes at once if its session is closed, and each election of a
+ * ZooKeeper leader restarts the session timeout.
+ */
+export interface BeforeLock {
+  /** How long the lock outlives a host that fails. */
+  readonly sessionTimeoutMs: number
+  /** How long the controller had no connection to ZooKeeper shortly before it got the lock. */
+  readonly disconnectedMs: number
+  /** How long before the lock was free the outage began, if a failed host explains both. */
+  readonly estimateMs: number
+}
+
+interface Gap {
+  readonly fromAt: number
+  untilAt: number
+}
+
+/** A controller takes the lock within this time after the end of a pause that has held it back. */
+const AFTER_PAUSE_MS_MAX = 2000
+const GAPS_MAX = 100
+
+/** Follows one controller, to tell what may have kept it from getting the lock sooner. */
+export class LockWatch {
+  /** True if the controller waits for another controller's lock, and so sees when it goes. */
+  #isWaiting = false
+  /** The periods without a connection to ZooKeeper, the oldest first. */
+  #gaps: Gap[] = []
+  #resumedAt = -Infinity
+
+  take(event: ControllerEvent): void {
+    switch (event.kind) {
+      case 'lockHeldByOther':
+        this.#isWaiting = true
+        return
+      case 'controllerStarted':
+      case 'electionLeft':
+      case 'lockAcquired':
+        this.#isWaiting = false
+        this.#gaps = []
+        return
+      case 'resumed':
+        this.#resumedAt = event.at
+        return
+      case 'sessionChanged':
+        return this.#onSessionChanged(event)
+      default:
+        return
+    }
+  }
+
+  #onSessionChanged({ at, state }: EventOf<'sessionChanged'>): void {
+    const last = this.#gaps.at(-1)
+    if (last?.untilAt === Infinity) {
+      if (state === 'connected') last.untilAt = at
+    } else if (state === 'disconnected' || state === 'expired') {
+      this.#gaps = [...this.#gaps.slice(-GAPS_MAX), { fromAt: at, untilAt: Infinity }]
+    }
+  }
+
+  /** True if a pause ended just before the time `at`. */
+  isJustResumed(at: number): boolean {
+    return at - this.#resumedAt <= AFTER_PAUSE_MS_MAX
+  }
+
+  /** Returns undefined if the lock may have been free for long, or an earlier release took it. */
+  before({ at, sessionTimeoutMs }: EventOf<'lockAcquired'>): BeforeLock | undefined {
+    if (!sessionTimeoutMs || !this.#isWaiting || this.isJustResumed(at)) return undefined
+    let beganAt = at - sessionTimeoutMs
+    let nextAt = at
+    let disconnectedMs = 0
+    for (const { fromAt, untilAt } of this.#gaps.toReversed()) {
+      // An old session would have expired in a longer period with a connection. The factor allows
+      // for ZooKeeper, which expires a session up to one tick late.
+      if (nextAt - untilAt > 1.5 * sessionTimeoutMs) break
+      disconnectedMs += Math.min(untilAt, at) - fromAt
+      beganAt = Math.min(beganAt, fromAt)
+      nextAt = fromAt
+    }
+    return { sessionTimeoutMs, disconnectedMs, estimateMs: at - beganAt }
+  }
+}
