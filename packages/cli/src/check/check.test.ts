@@ -216,6 +216,20 @@ test.each(MISTAKES)(
   },
 )
 
+test.each([
+  ['not reported on a host without a NameNode', '192.0.2.3', [], 0],
+  ['reported on the host of a NameNode', '192.0.2.2', [], 2],
+  ['reported if the host has a NameNode id', '192.0.2.3', ['-D', 'dfs.ha.namenode.id=nn1'], 2],
+])('a missing ssh key and fencing script are %s', async (_name, address, more, count) => {
+  edit('nn1/hdfs-site.xml', /nn(\d)\.example\.com/g, '192.0.2.$1')
+  edit('nn1/hdfs-site.xml', '/etc/baton/fencing/id_ecdsa', join(root, 'id'))
+  edit('nn1/hdfs-site.xml', /shell\(\/\S+/, `shell(${root}/power-off.sh`)
+  const words = [...more, 'check', '--offline', '--json', '--conf', join(root, 'nn1')]
+  const { stdout } = await run(words, { io: { localAddresses: () => [address] } })
+  const { findings } = JSON.parse(stdout)
+  expect(findings.filter(({ rule }) => rule === 'key-missing')).toHaveLength(count)
+})
+
 test('an ssh key for fencing that other users can read is reported', async () => {
   const key = join(root, 'id')
   writeFileSync(key, '', { mode: 0o644 })

@@ -100,7 +100,7 @@ async function checkFiles(io: CliIo, files: Files): Promise<readonly Finding[]> 
     ...files.sites.flatMap(site => applyRules(SITE_RULES, site)),
     ...differences(files),
     ...applyRules(SERVER_RULES, files),
-    ...applyRules(RIGHTS_RULES, await findSensitiveFiles(files)),
+    ...applyRules(RIGHTS_RULES, await findSensitiveFiles(io, files)),
     ...(here === undefined ? [] : await keytabFindings(io, here)),
     ...(here === undefined ? [] : applyRules(UNIT_RULES, await nameNodeUnits())),
   ]

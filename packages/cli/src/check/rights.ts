@@ -7,12 +7,16 @@ import { FENCING_METHODS_KEY, stateDirectories } from '@baton/zkfc'
 import type { Files, SensitiveFile, Site } from '../core/check/facts.ts'
 import type { Rule } from '../core/check/findings.ts'
 import { nameNodesOf } from '../core/check/name-nodes.ts'
+import type { CliIo } from '../shared/io/cli-io.ts'
+import { mayRunNameNode } from './local-name-node.ts'
 
 const KEY_FILES = 'dfs.ha.fencing.ssh.private-key-files'
 const AUTH = 'ha.zookeeper.auth'
 const KEYTAB = 'dfs.namenode.keytab.file'
 const STATE = 'baton.zkfc.state-dir'
 const STORE_PASSWORD = 'hadoop.security.credstore.java-keystore-provider.password-file'
+/** The keys that name files which only the host of a NameNode needs. */
+const NAME_NODE_KEYS: ReadonlySet<string> = new Set([KEY_FILES, FENCING_METHODS_KEY, KEYTAB])
 
 const SCRIPTS = 'fencing script'
 /** Matches the absolute path of the script at the start of a shell fencing method. */
@@ -28,12 +32,13 @@ type Named = Pick<SensitiveFile, 'key' | 'path' | 'what' | 'source'>
 
 /**
  * Collects the files on this host whose permissions must be checked, such as keys and password
- * files. Paths in the configuration of other hosts are skipped, because they are not local.
+ * files. Paths in the configuration of other hosts are skipped, because they are not local. The
+ * files for fencing and the NameNode's keytab may be missing on a host without a NameNode.
  */
-export async function findSensitiveFiles({
-  sites,
-  servers,
-}: Files): Promise<readonly SensitiveFile[]> {
+export async function findSensitiveFiles(
+  io: CliIo,
+  { sites, servers }: Files,
+): Promise<readonly SensitiveFile[]> {
   const here = sites.find(({ isHere }) => isHere)
   const all = [
     ...(here === undefined ? [] : siteSecrets(here)),
@@ -41,7 +46,7 @@ export async function findSensitiveFiles({
       .filter(({ name }) => name === 'this host')
       .flatMap(({ config }) => serverSecrets(config)),
   ]
-  return Promise.all(
+  const found = await Promise.all(
     all
       .filter(({ path }) => path.startsWith('/'))
       .map(async one => ({
@@ -53,6 +58,9 @@ export async function findSensitiveFiles({
         ),
       })),
   )
+  const others = found.filter(({ key, mode }) => mode !== undefined || !NAME_NODE_KEYS.has(key))
+  if (here === undefined || others.length === found.length) return found
+  return (await mayRunNameNode(io, here.conf)) ? found : others
 }
 
 function holdsPassword(key: string, value: string): boolean {
