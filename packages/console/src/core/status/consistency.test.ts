@@ -87,7 +87,11 @@ const clusters = fc
   })
   .map((parts): NameserviceFacts => {
     const fixed = { nameservice: 'ns', atMs: 0, adviceOnRights: 'sudo', misconfigured: '' }
-    return { ...fixed, sessionTimeoutMs: 10_000, ...parts }
+    const hosts = [1, 2, 3].map(id => ({
+      names: [`nn${id}`, `zk${id}`, `jn${id}`],
+      isLocal: id === 1,
+    }))
+    return { ...fixed, sessionTimeoutMs: 10_000, hosts, ...parts }
   })
 
 const has = ({ findings }: NameserviceStatus, ...severities: string[]): boolean =>

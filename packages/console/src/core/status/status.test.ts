@@ -964,6 +964,62 @@ test.each([
   },
 )
 
+/** Builds three hosts as host 1 sees them. All daemons of the hosts in `lost` give `answer`. */
+function seenFromFirstHost(lost: readonly number[], answer, differs = {}) {
+  const lose = (members, change) =>
+    members.map((one, at) => (lost.includes(at + 1) ? { ...one, ...change(one) } : one))
+  const facts = {
+    ...well,
+    nameNodes: lose([nn1, nn2], ({ controller }) => ({
+      status: answer,
+      controller: { ...controller, answer },
+    })),
+    coordinationServers: lose(serving, () => ({ answer })),
+    journalNodes: lose(journalNodes, () => ({ answer })),
+    ...differs,
+  }
+  const hosts = [1, 2, 3].map(id => ({
+    names: ['nn', 'zk', 'jn'].map(kind => `${kind}${id}.example.com`),
+    isLocal: id === 1,
+  }))
+  const [plain, status] = [buildStatus(facts), buildStatus({ ...facts, hosts })]
+  expect(status.verdict).toEqual(plain.verdict)
+  const rules = status.findings.map(({ rule }) => rule)
+  expect(rules).toEqual(expect.arrayContaining(plain.findings.map(({ rule }) => rule)))
+  return {
+    rules,
+    first: status.findings[0],
+    advice: status.findings.map(({ remedy }) => remedy).join('\n'),
+  }
+}
+
+test.each([NO_ANSWER, 'its host cannot be reached'])(
+  'a host that is cut off says so first, and advises no restart elsewhere (%s)',
+  why => {
+    const { first, advice } = seenFromFirstHost(
+      [2, 3],
+      { kind: 'silent', why },
+      { election: silent },
+    )
+    expect(first).toMatchObject({ rule: 'host-cut-off', severity: 'critical' })
+    expect(advice).toMatch(/^run baton status on another host/)
+    expect(advice).not.toMatch(/kill|start/)
+  },
+)
+
+test('a silent host is named once, in place of the advice to restart each of its daemons', () => {
+  const { first, rules, advice } = seenFromFirstHost([2], { kind: 'silent', why: NO_ANSWER })
+  expect(first).toMatchObject({ rule: 'host-silent', severity: 'error', about: 'nn2.example.com' })
+  expect(rules.filter(rule => rule.startsWith('host-'))).toHaveLength(1)
+  expect(advice).not.toMatch(/kill|start/)
+})
+
+test('hosts that refuse connections are up, so the advice is to start their daemons', () => {
+  const { rules, advice } = seenFromFirstHost([2, 3], silent, { election: silent })
+  expect(rules.filter(rule => rule.startsWith('host-'))).toEqual([])
+  expect(advice).toContain('systemctl start baton-journalnode')
+})
+
 const reached = (heardCount: number) => ({ dataNodes: { liveCount: 3, heardCount } })
 const starting = { safeMode: tell('Safe mode is ON. The reported blocks 0 needs additional 7') }
 const manual = { safeMode: tell('Safe mode is ON. It was turned on manually.') }

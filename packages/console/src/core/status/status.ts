@@ -8,6 +8,7 @@ import { pickBestProof, collectProofs, valueOf, whyNot } from './answers.ts'
 import { collectFindings, type Finding } from './findings.ts'
 import { predictLostMajority, type HostLoss } from './host-loss.ts'
 import { countMissingEdits, whyNotReady } from './readiness.ts'
+import { explainSilentHosts } from './silent-hosts.ts'
 import { allowsTakeover, decideVerdict, type Verdict } from './verdict.ts'
 import { buildView, type View } from './view.ts'
 
@@ -103,7 +104,7 @@ export function buildStatus(facts: NameserviceFacts): NameserviceStatus {
     nameservice: facts.nameservice,
     atMs: facts.atMs,
     verdict,
-    findings,
+    findings: explainSilentHosts(view, findings),
     hostLoss: allowsTakeover(verdict) ? hostLossStatus(view) : null,
     lastActive: lastActiveStatus(view),
     nameNodes: view.nameNodes.map(node => nameNodeStatus(view, node)),
