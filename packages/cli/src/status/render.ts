@@ -156,7 +156,7 @@ function choose(value: boolean | null, yes: string, no: string): string {
  * Formats one summary line for each group of daemons, such as the JournalNodes. The lines do not
  * name the daemons that are down, because the list of problems in the same output already does.
  */
-function renderServices(status: NameserviceStatus): readonly string[] {
+export function renderServices(status: NameserviceStatus): readonly string[] {
   const { coordinationServers: servers, journalNodes, hostLoss, nameNodes } = status
   const lines: string[] = []
   if (servers.length > 0) {
@@ -178,7 +178,12 @@ function renderServices(status: NameserviceStatus): readonly string[] {
     const usableCount = answering.filter(({ faults }) => faults.length === 0).length
     const usable = usableCount === answering.length ? '' : `, only ${usableCount} usable`
     const held = ours.length === 0 ? '' : `, up to txid ${newest}, epoch ${epoch}`
-    lines.push(`JournalNodes: ${answering.length} of ${journalNodes.length} answer${usable}${held}`)
+    const blankCount = journalNodes.filter(
+      one => one.lastTxid === null && one.silence === undefined,
+    ).length
+    const blank = blankCount === 0 ? '' : `, ${blankCount} without data`
+    const count = `${answering.length + blankCount} of ${journalNodes.length}`
+    lines.push(`JournalNodes: ${count} answer${blank}${usable}${held}`)
   }
   if (hostLoss !== null) {
     const active = nameNodes.find(({ state }) => state === 'active')?.id

@@ -1140,3 +1140,11 @@ test.each([
   const [finding] = buildStatus({ ...well, nameNodes }).findings
   expect(finding?.remedy).toMatch(`stop the NameNode process of ${stopped};`)
 })
+
+test('a JournalNode without data is not called missing', () => {
+  const [found] = buildStatus({
+    ...well,
+    journalNodes: without(journalNodes, 0, tell(null)),
+  }).findings
+  expect(found?.why).toMatch(/^this JournalNode answers, but has no data yet/)
+})

@@ -56,7 +56,9 @@ export const JOURNAL_NODE_RULES: readonly Rule[] = [
         const isBlank = answer.kind === 'told'
         return {
           about: address,
-          why: `this JournalNode is missing: ${isBlank ? 'it has no data yet' : whyNot(answer)}`,
+          why: isBlank
+            ? 'this JournalNode answers, but has no data yet, so it does not count for a majority'
+            : `this JournalNode is missing: ${whyNot(answer)}`,
           remedy: isBlank
             ? 'do not format it: it copies everything from the others. baton journal ls says what it waits for'
             : adviseRecovery(view, 'journalnode', member),
