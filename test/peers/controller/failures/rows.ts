@@ -438,5 +438,7 @@ async function switchOverWhileSaving(trial: Trial): Promise<void> {
   if (trial.kind === 'baton') await hadoop.baton('switchover', [])
   else await hadoop.haadmin('java', ['-failover', 'nn1', 'nn2'])
   const [{ status }] = await saved
-  if (status === 'fulfilled') await hadoop.probe.setSafeMode('nn1', 'leave')
+  // A fence can also kill the NameNode just after the save.
+  const isRunning = status === 'fulfilled' && nameNode.exitCode === undefined
+  if (isRunning) await hadoop.probe.setSafeMode('nn1', 'leave')
 }
