@@ -39,7 +39,7 @@ bench('applications', ROW_NAMES, benchApplications, 3)
     '--clusters <count>',
     'how many clusters run at once; each needs 1.3 GB',
     text => Math.max(1, wholeNumber(text)),
-    10,
+    3,
   )
   .option(
     '--results <file>',
