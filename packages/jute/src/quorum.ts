@@ -121,7 +121,7 @@ export const AckEpoch = record('AckEpoch', {
   baseZxid: trailing(long),
   /** The learner offers to give up on a leader whose host is unreachable for this long. 0: never. */
   hostTimeoutMs: trailing(int),
-  /** That offer applies only after this time, because the learner has had a false alarm. */
+  /** After a false alarm, the learner's host timeout applies only when this time has passed. */
   hostTimeoutDelayMs: trailing(int),
 })
 

@@ -177,7 +177,7 @@ test('if the unread output of all clients together exceeds its limit, the client
         await reader.replyOrEnd()
         if ((await reader.replyOrEnd()) !== undefined) answered[path]++
       }
-      // Of the limit of 8 MiB, the ten small replies leave room for five large ones.
+      // The limit of 8 MiB has room for the ten small replies and five large ones.
       expect(answered).toEqual({ '/small': 10, '/large': 5 })
     },
     { config: 'baton.server.outputQueueBytesMax=1048576\n' },

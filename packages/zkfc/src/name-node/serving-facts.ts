@@ -18,7 +18,7 @@ export async function fetchServingFacts(
 ): Promise<Pick<Survey, 'own' | 'others'>> {
   const own = await query(local, staleIntervalMs, false)
   // If all DataNodes are down, another NameNode may go on counting them as fine for five minutes.
-  // That must not lead to a handover, so the others have to list their last heartbeats.
+  // Its outdated count must not cause a handover, so the others have to list their last heartbeats.
   const mustList = own.dataNodes?.heardCount === 0
   const others = await Promise.all(remotes.map(one => query(one, staleIntervalMs, mustList)))
   return { own, others }

@@ -15,7 +15,7 @@ interface FaultKind {
 }
 
 export const JOURNAL_FAULTS: Readonly<Record<JournalFault, FaultKind>> = {
-  // Of all calls of a writer, only `newEpoch` compares the namespace (Hadoop 3.5 `Journal`).
+  // A JournalNode compares the writer's namespace only in `newEpoch` (Hadoop 3.5 `Journal`).
   otherCluster: {
     refusesEdits: false,
     refusesNewWriter: true,
