@@ -19,7 +19,7 @@ import {
 import { ControlClient, FENCING_METHODS_KEY, readEventFiles } from '@baton/zkfc'
 import type { ControllerEvent, ControllerReport } from '@baton/zkfc'
 import { createProcLocalProcesses } from '@baton/zkfc/node'
-import { STATE_DIRECTORY, ZKFC_KEYS } from '@baton/zkfc/settings'
+import { STATE_DIRECTORY } from '@baton/zkfc/settings'
 import { askHttp, formatAddress, HttpError, type Address, type Runtime } from '@baton/runtime'
 import { writeMissing } from '../server/ensemble/ensemble-files.ts'
 import { logFields } from '../server/ensemble/log-line.ts'
@@ -40,7 +40,6 @@ export const SESSION_TIMEOUT_MS = 6_000
 export const SESSION_GONE_MS = SESSION_TIMEOUT_MS + 1_500
 export const HEALTH_TIMEOUT_MS = 3_000
 export const GRACEFUL_FENCE_MS = 1_000
-export const PROOF_MS = 1_000
 
 /** The number of log lines to show for a process that failed to start. */
 const LAST_LINES = 5
@@ -365,7 +364,6 @@ export class DemoCluster {
       [CONTROLLER_KEYS.sessionTimeoutMs.key]: SESSION_TIMEOUT_MS,
       [CONTROLLER_KEYS.healthTimeoutMs.key]: HEALTH_TIMEOUT_MS,
       [CONTROLLER_KEYS.gracefulFenceTimeoutMs.key]: GRACEFUL_FENCE_MS,
-      [ZKFC_KEYS.processEvidenceMs.key]: PROOF_MS,
       'hadoop.tmp.dir': join(this.directory, 'tmp'),
     }
     writeFileSync(join(this.configuration, 'core-site.xml'), site(core))

@@ -13,7 +13,6 @@ import {
   NAMENODES,
   NAMESERVICE,
   otherThan,
-  PROOF_MS,
   SERVERS,
   SESSION_TIMEOUT_MS,
 } from './demo-cluster.ts'
@@ -60,8 +59,7 @@ export interface DemoOptions {
 const OPENING = `Starting three coordination servers, three JournalNodes, two NameNodes and two
 failover controllers. To keep the tour short, health checks time out after ${HEALTH_TIMEOUT_MS} ms
 (default: 45,000), graceful fencing after ${GRACEFUL_FENCE_MS} ms (5,000), and sessions after
-${SESSION_TIMEOUT_MS} ms (10,000). To get the same result on a busy machine, a controller waits up to
-${PROOF_MS} ms (100) for proof that a killed NameNode is gone, which makes fencing unnecessary.
+${SESSION_TIMEOUT_MS} ms (10,000).
 The breadcrumb is the znode that records which NameNode was active last.
 `
 const DAY_MS = 86_400_000
