@@ -13,6 +13,8 @@ export const ZKFC_PORT = 8019
 export const SESSION_TIMEOUT_MS = 4000
 export const FENCE_LIMIT_MS = 3000
 export const LEASE_MS = 2000
+/** The time that a controller needs after a restart or a stall to freeze (SIGSTOP) its NameNode. */
+export const BACK_MS = 1500
 /**
  * How long a NameNode may be unresponsive before its controller treats it as hung: four fifths of
  * the health check timeout.

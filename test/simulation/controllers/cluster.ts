@@ -5,7 +5,7 @@ import { HANGING_PROGRAM } from '../fault-points.ts'
 import { AcknowledgedEditsChecker } from './acknowledged-edits.ts'
 import { AppliedEditsChecker } from './applied-edits.ts'
 import { BreadcrumbChecker } from './breadcrumb.ts'
-import { clusterConf, RPC_PORT, ZKFC_PORT } from './cluster-conf.ts'
+import { BACK_MS, clusterConf, RPC_PORT, ZKFC_PORT } from './cluster-conf.ts'
 import { whyNotConverged } from './convergence.ts'
 import { runFence } from './fences.ts'
 import { PausedChecker } from './paused.ts'
@@ -25,8 +25,6 @@ import { runWriter } from './writer.ts'
 const CONVERGES_MS = 60_000
 const POLL_MS = 250
 const WRITER_RESTART_MS = 1000
-/** The time that a controller needs after a restart or a stall to freeze (SIGSTOP) its NameNode. */
-const BACK_MS = 1500
 const FORCED = { source: 'userForced' }
 const BY_HAND_MS = 3000
 /**
@@ -442,8 +440,13 @@ export class Cluster {
   #isAway(id) {
     if (this.#unkept.has(this.nameNodes.get(id)?.process)) return true
     const process = this.controllers.get(id)?.process
-    const sinceMs = Math.max(process?.startedAtMs ?? Infinity, process?.resumedAtMs ?? 0)
-    return process?.paused || this.sim.now < sinceMs + BACK_MS
+    return process?.paused || this.sim.now < this.controllerBackMs(id) + BACK_MS
+  }
+
+  /** The time at which controller `id` last started or resumed, or Infinity if it is down. */
+  controllerBackMs(id) {
+    const process = this.controllers.get(id)?.process
+    return Math.max(process?.startedAtMs ?? Infinity, process?.resumedAtMs ?? 0)
   }
 
   #addJournalNode(name) {

@@ -1,4 +1,4 @@
-import { HUNG_LIMIT_MS } from './cluster-conf.ts'
+import { BACK_MS, HUNG_LIMIT_MS } from './cluster-conf.ts'
 
 const CLIENTS_WAITING_MS = 20_000
 /**
@@ -54,7 +54,10 @@ export class JustifiedKillChecker {
       case 'polled':
         return this.#noteSuccessors()
       case 'nameNodeSignalled':
-        if (seen.signal === 'stop') process.frozenMs ??= now
+        if (seen.signal === 'stop' && process.frozenMs === undefined) {
+          process.frozenMs = now
+          process.wasFrozenInDoubt = this.#looksActive(seen.node, process)
+        }
         if (seen.signal === 'continue') process.frozenMs = undefined
         if (seen.signal === 'kill') this.#judge(seen.node, process)
         return
@@ -95,15 +98,42 @@ export class JustifiedKillChecker {
     this.#violation(`the controller of ${id} killed its NameNode (${state}) without a proof`)
   }
 
-  #wasReplaced(id, { mayBeActive, ownEpoch, steppedDownMs = -Infinity, frozenMs = Infinity }) {
+  /**
+   * True if the controller cannot tell its standby from an active NameNode: the NameNode stepped
+   * down while the controller was away, and has been stalled since the controller came back. The
+   * controller would see the same if the NameNode were still active and a successor relied on the
+   * lease, and `one-active.ts` then demands a freeze within `BACK_MS`. A frozen NameNode can never
+   * report its state, because it might serve clients as soon as it continues.
+   *
+   * One thing does tell the two apart: a takeover that has made another NameNode active and has
+   * raised the epoch only once did not use the lease. A controller that has had time to learn that
+   * has no excuse.
+   */
+  #looksActive(id, { ownEpoch, steppedDownMs }) {
+    const { sim, nameNodes, stalledMs } = this.#cluster
+    const backMs = this.#cluster.controllerBackMs(id)
+    const isSilent = nameNodes.get(id).process.paused && stalledMs.get(id) < backMs + 1000
+    const answersActive = other => !nameNodes.get(other).process.paused
+    const isDisproved =
+      this.#namesOnlyOthers(id) &&
+      this.#cluster.activeNameNodes().some(answersActive) &&
+      this.#promisedEpoch <= ownEpoch + 1
+    return steppedDownMs < backMs && isSilent && !(isDisproved && sim.now >= backMs + BACK_MS)
+  }
+
+  #namesOnlyOthers(id) {
+    return this.#breadcrumb.length > 0 && !this.#breadcrumb.includes(id)
+  }
+
+  #wasReplaced(id, process) {
+    const { mayBeActive, ownEpoch, steppedDownMs = -Infinity, frozenMs = Infinity } = process
     const { stalledMs } = this.#cluster
     // Killing a standby is normally a violation. It is allowed if the NameNode was frozen or
     // stalled within a second of stepping down, because it had no time to report its new state.
     const isSoonAfter = atMs => atMs >= steppedDownMs && atMs < steppedDownMs + 1000
     const hadNoTime = isSoonAfter(frozenMs) || isSoonAfter(stalledMs.get(id))
-    if (!mayBeActive && !hadNoTime) return false
-    const isUnnamed = this.#breadcrumb.length > 0 && !this.#breadcrumb.includes(id)
-    return this.#promisedEpoch > ownEpoch || isUnnamed
+    if (!mayBeActive && !hadNoTime && !process.wasFrozenInDoubt) return false
+    return this.#promisedEpoch > ownEpoch || this.#namesOnlyOthers(id)
   }
 
   #areClientsStuck(id, { frozenMs = Infinity }) {

@@ -259,6 +259,8 @@ export class LeaseIo {
         )
       case 'askOwnState':
         return void this.#askOwnState(effect.id)
+      case 'askOthers':
+        return this.#options.others.forEach(address => void this.#askOther(address))
       case 'checkClients':
         return void this.#checkClients(effect.identity)
       case 'record':
@@ -299,6 +301,11 @@ export class LeaseIo {
    */
   async #askOwnState(id: number): Promise<void> {
     this.#step({ kind: 'ownState', id, state: await this.#askState(this.#options.own, 0) })
+  }
+
+  async #askOther(address: Address): Promise<void> {
+    const state = await this.#askState(address, this.#options.leaseMs / 2)
+    if (state === 'active') this.#step({ kind: 'anotherActive' })
   }
 
   async #checkClients(identity: ProcessIdentity): Promise<void> {

@@ -108,6 +108,7 @@ class World {
     renew: ({ id, isOffered }) =>
       this.#ask('zk', () => ({ kind: 'renewalEnded', id, result: this.#renewalResult(isOffered) })),
     askOwnState: ({ id }) => this.at(5, () => this.#answerOwnState(id)),
+    askOthers: () => this.at(5, () => this.isAnotherActive && this.give({ kind: 'anotherActive' })),
     checkClients: () =>
       this.at(5, () => {
         const { areClientsWaiting: areWaiting, isAnotherActive } = this
@@ -403,10 +404,40 @@ describe.each([
     expect(world.running).toBe(false)
   })
 
-  test('a standby NameNode gets neither SIGSTOP nor SIGKILL, however long it takes to report its state', () => {
-    const world = afterGap({ ...replaced, state: 'inactive', silentUntilMs: 100_000 })
-    world.run(200_000)
-    expect([world.running, world.isKilled, world.phase]).toEqual([true, false, 'off'])
+  test.each([
+    ['is active already', { epochs: [6, 6, 6], isAnotherActive: true }],
+    ['becomes active later', { epochs: [5, 5, 5] }],
+  ])(
+    'a NameNode that stepped down for another one that %s gets neither SIGSTOP nor SIGKILL, however long it takes to report its state',
+    (_, options) => {
+      const world = afterGap({ ...replaced, ...options, state: 'inactive', silentUntilMs: 100_000 })
+      world.run(10_000)
+      world.replace()
+      world.run(200_000)
+      expect([world.running, world.isKilled, world.phase]).toEqual([true, false, 'off'])
+    },
+  )
+
+  test.each([
+    ['is waiting for the lease to expire', { lock: 'theirs', epochs: [6, 6, 6] }],
+    ['has waited for the lease, and is about to activate', { ...replaced, epochs: [6, 6, 6] }],
+    ['has taken over by means of the lease', { ...replaced, isAnotherActive: true }],
+    ['cannot be ruled out', { cut: new Set(EVERYBODY) }],
+  ])('a silent NameNode is frozen after half the lease time if a successor %s', (_, options) => {
+    const world = afterGap({ ...options, silentUntilMs: Infinity })
+    world.run(LEASE_MS / 2 - 10)
+    expect(world.running).toBe(true)
+    world.run(20)
+    expect(world.running).toBe(false)
+  })
+
+  test('another stall of the controller does not count as silence of its NameNode', () => {
+    const world = afterGap({ ...replaced, state: 'inactive' })
+    world.run(1)
+    world.stall(10_000)
+    world.give({ kind: 'tick' })
+    world.run(60_000)
+    expect([world.running, world.phase]).toEqual([true, 'off'])
   })
 
   test('a NameNode whose state cannot be queried gets neither SIGSTOP nor SIGKILL', () => {
@@ -422,11 +453,14 @@ describe.each([
     expect([world.running, world.isKilled]).toEqual([true, false])
   })
 
-  test('the controller kills its active NameNode if the breadcrumb names another NameNode', () => {
-    const world = afterGap(replaced)
-    world.run(2000)
-    expect(world.isKilled).toBe(true)
-  })
+  test.each([6, 7])(
+    'the controller kills its active NameNode if the breadcrumb names another NameNode (epoch %i)',
+    epoch => {
+      const world = afterGap({ ...replaced, epochs: [epoch, epoch, epoch], isAnotherActive: true })
+      world.run(2000)
+      expect(world.isKilled).toBe(true)
+    },
+  )
 })
 
 test('a restarted controller sends SIGCONT to its stopped NameNode if no other NameNode has taken over', () => {

@@ -4,7 +4,12 @@ import type { RoleStage } from './held-role.ts'
 import type { ProcessIdentity } from '../inputs-and-effects.ts'
 import { reasonToKill } from '../kill-decision.ts'
 import type { FrozenFacts } from '../kill-decision.ts'
-import { isUnchangedAtMajority, majorityEpoch, newerEpochAtMajority } from './lease-epochs.ts'
+import {
+  isRaisedAtMost,
+  isUnchangedAtMajority,
+  majorityEpoch,
+  newerEpochAtMajority,
+} from './lease-epochs.ts'
 import { LEASE_MARGIN_MS } from './lease-expiry.ts'
 import type { Epochs } from './lease-epochs.ts'
 import type {
@@ -42,9 +47,11 @@ import type { WaitingClients } from './waiting-clients.ts'
  *
  * After a restart or a long stall of the controller, the lease has already run out. Meanwhile the
  * NameNode may have stepped down, or even become active again with a newer epoch, and once it is
- * frozen it cannot report that. So in this case the controller first asks the NameNode, and freezes
- * it only if it reports active. Also, a newer epoch may be our own NameNode's. It counts as a sign
- * of a successor only after new evidence has confirmed which epoch is ours.
+ * frozen it cannot report that. So in this case the controller first asks the NameNode. It freezes
+ * the NameNode if that reports active, or stays silent for half a lease time, because a successor
+ * may be relying on the lease. A silent NameNode is left running only if the takeover is over and
+ * did without the lease (see `Takeover`). Also, a newer epoch may be our own NameNode's.
+ * It counts as a sign of a successor only after new evidence has confirmed which epoch is ours.
  */
 export interface LeaseSettings {
   /**
@@ -71,6 +78,16 @@ const PHASES: PhaseTable<LeasePhase> = {
   killing: { next: [] },
 }
 
+/**
+ * The steps of the proof that another NameNode has replaced ours without relying on the lease. Ours
+ * has then stepped down or was fenced, and is not frozen however long it takes to say so.
+ *
+ * A successor that relies on the lease raises the epoch before it writes the breadcrumb, and its
+ * NameNode raises it again to become active. So the lease was not used if the epoch is unchanged
+ * after the breadcrumb has moved, or has risen only once after another NameNode has become active.
+ */
+type Takeover = 'unknown' | 'breadcrumbMoved' | 'anotherActive' | 'withoutLease'
+
 export interface LeaseState {
   phase: LeasePhase
   identity: ProcessIdentity | null
@@ -86,10 +103,12 @@ export interface LeaseState {
    */
   isKnownActive: boolean
   /**
-   * True if the controller must query the NameNode's state again, and get an answer, before it may
-   * freeze the NameNode with SIGSTOP.
+   * True if the controller must query the NameNode's state again, and wait for the answer until
+   * `answerDueMs`, before it may freeze the NameNode with SIGSTOP.
    */
   mustAskFirst: boolean
+  answerDueMs: number
+  takeover: Takeover
   /** The id of the pending request for the NameNode's state, or 0. */
   ownStateId: number
 
@@ -201,6 +220,8 @@ function initialState(): LeaseState {
     holdsLock: false,
     isKnownActive: false,
     mustAskFirst: false,
+    answerDueMs: -Infinity,
+    takeover: 'unknown',
     ownStateId: 0,
     evidenceMs: -Infinity,
     roundMs: Infinity,
@@ -237,9 +258,8 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
   }
 
   get wakeAt(): number {
-    const { phase, roundMs, signalMs, mustAskFirst } = this.state
-    const freezeAtMs = phase === 'kept' && !mustAskFirst ? this.#freezeAtMs : Infinity
-    return Math.min(roundMs, signalMs, freezeAtMs, this.#renewAtMs)
+    const { roundMs, signalMs } = this.state
+    return Math.min(roundMs, signalMs, this.#freezeAtMs, this.#renewAtMs)
   }
 
   /** What the driver needs to know for its reports and at a stop. */
@@ -292,6 +312,8 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
         return this.#onRenewalEnded(input.id, input.result)
       case 'ownState':
         return this.#onOwnState(input.id, input.state)
+      case 'anotherActive':
+        return this.#advanceTakeover('breadcrumbMoved', 'anotherActive')
       case 'clientsChecked':
         return this.#onClientsChecked(input)
       case 'signalled':
@@ -306,7 +328,7 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
    */
   #advance(): void {
     const s = this.state
-    if (s.phase === 'kept' && !s.mustAskFirst && this.#now >= this.#freezeAtMs) this.#freeze()
+    if (this.#now >= this.#freezeAtMs) this.#freeze()
     if (s.phase === 'frozen') this.#killIfJustified({})
     if (this.#now >= s.signalMs) this.#signal(s.phase === 'killing' ? 'kill' : 'stop')
     if (this.#now >= s.roundMs) this.#startRound()
@@ -338,7 +360,11 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
   #noticeStall(): void {
     const s = this.state
     const lapsedMs = s.evidenceMs + this.#settings.leaseMs + LEASE_MARGIN_MS
-    if (s.phase !== 'kept' || s.mustAskFirst || this.#now <= lapsedMs) return
+    if (s.phase !== 'kept') return
+    // After another stall during the wait, the NameNode's answer may have arrived and be unread.
+    if (s.mustAskFirst && this.#now > s.roundMs + this.#intervalMs / 2) this.#waitForAnswer()
+    if (s.mustAskFirst || this.#now <= lapsedMs) return
+    s.answerDueMs = this.#now + this.#answerWaitMs
     s.mustAskFirst = true
     s.isKnownActive = false
     s.isBaselineProof = false
@@ -366,6 +392,7 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     if (s.phase === 'killing') return
     s.stage = stage
     s.holdsLock = true
+    s.takeover = 'unknown'
     // The controller's lease is valid for only one version of the breadcrumb. The breadcrumb may
     // have been rewritten since the last renewal, so renew the lease.
     this.#renewSoon()
@@ -400,6 +427,7 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     s.evidenceMs = this.#now - this.#freezeAfterMs + RESTORED_GRACE_MS
     s.roundMs = this.#now
     s.mustAskFirst = !isStopped
+    this.#waitForAnswer()
     if (isStopped) this.#freeze()
   }
 
@@ -464,6 +492,7 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
       this.#effects.emit({ kind: 'checkClients', identity: s.identity })
     }
     if (s.phase !== 'kept') return
+    if (s.takeover === 'breadcrumbMoved') this.#effects.emit({ kind: 'askOthers' })
     // Schedule one more round of requests just before the NameNode would be frozen with SIGSTOP. If
     // the NameNode has stepped down by then, that round shows it, and no freeze is needed.
     const lastChanceMs = this.#freezeAtMs - this.#settings.leaseMs / 32
@@ -479,6 +508,7 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     probe.epochs[input.journalNode] = input.epoch
     s.epochs[input.journalNode] = input.epoch
     if (s.phase === 'preparing') return this.#recordFirstBaseline()
+    this.#concludeTakeover(probe.epochs)
     if (!isUnchangedAtMajority(s.baseline, probe.epochs)) return
     s.isBaselineProof = s.isKnownActive
     this.#onEvidence(probe.sentMs)
@@ -534,6 +564,7 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
       case 'renewed':
         return this.#onRenewed(renewal)
       case 'replaced':
+        this.#advanceTakeover('unknown', 'breadcrumbMoved')
         return this.#killIfJustified({ successorId: result.successorId })
       case 'refused':
         if (s.wasOffered) return this.#reportStanding(result.problem)
@@ -548,6 +579,7 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
   #onRenewed({ sentMs, epochs }: Renewal): void {
     const s = this.state
     s.renewedMs = sentMs
+    s.takeover = 'unknown'
     s.wasOffered = true
     // The successful renewal shows that no other controller was taking over. So no other controller
     // had raised the JournalNodes' epochs that were known when the renewal was sent. Those epochs
@@ -584,11 +616,21 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     this.#effects.emit({ kind: 'askOwnState', id: s.ownStateId })
   }
 
+  #waitForAnswer(): void {
+    const s = this.state
+    s.answerDueMs = Math.max(s.answerDueMs, this.#now + this.#answerWaitMs)
+  }
+
   #onOwnState(id: number, state: ReportedState): void {
     const s = this.state
     if (id !== s.ownStateId) return
     s.ownStateId = 0
-    if (state === 'active') s.mustAskFirst = false
+    // A request that fails, for example at the login, says nothing about the NameNode.
+    if (state === 'unknown') return this.#waitForAnswer()
+    if (state === 'active') {
+      s.mustAskFirst = false
+      s.takeover = 'unknown'
+    }
     if (s.stage === 'active') {
       if (state === 'active') this.#onSeenActive()
       if (state === 'inactive') this.#release('it is not active')
@@ -597,7 +639,24 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
       // active now, but may still carry out a pending transitionToActive, so the lease is kept. A
       // standby must not be frozen with SIGSTOP, so query the state again before a freeze.
       s.mustAskFirst = true
+      s.answerDueMs = Infinity
     }
+  }
+
+  /** Only epochs that are requested after this step can conclude the proof, so it asks again. */
+  #advanceTakeover(from: Takeover, to: Takeover): void {
+    const s = this.state
+    if (s.phase !== 'kept' || s.isKnownActive || s.takeover !== from) return
+    s.takeover = to
+    s.probes = []
+    s.roundMs = this.#now
+  }
+
+  #concludeTakeover(epochs: Epochs): void {
+    const s = this.state
+    if (s.takeover === 'unknown') return
+    const raiseCount = s.takeover === 'anotherActive' ? 1 : 0
+    if (isRaisedAtMost(raiseCount, s.baseline, epochs)) s.takeover = 'withoutLease'
   }
 
   // The methods below freeze (SIGSTOP), resume (SIGCONT) and kill (SIGKILL) the NameNode.
@@ -740,8 +799,16 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     return (this.#settings.leaseMs * 7) / 8
   }
 
+  /** How long a controller that was stalled or restarted waits for the state of its NameNode. */
+  get #answerWaitMs(): number {
+    return this.#settings.leaseMs / 2
+  }
+
   get #freezeAtMs(): number {
-    return this.state.evidenceMs + this.#freezeAfterMs
+    const s = this.state
+    if (s.phase !== 'kept' || s.takeover === 'withoutLease') return Infinity
+    const expiryMs = s.evidenceMs + this.#freezeAfterMs
+    return s.mustAskFirst ? Math.max(expiryMs, s.answerDueMs) : expiryMs
   }
 
   get #frozenForMs(): number {

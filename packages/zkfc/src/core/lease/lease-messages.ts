@@ -61,6 +61,7 @@ export type LeaseInputBody =
     }
   | { readonly kind: 'renewalEnded'; readonly id: number; readonly result: RenewalResult }
   | { readonly kind: 'ownState'; readonly id: number; readonly state: ReportedState }
+  | { readonly kind: 'anotherActive' }
   | {
       readonly kind: 'clientsChecked'
       readonly areWaiting: boolean
@@ -75,6 +76,8 @@ export type LeaseNews = 'kept' | 'problem' | 'frozen' | 'thawed' | 'ended'
 export type LeaseEffect =
   | { readonly kind: 'askEpochs'; readonly id: number }
   | { readonly kind: 'askOwnState'; readonly id: number }
+  /** Asks the other NameNodes for their states. Each active one causes an input `anotherActive`. */
+  | { readonly kind: 'askOthers' }
   /**
    * Checks whether client requests wait in the sockets of the frozen NameNode, and whether another
    * NameNode is active.
