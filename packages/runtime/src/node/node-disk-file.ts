@@ -1,9 +1,10 @@
-import { constants, statSync, write } from 'node:fs'
+import { constants, write } from 'node:fs'
 import type { Stats } from 'node:fs'
 import { open } from 'node:fs/promises'
 import type { FileHandle } from 'node:fs/promises'
 import { DiskError } from '../disk.ts'
 import type { DiskFile } from '../disk.ts'
+import { FilePlace } from './file-place.ts'
 
 /**
  * Before a read of more than this many bytes, the file's size is checked. The requested length may
@@ -40,7 +41,7 @@ export class NodeDiskFile implements DiskFile {
   #isDirty = true
   #durableHandle: FileHandle | undefined
   #isDurableHandleSought = false
-  readonly #identity: Pick<Stats, 'dev' | 'ino'>
+  readonly #place: FilePlace
   /** The number of operations that are queued or running. */
   #pendingCount = 0
   /** The most recently queued operation. It settles after all earlier ones. */
@@ -54,7 +55,7 @@ export class NodeDiskFile implements DiskFile {
     this.path = path
     this.#handle = handle
     this.#end = found.size
-    this.#identity = { dev: found.dev, ino: found.ino }
+    this.#place = new FilePlace(path, handle, found)
   }
 
   size(): Promise<number> {
@@ -153,20 +154,16 @@ export class NodeDiskFile implements DiskFile {
     // ordinary descriptor and a separate sync.
     const handle = await open(this.path, DURABLE_FLAGS).catch(() => undefined)
     if (handle === undefined) return
-    if (this.#isMine(await handle.stat())) this.#durableHandle = handle
+    if (this.#place.isSameFile(await handle.stat())) this.#durableHandle = handle
     else await handle.close()
   }
 
   isAtPath(): boolean {
     try {
-      return this.#isMine(statSync(this.path, { throwIfNoEntry: false }))
+      return this.#place.isAtPath()
     } catch (error) {
       throw toDiskError(error, this.path)
     }
-  }
-
-  #isMine(found: Stats | undefined): boolean {
-    return found?.ino === this.#identity.ino && found.dev === this.#identity.dev
   }
 
   truncate(size: number): Promise<void> {
