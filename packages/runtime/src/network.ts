@@ -53,8 +53,11 @@ export interface Connection {
    * Queues `bytes` for sending and takes ownership of the buffer. Returns false if the queue is
    * above its high-water mark; wait for `onDrain` before sending more. Bytes sent after the
    * connection has closed are dropped.
+   *
+   * By default the bytes wait until the current callback has ended, so that several sends share one
+   * system call. A caller that has already gathered its output sets `isGathered` to avoid that wait.
    */
-  send(bytes: Uint8Array): boolean
+  send(bytes: Uint8Array, isGathered?: boolean): boolean
   /**
    * The number of bytes that were passed to `send` and that have not been handed to the operating
    * system yet.

@@ -460,7 +460,8 @@ export class ServerConnection {
 
   #send(bytes: Uint8Array): void {
     this.#options.metrics.sentBytes += bytes.length
-    if (this.#link.send(bytes)) return
+    // Without another call in progress, no further response could share the write.
+    if (this.#link.send(bytes, this.#callsInFlight === 0)) return
     this.#draining = true
     const { answerBytesMax } = this.#options.limits
     if (this.#link.queuedBytes <= answerBytesMax) return

@@ -68,7 +68,7 @@ export class NodeConnection implements Connection {
     const first = this.#data === undefined
     this.#data = run
     if (!first || this.#closed) return
-    this.#socket.on('data', (bytes: Buffer) => {
+    onEachRead(this.#socket, bytes => {
       if (!this.#closed) this.#data?.(bytes)
     })
     if (this.#paused) this.#socket.pause()
@@ -89,21 +89,22 @@ export class NodeConnection implements Connection {
     return this.#pendingBytes + this.#socket.writableLength
   }
 
-  send(bytes: Uint8Array): boolean {
+  send(bytes: Uint8Array, isGathered = false): boolean {
     if (this.#closed) return false
     this.#pending.push(bytes)
     this.#pendingBytes += bytes.length
-    if (!this.#flushDue) {
+    const queuedBytes = this.queuedBytes
+    const hasRoom = queuedBytes <= SEND_MARK_BYTES
+    if (!hasRoom) this.#drainDue = true
+    if (queuedBytes > SEND_QUEUE_BYTES_MAX) {
+      this.#abort({ kind: 'reset', reason: SEND_QUEUE_REASON })
+    } else if (isGathered) {
+      this.flush()
+    } else if (!this.#flushDue) {
       this.#flushDue = true
       process.nextTick(flushConnection, this)
     }
-    const queuedBytes = this.queuedBytes
-    if (queuedBytes <= SEND_MARK_BYTES) return true
-    this.#drainDue = true
-    if (queuedBytes > SEND_QUEUE_BYTES_MAX) {
-      this.#abort({ kind: 'reset', reason: SEND_QUEUE_REASON })
-    }
-    return false
+    return hasRoom
   }
 
   pause(): void {
@@ -135,7 +136,8 @@ export class NodeConnection implements Connection {
     const bytes = this.#pendingBytes
     this.#pending = []
     this.#pendingBytes = 0
-    const written = this.#written
+    // Node needs an extra tick for a callback, so pass one only if somebody waits for `onDrain`.
+    const written = this.#drainDue ? this.#written : undefined
     if (chunks.length === 1) {
       this.#socket.write(first, written)
     } else if (bytes <= COALESCE_BYTES_MAX) {
@@ -196,6 +198,22 @@ export class NodeConnection implements Connection {
   #deliver(cause: CloseCause): void {
     this.#undelivered = undefined
     process.nextTick(() => this.#close?.(cause))
+  }
+}
+
+/**
+ * Calls `run` with the bytes of each read. Node hands them to the stream's `push`, which schedules a
+ * tick to read ahead. A socket that is flowing and has nothing buffered does not need that, so its
+ * bytes go straight to `run`. Everything else, including the end of the stream, takes Node's path.
+ */
+function onEachRead(socket: Socket, run: (bytes: Buffer) => void): void {
+  socket.on('data', run)
+  socket.push = (bytes: Buffer | null): boolean => {
+    if (bytes === null || socket.readableFlowing !== true || socket.readableLength > 0) {
+      return Socket.prototype.push.call(socket, bytes)
+    }
+    run(bytes)
+    return true
   }
 }
 

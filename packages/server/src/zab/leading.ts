@@ -508,9 +508,10 @@ export class Leading implements PeerRole {
   }
 
   #onRequest(learner: Learner, { authinfo }: QuorumPacket, data: Buffer): void {
-    const request = decode(ForwardedRequest, data)
-    if (request.type !== OpCode.sync) {
-      return this.#proposer?.submitRemote({ ...request, learner, ids: authinfo ?? [] })
+    const { sessionId, cxid, type, body } = decode(ForwardedRequest, data)
+    if (type !== OpCode.sync) {
+      const ids = authinfo ?? []
+      return this.#proposer?.submitRemote({ sessionId, cxid, type, body, learner, ids })
     }
     this.#proposer?.whenApplied(() => {
       this.#learners.get(learner.id)?.cnxn.send(PacketType.sync, 0, null)

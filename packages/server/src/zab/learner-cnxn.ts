@@ -159,7 +159,7 @@ export class LearnerCnxn {
       OUTPUT_BYTES_HINT_MAX,
       Math.max(OUTPUT_BYTES_MIN, output.offset),
     )
-    this.#connection.send(output.finish())
+    this.#connection.send(output.finish(), true)
   }
 
   /**

@@ -463,7 +463,7 @@ export class ServerCnxn implements ClientCnxn {
       OUTPUT_GATHER_BYTES_MAX,
       Math.max(OUTPUT_BYTES_MIN, output.offset),
     )
-    const isTaken = this.#connection.send(output.finish())
+    const isTaken = this.#connection.send(output.finish(), true)
     this.#host.onSent(this)
     if (isTaken) {
       this.#eventBytes = 0

@@ -332,8 +332,9 @@ export class FileTxnLog {
     assert(file !== undefined, 'a log file must be open')
     this.#isInDoubt = true
     const bytes = arena.buffer.subarray(start, end)
-    await this.#preallocate(file, bytes.length)
     const from = this.#position
+    if (this.#needsMoreSpace(from + bytes.length))
+      await this.#preallocate(file, from + bytes.length)
     await file.writeDurably(from, bytes)
     // For a new file, also sync the directory, so that the file's name is durable too.
     if (fresh) {
@@ -373,11 +374,12 @@ export class FileTxnLog {
     this.#fileSize = LOG_HEADER_BYTES
   }
 
-  async #preallocate(file: DiskFile, length: number): Promise<void> {
-    const step = this.#options.preAllocBytes
-    const needed = this.#position + length
-    if (step === 0 || needed + PREALLOCATE_AHEAD_BYTES < this.#fileSize) return
-    while (this.#fileSize <= needed + PREALLOCATE_AHEAD_BYTES) this.#fileSize += step
+  #needsMoreSpace(end: number): boolean {
+    return this.#options.preAllocBytes > 0 && this.#fileSize <= end + PREALLOCATE_AHEAD_BYTES
+  }
+
+  async #preallocate(file: DiskFile, end: number): Promise<void> {
+    while (this.#needsMoreSpace(end)) this.#fileSize += this.#options.preAllocBytes
     await file.truncate(this.#fileSize)
   }
 
