@@ -7,7 +7,6 @@ import { newSessionMs } from '../harness/load/new-session.ts'
 import type { PauseClient } from '../harness/load/pause-client.ts'
 import type { EnsembleRig } from './ensemble-rig.ts'
 import type { Measured } from './statistics.ts'
-import { syncedWriteMs } from './synced-write.ts'
 
 /** One row of the table of benchmark results. */
 export interface Row {
@@ -40,7 +39,6 @@ export interface Figure {
 }
 
 export const MANY = { connections: 9, inFlight: 32, forMs: 5_000, warmMs: 2_000 }
-const ONE = { connections: 1, inFlight: 1, forMs: 3_000, warmMs: 1_000 }
 const KNOWN_WRITES = 10_000
 const MISSED_WRITES = 100_000
 const BIG_TREE = { count: 500_000, valueBytes: 1_000 }
@@ -80,22 +78,6 @@ export const FIGURES: Readonly<Record<string, Figure>> = {
   write: throughput('write', 'write, 9 connections x 32 in flight', '2.5 x'),
   read: throughput('read', 'read, 9 x 32', '6 x'),
   readWrite: throughput('mixed', 'mixed, 10 % writes, 9 x 32', '4 x'),
-  single: {
-    rows: [
-      { name: 'write, 1 x 1', unit: '/s', goal: '1.2 x' },
-      { name: 'write, 1 x 1: half take at most', unit: 'ms', goal: '' },
-      {
-        name: 'a write to the same disk and its sync alone, right after: half take',
-        unit: 'ms',
-        goal: '',
-      },
-    ],
-    on: 'shared',
-    async measure(rig) {
-      const { perSecond, p50Ms } = await rig.load('write', ONE)
-      return [perSecond, p50Ms, syncedWriteMs(rig.ensemble.servers[0].directory)]
-    },
-  },
   memory: {
     rows: [{ name: 'memory of each server after the load', unit: 'MB', goal: '0.3 x' }],
     on: 'shared',

@@ -5,7 +5,7 @@ import { CLIENT_TLS, storeLines, writeStores } from '../harness/certificates.ts'
 import { freePorts, Teardown } from '../harness/child.ts'
 import { Ensemble, serversOf } from '../harness/ensemble.ts'
 import { runLoad } from '../harness/load/load.ts'
-import type { LoadKind, LoadResult } from '../harness/load/load.ts'
+import type { LoadKind, LoadOptions, LoadResult } from '../harness/load/load.ts'
 import { PauseClient } from '../harness/load/pause-client.ts'
 import { temporaryDirectory } from '../harness/paths.ts'
 
@@ -87,11 +87,23 @@ export class EnsembleRig {
     kind: LoadKind,
     shape: { connections: number; inFlight: number; forMs: number; warmMs?: number },
   ): Promise<LoadResult> {
+    const isAlone = shape.connections === 1
+    const servers = isAlone ? await this.serversForOneClient() : this.ensemble.clients
+    return runChecked({ servers, kind, ...shape })
+  }
+
+  /** Returns the client addresses of the followers, or the address of a standalone server. */
+  async serversForOneClient(): Promise<readonly Address[]> {
     const { sid } = await this.ensemble.leader()
     const followers = this.ensemble.others(sid).map(server => server.client)
-    const isAlone = shape.connections === 1 && followers.length > 0
-    const servers = isAlone ? followers : this.ensemble.clients
-    return checked(await runLoad({ servers, kind, ...shape }))
+    return followers.length > 0 ? followers : this.ensemble.clients
+  }
+
+  /** Sends many writes and reads, so that the JVM or Node compiles the code that handles them. */
+  async warmUp(): Promise<void> {
+    const shape = { connections: 9, inFlight: 32 }
+    await this.load('write', { ...shape, forMs: 3_000 * this.word.length })
+    await this.load('read', { ...shape, forMs: 1_000 * this.word.length })
   }
 
   /** Runs the load generator against the TLS client ports of the servers. */
@@ -100,16 +112,14 @@ export class EnsembleRig {
     shape: { connections: number; inFlight: number; forMs: number; warmMs?: number },
   ): Promise<LoadResult> {
     const servers = this.secureClients
-    return checked(await runLoad({ servers, kind, tls: CLIENT_TLS, ...shape }))
+    return runChecked({ servers, kind, tls: CLIENT_TLS, ...shape })
   }
 
   /** Creates `count` znodes of `valueBytes` each, as fast as the ensemble accepts them. */
   fill(count: number, valueBytes: number, inFlight = 32): Promise<LoadResult> {
     const servers = this.ensemble.servers.filter(s => s.isRunning).map(s => s.client)
     const shape = { connections: 3 * servers.length, inFlight, forMs: 600_000 }
-    return runLoad({ servers, kind: 'create', ...shape, operationsMax: count, valueBytes }).then(
-      checked,
-    )
+    return runChecked({ servers, kind: 'create', ...shape, operationsMax: count, valueBytes })
   }
 
   /**
@@ -178,7 +188,9 @@ function securePort(port: number): readonly string[] {
   ]
 }
 
-function checked(result: LoadResult): LoadResult {
+/** Runs a load, and rejects if one of its requests fails. */
+export async function runChecked(options: LoadOptions): Promise<LoadResult> {
+  const result = await runLoad(options)
   if (result.failed > 0) throw new Error(`${result.failed} of ${result.operations} requests failed`)
   return result
 }

@@ -95,8 +95,12 @@ async function measureOnce(
 ): Promise<readonly number[]> {
   if (figure.on === 'shared') {
     const options = { batonLines, ...(secured && { secured }) }
-    const rig = shared.get(kind) ?? (await EnsembleRig.start(WORDS[kind], options))
-    shared.set(kind, rig)
+    let rig = shared.get(kind)
+    if (rig === undefined) {
+      rig = await EnsembleRig.start(WORDS[kind], options)
+      shared.set(kind, rig)
+      await rig.warmUp()
+    }
     return figure.measure(rig)
   }
   const { java } = figure

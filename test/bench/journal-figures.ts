@@ -1,5 +1,5 @@
 import type { JournalNodeKind } from '../harness/journal-node-process.ts'
-import { runRawLoad } from './journal-load.ts'
+import { openWriters } from './journal-load.ts'
 import { measureMkdirs } from './journal-mkdirs.ts'
 import { recoveryMs } from './journal-recovery.ts'
 import { JournalRig } from './journal-rig.ts'
@@ -38,7 +38,6 @@ export interface JournalGroup {
 
 const WARM_MS = 5_000
 const LOAD_MS = 5_000
-const BATCH_BYTES = 200
 const MB_BYTES = 1024 * 1024
 
 export const ROWS: Readonly<Record<JournalFigure, readonly JournalRow[]>> = {
@@ -111,9 +110,8 @@ async function measureOne(kind: JournalNodeKind, { only }: MeasureOptions): Prom
   try {
     const start = [rig.startMs]
     const raw = only.has('raw') || only.has('memory') ? await measureRaw(rig) : []
-    const shape = { journals: 8, bytes: BATCH_BYTES, forMs: LOAD_MS }
     const isLoaded = only.has('eight') || only.has('memory')
-    const eight = isLoaded ? [(await runRawLoad(rig.address, shape)).perSecond] : []
+    const eight = isLoaded ? [await measureEight(rig)] : []
     return { start, raw, eight, memory: [rig.memoryMB] }
   } finally {
     await rig.stop()
@@ -125,11 +123,24 @@ async function measureOne(kind: JournalNodeKind, { only }: MeasureOptions): Prom
  * Returns one value for each of its table rows.
  */
 export async function measureRaw(rig: JournalRig): Promise<readonly number[]> {
-  const one = { journals: 1, bytes: BATCH_BYTES, logIn: rig.logIn }
-  await runRawLoad(rig.address, { ...one, forMs: WARM_MS })
-  const cpuBefore = rig.cpuSeconds
-  const { perSecond, medianMs } = await runRawLoad(rig.address, { ...one, forMs: LOAD_MS })
-  const calls = (perSecond * LOAD_MS) / 1_000
-  const cpuSeconds = ((rig.cpuSeconds - cpuBefore) * 10_000) / calls
-  return [perSecond, medianMs, cpuSeconds, syncedWriteMs(rig.directory)]
+  const writers = await openWriters(rig.address, 1, rig.logIn)
+  try {
+    await writers.run(WARM_MS)
+    const cpuBefore = rig.cpuSeconds
+    const { perSecond, medianMs } = await writers.run(LOAD_MS)
+    const calls = (perSecond * LOAD_MS) / 1_000
+    const cpuSeconds = ((rig.cpuSeconds - cpuBefore) * 10_000) / calls
+    return [perSecond, medianMs, cpuSeconds, syncedWriteMs(rig.directory)]
+  } finally {
+    writers.close()
+  }
+}
+
+async function measureEight(rig: JournalRig): Promise<number> {
+  const writers = await openWriters(rig.address, 8)
+  try {
+    return (await writers.run(LOAD_MS)).perSecond
+  } finally {
+    writers.close()
+  }
 }

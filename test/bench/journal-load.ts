@@ -6,41 +6,51 @@ import { LAYOUT_VERSION, NAMESPACE, ops } from './journal-edits.ts'
 import { median } from './statistics.ts'
 
 const CALL = { rpcTimeoutMs: 30_000 }
+const BATCH_BYTES = 200
 
 /** The throughput and latency of writers that have one call in flight each. */
 export interface RawLoad {
   readonly perSecond: number
   readonly medianMs: number
+  /** How many processor cores the writers themselves used. */
+  readonly generatorCores: number
 }
 
-/**
- * Runs several writers against one JournalNode, and measures their throughput and latency. Each
- * writer has its own journal and one call in flight.
- */
-export async function runRawLoad(
+/** Writers that call one JournalNode. Each has its own journal and one call in flight. */
+export interface RawWriters {
+  /** Writes batches of 200 bytes for this time. Every run continues the same segments. */
+  run(forMs: number): Promise<RawLoad>
+  close(): void
+}
+
+/** Formats `count` journals and starts a segment in each. `logIn` is for Kerberos. */
+export async function openWriters(
   address: Address,
-  shape: {
-    readonly journals: number
-    readonly bytes: number
-    readonly forMs: number
-    /** The Kerberos login. By default the writers do not use Kerberos. */
-    readonly logIn?: LogIn | undefined
-  },
-): Promise<RawLoad> {
-  const client = new IpcClient(createNodeRuntime(), {
-    user: 'hdfs',
-    ...(shape.logIn && { logIn: shape.logIn }),
-  })
+  count: number,
+  logIn?: LogIn,
+): Promise<RawWriters> {
+  const client = new IpcClient(createNodeRuntime(), { user: 'hdfs', ...(logIn && { logIn }) })
+  const ids = Array.from({ length: count }, (_, at) => `j${at}-${performance.now()}`)
+  const writers = ids.map(id => new RawWriter(client, address, id))
   try {
-    const ids = Array.from({ length: shape.journals }, (_, at) => `j${at}-${performance.now()}`)
-    const writers = ids.map(id => new RawWriter(client, address, id))
     await Promise.all(writers.map(writer => writer.begin()))
-    const tookMs: number[] = []
-    const endMs = performance.now() + shape.forMs
-    await Promise.all(writers.map(writer => writer.write(shape.bytes, endMs, tookMs)))
-    return { perSecond: (1_000 * tookMs.length) / shape.forMs, medianMs: median(tookMs) }
-  } finally {
+  } catch (error) {
     client.close()
+    throw error
+  }
+  return { run: forMs => measure(writers, forMs), close: () => client.close() }
+}
+
+async function measure(writers: readonly RawWriter[], forMs: number): Promise<RawLoad> {
+  const tookMs: number[] = []
+  const cpuBefore = process.cpuUsage()
+  const endMs = performance.now() + forMs
+  await Promise.all(writers.map(writer => writer.write(endMs, tookMs)))
+  const { user, system } = process.cpuUsage(cpuBefore)
+  return {
+    perSecond: (1_000 * tookMs.length) / forMs,
+    medianMs: median(tookMs),
+    generatorCores: (user + system) / 1_000 / forMs,
   }
 }
 
@@ -49,6 +59,7 @@ class RawWriter {
   readonly #address: Address
   readonly #id: string
   #serial = 0
+  #nextTxid = 1
 
   constructor(client: IpcClient, address: Address, id: string) {
     this.#client = client
@@ -66,14 +77,15 @@ class RawWriter {
     await call(this.#address, QJournalProtocol.startLogSegment, start, CALL)
   }
 
-  async write(bytes: number, endMs: number, tookMs: number[]): Promise<void> {
-    for (let txid = 1; performance.now() < endMs; txid += 1) {
+  async write(endMs: number, tookMs: number[]): Promise<void> {
+    while (performance.now() < endMs) {
+      const txid = this.#nextTxid++
       const request = {
         reqInfo: this.#info(),
         firstTxnId: txid,
         numTxns: 1,
         segmentTxnId: 1,
-        records: ops(txid, 1, bytes),
+        records: ops(txid, 1, BATCH_BYTES),
       }
       const begunMs = performance.now()
       await this.#client.call(this.#address, QJournalProtocol.journal, request, CALL)

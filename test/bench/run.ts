@@ -9,6 +9,7 @@ import { benchEnsemble, ENSEMBLE_FIGURES } from './ensemble.ts'
 import { benchFailover, FAILOVER_FIGURES } from './failover.ts'
 import { benchJournal, JOURNAL_FIGURES } from './journal.ts'
 import { benchSecured, SECURED_FIGURES } from './secured.ts'
+import { benchWaiting, WAITING_FIGURES } from './waiting.ts'
 
 const benches = program('bench').description(
   'Measures Baton beside the Java programs on this machine, and prints Markdown tables.',
@@ -49,6 +50,10 @@ bench('applications', ROW_NAMES, benchApplications, 3)
 
 bench('failover', FAILOVER_FIGURES, benchFailover, 10).description(
   'controllers that are restarted, stopped or queried, beside real NameNodes',
+)
+
+bench('waiting', WAITING_FIGURES, benchWaiting, 21).description(
+  'clients that wait for each answer, also against minimal programs in Node and C; needs cc',
 )
 
 const KINDS = ['apache', 'baton']

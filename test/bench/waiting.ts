@@ -1,0 +1,169 @@
+/**
+ * Benchmarks of clients that wait for each answer. Java, Baton and the minimal programs of `floor/`
+ * are started once and warmed up. They then take turns in short runs, because the speed of a shared
+ * machine changes from one second to the next.
+ */
+import type { Address } from '@baton/runtime'
+import { Teardown } from '../harness/child.ts'
+import type { LoadOptions } from '../harness/load/load.ts'
+import { EnsembleRig, runChecked } from './ensemble-rig.ts'
+import { startFloor } from './floor/floor.ts'
+import type { Service } from './floor/floor.ts'
+import { openWriters } from './journal-load.ts'
+import { JournalRig } from './journal-rig.ts'
+import { median, spread } from './statistics.ts'
+
+type Side = 'java' | 'baton' | 'node' | 'c'
+
+interface Run {
+  readonly perSecond: number
+  readonly generatorCores: number
+}
+
+/** A load on one side's servers. */
+interface Load {
+  warmUp(): Promise<unknown>
+  run(): Promise<Run>
+}
+
+interface Figure {
+  readonly title: string
+  readonly service: Service
+  readonly sides: readonly Side[]
+  readonly open: (servers: readonly Address[], teardown: Teardown) => Load | Promise<Load>
+}
+
+type Shape = Pick<LoadOptions, 'kind' | 'connections' | 'inFlight'>
+
+/** Both the JVM and Node compile code only after it has run some thousand times. */
+const WARM_MS = 15_000
+const RUN_MS = 500
+/** The number of znodes that each run creates. A fixed number keeps both trees equally large. */
+const RUN_CREATES = 30_000
+const WARM_CREATES = 300_000
+const JAVA_FLAGS = ['-Xmx3g']
+const ALL_SIDES: readonly Side[] = ['java', 'baton', 'node', 'c']
+const ONE_WRITE: Shape = { kind: 'write', connections: 1, inFlight: 1 }
+
+const FIGURES: Readonly<Record<string, Figure>> = {
+  three: {
+    title: 'three servers, one write at a time on a follower',
+    service: 'ensemble',
+    sides: ALL_SIDES,
+    open: servers => timed(servers, ONE_WRITE),
+  },
+  write: {
+    title: 'one server, one write at a time',
+    service: 'alone',
+    sides: ALL_SIDES,
+    open: servers => timed(servers, ONE_WRITE),
+  },
+  read: {
+    title: 'one server, 64 connections that each read one at a time',
+    service: 'alone',
+    sides: ALL_SIDES,
+    open: servers => timed(servers, { kind: 'read', connections: 64, inFlight: 1 }),
+  },
+  create: {
+    title: 'one server, creates, 8 connections with 32 in flight',
+    service: 'alone',
+    sides: ['java', 'baton'],
+    open(servers) {
+      const shape = { servers, kind: 'create', connections: 8, inFlight: 32 } as const
+      const create = (operationsMax: number): Promise<Run> =>
+        runChecked({ ...shape, operationsMax, forMs: 600_000 })
+      return { warmUp: () => create(WARM_CREATES), run: () => create(RUN_CREATES) }
+    },
+  },
+  journal: {
+    title: 'JournalNode, one `journal()` call at a time',
+    service: 'journal',
+    sides: ALL_SIDES,
+    async open([address], teardown) {
+      const writers = await openWriters(address, 1)
+      teardown.add(() => writers.close())
+      return { warmUp: () => writers.run(WARM_MS), run: () => writers.run(RUN_MS) }
+    },
+  },
+}
+
+export const WAITING_FIGURES: readonly string[] = Object.keys(FIGURES)
+
+function timed(servers: readonly Address[], shape: Shape): Load {
+  const runFor = (forMs: number): Promise<Run> => runChecked({ servers, ...shape, forMs })
+  return { warmUp: () => runFor(WARM_MS), run: () => runFor(RUN_MS) }
+}
+
+/** Runs the benchmarks in `only`, or all if it is empty, and returns a Markdown table. */
+export async function benchWaiting(options: {
+  readonly runs: number
+  readonly only: readonly string[]
+}): Promise<string> {
+  const rows = [
+    '| load | Java | Baton | ratio | minimal Node program | minimal C program | cores of the load generator |',
+    '| --- | --- | --- | --- | --- | --- | --- |',
+  ]
+  for (const name of options.only.length === 0 ? WAITING_FIGURES : options.only) {
+    const figure = FIGURES[name]
+    rows.push(formatRow(figure.title, await measure(figure, options.runs)))
+    process.stderr.write(`${rows.at(-1)}\n`)
+  }
+  return rows.join('\n')
+}
+
+async function measure(figure: Figure, runs: number): Promise<Record<Side, Run[]>> {
+  const teardown = new Teardown()
+  try {
+    const loads = new Map<Side, Load>()
+    for (const side of figure.sides) {
+      process.stderr.write(`${figure.title}: warming up ${side}\n`)
+      const load = await figure.open(await start(side, figure.service, teardown), teardown)
+      await load.warmUp()
+      loads.set(side, load)
+    }
+    process.stderr.write(`${figure.title}: measuring ${runs} runs of each\n`)
+    const taken: Record<Side, Run[]> = { java: [], baton: [], node: [], c: [] }
+    for (let run = 0; run < runs; run++) {
+      for (const [side, load] of loads) taken[side].push(await load.run())
+    }
+    return taken
+  } finally {
+    await teardown.run()
+  }
+}
+
+/** Returns the addresses for clients. Those of an ensemble belong to its followers. */
+async function start(
+  side: Side,
+  service: Service,
+  teardown: Teardown,
+): Promise<readonly Address[]> {
+  if (side === 'node' || side === 'c') return startFloor(side, service, teardown)
+  if (service === 'journal') {
+    const rig = await JournalRig.start(side)
+    teardown.add(() => rig.stop())
+    return [rig.address]
+  }
+  const word = (side === 'java' ? 'j' : 'b').repeat(service === 'ensemble' ? 3 : 1)
+  const rig = await EnsembleRig.start(word, { batonLines: [], java: JAVA_FLAGS })
+  teardown.add(() => rig.stop())
+  await rig.warmUp()
+  return rig.serversForOneClient()
+}
+
+function formatRow(title: string, taken: Record<Side, Run[]>): string {
+  const rates = (side: Side): number[] => taken[side].map(run => run.perSecond)
+  const ratio = (side: Side): string => (median(rates(side)) / median(rates('java'))).toFixed(2)
+  const floor = (side: Side): string =>
+    taken[side].length === 0 ? '-' : `${Math.round(median(rates(side)))} /s, ratio ${ratio(side)}`
+  const cells = [
+    title,
+    spread(rates('java'), '/s'),
+    spread(rates('baton'), '/s'),
+    ratio('baton'),
+    floor('node'),
+    floor('c'),
+    median(taken.baton.map(run => run.generatorCores)).toFixed(2),
+  ]
+  return `| ${cells.join(' | ')} |`
+}
