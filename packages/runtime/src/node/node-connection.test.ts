@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto'
 import { createServer, connect, type Server, type Socket } from 'node:net'
 import { once } from 'node:events'
 import { NodeNetwork } from '@baton/runtime/node'
@@ -136,4 +137,40 @@ test('a plain Node client sees close() as a normal end of stream', async () => {
   await once(socket, 'end')
   expect(Buffer.concat(parts).toString()).toBe('bye')
   await listener.close()
+})
+
+test('gathered output is written at once, after the bytes that were queued before it', async () => {
+  let received = ''
+  const [server, port] = await plainServer(socket => {
+    socket.on('data', bytes => (received += bytes))
+  })
+  const link = await new NodeNetwork().connect({ host: '127.0.0.1', port }, TIMEOUT)
+  link.send(Buffer.from('first, '))
+  expect(link.queuedBytes).toBe(7)
+  link.send(Buffer.from('second'), true)
+  expect(link.queuedBytes).toBe(0)
+  await expect.poll(() => received).toBe('first, second')
+  link.destroy()
+  server.close()
+})
+
+test('a reader that pauses after every read gets all bytes in order, and then the end', async () => {
+  const sent = randomBytes(4 * 1024 * 1024)
+  const [server, port] = await plainServer(socket => socket.end(sent))
+  const link = await new NodeNetwork().connect({ host: '127.0.0.1', port }, TIMEOUT)
+  const chunks = []
+  let isPaused = false
+  const closed = new Promise(resolve => (link.onClose = resolve))
+  link.onData = bytes => {
+    chunks.push(isPaused ? Buffer.from('delivered during a pause') : bytes)
+    isPaused = true
+    link.pause()
+    setImmediate(() => {
+      isPaused = false
+      link.resume()
+    })
+  }
+  expect(await closed).toEqual({ kind: 'end' })
+  expect(Buffer.concat(chunks).equals(sent)).toBe(true)
+  server.close()
 })
