@@ -82,12 +82,13 @@ export class Cluster {
     this.nodes = options.nodes
     this.random = this.sim.random.fork('cluster')
     const violation = text => this.sim.fail('a checker', text)
+    const isExcused = id => options.lease && this.#isAway(id)
+    const { network } = this.sim
+    const isCut = (one, other) => network.blocked(network.find(one), network.find(other))
     this.#checkers = [
       new AcknowledgedEditsChecker(violation),
       new AppliedEditsChecker(violation),
-      ...(options.mayLie
-        ? []
-        : [new OneActiveChecker(violation, id => options.lease && this.#isAway(id))]),
+      ...(options.mayLie ? [] : [new OneActiveChecker(violation, isExcused, isCut)]),
       new BreadcrumbChecker(violation, options.lease),
       new JustifiedKillChecker(violation, this),
       new LockOwnerChecker(violation),

@@ -41,10 +41,11 @@ import type { ZkSession } from './zk-session.ts'
  * The breadcrumb is also updated before the first activation after a pause, because operators may
  * have changed roles while no controller ran, and when ZooKeeper may have lost the breadcrumb.
  *
- * Two limits remain. A NameNode that was activated while no controller ran, and is then
- * unreachable, is not fenced. And a controller that missed a pause during a ZooKeeper outage may
- * act when ZooKeeper returns, before another controller has written the pause znode; `baton pause`
- * warns of this. `control/pause-by-hand.test.ts` covers these cases.
+ * Two limits remain. A NameNode that was activated while no controller could write the
+ * breadcrumb, and is then unreachable, is not fenced. And a controller that missed a pause during a
+ * ZooKeeper outage may act when ZooKeeper returns, before another controller has written the pause
+ * znode; `baton pause` warns of this.
+ * `control/pause-by-hand.test.ts` covers these cases.
  */
 type Phase = 'off' | 'readCrumb' | 'ask' | 'writeCrumb'
 
