@@ -1,4 +1,4 @@
-import { cpSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync } from 'node:fs'
+import { cpSync, linkSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createNodeRuntime } from '@baton/runtime/node'
@@ -12,6 +12,13 @@ const CHANGES = {
   'a copy replaces the file': at => {
     cpSync(at('old/edits'), at('old/copy'))
     renameSync(at('old/copy'), at('old/edits'))
+  },
+  'the file is removed, after a hard link had replaced its first name': (at, file) => {
+    linkSync(at('old/edits'), at('old/second'))
+    rmSync(at('old/edits'))
+    renameSync(at('old/second'), at('old/edits'))
+    expect(file.isAtPath()).toBe(true)
+    rmSync(at('old/edits'))
   },
   'a symbolic link in its path is pointed at a copy of the directory': at => {
     cpSync(at('old'), at('new'), { recursive: true })
@@ -29,7 +36,7 @@ test.each(Object.keys(CHANGES))('an open file is no longer at its path after %s'
   const file = await disk.open(at('link/edits'), 'create')
   // The first check examines the file itself, and the second one relies on the first.
   expect([file.isAtPath(), file.isAtPath()]).toEqual([true, true])
-  CHANGES[name](at)
+  CHANGES[name](at, file)
   expect(file.isAtPath()).toBe(false)
   await file.close()
 })

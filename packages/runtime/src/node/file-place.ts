@@ -3,9 +3,9 @@
  *
  * The direct way is to `stat` the path. But once a file's times have been read, Linux 6.13 and
  * later give its next write a new, exact time, and the sync of that write may then have to write
- * the inode too. So the file itself is examined only if its name or its directory has changed.
+ * the inode too. So most checks only confirm that the file's name and its directory are unchanged.
  */
-import { existsSync, readlinkSync, statSync } from 'node:fs'
+import { readlinkSync, statSync } from 'node:fs'
 import type { Stats } from 'node:fs'
 import type { FileHandle } from 'node:fs/promises'
 import { parentDirectory } from '../disk.ts'
@@ -13,21 +13,25 @@ import { parentDirectory } from '../disk.ts'
 type Identity = Pick<Stats, 'dev' | 'ino'>
 
 interface Place {
-  /** The name by which the kernel knows the open file. It changes if the file is moved or removed. */
+  /** The name by which the kernel knows the open file. It changes if the file is moved. */
   readonly name: string
   /** The directory that the path leads to. A new mount or symbolic link can change it. */
   readonly directory: Identity | undefined
 }
 
-const OPEN_FILES = '/proc/self/fd'
-const HAS_OPEN_FILES = existsSync(OPEN_FILES)
+/**
+ * At least one in this many checks uses `stat`. Only that notices a change which this kernel did
+ * not make, such as a rename by another client of an NFS server.
+ */
+const CHECKS_PER_STAT = 100
 
 export class FilePlace {
   readonly #path: string
   readonly #handle: FileHandle
   readonly #file: Identity
-  /** The place at which `stat` first found the file. */
+  /** The place at which `stat` last found the file. */
   #confirmed: Place | undefined
+  #checkCount = 0
 
   constructor(path: string, handle: FileHandle, { dev, ino }: Identity) {
     this.#path = path
@@ -42,25 +46,37 @@ export class FilePlace {
   /** Throws Node's error if the path cannot be examined. */
   isAtPath(): boolean {
     const place = this.#findPlace()
-    const confirmed = this.#confirmed
-    if (place?.name === confirmed?.name && isSame(place?.directory, confirmed?.directory))
-      return true
-    if (!this.isSameFile(statIfThere(this.#path))) return false
-    this.#confirmed ??= place
-    return true
+    const isStatDue = ++this.#checkCount % CHECKS_PER_STAT === 0
+    if (!isStatDue && isSamePlace(place, this.#confirmed)) return true
+    const isThere = this.isSameFile(statIfThere(this.#path))
+    this.#confirmed = isThere ? place : undefined
+    return isThere
   }
 
-  /** Returns undefined if the file is closed, or if the system has no `/proc`. */
   #findPlace(): Place | undefined {
-    const { fd } = this.#handle
-    if (!HAS_OPEN_FILES || fd < 0) return undefined
-    const name = readlinkSync(`${OPEN_FILES}/${fd}`)
-    return { name, directory: statIfThere(parentDirectory(this.#path)) }
+    const name = findName(this.#handle)
+    if (name === undefined) return undefined
+    // The dot makes `stat` fail if this process may no longer enter the directory.
+    return { name, directory: statIfThere(`${parentDirectory(this.#path)}/.`) }
+  }
+}
+
+/** Returns undefined if the file's name was removed, or if the kernel does not tell it. */
+function findName({ fd }: FileHandle): string | undefined {
+  try {
+    const name = readlinkSync(`/proc/self/fd/${fd}`)
+    return name.endsWith(' (deleted)') ? undefined : name
+  } catch {
+    return undefined // `/proc` is missing or forbidden. The caller then uses `stat`.
   }
 }
 
 function statIfThere(path: string): Stats | undefined {
   return statSync(path, { throwIfNoEntry: false })
+}
+
+function isSamePlace(one: Place | undefined, other: Place | undefined): boolean {
+  return one?.name === other?.name && isSame(one?.directory, other?.directory)
 }
 
 function isSame(one: Identity | undefined, other: Identity | undefined): boolean {
