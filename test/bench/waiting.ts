@@ -124,7 +124,9 @@ async function measure(figure: Figure, runs: number): Promise<Record<Side, Run[]
     process.stderr.write(`${figure.title}: measuring ${runs} runs of each\n`)
     const taken: Record<Side, Run[]> = { java: [], baton: [], node: [], c: [] }
     for (let run = 0; run < runs; run++) {
-      for (const [side, load] of loads) taken[side].push(await load.run())
+      // One side's snapshot or garbage collection can reach into the next turn, so alternate the order.
+      const order = run % 2 === 0 ? [...loads] : [...loads].toReversed()
+      for (const [side, load] of order) taken[side].push(await load.run())
     }
     return taken
   } finally {

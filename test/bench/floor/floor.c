@@ -11,7 +11,7 @@
 #include <sys/epoll.h>
 #include <unistd.h>
 
-enum { GET_DATA = 4, CLOSE_SESSION = -11, CALL_ID_OFFSET = 10, SOCKETS_MAX = 1024 };
+enum { GET_DATA = 4, CLOSE_SESSION = -11, CALL_ID_OFFSET = 10, SOCKETS_MAX = 1024, LOG_MEBIBYTES = 64 };
 
 static int events, log_file, leader = -1, followers[2], follower_count;
 static int has_session[SOCKETS_MAX], waiting_client = -1, waiting_xid;
@@ -116,7 +116,11 @@ int main(int count, char **arguments) {
   int is_leader = strcmp(arguments[1], "leader") == 0;
   int is_journal = strcmp(arguments[1], "journal") == 0;
   log_file = checked(open(arguments[2], O_RDWR | O_CREAT | O_DSYNC, 0600), "open");
-  checked(ftruncate(log_file, 64 << 20), "ftruncate");
+  checked(ftruncate(log_file, LOG_MEBIBYTES << 20), "ftruncate");
+  static const char padding[1 << 20];
+  for (int at = 0; is_journal && at < LOG_MEBIBYTES; at++) {
+    checked(write(log_file, padding, sizeof padding), "write");
+  }
   events = checked(epoll_create1(0), "epoll_create1");
   if (count > 4) leader = watch(open_socket(arguments[4], connect));
   int listener = open_socket(arguments[3], bind);

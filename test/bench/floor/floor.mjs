@@ -9,7 +9,7 @@
 //
 // The log is written in the thread pool, because a hung disk must not stop a server. Every client
 // must wait for each answer, and an ensemble takes only one client.
-import { constants, ftruncateSync, openSync, write } from 'node:fs'
+import { constants, ftruncateSync, openSync, write, writeSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
 
 const [role, logPath, port, leaderPort] = process.argv.slice(2)
@@ -17,10 +17,14 @@ const GET_DATA = 4
 const CLOSE_SESSION = -11
 const CALL_ID_OFFSET = 10
 const [REQUEST, PROPOSAL, ACK, COMMIT] = ['R', 'P', 'A', 'C'].map(letter => Buffer.from(letter))
+const LOG_MEBIBYTES = 64
 const RECORD = Buffer.alloc(200, 1)
 
 const log = openSync(logPath, constants.O_RDWR | constants.O_CREAT | constants.O_DSYNC)
-ftruncateSync(log, 64 * 1024 * 1024)
+// A txn log is preallocated as a sparse file, and an edit log with padding.
+const PADDING = Buffer.alloc(role === 'journal' ? 1 << 20 : 0, 0xff)
+ftruncateSync(log, LOG_MEBIBYTES << 20)
+for (let count = 0; count < LOG_MEBIBYTES; count++) writeSync(log, PADDING)
 let logEnd = 0
 
 function append(done) {
@@ -30,6 +34,16 @@ function append(done) {
     if (error) throw error
     done()
   })
+}
+
+/** Takes the bytes of each read before they enter Node's stream, as Baton does. */
+function onRead(socket, run) {
+  socket.push = bytes => {
+    if (bytes === null) socket.destroy()
+    else run(bytes)
+    return true
+  }
+  socket.resume()
 }
 
 /** Returns a reply of `bytes` bytes that has only its length and one more number. */
@@ -43,7 +57,7 @@ function reply(bytes, number, numberAt) {
 /** Serves a client that sends one request at a time. `commit` makes a write durable. */
 function serveClient(socket, commit) {
   let hasSession = false
-  socket.on('data', request => {
+  onRead(socket, request => {
     if (!hasSession) {
       hasSession = true
       return socket.write(reply(41, 30_000, 8))
@@ -58,7 +72,7 @@ function serveClient(socket, commit) {
 
 /** Answers each call of Hadoop RPC with an empty message. */
 function serveWriter(socket) {
-  socket.on('data', input => {
+  onRead(socket, input => {
     // A new connection begins with seven bytes and a frame that has a negative call id.
     let frameAt = input[0] === 'h'.charCodeAt(0) ? 7 : 0
     for (; frameAt < input.length; frameAt += 4 + input.readInt32BE(frameAt)) {
@@ -95,7 +109,7 @@ function lead() {
   }
   listen(socket => {
     const server = followers.push(socket)
-    socket.on('data', packets => {
+    onRead(socket, packets => {
       for (const packet of packets) {
         if (packet === ACK[0]) onLogged(server)
         if (packet !== REQUEST[0]) continue
@@ -109,7 +123,7 @@ function lead() {
 function follow() {
   const leader = connect({ port: Number(leaderPort), host: '127.0.0.1', noDelay: true })
   let onCommit
-  leader.on('data', packets => {
+  onRead(leader, packets => {
     for (const packet of packets) {
       if (packet === PROPOSAL[0]) append(() => leader.write(ACK))
       else onCommit?.()
