@@ -176,7 +176,7 @@ test('JNStorage refuses all operations if it cannot truncate the edits whose syn
   await world.perform(storage, create(1), append(1, 1))
   world.disk.fail({ code: 'EIO', kinds: ['sync'], times: 2 })
   expect(await world.perform(storage, append(2, 1))).toMatchObject({ kind: 'failed' })
-  expect(storage.hasFailed).toContain('Restart this JournalNode once its disk works again')
+  expect(storage.hasFailed).toContain('The JournalNode tries to open it again every second')
   const later = await world.perform(storage, { kind: 'savePromisedEpoch', epoch: 9 })
   expect(later).toEqual({ kind: 'failed', error: 'io', message: storage.hasFailed })
   const { stored } = await world.open()

@@ -257,7 +257,7 @@ export class JNStorage {
 
   #fail(text: string): void {
     const what = `The journal in ${this.directory} is out of use: ${text}`
-    this.#failure = `${what}. Restart this JournalNode once its disk works again`
+    this.#failure = `${what}. Check its disk and its files. The JournalNode tries to open it again every second`
     this.#options.logger.error({ directory: this.directory }, this.#failure)
   }
 
