@@ -1,5 +1,6 @@
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { InvalidArgumentError } from 'commander'
 import { cleanUpAfterUs } from '../harness/clean-up.ts'
 import { program, someOf, wholeNumber } from '../harness/program.ts'
 import { benchApplications } from './applications/applications.ts'
@@ -15,11 +16,16 @@ const benches = program('bench').description(
   'Measures Baton beside the Java programs on this machine, and prints Markdown tables.',
 )
 
+function positiveNumber(text) {
+  if (wholeNumber(text) > 0) return Number(text)
+  throw new InvalidArgumentError('The number must be 1 or more.')
+}
+
 /** Adds a subcommand. `measure` gets the parsed options and returns Markdown tables. */
-function bench(name, figures, measure, runs = 5) {
+function bench(name, figures, measure, runs = 5, parseRuns = positiveNumber) {
   return benches
     .command(name)
-    .option('--runs <count>', 'the number of runs for each kind', wholeNumber, runs)
+    .option('--runs <count>', 'how often each side, Java or Baton, is measured', parseRuns, runs)
     .option('--only <figure,...>', `run only some of: ${figures.join(' ')}`, someOf(figures))
     .action(async options => {
       cleanUpAfterUs()
@@ -28,7 +34,8 @@ function bench(name, figures, measure, runs = 5) {
 }
 
 const CONTROLLERS = ['java', 'baton']
-bench('applications', ROW_NAMES, benchApplications, 3)
+// With `--runs 0`, this benchmark prints the results that it already has.
+bench('applications', ROW_NAMES, benchApplications, 3, wholeNumber)
   .description('what HDFS applications wait when a NameNode or its host fails; needs root')
   .option(
     '--controllers <kind,...>',

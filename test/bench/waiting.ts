@@ -42,7 +42,8 @@ const RUN_MS = 500
 const RUN_CREATES = 30_000
 const WARM_CREATES = 300_000
 const JAVA_FLAGS = ['-Xmx3g']
-const ALL_SIDES: readonly Side[] = ['java', 'baton', 'node', 'c']
+/** The sides start in this order, so a missing C compiler is reported before the first warm-up. */
+const ALL_SIDES: readonly Side[] = ['c', 'node', 'java', 'baton']
 const ONE_WRITE: Shape = { kind: 'write', connections: 1, inFlight: 1 }
 
 const FIGURES: Readonly<Record<string, Figure>> = {
@@ -100,7 +101,7 @@ export async function benchWaiting(options: {
   readonly only: readonly string[]
 }): Promise<string> {
   const rows = [
-    '| load | Java | Baton | ratio | minimal Node program | minimal C program | cores of the load generator |',
+    '| load | Java | Baton | ratio | minimal Node program / Java | minimal C program / Java | cores of the load generator with Baton |',
     '| --- | --- | --- | --- | --- | --- | --- |',
   ]
   for (const name of options.only.length === 0 ? WAITING_FIGURES : options.only) {
@@ -156,8 +157,7 @@ async function start(
 function formatRow(title: string, taken: Record<Side, Run[]>): string {
   const rates = (side: Side): number[] => taken[side].map(run => run.perSecond)
   const ratio = (side: Side): string => (median(rates(side)) / median(rates('java'))).toFixed(2)
-  const floor = (side: Side): string =>
-    taken[side].length === 0 ? '-' : `${Math.round(median(rates(side)))} /s, ratio ${ratio(side)}`
+  const floor = (side: Side): string => (taken[side].length === 0 ? '-' : ratio(side))
   const cells = [
     title,
     spread(rates('java'), '/s'),

@@ -41,6 +41,8 @@ export async function startFloor(
 
 async function compile(directory: string): Promise<string> {
   const program = join(directory, 'floor')
-  await mustRun(['cc', '-O2', '-o', program, join(SOURCES, 'floor.c')])
+  await mustRun(['cc', '-O2', '-o', program, join(SOURCES, 'floor.c')]).catch(cause => {
+    throw new Error('cc could not compile floor.c. Install a C compiler, such as gcc.', { cause })
+  })
   return program
 }
