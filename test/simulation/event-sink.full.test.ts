@@ -10,6 +10,9 @@ import { World } from '../../packages/zkfc/test/support/world.ts'
  * Recording events must never delay a failover. The active NameNode is killed, the other one takes
  * over, and both controllers stop. Whatever the state of the Redis sink or of the event file's
  * disk, every other process must do the same things at the same simulated times.
+ *
+ * The second controller has no successor when it stops, so it keeps the role and stores its session.
+ * That stop needs the disk, so tests that affect the disk compare only the part before it.
  */
 const QUEUE_LENGTH_MAX = 8
 const CLOSE_TIMEOUT_MS = 1_000
@@ -69,18 +72,19 @@ async function runStory(tell, { harm = _disk => {}, entries = [], run } = {}) {
   world.nameNodes.get('nn1').process.kill()
   await sim.runUntil(() => world.isActive('nn2'))
   await sim.runFor(5_000)
+  const beforeStop = { turns: [...turns], events: [...world.events] }
   for (const id of ['nn1', 'nn2']) void world.zkfc(id).stop('handOver')
   await sim.runFor(10_000)
-  return { turns, events: world.events, closingMs }
+  return { turns, events: world.events, beforeStop, closingMs }
 }
 
 const without = await runStory(NO_SINK)
 
-function expectSame({ turns, events }) {
-  const at = without.turns.findIndex((turn, index) => turns[index] !== turn)
-  expect(turns.slice(at, at + 3)).toEqual(without.turns.slice(at, at + 3))
-  expect(turns.length).toBe(without.turns.length)
-  expect(events).toEqual(without.events)
+function expectSame({ turns, events }, expected = without) {
+  const at = expected.turns.findIndex((turn, index) => turns[index] !== turn)
+  expect(turns.slice(at, at + 3)).toEqual(expected.turns.slice(at, at + 3))
+  expect(turns.length).toBe(expected.turns.length)
+  expect(events).toEqual(expected.events)
 }
 
 test.each([
@@ -138,11 +142,7 @@ test.each([
   ['hangs', disk => disk.setLatency({ minMs: 1e6, maxMs: 1e6, syncMinMs: 1e6, syncMaxMs: 1e6 })],
 ])('an event file whose disk %s does not change the timing of a failover', async (_name, harm) => {
   const story = await runStory(NO_SINK, { harm })
-  // `controllerStopped` comes after the release of the state file's lock, which is on the same
-  // disk.
-  const told = events => events.filter(({ kind }) => kind !== 'controllerStopped')
-  expect(told(story.events)).toEqual(told(without.events))
-  expectSame({ ...story, events: without.events })
+  expectSame(story.beforeStop, without.beforeStop)
 })
 
 const ENDED = { exitCode: 0, stdout: '', stderr: '', timedOut: false }
@@ -173,14 +173,11 @@ test.each([
         return answer
       },
     })
-    // Events contain the text of the fencing method, which names a different program here. The events
-    // of rehearsals go to the disk of the state file, so they may delay `controllerStopped`.
-    const told = events =>
-      events
-        .filter(({ kind }) => kind !== 'fencingRehearsed' && kind !== 'controllerStopped')
-        .map(event => JSON.parse(JSON.stringify(event).replaceAll('shell(/fence)', 'shell(fence)')))
-    expectSame({ turns: story.turns, events: without.events })
-    expect(told(story.events)).toEqual(told(without.events))
+    // Events contain the text of the fencing method, which names a different program here.
+    const events = story.beforeStop.events
+      .filter(({ kind }) => kind !== 'fencingRehearsed')
+      .map(event => JSON.parse(JSON.stringify(event).replaceAll('shell(/fence)', 'shell(fence)')))
+    expectSame({ turns: story.beforeStop.turns, events }, without.beforeStop)
     expect(runs.filter(({ isFence }) => isFence)).toHaveLength(1)
     expect(runs.filter(({ isRehearsal }) => isRehearsal).length).toBeGreaterThan(
       name === 'hangs' ? 1 : 5,
