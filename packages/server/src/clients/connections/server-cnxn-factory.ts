@@ -182,7 +182,8 @@ export class ServerCnxnFactory {
     const dirty = this.#dirty
     if (dirty.length === 0) return
     this.#dirty = []
-    for (const cnxn of dirty) cnxn.flush()
+    // Writes to several sockets wait for the next tick, so that the next sync of the log starts first.
+    for (const cnxn of dirty) cnxn.flush(dirty.length === 1)
   }
 
   /**
