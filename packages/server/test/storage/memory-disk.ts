@@ -6,7 +6,7 @@ export class MemoryDisk implements Disk {
   readonly files = new Map<string, Buffer>()
   syncCount = 0
   /** Called before each operation. It may throw to inject an error. */
-  onOperation: (kind: string, path: string) => void = () => {}
+  onOperation: (kind: string, path: string, end?: number) => void = () => {}
 
   copy(): MemoryDisk {
     const copy = new MemoryDisk()
@@ -103,7 +103,7 @@ class MemoryFile implements DiskFile {
   }
 
   async write(at: number, bytes: Uint8Array): Promise<void> {
-    this.#disk.onOperation('write', this.path)
+    this.#disk.onOperation('write', this.path, at + bytes.length)
     this.#resize(Math.max(this.#disk.get(this.path).length, at + bytes.length))
     this.#disk.get(this.path).set(bytes, at)
   }

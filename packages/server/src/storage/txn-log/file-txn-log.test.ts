@@ -97,6 +97,20 @@ describe('files', () => {
     expect(disk.get(LOG).at(-1)).toBe(0x42)
   })
 
+  test('single txns go into space that was written before, and the zeros for that do not enlarge the file', async () => {
+    const disk = new MemoryDisk()
+    const { store } = await open(disk, { preAllocBytes: 50_000 })
+    const maker = new TxnMaker()
+    for (let i = 0; i < 40; i++) maker.create(`/small${i}`, Buffer.alloc(1000, 1))
+    const growingEnds = [0]
+    disk.onOperation = (kind, path, end) => {
+      if (kind === 'write' && path === LOG && end > growingEnds.at(-1)) growingEnds.push(end)
+    }
+    for (const made of maker.made) await log(store, [made])
+    expect(growingEnds).toEqual([0, 16, 16 + 32 * 1024, 16 + 50_000])
+    expect(dump((await open(disk)).tree)).toBe(dump(maker.tree))
+  })
+
   test('closing the log releases the preallocated space', async () => {
     const disk = new MemoryDisk()
     const { store } = await open(disk, { preAllocBytes: 8192 })

@@ -47,6 +47,10 @@ export const GROUP_SPAN_BYTES_MAX = GROUP_BYTES_MAX + LOG_HEADER_BYTES
  * as in ZooKeeper.
  */
 const PREALLOCATE_AHEAD_BYTES = 4096
+/** Larger groups are not padded with zeros, because they fill the padding after a few syncs. */
+const SMALL_GROUP_BYTES_MAX = 2048
+/** The size of a small group together with its padding. */
+const PADDED_GROUP_BYTES = 32 * 1024
 /**
  * The size of an arena, the buffer into which txns are encoded. A new one is started when less than
  * `ARENA_REST_BYTES` remain. An arena grows only for a txn that does not fit.
@@ -120,6 +124,8 @@ export class FileTxnLog {
   #isInDoubt = false
   #fileSize = 0
   #position = 0
+  /** The offset up to which the open file has been written, with records or with zeros. */
+  #writtenEnd = 0
   /** The size that the current file will have once the groups in memory are written. */
   #plannedBytes = 0
   /**
@@ -335,7 +341,9 @@ export class FileTxnLog {
     const from = this.#position
     if (this.#needsMoreSpace(from + bytes.length))
       await this.#preallocate(file, from + bytes.length)
-    await file.writeDurably(from, bytes)
+    const padded = this.#padWithZeros(from, bytes)
+    await file.writeDurably(from, padded)
+    this.#writtenEnd = Math.max(this.#writtenEnd, from + padded.length)
     // For a new file, also sync the directory, so that the file's name is durable too.
     if (fresh) {
       await this.#disk.syncDirectory(this.#directory)
@@ -371,7 +379,19 @@ export class FileTxnLog {
     this.#file = file
     this.#fileZxid = firstZxid
     this.#position = LOG_HEADER_BYTES
+    this.#writtenEnd = LOG_HEADER_BYTES
     this.#fileSize = LOG_HEADER_BYTES
+  }
+
+  /**
+   * Appends zeros to a small group that reaches into unwritten space. The preallocated space is a
+   * hole, so the first sync in each of its blocks must also record that block's allocation. The
+   * zeros make one sync do that for many blocks. They never make the file longer.
+   */
+  #padWithZeros(from: number, bytes: Buffer): Buffer {
+    if (bytes.length > SMALL_GROUP_BYTES_MAX || from + bytes.length <= this.#writtenEnd) return bytes
+    const length = Math.min(PADDED_GROUP_BYTES, this.#fileSize - from)
+    return length > bytes.length ? Buffer.concat([bytes], length) : bytes
   }
 
   #needsMoreSpace(end: number): boolean {
