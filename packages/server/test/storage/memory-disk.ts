@@ -5,7 +5,7 @@ import type { Disk, DiskFile, DiskLock, OpenMode } from '@baton/runtime'
 export class MemoryDisk implements Disk {
   readonly files = new Map<string, Buffer>()
   syncCount = 0
-  /** Called before each operation. It may throw to inject an error. */
+  /** Called before each operation, with the end offset of a write. It may throw to inject an error. */
   onOperation: (kind: string, path: string, end?: number) => void = () => {}
 
   copy(): MemoryDisk {

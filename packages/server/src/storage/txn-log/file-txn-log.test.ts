@@ -2,6 +2,7 @@ import { OpCode } from '@baton/jute'
 import { DiskError } from '@baton/runtime'
 import { describe, expect, test } from 'vitest'
 import { adler32, ADLER32_START } from '../files/adler32.ts'
+import { FullDisk } from '../files/full-disk.ts'
 import { writeSnapshot } from '../snapshots/file-snap.ts'
 import { PersistenceError } from '../files/persistence-error.ts'
 import { DataTree } from '../../core/tree/data-tree.ts'
@@ -109,6 +110,22 @@ describe('files', () => {
     for (const made of maker.made) await log(store, [made])
     expect(growingEnds).toEqual([0, 16, 16 + 32 * 1024, 16 + 50_000])
     expect(dump((await open(disk)).tree)).toBe(dump(maker.tree))
+  })
+
+  test('a preallocation that finds the disk full is repeated when there is space again', async () => {
+    const disk = new MemoryDisk()
+    const clock = { now: () => 0, after: (_, run) => (setImmediate(run), () => {}) }
+    const fullDisk = new FullDisk({ clock, logger: new RecordingLogger() })
+    const { store } = await open(disk, { preAllocBytes: 100_000, fullDisk })
+    const maker = new TxnMaker()
+    fill(maker, 1)
+    disk.onOperation = kind => {
+      if (kind !== 'truncate') return
+      disk.onOperation = () => {}
+      throw new DiskError('ENOSPC', LOG)
+    }
+    await log(store, maker.made)
+    expect(disk.get(LOG).length).toBe(16 + 100_000)
   })
 
   test('closing the log releases the preallocated space', async () => {

@@ -47,9 +47,9 @@ export const GROUP_SPAN_BYTES_MAX = GROUP_BYTES_MAX + LOG_HEADER_BYTES
  * as in ZooKeeper.
  */
 const PREALLOCATE_AHEAD_BYTES = 4096
-/** Larger groups are not padded with zeros, because they fill the padding after a few syncs. */
+/** Only groups up to this size get zeros. Larger ones would use them up within a few syncs. */
 const SMALL_GROUP_BYTES_MAX = 2048
-/** The size of a small group together with its padding. */
+/** The maximum size of a small group together with its zeros. */
 const PADDED_GROUP_BYTES = 32 * 1024
 /**
  * The size of an arena, the buffer into which txns are encoded. A new one is started when less than
@@ -384,12 +384,13 @@ export class FileTxnLog {
   }
 
   /**
-   * Appends zeros to a small group that reaches into unwritten space. The preallocated space is a
-   * hole, so the first sync in each of its blocks must also record that block's allocation. The
-   * zeros make one sync do that for many blocks. They never make the file longer.
+   * Appends zeros to a small group that reaches into unwritten space. The file system gives the
+   * preallocated space a disk block only when it is first written, and a sync must then record that
+   * too. The zeros make one sync do this for many blocks. They never make the file longer.
    */
   #padWithZeros(from: number, bytes: Buffer): Buffer {
-    if (bytes.length > SMALL_GROUP_BYTES_MAX || from + bytes.length <= this.#writtenEnd) return bytes
+    if (bytes.length > SMALL_GROUP_BYTES_MAX || from + bytes.length <= this.#writtenEnd)
+      return bytes
     const length = Math.min(PADDED_GROUP_BYTES, this.#fileSize - from)
     return length > bytes.length ? Buffer.concat([bytes], length) : bytes
   }
@@ -399,8 +400,11 @@ export class FileTxnLog {
   }
 
   async #preallocate(file: DiskFile, end: number): Promise<void> {
-    while (this.#needsMoreSpace(end)) this.#fileSize += this.#options.preAllocBytes
-    await file.truncate(this.#fileSize)
+    const step = this.#options.preAllocBytes
+    const stepCount = Math.floor((end + PREALLOCATE_AHEAD_BYTES - this.#fileSize) / step) + 1
+    const size = this.#fileSize + stepCount * step
+    await file.truncate(size)
+    this.#fileSize = size
   }
 
   /**
