@@ -66,7 +66,8 @@ export interface DiskFile {
   /**
    * Returns true if this open file is still at its path, and false if it was removed, moved or
    * replaced. The method can be synchronous because it does not wait for the disk: the kernel
-   * caches the directory entries of an open file.
+   * caches the directory entries of an open file. Some rare changes, such as a rename by another
+   * NFS client, are noticed only within 100 calls.
    */
   isAtPath(): boolean
   truncate(size: number): Promise<void>

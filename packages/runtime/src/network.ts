@@ -55,9 +55,9 @@ export interface Connection {
    * connection has closed are dropped.
    *
    * By default the bytes wait until the current callback has ended, so that several sends share one
-   * system call. A caller that has already gathered its output sets `isGathered` to avoid that wait.
+   * system call. With `isUrgent` they are written at once.
    */
-  send(bytes: Uint8Array, isGathered?: boolean): boolean
+  send(bytes: Uint8Array, isUrgent?: boolean): boolean
   /**
    * The number of bytes that were passed to `send` and that have not been handed to the operating
    * system yet.

@@ -139,7 +139,7 @@ test('a plain Node client sees close() as a normal end of stream', async () => {
   await listener.close()
 })
 
-test('gathered output is written at once, after the bytes that were queued before it', async () => {
+test('urgent output is written at once, after the bytes that were queued before it', async () => {
   let received = ''
   const [server, port] = await plainServer(socket => {
     socket.on('data', bytes => (received += bytes))

@@ -1,9 +1,10 @@
 /**
  * Implements `Connection` on a Node socket.
  *
- * All sends of one event loop turn are combined into one write, so a hundred replies cost one
- * system call. Reading starts when `onData` is set, so no data is lost after the accept. After a
- * local close the socket lingers: it sends the queued bytes and FIN, and discards further input.
+ * The sends of one callback are combined into one write unless they are urgent, so a hundred replies
+ * cost one system call. Reading starts when `onData` is set, so no data is lost after the accept.
+ *
+ * After a local close the socket lingers: it sends the queued bytes and FIN, and discards input.
  * Closing a socket with unread input would make the kernel send RST, and the peer could lose our
  * last bytes.
  */
@@ -89,7 +90,7 @@ export class NodeConnection implements Connection {
     return this.#pendingBytes + this.#socket.writableLength
   }
 
-  send(bytes: Uint8Array, isGathered = false): boolean {
+  send(bytes: Uint8Array, isUrgent = false): boolean {
     if (this.#closed) return false
     this.#pending.push(bytes)
     this.#pendingBytes += bytes.length
@@ -98,7 +99,7 @@ export class NodeConnection implements Connection {
     if (!hasRoom) this.#drainDue = true
     if (queuedBytes > SEND_QUEUE_BYTES_MAX) {
       this.#abort({ kind: 'reset', reason: SEND_QUEUE_REASON })
-    } else if (isGathered) {
+    } else if (isUrgent) {
       this.flush()
     } else if (!this.#flushDue) {
       this.#flushDue = true
@@ -127,7 +128,7 @@ export class NodeConnection implements Connection {
     this.#abort(local(reason))
   }
 
-  /** Writes to the socket all bytes that `send` has queued during this event loop iteration. */
+  /** Writes to the socket all bytes that `send` has queued. */
   flush(): void {
     this.#flushDue = false
     const chunks = this.#pending

@@ -452,8 +452,8 @@ export class ServerCnxn implements ClientCnxn {
     return skipAcl || permits(acl, Perms.read, this.ids, aclSchemes)
   }
 
-  /** Passes the buffered output to the socket, which writes it at once if `isGathered` is true. */
-  flush(isGathered = false): void {
+  /** Passes the buffered output to the socket, which writes it at once if `isUrgent` is true. */
+  flush(isUrgent = false): void {
     const output = this.#output
     if (output === undefined) return
     if (this.#held && this.#phase !== 'closed') return this.#holdOutput(output.offset)
@@ -463,7 +463,7 @@ export class ServerCnxn implements ClientCnxn {
       OUTPUT_GATHER_BYTES_MAX,
       Math.max(OUTPUT_BYTES_MIN, output.offset),
     )
-    const isTaken = this.#connection.send(output.finish(), isGathered)
+    const isTaken = this.#connection.send(output.finish(), isUrgent)
     this.#host.onSent(this)
     if (isTaken) {
       this.#eventBytes = 0
