@@ -324,7 +324,7 @@ const DESCRIPTIONS: { readonly [K in EventKind]: (event: EventOf<K>) => string }
   healthConnectionEnded: e => `the health connection ${CONNECTION_WORDS[e.how]}`,
   processEvidence: e =>
     EVIDENCE_WORDS[e.verdict] + (e.pid === undefined ? '' : ` (process ${e.pid})`),
-  silenceJudged: describeSilence,
+  silenceJudged: e => describeSilence(e),
   silenceEnded: e => `the NameNode responds again after ${seconds(e.silentMs)}`,
   stateMismatch: e =>
     `the NameNode reports ${e.reported}, expected ${e.expected} (${e.consecutiveCount} in a row)`,
@@ -441,7 +441,8 @@ const SILENCE_WORDS: Readonly<Record<Silence['verdict'], (silence: Silence) => s
   stopped: e => hangs(HANG_PROOFS.stopped, e),
   disk: e => hangs(HANG_PROOFS.disk, e),
   deadlock: e => hangs(`${HANG_PROOFS.deadlock} (${e.threads.join(', ')})`, e),
-  busy: e => `It keeps its role because it is busy: it used ${seconds(e.cpuMs)} of processor time`,
+  busy: e =>
+    `It keeps its role because it is busy: it uses ${Math.round((100 * e.cpuMs) / e.silentMs)} % of a processor`,
   idle: () => 'There is no proof that it hangs, and no sign that it is busy',
   unknown: () => 'The controller cannot inspect its process',
 }
@@ -455,9 +456,12 @@ const OUTSTANDING_WORDS = {
 const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`
 
 /** Describes the verdict on a NameNode that does not answer, and the reason for it. */
-export function describeSilence(silence: Silence): string {
-  const { of, silentMs, pid, verdict } = silence
-  const who = `the NameNode (process ${pid}) ${OUTSTANDING_WORDS[of]} for ${seconds(silentMs)}`
+export function describeSilence(
+  silence: Silence,
+  period = `for ${seconds(silence.silentMs)}`,
+): string {
+  const { of, pid, verdict } = silence
+  const who = `the NameNode (process ${pid}) ${OUTSTANDING_WORDS[of]} ${period}`
   return `${who}. ${SILENCE_WORDS[verdict](silence)}`
 }
 

@@ -106,8 +106,8 @@ export type HealthInput =
       readonly text: string
     }
 
-/** Inputs for the detection of a hung NameNode. */
-export type HangInput =
+/** Inputs that show whether the NameNode works or hangs. */
+export type ProgressInput =
   /**
    * The NameNode has answered a request that needs its namespace lock. Any answer, even an error,
    * shows that the lock is not stuck.
@@ -118,6 +118,12 @@ export type HangInput =
       readonly kind: 'processSampled'
       readonly id: number
       readonly sample?: Omit<NameNodeSample, 'atMs'>
+    }
+  /** A sample from the web port. `sample` is undefined if the port did not answer. */
+  | {
+      readonly kind: 'progressSampled'
+      readonly id: number
+      readonly sample: ProgressSample | undefined
     }
 
 /** The result of a call to a NameNode or to another controller. */
@@ -134,13 +140,6 @@ export interface ProgressSample {
   readonly fileCount: number
   /** Processor time since the process started. */
   readonly cpuMs: number
-}
-
-export interface ProgressSampled {
-  readonly kind: 'progressSampled'
-  readonly id: number
-  /** Undefined if the web port did not answer. */
-  readonly sample: ProgressSample | undefined
 }
 
 export interface SessionChanged {
@@ -209,11 +208,10 @@ export type InputBody =
   | { readonly kind: 'begin'; readonly appData: Uint8Array }
   | { readonly kind: 'stop'; readonly mode: 'keep' | 'handOver' }
   | HealthInput
-  | HangInput
+  | ProgressInput
   | ZooKeeperInput
   | Called
   | Fenced
-  | ProgressSampled
   | { readonly kind: 'processRecorded'; readonly id: number; readonly identity?: ProcessIdentity }
   | {
       readonly kind: 'evidence'

@@ -46,8 +46,8 @@ export const ZKFC_KEYS = {
       /** An active NameNode that is proven to hang for this long is killed. 0 disables that. */
       hungLimitMs: row('baton.zkfc.hung-namenode.limit.ms', ms(), 12_000),
       /**
-       * How long a NameNode whose process is busy may go without answering. With 0, only the health
-       * timeout applies.
+       * How long a NameNode that writes edits may leave a health call unanswered. With 0, only the
+       * health timeout applies.
        */
       busyLimitMs: row('baton.zkfc.busy-namenode.limit.ms', ms(), 300_000),
       /**

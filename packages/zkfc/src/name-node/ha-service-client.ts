@@ -7,7 +7,7 @@ import {
 } from '@baton/hadoop'
 import type { IpcClient, IpcConnection, ServiceStatus } from '@baton/hadoop'
 import type { Address, CloseCause, Network } from '@baton/runtime'
-import type { Called, CallOutcome, HangInput, HealthInput } from '../core/inputs-and-effects.ts'
+import type { Called, CallOutcome, ProgressInput, HealthInput } from '../core/inputs-and-effects.ts'
 
 const HEALTH_CHECK_FAILED = 'org.apache.hadoop.ha.HealthCheckFailedException'
 
@@ -22,7 +22,7 @@ export class HaServiceClient {
   readonly #ipc: IpcClient
   readonly #address: Address
   readonly #healthAddress: Address
-  readonly #step: (input: HealthInput | HangInput | Called) => void
+  readonly #step: (input: HealthInput | ProgressInput | Called) => void
   #health: IpcConnection | undefined
   #connecting: AbortController | undefined
   #active: IpcConnection | undefined
@@ -31,7 +31,7 @@ export class HaServiceClient {
   constructor(
     ipc: IpcClient,
     addresses: { readonly address: Address; readonly healthAddress: Address },
-    step: (input: HealthInput | HangInput | Called) => void,
+    step: (input: HealthInput | ProgressInput | Called) => void,
   ) {
     this.#ipc = ipc
     this.#address = addresses.address

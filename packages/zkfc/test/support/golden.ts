@@ -321,7 +321,7 @@ const INPUTS: Readonly<Record<string, (core: ZkFailoverController, args: Args) =
   }),
   sampled: (core, args) => ({
     kind: 'progressSampled',
-    id: id(args, core.nameNode.watch.state.transition?.sampleId ?? 0),
+    id: id(args, core.health.watch.state.transition?.request.id ?? 0),
     sample: {
       txid: Number(option(args, 'txid') ?? 1),
       fileCount: Number(option(args, 'files') ?? 1),

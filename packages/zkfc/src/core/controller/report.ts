@@ -2,12 +2,13 @@ import type { Identity } from '@baton/hadoop'
 import { formatAddress, type Address } from '@baton/runtime'
 import type { Pause } from '../pause-requests.ts'
 import { toPause } from '../election/pauses.ts'
-import type { TransitionProgress } from '../name-node/transition-watch.ts'
+import type { TransitionProgress } from '../name-node/progress-watch.ts'
 import type { ZkFailoverController } from './zk-failover-controller.ts'
 import { describeSilence, HANG_PROOFS } from '../events.ts'
 import type {
   BreadcrumbReader,
   ControllerEvent,
+  EventDetails,
   EventListener,
   EventOf,
   FailoverStep,
@@ -30,7 +31,15 @@ export interface ControllerReport {
   readonly namenodeId: string
   readonly atMs: number
   readonly startedAtMs: number
-  readonly health: { readonly state: HealthState; readonly cause: string }
+  readonly health: {
+    readonly state: HealthState
+    readonly cause: string
+    /**
+     * How much longer the controller waits at most for an overdue answer, unless the NameNode writes
+     * edits. Null if no answer is overdue. Older releases lack the field.
+     */
+    readonly leftMs?: number | null
+  }
   /** The state that the NameNode last reported, and the state that the controller expects. */
   readonly nameNode: { readonly reported: string; readonly expected: string }
   /** The time at which the NameNode last reported active. Null if it never did. */
@@ -217,6 +226,7 @@ export class Reporter {
     const { nameserviceId, namenodeId } = this.#identity
     const { health, nameNode, election, session } = core
     const { role, task, sharedBreadcrumb: breadcrumb } = election
+    const now = this.#sources.now()
     const finding = this.#view && explainRole(this.#view)
     const why = finding ?? { since: this.#startedAtMs, reason: 'its controller starts' }
     return {
@@ -224,7 +234,11 @@ export class Reporter {
       namenodeId,
       atMs: wallTime(),
       startedAtMs: this.#startedAtMs,
-      health: { state: health.health, cause: this.#view?.health?.cause ?? '' },
+      health: {
+        state: health.health,
+        cause: this.#view?.health?.cause ?? '',
+        leftMs: health.leftMsAt(now),
+      },
       nameNode: { reported: nameNode.reported, expected: nameNode.expected },
       activeAtMs: this.#sources.activeAtMs() ?? null,
       role,
@@ -241,8 +255,8 @@ export class Reporter {
       retryAtMs: WAITS.has(task) ? (this.#view?.failure?.nextTryAt ?? null) : null,
       failure: reportFailure(this.#view),
       fencing: reportFencing(this.#view),
-      silence: reportSilence(this.#view),
-      transition: nameNode.progressAt(this.#sources.now()),
+      silence: reportSilence(health.watch.silenceAt(now), wallTime()),
+      transition: health.watch.transitionAt(now),
       places: this.#sources.targets.map(({ ref, address, zkfcAddress }) => ({
         namenodeId: ref.namenodeId,
         address: formatAddress(address),
@@ -289,11 +303,14 @@ function reportFencing(view: ControllerView | undefined): FencingReport | null {
   return { namenodeId, sinceMs }
 }
 
-function reportSilence(view: ControllerView | undefined): SilenceReport | null {
-  if (view?.silence === undefined) return null
-  const { at, silentMs, pid, verdict } = view.silence
+function reportSilence(
+  silence: EventDetails['silenceJudged'] | null,
+  atMs: number,
+): SilenceReport | null {
+  if (silence === null) return null
+  const { silentMs, pid, verdict } = silence
   const isProven = Object.hasOwn(HANG_PROOFS, verdict)
-  return { sinceMs: at - silentMs, text: describeSilence(view.silence), pid, isProven }
+  return { sinceMs: atMs - silentMs, text: describeSilence(silence), pid, isProven }
 }
 
 function reportLastFailover(event: EventOf<'failoverEnded'>): LastFailover {

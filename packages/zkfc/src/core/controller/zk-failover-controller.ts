@@ -7,9 +7,8 @@ import { ZkSession } from '../election/zk-session.ts'
 import { describePause } from '../events.ts'
 import type { Called, Effect, Input, InputBody, ServiceRequest } from '../inputs-and-effects.ts'
 import { ActiveProcess } from '../name-node/active-process.ts'
-import type { HangFacts } from '../name-node/hang-watch.ts'
 import { HealthMonitor } from '../name-node/health-monitor.ts'
-import type { HealthNews } from '../name-node/health-monitor.ts'
+import type { HangFacts, HealthNews } from '../name-node/health-monitor.ts'
 import { LocalNameNode } from '../name-node/local-name-node.ts'
 import type { EndedCall } from '../name-node/local-name-node.ts'
 import type { FailoverSettings } from '../settings.ts'
@@ -68,7 +67,6 @@ export class ZkFailoverController implements Core<Input, Effect> {
     return Math.min(
       this.process.deadline,
       this.health.deadline(this.#hangFacts),
-      this.nameNode.deadline,
       this.pauses.deadline,
       this.election.deadline,
       this.#candidacy.deadline,
@@ -131,11 +129,10 @@ export class ZkFailoverController implements Core<Input, Effect> {
       case 'healthCallFailed':
       case 'namespaceAnswered':
       case 'processSampled':
+      case 'progressSampled':
         return this.#onHealthNews(this.health.step(input, this.#hangFacts))
       case 'called':
         return this.#onCalled(input)
-      case 'progressSampled':
-        return this.nameNode.onProgressSampled(input)
       case 'processRecorded':
         return this.process.onRecorded(input)
       case 'evidence':

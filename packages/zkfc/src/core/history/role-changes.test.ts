@@ -378,8 +378,8 @@ const CASES = [
     ],
     [FIRST],
     [
-      'nn1: the NameNode (process 42) has not answered for 12.0 s. It keeps its role because it ' +
-        'is busy: it used 11.5 s of processor time',
+      'nn1: the NameNode (process 42) has not answered since 00:01:18 UTC. It keeps its role because it ' +
+        'is busy: it uses 96 % of a processor',
       'nn2: the controller of nn1 holds the lock. This controller takes over once the lock is free',
     ],
   ],

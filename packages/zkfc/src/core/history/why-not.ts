@@ -105,10 +105,11 @@ const ROWS: readonly Row[] = [
           advice: '`systemctl status baton-zkfc` on its host',
         }
   },
-  ({ silence }) =>
-    silence === undefined
-      ? undefined
-      : { since: silence.at - silence.silentMs, reason: describeSilence(silence) },
+  ({ silence }) => {
+    if (silence === undefined) return undefined
+    const since = silence.at - silence.silentMs
+    return { since, reason: describeSilence(silence, `since ${timeOfDay(since)}`) }
+  },
   ({ role, roleAt }) => (role === 'active' ? { since: roleAt, reason: 'it is active' } : undefined),
   ({ cededUntil, roleAt }) =>
     cededUntil === undefined

@@ -1,11 +1,11 @@
 import { unreachable } from '@baton/runtime'
 import type { ServiceState } from '@baton/hadoop'
 import type { HealthState } from '../events.ts'
-import { HangWatch } from './hang-watch.ts'
 import type { ActiveProcess } from './active-process.ts'
-import type { Hang, HangFacts } from './hang-watch.ts'
+import { ProgressWatch } from './progress-watch.ts'
+import type { Hang } from './progress-watch.ts'
 import type { TransitionListener } from './local-name-node.ts'
-import type { HangInput, HealthInput, ProcessIdentity } from '../inputs-and-effects.ts'
+import type { HealthInput, ProcessIdentity, ProgressInput } from '../inputs-and-effects.ts'
 import type { FailoverSettings } from '../settings.ts'
 import type { StepContext } from '../step-context.ts'
 
@@ -26,8 +26,7 @@ import type { StepContext } from '../step-context.ts'
  * - it refuses a connection, or answers a call with any other error;
  * - it closes new connections without an answer. A dying listener does that shortly before it
  *   refuses connections, so the monitor first retries for 200 ms;
- * - it is silent for the health timeout. While its process is seen working, the timeout restarts,
- *   up to the busy limit;
+ * - it is silent for the health timeout, which `ProgressWatch` extends for a NameNode that works;
  * - its process is proven to hang. The controller then kills the process.
  *
  * A failed login leaves the verdict unchanged: the NameNode is running, and a missing ticket is no
@@ -70,11 +69,6 @@ interface HealthMonitorState {
   /** The kind of the last reported connection failure. A repetition is not reported again. */
   reportedFailure: string
   /**
-   * Until this time, missing answers do not count against the NameNode, because it is busy with a
-   * state transition that this controller requested.
-   */
-  suspendedUntilMs: number
-  /**
    * True if this controller has frozen the NameNode with SIGSTOP, so that no answer is expected.
    */
   isFrozen: boolean
@@ -94,6 +88,13 @@ export type HealthNews =
   /** The NameNode has reported its HA state. */
   | { readonly kind: 'status'; readonly state: ServiceState }
   | { readonly kind: 'changed'; readonly health: Verdict; readonly cause: HealthCause }
+
+/** What the monitor needs to know about the election. */
+export interface HangFacts {
+  /** True if our NameNode holds the active role, and a failover could follow a kill at once. */
+  readonly canFailOver: boolean
+  readonly isPaused: boolean
+}
 
 type Verdict = 'healthy' | 'unhealthy' | 'notResponding'
 
@@ -135,10 +136,9 @@ export class HealthMonitor implements TransitionListener {
     retryAtOnceUntilMs: -Infinity,
     graceMs: 0,
     reportedFailure: '',
-    suspendedUntilMs: -Infinity,
     isFrozen: false,
   }
-  private readonly watch: HangWatch
+  readonly watch: ProgressWatch
   readonly #settings: FailoverSettings
   readonly #context: StepContext
   readonly #process: WatchedProcess
@@ -147,11 +147,10 @@ export class HealthMonitor implements TransitionListener {
     this.#settings = settings
     this.#context = context
     this.#process = process
-    this.watch = new HangWatch(settings, context)
+    this.watch = new ProgressWatch(settings, context)
   }
 
   deadline(facts: HangFacts): number {
-    if (this.state.phase === 'off') return Infinity
     return Math.min(this.state.dueMs, this.watch.deadline(this.#target(facts)))
   }
 
@@ -168,14 +167,29 @@ export class HealthMonitor implements TransitionListener {
     return this.state.health === 'healthy'
   }
 
+  /**
+   * How much longer the monitor waits at most for an overdue answer, unless the NameNode writes
+   * edits. Null if no answer is overdue.
+   */
+  leftMsAt(now: number): number | null {
+    const { phase, health, isFrozen, silentSinceMs } = this.state
+    const isOverdue = now - silentSinceMs > 2 * this.#settings.checkIntervalMs
+    if (phase === 'off' || health === 'notResponding' || isFrozen || !isOverdue) return null
+    return Math.max(0, Math.round(this.watch.silenceLimitAtMs(silentSinceMs, true) - now))
+  }
+
   begin(): void {
     this.state.silentSinceMs = this.#context.now
     this.#connect()
   }
 
-  step(input: HealthInput | HangInput, facts: HangFacts): HealthNews | undefined {
+  step(input: HealthInput | ProgressInput, facts: HangFacts): HealthNews | undefined {
     const s = this.state
-    if (input.kind === 'namespaceAnswered' || input.kind === 'processSampled') {
+    if (
+      input.kind === 'namespaceAnswered' ||
+      input.kind === 'processSampled' ||
+      input.kind === 'progressSampled'
+    ) {
       const hang = this.watch.step(input, this.#target(facts), facts.isPaused)
       return hang && this.#onHung(hang)
     }
@@ -209,9 +223,8 @@ export class HealthMonitor implements TransitionListener {
 
   onTick(facts: HangFacts): HealthNews | undefined {
     const s = this.state
-    if (s.phase === 'off') return undefined
     this.watch.onTick(this.#target(facts))
-    if (this.#context.now < s.dueMs) return undefined
+    if (s.phase === 'off' || this.#context.now < s.dueMs) return undefined
     switch (s.phase) {
       case 'pausing':
         return this.#ask('status')
@@ -326,12 +339,10 @@ export class HealthMonitor implements TransitionListener {
 
   #timeoutAtMs(): number {
     const s = this.state
-    const { healthTimeoutMs, busyLimitMs } = this.#settings
     // The monitor gets no event when a NameNode that was frozen with SIGSTOP continues. So while
     // the NameNode is frozen, the timeout is looked at again after each check interval.
     if (s.isFrozen) return this.#context.now + this.#settings.checkIntervalMs
-    const busyMs = Math.min(this.watch.busyMs + healthTimeoutMs, s.silentSinceMs + busyLimitMs)
-    return Math.max(s.silentSinceMs + healthTimeoutMs, busyMs, s.suspendedUntilMs)
+    return this.watch.silenceLimitAtMs(s.silentSinceMs)
   }
 
   #onEnded(how: 'end' | 'reset' | 'other'): HealthNews | undefined {
@@ -399,13 +410,9 @@ export class HealthMonitor implements TransitionListener {
     return graceMs
   }
 
-  onTransitionStarted(untilMs: number): void {
-    this.state.suspendedUntilMs = untilMs
-  }
-
   onTransitionEnded(isAlive: boolean): void {
     const s = this.state
-    s.suspendedUntilMs = -Infinity
+    this.watch.endTransition()
     if (!isAlive || (s.phase !== 'status' && s.phase !== 'health')) return
     // The NameNode has finished the state transition. A health call may have been blocked behind
     // that transition, so it gets a full timeout from now.

@@ -1,10 +1,9 @@
 import { assert } from '@baton/runtime'
 import type { ServiceState } from '@baton/hadoop'
-import type { Called, CallOutcome, ProgressSampled } from '../inputs-and-effects.ts'
+import type { Called, CallOutcome } from '../inputs-and-effects.ts'
 import type { FailoverSettings } from '../settings.ts'
 import type { StepContext } from '../step-context.ts'
-import { TransitionWatch } from './transition-watch.ts'
-import type { TransitionProgress } from './transition-watch.ts'
+import type { ProgressWatch } from './progress-watch.ts'
 
 /*
  * The local NameNode: its expected state, its reported state, and the queue of calls to it.
@@ -25,7 +24,7 @@ export interface NameNodeCall {
   readonly cede?: { readonly request: number; readonly periodMs: number }
   /**
    * True for a transitionToStandby that is part of `baton switchover`. Such a call has no timeout.
-   * Instead, `TransitionWatch` decides from the NameNode's progress how long to wait.
+   * Instead, `ProgressWatch` decides from the NameNode's progress how long to wait.
    */
   readonly isForSwitchover?: boolean
   readonly callerContext?: string | undefined
@@ -87,8 +86,7 @@ const CALLS_MAX = 80
  * that does not answer during a transition does not count as dead.
  */
 export interface TransitionListener {
-  /** Called when a transition starts, and again whenever its deadline `untilMs` changes. */
-  onTransitionStarted(untilMs: number): void
+  readonly watch: Pick<ProgressWatch, 'beginTransition' | 'transitionGiveUpAtMs'>
   onTransitionEnded(isAlive: boolean): void
 }
 
@@ -109,7 +107,6 @@ export class LocalNameNode {
     isOpened: false,
     callerContext: undefined,
   }
-  private readonly watch: TransitionWatch
   readonly #settings: FailoverSettings
   readonly #context: StepContext
   readonly #listener: TransitionListener
@@ -118,7 +115,6 @@ export class LocalNameNode {
     this.#settings = settings
     this.#context = context
     this.#listener = listener
-    this.watch = new TransitionWatch(settings, context)
   }
 
   // `LocalNameNodeState` explains the values that these getters return.
@@ -145,15 +141,6 @@ export class LocalNameNode {
 
   get currentCall(): NameNodeCall | null {
     return this.state.current
-  }
-
-  get deadline(): number {
-    return this.watch.deadline
-  }
-
-  /** The progress of the running transition at the time `now`, or null if there is none. */
-  progressAt(now: number): TransitionProgress | null {
-    return this.watch.progressAt(now)
   }
 
   expect(state: ServiceState): void {
@@ -286,14 +273,12 @@ export class LocalNameNode {
     switch (call) {
       case 'status':
         return context.emit({ kind: 'call', call: 'getServiceStatus', ...more })
-      case 'standby':
+      case 'standby': {
         context.event({ kind: 'standbyStarted' })
-        if (isForSwitchover === true) {
-          this.#watchTransition('standby')
-          return context.emit({ kind: 'call', call: 'transitionToStandby', ...more, limitMs: 0 })
-        }
-        this.#listener.onTransitionStarted(context.now + gracefulFenceTimeoutMs)
-        return context.emit({ kind: 'call', call: 'transitionToStandby', ...more })
+        const limitMs = isForSwitchover === true ? 0 : gracefulFenceTimeoutMs
+        this.#listener.watch.beginTransition('standby', limitMs)
+        return context.emit({ kind: 'call', call: 'transitionToStandby', ...more, limitMs })
+      }
       case 'open': {
         const limitMs = Math.min(connectTimeoutMs, newActiveTimeoutMs)
         this.state.isOpened = false
@@ -304,22 +289,11 @@ export class LocalNameNode {
         this.state.isReportOld = true
         this.state.hasSteppedDown = false
         context.event({ kind: 'activationStarted' })
-        this.#watchTransition('active')
         const limitMs = this.#settings.isNewActiveTimeoutSet ? newActiveTimeoutMs : 0
+        this.#listener.watch.beginTransition('active', limitMs)
         return context.emit({ kind: 'transitionToActive', id, limitMs })
       }
     }
-  }
-
-  #watchTransition(to: 'active' | 'standby'): void {
-    this.watch.begin(to)
-    this.#listener.onTransitionStarted(this.watch.limitAtMs)
-  }
-
-  onProgressSampled(input: ProgressSampled): void {
-    if (!this.watch.isWatching) return
-    this.watch.onSampled(input)
-    this.#listener.onTransitionStarted(this.watch.limitAtMs)
   }
 
   /**
@@ -328,12 +302,9 @@ export class LocalNameNode {
    */
   onTick(): Called | undefined {
     const { now } = this.#context
-    if (now >= this.watch.giveUpAtMs) {
-      const waitedMs = Math.round(now - this.state.currentSinceMs)
-      return this.giveUp(`no answer within ${waitedMs} ms, and the NameNode shows no progress`)
-    }
-    this.watch.onTick()
-    return undefined
+    if (now < this.#listener.watch.transitionGiveUpAtMs) return undefined
+    const waitedMs = Math.round(now - this.state.currentSinceMs)
+    return this.giveUp(`no answer within ${waitedMs} ms, and the NameNode shows no progress`)
   }
 
   /**
@@ -356,7 +327,6 @@ export class LocalNameNode {
     const ended = { ...s.current, outcome, durationMs: this.#context.now - s.currentSinceMs }
     s.current = null
     s.currentId = 0
-    this.watch.end()
     if (ended.call === 'open') s.isOpened = outcome.ok
     if (ended.call === 'standby' || ended.call === 'active') this.#onTransitionEnded(ended)
     return ended

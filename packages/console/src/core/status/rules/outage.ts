@@ -293,10 +293,15 @@ function hangs({ candidates, isNewWriterRefused }: View, node: NameNodeFacts): F
   const report = reportOf(node.controller)
   const seen = report?.silence?.text ?? 'its process hangs, or its host is gone'
   const why = `it has the active role but does not answer, so clients cannot write: ${seen}`
+  const leftMs = report?.health.leftMs ?? null
+  const tooLong =
+    leftMs === null
+      ? 'has not answered for too long (ha.health-monitor.rpc-timeout.ms, or baton.zkfc.busy-namenode.limit.ms if it is busy)'
+      : `has neither answered nor written an edit for another ${ageText(leftMs)}`
   const until =
     node.controller?.answer.kind === 'silent'
       ? `the lock of ${node.id} expires (ha.zookeeper.session-timeout.ms, 10 s unless set)`
-      : `${node.id} is proven to hang, or has not answered for too long (ha.health-monitor.rpc-timeout.ms, 45 s unless set)`
+      : `${node.id} is proven to hang, or ${tooLong}`
   const pid = report?.silence?.pid
   const end = pid === undefined ? 'kill its process (kill -9)' : `kill -9 ${pid}`
   const remedy =

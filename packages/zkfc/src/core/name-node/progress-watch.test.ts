@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, test } from 'vitest'
 import { SETTINGS } from '../../../test/support/golden.ts'
 import type { NameNodeSample } from './hang-verdict.ts'
 import { HealthMonitor } from './health-monitor.ts'
-import type { Effect, HangInput, HealthInput, ProcessIdentity } from '../inputs-and-effects.ts'
+import type { Effect, HealthInput, ProcessIdentity, ProgressInput } from '../inputs-and-effects.ts'
 import { StepContext } from '../step-context.ts'
 
 const IDENTITY: ProcessIdentity = {
@@ -21,7 +21,7 @@ class Beside {
   readonly facts = { canFailOver: true, isPaused: false }
   hasSuccessor = true
   readonly verdicts: string[] = []
-  readonly told: string[] = []
+  readonly reported: string[] = []
   endedAt = 0
   readonly #context = new StepContext()
   readonly #late: (() => void)[] = []
@@ -50,11 +50,11 @@ class Beside {
     for (const effect of effects) this.#carryOut(effect)
   }
 
-  #input(input: HealthInput | HangInput): void {
+  #input(input: HealthInput | ProgressInput): void {
     this.#step(() => this.monitor.step(input, this.facts))
   }
 
-  #answer(question: 'health' | 'namespace', input: HealthInput | HangInput): void {
+  #answer(question: 'health' | 'namespace', input: HealthInput | ProgressInput): void {
     const answer = (): void => this.#input(input)
     if (this.answers[question]) answer()
     else this.#late.push(answer)
@@ -66,10 +66,10 @@ class Beside {
       this.answers = silent
     }
     if (effect.kind === 'event' && effect.event.kind === 'silenceJudged') {
-      this.told.push(`${effect.event.of} ${effect.event.verdict}`)
+      this.reported.push(`${effect.event.of} ${effect.event.verdict}`)
     }
     if (effect.kind === 'event' && effect.event.kind === 'silenceEnded') {
-      this.told.push(`answers after ${Math.round(effect.event.silentMs / 1000)} s`)
+      this.reported.push(`answers after ${Math.round(effect.event.silentMs / 1000)} s`)
     }
     if (!('id' in effect)) return
     const { kind, id } = effect
@@ -121,7 +121,7 @@ describe('killing a hung active NameNode', () => {
     beside.run(200)
     expect(beside.verdicts).toEqual(['notResponding: hung @13'])
     expect(beside.endedAt).toBe(SETTLED_MS + 13_000)
-    expect(beside.told).toEqual(['health stopped'])
+    expect(beside.reported).toEqual(['health stopped'])
   })
 
   test('an active NameNode whose threads are deadlocked is killed, even if it answers health checks', () => {
@@ -129,7 +129,7 @@ describe('killing a hung active NameNode', () => {
     beside.sample = () => ({ deadlock: ['a', 'b'] })
     beside.run(13_100)
     expect(beside.verdicts).toEqual(['notResponding: hung @13'])
-    expect(beside.told).toEqual(['namespace deadlock'])
+    expect(beside.reported).toEqual(['namespace deadlock'])
   })
 
   test('an active NameNode whose disk is dead is killed, even if it answers every request', () => {
@@ -137,7 +137,7 @@ describe('killing a hung active NameNode', () => {
     beside.sample = () => ({ diskWaits: ['5/1'], disks })
     beside.run(14_100)
     expect(beside.verdicts).toEqual(['notResponding: hung @13'])
-    expect(beside.told).toEqual(['disk disk'])
+    expect(beside.reported).toEqual(['disk disk'])
   })
 
   test('a hung active NameNode is killed sooner if a shorter health timeout is configured', () => {
@@ -153,18 +153,18 @@ describe('an active NameNode that must not be killed', () => {
   test('an active NameNode whose process is busy stays active, even if it answers no request', () => {
     beside.answers = silent
     beside.sample = nowMs => ({ cpuMs: nowMs })
-    beside.run(100_000)
+    beside.run(80_000)
     beside.goOn()
     beside.run(10_000)
     expect(beside.verdicts).toEqual([])
-    expect(beside.told).toEqual(['health busy', 'answers after 99 s'])
+    expect(beside.reported).toEqual(['health busy', 'answers after 79 s'])
   })
 
   test('a NameNode that answers health checks stays active even if a request that needs its namespace lock is slow', () => {
     beside.answers = { health: true, namespace: false }
     beside.run(100_000)
     expect(beside.verdicts).toEqual([])
-    expect(beside.told).toEqual(['namespace idle'])
+    expect(beside.reported).toEqual(['namespace idle'])
   })
 
   test('a NameNode whose disk is slow stays active', () => {
@@ -175,7 +175,7 @@ describe('an active NameNode that must not be killed', () => {
     })
     beside.run(100_000)
     expect(beside.verdicts).toEqual([])
-    expect(beside.told.slice(0, 2)).toEqual(['disk idle', 'answers after 14 s'])
+    expect(beside.reported.slice(0, 2)).toEqual(['disk idle', 'answers after 14 s'])
   })
 
   test('an active NameNode whose process was stopped is not killed until another NameNode is ready', () => {
@@ -196,7 +196,7 @@ describe('an active NameNode that must not be killed', () => {
     expect(beside.endedAt).toBe(0)
     beside.answers = silent
     beside.run(15_000)
-    expect(beside.told.at(-1)).toBe('health disk')
+    expect(beside.reported.at(-1)).toBe('health disk')
   })
 
   test('a hung NameNode is not killed if the standby was ready a moment ago, but is not ready now', () => {
@@ -217,7 +217,7 @@ describe('an active NameNode that must not be killed', () => {
     beside.run(11_000)
     beside.goOn()
     beside.run(60_000)
-    expect([...beside.verdicts, ...beside.told]).toEqual([])
+    expect([...beside.verdicts, ...beside.reported]).toEqual([])
   })
 })
 
@@ -231,7 +231,8 @@ describe('the health timeout', () => {
       of => (of.sample = nowMs => ({ cpuMs: Math.min(nowMs, 35_000) })),
       79,
     ],
-    ['stays busy beyond the busy limit', of => (of.sample = nowMs => ({ cpuMs: nowMs })), 300],
+    ['stays busy, but writes no edit', of => (of.sample = nowMs => ({ cpuMs: nowMs })), 90],
+    ['writes edits beyond the busy limit', of => (of.sample = nowMs => ({ txid: nowMs })), 300],
   ]
   test.each(rows)(
     'a NameNode that does not answer counts as dead after the timeout if it %s',
@@ -243,4 +244,61 @@ describe('the health timeout', () => {
       expect(beside.endedAt).toBe(0)
     },
   )
+})
+
+describe('periods of silence', () => {
+  /** Lets garbage collections of these lengths pause the NameNode, with `betweenS` after each. */
+  function collect(pausesS: readonly number[], betweenS: number, isAnswered = true): void {
+    for (const pauseS of pausesS) {
+      beside.answers = silent
+      beside.sample = nowMs => ({ cpuMs: nowMs })
+      beside.run(pauseS * 1000)
+      beside.sample = nowMs => ({ cpuMs: nowMs, txid: nowMs })
+      if (isAnswered) beside.goOn()
+      beside.run(betweenS * 1000)
+    }
+  }
+
+  test.each([
+    { pausesS: [60, 60], betweenS: 2, atS: 108 },
+    { pausesS: [85, 85], betweenS: 2, atS: 133 },
+    { pausesS: [60, 60], betweenS: 300, atS: 406 },
+    { pausesS: [20, 80], betweenS: 2, atS: 93 },
+  ])('pauses of $pausesS s, $betweenS s apart, add up', ({ pausesS, betweenS, atS }) => {
+    collect(pausesS, betweenS)
+    expect(beside.verdicts[0]).toBe(`notResponding: silence @${atS}`)
+  })
+
+  test('pauses add up even if the NameNode writes edits between them, but answers no health call', () => {
+    collect([60, 60], 3, false)
+    expect(beside.verdicts).toEqual(['notResponding: silence @108'])
+  })
+
+  test.each([
+    { pausesS: [20, 40], betweenS: 2 },
+    { pausesS: [40, 40, 40, 40, 40, 40], betweenS: 2 },
+    { pausesS: [80, 80], betweenS: 601 },
+  ])('pauses of $pausesS s, $betweenS s apart, cause no failover', ({ pausesS, betweenS }) => {
+    collect(pausesS, betweenS)
+    expect(beside.verdicts).toEqual([])
+  })
+
+  test('a NameNode that writes edits stays active, whatever its earlier silences', () => {
+    collect([80], 2)
+    beside.answers = silent
+    beside.run(200_000)
+    expect(beside.verdicts).toEqual([])
+  })
+
+  test('the monitor reports the true length of a silence, and the time until it gives up', () => {
+    collect([20], 2)
+    expect(beside.monitor.leftMsAt(beside.now)).toBeNull()
+    collect([40], 0, false)
+    expect(beside.monitor.watch.silenceAt(beside.now)?.silentMs).toBe(39_000)
+    const leftMs = beside.monitor.leftMsAt(beside.now) ?? 0
+    collect([leftMs / 1000 - 0.1], 0, false)
+    expect(beside.verdicts).toEqual([])
+    beside.run(100)
+    expect(beside.verdicts).toHaveLength(1)
+  })
 })

@@ -1,0 +1,415 @@
+import { HANG_PROOFS } from '../events.ts'
+import type { EventDetails } from '../events.ts'
+import { judgeSilence } from './hang-verdict.ts'
+import type { NameNodeSample } from './hang-verdict.ts'
+import type { ProcessIdentity, ProgressInput, ProgressSample } from '../inputs-and-effects.ts'
+import { reasonToKill } from '../kill-decision.ts'
+import type { FailoverSettings } from '../settings.ts'
+import type { StepContext } from '../step-context.ts'
+
+/*
+ * Decides how long the controller waits for its NameNode. A NameNode *advances* if its txid or its
+ * number of files changes, and it *works* if it advances or keeps the CPU or a disk busy. Work alone
+ * may be garbage collection, so it earns less patience.
+ *
+ * | the controller waits for      | it gives up                                                    |
+ * | a health call                 | after the health timeout. While the NameNode works, the wait   |
+ * |                               | goes on, until its recent silences add up to two timeouts.     |
+ * |                               | While it advances, the wait goes on up to the busy limit       |
+ * | a transition with a timeout   | when that timeout expires                                      |
+ * | an activation without one     | when the NameNode has not worked for the default timeout, or   |
+ * |                               | has not advanced for the busy limit                            |
+ * | the step-down of a switchover | when the NameNode has not worked for the busy limit            |
+ *
+ * Hadoop cannot cancel a transition, so the NameNode completes it even after the controller has
+ * given up. Meanwhile it answers no RPC, and is sampled through its web port. The txid there
+ * advances only at the end of a segment (Hadoop 3.5 `FSImage.loadEdits`).
+ *
+ * The process of an active NameNode is sampled too, and is killed once it is proven to hang
+ * (`hang-verdict.ts`), because a process that is gone needs no fencing. Three things can be
+ * outstanding:
+ *
+ * - `health`: a call from the health monitor.
+ * - `namespace`: a request that needs the namespace lock. A deadlock on that lock does not affect
+ *   the health calls while a handler thread is free, and never affects them if they have their own
+ *   port (`dfs.namenode.lifeline.rpc-address`).
+ * - `disk`: a thread's wait for a disk. Edits are written by a separate thread, so the NameNode
+ *   still answers when its disk is dead.
+ *
+ * Only the process that was recorded while it reported active is killed, and only if another
+ * NameNode is ready to take over: a stopped process may still continue. It is not killed during a
+ * pause, or while this controller has frozen it. Deadlocks are reported by the JVM through the
+ * attach protocol that `jstack` uses, because `/stacks` does not name the holder of the namespace
+ * lock.
+ */
+const OUTSTANDING = ['health', 'namespace', 'disk'] as const
+type Outstanding = (typeof OUTSTANDING)[number]
+type Silence = EventDetails['silenceJudged']
+
+interface ProgressWatchState {
+  /** The time since which each kind of request or disk wait has been pending, or Infinity. */
+  outstanding: Record<Outstanding, number>
+  /** The id of the pending request that tests the namespace lock, or 0. */
+  namespaceId: number
+  /** The recent samples of the process, the oldest first. */
+  samples: NameNodeSample[]
+  /** The id of the pending request for a sample of the process, or 0. */
+  sampleId: number
+  sampleDueMs: number
+  lastThoroughMs: number
+  /** The latest verdict on what is outstanding, once that has been reported in an event. */
+  reported: Silence | null
+  transition: Transition | null
+  /** The times at which the NameNode was last seen to work, and to advance. */
+  workedMs: number
+  advancedMs: number
+  /** The recent periods in which the NameNode neither answered a health call nor advanced. */
+  silences: { readonly endMs: number; readonly durationMs: number }[]
+}
+
+interface Transition {
+  readonly to: 'active' | 'standby'
+  readonly sinceMs: number
+  /** The timeout of the RPC, or 0 if it has none. */
+  readonly timeoutMs: number
+  /** The last request to the web port. `id` is 0 once it is answered. */
+  request: { readonly id: number; readonly endMs: number }
+  sample: (ProgressSample & { readonly atMs: number }) | null
+}
+
+/** Describes a running transition to active, or to standby for `baton switchover`. */
+export interface TransitionProgress {
+  readonly to: 'active' | 'standby'
+  readonly runningMs: number
+  /** How long ago the NameNode last showed progress or CPU use in this state transition. */
+  readonly idleMs: number
+  /** How much longer the controller will wait, unless the NameNode shows progress. */
+  readonly leftMs: number
+  /** True if the operator has configured a timeout. Progress then does not extend it. */
+  readonly isLimitFixed: boolean
+  /** `txid` and `fileCount` are null until the NameNode's web port has reported them. */
+  readonly txid: number | null
+  readonly fileCount: number | null
+}
+
+/** A NameNode that has hung for `silentMs` and was killed. `reason` describes the hang. */
+export interface Hang {
+  readonly reason: string
+  readonly silentMs: number
+}
+
+const ROUTINE_INTERVAL_MS = 2000
+/** The interval between samples of the process while something is outstanding. */
+const SAMPLE_INTERVAL_MS = 1000
+/**
+ * How long a request must be unanswered before a thread dump is taken. A dump halts all threads of
+ * the NameNode, so a slightly late answer must not trigger one.
+ */
+const THOROUGH_AFTER_MS = 2000
+const THOROUGH_INTERVAL_MS = 4000
+/** How many samples of the process are kept. They cover the default busy limit. */
+const SAMPLES_MAX = 300
+/** A shorter silence is an ordinary slow answer, and is not added to the others. */
+const SILENCE_MIN_MS = 5000
+const SILENCES_KEPT_MS = 600_000
+/**
+ * A NameNode in a transition works if it uses this fraction of one CPU. An idle NameNode that only
+ * answers the controller's HTTP requests uses far less.
+ */
+const WORKING_CPU_SHARE = 0.1
+
+const nothingOutstanding = () => ({
+  outstanding: { health: Infinity, namespace: Infinity, disk: Infinity },
+  namespaceId: 0,
+  samples: [],
+  sampleId: 0,
+  sampleDueMs: -Infinity,
+  lastThoroughMs: -Infinity,
+  reported: null,
+})
+
+export class ProgressWatch {
+  private readonly state: ProgressWatchState = {
+    ...nothingOutstanding(),
+    transition: null,
+    workedMs: -Infinity,
+    advancedMs: -Infinity,
+    silences: [],
+  }
+  readonly #settings: FailoverSettings
+  readonly #context: StepContext
+
+  constructor(settings: FailoverSettings, context: StepContext) {
+    this.#settings = settings
+    this.#context = context
+  }
+
+  /** `target` is the process that may be killed if it hangs, or null if there is none. */
+  deadline(target: ProcessIdentity | null): number {
+    return Math.min(this.#processDueMs(target), this.#webDueMs, this.transitionGiveUpAtMs)
+  }
+
+  onTick(target: ProcessIdentity | null): void {
+    const { transition } = this.state
+    const { now } = this.#context
+    if (transition !== null && now >= this.#webDueMs) {
+      transition.request = { ...transition.request, id: this.#context.nextId() }
+      this.#context.emit({ kind: 'sampleProgress', id: transition.request.id })
+    }
+    if (target !== null && now >= this.#processDueMs(target)) this.#sampleProcess(target)
+  }
+
+  step(input: ProgressInput, target: ProcessIdentity | null, isPaused: boolean): Hang | undefined {
+    const s = this.state
+    if (input.id === 0) return undefined
+    if (input.kind === 'namespaceAnswered' && input.id === s.namespaceId) {
+      this.onAnswered('namespace')
+    } else if (input.kind === 'progressSampled' && input.id === s.transition?.request.id) {
+      this.#onWebSampled(s.transition, input.sample)
+    } else if (input.kind === 'processSampled' && input.id === s.sampleId) {
+      s.sampleId = 0
+      if (input.sample !== undefined) this.#onSeen(this.#withoutHarmlessWaits(input.sample))
+      if (this.#sinceMs !== Infinity) return this.#judge(target, isPaused)
+    }
+    return undefined
+  }
+
+  // How long to wait
+
+  /**
+   * The time at which a NameNode that has answered no health call since `sinceMs` counts as not
+   * responding. That is never earlier than with Hadoop. If `isWorkAssumed`, a NameNode that has
+   * worked in this silence is assumed to go on working.
+   */
+  silenceLimitAtMs(sinceMs: number, isWorkAssumed = false): number {
+    const { workedMs, advancedMs, silences } = this.state
+    const { healthTimeoutMs, busyLimitMs } = this.#settings
+    const earlierMs = silences
+      .filter(({ endMs }) => endMs > sinceMs - SILENCES_KEPT_MS)
+      .reduce((sum, { durationMs }) => sum + durationMs, 0)
+    const patienceMs = Math.max(healthTimeoutMs, 2 * healthTimeoutMs - earlierMs)
+    const busyUntilMs = Math.min(
+      isWorkAssumed && workedMs > sinceMs ? Infinity : workedMs + healthTimeoutMs,
+      Math.max(sinceMs, advancedMs) + patienceMs,
+      sinceMs + busyLimitMs,
+    )
+    return Math.max(sinceMs + healthTimeoutMs, busyUntilMs, this.#transitionLimitAtMs)
+  }
+
+  /** The time at which to give up on a transition. Infinity if its RPC has a timeout. */
+  get transitionGiveUpAtMs(): number {
+    return this.state.transition?.timeoutMs === 0 ? this.#transitionLimitAtMs : Infinity
+  }
+
+  get #transitionLimitAtMs(): number {
+    const { transition, advancedMs, workedMs } = this.state
+    const { newActiveTimeoutMs, busyLimitMs, healthTimeoutMs } = this.#settings
+    if (transition === null) return -Infinity
+    if (transition.timeoutMs > 0) return transition.sinceMs + transition.timeoutMs
+    if (transition.to === 'standby') return workedMs + Math.max(busyLimitMs, healthTimeoutMs)
+    const busyUntilMs = Math.min(workedMs + newActiveTimeoutMs, advancedMs + busyLimitMs)
+    return Math.max(advancedMs + newActiveTimeoutMs, busyUntilMs)
+  }
+
+  /** Remembers the silence that an answer or an edit has just ended. */
+  #endSilence(): void {
+    const s = this.state
+    const { now: endMs } = this.#context
+    const durationMs = endMs - Math.max(s.outstanding.health, s.advancedMs)
+    if (durationMs < SILENCE_MIN_MS || s.transition !== null) return
+    const recent = s.silences.filter(silence => silence.endMs > endMs - SILENCES_KEPT_MS)
+    s.silences = [...recent, { endMs, durationMs }]
+  }
+
+  // Transitions
+
+  beginTransition(to: Transition['to'], timeoutMs: number): void {
+    const s = this.state
+    const { now } = this.#context
+    s.transition = { to, sinceMs: now, timeoutMs, request: { id: 0, endMs: now }, sample: null }
+    s.workedMs = s.advancedMs = now
+  }
+
+  /** The time in a transition is no silence, and its work earns no patience afterwards. */
+  endTransition(): void {
+    this.state.transition = null
+    this.state.workedMs = -Infinity
+    this.state.advancedMs = this.#context.now
+  }
+
+  /** The running transition, unless it is an ordinary step-down, which has a short timeout. */
+  get #longTransition(): Transition | null {
+    const { transition } = this.state
+    return transition?.to === 'standby' && transition.timeoutMs > 0 ? null : transition
+  }
+
+  get #webDueMs(): number {
+    const request = this.#longTransition?.request
+    return request?.id === 0 ? request.endMs + ROUTINE_INTERVAL_MS : Infinity
+  }
+
+  transitionAt(now: number): TransitionProgress | null {
+    const transition = this.#longTransition
+    if (transition === null) return null
+    return {
+      to: transition.to,
+      runningMs: Math.round(now - transition.sinceMs),
+      idleMs: Math.round(now - this.state.workedMs),
+      leftMs: Math.max(0, Math.round(this.#transitionLimitAtMs - now)),
+      isLimitFixed: transition.timeoutMs > 0,
+      txid: transition.sample?.txid ?? null,
+      fileCount: transition.sample?.fileCount ?? null,
+    }
+  }
+
+  #onWebSampled(transition: Transition, sample: ProgressSample | undefined): void {
+    const { now } = this.#context
+    const { to, sinceMs, request, sample: before } = transition
+    const { newActiveTimeoutMs, gracefulFenceTimeoutMs } = this.#settings
+    const usualMs = to === 'active' ? newActiveTimeoutMs : gracefulFenceTimeoutMs
+    if (request.endMs - sinceMs <= usualMs && now - sinceMs > usualMs) {
+      const text =
+        `the NameNode needs more than ${usualMs} ms to become ${to}. ` +
+        'The controller keeps the lock and waits as long as the NameNode shows activity'
+      this.#context.event({ kind: 'decision', text })
+    }
+    transition.request = { id: 0, endMs: now }
+    if (sample !== undefined) transition.sample = { ...sample, atMs: now }
+    if (sample === undefined || before === null) return
+    const hasAdvanced = sample.txid !== before.txid || sample.fileCount !== before.fileCount
+    const isBusy = sample.cpuMs - before.cpuMs >= (now - before.atMs) * WORKING_CPU_SHARE
+    if (hasAdvanced) this.state.advancedMs = now
+    if (hasAdvanced || isBusy) this.state.workedMs = now
+  }
+
+  // Outstanding requests, and the samples of the process
+
+  get #sinceMs(): number {
+    return Math.min(...Object.values(this.state.outstanding))
+  }
+
+  /** The verdict on what is outstanding, or null if that has not lasted for the hung limit. */
+  silenceAt(now: number): Silence | null {
+    const { reported } = this.state
+    return reported && { ...reported, silentMs: Math.round(now - this.#sinceMs) }
+  }
+
+  /** Records when a request or a disk wait began, unless one of its kind is pending already. */
+  onAsked(what: Outstanding): void {
+    const s = this.state
+    s.outstanding[what] = Math.min(s.outstanding[what], this.#context.now)
+    s.sampleDueMs = Math.min(s.sampleDueMs, this.#context.now + SAMPLE_INTERVAL_MS)
+  }
+
+  onAnswered(what: Outstanding): void {
+    const s = this.state
+    const sinceMs = this.#sinceMs
+    if (what === 'health') this.#endSilence()
+    if (what === 'namespace') s.namespaceId = 0
+    s.outstanding[what] = Infinity
+    if (s.reported === null || this.#sinceMs === sinceMs) return
+    s.reported = null
+    this.#context.event({ kind: 'silenceEnded', silentMs: Math.round(this.#context.now - sinceMs) })
+  }
+
+  /** Forgets all pending requests, disk waits and samples of the process. */
+  forget(): void {
+    Object.assign(this.state, nothingOutstanding())
+  }
+
+  /** Sends a request that needs the namespace lock. Called when the NameNode reports active. */
+  askNamespace(): void {
+    const s = this.state
+    if (this.#settings.hungLimitMs === 0 || s.namespaceId !== 0) return
+    s.namespaceId = this.#context.nextId()
+    this.onAsked('namespace')
+    this.#context.emit({ kind: 'askNamespace', id: s.namespaceId })
+  }
+
+  #processDueMs(target: ProcessIdentity | null): number {
+    return this.#settings.hungLimitMs > 0 && target !== null ? this.state.sampleDueMs : Infinity
+  }
+
+  #sampleProcess(identity: ProcessIdentity): void {
+    const s = this.state
+    const { now } = this.#context
+    const sinceMs = this.#sinceMs
+    const verdictMs = sinceMs + this.#settings.hungLimitMs
+    s.sampleDueMs = now + (sinceMs === Infinity ? ROUTINE_INTERVAL_MS : SAMPLE_INTERVAL_MS)
+    if (verdictMs > now) s.sampleDueMs = Math.min(s.sampleDueMs, verdictMs)
+    if (s.sampleId !== 0) return
+    const isThorough =
+      now - sinceMs >= THOROUGH_AFTER_MS && now - s.lastThoroughMs >= THOROUGH_INTERVAL_MS
+    if (isThorough) s.lastThoroughMs = now
+    s.sampleId = this.#context.nextId()
+    this.#context.emit({ kind: 'sampleProcess', id: s.sampleId, identity, isThorough })
+  }
+
+  /**
+   * Removes harmless disk waits from a sample of the NameNode's process. One RPC can wait for an
+   * unrelated disk while all other RPCs are served. For example, `refreshNodes` reads a hosts file.
+   * Such a wait counts as a sign of a hang only while the controller's own requests are stuck too.
+   */
+  #withoutHarmlessWaits(sample: Omit<NameNodeSample, 'atMs'>): NameNodeSample {
+    const { now: atMs } = this.#context
+    const { health, namespace } = this.state.outstanding
+    if (atMs - Math.min(health, namespace) >= SAMPLE_INTERVAL_MS) return { ...sample, atMs }
+    const diskWaits = sample.diskWaits.filter(
+      wait => sample.requestDiskWaits?.includes(wait) !== true,
+    )
+    return { ...sample, atMs, diskWaits }
+  }
+
+  #onSeen(sample: NameNodeSample): void {
+    const s = this.state
+    const before = s.samples.at(-1)?.diskWaits ?? []
+    const lastTxid = s.samples.findLast(({ txid }) => txid !== undefined)?.txid
+    s.samples = [...s.samples.slice(1 - SAMPLES_MAX), sample]
+    if ((sample.txid ?? 0) > (lastTxid ?? Infinity)) {
+      this.#endSilence()
+      s.advancedMs = sample.atMs
+    }
+    // If this sample has none of the disk waits from the previous sample, the disk has responded.
+    if (!sample.diskWaits.some(wait => before.includes(wait))) this.onAnswered('disk')
+    if (sample.diskWaits.length > 0) this.onAsked('disk')
+  }
+
+  #judge(identity: ProcessIdentity | null, isPaused: boolean): Hang | undefined {
+    const s = this.state
+    const { now: nowMs } = this.#context
+    const sinceMs = this.#sinceMs
+    const samples = s.samples.filter(({ atMs }) => atMs >= sinceMs)
+    const verdict = judgeSilence(samples, { nowMs, sinceMs, limitMs: this.#settings.hungLimitMs })
+    if (verdict.kind === 'busy') s.workedMs = nowMs
+    if (identity === null || nowMs - sinceMs < this.#settings.hungLimitMs) return undefined
+    const successorSample = samples.findLast(sample => sample.hasSuccessor !== undefined)
+    const hasSuccessor = successorSample?.hasSuccessor === true
+    if (verdict.kind === 'hung' && hasSuccessor && successorSample.atMs < nowMs) {
+      // A hung NameNode is killed only if a standby is ready to take over at that moment. The last
+      // check of the standby is some seconds old. So take another sample now, which includes a new
+      // check of the standby.
+      s.lastThoroughMs = -Infinity
+      s.sampleDueMs = nowMs
+      return undefined
+    }
+    const hung = verdict.kind === 'hung' && { proof: HANG_PROOFS[verdict.how], hasSuccessor }
+    const reason = reasonToKill({ isPaused, ...(hung && { hung }) })
+    const silence: Silence = {
+      verdict: verdict.kind === 'hung' ? verdict.how : verdict.kind,
+      isEnded: reason !== undefined,
+      of: OUTSTANDING.find(what => s.outstanding[what] === sinceMs) ?? 'health',
+      silentMs: Math.round(nowMs - sinceMs),
+      pid: identity.pid,
+      cpuMs: (samples.at(-1)?.cpuMs ?? 0) - (samples[0]?.cpuMs ?? 0),
+      threads: samples.findLast(({ deadlock }) => deadlock !== undefined)?.deadlock ?? [],
+    }
+    if (silence.isEnded || s.reported === null) {
+      this.#context.event({ kind: 'silenceJudged', ...silence })
+    }
+    s.reported = silence
+    if (reason === undefined) return undefined
+    this.#context.emit({ kind: 'killProcess', identity })
+    this.forget()
+    return { reason, silentMs: nowMs - sinceMs }
+  }
+}
