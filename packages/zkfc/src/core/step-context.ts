@@ -1,30 +1,59 @@
 import { Effects } from '@baton/runtime'
 import type { CoreEvent, Effect, InputCircumstances } from './inputs-and-effects.ts'
 
+/** An input that comes more than this long after a deadline shows a stall of this process. */
+const LATE_MS_MAX = 200
+/** A smaller forward jump of the wall clock is taken for a correction, and not for a suspension. */
+const WALL_JUMP_MS_MAX = 1000
+
 /**
  * Holds what the components of the controller's state machine share while they handle one input:
  * the current time, and the list of effects (requests for I/O) that they produce.
+ *
+ * It is also the one place that notices that the controller itself did not run. Anything may have
+ * happened in that time, and an answer that is read afterwards may be as old as the gap.
  */
 export class StepContext {
   now = 0
   /** The wall clock minus the monotonic clock. */
   wallAheadMs = 0
+  /** How long the controller was stalled just before this input, at least. Normally 0. */
+  stalledMs = 0
+  /**
+   * True if the host was suspended just before this input. The monotonic clock stands still during
+   * a suspension, so only the wall clock shows it.
+   */
+  wasSuspended = false
   /** True if this controller has frozen its NameNode with SIGSTOP. */
   isFrozen = false
   /** True if another standby should get the first chance to take a released lock. */
   isOutranked = false
   readonly #effects = new Effects<Effect>()
   #lastId = 0
+  /** The end of the last stall or suspension. Undefined before the first input. */
+  #resumedMs: number | undefined
 
   /**
-   * Starts handling one input, and returns the list that collects its effects. Without `wallMs`,
-   * the wall clock is assumed to have advanced like the monotonic clock.
+   * Starts handling one input, and returns the list that collects its effects. `dueMs` is the
+   * earliest deadline of the core. Without `wallMs`, the wall clock is assumed to have advanced
+   * like the monotonic clock.
    */
-  begin(now: number, { wallMs, isFrozen }: InputCircumstances = {}): readonly Effect[] {
+  begin(now: number, input: InputCircumstances = {}, dueMs = Infinity): readonly Effect[] {
+    const lateMs = now - Math.max(dueMs, this.now)
+    const aheadMs = input.wallMs === undefined ? this.wallAheadMs : input.wallMs - now
+    const hasRun = this.#resumedMs !== undefined
+    this.stalledMs = hasRun && lateMs > LATE_MS_MAX ? lateMs : 0
+    this.wasSuspended = hasRun && aheadMs > this.wallAheadMs + WALL_JUMP_MS_MAX
+    this.#resumedMs = this.stalledMs > 0 || this.wasSuspended ? now : (this.#resumedMs ?? -Infinity)
     this.now = now
-    if (wallMs !== undefined) this.wallAheadMs = wallMs - now
-    this.isFrozen = isFrozen === true
+    this.wallAheadMs = aheadMs
+    this.isFrozen = input.isFrozen === true
     return this.#effects.begin()
+  }
+
+  /** True if the controller has run without a stall or suspension since it sent a request. */
+  isCurrent(askedMs: number): boolean {
+    return askedMs > (this.#resumedMs ?? -Infinity)
   }
 
   /** The wall clock, for times that operators read or set. */

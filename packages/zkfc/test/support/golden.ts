@@ -170,7 +170,7 @@ export class Player {
     const [name = ''] = args
     const make = INPUTS[name]
     if (make === undefined) throw new Error(`no such input: ${args.join(' ')}`)
-    return make(this.core, args.slice(1))
+    return make(this.core, args.slice(1), this.wallAheadMs)
   }
 
   /**
@@ -220,7 +220,9 @@ function outcome(args: Args): CallOutcome {
   return { ok: false, how: how as 'refused', text }
 }
 
-const INPUTS: Readonly<Record<string, (core: ZkFailoverController, args: Args) => InputBody>> = {
+type MakeInput = (core: ZkFailoverController, args: Args, wallAheadMs: number) => InputBody
+
+const INPUTS: Readonly<Record<string, MakeInput>> = {
   start: (_core, args) => ({ kind: 'start', resume: args[0] === 'resume', jitterSeed: 7 }),
   begin: () => ({ kind: 'begin', appData: DATA['own'] ?? new Uint8Array(0) }),
   tick: () => ({ kind: 'tick' }),
@@ -347,14 +349,14 @@ const INPUTS: Readonly<Record<string, (core: ZkFailoverController, args: Args) =
     caller: 'hdfs at nn2',
     callerContext: 'CLI',
   }),
-  maintenance: (core, args) => ({
+  maintenance: (_core, args, wallAheadMs) => ({
     kind: 'pauseRequested',
     request: 902,
     caller: 'hdfs at admin',
     pause: {
       reason: 'new disks',
       owner: 'hdfs at admin',
-      untilMs: core.session.state.wallAheadMs + Number(args[0]),
+      untilMs: wallAheadMs + Number(args[0]),
       ...(args[1] === undefined ? {} : { namenodeId: args[1] }),
     },
   }),

@@ -1,6 +1,5 @@
 import { sameBytes, unreachable } from '@baton/runtime'
 import type {
-  InputCircumstances,
   SessionChanged,
   ZkOperation,
   ZkResult,
@@ -42,14 +41,6 @@ interface ZkSessionState {
    * True if the lock znode has no watch: none was set in this session, or the last one has fired.
    */
   unwatched: boolean
-  /**
-   * `beatMs` is the time at which this process last checked whether it had been stalled. `lagMs` is
-   * the time at which it last detected a stall.
-   */
-  beatMs: number
-  lagMs: number
-  /** The wall clock minus the monotonic clock at the last step, or null before the first step. */
-  wallAheadMs: number | null
 }
 
 export type SessionLink = 'none' | 'connecting' | 'connected' | 'disconnected' | 'closing'
@@ -67,12 +58,6 @@ export type SessionNews =
 /** The version that stands for a breadcrumb that does not exist. */
 export const NO_BREADCRUMB = -1
 
-const BEAT_LAG_MAX_MS = 200
-/**
- * A forward jump of the wall clock above this limit counts as a stall of this process, and the lock
- * is read again. A smaller jump is taken for a clock correction.
- */
-const WALL_JUMP_MAX_MS = 1000
 const RETRY_MS = 1000
 
 export class ZkSession {
@@ -88,9 +73,6 @@ export class ZkSession {
     heardMs: -Infinity,
     suspect: false,
     unwatched: true,
-    beatMs: 0,
-    lagMs: -Infinity,
-    wallAheadMs: null,
   }
   readonly #context: StepContext
 
@@ -140,7 +122,6 @@ export class ZkSession {
   /** Records that the controller has joined or left the election. */
   want(wanted: boolean): void {
     this.state.wanted = wanted
-    if (wanted) this.state.beatMs = this.#context.now
   }
 
   open(resume = false): void {
@@ -227,7 +208,6 @@ export class ZkSession {
     s.link = 'connected'
     s.timeoutMs = timeoutMs
     s.heardMs = Math.max(s.heardMs, this.#context.now)
-    s.beatMs = this.#context.now
     if (link !== 'connecting') return { kind: 'reconnected' }
     s.suspect = false
     return { kind: 'opened' }
@@ -334,7 +314,7 @@ export class ZkSession {
    */
   get isTrusted(): boolean {
     const s = this.state
-    return s.link === 'connected' && !s.suspect && s.heardMs > s.lagMs
+    return s.link === 'connected' && !s.suspect && this.#context.isCurrent(s.heardMs)
   }
 
   /**
@@ -346,33 +326,16 @@ export class ZkSession {
     return this.isTrusted && this.#context.now - s.heardMs <= s.timeoutMs / 3
   }
 
-  /**
-   * The time at which the next periodic timer is due. If that timer fires late, this process has
-   * stalled.
-   */
+  /** A timer is always running during the election, so that `StepContext` notices every stall. */
   get #nextBeatMs(): number {
-    const { wanted, link, timeoutMs, beatMs } = this.state
+    const { wanted, link, timeoutMs } = this.state
     if (!wanted || link === 'none' || timeoutMs === 0) return Infinity
-    return beatMs + Math.min(500, Math.max(50, timeoutMs / 20))
+    return this.#context.now + Math.min(500, Math.max(50, timeoutMs / 20))
   }
 
-  /**
-   * Detects stalls of this process. It is called first for every input of the state machine. If an
-   * input comes much later than the timer was set for, the process was stalled or stopped, and
-   * unread replies from ZooKeeper may be as old as that gap. A suspension of the whole host is
-   * detected from the wall clock, because the monotonic clock stands still during it.
-   */
-  observe({ heardMs, wallMs }: InputCircumstances): void {
-    const s = this.state
-    const { now } = this.#context
-    if (now > this.#nextBeatMs + BEAT_LAG_MAX_MS) s.lagMs = now
-    if (wallMs !== undefined) {
-      const aheadMs = wallMs - now
-      if (s.wallAheadMs !== null && aheadMs > s.wallAheadMs + WALL_JUMP_MAX_MS) s.lagMs = now
-      s.wallAheadMs = aheadMs
-    }
-    if (now >= this.#nextBeatMs || s.timeoutMs === 0 || !s.wanted) s.beatMs = now
-    if (heardMs !== undefined) s.heardMs = heardMs
+  /** Takes the time at which the client sent the newest request that ZooKeeper has answered. */
+  onHeard(heardMs: number | undefined): void {
+    if (heardMs !== undefined) this.state.heardMs = heardMs
   }
 }
 
