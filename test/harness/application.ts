@@ -2,7 +2,7 @@ import { until } from './child.ts'
 import type { Child } from './child.ts'
 
 /** The kinds of work that `Application.java` does side by side. */
-const WORKS = ['directories', 'files', 'log'] as const
+const WORKS = ['directories', 'renames', 'deletes', 'files', 'log'] as const
 
 /** One step of an application, such as writing one file. The times are wall-clock times. */
 export interface Step {

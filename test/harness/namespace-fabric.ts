@@ -89,6 +89,13 @@ export class NamespaceFabric implements CuttableFabric {
     }
   }
 
+  /** Sets a network sysctl, such as `net.ipv4.tcp_retries2`, on the host `sid` only. */
+  async setSysctl(sid: number, key: `net.${string}`, value: number | string): Promise<void> {
+    const home = this.#homes[sid - 1]
+    if (home === undefined) throw new RangeError(`there is no host ${sid}`)
+    await home.run(['sh', '-c', `echo ${value} >/proc/sys/${key.replaceAll('.', '/')}`])
+  }
+
   /** Drops the packets from `from` to `to`. If `port` is given, only those for that TCP port. */
   cut(from: number, to: number, port?: number): void {
     const rule = this.#rule(from, to, port)

@@ -14,9 +14,10 @@ import org.apache.hadoop.hdfs.HdfsConfiguration;
 
 /**
  * Application ROOT [KEY=VALUE]...: uses HDFS through Hadoop's own client, and never repeats a call
- * itself. Three threads create directories, write small files, and append to a log with hflush.
- * On standard input, the line "verify" makes the program read back everything that HDFS has
- * acknowledged. The line "rest" suspends the threads after their current step, until "work".
+ * itself. Five threads create directories, rename, delete, write small files, and append to a log
+ * with hflush. On standard input, the line "verify" makes the program read back everything that
+ * HDFS has acknowledged. The line "rest" suspends the threads after their current step, until
+ * "work".
  *
  * It prints these lines, with times in milliseconds since 1970:
  *
@@ -37,12 +38,23 @@ public class Application {
   private static final class Work extends Thread {
     private final List<Integer> acknowledged = new CopyOnWriteArrayList<>();
     private final int restMs;
+    private final Step prepare;
     private final Step write;
     private final Step check;
 
-    Work(String name, int restMs, Step write, Step check) {
+    Work(String name, int restMs, Step write, Step check) throws IOException {
+      this(name, restMs, number -> {}, write, check);
+    }
+
+    /**
+     * `prepare` creates what a step needs. It runs at the end of the step before, so that `write`
+     * is the call that meets a failure which began while the thread rested.
+     */
+    Work(String name, int restMs, Step prepare, Step write, Step check) throws IOException {
       super(name);
+      prepare.run(0);
       this.restMs = restMs;
+      this.prepare = prepare;
       this.write = write;
       this.check = check;
       setDaemon(true);
@@ -53,8 +65,12 @@ public class Application {
       for (int number = 0; ; number++) {
         long start = System.currentTimeMillis();
         try {
-          write.run(number);
-          acknowledged.add(number);
+          try {
+            write.run(number);
+            acknowledged.add(number);
+          } finally {
+            prepare.run(number + 1);
+          }
           print("done", getName(), start, System.currentTimeMillis());
         } catch (IOException | RuntimeException error) {
           print("failed", getName(), start, System.currentTimeMillis(), error);
@@ -90,7 +106,8 @@ public class Application {
     }
     FileSystem fs = FileSystem.get(conf);
     Path root = new Path(args[0]);
-    List<Work> works = List.of(directories(fs, root), files(fs, root), log(fs, root));
+    List<Work> works = List.of(
+        directories(fs, root), renames(fs, root), deletes(fs, root), files(fs, root), log(fs, root));
     works.forEach(Thread::start);
     BufferedReader input = new BufferedReader(new InputStreamReader(System.in));
     for (String line = input.readLine(); line != null; line = input.readLine()) {
@@ -99,15 +116,31 @@ public class Application {
     }
   }
 
-  private static Work directories(FileSystem fs, Path root) {
-    Step write = number -> {
-      if (!fs.mkdirs(new Path(root, "directory-" + number))) throw new IOException("mkdirs failed");
-    };
+  private static Work directories(FileSystem fs, Path root) throws IOException {
+    Step write = number -> mkdirs(fs, new Path(root, "directory-" + number));
     Step check = number -> fs.getFileStatus(new Path(root, "directory-" + number));
     return new Work("directories", 200, write, check);
   }
 
-  private static Work files(FileSystem fs, Path root) {
+  private static Work renames(FileSystem fs, Path root) throws IOException {
+    Step prepare = number -> mkdirs(fs, new Path(root, "old-" + number));
+    Step write = number -> require(
+        fs.rename(new Path(root, "old-" + number), new Path(root, "new-" + number)),
+        "rename returned false");
+    Step check = number -> fs.getFileStatus(new Path(root, "new-" + number));
+    return new Work("renames", 1000, prepare, write, check);
+  }
+
+  private static Work deletes(FileSystem fs, Path root) throws IOException {
+    Step prepare = number -> mkdirs(fs, new Path(root, "deleted-" + number));
+    Step write = number ->
+        require(fs.delete(new Path(root, "deleted-" + number), true), "delete returned false");
+    Step check = number ->
+        require(!fs.exists(new Path(root, "deleted-" + number)), "the deleted directory exists");
+    return new Work("deletes", 1000, prepare, write, check);
+  }
+
+  private static Work files(FileSystem fs, Path root) throws IOException {
     Step check = number -> expectRecord(fs, new Path(root, "file-" + number), 0, number);
     Step write = number -> {
       try (FSDataOutputStream out = fs.create(new Path(root, "file-" + number))) {
@@ -130,6 +163,14 @@ public class Application {
     return new Work("log", 1000, write, check);
   }
 
+  private static void mkdirs(FileSystem fs, Path path) throws IOException {
+    require(fs.mkdirs(path), "mkdirs returned false");
+  }
+
+  private static void require(boolean isTrue, String problem) throws IOException {
+    if (!isTrue) throw new IOException(problem);
+  }
+
   private static byte[] record(int number) {
     byte[] bytes = new byte[RECORD_BYTES];
     new Random(number).nextBytes(bytes);
@@ -142,7 +183,7 @@ public class Application {
     try (FSDataInputStream in = fs.open(path)) {
       in.readFully(offset, found);
     }
-    if (!Arrays.equals(found, record(number))) throw new IOException(path + " has wrong bytes");
+    require(Arrays.equals(found, record(number)), path + " has wrong bytes");
   }
 
   private static void print(Object... words) {
