@@ -136,7 +136,11 @@ function give(world, first) {
   const inputs = [first]
   for (const input of inputs) {
     for (const effect of keeper.step({ ...input, wallMs: 0, isPaused: false }, 0)) {
-      if (effect.kind !== 'signal') ask(world, effect)
+      if (effect.kind === 'checkConnections') {
+        // The NameNode has no write in flight, so nothing but the lease keeps it frozen.
+        const connections = { busyCount: 0, deliveredCount: 0 }
+        inputs.push({ kind: 'connectionsChecked', askedMs: 0, connections })
+      } else if (effect.kind !== 'signal') ask(world, effect)
       else {
         const outcome = effect.signal === 'stop' && !world.isRunning ? 'stopped' : 'done'
         world.isRunning = effect.signal === 'continue'

@@ -28,6 +28,8 @@ const KEYS = {
   // so it uses the NameNode's timeouts for those calls.
   getJournalStateMs: QJOURNAL_MAJORITY_KEYS.getJournalStateMs,
   newEpochMs: QJOURNAL_MAJORITY_KEYS.newEpochMs,
+  // A NameNode that was frozen in the middle of a write must not outlive this timeout of its own.
+  writeTxnsMs: QJOURNAL_MAJORITY_KEYS.writeTxnsMs,
 }
 
 /**

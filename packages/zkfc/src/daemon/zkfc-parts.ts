@@ -169,6 +169,7 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
           events,
           quorum: journal,
           processes: localProcesses,
+          web: nameNodePort,
           path: statePath,
           core: owner.core,
         })

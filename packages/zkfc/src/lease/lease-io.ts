@@ -17,6 +17,8 @@ import type {
 import type { LeaseReport } from '../core/controller/report.ts'
 import type { EventSender } from '../history/event-sender.ts'
 import { classifyCallError } from '../name-node/ha-service-client.ts'
+import { fetchHasUnsyncedEdits } from '../name-node/thread-dump.ts'
+import type { NameNodeWeb } from '../name-node/thread-dump.ts'
 import type { JournalQuorum } from './journal-quorum.ts'
 import { LeaseFile } from './lease-file.ts'
 import type { LeaseOffer, LeaseZnode } from './lease-znode.ts'
@@ -27,6 +29,8 @@ import type { BreadcrumbWrite } from '../zookeeper/zk-session-io.ts'
 export interface LeaseIoOptions {
   readonly runtime: Pick<Runtime, 'clock' | 'disk' | 'logger'>
   readonly leaseMs: number
+  readonly writeTimeoutMs: number
+  readonly web: NameNodeWeb
   /** The path of the lease file. */
   readonly path: string
   readonly quorum: JournalQuorum
@@ -69,10 +73,14 @@ export class LeaseIo {
 
   constructor(options: LeaseIoOptions) {
     const { clock } = options.runtime
-    const { leaseMs, quorum } = options
+    const { leaseMs, writeTimeoutMs, quorum } = options
     this.#options = options
     this.#file = new LeaseFile(options.runtime, options.path)
-    this.#core = new LeaseKeeper({ leaseMs, journalNodeCount: quorum.journalNodes.length })
+    this.#core = new LeaseKeeper({
+      leaseMs,
+      writeTimeoutMs,
+      journalNodeCount: quorum.journalNodes.length,
+    })
     this.#runner = new CoreRunner({
       core: this.#core,
       clock,
@@ -233,8 +241,8 @@ export class LeaseIo {
     const cause =
       `this controller is stopping and leaves the NameNode (process ${pid}) frozen, because ` +
       'another NameNode may be active. Start the controller again, and it will resume or kill ' +
-      `the NameNode. Otherwise run \`kill -KILL ${pid}\`, or \`kill -CONT ${pid}\` if you are ` +
-      'sure that no other NameNode has been active since'
+      `the NameNode. Otherwise run \`kill -KILL ${pid}\`. Do not continue it by hand, because ` +
+      'it could confirm a change and then lose it'
     this.#options.runtime.logger.error({ pid }, cause)
     this.#options.events.send({
       kind: 'decision',
@@ -261,6 +269,10 @@ export class LeaseIo {
         return void this.#askOwnState(effect.id)
       case 'askOthers':
         return this.#options.others.forEach(address => void this.#askOther(address))
+      case 'sampleEdits':
+        return void this.#sampleEdits()
+      case 'checkConnections':
+        return void this.#checkConnections(effect.identity, effect.askedMs)
       case 'checkClients':
         return void this.#checkClients(effect.identity)
       case 'record':
@@ -306,6 +318,18 @@ export class LeaseIo {
   async #askOther(address: Address): Promise<void> {
     const state = await this.#askState(address, this.#options.leaseMs / 2)
     if (state === 'active') this.#step({ kind: 'anotherActive' })
+  }
+
+  async #sampleEdits(): Promise<void> {
+    const hasUnsyncedEdits = await fetchHasUnsyncedEdits(this.#options.web)
+    if (hasUnsyncedEdits !== undefined) this.#step({ kind: 'editsSampled', hasUnsyncedEdits })
+  }
+
+  async #checkConnections(identity: ProcessIdentity, askedMs: number): Promise<void> {
+    const { processes, quorum } = this.#options
+    const ports = quorum.journalNodes.map(({ port }) => port)
+    const connections = await processes.journalConnections(identity, ports)
+    this.#step({ kind: 'connectionsChecked', askedMs, connections })
   }
 
   async #checkClients(identity: ProcessIdentity): Promise<void> {

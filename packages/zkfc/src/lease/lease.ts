@@ -9,6 +9,7 @@ import { LeaseFence } from './lease-fence.ts'
 import { addressOf } from '../config/ha-service-target.ts'
 import type { HaServiceTarget } from '../config/ha-service-target.ts'
 import type { EventSender } from '../history/event-sender.ts'
+import type { NameNodeWeb } from '../name-node/thread-dump.ts'
 import { LeaseIo } from './lease-io.ts'
 import type { JournalQuorum } from './journal-quorum.ts'
 import { LeaseWatch } from './lease-watch.ts'
@@ -37,6 +38,7 @@ export interface LeaseSurroundings {
   readonly targets: Targets
   readonly quorum: JournalQuorum
   readonly processes: LocalProcesses
+  readonly web: NameNodeWeb
   readonly ipc: IpcClient
   readonly zk: Pick<ZkSessionIo, 'client'>
   /** The path of the state file, without its extension. */
@@ -52,6 +54,8 @@ export function createLease(surroundings: LeaseSurroundings): Lease {
   const keeper = new LeaseIo({
     runtime,
     leaseMs,
+    writeTimeoutMs: config.writeTxnsMs,
+    web: surroundings.web,
     quorum,
     znode,
     processes,

@@ -54,6 +54,24 @@ export async function fetchTxid(
   return txid === undefined ? undefined : Number(txid)
 }
 
+const JOURNAL_LIMITS: Limits = { timeoutMs: 2000, bytesMax: 65_536 }
+const JOURNAL_BEAN = '/jmx?get=Hadoop:service=NameNode,name=NameNodeInfo::NameJournalStatus'
+
+/**
+ * Finds out whether the active NameNode has edits that no majority of the JournalNodes has
+ * confirmed. Resolves to undefined if it does not say. Neither request waits for the edit log.
+ */
+export async function fetchHasUnsyncedEdits(web: NameNodeWeb): Promise<boolean | undefined> {
+  // In this order, an edit that is confirmed between the two requests counts as synced.
+  const txid = await fetchTxid(web, JOURNAL_LIMITS)
+  if (txid === undefined) return undefined
+  const status = (await fetchText(web, JOURNAL_BEAN, JOURNAL_LIMITS)) ?? ''
+  // Hadoop's `IPCLoggerChannel.appendReport` writes these words for each JournalNode.
+  const confirmed = [...status.matchAll(/Written txid (\d+)/g)].map(([, digits]) => Number(digits))
+  if (confirmed.length === 0) return undefined
+  return confirmed.filter(each => each >= txid).length <= confirmed.length / 2
+}
+
 const PROGRESS_LIMITS: Limits = { timeoutMs: 5000, bytesMax: 4096 }
 
 /**

@@ -1,12 +1,14 @@
 import type { ProcessIdentity } from '../core/inputs-and-effects.ts'
 import { describeFreezeProblem } from '../core/controller/report.ts'
 import type { FreezeProblem } from '../core/controller/report.ts'
+import type { JournalConnections } from '../core/lease/unsynced-edits.ts'
 import { explainUnseenOwner, FREEZE_PROBLEMS } from './freeze-problems.ts'
 import { codeOf, hasSignal, ifReadable, isMissing, numbersOf, parseStat } from './proc-files.ts'
 import type { ProcessSignal, ProcReader, ProcStat } from './proc-files.ts'
 import { ProcessSampler } from './process-look.ts'
 import type { DumpJavaThreads, ProcessSample } from './process-look.ts'
-import { hasUnreadBytes } from './waiting-requests.ts'
+import { countJournalConnections, hasUnreadBytes, parseTcpTable } from './tcp-table.ts'
+import type { TcpSocket } from './tcp-table.ts'
 
 /*
  * Inspects and signals the NameNode's process through /proc.
@@ -78,6 +80,11 @@ export interface LocalProcesses {
   whyCannotFreeze(identity: ProcessIdentity): string | undefined
   /** True if requests from other hosts wait unread in the sockets of the process. Never rejects. */
   hasWaitingRequests(identity: ProcessIdentity): Promise<boolean>
+  /** Inspects the connections from the process to the JournalNodes' `ports`. Never rejects. */
+  journalConnections(
+    identity: ProcessIdentity,
+    ports: readonly number[],
+  ): Promise<JournalConnections>
   /**
    * Samples the state of the process. `withThreads` adds a check for deadlocks. Resolves to
    * undefined if the process has exited or cannot be inspected, and never rejects. The method is
@@ -297,8 +304,28 @@ export class ProcessScan implements LocalProcesses {
   }
 
   async hasWaitingRequests({ ports }: ProcessIdentity): Promise<boolean> {
+    return hasUnreadBytes(await this.#sockets(), ports)
+  }
+
+  async journalConnections(
+    { pid }: ProcessIdentity,
+    ports: readonly number[],
+  ): Promise<JournalConnections> {
+    const sockets = (await this.#sockets()).filter(({ remotePort }) => ports.includes(remotePort))
+    // The tables also list the connections of other processes, such as this controller's own.
+    const folder = `/proc/${pid}/fd`
+    const descriptors = (await ifReadable(() => this.#proc.list(folder))) ?? []
+    const links = new Set(
+      await Promise.all(
+        descriptors.map(name => ifReadable(() => this.#proc.link(`${folder}/${name}`))),
+      ),
+    )
+    return countJournalConnections(sockets.filter(({ inode }) => links.has(`socket:[${inode}]`)))
+  }
+
+  async #sockets(): Promise<readonly TcpSocket[]> {
     const tables = await Promise.all(TCP_TABLES.map(table => this.#table(table)))
-    return tables.some(text => hasUnreadBytes(text ?? '', ports))
+    return tables.flatMap(text => parseTcpTable(text ?? ''))
   }
 
   async bootId(): Promise<string | undefined> {

@@ -13,5 +13,6 @@ export const noLocalProcesses: LocalProcesses = {
   signal: () => 'refused',
   isStopped: () => false,
   hasWaitingRequests: () => Promise.resolve(false),
+  journalConnections: () => Promise.resolve({ busyCount: 0, deliveredCount: 0 }),
   whyCannotFreeze: () => 'this system has no /proc',
 }

@@ -4,6 +4,7 @@ import { LEASE_MARGIN_MS } from './lease-expiry.ts'
 import { LeaseKeeper } from './lease-keeper.ts'
 
 const LEASE_MS = 4000
+const WRITE_TIMEOUT_MS = 20_000
 const IDENTITY = { pid: 7, startTicks: '1', bootId: 'b' }
 const EVERYBODY = [0, 1, 2, 'zk']
 
@@ -27,6 +28,9 @@ class World {
   silentUntilMs = 0
   areClientsWaiting = false
   isAnotherActive = false
+  /** Undefined if the NameNode's web port does not say. */
+  hasUnsyncedEdits = false
+  connections = { busyCount: 0, deliveredCount: 0 }
   news = []
   lastText = ''
   records = []
@@ -34,7 +38,11 @@ class World {
   delayMs = () => 5
   timerLateMs = () => 0
   #queue = []
-  #keeper = new LeaseKeeper({ leaseMs: LEASE_MS, journalNodeCount: 3 })
+  #keeper = new LeaseKeeper({
+    leaseMs: LEASE_MS,
+    writeTimeoutMs: WRITE_TIMEOUT_MS,
+    journalNodeCount: 3,
+  })
 
   constructor(options = {}) {
     Object.assign(this, options)
@@ -109,6 +117,15 @@ class World {
       this.#ask('zk', () => ({ kind: 'renewalEnded', id, result: this.#renewalResult(isOffered) })),
     askOwnState: ({ id }) => this.at(5, () => this.#answerOwnState(id)),
     askOthers: () => this.at(5, () => this.isAnotherActive && this.give({ kind: 'anotherActive' })),
+    sampleEdits: () =>
+      this.at(5, () => {
+        const { hasUnsyncedEdits } = this
+        if (hasUnsyncedEdits !== undefined) this.give({ kind: 'editsSampled', hasUnsyncedEdits })
+      }),
+    checkConnections: ({ askedMs }) =>
+      this.at(5, () =>
+        this.give({ kind: 'connectionsChecked', askedMs, connections: this.connections }),
+      ),
     checkClients: () =>
       this.at(5, () => {
         const { areClientsWaiting: areWaiting, isAnotherActive } = this
@@ -468,6 +485,66 @@ test('a restarted controller sends SIGCONT to its stopped NameNode if no other N
   world.give({ kind: 'restored', record: RECORD, isStopped: true })
   world.run(100)
   expect(world.running).toBe(true)
+})
+
+describe('a NameNode that is frozen in the middle of a write', () => {
+  const SENDING = { busyCount: 2, deliveredCount: 1 }
+  const DELIVERED = { busyCount: 3, deliveredCount: 3 }
+  const IDLE = { busyCount: 0, deliveredCount: 3 }
+
+  function frozenInWrite(options) {
+    const world = Object.assign(leased(), { hasUnsyncedEdits: true, connections: SENDING }, options)
+    world.runWithout(EVERYBODY, 5000)
+    return world
+  }
+
+  test.each([true, undefined])(
+    'it continues only when a majority of the JournalNodes has received the write (its web port says %s)',
+    hasUnsyncedEdits => {
+      const world = frozenInWrite({ hasUnsyncedEdits })
+      world.runWithout([], 5000)
+      expect(world.running).toBe(false)
+      world.connections = DELIVERED
+      world.runWithout([0, 1, 2], 5000)
+      expect(world.running).toBe(false)
+      world.runWithout([], 2100)
+      expect(world.news).toEqual(['kept', 'frozen', 'thawed'])
+      expect(world.records.at(-1)).not.toHaveProperty('frozenInWriteAt')
+    },
+  )
+
+  test.each([
+    ['its write is not delivered', { connections: SENDING }],
+    ['the answers to its write were lost', { connections: IDLE }],
+    ['failover is paused', { isPaused: true }],
+  ])('it is killed after its own write timeout, and not before, if %s', (_, options) => {
+    const world = frozenInWrite(options)
+    world.run(WRITE_TIMEOUT_MS - 5000)
+    expect(world.isKilled).toBe(false)
+    world.run(5000)
+    expect(world.news).toEqual(['kept', 'frozen', 'ended'])
+    expect(world.lastText).toContain('dfs.qjournal.write-txns.timeout.ms')
+  })
+
+  test.each([
+    [1000, 'thawed'],
+    [WRITE_TIMEOUT_MS, 'ended'],
+  ])('a controller that is restarted after %d ms knows of the write: %s', (downMs, news) => {
+    const before = frozenInWrite()
+    const world = new World({ now: before.now + downMs, running: false, connections: IDLE })
+    world.give({ kind: 'restored', record: before.records.at(-1), isStopped: true })
+    world.run(2000)
+    expect(world.news).toContain(news)
+    expect(world.running).toBe(news === 'thawed')
+  })
+
+  test('attempts to reach a single JournalNode that is down are no write', () => {
+    const connections = { busyCount: 1, deliveredCount: 0 }
+    const world = frozenInWrite({ hasUnsyncedEdits: false, connections })
+    world.run(600_000)
+    world.runWithout([], 1100)
+    expect(world.news).toEqual(['kept', 'frozen', 'thawed'])
+  })
 })
 
 /*

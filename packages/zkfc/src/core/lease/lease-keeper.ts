@@ -23,6 +23,8 @@ import type {
   ReportedState,
   SignalOutcome,
 } from './lease-messages.ts'
+import { isSafeToContinue, showsWrite } from './unsynced-edits.ts'
+import type { JournalConnections } from './unsynced-edits.ts'
 import { addCheck } from './waiting-clients.ts'
 import type { WaitingClients } from './waiting-clients.ts'
 
@@ -59,6 +61,8 @@ export interface LeaseSettings {
    * ZooKeeper last confirmed that no other controller is taking over.
    */
   readonly leaseMs: number
+  /** How long the NameNode waits for the JournalNodes to confirm a write before it exits. */
+  readonly writeTimeoutMs: number
   readonly journalNodeCount: number
 }
 
@@ -72,7 +76,7 @@ const PHASES: PhaseTable<LeasePhase> = {
   preparing: { next: ['preparing', 'kept'] },
   /** The NameNode runs, and the keeper collects evidence. */
   kept: { next: ['preparing', 'frozen'] },
-  /** The lease ran out. The NameNode gets SIGCONT when new evidence arrives. */
+  /** The lease ran out. The NameNode gets SIGCONT on new evidence, if `unsynced-edits.ts` allows it. */
   frozen: { next: ['kept', 'killing'] },
   /** `kill-decision.ts` has found a reason to kill the frozen NameNode. */
   killing: { next: [] },
@@ -163,6 +167,9 @@ export interface LeaseState {
   /** The time at which SIGSTOP or SIGKILL is sent to the NameNode again. */
   signalMs: number
   waitingClients: WaitingClients | null
+  /** True if the NameNode was seen with edits that the JournalNodes had not confirmed. */
+  hasUnsyncedEdits: boolean
+  connections: JournalConnections | null
   killReason: string
 
   lastId: number
@@ -239,6 +246,8 @@ function initialState(): LeaseState {
     hasFreezeFailed: false,
     signalMs: Infinity,
     waitingClients: null,
+    hasUnsyncedEdits: false,
+    connections: null,
     killReason: '',
     lastId: 0,
     wallAheadMs: null,
@@ -314,6 +323,10 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
         return this.#onOwnState(input.id, input.state)
       case 'anotherActive':
         return this.#advanceTakeover('breadcrumbMoved', 'anotherActive')
+      case 'editsSampled':
+        return this.#onEditsSampled(input.hasUnsyncedEdits)
+      case 'connectionsChecked':
+        return this.#onConnectionsChecked(input.askedMs, input.connections)
       case 'clientsChecked':
         return this.#onClientsChecked(input)
       case 'signalled':
@@ -415,7 +428,7 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     this.#dropRequests()
   }
 
-  #onRestored({ identity, epochs }: LeaseRecord, isStopped: boolean): void {
+  #onRestored({ identity, epochs, frozenInWriteAt }: LeaseRecord, isStopped: boolean): void {
     const s = this.state
     enterPhase(PHASES, s, 'kept')
     s.identity = identity
@@ -428,7 +441,10 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     s.roundMs = this.#now
     s.mustAskFirst = !isStopped
     this.#waitForAnswer()
-    if (isStopped) this.#freeze()
+    if (!isStopped) return
+    s.hasUnsyncedEdits = frozenInWriteAt !== undefined
+    const frozenMs = (frozenInWriteAt ?? Infinity) - (s.wallAheadMs ?? 0)
+    this.#freeze(Math.min(frozenMs, this.#now))
   }
 
   #onRecorded(problem: string | undefined): void {
@@ -469,13 +485,26 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
   }
 
   #setBaseline(epochs: Epochs): void {
-    const { identity } = this.state
+    this.state.baseline = epochs
+    this.#record()
+  }
+
+  #record(): void {
+    const {
+      identity,
+      baseline: epochs,
+      phase,
+      hasUnsyncedEdits,
+      frozenMs,
+      wallAheadMs,
+    } = this.state
     assert(
       identity !== null,
       'the process of the NameNode must be known before its epochs are stored',
     )
-    this.state.baseline = epochs
-    this.#effects.emit({ kind: 'record', record: { identity, epochs } })
+    const write = phase === 'frozen' &&
+      hasUnsyncedEdits && { frozenInWriteAt: Math.round(frozenMs + (wallAheadMs ?? 0)) }
+    this.#effects.emit({ kind: 'record', record: { identity, epochs, ...write } })
   }
 
   // The methods below extend the lease. They ask the JournalNodes and ZooKeeper to confirm that no
@@ -489,6 +518,7 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     s.roundMs = this.#now + this.#intervalMs
     this.#effects.emit({ kind: 'askEpochs', id })
     if (s.phase === 'frozen' && s.identity !== null) {
+      this.#effects.emit({ kind: 'checkConnections', identity: s.identity, askedMs: this.#now })
       this.#effects.emit({ kind: 'checkClients', identity: s.identity })
     }
     if (s.phase !== 'kept') return
@@ -498,7 +528,10 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     const lastChanceMs = this.#freezeAtMs - this.#settings.leaseMs / 32
     if (lastChanceMs > this.#now) s.roundMs = Math.min(s.roundMs, lastChanceMs)
     const isStateInDoubt = s.mustAskFirst || (s.stage === 'active' && !s.isKnownActive)
-    if (isStateInDoubt || this.#now >= this.#evidenceOldMs) this.#askOwnState()
+    if (!isStateInDoubt && this.#now < this.#evidenceOldMs) return
+    this.#askOwnState()
+    // A frozen NameNode cannot say whether it has unsynced edits, so ask while it still runs.
+    this.#effects.emit({ kind: 'sampleEdits' })
   }
 
   #onEpochAnswered(input: Extract<LeaseInputBody, { kind: 'epochAnswered' }>): void {
@@ -511,7 +544,7 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     this.#concludeTakeover(probe.epochs)
     if (!isUnchangedAtMajority(s.baseline, probe.epochs)) return
     s.isBaselineProof = s.isKnownActive
-    this.#onEvidence(probe.sentMs)
+    this.#onEvidence(probe.sentMs, 'journalNodes')
   }
 
   /**
@@ -592,11 +625,11 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     // like a takeover and cannot extend the lease. Only a successful write of the lease znode
     // updates them, so write that znode again at once.
     else if (s.isKnownActive && !s.isBaselineProof) s.renewMs = this.#now
-    this.#onEvidence(sentMs)
+    this.#onEvidence(sentMs, 'zooKeeper')
     if (!s.hasFreezeFailed) this.#reportStanding('')
   }
 
-  #onEvidence(sentMs: number): void {
+  #onEvidence(sentMs: number, source: 'journalNodes' | 'zooKeeper'): void {
     const s = this.state
     s.evidenceMs = Math.max(s.evidenceMs, sentMs)
     // An answer extends the lease from the time at which its request was sent. Ignore the answer if
@@ -604,7 +637,48 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     if (this.#now >= sentMs + this.#freezeAfterMs) return
     s.mustAskFirst = false
     s.waitingClients = null
-    if (s.phase === 'frozen' && sentMs >= s.frozenMs) this.#thaw('it was not replaced')
+    if (s.phase !== 'frozen') s.hasUnsyncedEdits = false
+    else if (sentMs >= s.frozenMs && this.#isSafeToContinue(source === 'journalNodes')) {
+      this.#thaw('it was not replaced')
+    }
+  }
+
+  // The methods below find out whether the NameNode was frozen in the middle of a write.
+
+  #onEditsSampled(hasUnsyncedEdits: boolean): void {
+    if (this.state.phase === 'kept') this.state.hasUnsyncedEdits = hasUnsyncedEdits
+    else if (hasUnsyncedEdits) this.#onFrozenInWrite()
+  }
+
+  #onConnectionsChecked(askedMs: number, connections: JournalConnections): void {
+    const s = this.state
+    if (s.phase !== 'frozen' || askedMs < s.frozenMs) return
+    s.connections = connections
+    if (showsWrite(connections, this.#settings.journalNodeCount)) this.#onFrozenInWrite()
+  }
+
+  #onFrozenInWrite(): void {
+    const s = this.state
+    if (s.phase !== 'frozen' || s.hasUnsyncedEdits) return
+    s.hasUnsyncedEdits = true
+    this.#record()
+  }
+
+  #isSafeToContinue(reachesJournalNodes: boolean): boolean {
+    const { hasUnsyncedEdits, connections } = this.state
+    const { journalNodeCount } = this.#settings
+    const isWriteOverdue = this.#isWriteOverdue
+    return isSafeToContinue({
+      hasUnsyncedEdits,
+      connections,
+      journalNodeCount,
+      reachesJournalNodes,
+      isWriteOverdue,
+    })
+  }
+
+  get #isWriteOverdue(): boolean {
+    return this.state.hasUnsyncedEdits && this.#frozenForMs >= this.#settings.writeTimeoutMs
   }
 
   // The methods below ask our NameNode for its HA state, so that a standby is not frozen.
@@ -661,14 +735,16 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
 
   // The methods below freeze (SIGSTOP), resume (SIGCONT) and kill (SIGKILL) the NameNode.
 
-  #freeze(): void {
+  #freeze(sinceMs = this.#now): void {
     const s = this.state
     enterPhase(PHASES, s, 'frozen')
-    s.frozenMs = this.#now
+    s.frozenMs = sinceMs
+    s.connections = null
     s.isFreezeVerified = false
     s.waitingClients = null
     s.roundMs = this.#now
     this.#signal('stop')
+    if (s.hasUnsyncedEdits) this.#record()
   }
 
   #thaw(reason: string): void {
@@ -676,6 +752,8 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     enterPhase(PHASES, s, 'kept')
     s.signalMs = Infinity
     this.#signal('continue')
+    if (s.hasUnsyncedEdits) this.#record()
+    s.hasUnsyncedEdits = false
     if (s.isFreezeVerified) this.#report('thawed', reason, this.#frozenForMs)
   }
 
@@ -697,7 +775,8 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     const s = this.state
     if (s.phase !== 'frozen') return
     const newerEpoch = s.isBaselineProof ? newerEpochAtMajority(s.baseline, s.epochs) : undefined
-    const reason = reasonToKill({ isPaused: this.#isPaused, frozen: { ...news, newerEpoch } })
+    const frozen = { ...news, newerEpoch, isWriteOverdue: this.#isWriteOverdue }
+    const reason = reasonToKill({ isPaused: this.#isPaused, frozen })
     if (reason === undefined) return
     enterPhase(PHASES, s, 'killing')
     s.killReason = reason

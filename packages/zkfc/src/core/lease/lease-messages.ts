@@ -2,6 +2,7 @@
 import type { HeldRole } from './held-role.ts'
 import type { ProcessIdentity } from '../inputs-and-effects.ts'
 import type { Epochs } from './lease-epochs.ts'
+import type { JournalConnections } from './unsynced-edits.ts'
 
 /**
  * The content of the lease file. A controller with a lease guarantees to freeze its NameNode with
@@ -11,6 +12,8 @@ import type { Epochs } from './lease-epochs.ts'
 export interface LeaseRecord {
   readonly identity: ProcessIdentity
   readonly epochs: Epochs
+  /** The wall-clock time of the freeze. Present while the NameNode is frozen with unsynced edits. */
+  readonly frozenInWriteAt?: number
 }
 
 /**
@@ -62,6 +65,12 @@ export type LeaseInputBody =
   | { readonly kind: 'renewalEnded'; readonly id: number; readonly result: RenewalResult }
   | { readonly kind: 'ownState'; readonly id: number; readonly state: ReportedState }
   | { readonly kind: 'anotherActive' }
+  | { readonly kind: 'editsSampled'; readonly hasUnsyncedEdits: boolean }
+  | {
+      readonly kind: 'connectionsChecked'
+      readonly askedMs: number
+      readonly connections: JournalConnections
+    }
   | {
       readonly kind: 'clientsChecked'
       readonly areWaiting: boolean
@@ -78,6 +87,14 @@ export type LeaseEffect =
   | { readonly kind: 'askOwnState'; readonly id: number }
   /** Asks the other NameNodes for their states. Each active one causes an input `anotherActive`. */
   | { readonly kind: 'askOthers' }
+  /** Asks the running NameNode whether it has unsynced edits. It may not answer. */
+  | { readonly kind: 'sampleEdits' }
+  /** Inspects the connections from the frozen NameNode to the JournalNodes. */
+  | {
+      readonly kind: 'checkConnections'
+      readonly identity: ProcessIdentity
+      readonly askedMs: number
+    }
   /**
    * Checks whether client requests wait in the sockets of the frozen NameNode, and whether another
    * NameNode is active.

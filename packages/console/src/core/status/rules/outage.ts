@@ -52,7 +52,8 @@ export const OUTAGE_RULES: readonly Rule[] = [
         about: id,
         why: 'its own controller has frozen it. The controller reaches neither the JournalNodes nor the coordination service, so another NameNode may be active by now',
         remedy: `restore the network of ${host}. Follow the advice below only if another host reports the same problems: from a host that is cut off, working daemons seem to be down. The NameNode then continues, or is killed if another one has taken over`,
-        never: 'resume it by hand (kill -CONT): clients could read old data from it',
+        never:
+          'resume it by hand (kill -CONT): clients could read old data from it, or lose a change that it confirms',
         gist: `${id} is frozen`,
       })),
   },

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { hasUnreadBytes } from './waiting-requests.ts'
+import { countJournalConnections, hasUnreadBytes, parseTcpTable } from './tcp-table.ts'
 
 const MAPPED = '0000000000000000FFFF0000'
 
@@ -19,6 +19,19 @@ test.each([
   'a socket counts as a waiting client only if it has unread data from another host: %s',
   (_, socket, isWaiting) => {
     const table = `  sl  local_address rem_address   st tx_queue rx_queue\n   0: ${socket} 00:0\n`
-    expect(hasUnreadBytes(table, [8020])).toBe(isWaiting)
+    expect(hasUnreadBytes(parseTcpTable(table), [8020])).toBe(isWaiting)
   },
 )
+
+test.each([
+  ['an idle connection', ['01 0:0'], 0, 1],
+  ['bytes that are not acknowledged', ['01 9C:0'], 1, 0],
+  ['an attempt to connect', ['02 1:0'], 1, 0],
+  ['an unread answer', ['01 0:20'], 1, 1],
+  ['a connection that the JournalNode has closed', ['08 0:1'], 0, 0],
+  ['an idle connection beside a stuck one', ['01 0:0', '01 9C:0'], 1, 0],
+])('a JournalNode is counted by its connections: %s', (_, states, busyCount, deliveredCount) => {
+  const lines = states.map((state, at) => `${at}: 010200C0:D43${at} 020200C0:2125 ${state}`)
+  const sockets = parseTcpTable(lines.join('\n'))
+  expect(countJournalConnections(sockets)).toEqual({ busyCount, deliveredCount })
+})

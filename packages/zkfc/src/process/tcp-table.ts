@@ -1,0 +1,68 @@
+/** Reads the kernel's tables of TCP sockets, `/proc/net/tcp` and `/proc/net/tcp6`. */
+import type { JournalConnections } from '../core/lease/unsynced-edits.ts'
+
+const ESTABLISHED = '01'
+const SYN_SENT = '02'
+/** 127.0.0.0/8, also mapped into IPv6, in the little-endian words that the kernel prints. */
+const LOOPBACK = /^(0{16}FFFF0000)?[0-9A-F]{6}7F$/
+
+/** One line of a table. The IP addresses and the state are in the kernel's hexadecimal form. */
+export interface TcpSocket {
+  readonly localIp: string
+  readonly localPort: number
+  readonly remoteIp: string
+  readonly remotePort: number
+  readonly state: string
+  readonly unacknowledgedBytes: number
+  readonly unreadBytes: number
+  readonly inode: string
+}
+
+export function parseTcpTable(table: string): readonly TcpSocket[] {
+  const hex = (digits = ''): number => Number.parseInt(digits, 16)
+  return table.split('\n').map(line => {
+    const [, local = '', remote = '', state = '', queues = '', ...rest] = line.trim().split(/\s+/)
+    const [localIp = '', localPort] = local.split(':')
+    const [remoteIp = '', remotePort] = remote.split(':')
+    const [unacknowledged, unread] = queues.split(':')
+    return {
+      localIp,
+      localPort: hex(localPort),
+      remoteIp,
+      remotePort: hex(remotePort),
+      state,
+      unacknowledgedBytes: hex(unacknowledged),
+      unreadBytes: hex(unread),
+      inode: rest[4] ?? '',
+    }
+  })
+}
+
+/**
+ * True if a connection from another host to one of `ports` has unread data. The tables also list
+ * the connections that wait for `accept`.
+ */
+export function hasUnreadBytes(sockets: readonly TcpSocket[], ports: readonly number[]): boolean {
+  return sockets.some(({ localIp, localPort, remoteIp, state, unreadBytes }) => {
+    const isRemote = remoteIp !== localIp && !LOOPBACK.test(remoteIp)
+    return state === ESTABLISHED && ports.includes(localPort) && isRemote && unreadBytes > 0
+  })
+}
+
+/**
+ * Counts the JournalNodes by the state of `sockets`, which lead from the NameNode to them. A
+ * NameNode may have several connections to one JournalNode.
+ */
+export function countJournalConnections(sockets: readonly TcpSocket[]): JournalConnections {
+  const peersWhere = (holds: (socket: TcpSocket) => boolean): ReadonlySet<string> =>
+    new Set(sockets.filter(holds).map(({ remoteIp, remotePort }) => `${remoteIp}:${remotePort}`))
+  const isSending = (socket: TcpSocket): boolean =>
+    socket.state === SYN_SENT || (socket.state === ESTABLISHED && socket.unacknowledgedBytes > 0)
+  const sending = peersWhere(isSending)
+  const open = peersWhere(({ state }) => state === ESTABLISHED)
+  const busy = peersWhere(
+    socket => isSending(socket) || (socket.state === ESTABLISHED && socket.unreadBytes > 0),
+  )
+  const deliveredCount = [...open].filter(peer => !sending.has(peer)).length
+  return { busyCount: busy.size, deliveredCount }
+}
