@@ -83,6 +83,27 @@ export class HdfsCluster {
   }
 
   /**
+   * Follows the steps of `baton client-config --fast` for the applications' host, and returns the
+   * client settings. The cluster must have been started with the write timeout that it asks for.
+   */
+  async fastClientConfig(): Promise<Readonly<Record<string, string>>> {
+    const { exitCode, stdout, text } = await this.hadoop.baton('client-config', [
+      '--fast',
+      '--json',
+    ])
+    const retries = /tcp_retries2=(\d+)/.exec(text)?.[1]
+    if (exitCode !== 0 || retries === undefined || text.includes('write-txns')) {
+      throw new Error(`the cluster is not ready for baton client-config --fast: ${text}`)
+    }
+    await this.hosts.fabric.setSysctl(
+      this.applicationHost,
+      'net.ipv4.tcp_retries2',
+      Number(retries),
+    )
+    return JSON.parse(stdout) as Record<string, string>
+  }
+
+  /**
    * Starts an application that writes below `/NAME`, and waits until it works. `settings` override
    * the cluster's configuration. Each application has its own JVM, because Hadoop's clients in one
    * JVM share their connections and some of their timeouts.
@@ -90,9 +111,10 @@ export class HdfsCluster {
   async startApplication(
     name: string,
     settings: Readonly<Record<string, string>> = {},
+    host = this.applicationHost,
   ): Promise<Application> {
     const args = [`/${name}`, ...Object.entries(settings).map(pair => pair.join('='))]
-    const child = this.#startJava('Application', `application-${name}`, this.applicationHost, args)
+    const child = this.#startJava('Application', `application-${name}`, host, args)
     const application = new Application(child)
     await application.untilWorks()
     return application

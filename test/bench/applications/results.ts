@@ -22,6 +22,7 @@ interface Failover {
   readonly outage: Outage
   readonly withDefaults: ApplicationReport
   readonly withClientConfig: ApplicationReport
+  readonly withFast: ApplicationReport
 }
 
 export type Outcome =
@@ -48,6 +49,7 @@ const COLUMNS: Readonly<Record<string, (failover: Failover) => number>> = {
   'application with default settings': ({ withDefaults }) => withDefaults.longestPause.durationMs,
   'application with `baton client-config`': ({ withClientConfig }) =>
     withClientConfig.longestPause.durationMs,
+  'application with `--fast`': ({ withFast }) => withFast.longestPause.durationMs,
 }
 
 export function nameOf({ row, controllers }: Run): string {
@@ -71,7 +73,11 @@ export function problemsOf(result: Result): readonly string[] {
     const isExpected = result.controllers === 'java' && 'isHostLost' in ROWS[result.row]
     return isExpected ? [] : [formatResult(result)]
   }
-  const reports = { default: outcome.withDefaults, configured: outcome.withClientConfig }
+  const reports = {
+    default: outcome.withDefaults,
+    configured: outcome.withClientConfig,
+    fast: outcome.withFast,
+  }
   return Object.entries(reports).flatMap(([name, { failed, lost }]) => [
     ...failed.map(line => `${nameOf(result)}: a call of the ${name} application failed: ${line}`),
     ...lost.map(line => `${nameOf(result)}: the ${name} application lost a write: ${line}`),

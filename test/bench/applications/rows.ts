@@ -44,7 +44,7 @@ export const ROWS = {
     harm: powerOff,
     options: {
       core: { 'ha.zookeeper.session-timeout.ms': '4000' },
-      hdfs: { 'baton.zkfc.lease.ms': '2000' },
+      hdfs: { 'baton.zkfc.lease.ms': '2000', 'dfs.qjournal.write-txns.timeout.ms': '6000' },
     },
     isHostLost: true,
   },

@@ -19,6 +19,11 @@ const UNEXPECTED_WITHIN_MS = 60_000
 const RECOVERY_MS_MAX = 20_000
 const LARGE_HEAP = [...QUICK_JAVA, '-Xms600m', '-Xmx600m']
 
+/** The key that `baton client-config --fast` asks for with the default session timeout. */
+const WRITE_TIMEOUT = { 'dfs.qjournal.write-txns.timeout.ms': '12000' }
+
+type Applications = readonly [standard: Application, configured: Application, fast: Application]
+
 /** Formats a namespace that the clusters of all rows with the same `hasMillionFiles` can copy. */
 export function createTemplate(teardown: Teardown, row: Row): Promise<string> {
   if (!row.hasMillionFiles) return HadoopCluster.createTemplate(teardown)
@@ -29,18 +34,18 @@ export function createTemplate(teardown: Teardown, row: Row): Promise<string> {
   })
 }
 
-/** One run of one row: a new cluster, whose two applications rest until just before the failure. */
+/** One run of one row: a new cluster, whose three applications rest until just before the failure. */
 export class Trial {
   readonly #row: Row
   readonly #kind: ControllerKind
   readonly #cluster: HdfsCluster
-  readonly #applications: readonly [standard: Application, configured: Application]
+  readonly #applications: Applications
 
   private constructor(
     row: Row,
     kind: ControllerKind,
     cluster: HdfsCluster,
-    applications: readonly [Application, Application],
+    applications: Applications,
   ) {
     this.#row = row
     this.#kind = kind
@@ -55,12 +60,26 @@ export class Trial {
     template: string,
   ): Promise<Trial> {
     const javaFlags = row.hasMillionFiles ? LARGE_HEAP : QUICK_JAVA
-    const cluster = await HdfsCluster.start(teardown, kind, { ...row.options, template, javaFlags })
-    const standard = await cluster.startApplication('default')
+    const hdfs = { ...WRITE_TIMEOUT, ...row.options?.hdfs }
+    const cluster = await HdfsCluster.start(teardown, kind, {
+      ...row.options,
+      hdfs,
+      template,
+      javaFlags,
+    })
+    // The sysctl of the fast variant applies to a whole host, so the other two run elsewhere.
+    const host = cluster.dataNodeHost
+    const standard = await cluster.startApplication('default', {}, host)
     standard.rest()
-    const configured = await cluster.startApplication('configured', await cluster.clientConfig())
+    const configured = await cluster.startApplication(
+      'configured',
+      await cluster.clientConfig(),
+      host,
+    )
     configured.rest()
-    const trial = new Trial(row, kind, cluster, [standard, configured])
+    const fast = await cluster.startApplication('fast', await cluster.fastClientConfig())
+    fast.rest()
+    const trial = new Trial(row, kind, cluster, [standard, configured, fast])
     await trial.#prepare()
     return trial
   }
@@ -100,16 +119,17 @@ export class Trial {
     ])
     if (servesAt === undefined) return { kind: 'noFailover', waitedMs: withinMs }
     const load = loadavg()[0] ?? 0
-    const [standard, configured] = this.#applications
+    const [standard, configured, fast] = this.#applications
     const reports = [
       standard.report(faultAt),
-      configured.report(faultAt).finally(() => configured.rest()),
+      configured.report(faultAt),
+      fast.report(faultAt).finally(() => fast.rest()),
     ] as const
-    const recovered = Promise.allSettled(this.#row.isHostLost ? reports.slice(1) : reports)
+    const recovered = Promise.allSettled(this.#row.isHostLost ? reports.slice(2) : reports)
     void Promise.race([recovered, sleep(RECOVERY_MS_MAX, null, { ref: false })]).then(onTakenOver)
-    const [withDefaults, withClientConfig] = await Promise.all(reports)
+    const [withDefaults, withClientConfig, withFast] = await Promise.all(reports)
     const outage = this.#outage(faultAt, servesAt)
-    return { kind: 'failover', faultAt, load, outage, withDefaults, withClientConfig }
+    return { kind: 'failover', faultAt, load, outage, withDefaults, withClientConfig, withFast }
   }
 
   /** Fails if a role has moved since the start, because the run would then measure another row. */

@@ -11,9 +11,11 @@ const PAUSE_MS_MAX = 60_000
 const teardown = new Teardown()
 afterAll(() => teardown.run())
 
-test("an application with the settings of `baton client-config` pauses briefly and loses nothing when the active NameNode's host loses power", async () => {
-  const cluster = await HdfsCluster.start(teardown, 'baton')
-  const application = await cluster.startApplication('writer', await cluster.clientConfig())
+test("an application with the settings of `baton client-config --fast` pauses briefly and loses nothing when the active NameNode's host loses power", async () => {
+  const cluster = await HdfsCluster.start(teardown, 'baton', {
+    hdfs: { 'dfs.qjournal.write-txns.timeout.ms': '12000' },
+  })
+  const application = await cluster.startApplication('writer', await cluster.fastClientConfig())
   const active = await cluster.hadoop.active()
   await cluster.hosts.untilReady(active)
 
@@ -21,7 +23,7 @@ test("an application with the settings of `baton client-config` pauses briefly a
 
   const { longestPause, failed, lost, verifiedCount } = await application.report(0)
   expect({ failed, lost }).toEqual({ failed: [], lost: [] })
-  // Each of the application's three kinds of work has written before the failure and after it.
-  expect(verifiedCount).toBeGreaterThanOrEqual(6)
+  // Each of the application's five kinds of work has written before the failure and after it.
+  expect(verifiedCount).toBeGreaterThanOrEqual(10)
   expect(longestPause.durationMs).toBeLessThan(PAUSE_MS_MAX)
 })

@@ -18,7 +18,7 @@ import {
   type Finding,
   type Severity,
 } from '../core/check/findings.ts'
-import { clientWaits, renderClientWaits } from './client-advice.ts'
+import { clientFindings, clientWaits, renderClientWaits } from './client-advice.ts'
 import { keytabFindings } from './keytabs.ts'
 import { readFiles } from './read-files.ts'
 import { nameNodesOf } from '../core/check/name-nodes.ts'
@@ -98,6 +98,7 @@ async function checkFiles(io: CliIo, files: Files): Promise<readonly Finding[]> 
   return [
     ...files.problems.map(found => ({ rule: 'unreadable', ...found })),
     ...files.sites.flatMap(site => applyRules(SITE_RULES, site)),
+    ...(await clientFindings(files)),
     ...differences(files),
     ...applyRules(SERVER_RULES, files),
     ...applyRules(RIGHTS_RULES, await findSensitiveFiles(io, files)),

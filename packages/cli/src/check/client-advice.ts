@@ -1,18 +1,19 @@
 /**
- * The advice of `baton check` on how long the clients on this host would wait for a dead NameNode
- * host. It is not a finding: the files of a daemon's host are right without short timeouts.
+ * What `baton check` says about clients. Settings that can lose a change are findings. How long the
+ * clients would wait for a dead host is only advice, because a long wait is the safe choice.
  */
 import { readFile } from 'node:fs/promises'
 import { ConfigurationError, getNameNodeIds } from '@baton/hadoop'
 import { durationText } from '@baton/runtime'
-import { clientWait, type ClientWait } from '../client-config/client-wait.ts'
+import { CLIENT_RULES } from '../core/check/client-rules.ts'
+import { applyRules, type Finding } from '../core/check/findings.ts'
+import { clientWait, TCP_RETRIES_DEFAULT, type ClientWait } from '../core/client-wait.ts'
 import type { Files } from '../core/check/facts.ts'
 import { nameservicesOf } from '../core/check/name-nodes.ts'
 import { linesText } from '../shared/io/print.ts'
 import { wrap, type Page } from '../shared/io/text-page.ts'
 
 const TCP_RETRIES_FILE = '/proc/sys/net/ipv4/tcp_retries2'
-const TCP_RETRIES_DEFAULT = 15
 
 /** The estimate for a nameservice, or the invalid value that prevents it. */
 export type ClientAdvice = ClientWait | { readonly nameservice: string; readonly problem: string }
@@ -34,6 +35,14 @@ export async function clientWaits({ sites }: Files): Promise<readonly ClientAdvi
     })
 }
 
+/** Checks the files of each host. Only this host's kernel can be asked for its parameter. */
+export async function clientFindings({ sites }: Files): Promise<readonly Finding[]> {
+  const ownRetries = await readTcpRetries()
+  return sites.flatMap(({ conf, isHere }) =>
+    applyRules(CLIENT_RULES, { conf, tcpRetries: isHere ? ownRetries : TCP_RETRIES_DEFAULT }),
+  )
+}
+
 /** Returns Linux's default on a system that does not show the parameter. */
 async function readTcpRetries(): Promise<number> {
   try {
@@ -49,7 +58,11 @@ export function renderClientWaits(all: readonly ClientAdvice[], page: Page): str
   if (all.length === 0) return ''
   const lines = [
     ...all.flatMap(advice => wrap(`ADVICE ${describe(advice)}`, page, '  ')),
-    ...wrap('  -> baton client-config prints the recommended settings for clients', page, '     '),
+    ...wrap(
+      '  -> baton client-config prints safe settings for clients, and --fast a shorter wait with its risks',
+      page,
+      '     ',
+    ),
   ]
   return linesText([...lines, ''])
 }

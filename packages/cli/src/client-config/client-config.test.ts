@@ -4,11 +4,22 @@ import { join } from 'node:path'
 import { Configuration } from '@baton/hadoop'
 import { expect, onTestFinished, test } from 'vitest'
 import { run } from '../../test/test-io.ts'
-import { clientWait } from './client-wait.ts'
+import { CLIENT_RULES } from '../core/check/client-rules.ts'
+import { applyRules } from '../core/check/findings.ts'
+import { clientWait } from '../core/client-wait.ts'
 
 const DEPLOY = join(import.meta.dirname, '../../../../deploy')
 const PROVIDER = 'dfs.client.failover.proxy.provider.mycluster'
 const PROVIDERS = 'org.apache.hadoop.hdfs.server.namenode.ha'
+const RPC_TIMEOUT = 'ipc.client.rpc-timeout.ms'
+const TCP_RETRIES = 'net.ipv4.tcp_retries2'
+const WRITE_TIMEOUT = 'dfs.qjournal.write-txns.timeout.ms'
+const FENCING = [
+  'dfs.ha.fencing.methods=shell(/bin/false)',
+  'dfs.ha.fencing.ssh.private-key-files=',
+]
+
+const pairs = keys => Object.entries(keys).map(pair => pair.join('='))
 
 /** Runs a command with the sample configuration and these keys. */
 function baton(command: string, keys: readonly string[] = []) {
@@ -46,16 +57,45 @@ test('the XML is a site file with the same settings as the JSON, and a reason fo
   expect(again).toEqual({ rc: 0, stdout, stderr: '' })
   const printed = [...stdout.matchAll(/<name>(.*)<\/name>\n.*\n *<description>.+<\/description>/g)]
   expect(printed.map(([, key]) => key)).toEqual(Object.keys(settings))
-  expect(stdout).toMatch(/NOT FOR DAEMONS[^]*NOT FOR LONG CALLS/)
+})
+
+test('the default settings shorten no timeout of a call, and say what a shorter wait needs', async () => {
+  const settings = await recommended()
+  expect(settings).toMatchObject({ 'ipc.client.ping': 'true', 'ipc.ping.interval': '60000' })
+  expect(Object.keys(settings)).not.toContain(RPC_TIMEOUT)
+  const text = (await baton('client-config')).stdout.replaceAll(/\s+/g, ' ')
+  expect(text).toMatch(
+    /waits for 2 minutes.*14 s needs the sysctl net.ipv4.tcp_retries2=5.*write-txns/,
+  )
 })
 
 test.each([
-  [10_000, '13500'],
-  [4_000, '7500'],
-  [1_000, '5000'],
-])('with a session timeout of %d ms, a call times out after %s ms', async (sessionMs, value) => {
-  const settings = await recommended(`ha.zookeeper.session-timeout.ms=${sessionMs}`)
-  expect(settings['ipc.ping.interval']).toBe(value)
+  [10_000, 5, '12000', 15_000],
+  [4_000, 4, '6000', 7_000],
+  [20_000, 6, undefined, 27_000],
+])(
+  'with a session timeout of %d ms, --fast asks for tcp_retries2=%d and the write timeout %s, and prints the risks',
+  async (sessionMs, tcpRetries, writeTimeout, waitMsMax) => {
+    const keys = { 'ha.zookeeper.session-timeout.ms': String(sessionMs) }
+    const { stdout, stderr } = await baton('client-config --fast --json', pairs(keys))
+    expect(stderr).toContain(`${TCP_RETRIES}=${tcpRetries}`)
+    expect(/write-txns.timeout.ms=(\d+)/.exec(stderr)?.[1]).toBe(writeTimeout)
+    expect(stderr).toMatch(/^RISK: [^]*hdfs:\/\/host:8020/m)
+    const all = { ...JSON.parse(stdout), ...keys, [WRITE_TIMEOUT]: writeTimeout ?? '20000' }
+    const conf = Configuration.fromEntries(Object.entries(all))
+    expect(clientWait(conf, 'mycluster', tcpRetries).waitMs).toBeLessThanOrEqual(waitMsMax)
+    expect(applyRules(CLIENT_RULES, { conf, tcpRetries })).toEqual([])
+  },
+)
+
+test.each([
+  `${PROVIDER}=${PROVIDERS}.ObserverReadProxyProvider`,
+  'dfs.namenode.enable.retrycache=false',
+  'dfs.namenode.retrycache.expirytime.millis=60000',
+])("with %s, clients keep Hadoop's number of attempts", async key => {
+  const keys = Object.keys(await recommended(key))
+  expect(keys.filter(each => /attempts|sleep|connect/.test(each))).toEqual([])
+  expect((await baton('client-config', [key])).stdout).toContain('Leave the retries')
 })
 
 test.each([
@@ -72,9 +112,6 @@ test('client-config names a NameNode that has no address, and prints no settings
   expect(ran.stderr).toContain('dfs.namenode.rpc-address.mycluster.nn3 (not set)')
 })
 
-const RPC_TIMEOUT = 'ipc.client.rpc-timeout.ms'
-const TCP_RETRIES = 'net.ipv4.tcp_retries2'
-
 test.each([
   [{}, 15, 120_000, RPC_TIMEOUT],
   [{ [RPC_TIMEOUT]: '0' }, 15, 984_600, TCP_RETRIES],
@@ -89,22 +126,33 @@ test.each([
   expect(clientWait(conf, 'a', tcpRetries)).toMatchObject({ waitMs, limitedBy })
 })
 
-test.each([15, 5, 3])(
-  'the recommended settings keep the estimate for three NameNodes within 15 s at tcp_retries2=%d',
-  async tcpRetries => {
-    const all = { ...(await recommended()), 'dfs.ha.namenodes.mycluster': 'nn1,nn2,nn3' }
-    const wait = clientWait(Configuration.fromEntries(Object.entries(all)), 'mycluster', tcpRetries)
-    expect(Math.max(wait.waitMs, wait.beforeHadoop34Ms)).toBeLessThanOrEqual(15_000)
-  },
-)
+test('baton check warns about the short timeout that client-config once printed, and not about its output', async () => {
+  const old = { 'ipc.client.ping': 'false', 'ipc.ping.interval': '13500', [RPC_TIMEOUT]: '0' }
+  const check = keys => baton('check --offline --json', [...FENCING, ...pairs(keys)])
+  const { rc, stdout } = await check(old)
+  expect(rc).toBe(1)
+  expect(JSON.parse(stdout).findings).toContainEqual(
+    expect.objectContaining({
+      rule: 'client-timeout-short',
+      remedy: expect.stringContaining('ipc.client.ping=true'),
+    }),
+  )
+  expect((await check({ ...old, ...(await recommended()) })).rc).toBe(0)
+})
+
+test.each([
+  [{ [RPC_TIMEOUT]: '15000' }, 15, ['client-timeout-short']],
+  [{ 'ipc.ping.interval': '1000' }, 5, ['client-gives-up-early']],
+  [{ 'ipc.ping.interval': '1000' }, 15, []],
+  [{}, 5, []],
+])('a client with %j and tcp_retries2=%d gets the warnings %j', (keys, tcpRetries, rules) => {
+  const conf = Configuration.fromEntries(Object.entries(keys))
+  expect(applyRules(CLIENT_RULES, { conf, tcpRetries }).map(({ rule }) => rule)).toEqual(rules)
+})
 
 test('baton check says how long clients wait, and the advice does not change its exit code', async () => {
-  const fencing = [
-    'dfs.ha.fencing.methods=shell(/bin/false)',
-    'dfs.ha.fencing.ssh.private-key-files=',
-  ]
-  const check = (key: string) => baton('check --offline', [...fencing, key])
-  const usual = await check(`${RPC_TIMEOUT}=20000`)
+  const check = (key: string) => baton('check --offline', [...FENCING, key])
+  const usual = await check(`${RPC_TIMEOUT}=90000`)
   expect(usual.stdout).toMatch(/clients of mycluster[^]* wait up to \d+[^]*baton client-config/)
   const unreadable = await check('dfs.client.failover.sleep.max.millis=soon')
   expect(unreadable.stdout).toMatch(

@@ -4,19 +4,30 @@ import { oneNameservice } from '../shared/cluster/named-nameservice.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import { linesText, printJson } from '../shared/io/print.ts'
+import { detectPage, wrap } from '../shared/io/text-page.ts'
 import { clientSettings, type ClientSetting, type SettingsGroup } from './client-settings.ts'
+import { explainFastVariant, fastVariant, offerFastVariant } from './fast-variant.ts'
 
 interface Options {
   readonly ns?: string
+  readonly fast?: true
   readonly json?: true
 }
+
+const XML_PAGE = { columns: 96, hasColours: false }
 
 export async function runClientConfig(given: Invocation<Options>): Promise<number> {
   const { io, options } = given
   const conf = await loadNearest(io, given)
-  const groups = clientSettings(conf, oneNameservice(conf, options.ns))
+  const nameservice = oneNameservice(conf, options.ns)
+  const isFast = options.fast === true
+  const variant = fastVariant(conf, nameservice)
+  const groups = clientSettings(conf, nameservice, isFast ? variant : undefined)
+  const heading = isFast ? explainFastVariant(conf, variant) : offerFastVariant(variant)
   if (options.json === true) printJson(io, toJson(groups))
-  else io.stdout(toXml(groups))
+  else io.stdout(toXml([{ heading, settings: [] }, ...groups]))
+  // The user must see the risks even if the output goes into a file or a program.
+  if (isFast) io.stderr(linesText(heading.flatMap(text => wrap(text, detectPage(io), '   '))))
   return EXIT.ok
 }
 
@@ -28,11 +39,16 @@ function toJson(groups: readonly SettingsGroup[]): Record<string, string> {
 function toXml(groups: readonly SettingsGroup[]): string {
   const body = groups.flatMap(({ heading, settings }) => [
     '',
-    // XML does not allow `--` in a comment, and the name of a nameservice may contain it.
-    `  <!-- ${heading.join('\n       ').replaceAll(/-(?=-)/g, '- ')} -->`,
+    comment(heading),
     ...settings.flatMap(propertyLines),
   ])
   return linesText(['<?xml version="1.0"?>', '<configuration>', ...body, '</configuration>'])
+}
+
+function comment(paragraphs: readonly string[]): string {
+  const text = paragraphs.flatMap(each => wrap(each, XML_PAGE, '')).join('\n       ')
+  // XML does not allow `--` in a comment, and the name of a nameservice may contain it.
+  return `  <!-- ${text.replaceAll(/-(?=-)/g, '- ')} -->`
 }
 
 function propertyLines({ key, value, reason }: ClientSetting): readonly string[] {

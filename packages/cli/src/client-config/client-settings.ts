@@ -2,25 +2,12 @@
  * The settings that `baton client-config` recommends for HDFS clients. They follow from how the
  * client of Hadoop 2.10 to 3.5 behaves; deploy/clients.md explains them to operators.
  *
- * - A host without power sends no reset, so only a timeout ends a call to it. The timeout is a
- *   little longer than a failover, so that the client finds the other NameNode active at once. With
- *   a shorter one, the client would return to the dead host, where its threads wait for the connect
- *   timeout one after the other (`Client.Connection.setupIOstreams` is synchronized).
- * - A call that times out is repeated with the same call id, and the NameNode's retry cache keeps
- *   it from running twice. A NameNode that is only busy therefore causes no error.
- * - The timeout is not set with `ipc.client.rpc-timeout.ms`, because `DFSOutputStream.completeFile`
- *   also takes that key as its deadline: after a longer wait, `close()` fails if the DataNodes have
- *   not yet reported the last block. With pings off, `Client.getTimeout` uses the ping interval as
- *   the timeout of calls to a NameNode, and `close()` has no deadline.
+ * No setting shortens the timeout of a call. A call that times out is repeated, and a NameNode that
+ * waits for its edit log confirms a repeated call before the change is safe. The settings only
+ * shorten the time that a client spends between two attempts.
  */
-import {
-  CONTROLLER_KEYS,
-  getNameNodeIds,
-  isKerberosOn,
-  promoteKeys,
-  suffixed,
-  type Configuration,
-} from '@baton/hadoop'
+import { getNameNodeIds, isKerberosOn, suffixed, type Configuration } from '@baton/hadoop'
+import type { FastVariant } from './fast-variant.ts'
 
 export interface ClientSetting {
   readonly key: string
@@ -29,56 +16,55 @@ export interface ClientSetting {
 }
 
 export interface SettingsGroup {
-  /** The lines of the comment above the group's settings. */
+  /** The paragraphs of the comment above the group's settings. */
   readonly heading: readonly string[]
   readonly settings: readonly ClientSetting[]
 }
 
-/** How long after the session timeout another NameNode is usually active. */
-export const ACTIVATION_MS = 2_000
-/** How much longer a failover takes if the dead host also led the coordination service. */
-const LEADER_ELECTION_MS = 1_500
-/** With a shorter timeout, ordinary pauses of a NameNode would make clients repeat their calls. */
-const CALL_TIMEOUT_MIN_MS = 5_000
-const SLEEP_MS = 500
-/** The attempts last about 14 minutes, because Hadoop's backoff overflows and skips some sleeps. */
-const ATTEMPTS = 2_000
-
 const PROVIDERS = 'org.apache.hadoop.hdfs.server.namenode.ha'
+const USUAL_PROVIDER = `${PROVIDERS}.ConfiguredFailoverProxyProvider`
+/** Hadoop's default for how long a NameNode recognizes a repeated call. */
+const RETRY_CACHE_MS = 600_000
 
-/** Returns the settings for the clients of a nameservice. Throws `ConfigurationError`. */
-export function clientSettings(conf: Configuration, nameservice: string): readonly SettingsGroup[] {
+/**
+ * Returns the settings for the clients of a nameservice, with the pings of the fast variant if it is
+ * given. Throws `ConfigurationError`.
+ */
+export function clientSettings(
+  conf: Configuration,
+  nameservice: string,
+  fast: FastVariant | undefined,
+): readonly SettingsGroup[] {
+  const core = coreSettings(conf, nameservice)
+  const obstacle = whyNoQuickRetries(conf, nameservice)
   return [
-    {
-      heading: ['For core-site.xml, with the same values as on this host.'],
-      settings: coreSettings(conf, nameservice),
-    },
+    ...(core.length === 0
+      ? []
+      : [
+          { heading: ['For core-site.xml, with the same values as on this host.'], settings: core },
+        ]),
     {
       heading: [`For hdfs-site.xml: how to find ${nameservice}.`],
       settings: addressSettings(conf, nameservice),
     },
     {
       heading: [
-        'For hdfs-site.xml: how soon a client leaves a dead host.',
-        'NOT FOR DAEMONS: NameNodes, DataNodes, controllers and YARN use these keys for their own calls.',
-        'NOT FOR LONG CALLS such as dfsadmin -saveNamespace, or -du and -count on a huge directory,',
-        'which would fail or be repeated. Run those with -D ipc.client.ping=true.',
+        'For hdfs-site.xml: how long a client waits for an answer. Leave ipc.client.rpc-timeout.ms unset.',
       ],
-      settings: timeoutSettings(sessionTimeoutMs(conf, nameservice)),
+      settings: pingSettings(fast),
     },
-    {
-      heading: [
-        'For hdfs-site.xml: how long a client keeps trying. DataNodes also read the last of these keys.',
-      ],
-      settings: RETRY_SETTINGS,
-    },
-  ].filter(({ settings }) => settings.length > 0)
-}
-
-/** Returns the longest session timeout among the controllers of the nameservice. */
-export function sessionTimeoutMs(conf: Configuration, nameservice: string): number {
-  const views = getNameNodeIds(conf, nameservice).map(id => promoteKeys(conf, nameservice, id))
-  return Math.max(...views.map(view => view.read(CONTROLLER_KEYS.sessionTimeoutMs)))
+    obstacle === undefined
+      ? {
+          heading: [
+            'For the hdfs-site.xml of applications, not of daemons: how soon and how long a client tries again.',
+          ],
+          settings: RETRY_SETTINGS,
+        }
+      : {
+          heading: [`Leave the retries of the clients at Hadoop's defaults. ${obstacle}`],
+          settings: [],
+        },
+  ]
 }
 
 function setting(key: string, value: string | number, reason: string): ClientSetting {
@@ -131,63 +117,92 @@ function addressSettings(conf: Configuration, nameservice: string): readonly Cli
  */
 function proxyProvider(conf: Configuration, nameservice: string): ClientSetting {
   const key = suffixed('dfs.client.failover.proxy.provider', nameservice)
-  const usual = `${PROVIDERS}.ConfiguredFailoverProxyProvider`
   const chosen = conf.getTrimmed(key) ?? ''
-  return ['', usual, `${PROVIDERS}.RequestHedgingProxyProvider`].includes(chosen)
-    ? setting(key, usual, 'Tries the NameNodes in turn until one is active.')
+  return ['', USUAL_PROVIDER, `${PROVIDERS}.RequestHedgingProxyProvider`].includes(chosen)
+    ? setting(key, USUAL_PROVIDER, 'Tries the NameNodes in turn until one is active.')
     : setting(key, chosen, 'The provider that this cluster has chosen.')
 }
 
-function timeoutSettings(sessionMs: number): readonly ClientSetting[] {
-  const timeoutMs = Math.max(CALL_TIMEOUT_MIN_MS, sessionMs + ACTIVATION_MS + LEADER_ELECTION_MS)
+/** Returns the reason why more attempts than Hadoop's 15 would do harm, or undefined. */
+function whyNoQuickRetries(conf: Configuration, nameservice: string): string | undefined {
+  if (proxyProvider(conf, nameservice).value !== USUAL_PROVIDER) {
+    return (
+      'This cluster has chosen its own proxy provider. The one for Observer reads spends all its ' +
+      'attempts on an Observer that does not answer, so more attempts would only prolong the wait.'
+    )
+  }
+  const hasRetryCache =
+    conf.getBoolean('dfs.namenode.enable.retrycache', true) &&
+    conf.getInt('dfs.namenode.retrycache.expirytime.millis', RETRY_CACHE_MS) >= RETRY_CACHE_MS
+  if (hasRetryCache) return undefined
+  return (
+    'The retry cache of the NameNodes is off or shorter than ten minutes, so a late repetition ' +
+    'of a call could run twice.'
+  )
+}
+
+/** The defaults are printed too, so that they replace a short timeout in the user's file. */
+function pingSettings(fast: FastVariant | undefined): readonly ClientSetting[] {
+  const interval = 'ipc.ping.interval'
   return [
     setting(
       'ipc.client.ping',
-      'false',
-      'Without pings, ipc.ping.interval is the timeout of a call to a NameNode.',
+      'true',
+      "Hadoop's default. Without pings, the next key is a timeout.",
     ),
-    setting(
-      'ipc.ping.interval',
-      timeoutMs,
-      `Try the next NameNode after ${timeoutMs / 1000} s of silence, when a failover is usually complete.`,
-    ),
-    setting(
-      'ipc.client.rpc-timeout.ms',
-      0,
-      'Any other value is also a deadline for closing a file, which a failover would exceed.',
-    ),
-    setting(
-      'ipc.client.connect.timeout',
-      500,
-      'A new connection to a dead host fails after half a second instead of 20 s.',
-    ),
+    fast === undefined
+      ? setting(
+          interval,
+          60_000,
+          "Hadoop's default. For a shorter wait, see baton client-config --fast.",
+        )
+      : setting(
+          interval,
+          fast.pingIntervalMs,
+          'The kernel notices a dead host by the pings that it does not acknowledge.',
+        ),
   ]
 }
 
+/**
+ * The attempts last 7 minutes if the NameNodes refuse them, and 9 if their hosts are silent. That is
+ * longer than with Hadoop's defaults (3 and 8), and shorter than the retry cache. Hadoop's backoff
+ * overflows, so some of the 100 sleeps are short.
+ */
 const RETRY_SETTINGS: readonly ClientSetting[] = [
   setting(
+    'ipc.client.connect.timeout',
+    1000,
+    'A new connection to a dead host fails after 1 s instead of 20 s.',
+  ),
+  setting(
+    'ipc.client.connect.max.retries.on.timeouts',
+    920,
+    'A server without a standby still gets 15 minutes to accept a connection.',
+  ),
+  setting(
+    'dfs.client.failover.sleep.base.millis',
+    100,
+    'Sleep 0.2 s instead of 1 s before the third attempt. Each further sleep is twice as long.',
+  ),
+  setting(
     'dfs.client.failover.sleep.max.millis',
-    SLEEP_MS,
-    'Sleep about half a second between two attempts instead of up to 22 s.',
+    5000,
+    'The longest sleep between two attempts is about 5 s instead of 15 s.',
   ),
   setting(
     'dfs.client.failover.max.attempts',
-    ATTEMPTS,
-    'With such short sleeps, this many attempts outlast a failover of ten minutes.',
+    100,
+    "The attempts last longer than with Hadoop's defaults, but end before the NameNodes forget the call.",
   ),
   setting(
     'dfs.client.retry.max.attempts',
-    ATTEMPTS,
+    100,
     'Wait just as long for an active NameNode to leave startup safe mode.',
   ),
   setting(
     'dfs.client.block.write.locateFollowingBlock.retries',
     8,
     'Wait 100 s instead of 12 s until the DataNodes have reported a new block to the NameNode.',
-  ),
-  setting(
-    'dfs.datanode.socket.write.timeout',
-    900_000,
-    'A flush that needs a new block waits 15 minutes for a NameNode instead of 8.',
   ),
 ]

@@ -3,16 +3,23 @@ import { jsonOption, nameserviceOption } from '../shared/command-line/common-opt
 
 export function clientConfigCommand(): BatonCommand {
   return new BatonCommand('client-config')
-    .description('print the settings with which HDFS clients follow a failover quickly')
+    .description('print the settings with which HDFS clients follow a failover')
     .addOption(nameserviceOption())
+    .option(
+      '--fast',
+      'let clients leave a dead host within seconds; prints the steps and the risks',
+    )
     .addOption(jsonOption())
     .examples(
       ['baton client-config', 'as Hadoop XML, with a reason for each setting'],
+      ['baton client-config --fast', 'the variant that needs a sysctl and has risks'],
       ['baton client-config -ns mycluster --json', 'one object of keys and values'],
     )
     .notes(`
-The command changes no file. Copy the settings to the hosts of your applications. The short timeouts
-are not for daemons or for long administrative calls; deploy/clients.md explains why.`)
+The command changes no file. Copy the settings to the hosts of your applications. Without --fast, they
+are as safe as Hadoop's defaults, and a connected client waits 2 minutes for a dead host (16 before
+Hadoop 3.4). With --fast, a sysctl and a key on the NameNodes, it waits about 14 s. deploy/clients.md
+explains both.`)
     .exitCodes('0; 2 for wrong arguments or configuration.')
     .runsLazily(async () => (await import('./client-config.ts')).runClientConfig)
 }

@@ -2,9 +2,20 @@
  * Estimates how long a connected HDFS client waits when the host of the active NameNode loses its
  * power. The estimate follows `ipc.Client` and `FailoverOnNetworkExceptionRetry` of Hadoop.
  */
-import { getNameNodeIds, type Configuration } from '@baton/hadoop'
-import { isSet } from '../core/check/name-nodes.ts'
-import { ACTIVATION_MS, sessionTimeoutMs } from './client-settings.ts'
+import {
+  CONTROLLER_KEYS,
+  getNameNodeIds,
+  promoteKeys,
+  QJOURNAL_MAJORITY_KEYS,
+  type Configuration,
+} from '@baton/hadoop'
+import { isSet } from './check/name-nodes.ts'
+
+/** How long the active NameNode waits for the JournalNodes before it exits. */
+export const WRITE_TIMEOUT = QJOURNAL_MAJORITY_KEYS.writeTxnsMs
+export const TCP_RETRIES_DEFAULT = 15
+/** How long after the session timeout another NameNode is usually active. */
+const ACTIVATION_MS = 2_000
 
 const RPC_TIMEOUT = 'ipc.client.rpc-timeout.ms'
 /** The default of `ipc.client.rpc-timeout.ms` since Hadoop 3.4. Before, it was 0: no timeout. */
@@ -38,9 +49,8 @@ export function clientWait(
   nameservice: string,
   tcpRetries: number,
 ): ClientWait {
-  const configuredMs = conf.getInt(RPC_TIMEOUT, RPC_TIMEOUT_DEFAULT_MS)
-  const current = limitsOfCall(conf, configuredMs, tcpRetries)
-  const older = limitsOfCall(conf, isSet(conf, RPC_TIMEOUT) ? configuredMs : 0, tcpRetries)
+  const current = callLimits(conf, tcpRetries)
+  const older = isSet(conf, RPC_TIMEOUT) ? current : callLimits(conf, tcpRetries, 0)
   return {
     nameservice,
     waitMs: waitMs(conf, nameservice, current),
@@ -50,12 +60,20 @@ export function clientWait(
 }
 
 interface Limits {
+  /** The timeout of Hadoop's client. */
+  readonly timeout: Limit
+  /** When the kernel gives up a connection on which a call waits for its answer. */
+  readonly kernel: Limit
   readonly earliestMs: number
   readonly latest: Limit
 }
 
 /** Returns how soon and how late a call to a dead host can fail. */
-function limitsOfCall(conf: Configuration, rpcTimeoutMs: number, tcpRetries: number): Limits {
+export function callLimits(
+  conf: Configuration,
+  tcpRetries: number,
+  rpcTimeoutMs = conf.getInt(RPC_TIMEOUT, RPC_TIMEOUT_DEFAULT_MS),
+): Limits {
   const pingMs = conf.getInt('ipc.ping.interval', 60_000)
   const hasPings = conf.getBoolean('ipc.client.ping', true) && pingMs > 0
   const timeout = timeoutOfCall(rpcTimeoutMs, pingMs, hasPings)
@@ -64,6 +82,8 @@ function limitsOfCall(conf: Configuration, rpcTimeoutMs: number, tcpRetries: num
   const tcpMs = retransmissionsMs(tcpRetries)
   const kernel = hasPings ? { ms: pingMs + tcpMs, key: 'net.ipv4.tcp_retries2' } : KEEPALIVE
   return {
+    timeout,
+    kernel,
     earliestMs: Math.min(timeout.ms, tcpMs),
     latest: timeout.ms <= kernel.ms ? timeout : kernel,
   }
@@ -78,10 +98,22 @@ function timeoutOfCall(rpcTimeoutMs: number, pingMs: number, hasPings: boolean):
   return { ms: Math.ceil(rpcTimeoutMs / stepMs) * stepMs, key: RPC_TIMEOUT }
 }
 
-function retransmissionsMs(tcpRetries: number): number {
+/** Returns how long Linux sends unacknowledged data again before it ends the connection. */
+export function retransmissionsMs(tcpRetries: number): number {
   return sum(Math.min(tcpRetries, 255) + 1, index =>
     Math.min(RETRANSMISSION_MIN_MS * 2 ** index, RETRANSMISSION_MAX_MS),
   )
+}
+
+/** Returns the longest write timeout, in whole seconds, that ends before a client's kernel gives up. */
+export function safeWriteTimeoutMs(tcpRetries: number): number {
+  return Math.max(1, Math.floor(retransmissionsMs(tcpRetries) / 1000)) * 1000
+}
+
+/** Returns how long after the loss of a host another NameNode is usually active. */
+export function takeoverMs(conf: Configuration, nameservice: string): number {
+  const views = getNameNodeIds(conf, nameservice).map(id => promoteKeys(conf, nameservice, id))
+  return Math.max(...views.map(view => view.read(CONTROLLER_KEYS.sessionTimeoutMs))) + ACTIVATION_MS
 }
 
 function waitMs(conf: Configuration, nameservice: string, limits: Limits): number {
@@ -91,15 +123,15 @@ function waitMs(conf: Configuration, nameservice: string, limits: Limits): numbe
   /** The longest sleep after this many failed attempts. */
   const sleepMs = (failures: number): number =>
     failures === 0 ? 0 : 1.5 * Math.min(baseMs * 2 ** failures, capMs)
-  const takeoverMs = sessionTimeoutMs(conf, nameservice) + ACTIVATION_MS
+  const activeAfterMs = takeoverMs(conf, nameservice)
   const straightMs = limits.latest.ms + sum(count - 1, sleepMs)
-  if (limits.earliestMs >= takeoverMs) return straightMs
+  if (limits.earliestMs >= activeAfterMs) return straightMs
   // The client may ask the successor just too early. It then tries every other NameNode once more,
   // including the dead one.
   const retries = conf.getInt('dfs.client.failover.connection.retries.on.timeouts', 0)
   const connectMs = conf.getInt('ipc.client.connect.timeout', 20_000) * (retries + 1)
   const roundMs = connectMs + sum(count, index => sleepMs(count - 1 + index))
-  return Math.max(straightMs, takeoverMs + roundMs)
+  return Math.max(straightMs, activeAfterMs + roundMs)
 }
 
 function sum(count: number, term: (index: number) => number): number {
