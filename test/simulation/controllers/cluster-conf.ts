@@ -1,4 +1,5 @@
 import { Configuration } from '@baton/hadoop'
+import { SSH_CONNECT_MS } from './fences.ts'
 import { SHARED_EDITS } from './journal-quorum.ts'
 
 /*
@@ -13,8 +14,11 @@ export const ZKFC_PORT = 8019
 export const SESSION_TIMEOUT_MS = 4000
 export const FENCE_LIMIT_MS = 3000
 export const LEASE_MS = 2000
-/** The time that a controller needs after a restart or a stall to freeze (SIGSTOP) its NameNode. */
-export const BACK_MS = 1500
+/**
+ * The time that a controller may need after a restart or a stall to freeze (SIGSTOP) its NameNode:
+ * half the lease time, and half a second to start.
+ */
+export const BACK_MS = LEASE_MS / 2 + 500
 /**
  * How long a NameNode may be unresponsive before its controller treats it as hung: four fifths of
  * the health check timeout.
@@ -44,6 +48,8 @@ export function clusterConf(nodes, id, entries = []) {
     ]),
     ['dfs.ha.automatic-failover.enabled', 'true'],
     ['dfs.ha.fencing.methods', 'shell(fence)'],
+    ['dfs.ha.fencing.ssh.connect-timeout', String(SSH_CONNECT_MS)],
+    ['baton.fencing.ssh.command-timeout.ms', '10000'],
     ['baton.fencing.shell.timeout.ms', String(FENCE_LIMIT_MS)],
     SHARED_EDITS,
     ...JOURNAL_CALLS.map(call => [`dfs.qjournal.${call}.timeout.ms`, '3000']),

@@ -5,9 +5,9 @@ import { HANGING_PROGRAM } from '../fault-points.ts'
 import { AcknowledgedEditsChecker } from './acknowledged-edits.ts'
 import { AppliedEditsChecker } from './applied-edits.ts'
 import { BreadcrumbChecker } from './breadcrumb.ts'
-import { BACK_MS, clusterConf, RPC_PORT, ZKFC_PORT } from './cluster-conf.ts'
+import { clusterConf, RPC_PORT, ZKFC_PORT } from './cluster-conf.ts'
 import { whyNotConverged } from './convergence.ts'
-import { runFence } from './fences.ts'
+import { runFence, SSH_LOGIN } from './fences.ts'
 import { PausedChecker } from './paused.ts'
 import { readFinalLog } from './final-log.ts'
 import { epochOn, JOURNAL_HOSTS } from './journal-quorum.ts'
@@ -32,6 +32,10 @@ const BY_HAND_MS = 3000
  * NameNode that a controller began before the pause has ended.
  */
 const BEGUN_ENDS_MS = 7000
+/** Matches the warnings of a controller that stops and leaves a valid lease behind. */
+const LEASE_WARNING = /start this controller again soon/i
+/** A link with this delay looks cut, because a controller waits only 240 ms for a connection. */
+const CUT_DELAY_MS = 100
 
 /**
  * A cluster in virtual time: a coordination server, JournalNodes, NameNodes with their controllers,
@@ -54,6 +58,10 @@ export class Cluster {
   count
   #checkers
   fenceMode
+  /** The lines of `dfs.ha.fencing.methods`. */
+  methods
+  /** Returns the delay of the next answer of a NameNode to its own controller. */
+  answerDelayMs = () => 0
   /**
    * True if the controllers cannot inspect the processes of their NameNodes, and so cannot detect a
    * hang that way.
@@ -75,6 +83,7 @@ export class Cluster {
   constructor(options) {
     this.options = options
     this.fenceMode = options.fenceMode
+    this.methods = options.methods ?? ['shell(fence)']
     this.isBlind = options.isBlind ?? false
     this.count = options.count ?? (() => {})
     const traceMax = options.traceMax ?? 2000
@@ -82,13 +91,10 @@ export class Cluster {
     this.nodes = options.nodes
     this.random = this.sim.random.fork('cluster')
     const violation = text => this.sim.fail('a checker', text)
-    const isExcused = id => options.lease && this.#isAway(id)
-    const { network } = this.sim
-    const isCut = (one, other) => network.blocked(network.find(one), network.find(other))
     this.#checkers = [
       new AcknowledgedEditsChecker(violation),
       new AppliedEditsChecker(violation),
-      ...(options.mayLie ? [] : [new OneActiveChecker(violation, isExcused, isCut)]),
+      ...(options.mayLie ? [] : [new OneActiveChecker(violation, this)]),
       new BreadcrumbChecker(violation, options.lease),
       new JustifiedKillChecker(violation, this),
       new LockOwnerChecker(violation),
@@ -109,6 +115,7 @@ export class Cluster {
         const { txid, writerEpoch } = fields
         return this.#onSegment(txid, writerEpoch)
       }
+      if (LEASE_WARNING.test(message)) this.#warned.add(process)
       if (message !== 'NameNode state changed') return
       const { to } = fields
       this.observe({ kind: 'nameNodeState', node: process.host.name, pid: process.pid, state: to })
@@ -124,7 +131,21 @@ export class Cluster {
   observe(seen) {
     this.count(seen.kind)
     for (const checker of this.#checkers) checker.on(seen)
+    for (const trigger of this.#triggers) trigger(seen)
   }
+
+  /** Calls `run` with the next event that satisfies `isIt`, after `delayMs()`. */
+  once(isIt, delayMs, run) {
+    const { sim } = this
+    const trigger = seen => {
+      if (!isIt(seen)) return
+      this.#triggers.delete(trigger)
+      sim.schedule(sim.now + delayMs(), () => this.#isSettling || run(seen))
+    }
+    this.#triggers.add(trigger)
+  }
+  #triggers = new Set()
+  #isSettling = false
 
   onEvent(event) {
     if (event.kind === 'cedeRequested') {
@@ -135,7 +156,8 @@ export class Cluster {
   }
 
   conf(id) {
-    return clusterConf(this.nodes, id, this.options.entries)
+    const methods = ['dfs.ha.fencing.methods', this.methods.join('\n')]
+    return clusterConf(this.nodes, id, [methods, ...(this.options.entries ?? [])])
   }
 
   get updateCommittedTxid() {
@@ -162,6 +184,7 @@ export class Cluster {
     this.writer.start()
     this.#poll()
     await this.sim.runUntil(() => this.acknowledgedCount > 0)
+    if (this.options.isQuiet) this.writer.process.pause()
   }
 
   /** Formats the cluster as an operator would. */
@@ -190,7 +213,9 @@ export class Cluster {
    */
   async settle() {
     const { sim } = this
+    this.#isSettling = true
     this.#pauses.clear()
+    this.writer.process?.resume()
     const lies = this.fenceMode() === 'lies'
     if (!this.options.lease) this.fenceMode = () => (lies ? 'lies' : 'really')
     // A controller that has lost its lease file cannot know that it froze its NameNode with
@@ -359,6 +384,14 @@ export class Cluster {
     })
   }
 
+  /** Stops a controller as SIGTERM does. */
+  stopController(id, mode) {
+    this.#stopped.add(this.controllers.get(id).process)
+    void this.runningControllers.get(id).stop(mode)
+  }
+  #stopped = new WeakSet()
+  #warned = new WeakSet()
+
   pauseNameNode(id, durationMs) {
     const running = this.nameNodes.get(id)?.process
     if (running === undefined) return
@@ -433,15 +466,27 @@ export class Cluster {
   }
   #unkept = new Set()
 
-  /**
-   * True if the controller may be unable to keep its lease, which is its guarantee to freeze its
-   * NameNode in time. That is so if the controller is down or stalled, has only just restarted or
-   * resumed, or has lost its files.
-   */
-  #isAway(id) {
-    if (this.#unkept.has(this.nameNodes.get(id)?.process)) return true
-    const process = this.controllers.get(id)?.process
-    return process?.paused || this.sim.now < this.controllerBackMs(id) + BACK_MS
+  hasLostState(id) {
+    return this.#unkept.has(this.nameNodes.get(id)?.process)
+  }
+
+  #isBlocked(...names) {
+    const { network } = this.sim
+    const [one, other] = names.map(name => network.find(name))
+    return network.blocked(one, other) || network.blocked(other, one)
+  }
+
+  /** True if a connection between two hosts cannot be opened, or only with a long delay. */
+  isCutOff(one, other) {
+    const { network } = this.sim
+    const { maxMs } = network.link(network.find(one), network.find(other))
+    return maxMs > CUT_DELAY_MS || this.#isBlocked(one, other)
+  }
+
+  /** True if this NameNode, its controller and ZooKeeper all run and reach each other. */
+  isInContact(id) {
+    const slots = [this.nameNodes.get(id), this.controllers.get(id), this.server]
+    return slots.every(({ process }) => process?.paused === false) && !this.isCutOff(id, 'zk')
   }
 
   /** The time at which controller `id` last started or resumed, or Infinity if it is down. */
@@ -467,10 +512,9 @@ export class Cluster {
 
   #addNode(id) {
     const host = this.sim.host(id)
-    host.onExec((command, { env }, _host, context) => {
-      const mode = command[0] === HANGING_PROGRAM ? 'hangs' : this.fenceMode()
-      return this.#fence(id, mode, env, context)
-    })
+    host.onExec((command, options, _host, context) =>
+      command.includes('-N') ? SSH_LOGIN : this.#fence(id, command, options, context),
+    )
     this.nameNodes.set(
       id,
       this.#slot(id, 'namenode', (runtime, self) => nameNodeMain(this, id, runtime, self), {
@@ -485,9 +529,11 @@ export class Cluster {
       id,
       this.#slot(id, 'zkfc', (runtime, self) => controllerMain(this, id, runtime, self), {
         onStart: () => this.observe({ kind: 'controllerStarted', node: id }),
-        onExit: () => {
+        onExit: (process, { kind }) => {
           this.runningControllers.delete(id)
-          this.observe({ kind: 'controllerEnded', node: id })
+          const wasStopped = kind === 'exit' && this.#stopped.has(process)
+          const hasWarned = this.#warned.has(process)
+          this.observe({ kind: 'controllerEnded', node: id, wasStopped, hasWarned })
         },
       }),
     )
@@ -498,20 +544,27 @@ export class Cluster {
     return new Slot({ host: this.sim.host(host), name, main, restartMs, ...more })
   }
 
-  async #fence(by, mode, env, context) {
-    const target = env['target_namenodeid'] ?? '?'
+  async #fence(by, command, { env, signal }, context) {
+    const mode = command[0] === HANGING_PROGRAM ? 'hangs' : this.fenceMode()
+    const isSsh = command[0] === 'ssh'
+    const target = isSsh ? command.at(-2) : (env['target_namenodeid'] ?? '?')
+    const onAbort = () => context.killed || this.observe({ kind: 'fenceCanceled', by })
+    signal?.addEventListener('abort', onAbort)
     this.count(`fence ${mode}`)
     this.sim.note(by, `fence ${target}`, mode)
     this.observe({ kind: 'fenceStarted', by, target })
     return runFence({
       mode,
-      by,
-      target,
+      isSsh,
       context,
       random: this.random,
       sleep: ms => this.sim.sleep(ms),
-      killNameNode: id => this.nameNodes.get(id)?.process?.kill(),
-      onEnded: ok => this.observe({ kind: 'fenceEnded', by, target, ok }),
+      isBlocked: () => this.#isBlocked(by, target),
+      killNameNode: () => this.nameNodes.get(target)?.process?.kill(),
+      onEnded: ok => {
+        signal?.removeEventListener('abort', onAbort)
+        this.observe({ kind: 'fenceEnded', by, target, ok })
+      },
     })
   }
 

@@ -6,7 +6,7 @@ import { JOURNAL_HOSTS } from './journal-quorum.ts'
 /**
  * Picks a NameNode at random. It prefers the active NameNode, because a fault matters most there.
  */
-function anyNode({ world, random }) {
+export function anyNode({ world, random }) {
   const active = world.activeControllers()[0] ?? world.activeNameNodes()[0]
   if (active !== undefined && random.chance(0.6)) return active
   return random.pick(world.nodes)
@@ -37,7 +37,7 @@ function anyJournalHost(random) {
  * Picks a random duration for a fault. It is usually short, but sometimes longer than every timeout
  * of the cluster.
  */
-function sampleMs(random) {
+export function sampleMs(random) {
   return sampleWithin(random, RANGES_MS)
 }
 
@@ -84,16 +84,14 @@ function kill(context, which, afterMs) {
   return true
 }
 
-function stopController(context, mode) {
+export function stopController(context, mode, id = anyNode(context)) {
   const { world, random } = context
-  const id = anyNode(context)
   const slot = world.controllers.get(id)
-  const running = world.runningControllers.get(id)
-  if (slot === undefined || running === undefined) return false
+  if (!world.runningControllers.has(id)) return false
   slot.restartAfterMs = random.pick([0, random.between(50, 1500), sampleMs(random)])
   world.observe({ kind: 'askedToGo', node: id })
   world.sim.note(id, 'SIGTERM', mode)
-  void running.stop(mode)
+  world.stopController(id, mode)
   return true
 }
 
@@ -307,30 +305,4 @@ export const CONTROLLER_FAULTS = {
     )
     return true
   },
-}
-
-/**
- * The duration of a long network outage. It exceeds every timeout of the cluster, and also the time
- * that clients may be kept waiting by a frozen NameNode.
- */
-export const LONG_OUTAGE_MS = 30_000
-
-/**
- * Injects a long network outage, at most once per run. It takes much time, so only runs in which
- * the controllers offer leases use it.
- */
-export function longOutage(context) {
-  const { world, random, undoAfter } = context
-  if (world.hadLongOutage) return false
-  world.hadLongOutage = true
-  const node = anyNode(context)
-  const [hosts, except] = random.pick([
-    [[node], []],
-    [world.nodes, []],
-    [[...world.nodes, 'zk', ...JOURNAL_HOSTS], []],
-    [[node], ['client']],
-    [world.nodes, ['client', ...world.nodes]],
-  ])
-  undoAfter(LONG_OUTAGE_MS, world.cutOff(hosts, except))
-  return true
 }

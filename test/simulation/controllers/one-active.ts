@@ -1,70 +1,182 @@
+import { BACK_MS, SESSION_TIMEOUT_MS } from './cluster-conf.ts'
+
 /**
- * Checks that no two NameNode processes are active at the same time. A process that a fault has
- * stalled counts as active. A process that its controller has frozen with SIGSTOP to honor the
- * lease does not count until it gets SIGCONT. The rule is guaranteed, and checked, only if no
- * fencing method falsely reports success.
- *
- * The checker also knows one limit that `role-keeper.ts` states: a NameNode that an operator has
- * activated is not fenced if it is cut off before any controller could put it into the breadcrumb.
+ * The cases of `deploy/limits.md` in which two NameNodes may be active, as far as the simulation
+ * can produce them. `situation` quotes the page. `applies` gets the facts about the old NameNode
+ * (see `#factsOf`), and `untilMs` returns the time by which it must be frozen, a standby or dead.
+ */
+export const LIMITS = [
+  {
+    situation: 'The controller crashes or stalls, and its host is cut off',
+    applies: old => old.wasCutOff && !old.wasStopped,
+    untilMs: old => old.controllerBackMs + BACK_MS,
+  },
+  {
+    situation: 'The controller stalls or is just restarting, and every fencing method fails',
+    applies: old => old.haveMethodsFailed && !old.wasStopped,
+    untilMs: old => old.controllerBackMs + BACK_MS,
+  },
+  {
+    situation: 'You stop a controller that cannot withdraw its lease, which its log says',
+    applies: old => (old.wasCutOff || old.haveMethodsFailed) && old.hasWarned,
+    untilMs: old => old.controllerBackMs + BACK_MS,
+  },
+  {
+    situation: 'One of these, and the controller has lost its state directory or cannot read it',
+    applies: old => (old.wasCutOff || old.haveMethodsFailed) && old.hasLostState,
+    untilMs: old => old.inContactMs + 2 * SESSION_TIMEOUT_MS,
+  },
+  {
+    situation: 'You make a NameNode active by hand during a pause',
+    applies: old => old.isUnrecorded && old.wasCutOff,
+    untilMs: old => old.inContactMs + 2 * SESSION_TIMEOUT_MS,
+  },
+]
+
+/**
+ * Checks that no two NameNode processes are active at the same time, except as `LIMITS` allows. A
+ * process that a fault has stalled counts as active. A process that its controller has frozen with
+ * SIGSTOP does not count, but it must not get SIGCONT once another NameNode has been active. The
+ * rules are guaranteed, and checked, only if no fencing method falsely reports success.
  */
 export class OneActiveChecker {
   #violation
-  /** The NameNode id of each active process, by pid. */
+  #cluster
+  /** What is known about each active process, by pid, in the order of their activation. */
   #active = new Map()
   #frozen = new Set()
   /** The ids of the NameNodes in the breadcrumb. */
   #named = []
-  /** The processes that were activated by hand, and that the breadcrumb has not named since. */
-  #unrecorded = new Set()
-  #isExcused
-  #isCut
+  /** What has happened since the lock was last taken. */
+  #attempt = newAttempt(undefined)
+  /** How the last process of each controller has ended, by NameNode id. */
+  #ends = new Map()
 
-  /**
-   * `isExcused` returns true if a NameNode's controller is currently unable to freeze that
-   * NameNode, for example because the controller is down. The checker then does not count that
-   * NameNode as a second active one. `isCut` returns true if the link between two hosts is cut.
-   */
-  constructor(violation, isExcused, isCut = () => false) {
-    this.#isCut = isCut
+  constructor(violation, cluster) {
     this.#violation = violation
-    this.#isExcused = isExcused
+    this.#cluster = cluster
   }
 
   on(seen) {
+    const { now } = this.#cluster.sim
+    this.#noteCuts()
     switch (seen.kind) {
       case 'nameNodeSignalled':
         if (seen.signal === 'stop') this.#frozen.add(seen.pid)
-        if (seen.signal !== 'continue') return
-        this.#frozen.delete(seen.pid)
-        if (this.#active.has(seen.pid)) this.#judge(seen.node, 'goes on')
+        if (seen.signal === 'continue') this.#onContinued(seen.pid)
         return
       case 'nameNodeState':
         if (seen.state !== 'active') return void this.#active.delete(seen.pid)
-        this.#active.set(seen.pid, seen.node)
-        if (!this.#named.includes(seen.node)) this.#unrecorded.add(seen.pid)
-        return this.#judge(seen.node, 'became active')
-      case 'treeChanged':
-        this.#named = seen.after.crumb?.split('+') ?? []
-        for (const [pid, node] of this.#active) {
-          if (this.#named.includes(node)) this.#unrecorded.delete(pid)
-        }
-        return
+        return this.#onActivated(seen)
       case 'nameNodeEnded':
-        this.#active.delete(seen.pid)
+        return void this.#active.delete(seen.pid)
+      case 'controllerEnded':
+        return void this.#ends.set(seen.node, { ...seen, atMs: now })
+      case 'fenceStarted':
+        if (seen.by === this.#attempt.by) this.#attempt.methodStartsMs.push(now)
         return
+      case 'fenceCanceled':
+        if (seen.by === this.#attempt.by) this.#attempt.isCanceled = true
+        return
+      case 'treeChanged':
+        return this.#onTree(seen)
       case 'transitionSent':
         if (seen.call === 'transitionToActive') this.#judge(seen.to, 'was told to be active')
         return
+      case 'polled':
+        return this.#onPolled()
       default:
     }
   }
 
-  #judge(node, what) {
-    const isUnknown = (pid, other) => this.#unrecorded.has(pid) && this.#isCut(node, other)
-    const isRunning = ([pid, other]) =>
-      other !== node && !this.#frozen.has(pid) && !this.#isExcused(other) && !isUnknown(pid, other)
-    const others = [...this.#active].filter(isRunning).map(([, other]) => other)
-    if (others.length === 0) return
-    this.#violation(`${node} ${what} while ${others.join(' and ')} is alive and active`)
+  #noteCuts() {
+    const { by, cutOff } = this.#attempt
+    if (by === undefined) return
+    for (const { node } of this.#active.values()) {
+      if (node !== by && this.#cluster.isCutOff(by, node)) cutOff.add(node)
+    }
   }
+
+  #onActivated({ pid, node }) {
+    const isUnrecorded = !this.#named.includes(node)
+    this.#active.set(pid, { pid, node, isUnrecorded, outOfContactMs: -Infinity })
+    for (const other of this.#active.values()) if (other.node !== node) other.replacedBy = node
+    this.#judge(node, 'became active')
+  }
+
+  #onContinued(pid) {
+    const { node, replacedBy } = this.#active.get(pid) ?? {}
+    if (!this.#frozen.delete(pid) || replacedBy === undefined) return
+    this.#violation(`${node} was continued although ${replacedBy} has been active in its place`)
+  }
+
+  #onTree({ before, after }) {
+    if (before.lock?.owner !== after.lock?.owner) this.#attempt = newAttempt(after.lock?.names)
+    if (before.crumb === after.crumb) return
+    this.#named = after.crumb?.split('+') ?? []
+    for (const process of this.#active.values()) {
+      if (!this.#named.includes(process.node)) process.takeover ??= this.#describeTakeover(process)
+      else if (!this.#frozen.has(process.pid)) {
+        Object.assign(process, { isUnrecorded: false, takeover: undefined, replacedBy: undefined })
+      }
+    }
+  }
+
+  /**
+   * Describes the takeover that has just left this NameNode out of the breadcrumb. Failed methods
+   * are no excuse if the controller was down all the while, because its port then shows that.
+   */
+  #describeTakeover({ node }) {
+    const { cutOff, methodStartsMs, isCanceled } = this.#attempt
+    const { controllers, methods } = this.#cluster
+    const hadController =
+      controllers.get(node).process !== undefined ||
+      this.#ends.get(node).atMs >= methodStartsMs.at(-1)
+    const haveAllRun = methodStartsMs.length >= methods.length && !isCanceled
+    return { wasCutOff: cutOff.has(node), haveMethodsFailed: haveAllRun && hadController }
+  }
+
+  #onPolled() {
+    const cluster = this.#cluster
+    for (const process of this.#active.values()) {
+      if (!cluster.isInContact(process.node)) process.outOfContactMs = cluster.sim.now
+    }
+    const newest = [...this.#active.values()].findLast(({ pid }) => !this.#frozen.has(pid))
+    if (newest !== undefined) this.#judge(newest.node, 'stays active')
+  }
+
+  #factsOf({ node, takeover, isUnrecorded, outOfContactMs }) {
+    const cluster = this.#cluster
+    const { process } = cluster.controllers.get(node)
+    const { wasStopped = false, hasWarned = false } = process ? {} : this.#ends.get(node)
+    return {
+      ...takeover,
+      isUnrecorded,
+      /** True if the controller is down after a planned stop. */
+      wasStopped,
+      hasWarned,
+      hasLostState: cluster.hasLostState(node),
+      controllerBackMs: process?.paused ? Infinity : cluster.controllerBackMs(node),
+      /** The time since which the NameNode and its controller run and reach ZooKeeper. */
+      inContactMs: outOfContactMs,
+    }
+  }
+
+  #judge(node, what) {
+    const cluster = this.#cluster
+    for (const other of this.#active.values()) {
+      if (other.node === node || this.#frozen.has(other.pid)) continue
+      const facts = this.#factsOf(other)
+      const limit = LIMITS.find(row => row.applies(facts) && cluster.sim.now < row.untilMs(facts))
+      if (limit !== undefined) cluster.count(`known limit: ${limit.situation}`)
+      else {
+        const text = `${node} ${what} while ${other.node} is alive and active`
+        this.#violation(`${text} (${Object.keys(facts).filter(name => facts[name] === true)})`)
+      }
+    }
+  }
+}
+
+function newAttempt(by) {
+  return { by, cutOff: new Set(), methodStartsMs: [], isCanceled: false }
 }

@@ -82,8 +82,9 @@ export async function nameNodeMain(cluster, id, runtime, self) {
 
 export async function controllerMain(cluster, id, runtime, self) {
   const wrapped = cluster.wrap(runtime, `${id}/zkfc`)
+  const tap = { ...transitionsSent(cluster, id), deliver: lateAnswers(cluster, id, runtime.clock) }
   const zkfc = new Zkfc({
-    runtime: { ...wrapped, network: tapNetwork(wrapped.network, transitionsSent(cluster, id)) },
+    runtime: { ...wrapped, network: tapNetwork(wrapped.network, tap) },
     conf: cluster.conf(id),
     identity: { nameserviceId: NAMESERVICE, namenodeId: id },
     localProcesses: localProcesses(cluster, id),
@@ -159,6 +160,23 @@ function transitionsSent(cluster, by) {
         if (call !== ASK) cluster.observe({ kind: 'transitionSent', call, by, to })
       }
     },
+  }
+}
+
+/** Delays the answers of the controller's own NameNode. Each connection keeps its order. */
+function lateAnswers(cluster, id, clock) {
+  const queues = new WeakMap()
+  return (link, deliver) => {
+    if (queues.has(link)) return void queues.get(link).push(deliver)
+    const isOwn = link.remote.port === RPC_PORT && hostOf(cluster.sim, link.remote.host) === id
+    const delayMs = isOwn ? cluster.answerDelayMs() : 0
+    if (delayMs === 0) return deliver()
+    const queue = [deliver]
+    queues.set(link, queue)
+    clock.after(delayMs, () => {
+      queues.delete(link)
+      for (const run of queue) run()
+    })
   }
 }
 

@@ -1,5 +1,6 @@
 /**
- * Wraps a network so that the observer `tap` sees all traffic. The traffic itself is not changed.
+ * Wraps a network so that the observer `tap` sees all traffic. The traffic itself is not changed,
+ * but `tap.deliver` may delay what a connection receives.
  */
 export function tapNetwork(network, tap) {
   return {
@@ -21,6 +22,7 @@ class TappedConnection {
   #link
   #tap
   #onData = () => {}
+  #isClosed = false
 
   constructor(link, tap) {
     this.#link = link
@@ -49,8 +51,13 @@ class TappedConnection {
     this.#onData = run
     this.#link.onData = bytes => {
       this.#tap.onReceive?.(bytes, this.#link)
-      this.#onData(bytes)
+      this.#deliver(() => this.#onData(bytes))
     }
+  }
+
+  #deliver(run) {
+    if (this.#tap.deliver === undefined) return run()
+    this.#tap.deliver(this.#link, () => this.#isClosed || run())
   }
 
   get onDrain() {
@@ -63,7 +70,10 @@ class TappedConnection {
     return this.#link.onClose
   }
   set onClose(run) {
-    this.#link.onClose = run
+    this.#link.onClose = cause => {
+      this.#isClosed = true
+      run(cause)
+    }
   }
 
   pause() {

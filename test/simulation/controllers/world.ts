@@ -1,6 +1,6 @@
 import { Cluster } from './cluster.ts'
-import { CONTROLLER_FAULTS, LONG_OUTAGE_MS, longOutage } from './controller-faults.ts'
-import { FENCE_MODES } from './fences.ts'
+import { CONTROLLER_FAULTS } from './controller-faults.ts'
+import { LEASE_FAULTS, LONG_OUTAGE_MS, longOutage } from './lease-faults.ts'
 import { sampleKinds } from '../inject-faults.ts'
 import { ControllerStory, FILE_EDITS } from './story.ts'
 
@@ -11,11 +11,31 @@ const FENCES = [
   ['really', 'fails', 'hangs'],
   ['really', 'halfDone', 'hangs'],
   ['lies'],
-  FENCE_MODES,
+  ['really', 'lies', 'fails', 'hangs', 'halfDone'],
 ]
+const LEASE_KINDS_MAX = 2
+const LEASE_FENCES = [['really'], ['slow'], ['fails'], ['really', 'slow', 'fails', 'hangs']]
+const METHODS = [['sshfence'], ['sshfence'], ['shell(fence)'], ['sshfence', 'shell(fence)']]
+
+/** Adds the parameters and the faults of a run in which the controllers offer leases. */
+function withLease(random, sampled) {
+  if (!sampled.lease) return sampled
+  const kinds = sampleKinds(random, Object.keys(LEASE_FAULTS), LEASE_KINDS_MAX)
+  return withLongOutage(random, {
+    ...sampled,
+    kinds: [...sampled.kinds.slice(0, KINDS_MAX / 2), ...kinds],
+    fences: random.pick(LEASE_FENCES),
+    methods: random.pick(METHODS),
+    /**
+     * If true, the client writes nothing until the faults are over. A write ends a NameNode that
+     * was replaced, and so can hide that two were active.
+     */
+    isQuiet: random.chance(0.7),
+  })
+}
 
 function withLongOutage(random, sampled) {
-  if (!sampled.lease || !random.chance(0.5)) return sampled
+  if (!random.chance(0.25)) return sampled
   const kinds = [...sampled.kinds, 'longOutage']
   return { ...sampled, kinds, durationMs: sampled.durationMs + LONG_OUTAGE_MS }
 }
@@ -25,9 +45,9 @@ function withLongOutage(random, sampled) {
  * server, and one client that writes.
  */
 export const controllers = {
-  faults: { ...CONTROLLER_FAULTS, longOutage },
+  faults: { ...CONTROLLER_FAULTS, ...LEASE_FAULTS, longOutage },
   sample: random =>
-    withLongOutage(random.fork('long outage'), {
+    withLease(random.fork('lease'), {
       kinds: sampleKinds(random, Object.keys(CONTROLLER_FAULTS), KINDS_MAX),
       nodes: random.chance(0.65) ? ['nn1', 'nn2'] : ['nn1', 'nn2', 'nn3'],
       meanPauseMs: random.pick([600, 1500, 4000]),
@@ -43,11 +63,8 @@ export const controllers = {
        * some runs do that, because it doubles the number of calls and so the duration of the run.
        */
       updateCommittedTxid: random.chance(0.3),
-      /**
-       * If true, the controllers offer leases and fencing always fails. The standby can then take
-       * over only by waiting until the active controller's lease has expired.
-       */
-      lease: random.chance(0.25),
+      /** If true, the controllers offer leases. */
+      lease: random.chance(0.5),
       /**
        * If true, a controller cannot inspect its NameNode's process. It then cannot detect a hang
        * and kill that NameNode, so the other controller has to fence it.
@@ -63,8 +80,8 @@ export const controllers = {
       ...options,
       lease,
       entries: journal || lease ? [] : FILE_EDITS,
-      fenceMode: () => (lease ? 'fails' : random.pick(fences)),
-      mayLie: !lease && fences.includes('lies'),
+      fenceMode: () => random.pick(fences),
+      mayLie: fences.includes('lies'),
     }),
   settle: cluster => cluster.settle(),
   story: ControllerStory,
