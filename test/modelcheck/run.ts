@@ -30,6 +30,7 @@ const WHOLE = {
 const STAGES = [
   ['lease', WHOLE],
   ['takeover', WHOLE],
+  ['successor', WHOLE],
   ['election', { ...WHOLE, faults: 2 }],
   ['zab', { ...WHOLE, faults: 2 }],
   ['zab', { ...WHOLE, faults: 3, txns: 1 }],

@@ -8,8 +8,8 @@ export interface AnswerWatch {
   readonly clock: Pick<Clock, 'now' | 'after'>
   readonly ipc: IpcClient
   readonly address: Address
-  /** True if the request to step down failed to connect, so that the NameNode never received it. */
-  readonly wasUnreachable: boolean
+  /** True while the NameNode has received no request to step down, and can still write. */
+  readonly wasUnreachable: () => boolean
   /** Aborting this signal stops the polling of the NameNode. */
   readonly signal: AbortSignal
 }
@@ -43,6 +43,6 @@ async function poll({
     const outcome = await ipc
       .call(address, HAServiceProtocol.getServiceStatus, {}, limits)
       .then(({ state }) => ({ ok: true, state }) as const, classifyCallError)
-    if (outcome.ok && (wasUnreachable || outcome.state !== 'active')) return true
+    if (outcome.ok && (wasUnreachable() || outcome.state !== 'active')) return true
   }
 }

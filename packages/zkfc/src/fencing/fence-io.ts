@@ -182,17 +182,23 @@ export class FenceIo {
     const fenceTarget = await this.#resolveTarget(node, signal)
     if (signal.aborted) return { ok: false, text: 'the failover was called off' }
     const watch = new AbortController()
+    const wasUnreachable = this.#wasUnreachable
+    let isEpochRaised = false
+    const onRaise = (): void => void (isEpochRaised = true)
     const answersAgain = whenAnswersAgain({
       clock: runtime.clock,
       ipc,
       address: addressOf(node, targets),
-      wasUnreachable: this.#wasUnreachable,
+      wasUnreachable: () => wasUnreachable && !isEpochRaised,
       signal: watch.signal,
     })
     const { ok, attempts } = await fencer.fence(fenceTarget, {
       signal,
       answersAgain,
-      lease: lease && { tryFence: request => lease.tryFence(node, request.signal) },
+      lease:
+        lease &&
+        ((signal, methodsFailed) =>
+          lease.tryFence(node, { signal, methodsFailed, wasUnreachable, onRaise })),
       onAttempt: (attempt, number) => {
         const count = Math.max(number, methodCount)
         events.send({ kind: 'fencingAttempt', target, attempt, number, methodCount: count })

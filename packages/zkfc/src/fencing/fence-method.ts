@@ -70,7 +70,7 @@ export interface FenceMethod {
   readonly javaText: string
   /**
    * How the method combines with fencing by lease (`lease-fence.ts`):
-   * - `replaceable`: the method is canceled once the lease has expired.
+   * - `replaceable`: the method is canceled once the lease counts as a fence.
    * - `runsToItsEnd`: the failover waits for the method, because it may do more than fence.
    * - `leavesToPeople`: the lease is not used, because the operator wants a person to decide.
    */

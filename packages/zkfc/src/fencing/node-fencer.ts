@@ -1,4 +1,4 @@
-import { LeaseAttempt } from '../lease/lease-attempt.ts'
+import type { Result } from '@baton/runtime'
 import { parseFencingMethods } from './fencing-grammar.ts'
 import { BadFencingConfigurationError, FENCING_METHODS_KEY, logFields } from './fence-method.ts'
 import type {
@@ -11,7 +11,7 @@ import type {
 import type { FenceAttempt, FenceRole, FenceTarget } from '../core/fencing/fence-results.ts'
 
 import { LEASE_METHOD } from '../core/fencing/method-names.ts'
-import type { MethodRehearsal } from '../core/fencing/fence-results.ts'
+import type { MethodRehearsal, MethodVerdict } from '../core/fencing/fence-results.ts'
 
 /*
  * Runs the configured fencing methods against one NameNode, like Hadoop's NodeFencer.
@@ -21,10 +21,10 @@ import type { MethodRehearsal } from '../core/fencing/fence-results.ts'
  * whose NameNode was already fenced and restarted. An abort, for example after the controller lost
  * its session, kills the running method and starts no other.
  *
- * Fencing by lease needs no answer from the old host. It runs in parallel with `sshfence`, which
- * takes 30 s to give up on a dead host, and the first success counts. A script always runs to its
- * end, because it may do more than fence. If `always-fail.sh` is in the list, the lease is not
- * used, because the operator wants a person to decide.
+ * Fencing by lease runs in parallel with `sshfence`, which takes 30 s to give up on a dead host.
+ * `core/lease/lease-takeover.ts` decides whether it may succeed before the methods have failed. A
+ * script always runs to its end, because it may do more than fence. If `always-fail.sh` is in the
+ * list, the lease is not used, because the operator wants a person to decide.
  */
 
 export const ANSWERS_AGAIN = 'the NameNode answers again, so the next attempt asks it to step down'
@@ -36,11 +36,10 @@ export interface FenceOptions {
    * of being fenced. A fencing script that is already running is not canceled by it.
    */
   readonly answersAgain?: AbortSignal
-  /**
-   * Fences the NameNode by waiting until the lease of its controller has expired. This makes the
-   * fencing succeed even if no configured method does.
-   */
-  readonly lease?: Pick<FenceMethod, 'tryFence'> | undefined
+  /** Fences by the lease. `methodsFailed` aborts when the last method has failed. */
+  readonly lease?:
+    | ((signal: AbortSignal, methodsFailed: AbortSignal) => Promise<Result<string>>)
+    | undefined
   /** Called when an attempt has ended. `number` is the method's position, starting at 1. */
   readonly onAttempt?: (attempt: FenceAttempt, number: number) => void
 }
@@ -141,21 +140,23 @@ export class NodeFencer {
     const { signal: canceled, answersAgain } = options
     const needless =
       answersAgain === undefined ? canceled : AbortSignal.any([canceled, answersAgain])
-    const lease = this.#leaseAttempt(tasks, { ...options, signal: needless })
+    // Aborts when a method or the lease has succeeded, which ends the other.
+    const fenced = new AbortController()
+    const raced = AbortSignal.any([needless, fenced.signal])
+    const methodsFailed = new AbortController()
+    const tryLease = this.#prepareLease(tasks, { ...options, signal: raced }, methodsFailed.signal)
     logger.info(logFields(targets), '====== Beginning Service Fencing Process... ======')
     for (const [index, method] of this.#methods.entries()) {
       const number = index + 1
       const applicable = tasks.filter(task => method.appliesTo(task.role))
       const isReplaceable = method.leasePolicy === 'replaceable'
-      const replacement = isReplaceable ? lease : undefined
       let fencedCount = 0
       for (const task of applicable) {
-        if (needless.aborted || replacement?.isProven === true) break
+        if ((isReplaceable ? raced : needless).aborted) break
         const trying = `Trying method ${number}/${this.methodCount}: ${method.javaText}`
         logger.info(logFields([task.target]), trying)
-        const run = (signal: AbortSignal): Promise<FenceAttempt> =>
-          this.#tryMethod(method, task, signal)
-        const attempt = await (replacement?.race(run) ?? run(isReplaceable ? needless : canceled))
+        if (isReplaceable) void tryLease?.().then(({ ok }) => ok && fenced.abort())
+        const attempt = await this.#tryMethod(method, task, isReplaceable ? raced : canceled)
         note(attempt, number)
         if (!attempt.ok) {
           const text = `Fencing method ${method.javaText} was unsuccessful: ${attempt.cause}`
@@ -165,7 +166,7 @@ export class NodeFencer {
         fencedCount += 1
       }
       if (fencedCount > 0 && fencedCount === applicable.length) {
-        lease?.stop()
+        fenced.abort()
         const text = `====== Fencing successful by method ${method.javaText} ======`
         logger.info(logFields(targets), text)
         return { ok: true, attempts }
@@ -175,8 +176,9 @@ export class NodeFencer {
       logger.info(logFields(targets), `Fencing was stopped: ${ANSWERS_AGAIN}`)
       return { ok: false, attempts }
     }
-    if (lease !== undefined && !options.signal.aborted) {
-      const attempt = await lease.attempt()
+    if (tryLease !== undefined && !options.signal.aborted) {
+      methodsFailed.abort()
+      const attempt = await tryLease()
       note(attempt, this.methodCount + 1)
       if (attempt.ok) {
         logger.info(logFields(targets), `====== Fencing successful: ${attempt.cause} ======`)
@@ -189,15 +191,23 @@ export class NodeFencer {
   }
 
   /**
-   * Prepares to fence by waiting for the lease of the old active NameNode's controller to expire.
-   * Returns undefined if there is no lease to use, or if this fencing must not use it.
+   * Returns a function that starts the fence by the lease, and returns the same promise when it is
+   * called again. Returns undefined if there is no lease to use, or if this fence must not use it.
    */
-  #leaseAttempt([task]: readonly Task[], options: FenceOptions): LeaseAttempt | undefined {
-    const { lease, signal } = options
+  #prepareLease(
+    [task]: readonly Task[],
+    { lease, signal }: FenceOptions,
+    methodsFailed: AbortSignal,
+  ): (() => Promise<FenceAttempt>) | undefined {
     const needsPerson = this.#methods.some(method => method.leasePolicy === 'leavesToPeople')
     if (lease === undefined || task === undefined || needsPerson) return undefined
-    const method = { text: LEASE_METHOD, tryFence: lease.tryFence.bind(lease) }
-    return new LeaseAttempt(stop => this.#tryMethod(method, task, stop), signal)
+    const tryFence = async (): Promise<MethodVerdict> => {
+      const result = await lease(signal, methodsFailed)
+      const cause = result.ok ? result.value : result.reason
+      return { ok: result.ok, cause, output: '', timedOut: false }
+    }
+    let attempt: Promise<FenceAttempt> | undefined
+    return () => (attempt ??= this.#tryMethod({ text: LEASE_METHOD, tryFence }, task, signal))
   }
 
   async #tryMethod(

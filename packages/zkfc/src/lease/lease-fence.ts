@@ -1,34 +1,17 @@
 import type { NamespaceInfo } from '@baton/hadoop'
-import { fail, sleep } from '@baton/runtime'
+import { fail, sleep, succeed } from '@baton/runtime'
 import type { Clock, Result } from '@baton/runtime'
 import { LEASE_MARGIN_MS, remainingLeaseMs } from '../core/lease/lease-expiry.ts'
-import type { MethodVerdict } from '../core/fencing/fence-results.ts'
+import { decideTakeover, isSilent, SILENCE_CHECK_MS } from '../core/lease/lease-takeover.ts'
+import type { OldHost } from '../core/lease/lease-takeover.ts'
 import type { NodeRef } from '../core/inputs-and-effects.ts'
 import type { ProbeAges, RaisedEpoch } from './journal-quorum.ts'
 import type { FoundLease } from './lease-znode.ts'
-import { SILENCE_CHECK_MS } from './silent-host.ts'
 
 /*
- * Fences a NameNode whose host does not answer, by waiting for its controller's lease to expire
- * (`core/lease/lease-keeper.ts`). That controller keeps asking for evidence that its NameNode has
- * not been replaced. If it gets none for the lease time, it freezes its NameNode with SIGSTOP.
- *
- * This runs while the local controller holds the lock, after the request to step down has failed:
- * 1. Check that the lease belongs to the current breadcrumb and names the same JournalNodes, and
- *    that the local NameNode is ready to take over.
- * 2. Raise the epoch at a majority of the JournalNodes. From then on, the old controller cannot get
- *    new evidence.
- * 3. Wait until the last evidence has expired (`core/lease/lease-expiry.ts`). The old NameNode now
- *    counts as fenced.
- *
- * The time for which the old controller has already been silent shortens the wait only if its whole
- * host is silent too. On a host that answers, the controller may have crashed and left its NameNode
- * running. `sshfence` can reach such a host, and gets the whole lease time to kill that NameNode.
- *
- * As after any fence, the core goes on only if its session still holds the lock (`LockCheck`). If
- * the fence is aborted after step 2, the old NameNode can no longer write, and the next attempt
- * starts from step 1. The package's README has the safety argument, and `deploy/limits.md` the
- * cases in which it does not hold.
+ * Fences a NameNode by the lease of its controller: it raises the epoch, so that this controller
+ * gets no new evidence, and waits until the last evidence has expired. `core/lease/lease-takeover.ts`
+ * decides each step. As after any fence, the core goes on only if it still holds the lock.
  */
 export interface LeaseFenceOptions {
   readonly clock: Pick<Clock, 'now' | 'after'>
@@ -41,13 +24,27 @@ export interface LeaseFenceOptions {
   readonly quorumName: string
   readonly readProbeAges: (signal: AbortSignal) => Promise<Result<ProbeAges>>
   readonly raise: (namespace: NamespaceInfo, signal: AbortSignal) => Promise<Result<RaisedEpoch>>
-  readonly isHostSilent: (node: NodeRef, signal: AbortSignal) => Promise<boolean>
+  readonly checkHost: (node: NodeRef, signal: AbortSignal) => Promise<OldHost>
+}
+
+export interface LeaseFenceRequest {
+  readonly signal: AbortSignal
+  /** Aborts when the last fencing method has failed. */
+  readonly methodsFailed: AbortSignal
+  readonly wasUnreachable: boolean
+  /** Called just before the epoch is raised. The old NameNode then has to be replaced. */
+  readonly onRaise: () => void
+}
+
+const REFUSALS = {
+  notKept: 'its NameNode may be running, and no controller on its host keeps the lease',
+  reachableAgain: 'its host is reachable again, so the next attempt asks it to step down',
 }
 
 export class LeaseFence {
   readonly #options: LeaseFenceOptions
-  /** The host that was last found silent. `tryFence` need not repeat the check of `isGone`. */
-  #silent: { readonly host: string; readonly atMs: number } | undefined
+  /** The last check of `isGone`, if it found the host silent. `tryFence` need not repeat it. */
+  #silent: { readonly name: string; readonly host: OldHost } | undefined
 
   constructor(options: LeaseFenceOptions) {
     this.#options = options
@@ -59,31 +56,60 @@ export class LeaseFence {
    * follow. It runs while the request to step down is still trying to connect.
    */
   async isGone(node: NodeRef, signal: AbortSignal): Promise<boolean> {
+    const { clock, checkHost, readProbeAges } = this.#options
     const lease = await this.#readLease(node)
-    if (!lease.ok || !lease.value.offer.marksProbes) return false
-    const ages = await this.#options.readProbeAges(signal)
-    return ages.ok && this.#expiresEarly(node, lease.value, ages.value, signal)
+    if (!lease.ok) return false
+    const ages = await readProbeAges(signal)
+    if (!ages.ok) return false
+    const waitMs = this.#remainingMs(node, lease.value, ages.value)
+    const isAgeKnown = waitMs < lease.value.offer.leaseMs + LEASE_MARGIN_MS
+    const expiryMs = isAgeKnown ? clock.now() + waitMs : Infinity
+    do {
+      const host = await checkHost(node, signal)
+      if (signal.aborted) return false
+      this.#silent = isSilent(host) ? { name: node.host, host } : undefined
+      if (this.#silent === undefined) return false
+    } while (expiryMs - clock.now() > SILENCE_CHECK_MS)
+    await sleep(clock, Math.max(0, expiryMs - clock.now()), signal)
+    return !signal.aborted
   }
 
-  /**
-   * Fences `node` by waiting until the lease of its controller has expired. Never rejects: a
-   * failure is reported in the result.
-   */
-  async tryFence(node: NodeRef, signal: AbortSignal): Promise<MethodVerdict> {
-    const { clock } = this.#options
+  /** Fences `node` by its lease, and resolves to a description of the result. Never rejects. */
+  async tryFence(node: NodeRef, request: LeaseFenceRequest): Promise<Result<string>> {
+    const { clock, checkHost, readProbeAges, raise } = this.#options
+    const { signal, methodsFailed, wasUnreachable } = request
+    let methodsFailedMs = methodsFailed.aborted ? clock.now() : Infinity
+    methodsFailed.addEventListener('abort', () => (methodsFailedMs = clock.now()))
     const lease = await this.#readLease(node)
-    if (!lease.ok) return failed(lease.reason)
+    if (!lease.ok) return lease
     const namespace = await this.#options.namespace()
-    if (!namespace.ok) return failed(namespace.reason)
-    if (signal.aborted) return failed('called off')
-    const raised = await this.#options.raise(namespace.value, signal)
-    if (!raised.ok) return failed(raised.reason)
-    const latestMs = clock.now() + lease.value.offer.leaseMs + LEASE_MARGIN_MS
-    const hasExpired = await this.#expiresEarly(node, lease.value, raised.value, signal)
-    if (!hasExpired) await sleep(clock, Math.max(0, latestMs - clock.now()), signal)
-    if (signal.aborted) return failed('called off')
-    const cause = `epoch ${raised.value.epoch} keeps it from writing, and its lease has expired, so it is frozen or down`
-    return { ok: true, cause, output: '', timedOut: false }
+    if (!namespace.ok) return namespace
+    // If this host is cut off itself, it waits here, where the fence can still be canceled.
+    const majority = await readProbeAges(signal)
+    if (!majority.ok) return majority
+    let host = this.#silent?.name === node.host ? this.#silent.host : await checkHost(node, signal)
+    let epoch = 0
+    let expiryMs: number | undefined
+    while (!signal.aborted) {
+      const nowMs = clock.now()
+      const step = decideTakeover({ nowMs, host, wasUnreachable, methodsFailedMs, expiryMs })
+      if (step.kind === 'refused') return fail(REFUSALS[step.why])
+      if (step.kind === 'raiseEpoch') {
+        request.onRaise()
+        const raised = await raise(namespace.value, signal)
+        if (!raised.ok) return raised
+        epoch = raised.value.epoch
+        expiryMs = clock.now() + this.#remainingMs(node, lease.value, raised.value)
+        continue
+      }
+      if (step.afterMs > 0) await sleep(clock, step.afterMs, signal)
+      if (step.kind === 'fenced' && !signal.aborted) {
+        const state = 'its lease has expired, so it is frozen or down'
+        return succeed(`epoch ${epoch} keeps it from writing, and ${state}`)
+      }
+      host = await checkHost(node, signal)
+    }
+    return fail('called off')
   }
 
   async #readLease({ namenodeId }: NodeRef): Promise<Result<FoundLease>> {
@@ -95,38 +121,10 @@ export class LeaseFence {
     )
   }
 
-  /**
-   * Waits for the rest of the lease, and resolves to true if the host is silent at its end. Resolves
-   * to false at once if the old controller is not known to have been silent.
-   */
-  async #expiresEarly(
-    node: NodeRef,
-    { offer, zxid }: FoundLease,
-    { probeAgesMs }: ProbeAges,
-    signal: AbortSignal,
-  ): Promise<boolean> {
+  #remainingMs(node: NodeRef, { offer, zxid }: FoundLease, { probeAgesMs }: ProbeAges): number {
     const { clock, firstSeenMs } = this.#options
     const nowMs = clock.now()
     const renewalAgeMs = nowMs - (firstSeenMs(node.namenodeId, zxid) ?? nowMs)
-    const waitMs = remainingLeaseMs({ ...offer, renewalAgeMs, probeAgesMs })
-    if (waitMs >= offer.leaseMs + LEASE_MARGIN_MS) return false
-    const expiryMs = nowMs + waitMs
-    await sleep(clock, Math.max(0, waitMs - SILENCE_CHECK_MS), signal)
-    if (signal.aborted || !(await this.#isHostSilent(node, signal))) return false
-    await sleep(clock, Math.max(0, expiryMs - clock.now()), signal)
-    return !signal.aborted
+    return remainingLeaseMs({ ...offer, renewalAgeMs, probeAgesMs })
   }
-
-  async #isHostSilent(node: NodeRef, signal: AbortSignal): Promise<boolean> {
-    const { clock, isHostSilent } = this.#options
-    const known = this.#silent
-    if (known?.host === node.host && clock.now() - known.atMs < SILENCE_CHECK_MS) return true
-    if (!(await isHostSilent(node, signal))) return false
-    this.#silent = { host: node.host, atMs: clock.now() }
-    return true
-  }
-}
-
-function failed(cause: string): MethodVerdict {
-  return { ok: false, cause, output: '', timedOut: false }
 }

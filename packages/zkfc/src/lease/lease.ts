@@ -14,7 +14,7 @@ import { LeaseIo } from './lease-io.ts'
 import type { JournalQuorum } from './journal-quorum.ts'
 import { LeaseWatch } from './lease-watch.ts'
 import { leasePath, LeaseZnode } from './lease-znode.ts'
-import { isHostSilent } from './silent-host.ts'
+import { checkOldHost } from './old-host.ts'
 import type { LocalProcesses } from '../process/local-processes.ts'
 import type { Targets } from '../config/ha-service-target.ts'
 import type { ZkSessionIo } from '../zookeeper/zk-session-io.ts'
@@ -83,9 +83,9 @@ export function createLease(surroundings: LeaseSurroundings): Lease {
     readProbeAges: signal => quorum.readProbeAges(ipc, { limitMs, signal }),
     raise: (namespace, signal) =>
       quorum.raise(ipc, namespace, { limitMs, newEpochLimitMs: config.newEpochMs, signal }),
-    isHostSilent: (node, signal) => {
-      const { host, port } = addressOf(node, targets.others)
-      return isHostSilent(runtime, host, [port, node.zkfcPort], signal)
+    checkHost: (node, signal) => {
+      const address = { ...addressOf(node, targets.others), zkfcPort: node.zkfcPort }
+      return checkOldHost({ ...runtime, ipc }, address, signal)
     },
   })
   const follow = (): void => {

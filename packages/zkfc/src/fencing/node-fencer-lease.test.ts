@@ -1,4 +1,5 @@
-import { expect, test } from 'vitest'
+import { fail, succeed } from '@baton/runtime'
+import { expect, test, vi } from 'vitest'
 import {
   configuration,
   FakeExec,
@@ -6,7 +7,7 @@ import {
   never,
   NN1,
 } from '../../test/fencing/fake-exec.ts'
-import { NodeFencer } from '../fencing/index.ts'
+import { NodeFencer } from './index.ts'
 
 /** Simulates ssh to a dead host: it runs until it is canceled. Every other command fails. */
 const deadHost = new FakeExec(({ command, options }) => {
@@ -16,18 +17,7 @@ const deadHost = new FakeExec(({ command, options }) => {
   })
 })
 
-const lease = ok => ({
-  calls: 0,
-  tryFence() {
-    this.calls += 1
-    return Promise.resolve({
-      ok,
-      cause: ok ? 'frozen' : 'no lease',
-      output: '',
-      timedOut: false,
-    })
-  },
-})
+const lease = ok => vi.fn(async () => (ok ? succeed('frozen') : fail('no lease')))
 
 async function fence(methods, fenceByLease) {
   const conf = configuration({ 'dfs.ha.fencing.methods': methods })
@@ -73,7 +63,7 @@ test("the expiry of the old controller's lease does not count as fencing if alwa
   const fenceByLease = lease(true)
   const path = '/usr/lib/baton/always-fail.sh'
   expect(await fence(`shell(${path})`, fenceByLease)).toEqual([false, [`shell(${path})`]])
-  expect(fenceByLease.calls).toBe(0)
+  expect(fenceByLease).not.toHaveBeenCalled()
 })
 
 test('if the old active NameNode answers again during fencing, sshfence is canceled and no fencing script is started', async () => {

@@ -1,0 +1,92 @@
+import type { IpcClient } from '@baton/hadoop'
+import { NetworkError, sleep } from '@baton/runtime'
+import type { Address, Runtime } from '@baton/runtime'
+import { ControlClient } from '../control/control-client.ts'
+import { SILENCE_CHECK_MS } from '../core/lease/lease-takeover.ts'
+import type { OldHost, PortState } from '../core/lease/lease-takeover.ts'
+
+const ROUNDS = 3
+const STATUS_MS_MAX = 1000
+const PORT_STATES: Readonly<Record<string, PortState>> = {
+  ABORTED: 'silent',
+  ECONNREFUSED: 'refuses',
+  ECONNRESET: 'accepts',
+  EHOSTUNREACH: 'silent',
+  ETIMEDOUT: 'silent',
+}
+
+type Io = Pick<Runtime, 'network' | 'clock'>
+
+/**
+ * Checks the ports of the old active NameNode and of its controller, for which the kernel answers
+ * even if these programs hang. Then it asks the controller whether it has frozen its NameNode.
+ */
+export async function checkOldHost(
+  io: Io & { readonly ipc: IpcClient },
+  { host, port, zkfcPort }: Address & { readonly zkfcPort: number },
+  signal: AbortSignal,
+): Promise<OldHost> {
+  // The name is resolved first, because a slow name server must not look like a silent host.
+  const ips = await new Promise<readonly string[]>((resolve, reject) => {
+    const onAbort = (): void => resolve([])
+    if (signal.aborted) return onAbort()
+    signal.addEventListener('abort', onAbort)
+    void io.network
+      .resolve(host)
+      .then(resolve, error => (error instanceof NetworkError ? resolve([]) : reject(error)))
+      .finally(() => signal.removeEventListener('abort', onAbort))
+  })
+  const [nameNodePort, controllerPort] = await Promise.all([
+    checkPort(io, ips, port, signal),
+    checkPort(io, ips, zkfcPort, signal),
+  ])
+  const ports = { atMs: io.clock.now(), nameNodePort, controllerPort }
+  if (controllerPort !== 'accepts') return ports
+  const limits = { rpcTimeoutMs: STATUS_MS_MAX, connectTimeoutMs: STATUS_MS_MAX, signal }
+  const answer = await new ControlClient(io.ipc, limits).getControllerStatus({
+    host,
+    port: zkfcPort,
+  })
+  if (answer.kind === 'silent' || answer.kind === 'refused') return ports
+  const lease = answer.kind === 'told' ? answer.value.lease : undefined
+  if (!lease) return { ...ports, controller: 'hasNoLease' }
+  return { ...ports, controller: lease.isFrozen ? 'hasFrozen' : 'hasNotFrozen' }
+}
+
+/**
+ * The attempts to connect are repeated and stay open until the end, so that neither a lost packet
+ * nor a stall of this process looks like silence. A port accepts if it does so at any address.
+ */
+async function checkPort(
+  { network, clock }: Io,
+  ips: readonly string[],
+  port: number,
+  signal: AbortSignal,
+): Promise<PortState> {
+  const states = ips.map((): PortState => 'silent')
+  const done = new AbortController()
+  const options = { timeoutMs: SILENCE_CHECK_MS, signal: AbortSignal.any([signal, done.signal]) }
+  const note = (at: number, state: PortState): void => {
+    if (states[at] === 'silent') states[at] = state
+    if (state === 'accepts' || !states.includes('silent')) done.abort()
+  }
+  for (let round = 0; round < ROUNDS && !options.signal.aborted; round++) {
+    for (const [at, host] of ips.entries()) {
+      void network.connect({ host, port }, options).then(
+        connection => {
+          connection.close()
+          note(at, 'accepts')
+        },
+        (error: unknown) => {
+          if (!(error instanceof NetworkError)) throw error
+          note(at, PORT_STATES[error.code] ?? 'unknown')
+        },
+      )
+    }
+    await sleep(clock, SILENCE_CHECK_MS / ROUNDS, options.signal)
+  }
+  done.abort()
+  if (signal.aborted) return 'unknown'
+  const ranking = ['accepts', 'refuses', 'unknown', 'silent'] as const
+  return ranking.find(state => states.includes(state)) ?? 'unknown'
+}

@@ -1,0 +1,9 @@
+import { readFileSync } from 'node:fs'
+import { expect, test } from 'vitest'
+import { LIMITS } from './one-active.ts'
+
+test('the simulation excuses two active NameNodes only in cases that deploy/limits.md lists', () => {
+  const page = readFileSync(new URL('../../../deploy/limits.md', import.meta.url), 'utf8')
+  const situations = LIMITS.map(({ situation }) => situation)
+  expect(situations.filter(situation => !page.includes(`\n| ${situation}`))).toEqual([])
+})
