@@ -138,6 +138,17 @@ const imports = Object.keys(LAYERS).flatMap(layer => {
   ]
 })
 
+/** These files recognize the messages of other programs, or of earlier releases, by their words. */
+const PARSERS = [
+  'packages/cli/src/shared/command-line/help-format.ts',
+  'packages/console/src/status/{answer-of,ask-coordination-server,ask-name-node}.ts',
+  'packages/zkfc/src/core/history/older-formats.ts',
+  'packages/zkfc/src/core/readiness/readiness.ts',
+  'packages/zkfc/src/fencing/ssh-fence-by-tcp-port.ts',
+  'packages/zkfc/src/name-node/{ha-service-client,thread-dump}.ts',
+  'packages/zkfc/src/process/{java-deadlock,process-look}.ts',
+]
+
 const config = {
   jsPlugins: ['./test/config/lint-folders.mjs'],
   plugins: ['typescript', 'unicorn', 'oxc', 'import'],
@@ -181,6 +192,11 @@ const config = {
       files: ['packages/*/src/**'],
       excludeFiles: [...TESTS, ...WORLDLY],
       rules: { 'no-restricted-globals': ['error', ...IN_DRIVERS] },
+    },
+    {
+      files: ['packages/{zkfc,console,cli}/src/**', 'packages/console/page/**'],
+      excludeFiles: [...TESTS, ...PARSERS],
+      rules: { 'baton/no-sentence-matching': 'error' },
     },
     {
       files: [CORES],

@@ -3,6 +3,7 @@
  * that `.oxlint.config.mjs` gives. `core/` may import only types from outside itself.
  */
 import { dirname, resolve } from 'node:path'
+import { noSentenceMatching } from './lint-sentences.mjs'
 
 const SOURCE = /\/packages\/([^/]+)\/src\/(?:([^/]+)\/)?/
 
@@ -37,4 +38,7 @@ const importsPointDown = {
   },
 }
 
-export default { meta: { name: 'baton' }, rules: { 'imports-point-down': importsPointDown } }
+export default {
+  meta: { name: 'baton' },
+  rules: { 'imports-point-down': importsPointDown, 'no-sentence-matching': noSentenceMatching },
+}

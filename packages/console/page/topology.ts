@@ -141,7 +141,9 @@ function nameNode(node: NameNodeStatus): Part {
   const facts = [
     isHealthy === false ? 'not healthy' : undefined,
     isInSafeMode === true ? 'in safe mode' : undefined,
-    obstacle?.kind.endsWith('DataNodes') ? obstacle.text : undefined,
+    obstacle?.kind === 'noDataNodes' || obstacle?.kind === 'fewDataNodes'
+      ? obstacle.text
+      : undefined,
     lastTxid === null ? undefined : `txid ${txidText(lastTxid, behindTxns ?? 0)}`,
     fencingText(node),
   ]

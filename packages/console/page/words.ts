@@ -17,7 +17,7 @@ export function numberText(value: number): string {
 
 /** Capitalizes the first word, unless it is a name such as `nn1`, `hdfs@ops` or `root at ops`. */
 export function capital(text: string): string {
-  return /^[a-z]+(?![\w.@/-]|:\d| at \S+ ask)/.test(text)
+  return /^[a-z]+(?![\w.@/-]|:\d| at )/.test(text)
     ? text.slice(0, 1).toUpperCase() + text.slice(1)
     : text
 }

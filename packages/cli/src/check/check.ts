@@ -11,13 +11,7 @@ import { printJson } from '../shared/io/print.ts'
 import { detectPage } from '../shared/io/text-page.ts'
 import { differences } from '../core/check/difference-rules.ts'
 import type { Files } from '../core/check/facts.ts'
-import {
-  parseProblem,
-  applyRules,
-  merged,
-  type Finding,
-  type Severity,
-} from '../core/check/findings.ts'
+import { toFound, applyRules, merged, type Finding, type Severity } from '../core/check/findings.ts'
 import { clientFindings, clientWaits, renderClientWaits } from './client-advice.ts'
 import { keytabFindings } from './keytabs.ts'
 import { readFiles } from './read-files.ts'
@@ -123,9 +117,9 @@ async function checkRunningDaemons(io: CliIo, files: Files): Promise<readonly Fi
   } catch (error) {
     const isExpected = error instanceof ConfigurationError || error instanceof GssError
     if (!isExpected) throw error
-    const problems = error instanceof ConfigurationError ? error.problems : [error.message]
+    const problems = error instanceof ConfigurationError ? error.details : [{ text: error.message }]
     return problems.map(problem => {
-      const { why, ...found } = parseProblem(problem)
+      const { why, ...found } = toFound(problem)
       const text = `the running daemons were not checked: ${why}`
       return { rule: 'not-asked', severity: 'warning', ...found, why: text }
     })

@@ -1,5 +1,5 @@
 /** Finds and reads the configuration files of this host and of the hosts on the command line. */
-import { ConfigurationError } from '@baton/hadoop'
+import { ConfigurationError, type ConfigurationProblem } from '@baton/hadoop'
 import { DiskError, parentDirectory, readFile, type Disk } from '@baton/runtime'
 import { ChangedMembershipFile, ConfigError, PersistenceError, readZooCfg } from '@baton/server'
 import type { ServerConfig } from '@baton/server'
@@ -9,7 +9,7 @@ import type { GenericOptions } from '../shared/command-line/generic-options.ts'
 import { loadConfiguration, findConfiguration } from '../shared/cluster/load-configuration.ts'
 import { InputError } from '../shared/command-line/errors.ts'
 import type { Files, Server, Site } from '../core/check/facts.ts'
-import { parseProblem, type Found } from '../core/check/findings.ts'
+import { toFound, type Found } from '../core/check/findings.ts'
 
 const SITE_FILES = ['core-site.xml', 'hdfs-site.xml']
 const ZOO_CFG = 'zoo.cfg'
@@ -23,6 +23,7 @@ const MYID_BYTES_MAX = 1024
 const ZOO_CFG_BYTES_MAX = 1_048_576
 
 export interface NamedPath {
+  readonly isHere?: boolean
   readonly name: string
   readonly path: string
 }
@@ -54,7 +55,9 @@ export async function readFiles(
   }
   const places = (await Promise.all(named.map(arg => expandArgument(disk, arg)))).flat()
   const isServed = await isEdited(disk, io.defaultZooCfg)
-  const zooCfgs: NamedPath[] = isServed ? [{ name: 'this host', path: io.defaultZooCfg }] : []
+  const zooCfgs: NamedPath[] = isServed
+    ? [{ name: 'this host', path: io.defaultZooCfg, isHere: true }]
+    : []
   const directories: NamedPath[] = []
   for (const place of places) {
     const isDirectory = (await disk.stat(place.path))?.isDirectory === true
@@ -97,24 +100,23 @@ async function readSite(
   options: Pick<GenericOptions, 'conf' | 'overrides'>,
   isHere: boolean,
 ): Promise<void> {
-  const warn = (text: string): void => {
-    problems.push({ severity: 'warning', ...parseProblem(text) })
+  const warn = (_text: string, problem: ConfigurationProblem): void => {
+    problems.push({ severity: 'warning', ...toFound(problem) })
   }
   try {
     const conf = await loadConfiguration(io, options, warn)
     sites.push({ name, directory: path, isHere, conf })
   } catch (error) {
     if (!(error instanceof ConfigurationError)) throw error
-    for (const problem of error.problems)
-      problems.push({ severity: 'error', ...parseProblem(problem) })
+    for (const problem of error.details) problems.push({ severity: 'error', ...toFound(problem) })
   }
 }
 
 async function readServers(draft: Draft, places: readonly NamedPath[]): Promise<void> {
-  const found: Pick<Server, 'name' | 'config'>[] = []
-  for (const { name, path } of places) {
+  const found: Pick<Server, 'name' | 'config' | 'isHere'>[] = []
+  for (const { name, path, isHere = false } of places) {
     try {
-      found.push({ name, config: await readZooCfg(draft.disk, path, { isCopy: true }) })
+      found.push({ name, isHere, config: await readZooCfg(draft.disk, path, { isCopy: true }) })
     } catch (error) {
       const isKnown = error instanceof ConfigError || error instanceof DiskError
       if (!isKnown) throw error

@@ -18,7 +18,6 @@ const STORE_PASSWORD = 'hadoop.security.credstore.java-keystore-provider.passwor
 /** The keys that name files which only the host of a NameNode needs. */
 const NAME_NODE_KEYS: ReadonlySet<string> = new Set([KEY_FILES, FENCING_METHODS_KEY, KEYTAB])
 
-const SCRIPTS = 'fencing script'
 /** Matches the absolute path of the script at the start of a shell fencing method. */
 const SCRIPT = /^\s*(?:shell|[\w.]*ShellCommandFencer)\((\/[^\s)"';|&$]+)/gm
 
@@ -43,7 +42,7 @@ export async function findSensitiveFiles(
   const all = [
     ...(here === undefined ? [] : siteSecrets(here)),
     ...servers
-      .filter(({ name }) => name === 'this host')
+      .filter(({ isHere }) => isHere === true)
       .flatMap(({ config }) => serverSecrets(config)),
   ]
   const found = await Promise.all(
@@ -89,7 +88,7 @@ function siteSecrets({ conf }: Site): readonly Named[] {
     })
   const scripts = [...(own.get(FENCING_METHODS_KEY) ?? '').matchAll(SCRIPT)]
   return [
-    ...scripts.map(([, path = '']) => named(FENCING_METHODS_KEY, path, SCRIPTS)),
+    ...scripts.map(([, path = '']) => named(FENCING_METHODS_KEY, path, 'fencing script')),
     ...keys.map(path => named(KEY_FILES, path, 'ssh key')),
     ...passwords,
     named(
@@ -151,7 +150,7 @@ export const RIGHTS_RULES: readonly Rule<readonly SensitiveFile[]>[] = [
         .filter(({ key, mode }) => mode === undefined && key !== STATE)
         .map(({ key, source, path, what }) => {
           const why =
-            what === SCRIPTS
+            key === FENCING_METHODS_KEY
               ? `the fencing script ${path} does not exist`
               : `${path}, which should hold the ${what}, does not exist`
           return { key, files: [source], why, remedy: 'create the file, or correct the path' }
@@ -162,8 +161,8 @@ export const RIGHTS_RULES: readonly Rule<readonly SensitiveFile[]>[] = [
     severity: 'notice',
     find: guarded =>
       guarded
-        .filter(({ mode, isReadable, what }) => {
-          return mode !== undefined && !isReadable && what !== SCRIPTS
+        .filter(({ mode, isReadable, key }) => {
+          return mode !== undefined && !isReadable && key !== FENCING_METHODS_KEY
         })
         .map(({ key, source, path, what }) => {
           const why = `this user cannot read ${path}, which holds the ${what}`
@@ -177,7 +176,10 @@ export const RIGHTS_RULES: readonly Rule<readonly SensitiveFile[]>[] = [
     severity: 'warning',
     find: guarded =>
       guarded
-        .filter(({ mode = 0, ...one }) => one.what !== SCRIPTS && (mode & forbiddenBits(one)) !== 0)
+        .filter(
+          ({ mode = 0, ...one }) =>
+            one.key !== FENCING_METHODS_KEY && (mode & forbiddenBits(one)) !== 0,
+        )
         .map(({ key, source, path, what, mode = 0 }) => {
           const why = `other users of this host have access to the ${what} in ${path} (mode ${mode.toString(8)})`
           const remedy =

@@ -10,7 +10,7 @@ test('the warning for an unknown key names its file and suggests a similar key',
     ['baton.log.level', 'info'],
     ['dfs.nonsense', '1'],
   ])
-  expect(unknownKeyWarnings(conf)).toEqual([
+  expect(unknownKeyWarnings(conf).map(({ text }) => text)).toEqual([
     'baton.zkfc.onstop = "keep" (-D): no such key is known; did you mean baton.zkfc.on-stop?',
     'baton.nonsense = "1" (-D): no such key is known',
   ])
@@ -26,7 +26,7 @@ test('a baton.* key causes no warning if its suffix names an existing nameservic
     ['baton.zkfc.http-adress.ns.nn1', '9500'],
     ['baton.journalnode.http.trust-user-name.ns', 'true'],
   ])
-  expect(unknownKeyWarnings(conf).map(text => text.replace(/ =.*known/, ''))).toEqual([
+  expect(unknownKeyWarnings(conf).map(({ text }) => text.replace(/ =.*known/, ''))).toEqual([
     'baton.zkfc.http-address.ns.nn3: "ns.nn3" is not a configured nameservice or NameNode',
     'baton.zkfc.http-adress.ns.nn1; did you mean baton.zkfc.http-address.ns.nn1?',
     'baton.journalnode.http.trust-user-name.ns: baton.journalnode.http.trust-user-name does not take a suffix',

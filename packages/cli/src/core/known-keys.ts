@@ -1,6 +1,11 @@
 /** Lists all `baton.*` keys of the site files, and warns about unknown ones. */
 import { REDIS_KEYS, REDIS_URL } from '@baton/console/settings'
-import { getNameNodeIds, getNameServiceIds, type Configuration } from '@baton/hadoop'
+import {
+  getNameNodeIds,
+  getNameServiceIds,
+  type Configuration,
+  type ConfigurationProblem,
+} from '@baton/hadoop'
 import { TRUSTS_USER_NAME } from '@baton/journal/settings'
 import { nearest } from '@baton/runtime'
 import { row, text, word, type Setting } from '@baton/runtime/settings'
@@ -36,7 +41,7 @@ const KNOWN_KEYS = SITE_SETTINGS.map(({ key }) => key)
 const WITHOUT_SUFFIX = 'baton.journalnode.'
 
 /** Returns a warning for each unknown `baton.*` key, with a suggestion if a similar key exists. */
-export function unknownKeyWarnings(conf: Configuration): readonly string[] {
+export function unknownKeyWarnings(conf: Configuration): readonly ConfigurationProblem[] {
   const suffixes = getNameServiceIds(conf).flatMap(nameserviceId => [
     `.${nameserviceId}`,
     ...getNameNodeIds(conf, nameserviceId).map(id => `.${nameserviceId}.${id}`),
@@ -47,7 +52,7 @@ export function unknownKeyWarnings(conf: Configuration): readonly string[] {
   }
   return [...conf.keys()]
     .filter(key => key.startsWith('baton.') && !KNOWN_KEYS.includes(plain(key)))
-    .map(key => conf.describe(key, `no such key is known${suggestKey(key, plain(key))}`))
+    .map(key => conf.explain(key, `no such key is known${suggestKey(key, plain(key))}`))
 }
 
 function suggestKey(key: string, plain: string): string {

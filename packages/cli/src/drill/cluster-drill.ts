@@ -71,8 +71,7 @@ export async function drillCluster(
   } catch (error) {
     if (!(error instanceof Refusal) && !(error instanceof RunFailure)) throw error
     const isBefore = error instanceof Refusal
-    const hint = error.message.includes('baton status') ? '' : '. See baton status'
-    io.stderr(`${isBefore ? 'Nothing was done: ' : ''}${error.message}${hint}\n`)
+    io.stderr(`${isBefore ? 'Nothing was done: ' : ''}${error.message}. See baton status\n`)
     return EXIT.problem
   }
 }

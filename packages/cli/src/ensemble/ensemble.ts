@@ -20,7 +20,6 @@ import {
   describeQuorum,
   clientAddressText,
   servingIds,
-  SILENT,
 } from './members.ts'
 import type { Ensemble, Member, ServerAccess } from './members.ts'
 
@@ -212,7 +211,7 @@ async function untilInSync(
       throw new CommandFailure(`server.${server.sid} has no client port: append ;2181 to the line`)
     }
     const state = member.problem ?? 'it runs in standalone mode'
-    if (state === SILENT || state === 'it runs in standalone mode' || clock.now() >= endMs) {
+    if (member.isSilent || member.mode === 'standalone' || clock.now() >= endMs) {
       throw new CommandFailure(
         `server ${server.sid} at ${clientAddressText(member)}: ${state}. Start it with a zoo.cfg that has its own ` +
           `line and those of the current servers (${formatIds(list)}), then run this again; nothing was changed`,

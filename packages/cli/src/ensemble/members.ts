@@ -18,6 +18,7 @@ export interface Member {
   /** The zxid of the server's last write. */
   readonly zxid: number | undefined
   readonly problem: string | undefined
+  readonly isSilent?: true
 }
 
 export interface Ensemble {
@@ -130,7 +131,7 @@ export async function askMember(
     }
   }
   const answer = await askWord(runtime, clients, 'srvr')
-  if (answer.kind !== 'text') return { ...common, problem: SILENT }
+  if (answer.kind !== 'text') return { ...common, problem: 'it does not answer', isSilent: true }
   const { mode, zxid, isForbidden } = readSrvr(answer.text)
   if (mode !== undefined) return { ...common, mode, zxid: Number(zxid), problem: undefined }
   const problem = isForbidden
@@ -138,8 +139,6 @@ export async function askMember(
     : 'it has no leader to follow'
   return { ...common, problem }
 }
-
-export const SILENT = 'it does not answer'
 
 /**
  * Returns the client address from a server's `server.N` line. A wildcard host such as 0.0.0.0 is

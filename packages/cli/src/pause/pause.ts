@@ -298,12 +298,14 @@ function describeOutcome(
   if (answer.kind !== 'told') {
     const why = before?.kind === 'told' ? before.value.why.reason : ''
     // Do not print the reason twice: while automatic failover is paused, the controller's refusal
-    // already starts with that reason.
-    if (why === '' || answer.why.startsWith(why)) {
+    // already gives that reason.
+    const pauses = before?.kind === 'told' ? before.value.pauses : []
+    const isPaused = pauses.some(pause => (pause.namenodeId ?? namenodeId) === namenodeId)
+    const isRefused = answer.kind === 'refused' && answer.error.className === SERVICE_FAILED
+    if (why === '' || (isRefused && isPaused)) {
       return { namenodeId, isActive: false, text: answer.why }
     }
-    const isIdle = answer.kind === 'refused' && answer.error.className === SERVICE_FAILED
-    const what = isIdle ? 'there is no failed failover to repeat' : answer.why
+    const what = isRefused ? 'there is no failed failover to repeat' : answer.why
     return { namenodeId, isActive: false, text: `${what}: ${why}` }
   }
   const { role, why } = answer.value

@@ -163,7 +163,7 @@ export function renderServices(status: NameserviceStatus): readonly string[] {
     const serving = servers.filter(({ mode, isDiskFull }) => mode !== null && !isDiskFull)
     const leader = serving.find(({ mode }) => mode === 'leader')
     const led = leader === undefined ? '' : `, led by ${leader.address}`
-    const lateCount = servers.filter(({ silence }) => silence?.startsWith('no answer')).length
+    const lateCount = servers.filter(({ isLate }) => isLate).length
     const late = lateCount === 0 ? '' : `, no answer from ${lateCount} of ${servers.length}`
     lines.push(
       '',

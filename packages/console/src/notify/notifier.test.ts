@@ -22,8 +22,13 @@ const TAKES_OVER = [
 ]
 const CANNOT_FENCE = [
   event(0, 'lockAcquired'),
-  event(1, 'fencingEnded', { target: NN1, ok: false, cause: 'sshfence: no route' }),
-  event(1, 'decision', { text: 'Unable to fence ns/nn1: sshfence: no route' }),
+  event(1, 'fencingEnded', {
+    target: NN1,
+    ok: false,
+    cause: 'sshfence: no route',
+    failure: 'unfenced',
+  }),
+  event(1, 'decision', { text: 'Unable to fence ns/nn1: sshfence: no route', failure: 'unfenced' }),
   event(1, 'retryScheduled', { what: 'becoming active', delayMs: 9, attempt: 1 }),
 ]
 

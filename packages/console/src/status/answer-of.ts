@@ -2,23 +2,39 @@ import { ZooKeeperError } from '@baton/client'
 import { IpcError, ProtocolError, RemoteException, type IpcErrorCode } from '@baton/hadoop'
 import { HttpError } from '@baton/runtime'
 import type { ControllerAnswer } from '@baton/zkfc'
-import { ANSWER_WITHIN_MS, NO_ANSWER, REFUSED, type Answer } from '../core/status/facts.ts'
+import {
+  ANSWER_WITHIN_MS,
+  NO_ANSWER,
+  REFUSED,
+  type Answer,
+  type Silent,
+} from '../core/status/facts.ts'
 
 /** The timeouts of each RPC. */
 export const CALL_LIMITS = { rpcTimeoutMs: ANSWER_WITHIN_MS, connectTimeoutMs: ANSWER_WITHIN_MS }
 
-const IPC_WORDS: Readonly<Record<IpcErrorCode, string>> = {
+export function silent(why: string, cause: Silent['cause'] = 'other'): Silent {
+  return { kind: 'silent', cause, why }
+}
+
+const SILENCES: Readonly<Record<Exclude<IpcErrorCode, 'login'>, Silent>> = {
   refused: REFUSED,
   connectTimeout: NO_ANSWER,
   timeout: NO_ANSWER,
   aborted: NO_ANSWER,
-  login: 'it refuses the login',
-  unreachable: 'its host cannot be reached',
-  unknownHost: 'its host name does not resolve',
-  closed: 'it closed the connection',
-  reset: 'it closed the connection',
-  protocol: 'another program answers there',
-  tooLarge: 'another program answers there',
+  unreachable: silent('its host cannot be reached', 'unreachable'),
+  unknownHost: silent('its host name does not resolve', 'unreachable'),
+  closed: silent('it closed the connection'),
+  reset: silent('it closed the connection'),
+  protocol: silent('another program answers there'),
+  tooLarge: silent('another program answers there'),
+}
+
+/** Classifies a server's refusal. Hadoop uses one exception for both causes, so its message decides. */
+function withheld(why: string): Answer<never> {
+  if (why.startsWith('SIMPLE authentication is not enabled'))
+    return { kind: 'withheld', cause: 'needsKerberos', why }
+  return { kind: 'withheld', ...(/denied|privilege/i.test(why) && { cause: 'denied' }), why }
 }
 
 /** Turns the result or error of a query into an `Answer`. Unexpected errors are rethrown. */
@@ -27,8 +43,13 @@ export async function toAnswer<T>(asked: Promise<T>): Promise<Answer<T>> {
     return { kind: 'told', value: await asked }
   } catch (error) {
     if (error instanceof IpcError) return ipcErrorToAnswer(error)
-    if (error instanceof NotWorking) return { kind: 'silent', why: error.message }
-    if (error instanceof RemoteException) return { kind: 'withheld', why: error.shortMessage }
+    if (error instanceof NotWorking) {
+      return silent(
+        error.message,
+        /ENOSPC|EDQUOT|No space left/.test(error.message) ? 'diskFull' : 'other',
+      )
+    }
+    if (error instanceof RemoteException) return withheld(error.shortMessage)
     if (error instanceof NotInAnswer || error instanceof ProtocolError) {
       return { kind: 'withheld', why: error.message }
     }
@@ -55,8 +76,7 @@ export async function toControllerAnswer<T>(
 }
 
 function ipcErrorToAnswer({ code, message }: IpcError): Answer<never> {
-  if (code === 'login') return { kind: 'withheld', why: message }
-  return { kind: 'silent', why: IPC_WORDS[code] }
+  return code === 'login' ? withheld(message) : SILENCES[code]
 }
 
 /** The error for a server that answers a status query, but says that it is out of service. */
@@ -73,5 +93,5 @@ const REFUSALS: ReadonlySet<string> = new Set(['noAuth', 'authFailed'])
 
 function zooKeeperErrorToAnswer({ codeName, message }: ZooKeeperError): Answer<never> {
   if (REFUSALS.has(codeName)) return { kind: 'withheld', why: message }
-  return { kind: 'silent', why: 'no server accepts a session' }
+  return silent('no server accepts a session')
 }

@@ -1,13 +1,14 @@
 import { askWord, readSrvr } from '@baton/client'
 import { formatAddress, unreachable, type Address, type Runtime } from '@baton/runtime'
-import { REFUSED, type CoordinationServerFacts } from '../core/status/facts.ts'
+import { REFUSED, type CoordinationServerFacts, type Silent } from '../core/status/facts.ts'
+import { silent } from './answer-of.ts'
 
 type ServerAnswer = CoordinationServerFacts['answer']
 
-const UNREACHED: Readonly<Record<string, string>> = {
+const UNREACHED: Readonly<Record<string, Silent>> = {
   ECONNREFUSED: REFUSED,
-  ETIMEDOUT: 'no answer',
-  ENOTFOUND: 'its host name does not resolve',
+  ETIMEDOUT: silent('no answer', 'late'),
+  ENOTFOUND: silent('its host name does not resolve', 'unreachable'),
 }
 
 /** Queries a server with the four-letter word `srvr`, which all releases allow by default. */
@@ -24,9 +25,12 @@ function toServerAnswer(answer: Awaited<ReturnType<typeof askWord>>): ServerAnsw
   switch (answer.kind) {
     case 'unreached':
       if (answer.fault !== undefined) return silent(`the TLS connection failed: ${answer.fault}`)
-      return silent(UNREACHED[answer.code] ?? `its host cannot be reached (${answer.code})`)
+      return (
+        UNREACHED[answer.code] ??
+        silent(`its host cannot be reached (${answer.code})`, 'unreachable')
+      )
     case 'silent':
-      return silent('no answer')
+      return silent('no answer', 'late')
     case 'closed':
       return silent('it closed the connection')
     case 'text':
@@ -46,8 +50,4 @@ function answerIn(text: string): ServerAnswer {
   if (isNotServing) return { kind: 'told', value: null }
   const why = isForbidden ? 'srvr is not in its 4lw.commands.whitelist' : 'it does not answer srvr'
   return { kind: 'withheld', why }
-}
-
-function silent(why: string): ServerAnswer {
-  return { kind: 'silent', why }
 }

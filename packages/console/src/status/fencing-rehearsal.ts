@@ -2,7 +2,7 @@ import { resolveJavaAddressText } from '@baton/hadoop'
 import { silentLogger, type Runtime } from '@baton/runtime'
 import { BadFencingConfigurationError, FENCING_METHODS_KEY, NodeFencer } from '@baton/zkfc'
 import type { HaServiceTarget } from '@baton/zkfc'
-import { ONLY_FROM_OTHER_HOST, type FencingFacts } from '../core/status/facts.ts'
+import type { FencingFacts } from '../core/status/facts.ts'
 import { describeSpareMethod } from '../core/status/answers.ts'
 import { atMostEvery } from './at-most-every.ts'
 
@@ -60,9 +60,11 @@ export class FencingRehearsal {
    */
   async ask(whyNot: string | undefined): Promise<FencingFacts> {
     const known = { mistakes: this.#mistakes, methods: this.#fencer?.methodNames ?? [] }
-    const { isOurs } = this.#options
-    const elsewhere = isOurs ? undefined : ONLY_FROM_OTHER_HOST
-    const why = this.#whyNever ?? elsewhere ?? whyNot
+    if (!this.#options.isOurs && this.#whyNever === undefined) {
+      const why = 'they can be tested only from the host of another NameNode'
+      return { ...known, failures: { kind: 'withheld', cause: 'wrongHost', why } }
+    }
+    const why = this.#whyNever ?? whyNot
     if (why !== undefined) return { ...known, failures: { kind: 'withheld', why } }
     return { ...known, ...(await this.#rehearsed()) }
   }
@@ -81,6 +83,6 @@ export class FencingRehearsal {
     if (!signal.aborted)
       return { failures: { kind: 'told', value }, spare: describeSpareMethod(found) }
     const why = `the test did not finish within ${WITHIN_MS / 1_000} s`
-    return { failures: { kind: 'silent', why } }
+    return { failures: { kind: 'silent', cause: 'other', why } }
   }
 }

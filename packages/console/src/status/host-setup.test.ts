@@ -57,7 +57,7 @@ test.each([
 ])('the advice fits a host that %s', async (_, daemon, units, advice) => {
   const run = async ([program]) => ({ stdout: program === 'systemctl' ? units.join('\n\n') : LOG })
   const view = { setup: await readHostSetup({ run }, {}, { [daemon]: 'here' }) }
-  const refused = { kind: 'silent', why: REFUSED }
+  const refused = REFUSED
   expect(adviseOnUnit(view, daemon, 'here', refused) ?? commandTo(view, 'start', daemon)).toMatch(
     advice,
   )

@@ -136,7 +136,7 @@ export class NameserviceWatch {
       const key = `dfs.ha.namenodes.${nameservice}`
       const misspelt = misspeltNameService(conf, nameservice)
       throw new ConfigurationError([
-        misspelt ?? conf.describe(key, 'there is no failover without two NameNodes'),
+        misspelt ?? conf.explain(key, 'there is no failover without two NameNodes'),
       ])
     }
     const targets = await Promise.all(
@@ -379,7 +379,8 @@ async function openCoordination(
     // The current user may not be allowed to read the file in `ha.zookeeper.auth`. Continue without
     // credentials then, because most znodes are readable without them.
     const config = await read(own).catch((error: unknown) => {
-      const isForbidden = error instanceof ConfigurationError && /EACCES/.test(error.message)
+      const isForbidden =
+        error instanceof ConfigurationError && error.details.some(({ code }) => code === 'EACCES')
       if (isForbidden) return read(own.with([['ha.zookeeper.auth', '']]))
       throw error
     })

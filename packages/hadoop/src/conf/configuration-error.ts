@@ -1,3 +1,23 @@
+/** One mistake in the configuration. The fields beside `text` are present if they are known. */
+export interface ConfigurationProblem {
+  /** The whole message. */
+  readonly text: string
+  readonly key?: string
+  readonly file?: string
+  /** The message without the key and the file. */
+  readonly why?: string
+  /** The error code of a file that could not be read, such as `EACCES`. */
+  readonly code?: string
+}
+
+/** Describes a mistake in the file `file` that concerns no single key. */
+export function problemOfFile(file: string, why: string, separator = ':'): ConfigurationProblem {
+  return { text: `${file}${separator} ${why}`, file, why }
+}
+
+const toProblem = (given: ConfigurationProblem | string): ConfigurationProblem =>
+  typeof given === 'string' ? { text: given } : given
+
 /**
  * Reports all mistakes in the configuration at once. Each entry in `problems` describes one mistake
  * and names the key, its value and the file that set it.
@@ -5,9 +25,14 @@
 export class ConfigurationError extends Error {
   override readonly name = 'ConfigurationError'
   readonly problems: readonly string[]
-  constructor(problems: readonly string[]) {
-    super(problems.join('\n'))
-    this.problems = problems
+  /** The same problems as typed values. */
+  readonly details: readonly ConfigurationProblem[]
+  constructor(problems: readonly (ConfigurationProblem | string)[]) {
+    const details = problems.map(toProblem)
+    const texts = details.map(({ text }) => text)
+    super(texts.join('\n'))
+    this.problems = texts
+    this.details = details
   }
 }
 
@@ -17,14 +42,15 @@ export class ConfigurationError extends Error {
  * invalid. Call `throwIfAny` after the last setting.
  */
 export class ProblemCollector {
-  readonly #problems: string[] = []
+  readonly #problems: ConfigurationProblem[] = []
 
   get problems(): readonly string[] {
-    return this.#problems
+    return this.#problems.map(({ text }) => text)
   }
 
-  add(problem: string): void {
-    if (!this.#problems.includes(problem)) this.#problems.push(problem)
+  add(given: ConfigurationProblem | string): void {
+    const problem = toProblem(given)
+    if (!this.problems.includes(problem.text)) this.#problems.push(problem)
   }
 
   read<T>(run: () => T, fallback: T): T {
@@ -52,6 +78,6 @@ export class ProblemCollector {
   /** Records the problems of a `ConfigurationError`, and rethrows any other error. */
   take(error: unknown): void {
     if (!(error instanceof ConfigurationError)) throw error
-    for (const problem of error.problems) this.add(problem)
+    for (const problem of error.details) this.add(problem)
   }
 }

@@ -1,6 +1,10 @@
 import { lenientFlag, readSetting, readSettings, row, whole } from '@baton/runtime/settings'
 import type { Setting, Settings, SettingSource, ValuesOf } from '@baton/runtime/settings'
-import { ConfigurationError, type ProblemCollector } from './configuration-error.ts'
+import {
+  ConfigurationError,
+  type ConfigurationProblem,
+  type ProblemCollector,
+} from './configuration-error.ts'
 import { currentName, hadoopDefault } from './defaults.ts'
 import { CORE_DEFAULTS, HDFS_DEFAULTS, path } from './hadoop-settings.ts'
 import { loadEntries } from './load-configuration.ts'
@@ -14,14 +18,14 @@ export interface LoadOptions extends Omit<LoadRequest, 'warn'> {
   /** Java's system properties, such as `user.name` and `java.io.tmpdir`. */
   readonly systemProperties?: Readonly<Record<string, string>>
   /** Receives a warning for each ignored value, such as an override of a final key. */
-  readonly warn?: (text: string) => void
+  readonly warn?: ConfigurationSurroundings['warn']
 }
 
 /** Supplies the values for `${...}` variables, and receives warnings. */
 export interface ConfigurationSurroundings {
   readonly env: Readonly<Record<string, string | undefined>>
   readonly systemProperties: Readonly<Record<string, string>>
-  readonly warn: (text: string) => void
+  readonly warn: (text: string, problem: ConfigurationProblem) => void
 }
 
 const NO_SURROUNDINGS: ConfigurationSurroundings = { env: {}, systemProperties: {}, warn() {} }
@@ -143,30 +147,49 @@ export class Configuration {
     return this.#entries.get(currentName(key))?.source ?? 'not set'
   }
 
+  /** Like `sourceOf`, but without the name of the key from which the value was copied. */
+  fileOf(key: string): string {
+    return this.#entries.get(currentName(key))?.file ?? this.sourceOf(key)
+  }
+
   /** Formats a configuration problem as `key = "value" (file): problem`. Secrets are hidden. */
   describe(key: string, problem: string): string {
+    return this.explain(key, problem).text
+  }
+
+  /** Like `describe`, but returns the parts of the message too. */
+  explain(key: string, problem: string): ConfigurationProblem {
     const value = this.getRaw(key)
-    if (value === undefined) return `${key} (not set): ${problem}`
-    const shown = isSecretKey(key, this) && !value.startsWith('@') ? '(hidden)' : value
-    return `${key} = "${shorten(shown)}" (${this.sourceOf(key)}): ${problem}`
+    if (value === undefined)
+      return { text: `${key} (not set): ${problem}`, key, why: `is not set: ${problem}` }
+    const shown = shorten(isSecretKey(key, this) && !value.startsWith('@') ? '(hidden)' : value)
+    const source = this.sourceOf(key)
+    const file = this.fileOf(key)
+    return {
+      text: `${key} = "${shown}" (${source}): ${problem}`,
+      key,
+      file,
+      why: `"${shown}": ${problem}`,
+    }
   }
 
   /** Warns the operator that Baton does not behave exactly as the key requests. */
   warn(key: string, text: string): void {
-    this.#surroundings.warn(this.describe(key, text))
+    const problem = this.explain(key, text)
+    this.#surroundings.warn(problem.text, problem)
   }
 
   problem(key: string, problem: string): ConfigurationError {
-    return new ConfigurationError([this.describe(key, problem)])
+    return new ConfigurationError([this.explain(key, problem)])
   }
 
   /**
    * Returns a copy of this configuration in which `entries` override the existing values. The copy
    * records `source` as the origin of these entries.
    */
-  with(entries: Iterable<readonly [string, string]>, source = '-D'): Configuration {
+  with(entries: Iterable<readonly [string, string]>, source = '-D', file = source): Configuration {
     const copy = new Map(this.#entries)
-    for (const [key, value] of entries) copy.set(currentName(key), { value, source })
+    for (const [key, value] of entries) copy.set(currentName(key), { value, source, file })
     return new Configuration(copy, this.#surroundings)
   }
 

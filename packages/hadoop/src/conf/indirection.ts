@@ -19,14 +19,16 @@ export async function resolveIndirection(
 ): Promise<string> {
   if (!value.startsWith('@')) return value
   const path = value.slice(1).trim()
-  const refuse = (reason: string): ConfigurationError =>
-    new ConfigurationError([`${name} = "${value}": the file ${path} ${reason}`])
+  const refuse = (reason: string, code?: string): ConfigurationError =>
+    new ConfigurationError([
+      { text: `${name} = "${value}": the file ${path} ${reason}`, ...(code && { code }) },
+    ])
   let content: Uint8Array | undefined
   try {
     content = await readFile(disk, path, INDIRECT_BYTES_MAX)
   } catch (error) {
     if (!(error instanceof DiskError)) throw error
-    throw refuse(`could not be read (${error.code})`)
+    throw refuse(`could not be read (${error.code})`, error.code)
   }
   if (content === undefined) throw refuse('does not exist')
   try {

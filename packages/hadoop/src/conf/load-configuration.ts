@@ -10,7 +10,11 @@
  * A malformed include is always an error.
  */
 import { DiskError, parentDirectory, readFile, type Disk } from '@baton/runtime'
-import { ProblemCollector } from './configuration-error.ts'
+import {
+  ProblemCollector,
+  problemOfFile,
+  type ConfigurationProblem,
+} from './configuration-error.ts'
 import { currentName } from './defaults.ts'
 import { CORE_DEFAULTS, HDFS_DEFAULTS } from './hadoop-settings.ts'
 import { localPath } from './local-path.ts'
@@ -24,6 +28,8 @@ export interface ConfigurationEntry {
    * `key.<nameservice>`, the origin is the name of that key.
    */
   readonly source: string
+  /** The origin without the name of such a key. */
+  readonly file?: string
 }
 
 export const INCLUDE_DEPTH_MAX = 16
@@ -37,7 +43,7 @@ export interface LoadRequest {
   /** The `-D key=value` options, in order. They override every file, even for `final` keys. */
   readonly overrides?: readonly (readonly [string, string])[]
   readonly disk: Disk
-  readonly warn: (text: string) => void
+  readonly warn: (text: string, problem: ConfigurationProblem) => void
 }
 
 const FILES: readonly (readonly [string, Readonly<Record<string, string>>])[] = [
@@ -67,7 +73,7 @@ export async function loadEntries(
     )
   }
   for (const path of request.files ?? []) {
-    if (!(await loader.addFile(path))) loader.problems.add(`${path}: no such file`)
+    if (!(await loader.addFile(path))) loader.problems.add(problemOfFile(path, 'no such file'))
   }
   if (request.directory !== undefined && loader.isAuthorizationOn()) {
     await loader.addFile(joinPath(request.directory, POLICY_FILE))
@@ -97,7 +103,13 @@ class ConfigurationLoader {
       if (this.#finals.has(key)) continue
       if (earlier !== undefined && earlier.value !== value) {
         const text = `is replaced by Hadoop's default "${value}": set it in hdfs-site.xml instead`
-        this.#request.warn(`${key} = "${earlier.value}" (${earlier.source}): ${text}`)
+        const { value: given, source: file } = earlier
+        this.#warn({
+          text: `${key} = "${given}" (${file}): ${text}`,
+          key,
+          file,
+          why: `"${given}": ${text}`,
+        })
       }
       this.entries.set(key, { value, source: 'default' })
     }
@@ -138,7 +150,7 @@ class ConfigurationLoader {
     if (root === undefined) return false
     if (root === 'broken') return true
     if (root.name !== 'configuration') {
-      this.#request.warn(`${path}: the top element is <${root.name}>, not <configuration>`)
+      this.#warn(problemOfFile(path, `the top element is <${root.name}>, not <configuration>`))
     }
     await this.#walk([root], { path, depth: 0 })
     return true
@@ -168,7 +180,7 @@ class ConfigurationLoader {
   #addProperty(element: XmlElement, at: IncludePosition): void {
     const property = readProperty(element)
     if (property === undefined) {
-      this.#request.warn(`${at.path}: a <property> without a name is ignored`)
+      this.#warn(problemOfFile(at.path, 'a <property> without a name is ignored'))
       return
     }
     const key = currentName(property.name)
@@ -180,7 +192,7 @@ class ConfigurationLoader {
   #set(key: string, value: string, final: string | undefined, at: IncludePosition): void {
     if (final === undefined) this.entries.set(key, { value, source: at.path })
     else if (this.entries.get(key)?.value !== value) {
-      this.#request.warn(`${key} (${at.path}): ignored, since ${final} marks the key as final`)
+      this.#warn({ text: `${key} (${at.path}): ignored, since ${final} marks the key as final` })
     }
   }
 
@@ -192,14 +204,17 @@ class ConfigurationLoader {
       path = localPath(href)
     } catch (error) {
       if (!(error instanceof RangeError)) throw error
-      this.problems.add(`${at.path}: include of "${href}": ${error.message}`)
+      this.problems.add(problemOfFile(at.path, `include of "${href}": ${error.message}`))
       return
     }
     this.#includedCount += 1
     if (at.depth >= INCLUDE_DEPTH_MAX || this.#includedCount > INCLUDED_FILES_MAX) {
       this.problems.add(
-        `${at.path}: include of "${href}": more than ${INCLUDE_DEPTH_MAX} levels or` +
-          ` ${INCLUDED_FILES_MAX} included files; check whether the files include each other`,
+        problemOfFile(
+          at.path,
+          `include of "${href}": more than ${INCLUDE_DEPTH_MAX} levels or` +
+            ` ${INCLUDED_FILES_MAX} included files; check whether the files include each other`,
+        ),
       )
       return
     }
@@ -214,7 +229,13 @@ class ConfigurationLoader {
     }
     const fallback = element.children.find(child => child.name === 'fallback')
     if (fallback !== undefined) return this.#walk(fallback.children, at)
-    this.problems.add(`${at.path}: include of "${named}": no such file, and no <fallback> is given`)
+    this.problems.add(
+      problemOfFile(at.path, `include of "${named}": no such file, and no <fallback> is given`),
+    )
+  }
+
+  #warn(problem: ConfigurationProblem): void {
+    this.#request.warn(problem.text, problem)
   }
 
   #candidates(named: string, at: IncludePosition): readonly string[] {
@@ -255,12 +276,14 @@ function readProperty(element: XmlElement): Property | undefined {
   return { name, value, isFinal: final === 'true' }
 }
 
-function describeReadError(path: string, error: unknown): string {
+function describeReadError(path: string, error: unknown): ConfigurationProblem {
   if (error instanceof XmlError) {
-    const line = error.line === undefined ? '' : `, line ${error.line}`
-    return `${path}${line}: not well-formed XML: ${error.message}`
+    const why = `not well-formed XML: ${error.message}`
+    return error.line === undefined
+      ? problemOfFile(path, why)
+      : problemOfFile(path, `line ${error.line}: ${why}`, ',')
   }
-  if (error instanceof DiskError) return `${path}: could not be read: ${error.code}`
+  if (error instanceof DiskError) return problemOfFile(path, `could not be read: ${error.code}`)
   throw error
 }
 

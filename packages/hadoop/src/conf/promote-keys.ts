@@ -100,7 +100,11 @@ export function promoteKeys(
       const from = effectiveKey(conf, key, nameserviceId, namenode)
       const value = from === key ? undefined : conf.get(from)
       if (value === undefined) continue
-      promoted = promoted.with([[key, value]], `${conf.sourceOf(from)}, from ${from}`)
+      promoted = promoted.with(
+        [[key, value]],
+        `${conf.sourceOf(from)}, from ${from}`,
+        conf.fileOf(from),
+      )
     }
   }
   promote(NAMENODE_SPECIFIC_KEYS, namenodeId)

@@ -7,7 +7,7 @@
  * A test with real Hadoop releases checks that each of Hadoop's relevant security keys is accounted
  * for.
  */
-import { ConfigurationError } from './configuration-error.ts'
+import { ConfigurationError, type ConfigurationProblem } from './configuration-error.ts'
 import type { Configuration } from './configuration.ts'
 import { hadoopDefault } from './defaults.ts'
 import { httpPolicy } from './web-tls.ts'
@@ -172,7 +172,7 @@ export function isNamedBy(row: string, key: string): boolean {
  * difference from Hadoop only causes a warning, at most one for each entry in `SWITCHES`.
  */
 export function requireOffered(conf: Configuration, surfaces: readonly Surface[]): void {
-  const problems: string[] = []
+  const problems: ConfigurationProblem[] = []
   for (const row of SWITCHES) {
     if (!surfaces.includes(row.surface)) continue
     const [key, ...more] = [...conf.keys()].filter(found => isNamedBy(row.key, found))
@@ -180,7 +180,7 @@ export function requireOffered(conf: Configuration, surfaces: readonly Surface[]
     if (key === undefined || value === undefined) continue
     const verdict = row.judge(value, conf)
     if (verdict === undefined) continue
-    if ('refuse' in verdict) problems.push(conf.describe(key, verdict.refuse))
+    if ('refuse' in verdict) problems.push(conf.explain(key, verdict.refuse))
     else conf.warn(key, verdict.warn + (more.length === 0 ? '' : ` (also ${more.join(', ')})`))
   }
   if (problems.length > 0) throw new ConfigurationError(problems)

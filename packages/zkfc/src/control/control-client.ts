@@ -4,6 +4,7 @@ import { formatAddress } from '@baton/runtime'
 import type { Address } from '@baton/runtime'
 import type { EventsPage, EventsRequest } from '../history/event-page.ts'
 import type { ControllerReport } from '../core/controller/report.ts'
+import { upgradeEvent, upgradeReport } from '../core/history/older-formats.ts'
 import type { PauseRequest, ResumeRequest } from '../core/pause-requests.ts'
 import { ControlProtocol } from './control-protocol.ts'
 
@@ -33,7 +34,7 @@ export class ControlClient {
   }
 
   getControllerStatus(address: Address): Promise<ControllerAnswer<ControllerReport>> {
-    return this.#ask(address, ControlProtocol.getControllerStatus, {})
+    return this.#ask(address, ControlProtocol.getControllerStatus, {}, upgradeReport)
   }
 
   /**
@@ -41,18 +42,21 @@ export class ControlClient {
    * events, pass the `next` position of an earlier page in the request.
    */
   getEvents(address: Address, request: EventsRequest = {}): Promise<ControllerAnswer<EventsPage>> {
-    return this.#ask(address, ControlProtocol.getEvents, request)
+    return this.#ask(address, ControlProtocol.getEvents, request, page => ({
+      ...page,
+      events: page.events.map(upgradeEvent),
+    }))
   }
 
   pause(address: Address, request: PauseRequest): Promise<ControllerAnswer<ControllerReport>> {
-    return this.#ask(address, ControlProtocol.pause, request)
+    return this.#ask(address, ControlProtocol.pause, request, upgradeReport)
   }
 
   resume(
     address: Address,
     request: ResumeRequest = {},
   ): Promise<ControllerAnswer<ControllerReport>> {
-    return this.#ask(address, ControlProtocol.resume, request)
+    return this.#ask(address, ControlProtocol.resume, request, upgradeReport)
   }
 
   /**
@@ -60,7 +64,7 @@ export class ControlClient {
    * refuses if it has nothing to retry.
    */
   retry(address: Address): Promise<ControllerAnswer<ControllerReport>> {
-    return this.#ask(address, ControlProtocol.retry, {})
+    return this.#ask(address, ControlProtocol.retry, {}, upgradeReport)
   }
 
   /**
@@ -88,10 +92,11 @@ export class ControlClient {
     address: Address,
     method: Method<Request, Reply>,
     request: Request,
+    upgrade = (reply: Reply): Reply => reply,
   ): Promise<ControllerAnswer<Reply>> {
     try {
       const value = await this.#ipc.call(address, method, request, this.#options)
-      return { kind: 'told', value }
+      return { kind: 'told', value: upgrade(value) }
     } catch (error) {
       if (error instanceof IpcError) return { kind: 'silent', why: error.message, error }
       if (!(error instanceof RemoteException)) throw error

@@ -159,6 +159,7 @@ export interface EventDetails {
     readonly ok: boolean
     readonly from?: NodeName
     readonly steps: readonly FailoverStep[]
+    readonly failure?: FailureKind
   }
   cedeRequested: { readonly periodMs: number; readonly caller: string }
   cedeEnded: { readonly ok: boolean; readonly needFence: boolean }
@@ -175,6 +176,7 @@ export interface EventDetails {
    * absent if the whole nameservice was paused.
    */
   resumed: { readonly of?: string }
+  /** An activation has failed. `what` is always `becoming active`. */
   retryScheduled: { readonly what: string; readonly delayMs: number; readonly attempt: number }
   /**
    * The state of the controller's lease has changed. `frozen`, `thawed` and `ended` mean that the
@@ -184,7 +186,13 @@ export interface EventDetails {
   leaseChanged: { readonly what: 'kept' | 'problem' | 'frozen' | 'thawed' | 'ended' }
   threadDump: { readonly text: string }
   /** Any other decision of the controller, as a message. */
-  decision: { readonly text: string }
+  decision: {
+    readonly text: string
+    /** Present if the controller has won the lock again, and its NameNode is still active. */
+    readonly isAlreadyActive?: true
+    /** Present if the message says why an activation has failed. */
+    readonly failure?: FailureKind
+  }
   /** The history has a gap, because a sink dropped this many events. */
   eventsDropped: { readonly count: number }
 }
@@ -203,16 +211,16 @@ export interface FailoverStep {
 export type EventKind = keyof EventDetails
 
 /**
- * The end of the message that is logged when a controller wins the lock again and its NameNode is
- * still active. The history recognizes stored events by this text, so it must not change.
+ * Why an activation has failed: the controller has no Kerberos tickets, the old active NameNode could
+ * not be fenced, our NameNode did not become active, or a pause forbids the fencing.
  */
-export const ALREADY_ACTIVE = 'is active already: it is not told again'
+export type FailureKind = 'noTickets' | 'unfenced' | 'notActivated' | 'paused' | 'other'
 
-/**
- * The first words of the message for a failover that cannot finish because an operator has paused
- * automatic failover. The history recognizes stored events by this text, too.
- */
-export const HELD_BY_PAUSE = 'Held back by a pause'
+/** The event for a controller that has won the lock again, and whose NameNode is still active. */
+export function alreadyActive(localName: string) {
+  const text = `${localName} is active already: it is not told again`
+  return { kind: 'decision', text, isAlreadyActive: true } as const
+}
 
 export interface EventBase {
   /** The wall-clock time in ms since 1970, for display. Durations use the monotonic clock. */

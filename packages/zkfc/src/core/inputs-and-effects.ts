@@ -73,6 +73,8 @@ export type CallOutcome =
       readonly ok: false
       readonly how: 'refused' | 'notConnected' | 'remote' | 'noAnswer'
       readonly text: string
+      /** True if the call failed because Kerberos gave out no ticket. */
+      readonly lacksTickets?: boolean
     }
 
 /** The error that is returned to a caller of ZKFCProtocol. */
@@ -173,6 +175,8 @@ export interface Fenced {
   readonly text: string
   /** True if the host name of the fencing target no longer resolves. */
   readonly unresolved?: boolean
+  /** True if nothing was tried, because the controller has no Kerberos tickets. */
+  readonly lacksTickets?: boolean
 }
 
 /**

@@ -216,7 +216,10 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     targets: allTargets,
     wallTime: () => clock.wallTime(),
     now: () => clock.now(),
-    problems: () => [pauses.problem, ...fencers.problems].filter(text => text !== ''),
+    problems: () =>
+      [{ kind: 'other', text: pauses.problem } as const, ...fencers.problems].filter(
+        ({ text }) => text !== '',
+      ),
     fencingProofs: () => fence.proofs(),
     lease: () => lease?.keeper.report ?? null,
     freezeProblem: () => process.freezeProblem,

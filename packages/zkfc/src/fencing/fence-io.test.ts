@@ -68,7 +68,7 @@ test('a controller does not fence another NameNode if it cannot log in to its ow
   const b = bench(never, 'the tickets ended')
   b.io.methods(1, NN2)
   const text = 'the tickets ended, so no NameNode could take over. nn2 is not fenced'
-  expect(b.inputs).toEqual([{ kind: 'fenced', id: 1, ok: false, text }])
+  expect(b.inputs).toEqual([{ kind: 'fenced', id: 1, ok: false, text, lacksTickets: true }])
   expect(b.exec.runs).toEqual([])
 })
 

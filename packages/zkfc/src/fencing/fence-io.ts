@@ -131,7 +131,7 @@ export class FenceIo {
     const why = whyLockedOut()
     if (why !== undefined) {
       const text = `${why}, so no NameNode could take over. ${node.namenodeId} is not fenced`
-      return step({ kind: 'fenced', id, ok: false, text })
+      return step({ kind: 'fenced', id, ok: false, text, lacksTickets: true })
     }
     if (fencers.get(node.namenodeId) === undefined) {
       const text = `no fencing method is configured for ${node.namenodeId}`

@@ -31,6 +31,8 @@ function started(files) {
   return { reloaded, timers }
 }
 
+const textsOf = reloaded => reloaded.problems.map(({ text }) => text)
+
 test('a fencing method that is changed in the configuration files is used for the next fencing, without a restart', async () => {
   let conf = confOf('shell(first)')
   const { reloaded } = started(() => conf)
@@ -54,7 +56,7 @@ test('an invalid change to the fencing configuration is ignored, and is reported
   const { reloaded } = started(() => conf())
   for (conf of broken) {
     await reloaded.refresh()
-    expect(reloaded.problems).toEqual([
+    expect(textsOf(reloaded)).toEqual([
       expect.stringMatching(/fencing keeps its previous settings: ./),
     ])
   }
@@ -74,7 +76,10 @@ test('the controller reports changed configuration keys that take effect only af
   const { reloaded } = started(() => confOf('shell(first)', more))
   await reloaded.refresh()
   expect(reloaded.problems).toEqual([
-    'these keys have changed in the configuration, but are used only after a restart of the controller: ha.zookeeper.session-timeout.ms',
+    {
+      kind: 'needsRestart',
+      text: 'these keys have changed in the configuration, but are used only after a restart of the controller: ha.zookeeper.session-timeout.ms',
+    },
   ])
 })
 
@@ -99,8 +104,8 @@ test('fencing settings keep their values while their configuration file is brief
   files = [site]
   await reloaded.refresh()
   expect(reloaded.get('nn2')).toBe(whole)
-  expect(reloaded.problems).toContainEqual(expect.stringMatching(/all other keys of core-site.xml/))
+  expect(textsOf(reloaded)).toContainEqual(expect.stringMatching(/all other keys of core-site.xml/))
   files = [site, core]
   await reloaded.refresh()
-  expect(reloaded.problems.join()).not.toMatch(/core-site.xml/)
+  expect(textsOf(reloaded).join()).not.toMatch(/core-site.xml/)
 })

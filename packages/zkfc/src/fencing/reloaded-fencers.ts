@@ -2,6 +2,7 @@ import { ConfigurationError, promoteKeys } from '@baton/hadoop'
 import type { Configuration } from '@baton/hadoop'
 import { DiskError, within } from '@baton/runtime'
 import type { Cancel, Runtime } from '@baton/runtime'
+import type { ControllerProblem } from '../core/controller/report.ts'
 import { BadFencingConfigurationError, FENCING_METHODS_KEY } from './fence-method.ts'
 import { NodeFencer } from './node-fencer.ts'
 
@@ -33,12 +34,6 @@ export interface ReloadedFencersOptions {
   readonly reload: (() => Promise<Configuration>) | undefined
   readonly nameserviceId: string
 }
-
-/**
- * These words appear in every message about a configuration change that needs a restart of the
- * controller. `baton status` recognizes such messages by them.
- */
-export const AFTER_RESTART = 'used only after a restart of the controller'
 
 export class ReloadedFencers {
   readonly #options: ReloadedFencersOptions
@@ -76,15 +71,14 @@ export class ReloadedFencers {
   }
 
   /** One message for each change in the configuration files that has not taken effect. */
-  get problems(): readonly string[] {
+  get problems(): readonly ControllerProblem[] {
     const keys = this.#waiting
     const shown =
       keys.slice(0, 3).join(', ') + (keys.length > 3 ? ` and ${keys.length - 3} more` : '')
+    const text = `these keys have changed in the configuration, but are used only after a restart of the controller: ${shown}`
     return [
-      ...(this.#broken === '' ? [] : [this.#broken]),
-      ...(keys.length === 0
-        ? []
-        : [`these keys have changed in the configuration, but are ${AFTER_RESTART}: ${shown}`]),
+      ...(this.#broken === '' ? [] : [{ kind: 'other', text: this.#broken } as const]),
+      ...(keys.length === 0 ? [] : [{ kind: 'needsRestart', text } as const]),
     ]
   }
 

@@ -408,11 +408,12 @@ const SSH_CAUSES: readonly (readonly [RegExp, string])[] = [
 ]
 
 function sshCause({ stderr }: ExecResult, target: FenceTarget): string {
-  const cause = SSH_CAUSES.find(([pattern]) => pattern.test(stderr))?.[1]
+  const [matched, cause] = SSH_CAUSES.find(([pattern]) => pattern.test(stderr)) ?? []
   const last = stderr.trim().split('\n').at(-1) ?? ''
   const said = last === '' ? '' : ` (ssh says: ${last.trim()})`
   const why = cause ?? 'the connection failed or was lost'
-  const also = KEY_UNUSABLE.test(stderr) && why !== KEY_CAUSE ? `; in addition, ${KEY_CAUSE}` : ''
+  const also =
+    KEY_UNUSABLE.test(stderr) && matched !== KEY_UNUSABLE ? `; in addition, ${KEY_CAUSE}` : ''
   return `no ssh session with ${target.host}: ${why}${said}${also}`
 }
 

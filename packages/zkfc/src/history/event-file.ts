@@ -2,6 +2,7 @@ import { messageOf, unlessMissing, withFile } from '@baton/runtime'
 import type { Disk, DiskFile, Runtime } from '@baton/runtime'
 import { decodeJson } from '../storage/stored-json.ts'
 import type { ControllerEvent, EventListener } from '../core/events.ts'
+import { upgradeEvent } from '../core/history/older-formats.ts'
 
 /*
  * Appends the controller's events to a file next to its state file, one JSON line each, so that the
@@ -156,5 +157,5 @@ async function readText(disk: Pick<Disk, 'open'>, path: string): Promise<string>
 export function parseEventLine(line: string): ControllerEvent | undefined {
   const parsed = decodeJson<ControllerEvent>(line)
   const isEvent = typeof parsed?.at === 'number' && typeof parsed.kind === 'string'
-  return isEvent ? (parsed as ControllerEvent) : undefined
+  return isEvent ? upgradeEvent(parsed as ControllerEvent) : undefined
 }

@@ -226,10 +226,16 @@ function unlessOfPeer(error: unknown): undefined {
  */
 export function classifyCallError(error: unknown): CallOutcome {
   const text = describeError(error)
-  if (!(error instanceof IpcError)) return { ok: false, how: 'remote', text }
+  // Kerberos's own message arrives only as a part of the error's text.
+  const failed = {
+    ok: false,
+    text,
+    ...(text.includes('contact any KDC') && { lacksTickets: true }),
+  } as const
+  if (!(error instanceof IpcError)) return { ...failed, how: 'remote' }
   const how =
     error.code === 'refused' ? 'refused' : NOT_SENT.has(error.code) ? 'notConnected' : 'noAnswer'
-  return { ok: false, how, text }
+  return { ...failed, how }
 }
 
 type ConnectFailure = Extract<HealthInput, { kind: 'healthConnectFailed' }>['how']

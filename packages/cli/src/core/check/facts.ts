@@ -19,6 +19,8 @@ export interface Site {
 /** The `zoo.cfg` of one coordination server. */
 export interface Server {
   readonly name: string
+  /** True for the default `zoo.cfg` of this host. */
+  readonly isHere?: boolean
   readonly config: ServerConfig
   readonly myId: number | undefined
   /**

@@ -1,7 +1,7 @@
 /**
  * The types for the rules of `baton check` and their findings, and the code that runs the rules.
  */
-import { ConfigurationError } from '@baton/hadoop'
+import { ConfigurationError, type ConfigurationProblem } from '@baton/hadoop'
 
 /**
  * The severities, most severe first:
@@ -41,10 +41,10 @@ export function applyRules<Facts>(rules: readonly Rule<Facts>[], facts: Facts): 
       return find(facts).map(found => ({ rule: name, severity, ...found }))
     } catch (error) {
       if (!(error instanceof ConfigurationError)) throw error
-      return error.problems.map(problem => ({
+      return error.details.map(problem => ({
         rule: 'unreadable',
         severity: 'error',
-        ...parseProblem(problem),
+        ...toFound(problem),
       }))
     }
   })
@@ -64,26 +64,7 @@ export function merged(findings: readonly Finding[]): readonly Finding[] {
   return SEVERITIES.flatMap(grade => all.filter(({ severity }) => severity === grade))
 }
 
-const CORRECT = 'correct the configuration'
-
-/**
- * Converts the message of a configuration error into a finding of `baton check`. Two forms of
- * message are recognized: `key = "value" (file): reason`, which `Configuration.describe` produces,
- * and a message that begins with a file name.
- */
-export function parseProblem(problem: string): Found {
-  const [, key, value, source, why] =
-    /^(\S+) = "([^]*)" \(([^()]*)\): ([^]*)$/.exec(problem) ??
-    /^(\S+) (\(not set\))()[:] ([^]*)$/.exec(problem) ??
-    []
-  if (key !== undefined && why !== undefined) {
-    const shownValue = value === '(not set)' ? 'is not set' : `"${value}"`
-    const files = source === undefined || source === '' ? [] : [source.replace(/, from .*$/, '')]
-    return { key, files, why: `${shownValue}: ${why}`, remedy: CORRECT }
-  }
-  const [, file, rest] = /^(\/[^:,]*)[:,] ([^]*)$/.exec(problem) ?? []
-  if (file !== undefined && rest !== undefined) {
-    return { key: '', files: [file], why: rest, remedy: CORRECT }
-  }
-  return { key: '', files: [], why: problem, remedy: CORRECT }
+/** Converts a mistake in the configuration into a finding of `baton check`. */
+export function toFound({ text, key = '', file, why = text }: ConfigurationProblem): Found {
+  return { key, files: file === undefined ? [] : [file], why, remedy: 'correct the configuration' }
 }

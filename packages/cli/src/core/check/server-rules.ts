@@ -125,12 +125,10 @@ export const SERVER_RULES: readonly Rule<Files>[] = [
     severity: 'notice',
     find: ({ servers }) =>
       servers.flatMap(({ config }) =>
-        config.warnings
-          .filter(text => !/voting servers bear/.test(text))
-          .map(text => {
-            const [, key = '', why = text] = /^([\w.]+)(?:=\S*)?: ([^]*)$/.exec(text) ?? []
-            return { key, files: [config.file], why, remedy: 'see deploy/settings.md' }
-          }),
+        config.warnings.map(text => {
+          const [, key = '', why = text] = /^([\w.]+)(?:=\S*)?: ([^]*)$/.exec(text) ?? []
+          return { key, files: [config.file], why, remedy: 'see deploy/settings.md' }
+        }),
       ),
   },
   {

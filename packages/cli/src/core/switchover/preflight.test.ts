@@ -85,7 +85,7 @@ test.each([
   ],
   [
     'that fencing the active NameNode would fail',
-    status([nn1, nn2], { findings: [error('fencing of nn1')] }),
+    status([nn1, nn2], { findings: [{ ...error('fencing of nn1'), fencingOf: 'nn1' }] }),
     [],
     'fencing of nn1',
   ],
@@ -106,7 +106,12 @@ test.each([
 
 test('a failing fencing method does not block the switchover if another one works', () => {
   const findings = [
-    { ...error('fencing of nn1'), rule: 'fencing-method-fails', severity: 'warning' },
+    {
+      ...error('fencing of nn1'),
+      fencingOf: 'nn1',
+      rule: 'fencing-method-fails',
+      severity: 'warning',
+    },
   ]
   const plan = preflight(status([nn1, nn2], { findings }), undefined, [])
   expect(plan).toMatchObject({ isReady: true, findings })
@@ -114,7 +119,9 @@ test('a failing fencing method does not block the switchover if another one work
 })
 
 test('the switchover checks describe a fencing method that does nothing in the same words as baton status', () => {
-  const findings = [{ ...error('fencing of nn1'), rule: 'fences-nothing', severity: 'warning' }]
+  const findings = [
+    { ...error('fencing of nn1'), fencingOf: 'nn1', rule: 'fences-nothing', severity: 'warning' },
+  ]
   const plan = preflight(status([nn1, nn2], { findings }), undefined, [])
   const value = 'FENCES NOTHING'
   expect(plan.checks).toContainEqual({ name: 'fencing of nn1', value, isOk: null })

@@ -146,7 +146,7 @@ function runChecks(
   ).length
   // A failing fencing method does not block the switchover if another method would work.
   const fencing = findings.filter(
-    ({ about, rule }) => about === `fencing of ${from.id}` && rule !== 'fencing-method-fails',
+    ({ fencingOf, rule }) => fencingOf === from.id && rule !== 'fencing-method-fails',
   )
   const [fault] = fencing
   return [

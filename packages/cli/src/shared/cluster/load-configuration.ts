@@ -1,4 +1,4 @@
-import { Configuration } from '@baton/hadoop'
+import { Configuration, type ConfigurationProblem } from '@baton/hadoop'
 import type { Disk } from '@baton/runtime'
 import { tmpdir } from 'node:os'
 import { userName, type CliIo } from '../io/cli-io.ts'
@@ -6,6 +6,7 @@ import type { GenericOptions } from '../command-line/generic-options.ts'
 import { unknownKeyWarnings } from '../../core/known-keys.ts'
 
 type Named = Pick<GenericOptions, 'conf' | 'overrides'>
+type Warn = (text: string, problem: ConfigurationProblem) => void
 
 const SITE_FILES = ['core-site.xml', 'hdfs-site.xml']
 const NOTHING_READ =
@@ -29,10 +30,10 @@ const SUFFICIENT_KEYS: ReadonlySet<string> = new Set([
 export async function loadConfiguration(
   io: CliIo,
   options: Named,
-  warn = (text: string): void => io.stderr(`WARN: ${text}\n`),
+  warn: Warn = text => io.stderr(`WARN: ${text}\n`),
 ): Promise<Configuration> {
   const conf = await readConfiguration(io, options, warn)
-  for (const text of unknownKeyWarnings(conf)) warn(text)
+  for (const problem of unknownKeyWarnings(conf)) warn(problem.text, problem)
   return conf
 }
 
@@ -40,7 +41,7 @@ export async function loadConfiguration(
 export async function readConfiguration(
   io: CliIo,
   options: Named,
-  warn: (text: string) => void,
+  warn: Warn,
 ): Promise<Configuration> {
   const { disk } = await io.runtime()
   return Configuration.load({

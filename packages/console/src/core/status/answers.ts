@@ -66,9 +66,28 @@ export function whyNot(answer: Answer<unknown>): string {
   return answer.kind === 'told' ? '' : answer.why
 }
 
+export function causeOf(answer: Answer<unknown>) {
+  return answer.kind === 'told' ? undefined : answer.cause
+}
+
 /** True if the query timed out. The component may be working, so it must not be called down. */
 export function isLate(answer: Answer<unknown>): boolean {
-  return answer.kind === 'silent' && answer.why.startsWith('no answer')
+  return causeOf(answer) === 'late'
+}
+
+/** True if the host of a component is up, but the program is not running. */
+export function isRefused(answer: Answer<unknown>): boolean {
+  return causeOf(answer) === 'refused'
+}
+
+/** The name by which findings refer to the controller of the NameNode `id`. */
+export function controllerName(id: string): string {
+  return `controller of ${id}`
+}
+
+/** The fields that say that a finding is about the fencing of the NameNode `id`. */
+export function aboutFencing(id: string): { readonly about: string; readonly fencingOf: string } {
+  return { about: `fencing of ${id}`, fencingOf: id }
 }
 
 export function isServing({ answer, isDiskFull }: CoordinationServerFacts): boolean {

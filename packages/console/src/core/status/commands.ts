@@ -1,6 +1,6 @@
 /** Chooses the commands in the advice, so that they fit the way in which the daemons are run. */
-import { whyNot } from './answers.ts'
-import { REFUSED, type Answer, type Daemon, type NameserviceFacts } from './facts.ts'
+import { isRefused } from './answers.ts'
+import type { Answer, Daemon, NameserviceFacts } from './facts.ts'
 
 type Setup = Pick<NameserviceFacts, 'setup'>
 type Verb = 'start' | 'restart'
@@ -41,7 +41,7 @@ export function commandForLog(view: Setup, daemon: Daemon): string {
 
 /** A daemon that hangs needs `restart`, because `start` does nothing while its process exists. */
 export function verbFor(answer: Answer<unknown>): Verb {
-  return whyNot(answer) === REFUSED ? 'start' : 'restart'
+  return isRefused(answer) ? 'start' : 'restart'
 }
 
 /**
@@ -55,7 +55,7 @@ export function adviseOnUnit(
   answer: Answer<unknown>,
 ): string | undefined {
   const unit = view.setup?.units[daemon]
-  if (unit?.host !== host || whyNot(answer) !== REFUSED) return undefined
+  if (unit?.host !== host || !isRefused(answer)) return undefined
   const { name, state, lastError } = unit
   const log = `sudo ${commandForLog(view, daemon)}`
   if (state === 'starting') {

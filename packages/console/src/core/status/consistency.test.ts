@@ -7,8 +7,8 @@ import { EXIT_CODES } from './verdict.ts'
 /* Generates clusters in which a few things are wrong, and checks that no report contradicts itself. */
 
 const told = value => ({ kind: 'told', value })
-const refused = { kind: 'silent', why: REFUSED }
-const late = { kind: 'silent', why: NO_ANSWER }
+const refused = REFUSED
+const late = NO_ANSWER
 /** Mostly generates `usual`, because the interesting reports are close to a healthy cluster. */
 const mostly = (usual, ...others) =>
   fc.oneof(

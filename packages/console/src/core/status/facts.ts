@@ -5,10 +5,28 @@ import type { ControllerReport, DataNodeContact, Pause } from '@baton/zkfc'
 
 export type Answer<T> =
   | { readonly kind: 'told'; readonly value: T }
-  /** The component did not answer in time, or it answered that it is out of service. */
-  | { readonly kind: 'silent'; readonly why: string }
-  /** The component answered but did not give the information, for example to this user. */
-  | { readonly kind: 'withheld'; readonly why: string }
+  | Silent
+  /**
+   * The component answered but did not give the information. `denied`: this user may not have it.
+   * `needsKerberos`: this host is configured without Kerberos, and the component requires it.
+   * `wrongHost`: only another host can find it out.
+   */
+  | {
+      readonly kind: 'withheld'
+      readonly cause?: 'denied' | 'needsKerberos' | 'wrongHost'
+      readonly why: string
+    }
+
+/** The component did not answer in time, or it answered that it is out of service. */
+export interface Silent {
+  readonly kind: 'silent'
+  /**
+   * `refused`: the host is up, but the program is not running. `late`: the process hangs, or its
+   * host is lost. `unreachable`: there is no route to the host, or its name does not resolve.
+   */
+  readonly cause: 'refused' | 'late' | 'unreachable' | 'diskFull' | 'other'
+  readonly why: string
+}
 
 /**
  * The timeout of each status query. It is long enough for a busy server to answer, and short enough
@@ -16,17 +34,13 @@ export type Answer<T> =
  */
 export const ANSWER_WITHIN_MS = 2_000
 
-/**
- * The reason text of a query that timed out. Status rules compare against this text to detect a
- * hung process or a lost host.
- */
-export const NO_ANSWER = `no answer in ${ANSWER_WITHIN_MS / 1_000} s`
+export const NO_ANSWER: Silent = {
+  kind: 'silent',
+  cause: 'late',
+  why: `no answer in ${ANSWER_WITHIN_MS / 1_000} s`,
+}
 
-/** The reason text of a refused connection: the host is up, but the program is not running. */
-export const REFUSED = 'nothing listens there'
-
-/** The reason text of a fencing rehearsal that was skipped because this is the wrong host. */
-export const ONLY_FROM_OTHER_HOST = 'they can be tested only from the host of another NameNode'
+export const REFUSED: Silent = { kind: 'silent', cause: 'refused', why: 'nothing listens there' }
 
 export interface NameserviceFacts {
   readonly nameservice: string

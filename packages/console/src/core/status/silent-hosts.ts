@@ -2,7 +2,7 @@
  * Corrects the advice if whole hosts are silent. Each rule sees only its own components, and would
  * advise restarting daemons that cannot be reached, or that are working.
  */
-import { hostOf, isLate, whyNot } from './answers.ts'
+import { causeOf, controllerName, hostOf, isLate } from './answers.ts'
 import type { Answer, HostFacts } from './facts.ts'
 import { CUT_OFF, type Finding } from './findings.ts'
 import type { View } from './view.ts'
@@ -88,7 +88,7 @@ function advisesRestart({ rule, about }: Finding, components: readonly Component
 
 /** True if nothing came back from the host of a component, not even a refusal. */
 function isUnreached({ answer }: Component): boolean {
-  return isLate(answer) || (answer.kind === 'silent' && whyNot(answer).startsWith('its host '))
+  return isLate(answer) || causeOf(answer) === 'unreachable'
 }
 
 function listComponents(view: View, { names }: HostFacts): readonly Component[] {
@@ -96,7 +96,7 @@ function listComponents(view: View, { names }: HostFacts): readonly Component[] 
   return [
     ...nameNodes.flatMap(({ id, address, status, controller }) => [
       { about: id, address, answer: status },
-      ...(controller ? [{ about: `controller of ${id}`, address, answer: controller.answer }] : []),
+      ...(controller ? [{ about: controllerName(id), address, answer: controller.answer }] : []),
     ]),
     ...[...coordinationServers, ...journalNodes].map(({ address, answer }) => ({
       about: address,

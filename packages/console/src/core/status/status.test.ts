@@ -1,12 +1,16 @@
 import { expect, test } from 'vitest'
-import { NO_ANSWER } from './facts.ts'
+import { NO_ANSWER, REFUSED } from './facts.ts'
 import type { ControllerReport } from '@baton/zkfc'
 import type { Answer, NameNodeFacts, NameserviceFacts } from './facts.ts'
 import { buildStatus } from './status.ts'
 
 const tell = <T>(value: T): Answer<T> => ({ kind: 'told', value })
-const silent: Answer<never> = { kind: 'silent', why: 'nothing listens there' }
-const withheld: Answer<never> = { kind: 'withheld', why: 'Access denied for user alice' }
+const silent: Answer<never> = REFUSED
+const withheld: Answer<never> = {
+  kind: 'withheld',
+  cause: 'denied',
+  why: 'Access denied for user alice',
+}
 const SINCE = Date.parse('2026-12-21T03:00:00Z')
 
 const LEASE = { leaseMs: 4_000, quorum: 'jn1,jn2,jn3', problem: '', isFrozen: false }
@@ -150,11 +154,10 @@ interface Situation {
 const SERVES = 'nn1 is active. nn2 can take over'
 const nobody = (why: string): string => `nn1 is active. No standby can take over: ${why}`
 const FORCE = /--forcemanual.*skip fencing/
-const down = (id: string, why = 'nothing listens there') =>
-  nameNode(id, 'standby', { status: { kind: 'silent', why } })
+const down = (id: string, status = REFUSED) => nameNode(id, 'standby', { status })
 const noLease = { lease: null }
 const FAILURE = {
-  ...{ sinceMs: SINCE - 180_000, triedCount: 5, unfenced: 'nn1' },
+  ...{ sinceMs: SINCE - 180_000, triedCount: 5, kind: 'unfenced', unfenced: 'nn1' },
   ...{ reason: 'Unable to fence mycluster/nn1: sshfence: no route to host', output: '' },
 }
 const failing = (failure: object) =>
@@ -265,7 +268,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     differs: {
       nameNodes: [
         down('nn1'),
-        failing({ ...FAILURE, unfenced: null, reason: "Couldn't make nn2" }),
+        failing({ ...FAILURE, kind: 'notActivated', unfenced: null, reason: "Couldn't make nn2" }),
       ],
       election: tell({ ...election, lock: undefined }),
     },
@@ -811,7 +814,7 @@ test('baton status gives no advice about the old active NameNode while another N
   expect(findings[0]?.remedy).toMatch(/^nn2 holds the lock and takes over/)
 })
 
-const hung: Answer<never> = { kind: 'silent', why: NO_ANSWER }
+const hung: Answer<never> = NO_ANSWER
 const withHung: readonly (readonly [string, Partial<NameserviceFacts>])[] = [
   [
     'baton-zkfc',
@@ -993,14 +996,10 @@ function seenFromFirstHost(lost: readonly number[], answer, differs = {}) {
   }
 }
 
-test.each([NO_ANSWER, 'its host cannot be reached'])(
-  'a host that is cut off says so first, and advises no restart elsewhere (%s)',
-  why => {
-    const { first, advice } = seenFromFirstHost(
-      [2, 3],
-      { kind: 'silent', why },
-      { election: silent },
-    )
+test.each([NO_ANSWER, { kind: 'silent', cause: 'unreachable', why: 'its host cannot be reached' }])(
+  'a host that is cut off says so first, and advises no restart elsewhere ($cause)',
+  answer => {
+    const { first, advice } = seenFromFirstHost([2, 3], answer, { election: silent })
     expect(first).toMatchObject({ rule: 'host-cut-off', severity: 'critical' })
     expect(advice).toMatch(/^run baton status on another host/)
     expect(advice).not.toMatch(/kill|start/)
@@ -1008,7 +1007,7 @@ test.each([NO_ANSWER, 'its host cannot be reached'])(
 )
 
 test('a silent host is named once, in place of the advice to restart each of its daemons', () => {
-  const { first, rules, advice } = seenFromFirstHost([2], { kind: 'silent', why: NO_ANSWER })
+  const { first, rules, advice } = seenFromFirstHost([2], NO_ANSWER)
   expect(first).toMatchObject({ rule: 'host-silent', severity: 'error', about: 'nn2.example.com' })
   expect(rules.filter(rule => rule.startsWith('host-'))).toHaveLength(1)
   expect(advice).not.toMatch(/kill|start/)
@@ -1085,7 +1084,7 @@ test('the status shows the result and the age of a fencing dry run that another 
 })
 
 test('the cluster status is unknown if no server answers and some queries time out', () => {
-  const late = { kind: 'silent', why: NO_ANSWER }
+  const late = NO_ANSWER
   const more = { status: late, controller: { address: 'nn:8019', answer: late } }
   const { verdict, findings } = buildStatus({
     ...well,
@@ -1122,7 +1121,7 @@ test('the cluster status is unknown if every NameNode denies access', () => {
 
 test('the status advises copying the configuration if the cluster uses Kerberos but this host does not', () => {
   const why = 'SIMPLE authentication is not enabled.  Available:[TOKEN, KERBEROS]'
-  const more = { status: { kind: 'withheld', why } }
+  const more = { status: { kind: 'withheld', cause: 'needsKerberos', why } }
   for (const nameNodes of [
     [nn1, nameNode('nn2', 'standby', more)],
     [nameNode('nn1', 'active', more), nameNode('nn2', 'standby', more)],

@@ -4,12 +4,12 @@ import { durationText } from '@baton/runtime'
 import { fencesNothing } from '@baton/zkfc'
 import type { ControllerReport, FencingProof, Obstacle } from '@baton/zkfc'
 import type { Answer, JournalFault, LastActive, NameNodeFacts, NameserviceFacts } from './facts.ts'
-import { pickBestProof, collectProofs, valueOf, whyNot } from './answers.ts'
+import { pickBestProof, collectProofs, isLate, valueOf, whyNot } from './answers.ts'
 import { collectFindings, type Finding } from './findings.ts'
 import { predictLostMajority, type HostLoss } from './host-loss.ts'
 import { countMissingEdits, whyNotReady } from './readiness.ts'
 import { explainSilentHosts } from './silent-hosts.ts'
-import { allowsTakeover, decideVerdict, type Verdict } from './verdict.ts'
+import { decideVerdict, type Verdict } from './verdict.ts'
 import { buildView, type View } from './view.ts'
 
 export interface NameserviceStatus {
@@ -82,6 +82,8 @@ export interface CoordinationServerStatus {
   readonly zxid: string | null
   /** True if the server does not count for a majority, because its disk is full. */
   readonly isDiskFull: boolean
+  /** True if the server did not answer in time. */
+  readonly isLate: boolean
   readonly silence?: string
 }
 
@@ -99,19 +101,19 @@ export interface JournalNodeStatus {
 export function buildStatus(facts: NameserviceFacts): NameserviceStatus {
   const view = buildView(facts)
   const findings = collectFindings(view)
-  const verdict = decideVerdict(view, findings)
+  const { verdict, allowsTakeover } = decideVerdict(view, findings)
   return {
     nameservice: facts.nameservice,
     atMs: facts.atMs,
     verdict,
     findings: explainSilentHosts(view, findings),
-    hostLoss: allowsTakeover(verdict) ? hostLossStatus(view) : null,
+    hostLoss: allowsTakeover ? hostLossStatus(view) : null,
     lastActive: lastActiveStatus(view),
     nameNodes: view.nameNodes.map(node => nameNodeStatus(view, node)),
     coordinationServers: facts.coordinationServers.map(
       ({ address, answer, isDiskFull = false }) => {
         const { mode, zxid } = valueOf(answer) ?? { mode: null, zxid: null }
-        return { address, mode, zxid, isDiskFull, ...silenceField(answer) }
+        return { address, mode, zxid, isDiskFull, isLate: isLate(answer), ...silenceField(answer) }
       },
     ),
     journalNodes: (facts.journalNodes ?? []).map(({ address, answer }) => {

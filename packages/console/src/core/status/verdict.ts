@@ -36,13 +36,27 @@ export interface Verdict {
   readonly severity: Severity | null
 }
 
-export function decideVerdict(view: View, findings: readonly Finding[]): Verdict {
+/** The second sentence of a verdict. */
+interface Survival {
+  readonly text: string
+  /** True if the sentence leaves room for a failover after the loss of a host. */
+  readonly allowsTakeover?: boolean
+}
+
+export function decideVerdict(
+  view: View,
+  findings: readonly Finding[],
+): { readonly verdict: Verdict; readonly allowsTakeover: boolean } {
   const [worst] = findings
   const [active, second] = view.active
   const severity = worst?.severity ?? null
-  const judged = (outcome: Outcome, serving: string, survival = ''): Verdict => {
+  const judged = (
+    outcome: Outcome,
+    serving: string,
+    { text: survival, allowsTakeover = false }: Survival = { text: '' },
+  ) => {
     const text = [serving, survival].filter(part => part !== '').join('. ')
-    return { outcome, text, serving, survival, severity }
+    return { verdict: { outcome, text, serving, survival, severity }, allowsTakeover }
   }
   if (worst !== undefined && NO_VERDICT_RULES.has(worst.rule)) {
     return judged('cannotTell', `it is unknown whether HDFS is available: ${worst.gist}`)
@@ -51,7 +65,7 @@ export function decideVerdict(view: View, findings: readonly Finding[]): Verdict
     return judged('twoActive', `TWO NameNodes are active: ${joinIds(view.active)}`)
   }
   if (active === undefined) {
-    return judged('noneActive', noneActiveText(view, findings), lastActiveText(view))
+    return judged('noneActive', noneActiveText(view, findings), { text: lastActiveText(view) })
   }
   const problem = isJournalUnsure(view)
     ? ', but may be unable to write'
@@ -65,12 +79,15 @@ export function decideVerdict(view: View, findings: readonly Finding[]): Verdict
     return judged('notReady', serving, explainNoFailover(blocking, candidate?.id))
   }
   if (mostSevere?.severity === 'unclear') {
-    return judged('cannotTell', serving, unknownText(candidate.id, mostSevere))
+    return judged('cannotTell', serving, unknownSurvival(candidate.id, mostSevere))
   }
   const how = view.election === undefined ? ', by hand' : ''
   // An error that is left means that the active NameNode cannot serve, though a failover would work.
   const outcome = severity === 'error' ? 'notReady' : 'ready'
-  return judged(outcome, serving, `${candidate.id} can take over${how}`)
+  return judged(outcome, serving, {
+    text: `${candidate.id} can take over${how}`,
+    allowsTakeover: true,
+  })
 }
 
 /** The status rules whose findings mean that too few components answered to give a verdict. */
@@ -128,30 +145,29 @@ const CONSEQUENCES: Readonly<Record<string, string>> = {
   'fences-nothing': 'A failover could damage the file system: ',
 }
 
-/** True if the verdict leaves room for a failover after the loss of a host. */
-export function allowsTakeover({ survival }: Verdict): boolean {
-  return !/^(?:$|No standby can take over|It is unknown)/.test(survival)
-}
-
 /**
  * Says why no failover is possible. The status rule with the most severe problem may have matched
  * several times, for example for two NameNodes that are down, so all its matches are listed.
  */
-function explainNoFailover(findings: readonly Finding[], candidate: string | undefined): string {
+function explainNoFailover(findings: readonly Finding[], candidate: string | undefined): Survival {
   const obstacles = findings.filter(preventsFailover)
   const [obstacle] = obstacles
   if (candidate !== undefined && obstacle === undefined) {
     const hangs = findings.some(({ rule }) => rule === 'active-hangs')
-    return `${candidate} ${hangs ? 'is about to take over' : 'takes over when it exits'}`
+    return {
+      text: `${candidate} ${hangs ? 'is about to take over' : 'takes over when it exits'}`,
+      allowsTakeover: true,
+    }
   }
   if (candidate !== undefined && obstacle?.severity === 'unclear')
-    return unknownText(candidate, obstacle)
+    return unknownSurvival(candidate, obstacle)
   const worst = [...obstacles, ...findings].find(({ gist }) => gist !== undefined)
-  if (worst === undefined) return 'No standby can take over'
+  if (worst === undefined) return { text: 'No standby can take over' }
   const same = findings.filter(({ rule }) => rule === worst.rule).flatMap(({ gist = [] }) => gist)
-  return (CONSEQUENCES[worst.rule] ?? NOBODY) + [...new Set(same)].join(', ')
+  const text = (CONSEQUENCES[worst.rule] ?? NOBODY) + [...new Set(same)].join(', ')
+  return { text, allowsTakeover: Object.hasOwn(CONSEQUENCES, worst.rule) }
 }
 
-function unknownText(candidate: string, { gist }: Finding): string {
-  return `It is unknown whether ${candidate} could take over: ${gist}`
+function unknownSurvival(candidate: string, { gist }: Finding): Survival {
+  return { text: `It is unknown whether ${candidate} could take over: ${gist}` }
 }

@@ -1,6 +1,6 @@
 import { preventsServing } from '@baton/zkfc'
 import type { Pause, PlaceReport } from '@baton/zkfc'
-import { isLate, reportOf, valueOf, whyNot } from './answers.ts'
+import { causeOf, isLate, reportOf, valueOf } from './answers.ts'
 import type { Answer, ElectionFacts, NameNodeFacts, NameserviceFacts } from './facts.ts'
 import { predictHostLoss, type HostLoss } from './host-loss.ts'
 import { lacksMajority, refusesEdits, refusesNewWriter } from './journal-faults.ts'
@@ -154,11 +154,9 @@ function canTakeOver(node: NameNodeFacts, all: readonly NameNodeFacts[]): boolea
   return isReady && isHealthy && (controller === undefined || controller.answer.kind === 'told')
 }
 
-const KERBEROS_ALONE = 'SIMPLE authentication is not enabled'
-
 /** Returns the remedy for a component that answers but refuses a query. */
 export function adviseOnRefusal({ adviceOnRights }: View, answer: Answer<unknown>): string {
-  return whyNot(answer).startsWith(KERBEROS_ALONE)
+  return causeOf(answer) === 'needsKerberos'
     ? 'the cluster uses Kerberos, but the configuration of this host does not: copy the files of a NameNode'
     : adviceOnRights
 }

@@ -12,6 +12,7 @@ import type {
   EventListener,
   EventOf,
   FailoverStep,
+  FailureKind,
   HealthState,
 } from '../events.ts'
 import type { FencingProof } from '../fencing/rehearsals.ts'
@@ -80,6 +81,8 @@ export interface ControllerReport {
   readonly places?: readonly PlaceReport[]
   /** Problems of the controller itself. */
   readonly problems: readonly string[]
+  /** The kind of each entry of `problems`. */
+  readonly problemKinds?: readonly ControllerProblem['kind'][]
   /** The last failover that this controller carried out or attempted. */
   readonly lastFailover: LastFailover | null
   /** The rehearsal result of each fencing method against each other NameNode. */
@@ -88,7 +91,14 @@ export interface ControllerReport {
   readonly lease?: LeaseReport | null
 }
 
+/** `needsRestart` is a changed key that the controller reads only when it starts. */
+export interface ControllerProblem {
+  readonly kind: 'needsRestart' | 'other'
+  readonly text: string
+}
+
 export interface FailureReport {
+  readonly kind: FailureKind
   /** The time of the first failed attempt. */
   readonly sinceMs: number
   readonly triedCount: number
@@ -182,7 +192,7 @@ export interface ReportSources {
   readonly wallTime: () => number
   /** The monotonic clock of the core. */
   readonly now: () => number
-  readonly problems: () => readonly string[]
+  readonly problems: () => readonly ControllerProblem[]
   readonly fencingProofs: () => readonly FencingProof[]
   readonly lease: () => LeaseReport | null
   readonly freezeProblem: () => FreezeProblem | undefined
@@ -222,7 +232,8 @@ export class Reporter {
   }
 
   report(): ControllerReport {
-    const { core, wallTime, problems, fencingProofs } = this.#sources
+    const { core, wallTime, fencingProofs } = this.#sources
+    const problems = this.#sources.problems()
     const { nameserviceId, namenodeId } = this.#identity
     const { health, nameNode, election, session } = core
     const { role, task, sharedBreadcrumb: breadcrumb } = election
@@ -262,7 +273,8 @@ export class Reporter {
         address: formatAddress(address),
         controllerAddress: formatAddress(zkfcAddress),
       })),
-      problems: problems(),
+      problems: problems.map(({ text }) => text),
+      problemKinds: problems.map(({ kind }) => kind),
       lastFailover: this.#lastFailover,
       fencingProofs: fencingProofs(),
       lease: this.#lease(),
@@ -293,8 +305,8 @@ const WAITS: ReadonlySet<string> = new Set(['backoff', 'fenceAgain'])
 
 function reportFailure(view: ControllerView | undefined): FailureReport | null {
   if (view?.failure === undefined) return null
-  const { since: sinceMs, triedCount, reason, unfenced = null, output } = view.failure
-  return { sinceMs, triedCount, reason, unfenced, output }
+  const { since: sinceMs, kind, triedCount, reason, unfenced = null, output } = view.failure
+  return { kind, sinceMs, triedCount, reason, unfenced, output }
 }
 
 function reportFencing(view: ControllerView | undefined): FencingReport | null {

@@ -1,6 +1,6 @@
 import { assert, enterPhase, unreachable } from '@baton/runtime'
 import type { PhaseTable } from '@baton/runtime'
-import { ALREADY_ACTIVE } from '../events.ts'
+import { alreadyActive } from '../events.ts'
 import type { CallOutcome, Fenced, ZkResult } from '../inputs-and-effects.ts'
 import type { EndedCall, LocalNameNode } from '../name-node/local-name-node.ts'
 import type { FailoverSettings } from '../settings.ts'
@@ -11,9 +11,9 @@ import { FailoverRecord } from './failover-record.ts'
 import { LockCheck } from './lock-check.ts'
 import { OldActiveFencing } from './old-active-fencing.ts'
 import { scheduleRetry } from './retry-backoff.ts'
-import type { RetryBackoff } from './retry-backoff.ts'
+import type { Failure, RetryBackoff } from './retry-backoff.ts'
 import { Revocation } from './revocation.ts'
-import type { ElectionFacts, Outcome, SessionUser } from './session-user.ts'
+import type { AttemptResult, ElectionFacts, Outcome, SessionUser } from './session-user.ts'
 import { codeOf, isAbsent } from './zk-results.ts'
 import type { ZkSession } from './zk-session.ts'
 
@@ -121,7 +121,7 @@ interface ActivationState {
   /** True if the breadcrumb names our own NameNode together with others. */
   namesOwn: boolean
   /** A message that says why the attempt failed, or that it worked. */
-  text: string
+  result: Omit<AttemptResult, 'isActive'>
 }
 
 interface Parts {
@@ -137,7 +137,7 @@ export class Activation implements SessionUser {
     attempt: 0,
     startedMs: 0,
     namesOwn: false,
-    text: '',
+    result: { text: '' },
   }
   private readonly fencing: OldActiveFencing
   readonly #settings: FailoverSettings
@@ -303,7 +303,7 @@ export class Activation implements SessionUser {
       case 'lost':
         return this.#loseLock(result)
       case 'failed':
-        return this.#fail(`could not verify the lock: ${codeOf(result)}`)
+        return this.#fail({ text: `could not verify the lock: ${codeOf(result)}` })
       case 'pending':
         return undefined
     }
@@ -314,7 +314,7 @@ export class Activation implements SessionUser {
     const isMissed = isAbsent(result) && facts.mayHaveLostBreadcrumb && !this.#nameNode.isActive
     if (isMissed || !facts.isBreadcrumbUpToDate) return this.#updateBreadcrumbFirst()
     const verdict = this.#breadcrumb.onRead(result)
-    if (verdict.kind === 'refuse') return this.#fail(verdict.reason)
+    if (verdict.kind === 'refuse') return this.#fail({ text: verdict.reason })
     if (verdict.kind !== 'fence') {
       this.#context.event({ kind: 'breadcrumbRead', own: verdict.kind === 'own' })
       return this.#proceed('writeCrumb')
@@ -323,7 +323,9 @@ export class Activation implements SessionUser {
     // Another NameNode became active while ours was frozen with SIGSTOP. The namespace in our
     // NameNode's memory is therefore out of date, and it must not become active.
     if (this.#context.isFrozen) {
-      return this.#fail(`its NameNode is frozen, and ${verdict.names.namenodeId} has replaced it`)
+      return this.#fail({
+        text: `its NameNode is frozen, and ${verdict.names.namenodeId} has replaced it`,
+      })
     }
     this.state.namesOwn = verdict.namesOwn
     this.fencing.setTargets(verdict.nodes)
@@ -331,7 +333,7 @@ export class Activation implements SessionUser {
   }
 
   #onCrumbWritten(verdict: WriteVerdict, facts: ElectionFacts): Outcome | undefined {
-    if (verdict.kind === 'failed') return this.#fail(verdict.reason)
+    if (verdict.kind === 'failed') return this.#fail({ text: verdict.reason })
     if (verdict.kind === 'notApplied') return this.#proceed('writeCrumb')
     this.#context.event({ kind: 'breadcrumbWritten' })
     return facts.isBreadcrumbUpToDate ? this.#proceed('open') : this.#updateBreadcrumbFirst()
@@ -344,7 +346,7 @@ export class Activation implements SessionUser {
 
   #onConfirm(result: ZkResult): Outcome {
     if (!this.#session.owns(result)) return this.#loseLock(result)
-    const attempt = { isActive: true, text: this.state.text }
+    const attempt = { isActive: true, ...this.state.result }
     this.#end('off')
     this.#nameNode.onConfirmed()
     this.#backoff.reset()
@@ -372,7 +374,7 @@ export class Activation implements SessionUser {
     if (attempt !== this.state.attempt) return this.#revocation.onCalledTooLate(ended)
     if (call === 'status') return this.#onStateRead(outcome)
     if (call === 'active') return this.#onTransitioned(outcome)
-    return outcome.ok ? this.#proceed('transition') : this.#fail(this.#couldNot(outcome.text))
+    return outcome.ok ? this.#proceed('transition') : this.#fail(this.#couldNot(outcome))
   }
 
   #onStateRead(outcome: CallOutcome): undefined {
@@ -381,26 +383,30 @@ export class Activation implements SessionUser {
     // to send it to standby. So check its state again after that call.
     if (this.#nameNode.isBusy) return this.#proceed('open')
     this.#nameNode.expect('active')
-    this.state.text = `${this.#settings.localName} ${ALREADY_ACTIVE}`
-    this.#context.event({ kind: 'decision', text: this.state.text })
+    const event = alreadyActive(this.#settings.localName)
+    this.state.result = { text: event.text }
+    this.#context.event(event)
     this.#proceed('confirm')
   }
 
   #onTransitioned(outcome: CallOutcome): Outcome | undefined {
     if (outcome.ok) {
       this.#nameNode.expect('active')
-      this.state.text = `Successfully transitioned ${this.#settings.localName} to active state`
+      this.state.result = {
+        text: `Successfully transitioned ${this.#settings.localName} to active state`,
+      }
       return this.#proceed('confirm')
     }
-    const text = this.#couldNot(outcome.text)
-    if (outcome.how !== 'noAnswer') return this.#fail(text)
+    const reason = this.#couldNot(outcome)
+    if (outcome.how !== 'noAnswer') return this.#fail(reason)
     // The NameNode may or may not be active now.
-    this.#giveUp(text)
+    this.#giveUp(reason)
     return this.#revocation.afterNoAnswer()
   }
 
-  #couldNot(why: string): string {
-    return `Couldn't make ${this.#settings.localName} active\n${why}`
+  #couldNot({ text, lacksTickets }: Extract<CallOutcome, { ok: false }>): Failure {
+    const failure = lacksTickets === true ? 'noTickets' : 'notActivated'
+    return { text: `Couldn't make ${this.#settings.localName} active\n${text}`, failure }
   }
 
   // Failures
@@ -409,22 +415,22 @@ export class Activation implements SessionUser {
    * Ends a failed attempt. `keepsLock` is true if our NameNode is active, and only the fencing of
    * another NameNode has failed.
    */
-  #fail(text: string, keepsLock = false): Outcome | undefined {
+  #fail(reason: Failure, keepsLock = false): Outcome | undefined {
     if (!keepsLock && this.#nameNode.isUnconfirmed) {
-      this.#giveUp(text)
+      this.#giveUp(reason)
       return this.#revocation.sendStandby()
     }
     const { startedMs } = this.state
-    const attempt = { isActive: false, text }
+    const attempt = { isActive: false, ...reason }
     this.#end('off')
-    const failure = scheduleRetry(this.#context, this.#backoff, { text, startedMs })
+    const failure = scheduleRetry(this.#context, this.#backoff, { ...reason, startedMs })
     this.#report(attempt)
     return { kind: 'retry', failure, keepsLock, attempt }
   }
 
-  #giveUp(text: string): void {
+  #giveUp(reason: Failure): void {
     this.#end('givingUp')
-    this.state.text = text
+    this.state.result = reason
   }
 
   /** Called when a read did not show this session as the owner of the lock. */
@@ -442,7 +448,7 @@ export class Activation implements SessionUser {
 
   onSessionGone(cause: string): Outcome | undefined {
     const isRevoking = this.#step === undefined
-    this.#giveUp(cause)
+    this.#giveUp({ text: cause })
     return isRevoking ? undefined : this.revoke()
   }
 
@@ -461,8 +467,8 @@ export class Activation implements SessionUser {
   }
 
   #onRevoked(): Outcome | undefined {
-    const { phase, text } = this.state
-    if (phase === 'givingUp') return this.#fail(text)
+    const { phase, result } = this.state
+    if (phase === 'givingUp') return this.#fail(result)
     if (phase !== 'surrender') return undefined
     this.#end('off')
     return { kind: 'revoked' }
@@ -476,7 +482,7 @@ export class Activation implements SessionUser {
     this.fencing.setTargets([])
   }
 
-  #report(attempt: { readonly isActive: boolean; readonly text: string }): void {
+  #report(attempt: AttemptResult): void {
     this.#record.report(attempt)
     this.#nameNode.onBehalfOf(undefined)
     if (!attempt.isActive && !this.#nameNode.isBusy) this.#nameNode.expect('initializing')

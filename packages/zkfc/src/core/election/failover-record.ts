@@ -27,13 +27,20 @@ export class FailoverRecord {
   }
 
   /** Reports the failover, unless it has taken no step, and clears the record. */
-  report({ isActive, text }: AttemptResult): void {
+  report({ isActive, text, failure }: AttemptResult): void {
     const steps = this.#steps
     const from = this.#from === undefined ? {} : { from: this.#from }
     this.clear()
     if (steps.length === 0) return
     const cause = inOneLine(text)
-    this.#context.event({ kind: 'failoverEnded', ok: isActive, steps, cause, ...from })
+    this.#context.event({
+      kind: 'failoverEnded',
+      ok: isActive,
+      steps,
+      cause,
+      ...from,
+      ...(failure && { failure }),
+    })
   }
 }
 

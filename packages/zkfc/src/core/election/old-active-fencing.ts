@@ -4,10 +4,11 @@ import type { FailoverSettings } from '../settings.ts'
 import type { StepContext } from '../step-context.ts'
 import { nodeName } from './active-breadcrumb.ts'
 import type { FailoverRecord } from './failover-record.ts'
+import type { Failure } from './retry-backoff.ts'
 
 type FenceVerdict =
   | { readonly kind: 'fenced' }
-  | { readonly kind: 'failed'; readonly reason: string }
+  | { readonly kind: 'failed'; readonly reason: Failure }
 
 interface FencingState {
   /** The NameNodes that still have to be fenced, in order. */
@@ -61,7 +62,7 @@ export class OldActiveFencing {
   }
 
   /** Returns undefined if the result belongs to an operation that was aborted. */
-  onFenced({ id, ok, text, unresolved }: Fenced): FenceVerdict | undefined {
+  onFenced({ id, ok, text, unresolved, lacksTickets }: Fenced): FenceVerdict | undefined {
     const s = this.state
     const [node, ...others] = s.targets
     if (node === undefined || id !== s.id || id === 0) return undefined
@@ -80,7 +81,8 @@ export class OldActiveFencing {
       return { kind: 'fenced' }
     }
     const who = `${node.nameserviceId}/${node.namenodeId} at ${node.host}:${node.port}`
-    return { kind: 'failed', reason: `Unable to fence ${who}: ${text}` }
+    const failure = lacksTickets === true ? 'noTickets' : 'unfenced'
+    return { kind: 'failed', reason: { text: `Unable to fence ${who}: ${text}`, failure } }
   }
 
   /** Aborts the running operation. Without the lock, the target may be the rightful active. */

@@ -1,5 +1,12 @@
+import type { FailureKind } from '../events.ts'
 import type { FailoverSettings } from '../settings.ts'
 import type { StepContext } from '../step-context.ts'
+
+/** Why an attempt to become active has failed. */
+export interface Failure {
+  readonly text: string
+  readonly failure?: FailureKind
+}
 
 /** An attempt to make our NameNode active that has failed. */
 export interface FailedAttempt {
@@ -64,12 +71,12 @@ const FORGOTTEN_AFTER = 2
 export function scheduleRetry(
   context: StepContext,
   backoff: RetryBackoff,
-  { text, startedMs }: { readonly text: string; readonly startedMs: number },
+  { text, failure, startedMs }: Failure & { readonly startedMs: number },
 ): FailedAttempt {
   const { failures, isNew, delayMs } = backoff.onFailure(text, startedMs, context.now)
   // If the same failure happens again, its message is not reported a second time. The scheduled
   // retry is reported every time.
-  if (isNew) context.event({ kind: 'decision', text })
+  if (isNew) context.event({ kind: 'decision', text, ...(failure && { failure }) })
   const durationMs = context.now - startedMs
   const attempt = failures + 1
   context.event({ kind: 'retryScheduled', what: 'becoming active', delayMs, attempt, durationMs })

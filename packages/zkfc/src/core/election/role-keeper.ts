@@ -1,6 +1,6 @@
 import { assert, enterPhase, sameBytes } from '@baton/runtime'
 import type { PhaseTable } from '@baton/runtime'
-import { ALREADY_ACTIVE, HELD_BY_PAUSE } from '../events.ts'
+import { alreadyActive } from '../events.ts'
 import type { Called, NodeRef, ZkResult } from '../inputs-and-effects.ts'
 import type { LocalNameNode } from '../name-node/local-name-node.ts'
 import type { FailoverSettings } from '../settings.ts'
@@ -324,14 +324,14 @@ export class RoleKeeper implements SessionUser {
     if (!this.#isFailoverOurs) return this.#finish({ kind: 'keep' })
     if (others.length === 0) return this.#finish(TO_ACTIVATION)
     const why = 'may still be active, and fencing is not allowed during a pause'
-    return this.#fail(`${HELD_BY_PAUSE}: ${formatNameNodeIds(others)} ${why}`)
+    return this.#fail(`Held back by a pause: ${formatNameNodeIds(others)} ${why}`, 'paused')
   }
 
   #keep({ holdsRole }: ElectionFacts): Outcome {
     const { nameNode, context } = this.#parts
     const others = this.#others
     if (!holdsRole) {
-      context.event({ kind: 'decision', text: `${this.#settings.localName} ${ALREADY_ACTIVE}` })
+      context.event(alreadyActive(this.#settings.localName))
     }
     if (others.length > 0) {
       const text =
@@ -360,9 +360,13 @@ export class RoleKeeper implements SessionUser {
     return this.#finish({ kind: 'release' })
   }
 
-  #fail(text: string): Outcome {
+  #fail(text: string, kind?: 'paused'): Outcome {
     const { context, backoff } = this.#parts
-    const failure = scheduleRetry(context, backoff, { text, startedMs: this.state.startedMs })
+    const failure = scheduleRetry(context, backoff, {
+      text,
+      ...(kind && { failure: kind }),
+      startedMs: this.state.startedMs,
+    })
     return this.#finish({ kind: 'retry', failure, keepsLock: false })
   }
 

@@ -1,3 +1,4 @@
+import type { FailureKind } from '../events.ts'
 import type { ZkResult } from '../inputs-and-effects.ts'
 import type { FailedAttempt } from './retry-backoff.ts'
 
@@ -32,6 +33,7 @@ export interface ElectionFacts {
 export interface AttemptResult {
   readonly isActive: boolean
   readonly text: string
+  readonly failure?: FailureKind
 }
 
 /** What the election must do next. `attempt` is present if an activation has ended. */

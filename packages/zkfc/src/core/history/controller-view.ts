@@ -1,7 +1,5 @@
 import type { Pause } from '../pause-requests.ts'
-import { ALREADY_ACTIVE } from '../events.ts'
-import type { ControllerEvent, EventOf, HealthState } from '../events.ts'
-import { isFailedTry } from './role-changes.ts'
+import type { ControllerEvent, EventOf, FailureKind, HealthState } from '../events.ts'
 
 /** The state of one controller, derived from its events. All times are wall-clock times. */
 export interface ControllerView {
@@ -46,6 +44,7 @@ export interface ActivationFailure {
   /** The time of the first failed attempt. */
   readonly since: number
   readonly reason: string
+  readonly kind: FailureKind
   readonly nextTryAt: number
   readonly triedCount: number
   /** The NameNode that could not be fenced, if that was the cause. */
@@ -136,19 +135,18 @@ export function updateView(view: ControllerView, event: ControllerEvent): void {
     case 'failoverEnded':
       if (event.ok) return becomeActive(view, at)
       if (view.failure !== undefined && event.cause !== undefined) {
-        view.failure = { ...view.failure, reason: event.cause }
+        view.failure = { ...view.failure, reason: event.cause, kind: event.failure ?? 'other' }
       }
       return
     case 'decision':
-      if (event.text.endsWith(ALREADY_ACTIVE)) becomeActive(view, at)
+      if (event.isAlreadyActive === true) becomeActive(view, at)
       return
     case 'retryScheduled': {
-      if (!isFailedTry(event)) return
-      const decided = before.kind === 'decision' ? before.text.replaceAll('\n', ': ') : undefined
-      const reason = decided ?? view.failure?.reason ?? ''
+      const decided = before.kind === 'decision' ? before : undefined
       view.failure = {
         since: view.failure?.since ?? at,
-        reason,
+        reason: decided?.text.replaceAll('\n', ': ') ?? view.failure?.reason ?? '',
+        kind: (decided === undefined ? view.failure?.kind : decided.failure) ?? 'other',
         nextTryAt: at + event.delayMs,
         triedCount: (view.failure?.triedCount ?? 0) + 1,
         unfenced: view.unfenced,

@@ -47,8 +47,18 @@ const FENCING_FAILS = [
   [9002, 'nn2', 'breadcrumbRead', { own: false, names: NN1 }],
   [9100, 'nn2', 'gracefulFenceEnded', { target: NN1, ok: false, cause: REFUSED }],
   [9200, 'nn2', 'fencingAttempt', attempt('sshfence', false, 'no route to host')],
-  [9300, 'nn2', 'fencingEnded', { target: NN1, ok: false, cause: 'sshfence: no route to host' }],
-  [9300, 'nn2', 'decision', { text: 'Unable to fence ns/nn1: sshfence: no route to host' }],
+  [
+    9300,
+    'nn2',
+    'fencingEnded',
+    { target: NN1, ok: false, cause: 'sshfence: no route to host', failure: 'unfenced' },
+  ],
+  [
+    9300,
+    'nn2',
+    'decision',
+    { text: 'Unable to fence ns/nn1: sshfence: no route to host', failure: 'unfenced' },
+  ],
   [9300, 'nn2', 'retryScheduled', RETRY],
 ]
 

@@ -1,5 +1,4 @@
 import type { ControllerEvent, EventKind } from '../events.ts'
-import { ALREADY_ACTIVE } from '../events.ts'
 import { LockWatch } from './lock-watch.ts'
 import type { BeforeLock } from './lock-watch.ts'
 
@@ -272,7 +271,7 @@ class ChangeFinder {
     if (kind === 'breadcrumbRead' && this.#wonAnew.length > 0) this.#wonAnew.push(event)
     const isKept = kind === 'sessionReattach' || kind === 'failoverEnded'
     if (isKept && event.ok) this.#active = namenodeId
-    const isSeen = kind === 'decision' && event.text.endsWith(ALREADY_ACTIVE)
+    const isSeen = kind === 'decision' && event.isAlreadyActive === true
     if (isSeen || (isKept && event.ok)) {
       this.#reattached = kind === 'sessionReattach' ? this.#unseen : undefined
       this.#unseen = undefined
@@ -294,13 +293,13 @@ class ChangeFinder {
         this.#contender = namenodeId
         return
       case 'retryScheduled':
-        if (event.what === ACTIVATION) this.#contender = undefined
+        this.#contender = undefined
         return
       case 'failoverEnded':
         if (event.ok) this.#close(namenodeId, at)
         return
       case 'decision':
-        if (event.text.endsWith(ALREADY_ACTIVE)) this.#close(namenodeId, at)
+        if (event.isAlreadyActive === true) this.#close(namenodeId, at)
         return
       case 'gracefulFailoverEnded':
         if (!this.#hasMoved()) this.#close(this.#active, at)
@@ -405,11 +404,8 @@ export function holderOf(
   return holder?.namenodeId ?? (others.length === 1 ? others[0] : undefined)
 }
 
-/** The value of the field `what` in the `retryScheduled` event that follows a failed activation. */
-const ACTIVATION = 'becoming active'
-
-export function isFailedTry(event: ControllerEvent): boolean {
-  return event.kind === 'retryScheduled' && event.what === ACTIVATION
+function isFailedTry(event: ControllerEvent): boolean {
+  return event.kind === 'retryScheduled'
 }
 
 type Find = <K extends EventKind>(

@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest'
 import { RoleNews } from './role-news.ts'
-import { adviceOn } from './why-not.ts'
 
 const of = (kind, more = {}) => ({
   at: 0,
@@ -11,9 +10,10 @@ const of = (kind, more = {}) => ({
 })
 
 test('if a failover fails for lack of Kerberos tickets, the log advises starting a KDC', () => {
-  const reason =
-    'Unable to fence ns/nn1: the Kerberos tickets of nn/h1@R expired at 2026-01-01T00:00:00.000Z'
-  expect(adviceOn(reason)).toMatch(/^start a KDC /)
+  const news = new RoleNews({ ns: ['nn1', 'nn2'] })
+  news.step(of('decision', { text: 'Unable to fence ns/nn1', failure: 'noTickets' }), 0)
+  const [line] = news.step(of('retryScheduled', { delayMs: 1000, attempt: 2 }), 0)
+  expect(line.text).toContain('Do this: start a KDC ')
 })
 
 test('while activation keeps failing, the log repeats the cause and the advice once a minute', () => {
@@ -24,7 +24,7 @@ test('while activation keeps failing, the log repeats the cause and the advice o
   const retry = of('retryScheduled', { what: 'becoming active', delayMs: 1000, attempt: 2 })
   step(of('lockHeldByOther'), 0)
   step(of('lockAcquired'), 1000)
-  step(of('decision', { text }), 1000)
+  step(of('decision', { text, failure: 'unfenced' }), 1000)
   step(retry, 1000)
   step(of('lockAcquired'), 5000)
   step(retry, 6000)

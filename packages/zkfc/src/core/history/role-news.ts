@@ -5,7 +5,7 @@ import type { ControllerEvent } from '../events.ts'
 import { ControllerStory } from './controller-story.ts'
 import { describeChange } from './describe-change.ts'
 import type { NameNodeIds } from './role-changes.ts'
-import { adviceOn } from './why-not.ts'
+import { FAILURE_ADVICE } from './why-not.ts'
 
 export interface NewsLine {
   readonly level: 'info' | 'warn' | 'error'
@@ -76,7 +76,7 @@ export class RoleNews implements Core<ControllerEvent | 'tick', NewsLine> {
     this.#failureDueMs = now + REPEAT_MS
     const forMs = now - (this.#failingSinceMs ?? now)
     const howLong = forMs === 0 ? '' : ` for ${durationText(forMs)}`
-    const text = `no NameNode is active${howLong}: ${failure.reason}. Do this: ${adviceOn(failure.reason)}`
+    const text = `no NameNode is active${howLong}: ${failure.reason}. Do this: ${FAILURE_ADVICE[failure.kind]}`
     this.#effects.emit({ level: 'error', text })
   }
 }

@@ -1,11 +1,5 @@
-import {
-  describeDeed,
-  describePause,
-  describeSilence,
-  timeOfDay,
-  HELD_BY_PAUSE,
-} from '../events.ts'
-import type { ControllerEvent } from '../events.ts'
+import { describeDeed, describePause, describeSilence, timeOfDay } from '../events.ts'
+import type { ControllerEvent, FailureKind } from '../events.ts'
 import { holderOf } from './role-changes.ts'
 import type { NameNodeIds } from './role-changes.ts'
 import { updateView, createView } from './controller-view.ts'
@@ -92,7 +86,7 @@ const ROWS: readonly Row[] = [
       : {
           since: failure.since,
           reason: `it cannot become active: ${failure.reason}. Next try: ${timeOfDay(failure.nextTryAt)}`,
-          advice: adviceOn(failure.reason),
+          advice: FAILURE_ADVICE[failure.kind],
         },
   // A killed controller logs no stop event, so its last known role may be out of date.
   ({ role, roleAt, last }, others) => {
@@ -130,27 +124,17 @@ const ROWS: readonly Row[] = [
   ({ last }) => ({ since: last.at, reason: `under way: ${describeDeed(last)}` }),
 ]
 
-/** Matches the messages of the ticket renewer and of Kerberos itself when no login is possible. */
-const NO_TICKETS = /Kerberos tickets of|contact any KDC/
-
-/** Returns advice for an activation that failed with `reason`. */
-export function adviceOn(reason: string): string {
-  if (NO_TICKETS.test(reason)) {
-    return 'start a KDC that krb5.conf names: new tickets come within a minute, and the failover continues by itself'
-  }
-  if (reason.startsWith('Unable to fence')) {
-    return (
-      'if the host of the old active is up, start its NameNode again: it steps down, and the ' +
-      'failover continues by itself. Otherwise see "When every method fails" in deploy/fencing.md'
-    )
-  }
-  if (reason.startsWith("Couldn't make")) {
-    return 'read the log of that NameNode, and run `baton journal ls` to check that enough JournalNodes are running'
-  }
-  if (reason.startsWith(HELD_BY_PAUSE)) {
-    return '`baton resume` ends the pause, and the failover continues with fencing'
-  }
-  return 'look the message up in deploy/trouble.md'
+/** What the operator can do about a failed activation. */
+export const FAILURE_ADVICE: Readonly<Record<FailureKind, string>> = {
+  noTickets:
+    'start a KDC that krb5.conf names: new tickets come within a minute, and the failover continues by itself',
+  unfenced:
+    'if the host of the old active is up, start its NameNode again: it steps down, and the ' +
+    'failover continues by itself. Otherwise see "When every method fails" in deploy/fencing.md',
+  notActivated:
+    'read the log of that NameNode, and run `baton journal ls` to check that enough JournalNodes are running',
+  paused: '`baton resume` ends the pause, and the failover continues with fencing',
+  other: 'look the message up in deploy/trouble.md',
 }
 
 /**

@@ -1,7 +1,6 @@
-import { AFTER_RESTART } from '@baton/zkfc'
-import { isLate, reportOf, whyNot } from '../answers.ts'
+import { isRefused, controllerName, isLate, reportOf, whyNot } from '../answers.ts'
 import { adviseOnUnit, commandTo } from '../commands.ts'
-import { REFUSED, type Answer, type NameNodeFacts } from '../facts.ts'
+import type { Answer, NameNodeFacts } from '../facts.ts'
 import { findAddresses, type View } from '../view.ts'
 import { errorIfNoCandidate, type Found, type Rule } from './rule.ts'
 
@@ -33,12 +32,13 @@ export const CONTROLLER_RULES: readonly Rule[] = [
     severity: 'warning',
     find: view =>
       view.nameNodes.flatMap(({ id, host, controller }) =>
-        (reportOf(controller)?.problems ?? []).map(why => ({
-          about: `controller of ${id}`,
+        (reportOf(controller)?.problems ?? []).map((why, at) => ({
+          about: controllerName(id),
           why,
-          remedy: why.includes(AFTER_RESTART)
-            ? `undo the change in the configuration of ${host}. If it is intended: ${commandTo(view, 'restart', 'zkfc')} there`
-            : `correct this on ${host}`,
+          remedy:
+            reportOf(controller)?.problemKinds?.[at] === 'needsRestart'
+              ? `undo the change in the configuration of ${host}. If it is intended: ${commandTo(view, 'restart', 'zkfc')} there`
+              : `correct this on ${host}`,
         })),
       ),
   },
@@ -90,11 +90,9 @@ const OF_HADOOP = {
 
 function describeAbsence(view: View, id: string, answer: Answer<unknown>): string {
   if (!isNoControllerRunning(view)) {
-    return `the controller of ${id} ${whyNot(answer) === REFUSED ? 'is down' : 'does not answer'}`
+    return `the controller of ${id} ${isRefused(answer) ? 'is down' : 'does not answer'}`
   }
-  const areDown = view.nameNodes.every(
-    ({ controller: one }) => one && whyNot(one.answer) === REFUSED,
-  )
+  const areDown = view.nameNodes.every(({ controller: one }) => one && isRefused(one.answer))
   return areDown ? 'no controller is running' : 'no controller answers'
 }
 

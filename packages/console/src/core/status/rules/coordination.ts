@@ -1,8 +1,8 @@
 /** Rules for the coordination service. */
 import { majorityOf } from '@baton/journal'
-import { hostOf, isLate, isServing, reportOf, valueOf, whyNot } from '../answers.ts'
+import { isRefused, hostOf, isLate, isServing, reportOf, valueOf, whyNot } from '../answers.ts'
 import { commandForLog, commandTo } from '../commands.ts'
-import { NO_ANSWER, REFUSED, type CoordinationServerFacts, type NameNodeFacts } from '../facts.ts'
+import { NO_ANSWER, type CoordinationServerFacts, type NameNodeFacts } from '../facts.ts'
 import { lacksMajority } from '../journal-faults.ts'
 import type { View } from '../view.ts'
 import { adviseRecovery, adviseStarts } from './members.ts'
@@ -36,7 +36,7 @@ function usesOtherEnsemble(view: View): boolean {
 /** True if a server certainly takes no part. One that answers too late may well be working. */
 function isOut(server: CoordinationServerFacts): boolean {
   const { answer } = server
-  return whyNot(answer) === REFUSED || (answer.kind === 'told' && !isServing(server))
+  return isRefused(answer) || (answer.kind === 'told' && !isServing(server))
 }
 
 /** True if no write can be committed, and full disks are among the reasons. */
@@ -120,7 +120,7 @@ export const LOST_COORDINATION_RULES: readonly Rule[] = [
     severity: 'unclear',
     find: view => {
       if (!isOnlySlow(view)) return []
-      const why = `it seems to work, but the lock could not be read: ${NO_ANSWER}`
+      const why = `it seems to work, but the lock could not be read: ${NO_ANSWER.why}`
       const remedy = `check again. If nothing has changed, the servers or this host are overloaded, or a firewall is in the way: ${commandForLog(view, 'server')} on the servers`
       const gist = 'no answer from the coordination service'
       return [{ about: 'coordination service', why, remedy, gist }]

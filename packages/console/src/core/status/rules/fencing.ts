@@ -2,6 +2,7 @@
 import { ageText } from '@baton/runtime'
 import { fencesNothing, isLeftToPeople } from '@baton/zkfc'
 import {
+  aboutFencing,
   collectProofs,
   reportOf,
   describeSpareMethod,
@@ -53,7 +54,7 @@ export const FENCING_RULES: readonly Rule[] = [
         const why = `${method} never fences: if ${id} does not step down by itself, a person has to end the outage`
         const remedy =
           'nothing, if this is intended. Otherwise remove it from dfs.ha.fencing.methods'
-        return [{ about: `fencing of ${id}`, why, remedy }]
+        return [{ ...aboutFencing(id), why, remedy }]
       }),
   },
   {
@@ -116,7 +117,7 @@ function fencedByNothing(view: View, node: NameNodeFacts): readonly Found[] {
     : view.hostLoss?.outcome === 'covered'
       ? 'remove it from dfs.ha.fencing.methods: the other methods and the lease of its controller are enough'
       : 'keep it as the last method until another method can fence a host that is gone: deploy/fencing.md'
-  return [{ about: `fencing of ${id}`, why, remedy, gist: `${method} fences nothing` }]
+  return [{ ...aboutFencing(id), why, remedy, gist: `${method} fences nothing` }]
 }
 
 /** The fencing problems of a NameNode, split by whether another method could still fence it. */
@@ -128,7 +129,7 @@ interface FencingFaults {
 function fencing(view: View, node: NameNodeFacts): FencingFaults {
   const { nameNodes, hostLoss, active } = view
   const { id, fencing: asked } = node
-  const about = `fencing of ${id}`
+  const about = aboutFencing(id)
   const remedy =
     'correct dfs.ha.fencing.methods or the file that it names (no restart is needed). Otherwise no standby' +
     ` takes over from ${id} if it hangs`
@@ -150,13 +151,13 @@ function fencing(view: View, node: NameNodeFacts): FencingFaults {
   const all = [...mistakes, ...tried, ...rehearsed]
   return {
     withoutSpare: all.flatMap(({ why, spare }) =>
-      spare === undefined ? { about, why, remedy, gist: `${id} could not be fenced` } : [],
+      spare === undefined ? { ...about, why, remedy, gist: `${id} could not be fenced` } : [],
     ),
     withSpare: all.flatMap(({ why, spare }) =>
       spare === undefined
         ? []
         : {
-            about,
+            ...about,
             why: `${why}. A failover would still work: ${spare}`,
             remedy: 'correct this method too, or remove it from dfs.ha.fencing.methods',
           },

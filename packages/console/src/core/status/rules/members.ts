@@ -1,5 +1,5 @@
 /** Advice for JournalNodes and coordination servers that do not answer. */
-import { hostOf, whyNot } from '../answers.ts'
+import { causeOf, hostOf, whyNot } from '../answers.ts'
 import { adviseOnUnit, commandTo, verbFor } from '../commands.ts'
 import type { Answer, Daemon } from '../facts.ts'
 import type { View } from '../view.ts'
@@ -12,7 +12,7 @@ interface Member {
 /** Returns the advice for a member that needs something other than a start or a restart. */
 function adviseOtherwise(view: View, daemon: Daemon, member: Member): string | undefined {
   const host = hostOf(member.address)
-  return /ENOSPC|EDQUOT|No space left/.test(whyNot(member.answer))
+  return causeOf(member.answer) === 'diskFull'
     ? `on ${host}: free some space on its disk`
     : adviseOnUnit(view, daemon, host, member.answer)
 }

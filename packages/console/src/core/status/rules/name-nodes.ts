@@ -1,5 +1,5 @@
-import { valueOf, whyNot } from '../answers.ts'
-import { NO_ANSWER, REFUSED, startCommandFor, type NameNodeFacts } from '../facts.ts'
+import { isRefused, isLate, valueOf, whyNot } from '../answers.ts'
+import { startCommandFor, type NameNodeFacts } from '../facts.ts'
 import { adviseOnUnit } from '../commands.ts'
 import { findAddresses, adviseOnRefusal, type View } from '../view.ts'
 import { isExplained } from './outage.ts'
@@ -16,7 +16,7 @@ export const NAMENODE_RULES: readonly Rule[] = [
           about: node.id,
           why: `the NameNode at ${node.address} does not report its state: ${whyNot(node.status)}`,
           remedy: adviseRecovery(view, node),
-          gist: `${node.id} ${whyNot(node.status) === REFUSED ? 'is down' : 'does not answer'}`,
+          gist: `${node.id} ${isRefused(node.status) ? 'is down' : 'does not answer'}`,
         })),
   },
   {
@@ -51,11 +51,11 @@ function adviseRecovery(view: View, node: NameNodeFacts): string {
   if (elsewhere !== address) {
     return `the controllers expect it at ${elsewhere}. If that is right, correct hdfs-site.xml of this host. Otherwise, on ${host}: ${start}`
   }
-  if (whyNot(status) === REFUSED) {
+  if (isRefused(status)) {
     const onUnit = adviseOnUnit(view, 'namenode', host, status)
     return onUnit ?? `on ${host}: ${start}. If it exits again, check its log`
   }
-  if (whyNot(status) === NO_ANSWER) {
+  if (isLate(status)) {
     return `if its host is up, the NameNode hangs. On ${host}: kill its process (kill -9), then ${start}`
   }
   return `first check ${host}, its name and its network; then ${start} there`

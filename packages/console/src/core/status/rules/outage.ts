@@ -1,10 +1,10 @@
 /** Rules that explain why no NameNode is serving clients. */
 import { ageText } from '@baton/runtime'
-import { adviceOn } from '@baton/zkfc'
+import { FAILURE_ADVICE } from '@baton/zkfc'
 import type { FailureReport, FencingReport, TransitionReport } from '@baton/zkfc'
-import { hostOf, joinIds, reportOf, valueOf, whyNot } from '../answers.ts'
+import { aboutFencing, isRefused, isLate, hostOf, joinIds, reportOf, valueOf } from '../answers.ts'
 import { adviseOnUnit, commandForLog, commandTo } from '../commands.ts'
-import { NO_ANSWER, REFUSED, startCommandFor, type NameNodeFacts } from '../facts.ts'
+import { REFUSED, startCommandFor, type NameNodeFacts } from '../facts.ts'
 import { listAnswers, type View } from '../view.ts'
 import type { Found, Rule } from './rule.ts'
 
@@ -99,7 +99,7 @@ function isBeingReplaced({ active, electionState, nameNodes }: View, id: string)
 
 /** True if all components refuse connections: the hosts are up, but no program is running. */
 export function isEverythingDown(view: View): boolean {
-  return view.nameNodes.length > 0 && listAnswers(view).every(answer => whyNot(answer) === REFUSED)
+  return view.nameNodes.length > 0 && listAnswers(view).every(isRefused)
 }
 
 /**
@@ -115,8 +115,7 @@ function adviseStartOrder(view: View): string {
     ['zkfc', nameNodes.filter(({ controller }) => controller !== undefined)],
   ] as const
   const list = steps.flatMap(([daemon, parts]) => {
-    const onUnit = (host: string): string | undefined =>
-      adviseOnUnit(view, daemon, host, { kind: 'silent', why: REFUSED })
+    const onUnit = (host: string): string | undefined => adviseOnUnit(view, daemon, host, REFUSED)
     const hosts = [...new Set(parts.map(({ address }) => hostOf(address)))]
     const stopped = hosts.filter(host => onUnit(host) === undefined)
     const start = `${commandTo(view, 'start', daemon)} (on ${stopped.join(', ')})`
@@ -154,7 +153,7 @@ function unfenced(view: View, { node, failure, retryInMs }: Failing): readonly F
   const why = `fencing failed ${times} ${since}: ${reason}${said}. Until it succeeds, ${so}${next}`
   return [
     {
-      about: `fencing of ${id}`,
+      ...aboutFencing(id),
       why,
       remedy: adviseOnFailedFence(old),
       never: FORCED,
@@ -201,7 +200,7 @@ function beingFenced(view: View, { by, fencing, forMs }: Fence): Found {
       : old.status.kind === 'told'
         ? `${id} answers again, as ${old.status.value.state}. So, ${again}`
         : `on ${old.host}: ${adviseRestart(old)}. When it answers again, ${again}`
-  return { about: `fencing of ${id}`, why, remedy, never: FORCED, gist: `${id} is being fenced` }
+  return { ...aboutFencing(id), why, remedy, never: FORCED, gist: `${id} is being fenced` }
 }
 
 interface Transition {
@@ -249,7 +248,7 @@ function progressText(
 
 function adviseRestart(node: NameNodeFacts): string {
   const start = startCommandFor(node)
-  return whyNot(node.status) === REFUSED ? start : `kill its process (kill -9), then ${start}`
+  return isRefused(node.status) ? start : `kill its process (kill -9), then ${start}`
 }
 
 /**
@@ -280,7 +279,7 @@ function hanging(view: View): readonly NameNodeFacts[] {
   const stuck = active.filter(({ controller }) => reportOf(controller)?.silence?.isProven === true)
   if (active.length > 0 || pauses.length > 0) return stuck
   return nameNodes.filter(node => {
-    const isSilent = whyNot(node.status) === NO_ANSWER && !frozen(view).includes(node)
+    const isSilent = isLate(node.status) && !frozen(view).includes(node)
     return (
       node.id === electionState?.lock?.namenodeId &&
       isSilent &&
@@ -325,7 +324,7 @@ function adviseOnOutage(view: View): string {
   }
   if (election?.kind === 'silent' || isJournalLost || asked?.isFormatted === false) return NEXT
   if (failing !== undefined) {
-    return `${failing.node.id} cannot become active: ${failing.failure.reason}. ${adviceOn(failing.failure.reason)}`
+    return `${failing.node.id} cannot become active: ${failing.failure.reason}. ${FAILURE_ADVICE[failing.failure.kind]}`
   }
   const owner = nameNodes.find(({ id }) => id === asked?.lock?.namenodeId)
   if (owner?.status.kind === 'told') {

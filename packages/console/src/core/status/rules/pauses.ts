@@ -1,5 +1,5 @@
 import { pausedUntil } from '@baton/zkfc'
-import { reportOf } from '../answers.ts'
+import { controllerName, reportOf } from '../answers.ts'
 import { errorIfNoCandidate, type Rule } from './rule.ts'
 
 export const PAUSE_RULES: readonly Rule[] = [
@@ -28,7 +28,7 @@ export const PAUSE_RULES: readonly Rule[] = [
             const why =
               'it is running but has not confirmed the pause, so it may still start a failover'
             const remedy = `repeat baton pause. Hadoop's own controller does not support pauses: if this is one, stop it on ${host} until the pause is over`
-            return [{ about: `controller of ${id}`, why, remedy }]
+            return [{ about: controllerName(id), why, remedy }]
           }),
   },
 ]

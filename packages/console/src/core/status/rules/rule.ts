@@ -13,6 +13,8 @@ export type Severity = (typeof SEVERITIES)[number]
 export interface Found {
   /** The affected component, as an id or an address. */
   readonly about: string
+  /** The id of the NameNode whose fencing the finding is about. */
+  readonly fencingOf?: string
   readonly why: string
   /** What the operator should do. It must be safe in every situation that matches the rule. */
   readonly remedy: string

@@ -1,6 +1,6 @@
 /** Status rules that report which information could not be obtained, and rules that only inform. */
-import { collectProofs, valueOf, whyNot } from '../answers.ts'
-import { ONLY_FROM_OTHER_HOST, type NameNodeFacts } from '../facts.ts'
+import { aboutFencing, causeOf, collectProofs, valueOf, whyNot } from '../answers.ts'
+import type { NameNodeFacts } from '../facts.ts'
 import type { Rule } from './rule.ts'
 
 /** True if the command already runs as the NameNodes' user, who alone may check their health. */
@@ -63,9 +63,10 @@ export const NOTICE_RULES: readonly Rule[] = [
           const [first] = missing
           if (first === undefined) return []
           const why = whyNot(node[first[0]])
-          const remedy = /denied|privilege/i.test(why)
-            ? adviceOnRights
-            : 'nothing: the verdict does not depend on it'
+          const remedy =
+            causeOf(node[first[0]]) === 'denied'
+              ? adviceOnRights
+              : 'nothing: the verdict does not depend on it'
           const names = missing.map(([, name]) => name).join(', ')
           return [{ about: node.id, why: `could not get its ${names} (${why})`, remedy }]
         }),
@@ -80,10 +81,10 @@ export const NOTICE_RULES: readonly Rule[] = [
         const why = `the fencing methods have not been tested: ${failures.why}`
         const remedy = !isSuperuser(nameNodes)
           ? `on the host of the standby: ${adviceOnRights}`
-          : failures.why === ONLY_FROM_OTHER_HOST
+          : causeOf(failures) === 'wrongHost'
             ? 'run baton status on the host of the standby, once that host is up'
             : 'test them by hand: deploy/fencing.md'
-        return [{ about: `fencing of ${id}`, why, remedy }]
+        return [{ ...aboutFencing(id), why, remedy }]
       }),
   },
   {

@@ -1,0 +1,18 @@
+import { RemoteException } from '@baton/hadoop'
+import { expect, test } from 'vitest'
+import { NotWorking, toAnswer } from './answer-of.ts'
+
+const refusal = (message: string) =>
+  new RemoteException('org.apache.hadoop.security.AccessControlException', message, {
+    errorDetail: undefined,
+    fatal: false,
+  })
+
+test.each([
+  ['needsKerberos', refusal('SIMPLE authentication is not enabled.  Available:[TOKEN, KERBEROS]')],
+  ['denied', refusal('Access denied for user alice. Superuser privilege is required')],
+  ['diskFull', new NotWorking('java.io.IOException: No space left on device')],
+  ['other', new NotWorking('java.io.IOException: Input/output error')],
+])("a server's own message becomes the cause %s", async (cause, error) => {
+  expect(await toAnswer(Promise.reject(error))).toMatchObject({ cause })
+})

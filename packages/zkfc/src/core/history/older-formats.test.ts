@@ -1,0 +1,32 @@
+import { expect, test } from 'vitest'
+import { alreadyActive } from '../events.ts'
+import { upgradeEvent, upgradeReport } from './older-formats.ts'
+
+const NO_TICKETS = 'Unable to fence ns/nn1: there are no Kerberos tickets of nn/host@R yet'
+
+test.each([
+  ['Unable to fence ns/nn1 at nn1:8020: exit 1', 'unfenced'],
+  [NO_TICKETS, 'noTickets'],
+  ["Couldn't make NameNode at nn2 active: no", 'notActivated'],
+  ['Held back by a pause: nn1 may still be active', 'paused'],
+  ['could not verify the lock: connectionLoss', undefined],
+])('an older event with the message "%s" gets its typed cause', (text, failure) => {
+  expect(upgradeEvent({ kind: 'decision', text }).failure).toBe(failure)
+  expect(upgradeEvent({ kind: 'failoverEnded', ok: false, cause: text }).failure).toBe(failure)
+})
+
+test('the message for a NameNode that is active already keeps the words that older releases know', () => {
+  const { kind, text } = alreadyActive('NameNode at nn1')
+  expect(upgradeEvent({ kind, text })).toEqual({ kind, text, isAlreadyActive: true })
+})
+
+test('an older report gets the kinds of its failure and of its problems', () => {
+  const problems = [
+    'the pauses cannot be stored',
+    'these keys have changed in the configuration, but are used only after a restart of the controller: a',
+  ]
+  expect(upgradeReport({ failure: { reason: NO_TICKETS }, problems })).toMatchObject({
+    failure: { kind: 'noTickets' },
+    problemKinds: ['other', 'needsRestart'],
+  })
+})
