@@ -10,7 +10,7 @@
     - name: Inspect this host
       ansible.builtin.include_role:
         name: baton
-        tasks_from: look
+        tasks_from: detect
 
 # If a host does not become healthy, the whole run stops.
 - name: Replace the service on one host at a time

@@ -12,7 +12,7 @@ import { fileURLToPath } from 'node:url'
 import { build } from 'esbuild'
 import { execa } from 'execa'
 import { findCommit } from './bundle/commit.mjs'
-import { LIBRARIES } from './bundle/doors.mjs'
+import { LIBRARIES } from './bundle/entry-points.mjs'
 import { koffi } from './bundle/koffi.mjs'
 import { licensesOf } from './bundle/licenses.mjs'
 

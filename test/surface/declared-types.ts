@@ -1,6 +1,6 @@
 import { join, relative } from 'node:path'
 import ts from 'typescript'
-import { LIBRARIES } from '../../packages/cli/bundle/doors.mjs'
+import { LIBRARIES } from '../../packages/cli/bundle/entry-points.mjs'
 import { ROOT } from '../harness/paths.ts'
 
 /*

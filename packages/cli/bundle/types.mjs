@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url'
 import { execa } from 'execa'
 import { rollup } from 'rollup'
 import { dts } from 'rollup-plugin-dts'
-import { LIBRARIES } from './doors.mjs'
+import { LIBRARIES } from './entry-points.mjs'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 const projects = Object.values(LIBRARIES).map(source => root + source.replace(/\/src\/.*/, ''))

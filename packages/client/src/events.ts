@@ -49,21 +49,21 @@ export async function* streamEvents(
     throw new ZooKeeperError(ErrorCode.badArguments, { operation: 'events', path, detail })
   }
   const { recursive = false, signal } = options
-  const look = { type: EventType.none, path, zxid: -1 }
+  const reread = { type: EventType.none, path, zxid: -1 }
   let waiting: WatchedEvent[] = []
   let wake = (): void => {}
   const add = (event: WatchedEvent): void => {
     if (waiting.length < WAITING_MAX) waiting.push(event)
-    else waiting = [look]
+    else waiting = [reread]
     wake()
   }
   const cancels = [
-    zk.onState(state => (state === 'connected' ? add(look) : wake())),
+    zk.onState(state => (state === 'connected' ? add(reread) : wake())),
     signal === undefined ? () => {} : onAbort(signal, () => wake()),
   ]
   try {
     await arm(zk, path, recursive ? 'persistentRecursive' : 'persistent', add, options)
-    waiting = [look]
+    waiting = [reread]
     while (!zk.isOver) {
       if (signal?.aborted === true) throw abortError(path, signal)
       const event = waiting.shift()

@@ -118,11 +118,11 @@ export class Hold {
 
   #checkAndWatch(): void {
     const { path } = this.own
-    const look = keepTrying(this.#zk, () => this.#zk.exists(path, this.#watch))
+    const read = keepTrying(this.#zk, () => this.#zk.exists(path, this.#watch))
     const onFailure = (error: unknown): void => {
       if (!this.#hasEnded && !this.#zk.isOver) report(this.#zk, `watching ${path}`, error)
     }
-    look.then(stat => (stat === undefined ? this.#onDeleted() : undefined), onFailure)
+    read.then(stat => (stat === undefined ? this.#onDeleted() : undefined), onFailure)
   }
 
   #onDeleted(): void {

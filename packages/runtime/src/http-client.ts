@@ -156,14 +156,14 @@ export function askHttp(
   })
 }
 
-interface Place {
+interface Endpoint {
   readonly address: Address
   readonly target: string
   readonly network: Pick<Network, 'connect'>
   readonly login: WebTicket
 }
 
-function parseTarget({ network, httpsNetwork }: HttpAccess, url: string): Place {
+function parseTarget({ network, httpsNetwork }: HttpAccess, url: string): Endpoint {
   const parsed = URL.canParse(url) ? new URL(url) : undefined
   const defaultPort = PORTS[parsed?.protocol ?? '']
   if (parsed === undefined || defaultPort === undefined) throw new HttpError('not an http URL')

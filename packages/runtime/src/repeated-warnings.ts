@@ -13,12 +13,12 @@ const PERIOD_MS_MAX = 60 * PERIOD_MS_MIN
  * The maximum number of remote hosts for which the same warning is logged with a line of its own.
  * For further hosts, the warning is only counted.
  */
-const HOSTS_TOLD_MAX = 20
+const LOGGED_HOSTS_MAX = 20
 const MESSAGES_MAX = 100
 
 interface Repeated {
   /** The remote hosts for which this warning has already been logged with a line of its own. */
-  readonly told: Set<string>
+  readonly loggedHosts: Set<string>
   /** How often this warning has been repeated since its count was last logged. */
   count: number
   remotes: Set<string>
@@ -44,12 +44,12 @@ export class RepeatedWarnings {
   warn(remote: Address, message: string, fields: object = {}): void {
     const known = this.#messages.get(message) ?? this.#begin(message)
     if (known === undefined) return
-    if (known.told.size < HOSTS_TOLD_MAX && !known.told.has(remote.host)) {
-      known.told.add(remote.host)
+    if (known.loggedHosts.size < LOGGED_HOSTS_MAX && !known.loggedHosts.has(remote.host)) {
+      known.loggedHosts.add(remote.host)
       return this.#logger.warn({ remote: formatAddress(remote), ...fields }, message)
     }
     known.count++
-    if (known.remotes.size < HOSTS_TOLD_MAX) known.remotes.add(remote.host)
+    if (known.remotes.size < LOGGED_HOSTS_MAX) known.remotes.add(remote.host)
   }
 
   /**
@@ -66,7 +66,7 @@ export class RepeatedWarnings {
   #begin(message: string): Repeated | undefined {
     if (this.#messages.size >= MESSAGES_MAX) return undefined
     const made = {
-      told: new Set<string>(),
+      loggedHosts: new Set<string>(),
       count: 0,
       remotes: new Set<string>(),
       periodMs: PERIOD_MS_MIN,

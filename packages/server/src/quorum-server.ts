@@ -34,8 +34,8 @@ import { Leading } from './zab/leading.ts'
 import { initConfig, type PeerRole } from './zab/peer-context.ts'
 import { QuorumPeer } from './zab/quorum-peer.ts'
 import { QuorumWatch } from './zab/quorum-watch.ts'
-import { clientPlace, samePlace } from './core/membership/client-place.ts'
-import type { ClientPlace } from './core/membership/client-place.ts'
+import { clientBinding, isSameBinding } from './core/membership/client-binding.ts'
+import type { ClientBinding } from './core/membership/client-binding.ts'
 import type { MembershipUpdate } from './core/membership/reconfig-log.ts'
 import { reportedMembership } from './core/membership/reconfiguration.ts'
 import { MembershipTracker, replacesOwn } from './core/membership/membership-tracker.ts'
@@ -73,7 +73,7 @@ export class EnsembleMember {
   #wasServing = false
   #watch: QuorumWatch | undefined
   #turnEnds = false
-  #clientPlace: ClientPlace
+  #clientBinding: ClientBinding
 
   /** Recovers the data directory and opens the ports. After a failure, nothing is left open. */
   static async start(options: QuorumOptions): Promise<RunningServer> {
@@ -162,7 +162,7 @@ export class EnsembleMember {
     const options = { quorum, reconfigEnabled, served, changed, random }
     const lists = new MembershipTracker(options, clock.now())
     this.#lists = lists
-    this.#clientPlace = clientPlace(config, lists.own, quorum.myId)
+    this.#clientBinding = clientBinding(config, lists.own, quorum.myId)
     for (const data of parts.reconfigs) lists.onLogged(data)
     initConfig({ runtime, config, lists, epochs }, recovered)
     const { quorumAuth: auth, networks } = parts
@@ -284,11 +284,11 @@ export class EnsembleMember {
   async #listenForClients(): Promise<void> {
     const { config } = this.#parts
     try {
-      await this.#serving.listen(this.#clientPlace)
+      await this.#serving.listen(this.#clientBinding)
     } catch (error) {
-      if (!isAddressUnusable(error) || samePlace(this.#clientPlace, config)) throw error
+      if (!isAddressUnusable(error) || isSameBinding(this.#clientBinding, config)) throw error
       this.#warnAboutClientAddress(error)
-      this.#clientPlace = config
+      this.#clientBinding = config
       await this.#serving.listen(config)
     }
   }
@@ -305,13 +305,13 @@ export class EnsembleMember {
   async #moveClients(): Promise<void> {
     const { config, quorum, runtime } = this.#parts
     const { own } = this.#lists
-    const place = clientPlace(config, own, quorum.myId)
-    if (!own.servers.has(quorum.myId) || samePlace(place, this.#clientPlace)) return
-    this.#clientPlace = place
+    const binding = clientBinding(config, own, quorum.myId)
+    if (!own.servers.has(quorum.myId) || isSameBinding(binding, this.#clientBinding)) return
+    this.#clientBinding = binding
     const before = formatAddress(this.#serving.clientAddress)
-    const address = formatAddress(place.clientAddress)
+    const address = formatAddress(binding.clientAddress)
     try {
-      await this.#serving.moveClients(place)
+      await this.#serving.moveClients(binding)
       runtime.logger.info({ address, before }, 'a reconfiguration has moved the client port')
     } catch (error) {
       if (!(error instanceof NetworkError)) throw error

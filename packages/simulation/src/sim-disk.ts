@@ -61,7 +61,7 @@ export interface DiskFault {
   readonly times?: number
 }
 
-interface Place {
+interface Location {
   readonly directory: SimDirectory
   readonly name: string
   readonly node: SimNode | undefined
@@ -338,7 +338,7 @@ export class SimDisk {
     applyTo(change, directory => directory.entries)
   }
 
-  #find(path: string, shown: string): Place {
+  #find(path: string, shown: string): Location {
     const parts = splitIntoParts(path)
     const name = parts.pop()
     if (name === undefined) return { directory: this.#root, name: '', node: this.#root }

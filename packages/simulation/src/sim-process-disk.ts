@@ -60,65 +60,67 @@ export class SimProcessDisk implements Disk {
   }
 
   open(path: string, mode: OpenMode): Promise<DiskFile> {
-    const place = this.#locate(path)
-    return this.operate('open', place, () => {
-      const inode = place.disk.open(place.path, path, mode, this.process.host)
-      return new SimDiskFile(this, place, inode, mode !== 'read')
+    const location = this.#locate(path)
+    return this.operate('open', location, () => {
+      const inode = location.disk.open(location.path, path, mode, this.process.host)
+      return new SimDiskFile(this, location, inode, mode !== 'read')
     })
   }
 
   rename(from: string, to: string): Promise<void> {
-    const place = this.#locate(from)
+    const location = this.#locate(from)
     const target = this.#locate(to)
-    return this.operate('rename', place, () => {
-      if (place.disk !== target.disk) throw new DiskError('EXDEV', from)
-      place.disk.rename(place.path, target.path, from, this.process.host)
+    return this.operate('rename', location, () => {
+      if (location.disk !== target.disk) throw new DiskError('EXDEV', from)
+      location.disk.rename(location.path, target.path, from, this.process.host)
     })
   }
 
   remove(path: string): Promise<void> {
-    const place = this.#locate(path)
-    return this.operate('remove', place, () => {
-      place.disk.remove(place.path, path, this.process.host)
+    const location = this.#locate(path)
+    return this.operate('remove', location, () => {
+      location.disk.remove(location.path, path, this.process.host)
     })
   }
 
   link(from: string, to: string): Promise<void> {
-    const place = this.#locate(from)
+    const location = this.#locate(from)
     const target = this.#locate(to)
-    return this.operate('link', place, () => {
-      if (place.disk !== target.disk) throw new DiskError('EXDEV', from)
-      place.disk.link(place.path, target.path, from, this.process.host)
+    return this.operate('link', location, () => {
+      if (location.disk !== target.disk) throw new DiskError('EXDEV', from)
+      location.disk.link(location.path, target.path, from, this.process.host)
     })
   }
 
   removeDirectory(path: string): Promise<void> {
-    const place = this.#locate(path)
-    return this.operate('removeDirectory', place, () => {
-      place.disk.removeDirectory(place.path, path, this.process.host)
+    const location = this.#locate(path)
+    return this.operate('removeDirectory', location, () => {
+      location.disk.removeDirectory(location.path, path, this.process.host)
     })
   }
 
   list(path: string): Promise<readonly string[]> {
-    const place = this.#locate(path)
-    return this.operate('list', place, () => place.disk.list(place.path, path))
+    const location = this.#locate(path)
+    return this.operate('list', location, () => location.disk.list(location.path, path))
   }
 
   makeDirectory(path: string): Promise<void> {
-    const place = this.#locate(path)
-    return this.operate('makeDirectory', place, () => {
-      place.disk.makeDirectory(place.path, path, this.process.host)
+    const location = this.#locate(path)
+    return this.operate('makeDirectory', location, () => {
+      location.disk.makeDirectory(location.path, path, this.process.host)
     })
   }
 
   syncDirectory(path: string): Promise<void> {
-    const place = this.#locate(path)
-    return this.operate('syncDirectory', place, () => place.disk.syncDirectory(place.path, path))
+    const location = this.#locate(path)
+    return this.operate('syncDirectory', location, () =>
+      location.disk.syncDirectory(location.path, path),
+    )
   }
 
   stat(path: string): Promise<{ size: number; isDirectory: boolean } | undefined> {
-    const place = this.#locate(path)
-    return this.operate('stat', place, () => place.disk.stat(place.path, path))
+    const location = this.#locate(path)
+    return this.operate('stat', location, () => location.disk.stat(location.path, path))
   }
 
   /** Returns an existing path unchanged, because simulated disks have no symbolic links. */
@@ -140,15 +142,15 @@ export class SimProcessDisk implements Disk {
   }
 
   lock(path: string): Promise<DiskLock> {
-    const place = this.#locate(path)
-    return this.operate('lock', place, () => {
-      const inode = place.disk.lock(place.path, path, this.process)
+    const location = this.#locate(path)
+    return this.operate('lock', location, () => {
+      const inode = location.disk.lock(location.path, path, this.process)
       let held = true
       const unlock = (): void => {
-        if (held) place.disk.unlock(inode, this.process)
+        if (held) location.disk.unlock(inode, this.process)
         held = false
       }
-      return { release: () => this.operate('close', place, unlock) }
+      return { release: () => this.operate('close', location, unlock) }
     })
   }
 
@@ -158,7 +160,7 @@ export class SimProcessDisk implements Disk {
    */
   operate<T>(
     kind: DiskOperationKind,
-    place: Located,
+    location: Located,
     run: () => T,
     options: OperationOptions = {},
   ): Promise<T> {
@@ -166,10 +168,10 @@ export class SimProcessDisk implements Disk {
       const owner = this.process
       if (!owner.alive) return
       const { sim, host } = owner
-      const { disk } = place
+      const { disk } = location
       const effect = (): T => {
         try {
-          disk.admit(kind, place.path, place.shown, host)
+          disk.admit(kind, location.path, location.shown, host)
           return run()
         } catch (error) {
           if (error instanceof DiskError) options.onError?.(error)
@@ -180,7 +182,7 @@ export class SimProcessDisk implements Disk {
       this.lastDueMs = dueMs
       const event = sim.event(Math.max(0, dueMs - sim.now), () => {
         this.#inFlight.delete(operation)
-        sim.note(owner.label, kind, place.path)
+        sim.note(owner.label, kind, location.path)
         const settle = attempt(effect, resolve, reject)
         owner.turn('disk', settle)
       })
@@ -228,7 +230,7 @@ export class SimProcessDisk implements Disk {
 class SimDiskFile implements DiskFile {
   readonly path: string
   readonly #disk: SimProcessDisk
-  readonly #place: Located
+  readonly #location: Located
   readonly #inode: SimInode
   readonly #writable: boolean
   #end: number
@@ -237,10 +239,10 @@ class SimDiskFile implements DiskFile {
   #closed = false
   #lastDueMs = 0
 
-  constructor(disk: SimProcessDisk, place: Located, inode: SimInode, writable: boolean) {
-    this.path = place.shown
+  constructor(disk: SimProcessDisk, location: Located, inode: SimInode, writable: boolean) {
+    this.path = location.shown
     this.#disk = disk
-    this.#place = place
+    this.#location = location
     this.#inode = inode
     this.#writable = writable
     this.#end = inode.size
@@ -291,7 +293,7 @@ class SimDiskFile implements DiskFile {
   }
 
   isAtPath(): boolean {
-    return this.#place.disk.isNamed(this.#place.path, this.#inode)
+    return this.#location.disk.isNamed(this.#location.path, this.#inode)
   }
 
   truncate(size: number): Promise<void> {
@@ -318,14 +320,14 @@ class SimDiskFile implements DiskFile {
     this.#mustBeWritable()
     const { host } = this.#disk.process
     const grows = Math.max(0, at + bytes.length - this.#inode.size)
-    const missing = grows - this.#place.disk.room(grows)
+    const missing = grows - this.#location.disk.room(grows)
     const fits = missing > 0 ? bytes.subarray(0, bytes.length - missing) : bytes
     this.#inode.write(host, at, fits)
     if (missing > 0) throw new DiskError('ENOSPC', this.path, `ENOSPC: no space for ${this.path}`)
   }
 
   #tear(at: number, bytes: Uint8Array): void {
-    const kept = this.#place.disk.random.int(bytes.length + 1)
+    const kept = this.#location.disk.random.int(bytes.length + 1)
     this.#inode.write(this.#disk.process.host, at, bytes.subarray(0, kept))
   }
 
@@ -339,7 +341,7 @@ class SimDiskFile implements DiskFile {
       return Promise.reject(new DiskError('EBADF', this.path, `${this.path} was closed`))
     const { sim } = this.#disk.process
     const notBeforeMs = Math.max(this.#lastDueMs, sim.now)
-    const done = this.#disk.operate(kind, this.#place, run, { ...options, notBeforeMs })
+    const done = this.#disk.operate(kind, this.#location, run, { ...options, notBeforeMs })
     this.#lastDueMs = this.#disk.lastDueMs
     return done
   }

@@ -152,7 +152,7 @@ export class ElectionModel implements Model {
   }
 
   /** Starts a server and connects it to all running servers. */
-  #start(row: Row, sid: number, begin: LocalInput = { kind: 'look' }): void {
+  #start(row: Row, sid: number, begin: LocalInput = { kind: 'lookForLeader' }): void {
     this.#tell(row, sid, begin)
     for (const other of this.sids) {
       if (other !== sid && this.server(row, other).core !== null) this.#link(row, sid, other)
@@ -188,7 +188,7 @@ export class ElectionModel implements Model {
       actions.push(this.#local(sid, { kind: 'decideDue' }, 'waited long enough for better votes'))
     }
     if (this.#mustGiveUp(row, sid, server)) {
-      actions.push(this.#local(sid, { kind: 'look' }, 'lost its leader and looks again'))
+      actions.push(this.#local(sid, { kind: 'lookForLeader' }, 'lost its leader and looks again'))
     }
     if (this.#mayEstablish(row, sid, server)) actions.push(this.#establish(sid))
     if (this.#left(row, 'timeouts')) this.#timeouts(actions, row, sid, server)
@@ -276,7 +276,8 @@ export class ElectionModel implements Model {
       add({ kind: 'decideDue' }, 'waited, though messages to it are late')
     }
     if (server.core?.notifyAt !== undefined) add({ kind: 'notifyDue' }, 'repeats what it says')
-    if (server.role !== 'looking' && !server.joined) add({ kind: 'look' }, 'gives its role up')
+    if (server.role !== 'looking' && !server.joined)
+      add({ kind: 'lookForLeader' }, 'gives its role up')
   }
 
   #isHeardOut(row: Row, sid: number): boolean {
@@ -341,7 +342,7 @@ export class ElectionModel implements Model {
         // its own.
         if (!joined && newer) {
           // The followers lose their connections when the leader's role ends.
-          for (const one of [sid, ...waiting]) this.#tell(next, one, { kind: 'look' })
+          for (const one of [sid, ...waiting]) this.#tell(next, one, { kind: 'lookForLeader' })
           return
         }
         const epochs = waiting.map(other => this.server(next, other).disk.peerEpoch)
@@ -416,7 +417,7 @@ export class ElectionModel implements Model {
     const { core, role, joined } = this.server(row, sid)
     if (core === null || joined) return
     if (core.notifyAt !== undefined) this.#tell(row, sid, { kind: 'notifyDue' })
-    else if (role !== 'looking' && round % 3 === 2) this.#tell(row, sid, { kind: 'look' })
+    else if (role !== 'looking' && round % 3 === 2) this.#tell(row, sid, { kind: 'lookForLeader' })
   }
 
   /**

@@ -46,8 +46,8 @@ export interface ElectionServer {
 }
 
 export type LocalInput =
-  | Exclude<ElectionInput, { readonly kind: 'look' | 'tick' | 'settled' }>
-  | { readonly kind: 'look' }
+  | Exclude<ElectionInput, { readonly kind: 'lookForLeader' | 'tick' | 'settled' }>
+  | { readonly kind: 'lookForLeader' }
   /**
    * The server follows the successor that the previous leader named, without an election. Apache
    * ZooKeeper does this after a `reconfig`.
@@ -142,9 +142,9 @@ function inputOf(
   input: Exclude<LocalInput, { readonly kind: 'crash' | 'wipe' }>,
 ): ElectionInput {
   switch (input.kind) {
-    case 'look': {
+    case 'lookForLeader': {
       Object.assign(server, { ...stoppedServer(server.disk), core })
-      return { kind: 'look', ...server.disk }
+      return { kind: 'lookForLeader', ...server.disk }
     }
     case 'joined': {
       const { zxid, peerEpoch } = input

@@ -38,7 +38,7 @@ export function spyOnCores(next) {
 function spyOnElection() {
   const { step } = FastLeaderElection.prototype
   FastLeaderElection.prototype.step = function (given, now) {
-    const trusts = listener?.rules.emptyDisksVote === true && given.kind === 'look'
+    const trusts = listener?.rules.emptyDisksVote === true && given.kind === 'lookForLeader'
     const input = trusts ? { ...given, blank: false } : given
     const { abstaining } = this.state
     const before = new Map(this.state.ballots)

@@ -53,22 +53,22 @@ export async function readFiles(
     const shown = directory ?? files.join(', ')
     await readSite(draft, { name: 'this host', path: shown }, own, true)
   }
-  const places = (await Promise.all(named.map(arg => expandArgument(disk, arg)))).flat()
+  const locations = (await Promise.all(named.map(arg => expandArgument(disk, arg)))).flat()
   const isServed = await isEdited(disk, io.defaultZooCfg)
   const zooCfgs: NamedPath[] = isServed
     ? [{ name: 'this host', path: io.defaultZooCfg, isHere: true }]
     : []
   const directories: NamedPath[] = []
-  for (const place of places) {
-    const isDirectory = (await disk.stat(place.path))?.isDirectory === true
-    const names = isDirectory ? await disk.list(place.path) : []
-    if (!isDirectory) zooCfgs.push(place)
-    if (names.includes(ZOO_CFG)) zooCfgs.push({ ...place, path: join(place.path, ZOO_CFG) })
-    if (names.some(name => SITE_FILES.includes(name))) directories.push(place)
+  for (const location of locations) {
+    const isDirectory = (await disk.stat(location.path))?.isDirectory === true
+    const names = isDirectory ? await disk.list(location.path) : []
+    if (!isDirectory) zooCfgs.push(location)
+    if (names.includes(ZOO_CFG)) zooCfgs.push({ ...location, path: join(location.path, ZOO_CFG) })
+    if (names.some(name => SITE_FILES.includes(name))) directories.push(location)
   }
-  for (const place of distinct(directories)) {
-    if (place.path === directory) continue
-    await readSite(draft, place, { conf: place.path, overrides: [] }, false)
+  for (const location of distinct(directories)) {
+    if (location.path === directory) continue
+    await readSite(draft, location, { conf: location.path, overrides: [] }, false)
   }
   await readServers(draft, distinct(zooCfgs))
   return draft
@@ -112,9 +112,9 @@ async function readSite(
   }
 }
 
-async function readServers(draft: Draft, places: readonly NamedPath[]): Promise<void> {
+async function readServers(draft: Draft, locations: readonly NamedPath[]): Promise<void> {
   const found: Pick<Server, 'name' | 'config' | 'isHere'>[] = []
-  for (const { name, path, isHere = false } of places) {
+  for (const { name, path, isHere = false } of locations) {
     try {
       found.push({ name, isHere, config: await readZooCfg(draft.disk, path, { isCopy: true }) })
     } catch (error) {
@@ -140,9 +140,9 @@ async function readServers(draft: Draft, places: readonly NamedPath[]): Promise<
     // The files being checked may come from several hosts, and several zoo.cfg files may name the
     // same dataDir. It is then unknown which server the local directory at that path belongs to. So
     // read myid and the stored membership from dataDir only if a single zoo.cfg names it.
-    const places = [parentDirectory(config.file), ...(isOnly ? [config.dataDir] : [])]
+    const locations = [parentDirectory(config.file), ...(isOnly ? [config.dataDir] : [])]
     const changedMembership = isOnly ? await readChangedMembership(draft.disk, config) : undefined
-    draft.servers.push({ ...server, changedMembership, myId: await readMyId(draft, places) })
+    draft.servers.push({ ...server, changedMembership, myId: await readMyId(draft, locations) })
   }
 }
 
@@ -207,14 +207,14 @@ async function expandArgument(disk: Disk, arg: string): Promise<readonly NamedPa
       `${path} is a single XML file: give the directory that contains it instead`,
     )
   }
-  const places = await search(disk, path, 0)
-  if (places.length === 0) {
+  const locations = await search(disk, path, 0)
+  if (locations.length === 0) {
     const wanted = [...SITE_FILES, ZOO_CFG].join(', ')
     throw new InputError(`${path}: found none of ${wanted} in this directory or below it`)
   }
-  return places.map(place => {
-    const [below = ''] = place.slice(path.length).split('/').filter(Boolean)
-    return { name: below === '' ? name : below, path: place }
+  return locations.map(location => {
+    const [below = ''] = location.slice(path.length).split('/').filter(Boolean)
+    return { name: below === '' ? name : below, path: location }
   })
 }
 
@@ -237,11 +237,11 @@ async function search(disk: Disk, path: string, depth: number): Promise<readonly
  * display name. If two different paths have the same name, such as `conf`, their full paths are
  * used as their names instead.
  */
-function distinct(places: readonly NamedPath[]): readonly NamedPath[] {
-  const each = [...new Map(places.map(place => [place.path, place])).values()]
-  return each.map(place => {
-    const isOnly = each.filter(({ name }) => name === place.name).length === 1
-    return isOnly ? place : { ...place, name: place.path }
+function distinct(locations: readonly NamedPath[]): readonly NamedPath[] {
+  const each = [...new Map(locations.map(location => [location.path, location])).values()]
+  return each.map(location => {
+    const isOnly = each.filter(({ name }) => name === location.name).length === 1
+    return isOnly ? location : { ...location, name: location.path }
   })
 }
 

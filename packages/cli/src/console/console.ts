@@ -49,10 +49,10 @@ function validateOptions(given: Flags): Options {
     ],
   ]
   for (const [isSo, why] of problems) if (isSo) throw new UsageError(why)
-  const place = https ?? http ?? HOST
+  const listenAt = https ?? http ?? HOST
   try {
-    const isPort = /^:?\d+$/.test(place)
-    const address = parseAddress(isPort ? `${HOST}:${place.replace(':', '')}` : place, PORT)
+    const isPort = /^:?\d+$/.test(listenAt)
+    const address = parseAddress(isPort ? `${HOST}:${listenAt.replace(':', '')}` : listenAt, PORT)
     return { nameservice, address, isSecured, certificate, key, passwordFile, withoutLogin }
   } catch (error) {
     if (!(error instanceof RangeError)) throw error

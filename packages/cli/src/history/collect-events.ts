@@ -95,7 +95,7 @@ export async function stoppedControllers(
         : []
     }),
   )
-  const looked = [...addresses].map(async ([name, address]) => {
+  const probes = [...addresses].map(async ([name, address]) => {
     try {
       const options = { timeoutMs: CONNECT_MS_MAX }
       const connection = await network.connect(parseAddress(address), options)
@@ -106,5 +106,5 @@ export async function stoppedControllers(
       throw error
     }
   })
-  return new Set((await Promise.all(looked)).flat())
+  return new Set((await Promise.all(probes)).flat())
 }

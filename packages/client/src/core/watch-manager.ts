@@ -92,26 +92,26 @@ export class WatchManager {
 
   /** Returns the watches that an event at `path` fires, and removes the one-time watches. */
   take(type: EventType, path: string): ReadonlySet<Watch> {
-    const told = new Set<Watch>()
+    const triggered = new Set<Watch>()
     const row = fires[type]
-    if (row === undefined) return told
+    if (row === undefined) return triggered
     for (const kind of row.once) {
-      collect(this.#tables[kind].get(path), told)
+      collect(this.#tables[kind].get(path), triggered)
       this.#tables[kind].delete(path)
     }
-    collect(this.#tables.persistent.get(path), told)
+    collect(this.#tables.persistent.get(path), triggered)
     // A recursive watch must never receive NodeChildrenChanged. The server still sends that event
     // if the client also has a child watch on the znode, so check the event type here.
-    if (row.recursive && this.#tables.recursive.size > 0) this.#collectAncestors(path, told)
-    return told
+    if (row.recursive && this.#tables.recursive.size > 0) this.#collectAncestors(path, triggered)
+    return triggered
   }
 
-  #collectAncestors(path: string, told: Set<Watch>): void {
+  #collectAncestors(path: string, triggered: Set<Watch>): void {
     const table = this.#tables.recursive
     for (let at = path.length; at > 0; at = path.lastIndexOf('/', at - 1)) {
-      collect(table.get(path.slice(0, at)), told)
+      collect(table.get(path.slice(0, at)), triggered)
     }
-    if (path !== '/') collect(table.get('/'), told)
+    if (path !== '/') collect(table.get('/'), triggered)
   }
 
   /**
@@ -138,13 +138,13 @@ export class WatchManager {
    * with the type of event that it must receive, such as `dataWatchRemoved`.
    */
   remove(watcherType: number, path: string): readonly { watch: Watch; type: EventType }[] {
-    const told: { watch: Watch; type: EventType }[] = []
+    const triggered: { watch: Watch; type: EventType }[] = []
     for (const kind of removals[watcherType] ?? []) {
       const type = removedEvent[kind]
-      for (const watch of this.#tables[kind].get(path) ?? []) told.push({ watch, type })
+      for (const watch of this.#tables[kind].get(path) ?? []) triggered.push({ watch, type })
       this.#tables[kind].delete(path)
     }
-    return told
+    return triggered
   }
 
   /**

@@ -100,6 +100,6 @@ function formatMessage(code: number, context: ErrorContext): string {
   const text = context.detail ?? (known === undefined ? undefined : texts[known])
   const subject = [context.operation, context.path].filter(part => part !== undefined).join(' ')
   const words = text === undefined ? errorName(code) : `${text} (${errorName(code)})`
-  const place = context.server === undefined ? '' : `, server ${context.server}`
-  return subject === '' ? `${words}${place}` : `${subject}: ${words}${place}`
+  const atServer = context.server === undefined ? '' : `, server ${context.server}`
+  return subject === '' ? `${words}${atServer}` : `${subject}: ${words}${atServer}`
 }

@@ -16,18 +16,18 @@ const JSON_LENGTH_MAX = 16 * 1024
  */
 export function toStreamEntry(
   event: ControllerEvent,
-  place: { readonly keyPrefix: string; readonly source: string; readonly sequence: number },
+  origin: { readonly keyPrefix: string; readonly source: string; readonly sequence: number },
 ): StreamEntry {
   const json = JSON.stringify(event)
   return {
-    key: place.keyPrefix + event.nameserviceId,
+    key: origin.keyPrefix + event.nameserviceId,
     fields: [
       ['at', String(event.at)],
       ['kind', event.kind],
       ['nameservice', event.nameserviceId],
       ['namenode', event.namenodeId],
-      ['source', place.source],
-      ['sequence', String(place.sequence)],
+      ['source', origin.source],
+      ['sequence', String(origin.sequence)],
       ['text', describeEvent(event)],
       ['event', json.length <= JSON_LENGTH_MAX ? json : ''],
     ],

@@ -16,7 +16,7 @@ export interface ChangedEnsemble {
   readonly added: readonly Address[]
 }
 
-interface Place extends Address {
+interface ResolvedAddress extends Address {
   /** The host name and its IP addresses, because one host may be spelled in several ways. */
   readonly names: readonly string[]
 }
@@ -32,7 +32,7 @@ export async function changedEnsemble(
 ): Promise<ChangedEnsemble> {
   const [first] = configured
   if (first === undefined || members.length === 0) return { removed: [], added: [] }
-  const resolveAddresses = (all: readonly Address[]): Promise<readonly Place[]> =>
+  const resolveAddresses = (all: readonly Address[]): Promise<readonly ResolvedAddress[]> =>
     Promise.all(all.map(async one => ({ ...one, names: await resolveAliases(network, one.host) })))
   const [ours, theirs] = await Promise.all([
     resolveAddresses(configured),
@@ -47,7 +47,7 @@ export async function changedEnsemble(
   }
 }
 
-function isSame(configured: Place, member: Place): boolean {
+function isSame(configured: ResolvedAddress, member: ResolvedAddress): boolean {
   const isPort = member.port === ANY_PORT || member.port === configured.port
   return isPort && member.names.some(name => configured.names.includes(name))
 }

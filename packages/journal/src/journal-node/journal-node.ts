@@ -74,7 +74,7 @@ export class JournalNode {
       journals: this.#journals,
       own: () => ({
         bound: this.rpcAddress,
-        toldHost: config.rpcHost,
+        advertisedHost: config.rpcHost,
         local: options.localAddresses,
       }),
     })

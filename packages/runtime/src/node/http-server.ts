@@ -3,7 +3,7 @@ import type { ServerResponse } from 'node:http'
 import type { HttpAnswer, HttpReader, StartHttp } from '../http.ts'
 import type { Logger } from '../logger.ts'
 import type { TlsSource } from '../tls.ts'
-import { ConnectionPlaces } from './connection-places.ts'
+import { ConnectionLimit } from './connection-limit.ts'
 import { listenHttp } from './http-listener.ts'
 
 /** Files are read and sent in chunks of this size. */
@@ -39,9 +39,9 @@ export function nodeHttp(
     // Import `node:http` only when a web server is started. Most commands start none, and the
     // import would take longer than their actual work.
     const { createServer } = await import('node:http')
-    const places = new ConnectionPlaces(logger, connectionsMax)
+    const connectionLimit = new ConnectionLimit(logger, connectionsMax)
     const server = createServer({ ...TIMEOUTS, requestTimeout }, (request, response) => {
-      if (!places.serve(request.socket, response)) return
+      if (!connectionLimit.serve(request.socket, response)) return
       const { method = '', headers } = request
       const header = (name: string): string | undefined => headers[name.toLowerCase()]?.toString()
       const remote = request.socket.remoteAddress
@@ -75,7 +75,7 @@ export function nodeHttp(
           response.destroy()
         })
     })
-    server.on('connection', socket => places.take(socket))
+    server.on('connection', socket => connectionLimit.take(socket))
     server.setTimeout(idleTimeoutMs)
     return listenHttp(server, address, { tls, logger })
   }

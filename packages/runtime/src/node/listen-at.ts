@@ -107,9 +107,9 @@ async function listenAtEach(
     try {
       await listen(server, { host, port: portOf(servers[0]) ?? address.port })
     } catch (error) {
-      const told = networkError(error as Error, { ...address, host: host ?? address.host })
-      if (!ABSENT.has(told.code)) throw told
-      absent = told
+      const failure = networkError(error as Error, { ...address, host: host ?? address.host })
+      if (!ABSENT.has(failure.code)) throw failure
+      absent = failure
       continue
     }
     server.on('error', error => {

@@ -4,7 +4,7 @@ import { open } from 'node:fs/promises'
 import type { FileHandle } from 'node:fs/promises'
 import { DiskError } from '../disk.ts'
 import type { DiskFile } from '../disk.ts'
-import { FilePlace } from './file-place.ts'
+import { FileLocation } from './file-location.ts'
 
 /**
  * Before a read of more than this many bytes, the file's size is checked. The requested length may
@@ -41,7 +41,7 @@ export class NodeDiskFile implements DiskFile {
   #isDirty = true
   #durableHandle: FileHandle | undefined
   #isDurableHandleSought = false
-  readonly #place: FilePlace
+  readonly #location: FileLocation
   /** The number of operations that are queued or running. */
   #pendingCount = 0
   /** The most recently queued operation. It settles after all earlier ones. */
@@ -55,7 +55,7 @@ export class NodeDiskFile implements DiskFile {
     this.path = path
     this.#handle = handle
     this.#end = found.size
-    this.#place = new FilePlace(path, handle, found)
+    this.#location = new FileLocation(path, handle, found)
   }
 
   size(): Promise<number> {
@@ -154,13 +154,13 @@ export class NodeDiskFile implements DiskFile {
     // ordinary descriptor and a separate sync.
     const handle = await open(this.path, DURABLE_FLAGS).catch(() => undefined)
     if (handle === undefined) return
-    if (this.#place.isSameFile(await handle.stat())) this.#durableHandle = handle
+    if (this.#location.isSameFile(await handle.stat())) this.#durableHandle = handle
     else await handle.close()
   }
 
   isAtPath(): boolean {
     try {
-      return this.#place.isAtPath()
+      return this.#location.isAtPath()
     } catch (error) {
       throw toDiskError(error, this.path)
     }

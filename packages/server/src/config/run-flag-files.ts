@@ -125,10 +125,11 @@ export async function runFlagFiles(
     throw refusal(last, 'this line is not a plain assignment, and bash is not installed')
   }
   if (!report.isDone) throw refusal(last, `the script exited here with code ${exitCode}`)
-  const places = errors.map(({ position }) => `${position.file} line ${position.line}`)
-  if (places.length === 0 && stderr !== '') places.push(run.needsShell.file)
-  const warnings = [...new Set(places)].map(
-    place => `${place}: the script wrote to standard error; run it with bash to see the message`,
+  const locations = errors.map(({ position }) => `${position.file} line ${position.line}`)
+  if (locations.length === 0 && stderr !== '') locations.push(run.needsShell.file)
+  const warnings = [...new Set(locations)].map(
+    location =>
+      `${location}: the script wrote to standard error; run it with bash to see the message`,
   )
   return { variables: report.variables, warnings }
 }

@@ -2,7 +2,7 @@
  * The connection to one other server on the election port.
  *
  * Two servers share one connection, which the server with the larger id opens. The server with the
- * smaller id may connect too, but only to ask for a call back. This is called a knock here: it
+ * smaller id may connect too, but only to ask for a call back. This is a dial-back request: it
  * sends its id and closes the connection.
  *
  * Only the newest message matters, because each vote replaces the previous one. So at most one
@@ -60,11 +60,11 @@ export interface PeerOptions {
 const RETRY_MS_MIN = 10
 const RETRY_MS_MAX = 1_000
 /**
- * The server with the smaller id connects only to ask its peer to connect back (a "knock"). It
- * waits this long before it knocks again, and doubles the time with each knock.
+ * The server with the smaller id connects only to ask its peer to connect back. It
+ * waits this long before it asks again, and doubles the time with each request.
  */
-const KNOCK_MS_MIN = 10
-const KNOCK_MS_MAX = 5_000
+const DIAL_BACK_WAIT_MS_MIN = 10
+const DIAL_BACK_WAIT_MS_MAX = 5_000
 /**
  * If a peer keeps asking this server to connect for this long although a connection exists, that
  * connection is considered dead.
@@ -81,8 +81,8 @@ const REPLACED_MAX = 3
  * unanswered Java server asks 8 times in 30 s (after 0.2, 0.4, 0.8 s and so on), and a Baton server
  * asks more often at first.
  */
-const KNOCKS_MAX = 4
-const KNOCKS_APART_MS = 500
+const DIAL_BACKS_MAX = 4
+const DIAL_BACKS_APART_MS = 500
 const RATE_WINDOW_MS = 30_000
 
 export class ElectionPeer {
@@ -97,7 +97,7 @@ export class ElectionPeer {
   #dialedAddress: Address | undefined
   #retry: Cancel | undefined
   #retryMs = 0
-  #knockMs = KNOCK_MS_MIN
+  #dialBackWaitMs = DIAL_BACK_WAIT_MS_MIN
   /**
    * True if this server must connect to the peer even though it has no message to send, in order to
    * find out whether the peer is running.
@@ -107,11 +107,11 @@ export class ElectionPeer {
   #newest: Uint8Array | undefined
   #hasUnsent = false
   #full = false
-  #knockedAt: number | undefined
+  #dialBackRequestedAt: number | undefined
   readonly #replacements = new Rate(REPLACED_MAX)
-  readonly #knocks = new Rate(KNOCKS_MAX, KNOCKS_APART_MS)
+  readonly #dialBackRequests = new Rate(DIAL_BACKS_MAX, DIAL_BACKS_APART_MS)
   #stopped = false
-  #endKnock: Cancel = () => {}
+  #endDialBackRequest: Cancel = () => {}
   #fault: string | undefined
 
   constructor(options: PeerOptions) {
@@ -201,36 +201,36 @@ export class ElectionPeer {
     const { header } = this.#host
     if (header !== undefined) connection.send(header.slice())
     if (this.#options.weDial) return this.adopt(connection)
-    if (this.#knockMs === KNOCK_MS_MIN)
+    if (this.#dialBackWaitMs === DIAL_BACK_WAIT_MS_MIN)
       discard(connection, 'the server with the larger id opens the election connection')
     else this.#awaitRival(connection)
     // This server has only asked the peer to connect back. Ask again later if the peer does not do
     // so: the peer may have been exiting when it accepted this connection.
-    this.#retryIn(this.#knockMs)
-    this.#knockMs = Math.min(this.#knockMs * 2, KNOCK_MS_MAX)
+    this.#retryIn(this.#dialBackWaitMs)
+    this.#dialBackWaitMs = Math.min(this.#dialBackWaitMs * 2, DIAL_BACK_WAIT_MS_MAX)
     this.#host.onDown(this.sid, false)
   }
 
   /**
    * Briefly keeps open a connection on which this server has asked the peer once more to connect
-   * back (a "knock"). The peer may use the connection to report that another server has our id.
+   * back. The peer may use the connection to report that another server has our id.
    */
-  #awaitRival(knock: Connection): void {
-    this.#endKnock()
+  #awaitRival(dialBackRequest: Connection): void {
+    this.#endDialBackRequest()
     const decoder = new FrameDecoder(RIVAL_FRAME_BYTES_MAX)
     const { clock, connectTimeoutMs } = this.#host
-    const cancel = clock.after(connectTimeoutMs, () => this.#endKnock())
-    this.#endKnock = () => {
+    const cancel = clock.after(connectTimeoutMs, () => this.#endDialBackRequest())
+    this.#endDialBackRequest = () => {
       cancel()
-      discard(knock, 'the server with the larger id opens the election connection')
+      discard(dialBackRequest, 'the server with the larger id opens the election connection')
     }
-    knock.onClose = () => cancel()
-    knock.onData = bytes => {
+    dialBackRequest.onClose = () => cancel()
+    dialBackRequest.onData = bytes => {
       try {
-        decoder.push(bytes, payload => this.#onRival(payload, knock.remote))
+        decoder.push(bytes, payload => this.#onRival(payload, dialBackRequest.remote))
       } catch (error) {
         if (!(error instanceof JuteError)) throw error
-        this.#endKnock()
+        this.#endDialBackRequest()
       }
     }
   }
@@ -304,20 +304,21 @@ export class ElectionPeer {
   }
 
   /**
-   * Handles a "knock": a peer with a smaller id has connected, to ask us to connect back.
+   * Handles a dial-back request: a peer with a smaller id has connected, to ask us to connect back.
    * `elsewhere` is the peer's address if that has changed.
    */
-  onKnock(knock: Connection, elsewhere?: Address): void {
+  onDialBackRequest(dialBackRequest: Connection, elsewhere?: Address): void {
     const link = this.#link
     const now = this.#host.clock.now()
-    if (link !== undefined && !this.#knocks.isBelow(now)) this.#reportRival(knock, link)
-    discard(knock, 'the server with the larger id opens the election connection')
+    if (link !== undefined && !this.#dialBackRequests.isBelow(now))
+      this.#reportRival(dialBackRequest, link)
+    discard(dialBackRequest, 'the server with the larger id opens the election connection')
     if (link === undefined) return elsewhere ? this.#dialElsewhere(elsewhere) : this.dial()
-    if (this.#knockedAt === undefined || now - this.#knockedAt < DOUBT_MS) {
+    if (this.#dialBackRequestedAt === undefined || now - this.#dialBackRequestedAt < DOUBT_MS) {
       // The peer asks for a connection although one exists. Either the peer sent its request while
       // we were connecting, or its machine no longer knows the connection. Send the last message
       // again: in the second case, this causes a TCP reset that closes the dead connection.
-      this.#knockedAt ??= now
+      this.#dialBackRequestedAt ??= now
       return this.#resend()
     }
     if (this.#replacements.isBelow(now))
@@ -334,10 +335,10 @@ export class ElectionPeer {
     this.#link = connection
     this.#decoder = new FrameDecoder(ELECTION_FRAME_BYTES_MAX)
     this.#full = false
-    this.#knockedAt = undefined
+    this.#dialBackRequestedAt = undefined
     this.#mustProbe = false
     this.#cancelRetry()
-    this.#endKnock()
+    this.#endDialBackRequest()
     this.#abortDial()
     if (before !== undefined) discard(before, 'a newer election connection has replaced this one')
     connection.onData = bytes => this.receive(connection, bytes)
@@ -370,8 +371,8 @@ export class ElectionPeer {
     if (this.#onRival(payload, connection.remote)) return true
     const message = decodeNotification(payload)
     this.#retryMs = 0
-    this.#knockMs = KNOCK_MS_MIN
-    this.#knockedAt = undefined
+    this.#dialBackWaitMs = DIAL_BACK_WAIT_MS_MIN
+    this.#dialBackRequestedAt = undefined
     this.#host.onMessage(this.sid, message, connection.remote)
     return connection === this.#link
   }
@@ -403,7 +404,7 @@ export class ElectionPeer {
   stop(): void {
     this.#stopped = true
     this.#cancelRetry()
-    this.#endKnock()
+    this.#endDialBackRequest()
     this.#abortDial()
     const link = this.#link
     this.#link = undefined

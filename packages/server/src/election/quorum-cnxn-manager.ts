@@ -25,7 +25,7 @@ import {
   encodeNotification,
   type ElectionHeader,
 } from './election-message.ts'
-import { configDifference, isSamePlace } from '../core/membership/list-difference.ts'
+import { configDifference, isSameAddress } from '../core/membership/list-difference.ts'
 import { AuthenticatedNetwork } from '../quorum-auth/authenticated-network.ts'
 import type { QuorumAuth } from '../quorum-auth/quorum-auth.ts'
 import { PeerWarnings } from '../network/peer-warnings.ts'
@@ -288,18 +288,21 @@ export class QuorumCnxnManager {
     this.#forget(connection)
     if (own > sid) {
       const elsewhere = this.#findOtherAddress(peer, addresses, connection.remote)
-      return peer.onKnock(connection, this.#options.peersMayMove === true ? elsewhere : undefined)
+      return peer.onDialBackRequest(
+        connection,
+        this.#options.peersMayMove === true ? elsewhere : undefined,
+      )
     }
     peer.accept(connection)
     if (rest.length > 0) peer.receive(connection, rest)
   }
 
-  #addUnlisted(connection: Connection, sid: number, [told]: readonly Address[]): ElectionPeer {
+  #addUnlisted(connection: Connection, sid: number, [reported]: readonly Address[]): ElectionPeer {
     const { remote } = connection
     const [oldest] = this.#unlisted
     if (oldest !== undefined && this.#unlisted.size >= UNLISTED_MAX) this.#forgetUnlisted(oldest)
     this.#unlisted.add(sid)
-    return this.#add(sid, { host: remote.host, port: told?.port ?? remote.port })
+    return this.#add(sid, { host: remote.host, port: reported?.port ?? remote.port })
   }
 
   #forgetUnlisted(sid: number): void {
@@ -315,13 +318,13 @@ export class QuorumCnxnManager {
    */
   #findOtherAddress(
     peer: ElectionPeer,
-    told: readonly Address[],
+    reported: readonly Address[],
     remote: Address,
   ): Address | undefined {
-    const [here, [first]] = [peer.address, told]
+    const [here, [first]] = [peer.address, reported]
     if (peer.isConnected || peer.fault === undefined || first === undefined) return undefined
-    if (told.some(address => isSamePlace(address, here))) return undefined
-    const own = told.map(formatAddress).join(' or ')
+    if (reported.some(address => isSameAddress(address, here))) return undefined
+    const own = reported.map(formatAddress).join(' or ')
     const fault =
       `says its election port is ${own}, but the line server.${peer.sid} here has ` +
       `${formatAddress(here)}, where it cannot be reached (check the server.N lines of both)`

@@ -13,19 +13,19 @@ export function isAddressUnusable(error: unknown): error is NetworkError {
   return error instanceof NetworkError && error.code !== 'EADDRINUSE'
 }
 
-interface Open<Place> {
-  readonly place: Place
+interface Open<Binding> {
+  readonly binding: Binding
   readonly listeners: readonly Listener[]
 }
 
-export class MovableListener<Place> {
-  /** Opens the listeners for all addresses of `place`. If one fails, none stays open. */
-  readonly #openAt: (place: Place) => Promise<readonly Listener[]>
-  #open: Open<Place> | undefined
+export class MovableListener<Binding> {
+  /** Opens the listeners for all addresses of `binding`. If one fails, none stays open. */
+  readonly #openAt: (binding: Binding) => Promise<readonly Listener[]>
+  #open: Open<Binding> | undefined
   readonly #inOrder = oneByOne()
   #stopped = false
 
-  constructor(openAt: (place: Place) => Promise<readonly Listener[]>) {
+  constructor(openAt: (binding: Binding) => Promise<readonly Listener[]>) {
     this.#openAt = openAt
   }
 
@@ -33,20 +33,23 @@ export class MovableListener<Place> {
    * Moves the port. Calls run one at a time. If the new address is unavailable, rejects with a
    * `NetworkError` and keeps the old one.
    */
-  move(place: Place): Promise<void> {
-    return this.#inOrder(() => this.#move(place))
+  move(binding: Binding): Promise<void> {
+    return this.#inOrder(() => this.#move(binding))
   }
 
-  async #move(place: Place): Promise<void> {
+  async #move(binding: Binding): Promise<void> {
     if (this.#stopped) return
     const old = this.#open
-    this.#open = { place, listeners: await this.#openInPlaceOf(old, place) }
+    this.#open = { binding, listeners: await this.#openInPlaceOf(old, binding) }
     await closeAll(old)
   }
 
-  async #openInPlaceOf(old: Open<Place> | undefined, place: Place): Promise<readonly Listener[]> {
+  async #openInPlaceOf(
+    old: Open<Binding> | undefined,
+    binding: Binding,
+  ): Promise<readonly Listener[]> {
     try {
-      return await this.#openAt(place)
+      return await this.#openAt(binding)
     } catch (error) {
       const isTaken = error instanceof NetworkError && error.code === 'EADDRINUSE'
       if (old === undefined || !isTaken) throw error
@@ -55,9 +58,9 @@ export class MovableListener<Place> {
     // wildcard address conflicts with a specific address on the same port.
     await closeAll(old)
     try {
-      return await this.#openAt(place)
+      return await this.#openAt(binding)
     } catch (error) {
-      this.#open = { place: old.place, listeners: await this.#openAt(old.place) }
+      this.#open = { binding: old.binding, listeners: await this.#openAt(old.binding) }
       throw error
     }
   }

@@ -23,7 +23,7 @@ import { quorumBindAddresses } from '../config/quorum-config.ts'
 import { connectToAny } from './connect-to-any.ts'
 import { addressesOf } from '../core/membership/quorum-verifier.ts'
 import type { QuorumServer, QuorumVerifier } from '../core/membership/quorum-verifier.ts'
-import { isSamePlace } from '../core/membership/list-difference.ts'
+import { isSameAddress } from '../core/membership/list-difference.ts'
 import { isAddressUnusable, MovableListener } from './movable-listener.ts'
 
 interface Options {
@@ -44,11 +44,11 @@ type Port = 'quorum' | 'election'
 export class PeerNetwork implements Network {
   readonly #options: Options
   readonly #ports = new Map<Port, MovableListener<readonly Address[]>>()
-  #places: string
+  #bindAddresses: string
 
   constructor(options: Options) {
     this.#options = options
-    this.#places = this.#placesText
+    this.#bindAddresses = this.#bindAddressesText
   }
 
   /** Opens the quorum port or the election port. `address` must come from `quorumBindAddresses`. */
@@ -58,8 +58,8 @@ export class PeerNetwork implements Network {
   ): Promise<Listener> {
     const { quorum } = this.#options
     const port = sameAddress(address, quorumBindAddresses(quorum).quorum) ? 'quorum' : 'election'
-    const listener = new MovableListener<readonly Address[]>(places =>
-      this.#listenAtAll(places, onConnection),
+    const listener = new MovableListener<readonly Address[]>(bindAddresses =>
+      this.#listenAtAll(bindAddresses, onConnection),
     )
     await listener.move(this.#listenAddressesOf(port)).catch((error: unknown) => {
       if (!isAddressUnusable(error) || this.#ownLine === undefined) throw error
@@ -72,11 +72,14 @@ export class PeerNetwork implements Network {
 
   /** Moves the ports if the new quorum configuration has changed this server's addresses. */
   async onMembershipChanged(): Promise<void> {
-    const places = this.#placesText
-    if (places === this.#places) return
-    this.#places = places
+    const bindAddresses = this.#bindAddressesText
+    if (bindAddresses === this.#bindAddresses) return
+    this.#bindAddresses = bindAddresses
     const { logger } = this.#options
-    logger.info({ places }, 'a reconfiguration has changed the peer addresses of this server')
+    logger.info(
+      { places: bindAddresses },
+      'a reconfiguration has changed the peer addresses of this server',
+    )
     for (const [port, listener] of this.#ports) {
       try {
         await listener.move(this.#listenAddressesOf(port))
@@ -94,7 +97,7 @@ export class PeerNetwork implements Network {
     this.#options.logger.warn({ port, error: message }, text)
   }
 
-  get #placesText(): string {
+  get #bindAddressesText(): string {
     const both = [...this.#listenAddressesOf('quorum'), ...this.#listenAddressesOf('election')]
     return both.map(formatAddress).join(' ')
   }
@@ -104,8 +107,12 @@ export class PeerNetwork implements Network {
     const configured = quorum.verifier.servers.get(quorum.myId)
     const own = this.#ownLine ?? configured
     const endpoints = own === undefined ? [] : addressesOf(own)
-    const places = endpoints.map(endpoint => quorumBindAddresses(quorum, endpoint)[port])
-    return [...new Map(places.map(place => [formatAddress(place), place])).values()]
+    const bindAddresses = endpoints.map(endpoint => quorumBindAddresses(quorum, endpoint)[port])
+    return [
+      ...new Map(
+        bindAddresses.map(bindAddress => [formatAddress(bindAddress), bindAddress]),
+      ).values(),
+    ]
   }
 
   /**
@@ -125,8 +132,8 @@ export class PeerNetwork implements Network {
       endpoints.every((endpoint, at) => {
         const other = known[at] ?? endpoint
         return (
-          isSamePlace(endpoint.quorumAddress, other.quorumAddress) &&
-          isSamePlace(endpoint.electionAddress, other.electionAddress)
+          isSameAddress(endpoint.quorumAddress, other.quorumAddress) &&
+          isSameAddress(endpoint.electionAddress, other.electionAddress)
         )
       })
     return isSame ? undefined : own
@@ -137,15 +144,15 @@ export class PeerNetwork implements Network {
    * its network is down when the server starts.
    */
   async #listenAtAll(
-    places: readonly Address[],
+    bindAddresses: readonly Address[],
     onConnection: (connection: Connection) => void,
   ): Promise<readonly Listener[]> {
     const { network, logger } = this.#options
     const listeners: Listener[] = []
     const faults: NetworkError[] = []
-    for (const place of places) {
+    for (const bindAddress of bindAddresses) {
       try {
-        listeners.push(await network.listen(place, onConnection))
+        listeners.push(await network.listen(bindAddress, onConnection))
       } catch (error) {
         if (!(error instanceof NetworkError)) throw error
         faults.push(error)

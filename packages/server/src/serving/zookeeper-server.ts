@@ -32,7 +32,7 @@ import type { ProcessFacts } from '../metrics/process-facts.ts'
 import type { Auditor } from '../core/requests/audit.ts'
 import { answerAuth, mayRequest } from '../clients/connections/authentication.ts'
 import type { ServerConfig } from '../config/config.ts'
-import type { ClientPlace } from '../core/membership/client-place.ts'
+import type { ClientBinding } from '../core/membership/client-binding.ts'
 import type { QuorumConfig } from '../config/quorum-config.ts'
 import type { Ensemble } from '../core/membership/reconfiguration.ts'
 import { ContainerManager } from './container-manager.ts'
@@ -197,13 +197,13 @@ export class ZooKeeperServer implements Deliveries {
   }
 
   /** Opens the client ports. Clients get answers only after `serve` is called. */
-  async listen(place: ClientPlace = this.#config): Promise<void> {
-    await this.#factory.listen(place)
+  async listen(binding: ClientBinding = this.#config): Promise<void> {
+    await this.#factory.listen(binding)
   }
 
   /** Moves the client port. If this rejects with a `NetworkError`, the old address stays open. */
-  async moveClients(place: ClientPlace): Promise<void> {
-    await this.#factory.move(place)
+  async moveClients(binding: ClientBinding): Promise<void> {
+    await this.#factory.move(binding)
   }
 
   /** Stops accepting requests. Submitted requests may still be committed and answered. */

@@ -175,10 +175,10 @@ export class QuorumPeer {
   #countedMemberships(): Parameters<FastLeaderElection['count']>[0] {
     const { all: verifier, historyMemberships, own } = this.#lists
     const observer = !verifier.voters.has(this.#context.quorum.myId)
-    const lendsVote = this.#lists.lendsVote && !this.#context.epochs.blank
+    const repeatsBestVote = this.#lists.repeatsBestVote && !this.#context.epochs.blank
     // Put only the committed quorum configuration into notifications, because other servers adopt
     // the configuration that they receive.
-    return { verifier, historyMemberships, observer, lendsVote, configText: own.text }
+    return { verifier, historyMemberships, observer, repeatsBestVote, configText: own.text }
   }
 
   /** Recomputes the configurations in which a quorum is needed, and passes them to the election. */
@@ -247,7 +247,7 @@ export class QuorumPeer {
       await this.#listener.close()
       throw error
     }
-    this.#look()
+    this.#lookForLeader()
   }
 
   async stop(): Promise<void> {
@@ -274,7 +274,7 @@ export class QuorumPeer {
 
   // The methods below run the leader election.
 
-  #look(): void {
+  #lookForLeader(): void {
     const { logger, runtime, config } = this.#context
     // Forget which servers abstained, because they may have received data since. Those that still
     // abstain will say so again.
@@ -306,7 +306,7 @@ export class QuorumPeer {
       ? {}
       : { lookAgainAt: this.#lists.lookAgainAt(nowMs), mayLead: this.#lists.mayLead(nowMs) }
     this.#stepElection({
-      kind: 'look',
+      kind: 'lookForLeader',
       ...this.#ownVote(),
       blank,
       promised: accepted > 0,
@@ -451,7 +451,7 @@ export class QuorumPeer {
     this.#ending = this.#close(role, reason).then(() => {
       this.#ending = undefined
       if (this.#stopped) return
-      this.#look()
+      this.#lookForLeader()
       if (leader !== undefined && leader !== this.#context.quorum.myId) this.#manager.probe(leader)
       this.#context.endTurn()
     }, this.#context.fail)

@@ -78,9 +78,9 @@ export class TreeComparison {
       data !== null || (isSilent && this.#isTime) ? this.#maintain() : this.#stopMaintaining()
     if (tree === undefined) return
     const { lastProcessedZxid: zxid } = tree
-    const told = data === null ? this.#ofTxn(zxid) : decodeIfValid(TreeAt, data)
-    if (told?.zxid !== zxid || told.digest.version !== DIGEST_VERSION) return
-    const differs = told.digest.treeDigest !== tree.digest.toBigInt()
+    const reported = data === null ? this.#ofTxn(zxid) : decodeIfValid(TreeAt, data)
+    if (reported?.zxid !== zxid || reported.digest.version !== DIGEST_VERSION) return
+    const differs = reported.digest.treeDigest !== tree.digest.toBigInt()
     if (differs) this.mismatchCount++
     if (differs === this.#differs) return
     this.#differs = differs

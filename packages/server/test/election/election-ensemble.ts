@@ -62,7 +62,7 @@ export class Elector {
 
   look({ zxid = 0, peerEpoch = 0, blank = false }: History = {}): void {
     this.elected = undefined
-    this.step({ kind: 'look', zxid, peerEpoch, blank })
+    this.step({ kind: 'lookForLeader', zxid, peerEpoch, blank })
   }
 
   step(input: ElectionInput): void {

@@ -91,7 +91,7 @@ export class ElectionWorld {
 
   look(sid: number, history: History = {}): void {
     this.elected.delete(sid)
-    this.step(sid, { kind: 'look', zxid: 0, peerEpoch: 0, blank: false, ...history })
+    this.step(sid, { kind: 'lookForLeader', zxid: 0, peerEpoch: 0, blank: false, ...history })
   }
 
   /** Kills the process. Messages that it has already sent are still delivered. */

@@ -49,7 +49,7 @@ interface Part {
   readonly size: number
 }
 
-interface Place {
+interface Cursor {
   readonly index: number
   readonly offset: number
 }
@@ -73,27 +73,27 @@ async function readFrom(parts: readonly Part[], request: EventsRequest): Promise
   const [id, offset] = after.split(':')
   const known = parts.findIndex(part => part.id === id)
   const hasGap = after !== '' && known < 0
-  let place = { index: known, offset: Math.max(0, Number(offset) || 0) }
+  let cursor = { index: known, offset: Math.max(0, Number(offset) || 0) }
   if (known < 0) {
     const isNewest = after === '' && request.sinceMs === undefined
-    place = isNewest ? await newestPage(parts) : await placeBefore(parts, sinceMs)
+    cursor = isNewest ? await newestPage(parts) : await cursorBefore(parts, sinceMs)
   }
   for (;;) {
-    const part = parts[place.index]
+    const part = parts[cursor.index]
     if (part === undefined) return { events: [], next: after, hasMore: false, hasGap }
-    const bytes = await part.file.read(place.offset, PAGE_BYTES)
+    const bytes = await part.file.read(cursor.offset, PAGE_BYTES)
     const end = bytes.lastIndexOf(NEWLINE) + 1
-    const isLast = place.index === parts.length - 1
+    const isLast = cursor.index === parts.length - 1
     // An incomplete line at the end of the rotated file was torn by a crash. Go on to the next
     // file.
     if (end === 0 && !isLast) {
-      place = { index: place.index + 1, offset: 0 }
+      cursor = { index: cursor.index + 1, offset: 0 }
       continue
     }
     const lines = new TextDecoder().decode(bytes.subarray(0, end)).split('\n')
     // A line that is longer than a page cannot be an event, so it is skipped.
     const readBytes = end === 0 && bytes.length === PAGE_BYTES ? PAGE_BYTES : end
-    const next = place.offset + readBytes
+    const next = cursor.offset + readBytes
     return {
       events: lines.flatMap(line => parseEventLine(line) ?? []).filter(({ at }) => at >= sinceMs),
       next: `${part.id}:${next}`,
@@ -134,7 +134,7 @@ function timeIn(line: string): number | undefined {
   return digits === undefined ? undefined : Number(digits)
 }
 
-async function newestPage(parts: readonly Part[]): Promise<Place> {
+async function newestPage(parts: readonly Part[]): Promise<Cursor> {
   const index = parts.length - 1
   const part = parts[index]
   if (part === undefined) return { index, offset: 0 }
@@ -146,7 +146,7 @@ async function newestPage(parts: readonly Part[]): Promise<Place> {
  * Finds where to start reading the event file for the events from the time `sinceMs` onward. The
  * position may be up to one page before the first such event.
  */
-async function placeBefore(parts: readonly Part[], sinceMs: number): Promise<Place> {
+async function cursorBefore(parts: readonly Part[], sinceMs: number): Promise<Cursor> {
   for (let index = parts.length - 1; index >= 0 && sinceMs > -Infinity; index -= 1) {
     const part = parts[index]
     if (part === undefined) break

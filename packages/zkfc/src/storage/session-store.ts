@@ -216,10 +216,10 @@ export class SessionStore {
  * session, and the controller opens a new one.
  */
 function isSameService(stored: string, own: string): boolean {
-  const [, list = '', place] = SERVICE.exec(stored) ?? []
-  const [, ownList = '', ownPlace] = SERVICE.exec(own) ?? []
+  const [, list = '', path] = SERVICE.exec(stored) ?? []
+  const [, ownList = '', ownPath] = SERVICE.exec(own) ?? []
   const hosts = parseHosts(list)
-  return place === ownPlace && parseHosts(ownList).some(host => hosts.includes(host))
+  return path === ownPath && parseHosts(ownList).some(host => hosts.includes(host))
 }
 
 /** Splits a quorum into the list of servers and the rest: the chroot and the parent znode. */

@@ -22,7 +22,7 @@ baton_install_commands:
   .rpm: dnf install --assumeyes {{ baton_file }}
   .gz: tar -C /usr/local --strip-components=1 -xzf {{ baton_file }} && /usr/local/lib/baton-ha/setup.sh
 
-# True if the wanted part is running on this host. tasks/look.yml sets both facts.
+# True if the wanted part is running on this host. tasks/detect.yml sets both facts.
 baton_is_done: "{{ baton_runs if baton_to == 'baton' else baton_java_runs }}"
 # Tasks that need Baton are skipped if --check has not installed it.
 baton_can_ask: "{{ baton_is_installed or baton_part == 'zookeeper' }}"

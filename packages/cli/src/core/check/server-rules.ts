@@ -228,10 +228,10 @@ function listEnsembleHosts({ config }: Server): readonly string[] {
     .map(({ host }) => host.toLowerCase())
 }
 
-type Place = Pick<Found, 'key' | 'files'>
+type Origin = Pick<Found, 'key' | 'files'>
 
 interface Quorum {
-  readonly found: Place
+  readonly found: Origin
   readonly all: readonly Address[]
 }
 
@@ -253,7 +253,7 @@ function quorums({ sites }: Files): readonly Quorum[] {
   })
 }
 
-function sessions({ sites }: Files): readonly { readonly found: Place; readonly ms: number }[] {
+function sessions({ sites }: Files): readonly { readonly found: Origin; readonly ms: number }[] {
   return sites.flatMap(({ conf }) => {
     const own = nameNodesOf(conf)[0]?.conf
     if (own === undefined) return []

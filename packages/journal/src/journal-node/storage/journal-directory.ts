@@ -48,8 +48,10 @@ export class JournalDirectory {
 
   /** True if the journal is formatted. During an upgrade, VERSION is only in `previous.tmp`. */
   async hasVersion(): Promise<boolean> {
-    const places = [this.current, this.beforeUpgrade].map(place => `${place}/${VERSION_FILE}`)
-    for (const path of places) if (await this.exists(path)) return true
+    const versionFiles = [this.current, this.beforeUpgrade].map(
+      folder => `${folder}/${VERSION_FILE}`,
+    )
+    for (const path of versionFiles) if (await this.exists(path)) return true
     return false
   }
 

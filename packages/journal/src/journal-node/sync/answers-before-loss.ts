@@ -28,8 +28,8 @@ import type { PeerJournal } from './journal-peers.ts'
 export type Witness = Pick<PeerJournal, 'promisedEpoch' | 'writerEpoch' | 'committedTxid' | 'logs'>
 
 /** Returns the highest txid that any of the peers has stored or knows to be committed. */
-export function lastTxidOf(told: readonly Witness[]): number {
-  const txids = told.flatMap(({ committedTxid, logs }) => [
+export function lastTxidOf(witnesses: readonly Witness[]): number {
+  const txids = witnesses.flatMap(({ committedTxid, logs }) => [
     committedTxid,
     ...logs.flatMap(({ startTxId, endTxId }) => [startTxId, endTxId]),
   ])
@@ -44,11 +44,11 @@ export function lastTxidOf(told: readonly Witness[]): number {
  * of this file has the full argument.
  */
 export function areAnswersOver(
-  told: readonly Witness[],
+  witnesses: readonly Witness[],
   neededCount: number,
   lastTxid: number,
 ): boolean {
-  const moved = told.filter(
+  const moved = witnesses.filter(
     ({ promisedEpoch, writerEpoch, logs }) =>
       promisedEpoch === writerEpoch &&
       logs.some(({ startTxId, endTxId }) => startTxId > lastTxid && endTxId >= startTxId),

@@ -90,7 +90,7 @@ export async function askPeer(
       client.call(address, list, { ...request, sinceTxId, inProgressOk }, options)
     const web = state ?? (await ask(0, false))
     const url = urlOf(address, web)
-    const told = await fetchStorageInfo(tools, address, request, url)
+    const reported = await fetchStorageInfo(tools, address, request, url)
     const epochs = await fetchEpochs(tools, url, journalId)
     const manifest = await wholeManifest(ask)
     const { committedTxnId: committedTxid = 0, logs } = manifest
@@ -98,8 +98,8 @@ export async function askPeer(
     const promisedEpoch = state?.lastPromisedEpoch ?? epochs.promisedEpoch
     if (promisedEpoch === undefined) throw new PeerAnswerError('did not report its promised epoch')
     const layoutVersion =
-      told.layoutVersion ?? (await fetchLayoutVersion(tools, url, journalId, logs))
-    const info = { ...told, layoutVersion }
+      reported.layoutVersion ?? (await fetchLayoutVersion(tools, url, journalId, logs))
+    const info = { ...reported, layoutVersion }
     return { address, info, promisedEpoch, writerEpoch, committedTxid, logs, web }
   } catch (error) {
     return silent(address, error)

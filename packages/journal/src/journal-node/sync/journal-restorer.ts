@@ -80,31 +80,32 @@ export async function restore(
   const dueMs = journal.openedMs + tools.majorityWaitMsMax
   const isEarly = tools.clock.now() <= dueMs
   const answers = await Promise.all(others.map(address => askPeer(tools, address, peers)))
-  const told = answers.filter(answer => 'info' in answer)
+  const answering = answers.filter(answer => 'info' in answer)
   const silent = answers.filter(answer => 'why' in answer)
-  if (told.length === 0 && silent.every(({ isBlank }) => isBlank)) return { kind: 'fresh' }
+  if (answering.length === 0 && silent.every(({ isBlank }) => isBlank)) return { kind: 'fresh' }
   const neededCount = majorityOf(peers.all.length)
-  if (told.length < neededCount) return { kind: 'waiting', why: missing(neededCount, told, silent) }
-  const choice = wantedSegments(told)
+  if (answering.length < neededCount)
+    return { kind: 'waiting', why: missing(neededCount, answering, silent) }
+  const choice = wantedSegments(answering)
   if (!choice.ok) return { kind: 'waiting', why: choice.reason }
   const wanted = choice.value
   const { openedMs } = journal
   if (memory.firstSample?.openedMs !== openedMs) {
-    memory.firstSample = { openedMs, lastTxid: lastTxidOf(told) }
+    memory.firstSample = { openedMs, lastTxid: lastTxidOf(answering) }
   }
   if (isEarly) return { kind: 'waiting', why: tooEarly(tools), dueMs }
   const { lastTxid } = memory.firstSample
-  if (!areAnswersOver(told, neededCount, lastTxid)) {
+  if (!areAnswersOver(answering, neededCount, lastTxid)) {
     return { kind: 'waiting', why: noNewSegment(lastTxid) }
   }
-  const [first] = told
+  const [first] = answering
   if (first === undefined) return { kind: 'fresh' }
   const { info } = first
   await journal.storage.clearStaging()
   journal.restoration.fetches(wanted)
   for (const segment of wanted) await fetch(tools, journal, segment)
   journal.restoration.installs()
-  const most = (number: (peer: PeerJournal) => number): number => Math.max(...told.map(number))
+  const most = (number: (peer: PeerJournal) => number): number => Math.max(...answering.map(number))
   const restored = {
     info,
     promisedEpoch: most(({ promisedEpoch }) => promisedEpoch),
@@ -119,7 +120,7 @@ export async function restore(
   }
   await journal.call({ method: 'restored', request: restored }, 'this JournalNode')
   journal.restoration.ends()
-  const from = told.map(({ address }) => formatAddress(address))
+  const from = answering.map(({ address }) => formatAddress(address))
   const { elapsedMs, fetchedBytes } = journal.restoration.view ?? {}
   const fields = { ...restored, from, segments: wanted.length, fetchedBytes, elapsedMs }
   tools.logger.info(fields, 'restored a lost journal')
@@ -128,10 +129,10 @@ export async function restore(
 
 function missing(
   neededCount: number,
-  told: readonly PeerJournal[],
+  answering: readonly PeerJournal[],
   silent: readonly SilentPeer[],
 ): string {
-  const known = told.map(({ address }) => formatAddress(address)).join(', ') || 'none'
+  const known = answering.map(({ address }) => formatAddress(address)).join(', ') || 'none'
   const lacking = silent.map(({ why }) => why).join('; ') || 'there are no more'
   return (
     `it is blank and must be restored from ${neededCount} other JournalNodes: ${known} answered,` +
@@ -158,16 +159,18 @@ function noNewSegment(lastTxid: number): string {
  * Chooses which copy of each segment to download from the other JournalNodes. Fails if their data
  * conflicts.
  */
-export function wantedSegments(told: readonly PeerJournal[]): Result<readonly WantedSegment[]> {
-  const [first] = told
-  const foreign = told.find(
+export function wantedSegments(
+  answering: readonly PeerJournal[],
+): Result<readonly WantedSegment[]> {
+  const [first] = answering
+  const foreign = answering.find(
     ({ info }) =>
       info.namespceID !== first?.info.namespceID || info.clusterID !== first.info.clusterID,
   )
   if (foreign !== undefined)
     return fail(`${formatAddress(foreign.address)} belongs to another namespace`)
   const chosen = new Map<number, WantedSegment>()
-  for (const from of told) {
+  for (const from of answering) {
     for (const log of from.logs) {
       const wanted = toWantedSegment(from, log)
       const other = chosen.get(wanted.firstTxid)

@@ -33,7 +33,7 @@ export class JournalSyncers {
    * The quorums of the journals that cannot be synchronized yet, by journal id. The directory of
    * such a journal depends on its nameservice, which is unknown until a NameNode sends a request.
    */
-  readonly #unplaced = new Map<string, Quorum>()
+  readonly #withoutDirectory = new Map<string, Quorum>()
 
   constructor(options: JournalSyncersOptions) {
     this.#options = options
@@ -57,7 +57,7 @@ export class JournalSyncers {
 
   async stop(): Promise<void> {
     await Promise.all(this.#searches.map(search => search.stop()))
-    this.#unplaced.clear()
+    this.#withoutDirectory.clear()
     await Promise.all(this.#syncers.map(syncer => syncer.stop()))
   }
 
@@ -66,9 +66,9 @@ export class JournalSyncers {
    * syncer if it was postponed because the nameservice, and with it the directory, was unknown.
    */
   onNamed(journal: JournalDriver, nameServiceId: string): void {
-    const quorum = this.#unplaced.get(journal.id)
+    const quorum = this.#withoutDirectory.get(journal.id)
     if (quorum === undefined) return
-    this.#unplaced.delete(journal.id)
+    this.#withoutDirectory.delete(journal.id)
     this.#synchronize(journal, { ...quorum, peers: { ...quorum.peers, nameServiceId } })
   }
 
@@ -77,7 +77,7 @@ export class JournalSyncers {
     if (others.length === 0) return
     const { own } = this.#options.config.editsDirectories
     if (peers.nameServiceId === undefined && own.size > 0) {
-      this.#unplaced.set(peers.journalId, quorum)
+      this.#withoutDirectory.set(peers.journalId, quorum)
       return
     }
     const journal = await this.#open(peers)

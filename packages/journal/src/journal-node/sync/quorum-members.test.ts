@@ -124,13 +124,17 @@ describe('finding this JournalNode in its quorum', () => {
       [],
       'jn1, jn3',
     ],
-  ] as const)('%s', async (_, host, port, toldHost, local, others) => {
-    const own = { bound: { host, port }, toldHost, local }
+  ] as const)('%s', async (_, host, port, advertisedHost, local, others) => {
+    const own = { bound: { host, port }, advertisedHost, local }
     expect(othersIn(await findQuorum(networkOf(HOSTS), peers(URI), own))).toBe(others)
   })
 
   test('a JournalNode that finds no address of its own in the quorum reports the unresolvable names', async () => {
-    const own = { bound: { host: '0.0.0.0', port: 8485 }, toldHost: '0.0.0.0', local: ['10.0.0.9'] }
+    const own = {
+      bound: { host: '0.0.0.0', port: 8485 },
+      advertisedHost: '0.0.0.0',
+      local: ['10.0.0.9'],
+    }
     const found = await findQuorum(networkOf({ jn1: ['10.0.0.1'] }), peers(URI), own)
     const list = 'none of jn1:8485, jn2:8485, jn3:8486 is port 8485 of an address of this machine'
     expect(found.reason).toBe(`${list}; jn2 cannot be resolved`)
@@ -155,7 +159,7 @@ describe('finding this JournalNode in its quorum', () => {
         logger,
         own: () => ({
           bound: { host: '0.0.0.0', port: 8485 },
-          toldHost: '0.0.0.0',
+          advertisedHost: '0.0.0.0',
           local: ['10.0.0.2'],
         }),
         onFound: one => {
@@ -188,7 +192,7 @@ describe('one DNS name for all JournalNodes', () => {
     const [named] = peersOf(conf, () => {})
     const { all } = await resolveJournalNodes(network, named ?? peers(URI))
     expect(all).toEqual(['jn1', 'jn2', 'jn3'].map(host => ({ host, port: 1 })))
-    const own = { bound: { host: '10.0.0.3', port: 1 }, toldHost: '0.0.0.0', local: [] }
+    const own = { bound: { host: '10.0.0.3', port: 1 }, advertisedHost: '0.0.0.0', local: [] }
     expect(othersIn(await findQuorum(network, named ?? peers(URI), own))).toBe('jn1, jn2')
   })
 

@@ -114,7 +114,7 @@ export interface OwnAddresses {
    * The host in `dfs.journalnode.rpc-address`. It can differ from the host in `bound` if a separate
    * bind host is configured.
    */
-  readonly toldHost: string
+  readonly advertisedHost: string
   /** The IP addresses of this machine. */
   readonly local: readonly string[]
 }
@@ -155,10 +155,10 @@ export async function findQuorum(
 
 async function isOwn(
   host: string,
-  { bound, toldHost, local }: OwnAddresses,
+  { bound, advertisedHost, local }: OwnAddresses,
   resolve: (host: string) => Promise<readonly string[]>,
 ): Promise<boolean> {
-  if (host === bound.host || host === toldHost) return true
+  if (host === bound.host || host === advertisedHost) return true
   return (await resolve(host)).some(ip => ip === bound.host || local.includes(ip))
 }
 

@@ -16,7 +16,7 @@ import type {
 } from '@baton/runtime'
 import type { ServerConfig } from '../../config/config.ts'
 import { secureClientAddress } from '../../config/tls-config.ts'
-import type { ClientPlace } from '../../core/membership/client-place.ts'
+import type { ClientBinding } from '../../core/membership/client-binding.ts'
 import { listenOnMoreHosts } from '../../network/listen-on-more-hosts.ts'
 import { MovableListener } from '../../network/movable-listener.ts'
 import type { ServerNetworks } from '../../network/networks.ts'
@@ -56,7 +56,7 @@ export class ServerCnxnFactory {
   #dirty: ServerCnxn[] = []
   #holding = false
   /** The listener of the main client port, which `reconfig` can move. */
-  readonly #listener = new MovableListener<ClientPlace>(place => this.#listenForAll(place))
+  readonly #listener = new MovableListener<ClientBinding>(binding => this.#listenForAll(binding))
   /** The listeners of the separate TLS port. */
   #secureListeners: readonly Listener[] = []
 
@@ -74,11 +74,11 @@ export class ServerCnxnFactory {
     }
   }
 
-  async listen(place: ClientPlace): Promise<void> {
+  async listen(binding: ClientBinding): Promise<void> {
     const { networks, config } = this.#options
     const { defaultHosts, tls } = config
     const { secureClients } = networks
-    await this.move(place)
+    await this.move(binding)
     if (secureClients === undefined || tls.isSecureOnly) return
     const moreHosts = tls.secureClientHost === undefined ? defaultHosts.slice(1) : []
     const address = secureClientAddress(config)
@@ -90,16 +90,16 @@ export class ServerCnxnFactory {
   }
 
   /** Moves the client port to another address. Existing connections stay open. */
-  async move(place: ClientPlace): Promise<void> {
-    await this.#listener.move(place)
+  async move(binding: ClientBinding): Promise<void> {
+    await this.#listener.move(binding)
   }
 
-  async #listenForAll(place: ClientPlace): Promise<readonly Listener[]> {
+  async #listenForAll(binding: ClientBinding): Promise<readonly Listener[]> {
     const { networks, config } = this.#options
     const { isSecureOnly } = config.tls
     const network = isSecureOnly ? (networks.secureClients ?? networks.clients) : networks.clients
-    const moreHosts = place.clientsOnLoopback ? ['localhost'] : []
-    const listeners = await this.#listenAt(place.clientAddress, moreHosts, network, isSecureOnly)
+    const moreHosts = binding.clientsOnLoopback ? ['localhost'] : []
+    const listeners = await this.#listenAt(binding.clientAddress, moreHosts, network, isSecureOnly)
     const [{ address }] = listeners
     this.address = address
     this.ports[isSecureOnly ? 'secure' : 'plain'] = address.port

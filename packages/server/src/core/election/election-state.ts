@@ -10,7 +10,7 @@ export interface ElectionOptions {
    * If true, this server, although it is an observer without a vote of its own, repeats the best
    * vote that it has received.
    */
-  readonly lendsVote?: boolean
+  readonly repeatsBestVote?: boolean
   /**
    * The verifier that decides whether a set of votes is a quorum. During a membership change, it
    * requires a quorum in each configuration that applies to this server (see `jointly`).
@@ -41,7 +41,7 @@ export type ElectionInput =
    *   `lookAgainAt`.
    */
   | {
-      readonly kind: 'look'
+      readonly kind: 'lookForLeader'
       readonly zxid: number
       readonly peerEpoch: number
       readonly blank: boolean
@@ -74,7 +74,7 @@ export type ElectionEffect =
   | { readonly kind: 'lookAgain' }
 
 export interface ElectionState {
-  /** True once the first `look` input has started an election. No notification is sent earlier. */
+  /** True once the first `lookForLeader` input has started an election. No notification is sent earlier. */
   started: boolean
   state: PeerState
   round: number
@@ -101,7 +101,7 @@ export interface ElectionState {
    * none of this server's quorum configurations. The flag stays true when no more notifications
    * about that ensemble arrive, because the server that sent them may just be restarting.
    */
-  isBesideEnsemble: boolean
+  hasSeenOtherEnsemble: boolean
   /** The quorum configuration that each server sent in its last notification, as text. */
   lists: Map<number, string>
   /**
@@ -132,7 +132,7 @@ export function initialElectionState(): ElectionState {
     abstaining: false,
     ballots: new Map(),
     established: new Map(),
-    isBesideEnsemble: false,
+    hasSeenOtherEnsemble: false,
     lists: new Map(),
     early: new Map(),
     askers: new Set(),

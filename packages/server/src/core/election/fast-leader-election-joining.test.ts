@@ -21,7 +21,7 @@ function message(fields: Partial<Notification>): Notification {
 /** Creates an election state machine in the LOOKING state. The test feeds it single messages. */
 function looking(sid: number, verifier = THREE) {
   const core = newCore(sid, verifier)
-  core.step({ kind: 'look', zxid: 5, peerEpoch: 1, blank: false }, 0)
+  core.step({ kind: 'lookForLeader', zxid: 5, peerEpoch: 1, blank: false }, 0)
   const hear = (from: number, fields: Partial<Notification>): readonly ElectionEffect[] =>
     core.step({ kind: 'notification', from, message: message(fields) }, 0)
   return { core, hear }

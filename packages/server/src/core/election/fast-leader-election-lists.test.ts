@@ -42,7 +42,7 @@ test('newly added voters do not form a second ensemble while the existing ensemb
 
 test('newly added servers do not start a second ensemble while the existing one is electing a leader', () => {
   const core = newCore(5, ensemble([1, 4, 5]))
-  core.step({ kind: 'look', zxid: 0, peerEpoch: 0, blank: false }, 0)
+  core.step({ kind: 'lookForLeader', zxid: 0, peerEpoch: 0, blank: false }, 0)
   const says = (from: number, vote: Vote) => {
     const message = { ...vote, state: 'looking', electionEpoch: 1, version: 2, config: '' } as const
     return core.step({ kind: 'notification', from, message }, 0)
@@ -73,11 +73,14 @@ test('a server that was not a voter in the old configuration votes for another s
 
 test('an election that passes its deadline lookAgainAt asks its caller to start a new round, and elects no leader', () => {
   const core = newCore(1, OLD)
-  core.step({ kind: 'look', ...LED, blank: false, mayLead: true, lookAgainAt: 100 }, 0)
+  core.step({ kind: 'lookForLeader', ...LED, blank: false, mayLead: true, lookAgainAt: 100 }, 0)
   const message = { leader: 1, ...LED, state: 'looking', electionEpoch: 1, version: 2, config: '' }
   core.step({ kind: 'notification', from: 2, message }, 90)
   expect(core.wakeAt).toBe(100)
   expect(core.step({ kind: 'tick' }, 400)).toEqual([{ kind: 'lookAgain' }])
-  core.step({ kind: 'look', ...LED, blank: false, mayLead: false, lookAgainAt: 1_100 }, 400)
+  core.step(
+    { kind: 'lookForLeader', ...LED, blank: false, mayLead: false, lookAgainAt: 1_100 },
+    400,
+  )
   expect(core.state.lookAgainAt).toBe(1_100)
 })

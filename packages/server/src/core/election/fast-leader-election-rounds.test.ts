@@ -21,7 +21,7 @@ function told(effects: readonly ElectionEffect[]): [number, Notification][] {
   )
 }
 
-const LOOK: ElectionInput = { kind: 'look', zxid: 5, peerEpoch: 1, blank: false }
+const LOOK: ElectionInput = { kind: 'lookForLeader', zxid: 5, peerEpoch: 1, blank: false }
 
 function vote(leader: number, electionEpoch: number, zxid = 5): Notification {
   const fields = { peerEpoch: 1, version: 2, config: undefined }
@@ -105,7 +105,7 @@ describe('repeating an unchanged vote', () => {
 describe('a server whose port refuses connections', () => {
   test('the election does not wait for a server that refuses connections, and drops its vote', () => {
     const core = newCore(1, ensemble([1, 2, 3, 4, 5]))
-    core.step({ kind: 'look', zxid: 9, peerEpoch: 1, blank: false }, 0)
+    core.step({ kind: 'lookForLeader', zxid: 9, peerEpoch: 1, blank: false }, 0)
     for (const from of [2, 3]) {
       core.step({ kind: 'notification', from, message: vote(1, 1, 9) }, 0)
     }
@@ -133,7 +133,7 @@ describe('a server whose port refuses connections', () => {
       const core = newCore(1, THREE)
       core.step({ kind: 'gone', sid: 3 }, 0)
       core.step(back, 0)
-      core.step({ kind: 'look', zxid: 9, peerEpoch: 1, blank: false }, 0)
+      core.step({ kind: 'lookForLeader', zxid: 9, peerEpoch: 1, blank: false }, 0)
       const effects = core.step({ kind: 'notification', from: 2, message: vote(1, 1, 9) }, 0)
       expect(effects).toEqual([])
       expect(core.state.decideAt).toBe(200)
@@ -313,7 +313,7 @@ test('no message from a peer makes the election throw, and the same inputs alway
     fc.record({ kind: fc.constantFrom('gone' as const, 'present' as const), sid: small }),
     fc.constant<ElectionInput>({ kind: 'tick' }),
     fc.record({
-      kind: fc.constant('look' as const),
+      kind: fc.constant('lookForLeader' as const),
       zxid: small,
       peerEpoch: fc.nat(3),
       blank: fc.boolean(),

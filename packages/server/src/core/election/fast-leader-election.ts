@@ -100,7 +100,7 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
   count(
     lists: Pick<
       ElectionOptions,
-      'observer' | 'lendsVote' | 'verifier' | 'historyMemberships' | 'configText'
+      'observer' | 'repeatsBestVote' | 'verifier' | 'historyMemberships' | 'configText'
     >,
   ): void {
     this.#options = { ...this.#options, ...lists }
@@ -131,8 +131,8 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
     this.#now = now
     const effects = this.#effects.begin()
     switch (input.kind) {
-      case 'look':
-        this.#onLook(input)
+      case 'lookForLeader':
+        this.#onLookForLeader(input)
         break
       case 'notification':
         this.#onNotification(input.from, input.message)
@@ -162,7 +162,7 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
     return this.state.started && this.state.state === 'looking'
   }
 
-  #onLook(input: ElectionInput & { kind: 'look' }): void {
+  #onLookForLeader(input: ElectionInput & { kind: 'lookForLeader' }): void {
     const { zxid, peerEpoch, blank, promised = false, mayLead = true, lookAgainAt } = input
     const { state } = this
     const { observer, sid, minNotificationIntervalMs } = this.#options
@@ -213,22 +213,22 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
     if (from === sid || message.electionEpoch > ROUND_MAX) return
     state.gone.delete(from)
     state.lists.set(from, message.config ?? '')
-    const looks = message.state === 'looking'
-    if (looks) state.askers.add(from)
+    const isLooking = message.state === 'looking'
+    if (isLooking) state.askers.add(from)
     else state.askers.delete(from)
     if (!this.#isLooking) {
       state.early.delete(from)
-      if (looks) this.#answer(from, message)
+      if (isLooking) this.#answer(from, message)
       return
     }
-    if (!looks) return this.#onEstablished(from, message)
+    if (!isLooking) return this.#onEstablished(from, message)
     const isChoice = verifier.voters.has(from) && verifier.voters.has(message.leader)
     if (isChoice) return this.#onLookingBallot(from, copyBallot(message))
     // If the sender has data, an ensemble already exists, even though it has no leader now. Record
     // that, so that this server does not start a new, empty ensemble.
     if (hasHistory(message)) {
       state.established.set(from, copyBallot(message))
-      state.isBesideEnsemble ||= !verifier.voters.has(message.leader)
+      state.hasSeenOtherEnsemble ||= !verifier.voters.has(message.leader)
     }
     if (!verifier.voters.has(from)) {
       // Do not reply to a sender in a higher round. It would ignore our vote, and a Java server
@@ -341,7 +341,7 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
       // We cannot follow a leader that is not in our configuration. Record its ensemble anyway, so
       // that we do not start a second one.
       state.established.set(from, ballot)
-      state.isBesideEnsemble ||= hasHistory(ballot)
+      state.hasSeenOtherEnsemble ||= hasHistory(ballot)
       return
     }
     const before = state.established.get(from)
@@ -468,8 +468,8 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
     // Electing a leader without data would start a new, empty ensemble. Never do that if an
     // ensemble with data is known to exist.
     const founds = !hasHistory(state.proposal)
-    const { isBesideEnsemble, established } = state
-    const mayNot = founds && (isBesideEnsemble || [...established.values()].some(hasHistory))
+    const { hasSeenOtherEnsemble, established } = state
+    const mayNot = founds && (hasSeenOtherEnsemble || [...established.values()].some(hasHistory))
     if (
       state.abstaining ||
       mayNot ||
@@ -526,7 +526,7 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
   }
 
   get #sendsVote(): boolean {
-    return !this.#options.observer || this.#options.lendsVote === true
+    return !this.#options.observer || this.#options.repeatsBestVote === true
   }
 
   /** Broadcasts this server's changed vote, unless this server sends no votes, like an observer. */

@@ -17,10 +17,10 @@ export interface MembershipView {
   /** Servers that have no data and no leader. */
   readonly blank: ReadonlySet<number>
   /**
-   * A leader that is in none of this server's memberships. `told` is the id of the server that
+   * A leader that is in none of this server's memberships. `reportedBy` is the id of the server that
    * reported this leader.
    */
-  readonly unknownLeader: { readonly leader: number; readonly told: number } | undefined
+  readonly unknownLeader: { readonly leader: number; readonly reportedBy: number } | undefined
 }
 
 export interface Advice {
@@ -126,9 +126,9 @@ export function adviceWithoutLeader(
   file: string,
 ): Advice | undefined {
   if (unknownLeader !== undefined) {
-    const { leader, told } = unknownLeader
+    const { leader, reportedBy } = unknownLeader
     const text =
-      `server ${told} follows server ${leader}, which is not in this server's list of servers: ` +
+      `server ${reportedBy} follows server ${leader}, which is not in this server's list of servers: ` +
       'restart this server with a list that contains both the old and the new servers'
     return { text, isDue: true }
   }

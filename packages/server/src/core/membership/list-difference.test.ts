@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { configDifference, isSamePlace } from './list-difference.ts'
+import { configDifference, isSameAddress } from './list-difference.ts'
 
 const OURS = [
   'server.1=a:2888:3888:participant',
@@ -74,9 +74,9 @@ test('only the first three lines in which two memberships differ are reported', 
 
 test('two addresses match if their ports are equal and their hosts are equal or one is a wildcard', () => {
   const at = (host: string, port = 1): { host: string; port: number } => ({ host, port })
-  expect(isSamePlace(at('a'), at('a'))).toBe(true)
-  expect(isSamePlace(at('a'), at('0.0.0.0'))).toBe(true)
-  expect(isSamePlace(at('::'), at('a'))).toBe(true)
-  expect(isSamePlace(at('a'), at('b'))).toBe(false)
-  expect(isSamePlace(at('a'), at('a', 2))).toBe(false)
+  expect(isSameAddress(at('a'), at('a'))).toBe(true)
+  expect(isSameAddress(at('a'), at('0.0.0.0'))).toBe(true)
+  expect(isSameAddress(at('::'), at('a'))).toBe(true)
+  expect(isSameAddress(at('a'), at('b'))).toBe(false)
+  expect(isSameAddress(at('a'), at('a', 2))).toBe(false)
 })

@@ -32,17 +32,17 @@ export function configDifference(ours: string, theirs: string): string | undefin
 }
 
 /** True if the ports are equal, and the hosts are equal or one is a wildcard. */
-export function isSamePlace(one: Address, other: Address): boolean {
+export function isSameAddress(one: Address, other: Address): boolean {
   return one.port === other.port && isSameHost(one.host, other.host)
 }
 
 /**
- * Returns the quorum address of the peer `known` according to `told`, the membership that the peer
+ * Returns the quorum address of the peer `known` according to `reported`, the membership that the peer
  * itself sent. That address differs from the address in `known` if the peer or this server has
- * missed a `reconfig`. If `told` has a wildcard host, the host from `known` is used.
+ * missed a `reconfig`. If `reported` has a wildcard host, the host from `known` is used.
  */
-export function quorumAddressBy(told: QuorumVerifier, known: QuorumServer): Address {
-  const { host, port } = (told.servers.get(known.sid) ?? known).quorumAddress
+export function quorumAddressBy(reported: QuorumVerifier, known: QuorumServer): Address {
+  const { host, port } = (reported.servers.get(known.sid) ?? known).quorumAddress
   return { host: WILDCARDS.has(host) ? known.quorumAddress.host : host, port }
 }
 
@@ -94,8 +94,10 @@ function formatPorts({ quorumAddress, electionAddress }: PeerAddresses): string 
   return `${quorumAddress.port}:${electionAddress.port}`
 }
 
-function formatAddresses(places: readonly PeerAddresses[]): string {
-  return places.map(place => `${place.quorumAddress.host}:${formatPorts(place)}`).join('|')
+function formatAddresses(peerAddresses: readonly PeerAddresses[]): string {
+  return peerAddresses
+    .map(addresses => `${addresses.quorumAddress.host}:${formatPorts(addresses)}`)
+    .join('|')
 }
 
 /** Formats groups and weights in a canonical form, so that they can be compared. */

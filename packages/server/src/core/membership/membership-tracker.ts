@@ -32,7 +32,7 @@ import {
   adviceToRemoved,
 } from './list-advice.ts'
 import type { Advice } from './list-advice.ts'
-import { isSamePlace } from './list-difference.ts'
+import { isSameAddress } from './list-difference.ts'
 import { PeerMemberships, type Heard } from './peer-memberships.ts'
 import { readQuorumText } from './quorum-text.ts'
 import type { QuorumVerifier } from './quorum-verifier.ts'
@@ -121,7 +121,7 @@ export class MembershipTracker {
   }
 
   /** True if this server repeats the best vote that it has received when it has none of its own. */
-  get lendsVote(): boolean {
+  get repeatsBestVote(): boolean {
     return this.#options.reconfigEnabled || !this.isObserver
   }
 
@@ -175,9 +175,9 @@ export class MembershipTracker {
    */
   adoptFrom(sid: number, text: string | undefined): readonly MembershipUpdate[] {
     const membership = readQuorumText(text ?? '')
-    const [known, told] = [this.own.servers.get(sid), membership?.servers.get(sid)]
-    if (membership === undefined || known === undefined || told === undefined) return NO_UPDATES
-    if (!isSamePlace(known.electionAddress, told.electionAddress)) return NO_UPDATES
+    const [known, reported] = [this.own.servers.get(sid), membership?.servers.get(sid)]
+    if (membership === undefined || known === undefined || reported === undefined) return NO_UPDATES
+    if (!isSameAddress(known.electionAddress, reported.electionAddress)) return NO_UPDATES
     return this.#apply(this.#log.commit(membership))
   }
 

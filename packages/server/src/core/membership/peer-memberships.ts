@@ -39,7 +39,7 @@ export class PeerMemberships {
     else this.#blank.delete(sid)
     if (message.isLooking) return
     const { leader } = message
-    this.#unknownLeader = known.servers.has(leader) ? undefined : { leader, told: sid }
+    this.#unknownLeader = known.servers.has(leader) ? undefined : { leader, reportedBy: sid }
   }
 
   onDisconnected(sid: number): void {

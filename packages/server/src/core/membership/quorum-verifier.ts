@@ -191,10 +191,10 @@ function serverLines(members: ReadonlyMap<number, QuorumServer>): string {
 export function serverText(server: QuorumServer | undefined): string {
   assert(server !== undefined, 'a server that is printed must be in the quorum configuration')
   const { clientAddress, observer } = server
-  const places = addressesOf(server).map(({ quorumAddress, electionAddress }) => {
+  const addressTexts = addressesOf(server).map(({ quorumAddress, electionAddress }) => {
     return `${hostText(quorumAddress.host)}:${quorumAddress.port}:${electionAddress.port}`
   })
-  const text = `${places.join('|')}:${observer ? 'observer' : 'participant'}`
+  const text = `${addressTexts.join('|')}:${observer ? 'observer' : 'participant'}`
   if (clientAddress === undefined) return text
   return `${text};${hostText(clientAddress.host)}:${clientAddress.port}`
 }

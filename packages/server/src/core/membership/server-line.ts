@@ -37,7 +37,7 @@ export function readServerLine(value: string): ServerLine {
   // A line may list several addresses, separated by `|`. Each may end in `:participant` or
   // `:observer`.
   const parts = where.split('|').map(part => KIND.exec(part) ?? [part, part])
-  const [first, ...others] = parts.map(([, place = '']) => readPeerAddresses(place))
+  const [first, ...others] = parts.map(([, addressText = '']) => readPeerAddresses(addressText))
   if (first === undefined) throw new RangeError(`expected ${FORM}`)
   const words = parts.flatMap(([, , word]) => word ?? [])
   const unknown = words.find(word => !KINDS.includes(word.toLowerCase()))

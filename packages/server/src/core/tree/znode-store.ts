@@ -28,7 +28,7 @@ export class ZnodeStore {
   /** Allocates a znode with room for a record of `length` bytes, and returns its id. */
   add(length: number): number {
     const id = this.rows.take()
-    this.#place(id, length)
+    this.#allocate(id, length)
     return id
   }
 
@@ -71,7 +71,7 @@ export class ZnodeStore {
     const acl = aclAt(from.view, at)
     const end = endOf(from.view, at)
     const newAcl = data + LENGTH_BYTES + length
-    this.#place(id, end - at + newAcl - acl)
+    this.#allocate(id, end - at + newAcl - acl)
     const moved = this.offsetOf(id) - at
     const to = this.slabOf(id)
     copy(from, at, data, to, at + moved)
@@ -92,7 +92,7 @@ export class ZnodeStore {
         end = endOf(from.view, at)
         const id = idAt(from, at)
         if (this.rows.get(id, Column.slab) !== slab || this.offsetOf(id) !== at) continue
-        this.#place(id, end - at)
+        this.#allocate(id, end - at)
         copy(from, at, end, this.slabOf(id), this.offsetOf(id))
         from.liveBytes -= end - at
       }
@@ -100,7 +100,7 @@ export class ZnodeStore {
     }
   }
 
-  #place(id: number, length: number): void {
+  #allocate(id: number, length: number): void {
     const slab = this.#slabs.reserve(length)
     this.rows.set(id, Column.slab, slab)
     this.rows.set(id, Column.offset, this.#slabs.get(slab).usedBytes - length)

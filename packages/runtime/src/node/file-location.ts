@@ -12,7 +12,7 @@ import { parentDirectory } from '../disk.ts'
 
 type Identity = Pick<Stats, 'dev' | 'ino'>
 
-interface Place {
+interface Location {
   /** The name by which the kernel knows the open file. It changes if the file is moved. */
   readonly name: string
   /** The directory that the path leads to. A new mount or symbolic link can change it. */
@@ -25,12 +25,12 @@ interface Place {
  */
 const CHECKS_PER_STAT = 100
 
-export class FilePlace {
+export class FileLocation {
   readonly #path: string
   readonly #handle: FileHandle
   readonly #file: Identity
   /** The place at which `stat` last found the file. */
-  #confirmed: Place | undefined
+  #confirmed: Location | undefined
   #checkCount = 0
 
   constructor(path: string, handle: FileHandle, { dev, ino }: Identity) {
@@ -45,15 +45,15 @@ export class FilePlace {
 
   /** Throws Node's error if the path cannot be examined. */
   isAtPath(): boolean {
-    const place = this.#findPlace()
+    const location = this.#findLocation()
     const isStatDue = ++this.#checkCount % CHECKS_PER_STAT === 0
-    if (!isStatDue && isSamePlace(place, this.#confirmed)) return true
+    if (!isStatDue && isSameLocation(location, this.#confirmed)) return true
     const isThere = this.isSameFile(statIfThere(this.#path))
-    this.#confirmed = isThere ? place : undefined
+    this.#confirmed = isThere ? location : undefined
     return isThere
   }
 
-  #findPlace(): Place | undefined {
+  #findLocation(): Location | undefined {
     const name = findName(this.#handle)
     if (name === undefined) return undefined
     // The dot makes `stat` fail if this process may no longer enter the directory.
@@ -75,7 +75,7 @@ function statIfThere(path: string): Stats | undefined {
   return statSync(path, { throwIfNoEntry: false })
 }
 
-function isSamePlace(one: Place | undefined, other: Place | undefined): boolean {
+function isSameLocation(one: Location | undefined, other: Location | undefined): boolean {
   return one?.name === other?.name && isSame(one?.directory, other?.directory)
 }
 

@@ -7,7 +7,7 @@
 import type { Address } from '@baton/runtime'
 import type { QuorumVerifier } from './quorum-verifier.ts'
 
-export interface ClientPlace {
+export interface ClientBinding {
   readonly clientAddress: Address
   readonly clientsOnLoopback: boolean
 }
@@ -16,11 +16,11 @@ export interface ClientPlace {
  * Returns the address of this server's client port. It comes from the server's `server.N` line, or
  * from `configured` (zoo.cfg) if that line has no client port.
  */
-export function clientPlace(
-  configured: ClientPlace,
+export function clientBinding(
+  configured: ClientBinding,
   { servers }: Pick<QuorumVerifier, 'servers'>,
   sid: number,
-): ClientPlace {
+): ClientBinding {
   const { clientAddress, clientsOnLoopback } = configured
   const named = servers.get(sid)?.clientAddress
   if (named === undefined) return { clientAddress, clientsOnLoopback }
@@ -28,7 +28,7 @@ export function clientPlace(
   return { clientAddress: { host: clientAddress.host, port: named.port }, clientsOnLoopback }
 }
 
-export function samePlace(one: ClientPlace, other: ClientPlace): boolean {
+export function isSameBinding(one: ClientBinding, other: ClientBinding): boolean {
   const [a, b] = [one.clientAddress, other.clientAddress]
   return a.host === b.host && a.port === b.port && one.clientsOnLoopback === other.clientsOnLoopback
 }

@@ -15,7 +15,7 @@ export const CONNECTIONS_MAX = 200
  */
 export const ANSWERS_DUE_MAX = 16
 
-export class ConnectionPlaces {
+export class ConnectionLimit {
   readonly #connectionsMax: number
   readonly #refusals: Refusals
   /** The idle connections, longest idle first. */

@@ -3,7 +3,7 @@ import { connect, Socket } from 'node:net'
 import { afterEach, describe, expect, test, vi } from 'vitest'
 import type { HttpAnswer, StartHttp } from '../http.ts'
 import { silentLogger } from '../logger.ts'
-import { ANSWERS_DUE_MAX, CONNECTIONS_MAX, ConnectionPlaces } from './connection-places.ts'
+import { ANSWERS_DUE_MAX, CONNECTIONS_MAX, ConnectionLimit } from './connection-limit.ts'
 import { nodeHttp } from './index.ts'
 
 function sockets(count: number): Socket[] {
@@ -16,7 +16,7 @@ function responseOn(socket: Socket): ServerResponse {
 
 describe('at the connection limit', () => {
   test('at the connection limit, each new connection closes a different idle connection, even in a burst', () => {
-    const places = new ConnectionPlaces(silentLogger)
+    const places = new ConnectionLimit(silentLogger)
     const old = sockets(CONNECTIONS_MAX)
     for (const socket of old) places.take(socket)
     const burst = sockets(20)
@@ -26,7 +26,7 @@ describe('at the connection limit', () => {
   })
 
   test('at the connection limit, a connection is not closed before its last response is sent', () => {
-    const places = new ConnectionPlaces(silentLogger)
+    const places = new ConnectionLimit(silentLogger)
     const all = sockets(CONNECTIONS_MAX)
     for (const socket of all) places.take(socket)
     const [asking, ...silent] = all as [Socket, ...Socket[]]
@@ -43,7 +43,7 @@ describe('at the connection limit', () => {
 
   test('at the connection limit, the web server refuses and logs a new connection if no existing connection is idle', () => {
     const warn = vi.fn()
-    const places = new ConnectionPlaces({ ...silentLogger, warn })
+    const places = new ConnectionLimit({ ...silentLogger, warn })
     for (const socket of sockets(CONNECTIONS_MAX)) {
       places.take(socket)
       places.serve(socket, responseOn(socket))
@@ -59,7 +59,7 @@ describe('at the connection limit', () => {
 })
 
 test('the web server disconnects a client that exceeds the limit of unanswered requests on one connection', () => {
-  const places = new ConnectionPlaces(silentLogger)
+  const places = new ConnectionLimit(silentLogger)
   const socket = new Socket()
   places.take(socket)
   for (let count = 0; count < ANSWERS_DUE_MAX; count += 1) {
