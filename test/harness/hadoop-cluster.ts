@@ -25,13 +25,14 @@ const MAIN = {
   zkfc: 'org.apache.hadoop.hdfs.tools.DFSZKFailoverController',
   haadmin: 'org.apache.hadoop.hdfs.tools.DFSHAAdmin',
   dfsadmin: 'org.apache.hadoop.hdfs.tools.DFSAdmin',
+  dfs: 'org.apache.hadoop.fs.FsShell',
   oev: 'org.apache.hadoop.hdfs.tools.offlineEditsViewer.OfflineEditsViewer',
 } as const
 /**
  * Hadoop's command-line tools. Unlike the daemons, they are started without a heap limit and
  * without a NameNode id.
  */
-const TOOLS: ReadonlySet<keyof typeof MAIN> = new Set(['haadmin', 'dfsadmin', 'oev'])
+const TOOLS: ReadonlySet<keyof typeof MAIN> = new Set(['haadmin', 'dfsadmin', 'dfs', 'oev'])
 
 /**
  * Short `dfs.qjournal` timeouts, which are set only on the JournalNodes. A JournalNode with an

@@ -23,7 +23,7 @@ export class HdfsCluster {
   readonly dataNodeHost: number
   readonly applicationHost: number
   /** The process that runs all DataNodes. */
-  readonly dataNodes: Child
+  dataNodes: Child
   readonly #teardown: Teardown
 
   private constructor(teardown: Teardown, hosts: HostCluster) {
@@ -32,10 +32,7 @@ export class HdfsCluster {
     this.hadoop = hosts.hadoop
     this.dataNodeHost = hosts.hosts.length + 1
     this.applicationHost = hosts.hosts.length + 2
-    const address = hosts.fabric.clientAddress(this.dataNodeHost).host
-    const directories = DATA_NODES.map(name => join(this.hadoop.directory, 'data', name))
-    const args = [address, ...directories]
-    this.dataNodes = this.#startJava('DataNodes', 'datanodes', this.dataNodeHost, args)
+    this.dataNodes = this.startDataNodes()
   }
 
   /** Starts the cluster, and waits until all DataNodes have registered with both NameNodes. */
@@ -55,6 +52,13 @@ export class HdfsCluster {
     await cluster.untilHasDataNodes('nn1')
     await cluster.untilHasDataNodes('nn2')
     return cluster
+  }
+
+  /** Starts a process with one DataNode for each name. The defaults are those of `dataNodes`. */
+  startDataNodes(host = this.dataNodeHost, names: readonly string[] = DATA_NODES): Child {
+    const address = this.hosts.fabric.clientAddress(host).host
+    const directories = names.map(name => join(this.hadoop.directory, 'data', name))
+    return this.#startJava('DataNodes', `datanodes-${host}`, host, [address, ...directories])
   }
 
   /** Waits until the NameNode counts all DataNodes as live, and has left safe mode. */

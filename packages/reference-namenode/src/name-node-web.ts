@@ -10,7 +10,9 @@ export interface NameNodeBeans {
     readonly JournalTransactionInfo: string
     /** A JSON text with the field `lastContact` for each DataNode. */
     readonly LiveNodes: string
+    readonly DeadNodes: string
   }
+  readonly FSNamesystem: { readonly PendingDataNodeMessageCount: number }
   readonly FSNamesystemState: { readonly NumLiveDataNodes: number }
 }
 

@@ -429,7 +429,10 @@ export class ReferenceNameNode {
         Safemode: safeModeTip === undefined ? '' : `Safe mode is ON. ${safeModeTip}`,
         JournalTransactionInfo: JSON.stringify({ LastAppliedOrWrittenTxId: txid }),
         LiveNodes: this.#dataNodes.listLive(this.#options.runtime.clock.now()),
+        // The reference NameNode declares no DataNode dead, and gets no block reports.
+        DeadNodes: '{}',
       },
+      FSNamesystem: { PendingDataNodeMessageCount: 0 },
       FSNamesystemState: { NumLiveDataNodes: this.#dataNodes.liveCount },
     }
   }

@@ -23,6 +23,7 @@ beforeAll(async () => {
       // Otherwise a NameNode whose image has no blocks would leave safe mode at once.
       'dfs.namenode.safemode.min.datanodes': '1',
       'dfs.heartbeat.interval': '1',
+      'dfs.ha.tail-edits.period': '2s',
       'dfs.namenode.stale.datanode.interval': '8000',
       'baton.zkfc.handover.after.ms': String(HANDOVER_AFTER_MS),
     },
@@ -94,32 +95,36 @@ test('status reports a standby that no DataNode reaches, and switchover refuses 
   cluster.hosts.fabric.heal()
 })
 
-test('an active NameNode that is stuck in startup safe mode hands its role back, but not during a pause', async () => {
+test('an active NameNode that is stuck in startup safe mode keeps its role until the advised switchover', async () => {
   const { hadoop, hosts } = cluster
   const application = await cluster.startApplication('writer')
   await cluster.blockDataNodes('nn2')
   await hadoop.nameNodes.get('nn2')?.kill()
   await hosts.startNameNode('nn2')
   await hadoop.failOver('baton', 'nn2')
-  expect((await hadoop.baton('pause', ['--reason', 'test'])).exitCode).toBe(0)
   const { exitCode, status, finding } = await untilFinding('active-cannot-serve', 'nn2')
   expect(status.nameNodes[1].isInSafeMode).toBe(true)
   expect([exitCode, finding.severity]).toEqual([1, 'error'])
   await expectToStayActive('nn2')
-  expect((await hadoop.baton('resume', [])).exitCode).toBe(0)
-  await expectHandover('nn1', 'no DataNode reaches nn2')
+  const advice = async () => (await untilFinding('active-cannot-serve', 'nn2')).finding.remedy
+  await expect.poll(advice, { interval: 2000 }).toBe('baton switchover --to nn1')
+  expect(await hadoop.baton('switchover', ['--to', 'nn1'])).toMatchObject({ exitCode: 0 })
   hosts.fabric.heal()
   await cluster.untilHasDataNodes('nn2')
   expect((await application.report(Date.now())).lost).toEqual([])
   await application.child.stop()
 })
 
-test('an active NameNode that no DataNode reaches hands its role over, but not in a safe mode that an administrator entered', async () => {
+test('an active NameNode that no DataNode reaches hands its role over, but not in a safe mode that an administrator entered or during a pause', async () => {
+  const { hadoop } = cluster
   await setSafeMode('nn1', 'enter')
   await cluster.blockDataNodes('nn1')
   await untilFinding('active-without-datanodes', 'nn1')
   await expectToStayActive('nn1')
+  expect((await hadoop.baton('pause', ['--reason', 'test'])).exitCode).toBe(0)
   await setSafeMode('nn1', 'leave')
+  await expectToStayActive('nn1')
+  expect((await hadoop.baton('resume', [])).exitCode).toBe(0)
   await expectHandover('nn2', 'no DataNode reaches nn1')
   await cluster.startApplication('after')
 })

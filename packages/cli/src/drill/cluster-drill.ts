@@ -83,6 +83,11 @@ async function checkReadiness(tools: Tools, say: (text: string) => void): Promis
   if ('obstacle' in plan) throw new Refusal(plan.obstacle)
   for (const line of renderPreflight(nameservice, plan, detectPage(io))) say(line)
   const { state, isHealthy, id } = plan.to
+  // After a fault, any standby may take over, not only the target of the plan.
+  const [risk] = status.nameNodes.flatMap(({ safeModeRisk }) => safeModeRisk ?? [])
+  if (risk !== undefined) {
+    throw new Refusal(`a failover would end the protection of safe mode: ${risk.text}`)
+  }
   // A drill needs a stricter check than a planned switchover, because it may kill or suspend the
   // active NameNode. If the standby then failed to take over, the cluster would have no working
   // NameNode. So the drill also requires that `baton status` predicts a successful failover.

@@ -12,6 +12,10 @@ export function switchoverCommand(): BatonCommand {
     .option('--to <namenode>', 'the same as the argument')
     .option('--reason <text>', 'the reason, which baton history shows')
     .option('--dry-run', 'only check, and change nothing')
+    .option(
+      '--force',
+      'move the role even if that ends the protection of safe mode, which can delete blocks',
+    )
     .option('--at <time>', 'wait until this time, in UTC')
     .addOption(jsonOption())
     .examples(

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { NameserviceStatus } from '@baton/console/status'
-import type { ControllerEvent } from '@baton/zkfc'
+import { PENDING_COUNT_AGE_MS_MAX, type ControllerEvent } from '@baton/zkfc'
 import {
   preflight,
   refused,
@@ -25,14 +25,34 @@ export interface PreflightResult {
 }
 
 /**
- * Runs the checks that must pass before a switchover (a planned failover). If a check fails, all
- * checks are repeated, for at most three attempts in total.
+ * Runs the checks that must pass before a switchover (a planned failover). With `isForced`, the
+ * switchover may end the protection of safe mode.
  */
-export async function runPreflight(tools: Tools, to: string | undefined): Promise<PreflightResult> {
+export async function runPreflight(
+  tools: Tools,
+  to: string | undefined,
+  isForced = false,
+): Promise<PreflightResult> {
+  const result = await checkRepeatedly(tools, to, isForced)
+  const { plan } = result
+  if (isForced || 'obstacle' in plan || !plan.isReady || !plan.from.isInSafeMode) return result
+  tools.io.stderr(
+    `${plan.from.id} is in safe mode, so the checks are repeated in ${PENDING_COUNT_AGE_MS_MAX / 1000} s, when ${plan.to.id} has updated its metrics\n`,
+  )
+  await sleep(PENDING_COUNT_AGE_MS_MAX)
+  return checkRepeatedly(tools, plan.to.id, isForced)
+}
+
+/** If a check fails, all checks are repeated, for at most three attempts in total. */
+async function checkRepeatedly(
+  tools: Tools,
+  to: string | undefined,
+  isForced: boolean,
+): Promise<PreflightResult> {
   for (let attempt = 1; ; attempt++) {
     const [status, events] = await Promise.all([tools.watch.look(), fetchAllEvents(tools)])
     const pauses = status.nameNodes.flatMap(({ controller }) => controller?.report?.pauses ?? [])
-    const first = preflight(status, to, pauses)
+    const first = preflight(status, to, pauses, isForced)
     const found =
       'obstacle' in first
         ? first

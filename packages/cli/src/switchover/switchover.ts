@@ -24,6 +24,7 @@ interface Options {
   readonly to?: string
   readonly reason?: string
   readonly dryRun?: true
+  readonly force?: true
   readonly at?: string
   readonly json?: true
 }
@@ -88,10 +89,10 @@ class Switchover {
 
   async run(atMs: number | undefined): Promise<number> {
     const { io, conf, nameservice, runtime } = this.#tools
-    const { to } = this.#options
+    const { to, force } = this.#options
     if (!isAutomaticFailoverEnabled(conf, nameservice)) return this.#explainNoControllers()
     if (atMs !== undefined) {
-      const { plan } = await runPreflight(this.#tools, to)
+      const { plan } = await runPreflight(this.#tools, to, force)
       const text =
         'obstacle' in plan ? [plan.obstacle] : renderPreflight(nameservice, plan, detectPage(io))
       const wait = durationText(Math.max(0, atMs - runtime.clock.wallTime()))
@@ -116,7 +117,7 @@ class Switchover {
     io.stderr(
       `${nameservice} has no failover controllers (dfs.ha.automatic-failover.enabled is not true)\n`,
     )
-    const isReady = 'to' in plan && status.verdict.outcome === 'ready'
+    const isReady = 'to' in plan && status.verdict.outcome === 'ready' && !plan.to.safeModeRisk
     const lines = isReady
       ? [
           `To fail over manually, run: baton haadmin -ns ${nameservice} -failover ${plan.from.id} ${plan.to.id}`,
@@ -140,8 +141,8 @@ class Switchover {
 
   async #moveNow(): Promise<number> {
     const { io, conf, nameservice } = this.#tools
-    const { to, json, dryRun } = this.#options
-    const { status, plan: found, events } = await runPreflight(this.#tools, to)
+    const { to, json, dryRun, force } = this.#options
+    const { status, plan: found, events } = await runPreflight(this.#tools, to, force)
     if (to !== undefined && isActive(status, to)) {
       if (json) printJson(io, { nameservice, isDone: true, active: to })
       else io.stdout(`${to} is active already: there is nothing to do\n`)

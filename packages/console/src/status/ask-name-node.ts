@@ -1,12 +1,17 @@
 /** Queries a NameNode through HAServiceProtocol and its web port. */
 import { HAServiceProtocol, RemoteException, type IpcClient } from '@baton/hadoop'
 import type { Clock, HttpAccess } from '@baton/runtime'
-import { fetchDataNodeContact, readStaleIntervalMs } from '@baton/zkfc'
+import {
+  fetchDataNodeContact,
+  fetchPendingReportCount,
+  fetchSafeModeByRpc,
+  readStaleIntervalMs,
+} from '@baton/zkfc'
 import type { DataNodeContact, HaServiceTarget } from '@baton/zkfc'
 import { toAnswer, CALL_LIMITS, NotInAnswer } from './answer-of.ts'
 import { askBean } from './ask-bean.ts'
 import { atMostEvery } from './at-most-every.ts'
-import type { NameNodeFacts } from '../core/status/facts.ts'
+import { ANSWER_WITHIN_MS, NO_ANSWER, type NameNodeFacts } from '../core/status/facts.ts'
 import type { LastAnswers } from './last-answers.ts'
 
 export interface NameNodeTools {
@@ -32,9 +37,28 @@ export async function askNameNode(
     lastAnswers.orLastSilence(`state of ${id}`, askState(tools, target)),
     lastAnswers.orLastSilence(`health of ${id}`, toAnswer(askHealth(tools, target))),
     lastAnswers.orLastSilence(`txid of ${id}`, toAnswer(askLastTxid(tools, target))),
-    lastAnswers.orLastSilence(`safe mode of ${id}`, toAnswer(askInfo(tools, target, 'Safemode'))),
+    lastAnswers.orLastSilence(`safe mode of ${id}`, askSafeMode(tools, target)),
   ])
   return { status, health, lastTxid, safeMode }
+}
+
+/** Asks by RPC if the web port refuses. After a timeout, the status does not wait a second time. */
+async function askSafeMode(
+  tools: NameNodeTools,
+  target: HaServiceTarget,
+): Promise<NameNodeFacts['safeMode']> {
+  const answer = await toAnswer(askInfo(tools, target, 'Safemode'))
+  if (answer.kind === 'told' || answer.why === NO_ANSWER) return answer
+  const value = await fetchSafeModeByRpc(tools.client, target.address, ANSWER_WITHIN_MS)
+  return value === undefined ? answer : { kind: 'told', value }
+}
+
+export function askPendingReportCount(
+  { web, lastAnswers }: NameNodeTools,
+  { web: url }: HaServiceTarget,
+): Promise<number | undefined> {
+  const asked = fetchPendingReportCount({ access: web, url })
+  return lastAnswers.orLast(`pending reports at ${url}`, asked, count => count === undefined)
 }
 
 /** The list of DataNodes can be large, so a status that is polled every second reuses it. */

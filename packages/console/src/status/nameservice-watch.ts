@@ -17,6 +17,7 @@ import type { Address, GetWebTicket, Network, Runtime, TlsSource } from '@baton/
 import {
   ControlClient,
   createTarget,
+  mayProtectBlocks,
   readZkfcConfig,
   stateDirectories,
   withTicketLogin,
@@ -25,7 +26,13 @@ import type { EventsPage, EventsRequest, HaServiceTarget } from '@baton/zkfc'
 import { toControllerAnswer, CALL_LIMITS } from './answer-of.ts'
 import { askCoordinationServer } from './ask-coordination-server.ts'
 import { askJournalNodes, askNamespace } from './ask-journal-nodes.ts'
-import { askIsSaving, askNameNode, askState, dataNodeReader } from './ask-name-node.ts'
+import {
+  askIsSaving,
+  askNameNode,
+  askPendingReportCount,
+  askState,
+  dataNodeReader,
+} from './ask-name-node.ts'
 import type { NameNodeTools } from './ask-name-node.ts'
 import { atMostEvery } from './at-most-every.ts'
 import { changedEnsemble } from './changed-ensemble.ts'
@@ -275,8 +282,13 @@ export class NameserviceWatch {
     // Only the HDFS superuser may call monitorHealth. So if a NameNode answered that call, this
     // process is taken to run as the same user as the controllers.
     const isControllerUser = found.some(({ health }) => health.kind === 'told')
+    const mustCount = found.some(
+      node =>
+        isActive(node) &&
+        mayProtectBlocks({ safeMode: valueOf(node.safeMode), dataNodes: node.dataNodes }),
+    )
     return Promise.all(
-      this.#parts.map(async ({ fencing }, at) => {
+      this.#parts.map(async ({ fencing, target }, at) => {
         const node = found[at]
         assert(node !== undefined, 'every NameNode must have been queried')
         // Skip the fencing dry run for a NameNode that does not answer. If its host is down, the
@@ -288,10 +300,12 @@ export class NameserviceWatch {
           isControllerUser ? whyNot : "only the controllers' user can test them",
         )
         const { lastAnswers } = this.#tools
-        return {
-          ...node,
-          fencing: await lastAnswers.orLast(`fencing of ${node.id}`, asked, () => true),
-        }
+        const isCounted = mustCount && valueOf(node.status)?.state === 'standby'
+        const [rehearsal, pendingReportCount] = await Promise.all([
+          lastAnswers.orLast(`fencing of ${node.id}`, asked, () => true),
+          isCounted ? askPendingReportCount(this.#tools, target) : undefined,
+        ])
+        return { ...node, pendingReportCount, fencing: rehearsal }
       }),
     )
   }

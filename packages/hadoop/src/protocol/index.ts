@@ -15,6 +15,7 @@ export {
 export { javaShape } from './java-values.ts'
 export { CONTROL_PROTOCOL, defineJsonMethod } from './json-method.ts'
 export { ProtocolError } from './message-codec.ts'
+export { ClientProtocol, SAFEMODE_GET } from './client-protocol.ts'
 export { NamenodeProtocol } from './namenode-protocol.ts'
 export {
   defineMethod,

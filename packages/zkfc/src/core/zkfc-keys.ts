@@ -56,8 +56,8 @@ export const ZKFC_KEYS = {
        */
       leaseMs: row('baton.zkfc.lease.ms', lease, 4000),
       /**
-       * An active NameNode that cannot serve blocks for this long, while a standby can, hands its
-       * role over. 0 disables that.
+       * An active NameNode that no DataNode reaches for this long, while a standby can serve, hands
+       * its role over. 0 disables that.
        */
       handoverAfterMs: row('baton.zkfc.handover.after.ms', ms(), 60_000),
       /** The interval between dry runs of the fencing methods. With 0, they run only at startup. */

@@ -28,6 +28,7 @@ import { PauseStore } from '../storage/pause-store.ts'
 import type { LocalProcesses } from '../process/local-processes.ts'
 import { ReadinessWatch } from '../name-node/readiness-watch.ts'
 import { RemoteNodes } from '../name-node/remote-nodes.ts'
+import { StopGuard } from '../name-node/stop-guard.ts'
 import type { SessionKey, SessionStore } from '../storage/session-store.ts'
 import type { Targets } from '../config/ha-service-target.ts'
 import { nameNodeWeb } from '../name-node/thread-dump.ts'
@@ -134,15 +135,20 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     readiness.cannotServe(id),
   )
   const nameNodePort = nameNodeWeb(runtime, targets.local, config.webTls, kerberos?.webTicket)
-  const readiness: ReadinessWatch = new ReadinessWatch({
+  const surveyed = {
     clock,
     ipc,
-    events,
     local: targets.local,
     others: targets.others,
     webAccess: nameNodePort.access,
-    handoverAfterMs: config.handoverAfterMs,
     report: () => reporter.report(),
+  }
+  const stopGuard: StopGuard = new StopGuard({ ...surveyed, logger: runtime.logger })
+  const readiness: ReadinessWatch = new ReadinessWatch({
+    ...surveyed,
+    events,
+    stopGuard,
+    handoverAfterMs: config.handoverAfterMs,
     wouldTakeOver: target => remoteNodes.wouldTakeOver(target),
   })
   const process = new NameNodeProcess({
@@ -268,6 +274,7 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     remoteNodes,
     process,
     readiness,
+    stopGuard,
     lease,
     unkeptLease,
     breadcrumb,

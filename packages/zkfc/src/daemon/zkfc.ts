@@ -210,6 +210,8 @@ export class Zkfc {
       await this.#finish(0)
       return this.whenEnded
     }
+    await controller.parts.stopGuard.beforeStop()
+    if (this.#isOver) return this.whenEnded
     const limitMs = config.gracefulFenceTimeoutMs + config.sessionTimeoutMs + STOP_EXTRA_MS
     const onLate = (): void => void this.#finish(1, 'stopping took too long')
     const cancel = this.#options.runtime.clock.after(limitMs, onLate)

@@ -10,6 +10,11 @@ import type { NameNodeWeb } from './thread-dump.ts'
  * it is read only to confirm that most of them are stale.
  */
 const LISTED_COUNT_MAX = 200
+/**
+ * By default, a NameNode declares a silent DataNode dead after this time, and copies its blocks. So
+ * a DataNode that fell silent this long before the last one is not needed any more.
+ */
+const DEAD_AFTER_MS = 630_000
 const LIMITS = { withinMs: 2000, bytesMax: 16 * 1024 * 1024 }
 
 /** Returns the time without a heartbeat after which a NameNode counts a DataNode as stale. */
@@ -32,23 +37,53 @@ export async function fetchDataNodeContact(
 ): Promise<DataNodeContact | undefined> {
   const liveCount = await fetchAttribute(web, 'FSNamesystemState', 'NumLiveDataNodes')
   if (typeof liveCount !== 'number') return undefined
-  if (liveCount === 0) return { liveCount, heardCount: 0 }
   if (liveCount > LISTED_COUNT_MAX && !mustList) {
     const staleCount = await fetchAttribute(web, 'FSNamesystemState', 'NumStaleDataNodes')
     if (typeof staleCount !== 'number') return undefined
     if (staleCount <= liveCount / 2) return { liveCount, heardCount: liveCount - staleCount }
   }
-  const list = await fetchAttribute(web, 'NameNodeInfo', 'LiveNodes')
-  const silences = [...String(list).matchAll(/"lastContact":\s*(-?\d+)/g)]
-  if (silences.length === 0) return undefined
-  const heard = silences.filter(([, seconds]) => Number(seconds) * 1000 <= staleIntervalMs)
-  return { liveCount: silences.length, heardCount: heard.length }
+  const live = liveCount === 0 ? [] : await fetchList(web, 'LiveNodes')
+  if (live === undefined) return undefined
+  const heardNames = live.filter(one => one.silentMs <= staleIntervalMs).map(({ name }) => name)
+  const contact = { liveCount: live.length, heardCount: heardNames.length, heardNames }
+  const dead = heardNames.length === 0 ? await fetchList(web, 'DeadNodes') : undefined
+  if (dead === undefined) return contact
+  const all = [...live, ...dead]
+  const lostMs = all.reduce((least, { silentMs }) => Math.min(least, silentMs), Infinity)
+  const lost = all.filter(({ silentMs }) => silentMs - lostMs <= DEAD_AFTER_MS)
+  return { ...contact, lostNames: lost.map(({ name }) => name) }
+}
+
+interface ListedDataNode {
+  readonly name: string
+  readonly silentMs: number
+}
+
+async function fetchList(
+  web: NameNodeWeb,
+  attribute: 'LiveNodes' | 'DeadNodes',
+): Promise<readonly ListedDataNode[] | undefined> {
+  const text = await fetchAttribute(web, 'NameNodeInfo', attribute)
+  try {
+    const nodes = JSON.parse(String(text)) as Record<
+      string,
+      { lastContact?: unknown } | null
+    > | null
+    if (nodes === null) return undefined
+    return Object.entries(nodes).map(([name, node]) => ({
+      name,
+      silentMs: Number(node?.lastContact) * 1000,
+    }))
+  } catch (error) {
+    if (error instanceof SyntaxError) return undefined
+    throw error
+  }
 }
 
 /** Reads one attribute of one of the NameNode's beans. Resolves to undefined if that fails. */
 export async function fetchAttribute(
   { access, url }: NameNodeWeb,
-  bean: 'FSNamesystemState' | 'NameNodeInfo',
+  bean: 'FSNamesystem' | 'FSNamesystemState' | 'NameNodeInfo',
   attribute: string,
 ): Promise<unknown> {
   const query = `get=Hadoop:service=NameNode,name=${bean}::${attribute}`

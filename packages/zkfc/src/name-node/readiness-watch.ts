@@ -6,13 +6,19 @@ import { ControlClient } from '../control/control-client.ts'
 import { formatCallerContext } from '../core/controller/reason.ts'
 import type { ControllerReport } from '../core/controller/report.ts'
 import { findObstacle } from '../core/readiness/readiness.ts'
-import { HandoverPolicy, isOutranked, lacksDataNodes } from '../core/readiness/succession.ts'
+import {
+  HandoverPolicy,
+  isColdStart,
+  isOutranked,
+  lacksDataNodes,
+} from '../core/readiness/succession.ts'
 import type { HandoverOrder, Survey } from '../core/readiness/succession.ts'
 import type { EventSender } from '../history/event-sender.ts'
 import { readStaleIntervalMs } from './data-node-contact.ts'
 import { fetchServiceStatus } from './ha-service-client.ts'
 import { fetchServingFacts } from './serving-facts.ts'
 import type { FactSource } from './serving-facts.ts'
+import type { StopGuard } from './stop-guard.ts'
 
 export interface ReadinessWatchOptions {
   readonly clock: Clock
@@ -25,6 +31,7 @@ export interface ReadinessWatchOptions {
   readonly report: () => ControllerReport
   /** Resolves to true if the controller of another NameNode would take the election lock. */
   readonly wouldTakeOver: (target: HaServiceTarget) => Promise<boolean>
+  readonly stopGuard: Pick<StopGuard, 'endPause'>
   readonly events: Pick<EventSender, 'send'>
 }
 
@@ -43,6 +50,7 @@ export class ReadinessWatch {
   readonly #policy: HandoverPolicy
   readonly #staleIntervalMs: number
   #last: Survey | undefined
+  #isColdStart = true
   #cancel: Cancel | undefined
 
   constructor(options: ReadinessWatchOptions) {
@@ -53,7 +61,7 @@ export class ReadinessWatch {
 
   /** True if the last survey showed that another standby should take over before ours. */
   get isOutranked(): boolean {
-    return this.#last !== undefined && isOutranked(this.#last)
+    return this.#last !== undefined && isOutranked(this.#last, this.#isColdStart)
   }
 
   /** True if the last survey showed that too few DataNodes reach another NameNode. */
@@ -83,8 +91,10 @@ export class ReadinessWatch {
     }
     const survey = await this.#survey()
     this.#last = survey
+    this.#isColdStart = isColdStart(survey, this.#isColdStart)
     const isResponsive = survey.waitingIds.length > 0 && (await this.#answersRequests())
     if (this.#cancel === undefined) return
+    await this.#options.stopGuard.endPause()
     const mayHandOver = isResponsive && holdsRoleUndisturbed(report())
     const order = this.#policy.decide({ ...survey, mayHandOver }, clock.now())
     if (order !== undefined) await this.#handOver(order)

@@ -13,13 +13,14 @@ const { network } = createNodeRuntime()
 const clock = { now: () => 0, after: () => () => {} }
 
 /** Serves the beans of a NameNode whose DataNodes have all been silent for two minutes. */
-async function nameNode(id: string, countedStale: number): Promise<FactSource> {
+async function nameNode(id: string, countedStale: number, more: object = {}): Promise<FactSource> {
   const nodes = Array.from({ length: COUNT }, (_, at) => [`dn${at}:9866`, { lastContact: 120 }])
   const bean = {
     Safemode: '',
     NumLiveDataNodes: COUNT,
     NumStaleDataNodes: countedStale,
     LiveNodes: JSON.stringify(Object.fromEntries(nodes)),
+    ...more,
   }
   const server = createServer((_, response) => response.end(JSON.stringify({ beans: [bean] })))
   await once(server.listen(0, '127.0.0.1'), 'listening')
@@ -32,4 +33,14 @@ test('if all DataNodes of a large cluster are down, a standby that has not count
   const [active, standby] = await Promise.all([nameNode('nn1', COUNT), nameNode('nn2', 0)])
   const { own, others } = await fetchServingFacts(active, [standby], STALE_MS)
   expect([own, ...others].map(({ dataNodes }) => dataNodes?.heardCount)).toEqual([0, 0])
+})
+
+test('the DataNodes that a NameNode has lost include the dead ones, unless they died long before the others', async () => {
+  const active = await nameNode('nn1', 1, {
+    NumLiveDataNodes: 1,
+    LiveNodes: JSON.stringify({ stale: { lastContact: 500 } }),
+    DeadNodes: JSON.stringify({ dead: { lastContact: 700 }, retired: { lastContact: 86_400 } }),
+  })
+  const { own } = await fetchServingFacts(active, [], STALE_MS)
+  expect(own.dataNodes?.lostNames).toEqual(['stale', 'dead'])
 })

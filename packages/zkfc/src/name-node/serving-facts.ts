@@ -1,7 +1,9 @@
 /** Queries the NameNodes for the facts from which their readiness follows. */
 import type { ServingFacts } from '../core/readiness/readiness.ts'
+import { mayProtectBlocks } from '../core/readiness/safe-mode-guard.ts'
 import type { Survey } from '../core/readiness/succession.ts'
 import { fetchAttribute, fetchDataNodeContact } from './data-node-contact.ts'
+import { fetchPendingReportCount } from './safe-mode-facts.ts'
 import { fetchTxid } from './thread-dump.ts'
 import type { NameNodeWeb } from './thread-dump.ts'
 
@@ -20,8 +22,15 @@ export async function fetchServingFacts(
   // If all DataNodes are down, another NameNode may go on counting them as fine for five minutes.
   // Its outdated count must not cause a handover, so the others have to list their last heartbeats.
   const mustList = own.dataNodes?.heardCount === 0
-  const others = await Promise.all(remotes.map(one => query(one, staleIntervalMs, mustList)))
-  return { own, others }
+  const mustCount = own.status?.state === 'active' && mayProtectBlocks(own)
+  const queryOther = async (source: FactSource): Promise<ServingFacts> => {
+    const [facts, pendingReportCount] = await Promise.all([
+      query(source, staleIntervalMs, mustList),
+      mustCount ? fetchPendingReportCount(source.web) : undefined,
+    ])
+    return { ...facts, pendingReportCount }
+  }
+  return { own, others: await Promise.all(remotes.map(queryOther)) }
 }
 
 async function query(

@@ -104,6 +104,18 @@ test.each([
   },
 )
 
+test('a switchover that would end the protection of safe mode needs --force, which overrides no other check', () => {
+  const safeModeRisk = { kind: 'unknownBlocks', text: 'nn2 would delete blocks' }
+  const findings = [{ ...error('nn1'), rule: 'active-in-safe-mode' }]
+  const found = status([nn1, { ...nn2, safeModeRisk }], { findings })
+  expect(preflight(found, undefined, [])).toMatchObject({
+    isReady: false,
+    findings: [{ why: safeModeRisk.text, remedy: expect.stringContaining('--force') }, ...findings],
+  })
+  expect(preflight(found, undefined, [], true).isReady).toBe(true)
+  expect(preflight(found, undefined, [pause], true).isReady).toBe(false)
+})
+
 test('a failing fencing method does not block the switchover if another one works', () => {
   const findings = [
     { ...error('fencing of nn1'), rule: 'fencing-method-fails', severity: 'warning' },

@@ -28,20 +28,24 @@ export interface NoSwitchover {
 }
 
 const BLOCKING: readonly Finding['severity'][] = ['critical', 'error']
-/** Serious findings that do not block a switchover, because the switchover fixes them. */
+/** Serious findings that do not block a switchover, because the switchover ends them. */
 const FIXED_BY_SWITCHOVER: ReadonlySet<string> = new Set([
   'breadcrumb-of-other',
   'active-cannot-serve',
+  // `checkProtection` decides whether the switchover may do that.
+  'active-in-safe-mode',
 ])
 
 /**
  * Runs the checks before a switchover (a planned failover) to the NameNode `to`. If `to` is
- * undefined, the most suitable standby is the target.
+ * undefined, the most suitable standby is the target. With `isForced`, the switchover may end the
+ * protection of safe mode.
  */
 export function preflight(
   status: NameserviceStatus,
   to: string | undefined,
   pauses: readonly Pause[],
+  isForced = false,
 ): Preflight | NoSwitchover {
   const { nameNodes, findings } = status
   const ids = nameNodes.map(({ id }) => id).join(', ')
@@ -56,7 +60,10 @@ export function preflight(
   }
   const target = nameNodes.find(({ id }) => id === to) ?? chooseStandby(nameNodes)
   if (target === undefined) return { obstacle: `no NameNode can take over from ${from.id}` }
-  const checks = runChecks(status, from, target, pauses)
+  const checks = [
+    ...runChecks(status, from, target, pauses),
+    ...checkProtection(from, target, isForced),
+  ]
   const isBlocked = findings.some(
     ({ severity, rule }) => BLOCKING.includes(severity) && !FIXED_BY_SWITCHOVER.has(rule),
   )
@@ -64,9 +71,36 @@ export function preflight(
     from,
     to: target,
     checks,
-    findings: findings.filter(({ severity }) => severity !== 'notice'),
+    findings: [
+      ...(isForced ? [] : explainRisk(target)),
+      ...findings.filter(({ severity }) => severity !== 'notice'),
+    ],
     isReady: !isBlocked && checks.every(({ isOk }) => isOk !== false),
   }
+}
+
+/** The check is left out in the usual case, in which the active NameNode is not in safe mode. */
+function checkProtection(
+  from: NameNodeStatus,
+  { safeModeRisk }: NameNodeStatus,
+  isForced: boolean,
+): readonly Check[] {
+  const name = 'protection of safe mode'
+  if (safeModeRisk) {
+    return isForced
+      ? [{ name, value: `ends, because of --force: ${safeModeRisk.text}`, isOk: null }]
+      : [{ name, value: 'would end', isOk: false }]
+  }
+  if (from.isInSafeMode === false) return []
+  return from.isInSafeMode
+    ? [{ name, value: 'not affected', isOk: true }]
+    : [{ name, value: `not known: ${from.id} does not report its safe mode`, isOk: null }]
+}
+
+function explainRisk({ id, safeModeRisk }: NameNodeStatus): readonly Finding[] {
+  if (!safeModeRisk) return []
+  const remedy = `leave the roles as they are. Only if you accept that: baton switchover ${id} --force`
+  return [{ rule: 'ends-safe-mode', severity: 'error', about: id, why: safeModeRisk.text, remedy }]
 }
 
 /**

@@ -117,6 +117,8 @@ export interface NameNodeFacts {
   readonly safeMode: Answer<string>
   /** The NameNode's contact with the DataNodes. Undefined if its web port does not report it. */
   readonly dataNodes?: DataNodeContact | undefined
+  /** The block reports that a standby has queued. Undefined if unknown or not needed. */
+  readonly pendingReportCount?: number | undefined
   /** Undefined if automatic failover is off. */
   readonly controller: ControllerFacts | undefined
   readonly fencing: FencingFacts

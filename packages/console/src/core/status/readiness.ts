@@ -1,6 +1,12 @@
 /** Applies the controller's definition of "ready" to the answers of the NameNodes. */
-import { findObstacle, findReasonToHandOver, isProvenToServe } from '@baton/zkfc'
-import type { Obstacle, ServingFacts } from '@baton/zkfc'
+import {
+  findObstacle,
+  findReasonToHandOver,
+  findSafeModeRisk,
+  isProvenToServe,
+  mayLackDataNodesOf,
+} from '@baton/zkfc'
+import type { Obstacle, SafeModeRisk, ServingFacts } from '@baton/zkfc'
 import { valueOf } from './answers.ts'
 import type { NameNodeFacts } from './facts.ts'
 
@@ -11,6 +17,7 @@ function toServingFacts(node: NameNodeFacts): ServingFacts {
     safeMode: valueOf(node.safeMode),
     dataNodes: node.dataNodes,
     lastTxid: valueOf(node.lastTxid),
+    pendingReportCount: node.pendingReportCount,
   }
 }
 
@@ -23,10 +30,22 @@ export function whyNotReady(
   return findObstacle(toServingFacts(node), all.map(toServingFacts))
 }
 
+/** Returns the protection of safe mode that would end if `node`, a standby, took over. */
+export function findRiskOfTakeover(
+  node: NameNodeFacts,
+  all: readonly NameNodeFacts[],
+): SafeModeRisk | undefined {
+  const active = all.find(({ status }) => valueOf(status)?.state === 'active')
+  if (active === undefined || valueOf(node.status)?.state !== 'standby') return undefined
+  return findSafeModeRisk(toServingFacts(active), toServingFacts(node))
+}
+
 export interface DueHandover {
   readonly from: NameNodeFacts
   readonly to: NameNodeFacts
   readonly reason: Obstacle
+  /** True if `to` may not hear all DataNodes that `from` has lost. */
+  readonly isPartial: boolean
 }
 
 /** Finds an active NameNode that cannot serve blocks, and a standby that can. */
@@ -35,7 +54,10 @@ export function findDueHandover(nameNodes: readonly NameNodeFacts[]): DueHandove
   const from = nameNodes.find(({ status }) => valueOf(status)?.state === 'active')
   const to = nameNodes.find(node => isProvenToServe(toServingFacts(node), all))
   const reason = from && findReasonToHandOver(toServingFacts(from), all)
-  return from && to && reason && { from, to, reason }
+  if (from === undefined || to === undefined || reason === undefined) return undefined
+  const isPartial =
+    reason.kind === 'noDataNodes' && mayLackDataNodesOf(toServingFacts(from), toServingFacts(to))
+  return { from, to, reason, isPartial }
 }
 
 /** Returns how many edits `node` lacks compared with `active`, or undefined if that is unknown. */

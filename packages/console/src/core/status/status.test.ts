@@ -707,6 +707,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     outcome: 'ready',
     says: 'nn1 is active and in safe mode, so clients cannot write. nn2 can take over',
     finding: 'warning active-in-safe-mode nn1',
+    never: /^fail over/,
   },
   'a coordination server was replaced while the others served': {
     differs: {
@@ -1052,6 +1053,59 @@ test.each([
   expect(findings.map(({ severity, rule, about }) => `${severity} ${rule} ${about}`)).toEqual(
     expected,
   )
+})
+
+const lost = { dataNodes: { liveCount: 2, heardCount: 0, lostNames: ['dn1', 'dn2'] } }
+const hearing = (...heardNames: string[]) => ({
+  dataNodes: { liveCount: 2, heardCount: heardNames.length, heardNames },
+})
+const permanent = {
+  safeMode: tell('The reported blocks 7 needs additional 3 blocks to reach the threshold 1.5000'),
+}
+test.each([
+  [
+    'is starting',
+    starting,
+    { pendingReportCount: 0 },
+    /^baton switchover --to nn2$/,
+    'from an old image',
+  ],
+  [
+    'is starting, and the standby has unknown blocks',
+    starting,
+    { pendingReportCount: 5 },
+    /^wait until/,
+    'nn2 holds 5 reports',
+  ],
+  [
+    'is in permanent safe mode',
+    permanent,
+    {},
+    /threshold-pct is above 1/,
+    'an administrator keeps nn1 in safe mode',
+  ],
+  [
+    'has lost its DataNodes',
+    lost,
+    hearing('dn1', 'dn2'),
+    /^baton switchover --to nn2. The controller does this/,
+    undefined,
+  ],
+  [
+    'has lost DataNodes that the standby lacks',
+    lost,
+    hearing('dn1'),
+    /^let the DataNodes connect.*nn2 lacks DataNodes/,
+    undefined,
+  ],
+])('the advice if the active NameNode %s', (_, ofActive, ofStandby, remedy, never) => {
+  const nameNodes = [
+    nameNode('nn1', 'active', { ...reached(3), ...ofActive }),
+    nameNode('nn2', 'standby', { ...reached(3), ...ofStandby }),
+  ]
+  const [finding] = buildStatus({ ...well, nameNodes }).findings
+  expect(finding?.remedy).toMatch(remedy)
+  expect(finding?.never).toEqual(never && expect.stringContaining(never))
 })
 
 test('a safe mode that protects blocks from the future gets no advice to wait or to fail over', () => {

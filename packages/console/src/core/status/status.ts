@@ -2,12 +2,12 @@
 import type { ServiceState } from '@baton/hadoop'
 import { durationText } from '@baton/runtime'
 import { fencesNothing } from '@baton/zkfc'
-import type { ControllerReport, FencingProof, Obstacle } from '@baton/zkfc'
+import type { ControllerReport, FencingProof, Obstacle, SafeModeRisk } from '@baton/zkfc'
 import type { Answer, JournalFault, LastActive, NameNodeFacts, NameserviceFacts } from './facts.ts'
 import { pickBestProof, collectProofs, valueOf, whyNot } from './answers.ts'
 import { collectFindings, type Finding } from './findings.ts'
 import { predictLostMajority, type HostLoss } from './host-loss.ts'
-import { countMissingEdits, whyNotReady } from './readiness.ts'
+import { countMissingEdits, findRiskOfTakeover, whyNotReady } from './readiness.ts'
 import { explainSilentHosts } from './silent-hosts.ts'
 import { allowsTakeover, decideVerdict, type Verdict } from './verdict.ts'
 import { buildView, type View } from './view.ts'
@@ -42,6 +42,8 @@ export interface NameNodeStatus {
   readonly isReady: boolean | null
   /** Why the NameNode cannot serve clients at once. Null if no reason is known. */
   readonly obstacle: Obstacle | null
+  /** The protection of safe mode that would end if this standby took over. Null if none would. */
+  readonly safeModeRisk: SafeModeRisk | null
   /** The number of DataNodes that have sent this NameNode a heartbeat recently. */
   readonly dataNodeCount: number | null
   readonly isHealthy: boolean | null
@@ -150,6 +152,7 @@ function nameNodeStatus(view: View, node: NameNodeFacts): NameNodeStatus {
     state: valueOf(status)?.state ?? null,
     isReady: isUnfit ? false : (valueOf(status)?.readyToBecomeActive ?? null),
     obstacle,
+    safeModeRisk: findRiskOfTakeover(node, view.nameNodes) ?? null,
     dataNodeCount: node.dataNodes?.heardCount ?? null,
     isHealthy: isNone(health),
     isInSafeMode: not(isNone(safeMode)),

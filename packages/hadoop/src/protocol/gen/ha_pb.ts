@@ -14,7 +14,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file ha.proto.
  */
 export const file_ha: GenFile = /*@__PURE__*/
-  fileDesc("CghoYS5wcm90bxIPYmF0b24uaGFkb29wLmhhIi4KGEhBU3RhdGVDaGFuZ2VSZXF1ZXN0SW5mbxISCgpyZXFfc291cmNlGAEgAigFIhYKFE1vbml0b3JIZWFsdGhSZXF1ZXN0IhcKFU1vbml0b3JIZWFsdGhSZXNwb25zZSJQChFUcmFuc2l0aW9uUmVxdWVzdBI7CghyZXFfaW5mbxgBIAIoCzIpLmJhdG9uLmhhZG9vcC5oYS5IQVN0YXRlQ2hhbmdlUmVxdWVzdEluZm8iFAoSVHJhbnNpdGlvblJlc3BvbnNlIhkKF0dldFNlcnZpY2VTdGF0dXNSZXF1ZXN0ImMKGEdldFNlcnZpY2VTdGF0dXNSZXNwb25zZRINCgVzdGF0ZRgBIAIoBRIeChZyZWFkeV90b19iZWNvbWVfYWN0aXZlGAIgASgIEhgKEG5vdF9yZWFkeV9yZWFzb24YAyABKAkiKwoRQ2VkZUFjdGl2ZVJlcXVlc3QSFgoObWlsbGlzX3RvX2NlZGUYASACKA0iFAoSQ2VkZUFjdGl2ZVJlc3BvbnNlIhkKF0dyYWNlZnVsRmFpbG92ZXJSZXF1ZXN0IhoKGEdyYWNlZnVsRmFpbG92ZXJSZXNwb25zZSKgAQoOQWN0aXZlTm9kZUluZm8SFgoObmFtZXNlcnZpY2VfaWQYASACKAkSEwoLbmFtZW5vZGVfaWQYAiACKAkSEAoIaG9zdG5hbWUYAyACKAkSDAoEcG9ydBgEIAIoBRIRCgl6a2ZjX3BvcnQYBSACKAUSLgoEYWxzbxjoByADKAsyHy5iYXRvbi5oYWRvb3AuaGEuQWN0aXZlTm9kZUluZm8");
+  fileDesc("CghoYS5wcm90bxIPYmF0b24uaGFkb29wLmhhIi4KGEhBU3RhdGVDaGFuZ2VSZXF1ZXN0SW5mbxISCgpyZXFfc291cmNlGAEgAigFIhYKFE1vbml0b3JIZWFsdGhSZXF1ZXN0IhcKFU1vbml0b3JIZWFsdGhSZXNwb25zZSJQChFUcmFuc2l0aW9uUmVxdWVzdBI7CghyZXFfaW5mbxgBIAIoCzIpLmJhdG9uLmhhZG9vcC5oYS5IQVN0YXRlQ2hhbmdlUmVxdWVzdEluZm8iFAoSVHJhbnNpdGlvblJlc3BvbnNlIhkKF0dldFNlcnZpY2VTdGF0dXNSZXF1ZXN0ImMKGEdldFNlcnZpY2VTdGF0dXNSZXNwb25zZRINCgVzdGF0ZRgBIAIoBRIeChZyZWFkeV90b19iZWNvbWVfYWN0aXZlGAIgASgIEhgKEG5vdF9yZWFkeV9yZWFzb24YAyABKAkiKwoRQ2VkZUFjdGl2ZVJlcXVlc3QSFgoObWlsbGlzX3RvX2NlZGUYASACKA0iFAoSQ2VkZUFjdGl2ZVJlc3BvbnNlIhkKF0dyYWNlZnVsRmFpbG92ZXJSZXF1ZXN0IhoKGEdyYWNlZnVsRmFpbG92ZXJSZXNwb25zZSKgAQoOQWN0aXZlTm9kZUluZm8SFgoObmFtZXNlcnZpY2VfaWQYASACKAkSEwoLbmFtZW5vZGVfaWQYAiACKAkSEAoIaG9zdG5hbWUYAyACKAkSDAoEcG9ydBgEIAIoBRIRCgl6a2ZjX3BvcnQYBSACKAUSLgoEYWxzbxjoByADKAsyHy5iYXRvbi5oYWRvb3AuaGEuQWN0aXZlTm9kZUluZm8iJAoSU2V0U2FmZU1vZGVSZXF1ZXN0Eg4KBmFjdGlvbhgBIAIoDSIlChNTZXRTYWZlTW9kZVJlc3BvbnNlEg4KBnJlc3VsdBgBIAIoCA");
 
 /**
  * @generated from message baton.hadoop.ha.HAStateChangeRequestInfo
@@ -234,4 +234,40 @@ export type ActiveNodeInfo = Message<"baton.hadoop.ha.ActiveNodeInfo"> & {
  */
 export const ActiveNodeInfoSchema: GenMessage<ActiveNodeInfo> = /*@__PURE__*/
   messageDesc(file_ha, 11);
+
+/**
+ * ClientProtocol, setSafeMode. `action` is an enum in Hadoop, which has the same encoding.
+ *
+ * @generated from message baton.hadoop.ha.SetSafeModeRequest
+ */
+export type SetSafeModeRequest = Message<"baton.hadoop.ha.SetSafeModeRequest"> & {
+  /**
+   * @generated from field: required uint32 action = 1;
+   */
+  action: number;
+};
+
+/**
+ * Describes the message baton.hadoop.ha.SetSafeModeRequest.
+ * Use `create(SetSafeModeRequestSchema)` to create a new message.
+ */
+export const SetSafeModeRequestSchema: GenMessage<SetSafeModeRequest> = /*@__PURE__*/
+  messageDesc(file_ha, 12);
+
+/**
+ * @generated from message baton.hadoop.ha.SetSafeModeResponse
+ */
+export type SetSafeModeResponse = Message<"baton.hadoop.ha.SetSafeModeResponse"> & {
+  /**
+   * @generated from field: required bool result = 1;
+   */
+  result: boolean;
+};
+
+/**
+ * Describes the message baton.hadoop.ha.SetSafeModeResponse.
+ * Use `create(SetSafeModeResponseSchema)` to create a new message.
+ */
+export const SetSafeModeResponseSchema: GenMessage<SetSafeModeResponse> = /*@__PURE__*/
+  messageDesc(file_ha, 13);
 

@@ -19,7 +19,8 @@ import type { Candidacy } from './candidacy.ts'
  * | in mode `handOver`, with no successor | stays active, as in mode `keep`                     |
  *
  * A host that shuts down for maintenance stops its controller in mode `handOver`. The role stays
- * during a pause, because the operator wants such maintenance to cause no failover.
+ * during a pause, because the operator wants such maintenance to cause no failover. If a failover
+ * would end the protection of safe mode, `name-node/stop-guard.ts` has begun a pause by now.
  */
 type Phase =
   | 'running'

@@ -22,6 +22,8 @@ export interface ServingFacts {
   readonly safeMode: string | undefined
   readonly dataNodes: DataNodeContact | undefined
   readonly lastTxid: number | undefined
+  /** The block reports that a standby has queued. They are read only if the guard needs them. */
+  readonly pendingReportCount?: number | undefined
 }
 
 export interface DataNodeContact {
@@ -29,6 +31,10 @@ export interface DataNodeContact {
   readonly liveCount: number
   /** The live DataNodes that are not stale, because they have sent a heartbeat recently. */
   readonly heardCount: number
+  /** The names of the DataNodes in `heardCount`, if the NameNode was asked to list them. */
+  readonly heardNames?: readonly string[]
+  /** Set if no DataNode is heard: the DataNodes that the NameNode had before it lost the last one. */
+  readonly lostNames?: readonly string[]
 }
 
 export interface Obstacle {
@@ -45,19 +51,31 @@ export interface Obstacle {
 export const LAG_TXNS_MAX = 1_000_000
 
 /**
- * Matches the message of startup safe mode (`BlockManagerSafeMode.getSafeModeTip`). If an
- * administrator or a full disk has turned safe mode on as well, Hadoop reports only that cause.
+ * Why a NameNode is in safe mode.
+ * - `startup`: it has not left safe mode since its start, and waits for block reports.
+ * - `blocksFromFuture`: DataNodes have blocks that are newer than the namespace, as after a start
+ *   from an old image (`BlockManagerSafeMode.checkBlocksWithFutureGS`).
+ * - `permanent`: an administrator has entered safe mode, or has set a threshold above 1.
+ * - `other`: a full disk, or an unknown cause.
  */
-const STARTUP_SAFE_MODE = /The reported blocks|The number of live datanodes/
+export type SafeModeCause = 'off' | 'startup' | 'blocksFromFuture' | 'permanent' | 'other'
 
 /**
- * True if a safe mode message says that DataNodes have blocks that are newer than the namespace, as
- * after a start from an old image. The NameNode then stays in safe mode to protect these blocks.
- * Only an active NameNode detects them. A standby leaves safe mode, and would delete them once it
- * is active (`BlockManagerSafeMode.checkBlocksWithFutureGS`).
+ * Reads the cause from a safe mode message (`BlockManagerSafeMode.getSafeModeTip`). If an
+ * administrator or a full disk has turned safe mode on as well, Hadoop reports only that cause.
  */
-export function hasBlocksFromFuture(safeMode: string): boolean {
-  return safeMode.includes('generation stamps in future')
+export function classifySafeMode(message: string): SafeModeCause {
+  if (message === '') return 'off'
+  if (message.includes('generation stamps in future')) return 'blocksFromFuture'
+  if (message.includes('turned on manually') || hasUnreachableThreshold(message)) return 'permanent'
+  return /The reported blocks|The number of live datanodes/.test(message) ? 'startup' : 'other'
+}
+
+/** True if a safe mode message shows a `dfs.namenode.safemode.threshold-pct` above 1. */
+export function hasUnreachableThreshold(message: string): boolean {
+  // Java writes the number with the decimal separator of its locale.
+  const [, whole, fraction] = /to reach the threshold (\d+)[.,](\d+)/.exec(message) ?? []
+  return Number(`${whole}.${fraction}`) > 1
 }
 
 /** Returns why `node` is not ready, or undefined if it is. `all` are the NameNodes to compare. */
@@ -67,7 +85,7 @@ export function findObstacle(
 ): Obstacle | undefined {
   const { id, dataNodes, lastTxid } = node
   const safeMode = safeModeMessage(node)
-  const endsByItself = STARTUP_SAFE_MODE.test(safeMode) && !hasBlocksFromFuture(safeMode)
+  const endsByItself = classifySafeMode(safeMode) === 'startup'
   if (safeMode !== '' && !endsByItself) return { kind: 'safeMode', text: `${id} is in safe mode` }
   const mostHeard = Math.max(0, ...all.map(other => other.dataNodes?.heardCount ?? 0))
   const heard = dataNodes?.heardCount ?? mostHeard
@@ -85,7 +103,7 @@ export function findObstacle(
 }
 
 /** A standby also reports safe mode through HAServiceProtocol, which needs no web port. */
-function safeModeMessage({ status, safeMode = '' }: ServingFacts): string {
+export function safeModeMessage({ status, safeMode = '' }: ServingFacts): string {
   const isRefusing = status?.state === 'standby' && !status.readyToBecomeActive
   return isRefusing ? (status.notReadyReason ?? 'it is not ready') : safeMode
 }
@@ -109,6 +127,15 @@ export function findReasonToHandOver(
   const obstacle = findObstacle(active, all)
   const isCurable = obstacle?.kind === 'noDataNodes' || obstacle?.kind === 'startupSafeMode'
   return isCurable ? obstacle : undefined
+}
+
+/**
+ * True unless `standby` is known to hear all DataNodes that `active` has lost. After a handover to
+ * such a standby, blocks would still be missing when the active NameNode's network is repaired.
+ */
+export function mayLackDataNodesOf(active: ServingFacts, standby: ServingFacts): boolean {
+  const heard = new Set(standby.dataNodes?.heardNames)
+  return active.dataNodes?.lostNames?.every(name => heard.has(name)) !== true
 }
 
 /**

@@ -1,6 +1,12 @@
 import { expect, test } from 'vitest'
 import type { ServingFacts } from './readiness.ts'
-import { HandoverPolicy, isOutranked, lacksDataNodes, type HandoverInput } from './succession.ts'
+import {
+  HandoverPolicy,
+  isColdStart,
+  isOutranked,
+  lacksDataNodes,
+  type HandoverInput,
+} from './succession.ts'
 
 const STARTING = { safeMode: 'Safe mode is ON. The reported blocks 0 needs additional 7 blocks' }
 const MANUAL = { safeMode: 'Safe mode is ON. It was turned on manually.' }
@@ -10,11 +16,15 @@ const OLD_IMAGE = {
     'The minimum number of live datanodes is not required. Name node detected blocks with ' +
     'generation stamps in future. This means that Name node metadata is inconsistent.',
 }
-const BLIND = { dataNodes: { liveCount: 3, heardCount: 0 } }
+const NAMES = ['dn1', 'dn2', 'dn3']
+const BLIND = { dataNodes: { liveCount: 3, heardCount: 0, lostNames: NAMES } }
+const hearing = (...heardNames: string[]) => ({
+  dataNodes: { liveCount: 3, heardCount: heardNames.length, heardNames },
+})
 const UNKNOWN = { safeMode: undefined, dataNodes: undefined, lastTxid: undefined }
 
 function node(id: string, state: string, differs: object = {}): ServingFacts {
-  const facts = { safeMode: '', dataNodes: { liveCount: 3, heardCount: 3 }, lastTxid: 2_000_000 }
+  const facts = { safeMode: '', ...hearing(...NAMES), pendingReportCount: 0, lastTxid: 2_000_000 }
   return { id, status: { state, readyToBecomeActive: true }, ...facts, ...differs } as ServingFacts
 }
 
@@ -39,33 +49,42 @@ function handoverSeconds(at: (second: number) => HandoverInput | undefined, afte
   })
 }
 
-test.each([
-  ['no DataNode reaches it', BLIND],
-  ['it is stuck in startup safe mode', STARTING],
-])(
-  'the active NameNode hands over after a minute, and at most every ten minutes, if %s',
-  (_, own) => {
-    expect(handoverSeconds(() => survey(own))).toEqual([60, 660])
-  },
-)
+test('an active NameNode that no DataNode reaches hands over after a minute, and at most every ten minutes', () => {
+  expect(handoverSeconds(() => survey(BLIND))).toEqual([60, 660])
+})
 
 test.each([
+  ['it has not left safe mode since its start', () => survey(STARTING)],
+  ['no DataNode has reached it since its start', () => survey({ ...STARTING, ...BLIND })],
+  ['the standby lacks one of its DataNodes', () => survey(BLIND, hearing('dn1', 'dn2'))],
+  [
+    'the standby hears as many DataNodes, but others',
+    () => survey(BLIND, hearing('dn1', 'dn2', 'dn4')),
+  ],
+  [
+    'it is unknown which DataNodes it had',
+    () => survey({ dataNodes: { liveCount: 3, heardCount: 0 } }),
+  ],
+  [
+    'it has no live DataNode, and the standby has reports of unknown blocks',
+    () =>
+      survey(
+        { dataNodes: { liveCount: 0, heardCount: 0, lostNames: [] } },
+        { pendingReportCount: 5 },
+      ),
+  ],
   ['an administrator has put it into safe mode', () => survey(MANUAL)],
   ['it is in manual safe mode and no DataNode reaches it', () => survey({ ...MANUAL, ...BLIND })],
   ['its safe mode protects blocks that are newer than its image', () => survey(OLD_IMAGE)],
   ['some DataNodes still reach it', () => survey({ dataNodes: { liveCount: 3, heardCount: 1 } })],
-  ['no DataNode reaches the standby either', () => survey({ ...STARTING, ...BLIND }, BLIND)],
-  ['the standby is in startup safe mode too', () => survey(STARTING, STARTING)],
+  ['no DataNode reaches the standby either', () => survey(BLIND, BLIND)],
+  ['the standby is in startup safe mode', () => survey(BLIND, STARTING)],
   ['the standby is in manual safe mode', () => survey(BLIND, MANUAL)],
   ['the standby lacks two million edits', () => survey(BLIND, { lastTxid: 0 })],
   ['its web port does not answer', () => survey(UNKNOWN)],
-  ['the web port of the standby does not answer', () => survey(STARTING, UNKNOWN)],
+  ['the web port of the standby does not answer', () => survey(BLIND, UNKNOWN)],
   ['the standby has no waiting controller', () => survey(BLIND, {}, { waitingIds: [] })],
   ['it is busy, or failover is paused', () => survey(BLIND, {}, { mayHandOver: false })],
-  [
-    'it leaves safe mode 50 s after the standby at a cold start',
-    (second: number) => survey(second < 350 ? STARTING : {}, second < 300 ? STARTING : {}),
-  ],
   ['the DataNodes reach it now and then', (second: number) => survey(second % 50 ? BLIND : {})],
   [
     'the controller stalls between its surveys',
@@ -105,7 +124,29 @@ test.each([
   ['is not ready, and there are only two NameNodes', BLIND, [node('nn3', 'standby')], false],
 ])('whether a standby lets another one try the lock first if it %s', (_, own, others, expected) => {
   const waitingIds = ['nn3']
-  expect(isOutranked({ own: node('nn2', 'standby', own), others, waitingIds })).toBe(expected)
+  expect(isOutranked({ own: node('nn2', 'standby', own), others, waitingIds }, false)).toBe(
+    expected,
+  )
+})
+
+test('a standby in startup safe mode yields after a failure of the active NameNode, but not at a cold start', () => {
+  const down = (id: string): ServingFacts => ({ id, status: undefined, ...UNKNOWN })
+  const starting = node('nn2', 'standby', STARTING)
+  const surveys = [
+    [starting, node('nn1', 'standby', STARTING)],
+    [starting, node('nn1', 'active', STARTING)],
+    [starting, active],
+    [starting, down('nn1')],
+    [down('nn2'), down('nn1')],
+    [starting, down('nn1')],
+  ] as const
+  let isCold = true
+  const yields = surveys.map(([own, nn1]) => {
+    const found = { own, others: [nn1, node('nn3', 'standby')], waitingIds: ['nn3'] }
+    isCold = isColdStart(found, isCold)
+    return isOutranked(found, isCold)
+  })
+  expect(yields).toEqual([false, false, true, true, false, false])
 })
 
 test('a survey rules out a successor without DataNodes, but not one that was in safe mode', () => {

@@ -2,8 +2,15 @@
  * The controller's decisions that follow from the readiness of the NameNodes. Each takes a survey,
  * which is the result of querying all NameNodes once.
  */
-import { findObstacle, findReasonToHandOver, isProvenToServe } from './readiness.ts'
+import {
+  findObstacle,
+  findReasonToHandOver,
+  isProvenToServe,
+  mayLackDataNodesOf,
+  safeModeMessage,
+} from './readiness.ts'
 import type { ServingFacts } from './readiness.ts'
+import { findSafeModeRisk } from './safe-mode-guard.ts'
 
 export interface Survey {
   readonly own: ServingFacts
@@ -13,10 +20,23 @@ export interface Survey {
 }
 
 /**
+ * True if the cluster has not had an active NameNode outside safe mode since our NameNode started.
+ * `before` is the result for the previous survey, or true for the first one.
+ */
+export function isColdStart({ own, others }: Survey, before: boolean): boolean {
+  const active = [own, ...others].find(({ status }) => status?.state === 'active')
+  if (active !== undefined) return safeModeMessage(active) !== ''
+  return before || own.status === undefined
+}
+
+/**
  * True if our standby is not ready, and another standby is ready and would take over. Our
  * controller then lets the other one try the lock first. With two NameNodes this is never the case.
+ * Nor is it at a cold start while our standby is in safe mode: only a NameNode that is active when
+ * the block reports arrive can notice that it was started from an old image.
  */
-export function isOutranked({ own, others, waitingIds }: Survey): boolean {
+export function isOutranked({ own, others, waitingIds }: Survey, isCold: boolean): boolean {
+  if (isCold && safeModeMessage(own) !== '') return false
   const all = [own, ...others]
   const isBetter = (other: ServingFacts): boolean =>
     other.status?.state === 'standby' &&
@@ -55,8 +75,9 @@ export interface HandoverOrder {
 
 /**
  * Decides when the controller moves the active role away from a NameNode that cannot serve blocks.
- * For `afterMs`, every survey must show that this NameNode cannot serve and that a standby can. At
- * a cold start, the NameNodes leave safe mode at about the same time, so the role stays.
+ * For `afterMs`, every survey must show that this NameNode cannot serve and that a standby can.
+ * A NameNode in safe mode always keeps the role. Startup safe mode never begins a second time, so
+ * the controller need not remember whether its NameNode has left it.
  */
 export class HandoverPolicy {
   readonly #afterMs: number
@@ -89,9 +110,15 @@ function findOrder({
   waitingIds,
   mayHandOver,
 }: HandoverInput): HandoverOrder | undefined {
-  if (!mayHandOver || own.status?.state !== 'active') return undefined
+  if (!mayHandOver || own.status?.state !== 'active' || own.safeMode !== '') return undefined
   const all = [own, ...others]
   const reason = findReasonToHandOver(own, all)
-  const successor = others.find(node => waitingIds.includes(node.id) && isProvenToServe(node, all))
+  const successor = others.find(
+    node =>
+      waitingIds.includes(node.id) &&
+      isProvenToServe(node, all) &&
+      !mayLackDataNodesOf(own, node) &&
+      findSafeModeRisk(own, node) === undefined,
+  )
   return reason && successor && { to: successor.id, reason: reason.text }
 }

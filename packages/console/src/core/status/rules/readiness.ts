@@ -1,8 +1,13 @@
 /** The rules for NameNodes that run, but cannot serve clients or would be slow to take over. */
-import { hasBlocksFromFuture, LAG_TXNS_MAX, preventsServing } from '@baton/zkfc'
+import {
+  classifySafeMode,
+  hasUnreachableThreshold,
+  LAG_TXNS_MAX,
+  preventsServing,
+} from '@baton/zkfc'
 import { reportOf, valueOf } from '../answers.ts'
 import { startCommandFor, type NameNodeFacts } from '../facts.ts'
-import { whyNotReady } from '../readiness.ts'
+import { findRiskOfTakeover, whyNotReady, type DueHandover } from '../readiness.ts'
 import { estimateCatchUp, secondsText, type CatchUp } from '../takeover-time.ts'
 import type { View } from '../view.ts'
 import { errorIfNoCandidate, type Found, type Rule } from './rule.ts'
@@ -15,6 +20,13 @@ const ADVICE_ON_FUTURE_BLOCKS = {
     ' Only if you have gone back to an older state on purpose: hdfs dfsadmin -safemode forceExit, which deletes those blocks',
   never: 'fail over before that: a standby does not notice those blocks, and would delete them',
 }
+const NEVER_AFTER_OLD_IMAGE =
+  'fail over if the NameNodes were started from an old image: the standby would delete the newer blocks'
+const ADVICE_ON_THRESHOLD = {
+  remedy:
+    'this safe mode does not end by itself, because dfs.namenode.safemode.threshold-pct is above 1.' +
+    ' When it is no longer needed, correct that key, and run hdfs dfsadmin -safemode leave',
+}
 
 export const READINESS_RULES: readonly Rule[] = [
   {
@@ -23,8 +35,17 @@ export const READINESS_RULES: readonly Rule[] = [
     find: view => {
       if (view.dueHandover === undefined) return []
       const { from, to, reason } = view.dueHandover
-      const why = `${reason.text}, so it cannot serve blocks. ${to.id} could serve them`
-      return [{ about: from.id, why, remedy: adviseHandover(view, from, to) }]
+      const why = `${reason.text}, so it cannot serve blocks`
+      if (findRiskOfTakeover(to, view.nameNodes) !== undefined) {
+        const wait = 'wait until the DataNodes have reported their blocks to it'
+        const remedy = reason.kind === 'noDataNodes' ? adviseConnection(from) : wait
+        return [{ about: from.id, why, remedy, ...warnOfFailover(view) }]
+      }
+      const share = view.dueHandover.isPartial ? 'only some of them' : 'them'
+      const remedy = adviseHandover(view, view.dueHandover)
+      // The standby's count of queued reports may be 10 s old, and DataNodes may have yet to report.
+      const caution = valueOf(from.safeMode) === '' ? {} : { never: NEVER_AFTER_OLD_IMAGE }
+      return [{ about: from.id, why: `${why}. ${to.id} could serve ${share}`, remedy, ...caution }]
     },
   },
   {
@@ -55,29 +76,32 @@ export const ACTIVE_SERVICE_RULES: readonly Rule[] = [
   {
     name: 'active-in-safe-mode',
     severity: ({ active }) =>
-      active.some(({ safeMode }) => hasBlocksFromFuture(valueOf(safeMode) ?? ''))
+      active.some(
+        ({ safeMode }) => classifySafeMode(valueOf(safeMode) ?? '') === 'blocksFromFuture',
+      )
         ? 'error'
         : 'warning',
-    find: ({ active, dueHandover }) =>
-      active.flatMap(({ id, safeMode }) => {
+    find: view =>
+      view.active.flatMap(({ id, safeMode }) => {
         const why = valueOf(safeMode) ?? ''
-        if (why === '' || dueHandover !== undefined) return []
+        if (why === '' || view.dueHandover !== undefined) return []
         const remedy = `wait: after a start it leaves safe mode once enough DataNodes have reported their blocks. ${LEAVE_BY_HAND}`
-        const advice = hasBlocksFromFuture(why) ? ADVICE_ON_FUTURE_BLOCKS : { remedy }
+        const advice = { ...warnOfFailover(view), ...(adviseOnLastingSafeMode(why) ?? { remedy }) }
         return [{ about: id, why: `clients cannot write: ${why}`, ...advice }]
       }),
   },
   {
     name: 'active-without-datanodes',
     severity: 'warning',
-    find: ({ active, dueHandover, nameNodes }) =>
-      active.flatMap(node => {
+    find: view =>
+      view.active.flatMap(node => {
+        const { dueHandover, nameNodes } = view
         const { liveCount = 0, heardCount } = node.dataNodes ?? {}
         const isExpected = liveCount > 0 || whyNotReady(node, nameNodes)?.kind === 'noDataNodes'
         if (heardCount !== 0 || !isExpected || dueHandover !== undefined) return []
         const why = 'no DataNode has sent it a heartbeat recently, so it cannot serve blocks'
         const remedy = `start the DataNodes if they are down. Otherwise ${adviseConnection(node)}`
-        return [{ about: node.id, why, remedy }]
+        return [{ about: node.id, why, remedy, ...warnOfFailover(view) }]
       }),
   },
 ]
@@ -98,20 +122,33 @@ function explainUnready({ nameNodes }: View, node: NameNodeFacts): Found | undef
     message === ''
       ? 'wait until it is ready. If that does not happen, check its log'
       : `wait: it leaves safe mode once enough DataNodes have reported their blocks. ${LEAVE_BY_HAND}`
-  const advice = hasBlocksFromFuture(message) ? ADVICE_ON_FUTURE_BLOCKS : { remedy }
+  const advice = adviseOnLastingSafeMode(message) ?? { remedy }
   const why = `it is not ready to become active: ${reason}`
   return { about: id, why, ...advice, gist: `${id} is not ready` }
+}
+
+function adviseOnLastingSafeMode(message: string): Pick<Found, 'remedy' | 'never'> | undefined {
+  if (classifySafeMode(message) === 'blocksFromFuture') return ADVICE_ON_FUTURE_BLOCKS
+  return hasUnreachableThreshold(message) ? ADVICE_ON_THRESHOLD : undefined
+}
+
+function warnOfFailover({ nameNodes }: View): Pick<Found, 'never'> {
+  const [risk] = nameNodes.flatMap(node => findRiskOfTakeover(node, nameNodes) ?? [])
+  return risk === undefined ? {} : { never: `fail over, or stop the active NameNode: ${risk.text}` }
 }
 
 function adviseConnection({ address }: NameNodeFacts): string {
   return `let the DataNodes connect to ${address}: check the firewall, and the NameNode addresses in their hdfs-site.xml`
 }
 
-function adviseHandover(view: View, from: NameNodeFacts, to: NameNodeFacts): string {
+function adviseHandover(view: View, { from, to, isPartial }: DueHandover): string {
+  if (isPartial) {
+    return `${adviseConnection(from)}. The role stays, because ${to.id} lacks DataNodes that ${from.id} had`
+  }
   if (view.election === undefined) return `baton haadmin -failover ${from.id} ${to.id}`
   const command = `baton switchover --to ${to.id}`
   if (view.pauses.length > 0) return `end the pause with baton resume, then run ${command}`
-  if (reportOf(from.controller) === undefined) return command
+  if (reportOf(from.controller) === undefined || valueOf(from.safeMode) !== '') return command
   return `${command}. The controller does this by itself after a minute, unless baton.zkfc.handover.after.ms is set`
 }
 

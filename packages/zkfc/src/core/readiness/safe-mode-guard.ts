@@ -1,0 +1,55 @@
+/*
+ * The guard of every voluntary change of roles: the automatic handover, `baton switchover`,
+ * `baton drill`, the stop of a controller, and the advice of `baton status`. It does not say
+ * whether a standby can take over, but whether data would be at risk if it did.
+ *
+ * After a start from an old image, the DataNodes have blocks that the namespace does not know. An
+ * active NameNode notices them in the first block reports, and stays in safe mode. A standby only
+ * queues these reports and leaves safe mode. Once it is active, it has the blocks deleted (Hadoop
+ * 3.4.3 `BlockManager.processFirstBlockReport` and `processAllPendingDNMessages`).
+ *
+ * The queue alone proves nothing: every standby of a busy cluster has reports of blocks whose edits
+ * it has not loaded yet. So the queue counts only while no client can be writing blocks.
+ */
+import { classifySafeMode, safeModeMessage } from './readiness.ts'
+import type { ServingFacts } from './readiness.ts'
+
+export interface SafeModeRisk {
+  readonly kind: 'unknownBlocks' | 'permanent'
+  /** What the change of roles would do, and why. It names both NameNodes. */
+  readonly text: string
+}
+
+/**
+ * Hadoop caches `PendingDataNodeMessageCount` for 10 s (`MetricsSourceAdapter`). If a change of
+ * roles is safe only because that count is 0, the count has to be read again after this time.
+ */
+export const PENDING_COUNT_AGE_MS_MAX = 11_000
+
+/** True if the guard needs the facts of the standbys. Otherwise it allows every change of roles. */
+export function mayProtectBlocks({
+  safeMode = '',
+  dataNodes,
+}: Pick<ServingFacts, 'safeMode' | 'dataNodes'>): boolean {
+  return safeMode !== '' || dataNodes?.liveCount === 0
+}
+
+/** Returns the protection that would end if the active role moved from `from` to `to`. */
+export function findSafeModeRisk(from: ServingFacts, to: ServingFacts): SafeModeRisk | undefined {
+  if (!mayProtectBlocks(from)) return undefined
+  const cause = classifySafeMode(from.safeMode ?? '')
+  if (cause === 'blocksFromFuture') {
+    const text = `${to.id} would delete the blocks that are newer than the namespace, which the safe mode of ${from.id} protects`
+    return { kind: 'unknownBlocks', text }
+  }
+  if (classifySafeMode(safeModeMessage(to)) === 'permanent') return undefined
+  if (cause === 'permanent') {
+    const text = `an administrator keeps ${from.id} in safe mode, but ${to.id} would accept writes and delete blocks`
+    return { kind: 'permanent', text }
+  }
+  const count = to.pendingReportCount
+  if (count === 0 || (count === undefined && cause === 'off')) return undefined
+  const reports = count === undefined ? 'may hold reports' : `holds ${count} reports`
+  const text = `${to.id} ${reports} of blocks that its namespace does not know. If the NameNodes were started from an old image, ${to.id} would delete these blocks, while ${from.id} does not`
+  return { kind: 'unknownBlocks', text }
+}

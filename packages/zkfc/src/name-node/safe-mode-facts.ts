@@ -1,0 +1,32 @@
+/** Queries a NameNode for the facts that only the guard of safe mode needs. */
+import { ClientProtocol, IpcError, RemoteException, SAFEMODE_GET } from '@baton/hadoop'
+import type { IpcClient } from '@baton/hadoop'
+import type { Address } from '@baton/runtime'
+import { fetchAttribute } from './data-node-contact.ts'
+import type { NameNodeWeb } from './thread-dump.ts'
+
+/** Resolves to the number of block reports that a standby has queued, or undefined on a failure. */
+export async function fetchPendingReportCount(web: NameNodeWeb): Promise<number | undefined> {
+  const count = await fetchAttribute(web, 'FSNamesystem', 'PendingDataNodeMessageCount')
+  return typeof count === 'number' ? count : undefined
+}
+
+/**
+ * Stands in for the safe mode message if `/jmx` cannot be read. The RPC does not give the cause of
+ * the safe mode. Resolves to undefined if it fails too.
+ */
+export async function fetchSafeModeByRpc(
+  ipc: IpcClient,
+  address: Address,
+  limitMs: number,
+): Promise<string | undefined> {
+  const limits = { rpcTimeoutMs: limitMs, connectTimeoutMs: limitMs }
+  try {
+    const request = { action: SAFEMODE_GET }
+    const { result } = await ipc.call(address, ClientProtocol.setSafeMode, request, limits)
+    return result ? 'Safe mode is ON. The cause is unknown, because /jmx cannot be read.' : ''
+  } catch (error) {
+    if (error instanceof IpcError || error instanceof RemoteException) return undefined
+    throw error
+  }
+}
