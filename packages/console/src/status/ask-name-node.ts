@@ -11,6 +11,7 @@ import type { DataNodeContact, HaServiceTarget } from '@baton/zkfc'
 import { toAnswer, CALL_LIMITS, NotInAnswer } from './answer-of.ts'
 import { askBean } from './ask-bean.ts'
 import { atMostEvery } from './at-most-every.ts'
+import { isLate } from '../core/status/answers.ts'
 import { ANSWER_WITHIN_MS, type NameNodeFacts } from '../core/status/facts.ts'
 import type { LastAnswers } from './last-answers.ts'
 

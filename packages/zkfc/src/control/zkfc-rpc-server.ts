@@ -95,7 +95,12 @@ export class ZkfcRpcServer {
           const owner = `${context.user.slice(0, USER_LENGTH_MAX)} at ${context.remote.host}`
           const subject = this.#subjectOf(request)
           const pause = checkedPause(request, options.runtime.clock.wallTime())
-          return { kind: 'pauseRequested', pause: { ...pause, ...subject, owner }, ...base }
+          const cause = request.cause === 'safeMode' && { cause: request.cause }
+          return {
+            kind: 'pauseRequested',
+            pause: { ...pause, ...subject, ...cause, owner },
+            ...base,
+          }
         }),
       ),
       resume: implement(ControlProtocol.resume, (request, context) =>

@@ -188,7 +188,7 @@ export type ServiceRequest =
   | (ServiceCaller & { readonly kind: 'failoverRequested' })
   | (ServiceCaller & {
       readonly kind: 'pauseRequested'
-      readonly pause: Pick<Pause, 'namenodeId' | 'reason' | 'owner' | 'untilMs'>
+      readonly pause: Omit<Pause, 'sinceMs'>
     })
   | (ServiceCaller & { readonly kind: 'resumeRequested'; readonly namenodeId?: string })
   | (ServiceCaller & { readonly kind: 'retryRequested' })

@@ -6,6 +6,8 @@ export interface Pause {
   /** The paused NameNode. Absent if the whole nameservice is paused. */
   readonly namenodeId?: string
   readonly reason: string
+  /** Present if a controller has begun the pause at its stop, to keep the protection of safe mode. */
+  readonly cause?: 'safeMode'
   /** The user who requested the pause. */
   readonly owner: string
   readonly sinceMs: number
@@ -26,6 +28,7 @@ export interface PauseRecord extends Pause {
 export interface PauseRequest {
   readonly namenodeId?: string
   readonly reason: string
+  readonly cause?: 'safeMode'
   /**
    * The time at which the pause of automatic failover ends: at most `PAUSE_MS_MAX` from now, so
    * that a forgotten pause expires.

@@ -10,6 +10,7 @@ import type { Clock, HttpAccess, Logger } from '@baton/runtime'
 import type { HaServiceTarget } from '../config/ha-service-target.ts'
 import { ControlClient } from '../control/control-client.ts'
 import type { ControllerReport } from '../core/controller/report.ts'
+import { causeOfPause } from '../core/history/older-formats.ts'
 import type { ServingFacts } from '../core/readiness/readiness.ts'
 import {
   findSafeModeRisk,
@@ -37,7 +38,6 @@ const QUERY_LIMIT_MS = 1000
 const CALL_LIMITS = { rpcTimeoutMs: 3000, connectTimeoutMs: QUERY_LIMIT_MS }
 /** The pause outlasts a weekend. */
 const PAUSE_MS = 3 * 24 * 3_600_000
-/** The reason of the pause begins with these words, by which a later run recognizes it. */
 const REASON = 'its controller was stopped, and a failover would end the protection of safe mode'
 
 export class StopGuard {
@@ -62,7 +62,7 @@ export class StopGuard {
     const { namenodeId } = local.ref
     const { role, session, pauses } = report()
     const isOurs = pauses.some(
-      one => one.namenodeId === namenodeId && one.reason.startsWith(REASON),
+      one => one.namenodeId === namenodeId && causeOfPause(one) === 'safeMode',
     )
     const isBack = role === 'active' && session.state === 'connected'
     if (!isOurs || !isBack || this.#protected !== undefined) return
@@ -83,7 +83,12 @@ export class StopGuard {
     const risk = await this.#findRisk()
     if (risk === undefined) return
     const reason = `${REASON}: ${risk.text}`
-    const request = { namenodeId, reason, untilMs: clock.wallTime() + PAUSE_MS }
+    const request = {
+      namenodeId,
+      reason,
+      cause: 'safeMode',
+      untilMs: clock.wallTime() + PAUSE_MS,
+    } as const
     const pause = async ({ ref, zkfcAddress }: HaServiceTarget): Promise<void> => {
       const answer = await this.#control.pause(zkfcAddress, request)
       if (answer.kind === 'told') return

@@ -124,7 +124,7 @@ export class Pauses {
   }
 
   /** Begins a pause at an operator's request. */
-  pause(pause: Pick<Pause, 'namenodeId' | 'reason' | 'owner' | 'untilMs'>): void {
+  pause(pause: Omit<Pause, 'sinceMs'>): void {
     this.take([{ ...pause, sinceMs: this.#context.wallMs, changedMs: this.#nextChangeMs }])
   }
 
@@ -205,9 +205,16 @@ function isCovered(pauses: readonly PauseRecord[], by: readonly PauseRecord[]): 
 }
 
 /** Returns the fields of a record that events and reports show. */
-export function toPause({ namenodeId, reason, owner, sinceMs, untilMs }: PauseRecord): Pause {
+export function toPause({
+  namenodeId,
+  reason,
+  cause,
+  owner,
+  sinceMs,
+  untilMs,
+}: PauseRecord): Pause {
   const scope = namenodeId === undefined ? {} : { namenodeId }
-  return { ...scope, reason, owner, sinceMs, untilMs }
+  return { ...scope, reason, ...(cause && { cause }), owner, sinceMs, untilMs }
 }
 
 /**

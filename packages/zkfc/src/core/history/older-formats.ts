@@ -7,6 +7,7 @@
  */
 import type { ControllerReport } from '../controller/report.ts'
 import type { ControllerEvent, FailureKind } from '../events.ts'
+import type { Pause } from '../pause-requests.ts'
 
 /** The first match wins. */
 const FAILURES: readonly (readonly [RegExp, FailureKind])[] = [
@@ -28,6 +29,12 @@ export function upgradeEvent(event: ControllerEvent): ControllerEvent {
   }
   const failure = event.failure ?? failureIn(text)
   return failure === undefined ? event : { ...event, failure }
+}
+
+/** An older controller drops the cause of a pause that it records, and its record may be the newest. */
+export function causeOfPause({ cause, reason }: Pause): Pause['cause'] {
+  const words = 'its controller was stopped, and a failover would end the protection of safe mode'
+  return cause ?? (reason.startsWith(words) ? 'safeMode' : undefined)
 }
 
 export function upgradeReport(report: ControllerReport): ControllerReport {
