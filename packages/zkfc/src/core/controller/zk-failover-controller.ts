@@ -88,6 +88,7 @@ export class ZkFailoverController implements Core<Input, Effect> {
   step(input: Input, now: number): readonly Effect[] {
     const effects = this.#context.begin(now, input, this.wakeAt)
     this.session.onHeard(input.heardMs)
+    this.health.allowForStall()
     this.health.setFrozen(this.#context.isFrozen)
     // The target of a graceful failover was chosen by an operator, so it yields to nobody.
     this.#context.isOutranked = input.isOutranked === true && !this.graceful.isMoving

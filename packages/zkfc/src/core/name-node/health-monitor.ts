@@ -112,8 +112,8 @@ type ConnectFailure = Extract<HealthInput, { kind: 'healthConnectFailed' }>['how
  */
 const QUICK_LIMIT_MS = 200
 const QUICK_PAUSE_MS = 10
-/** If a timer fires more than this many ms late, the controller's own process was stalled. */
-const LATE_MAX_MS = 200
+/** A health call is overdue if it has taken longer than this. */
+const ANSWER_MS_MAX = 200
 
 const ANSWERS: Readonly<Record<HealthMonitorState['phase'], readonly HealthInput['kind'][]>> = {
   off: [],
@@ -303,7 +303,6 @@ export class HealthMonitor implements TransitionListener {
       this.state.silentSinceMs = this.#context.now
       return this.#connectAfter(this.#settings.connectRetryIntervalMs)
     }
-    this.#excludeOwnDelay()
     // This failure does not show whether the NameNode is running, so retry until the health
     // timeout.
     if (this.#context.now >= this.#timeoutAtMs()) return this.#giveUp({ how: 'silence', text })
@@ -357,7 +356,7 @@ export class HealthMonitor implements TransitionListener {
       return this.#giveUp({ how: 'error', text })
     }
     const silentMs = this.#sinceAnswerMs
-    const isOverdue = s.waiting !== 0 && silentMs > this.#settings.checkIntervalMs + LATE_MAX_MS
+    const isOverdue = s.waiting !== 0 && silentMs > this.#settings.checkIntervalMs + ANSWER_MS_MAX
     this.#context.event({ kind: 'healthConnectionEnded', how, ...(isOverdue && { silentMs }) })
     this.#process.onConnectionEnded()
     // The end of the connection is a response from the NameNode's host, so the timeout for missing
@@ -377,15 +376,8 @@ export class HealthMonitor implements TransitionListener {
 
   #onSilence(): HealthNews | undefined {
     const s = this.state
-    const graceMs = this.#excludeOwnDelay()
     if (s.phase === 'connecting' && s.waiting === 0 && this.#context.now < this.#timeoutAtMs()) {
       return this.#connect()
-    }
-    if (graceMs > 0) {
-      // The controller itself was stalled, so the NameNode's answer may be waiting unread in the
-      // socket buffer. Extend the timeout to read it.
-      s.dueMs = this.#context.now + graceMs
-      return undefined
     }
     if (this.#context.now < this.#timeoutAtMs()) {
       s.dueMs = this.#timeoutAtMs()
@@ -397,17 +389,19 @@ export class HealthMonitor implements TransitionListener {
   }
 
   /**
-   * Keeps a stall of the controller's own process from counting as time in which the NameNode did
-   * not answer. Returns how much longer to wait for the NameNode, or 0.
+   * Called before every input. If the controller was stalled across the monitor's deadline, the
+   * NameNode's answer may be waiting unread in the socket, so that time is not counted as silence.
    */
-  #excludeOwnDelay(): number {
+  allowForStall(): void {
     const s = this.state
-    const lateMs = this.#context.now - s.dueMs
-    if (lateMs <= LATE_MAX_MS || s.graceMs >= this.#settings.healthTimeoutMs) return 0
-    const graceMs = Math.min(lateMs, this.#settings.healthTimeoutMs)
+    const { now, stalledMs } = this.#context
+    const { healthTimeoutMs } = this.#settings
+    const isWaiting = s.phase === 'connecting' || s.waiting !== 0
+    if (stalledMs === 0 || !isWaiting || now < s.dueMs || s.graceMs >= healthTimeoutMs) return
+    const graceMs = Math.min(stalledMs, healthTimeoutMs)
     s.graceMs += graceMs
-    s.silentSinceMs += lateMs
-    return graceMs
+    s.silentSinceMs += stalledMs
+    if (s.waiting !== 0) s.dueMs = now + graceMs
   }
 
   onTransitionEnded(isAlive: boolean): void {
