@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { ALREADY_ACTIVE } from '../events.ts'
+import { alreadyActive } from '../events.ts'
 import { describeChange } from './describe-change.ts'
 import { roleChanges } from './role-changes.ts'
 import { whyNot } from './why-not.ts'
@@ -243,7 +243,7 @@ const CASES = [
       [20_020, 'nn1', 'sessionChanged', { state: 'connected' }],
       [20_030, 'nn1', 'lockAcquired'],
       [20_031, 'nn1', 'breadcrumbRead', { own: true }],
-      [20_035, 'nn1', 'decision', { text: `NameNode at nn1 ${ALREADY_ACTIVE}` }],
+      [20_035, 'nn1', 'decision', alreadyActive('NameNode at nn1')],
     ],
     [FIRST, 'nn1 is still active: the controller of nn1 lost the lock: the session expired'],
     [`nn1: ${IS_ACTIVE}`],
@@ -257,7 +257,7 @@ const CASES = [
       [90_000, 'nn1', 'resumed'],
       [90_001, 'nn1', 'lockAcquired'],
       [90_002, 'nn1', 'breadcrumbRead', { own: true }],
-      [90_003, 'nn1', 'decision', { text: `NameNode at nn1 ${ALREADY_ACTIVE}` }],
+      [90_003, 'nn1', 'decision', alreadyActive('NameNode at nn1')],
     ],
     [FIRST],
     undefined,
