@@ -62,6 +62,8 @@ export class Cluster {
   methods
   /** Returns the delay of the next answer of a NameNode to its own controller. */
   answerDelayMs = () => 0
+  /** The time at which each NameNode's last delayed answer arrives, by NameNode id. */
+  lateAnswerMs = new Map()
   /**
    * True if the controllers cannot inspect the processes of their NameNodes, and so cannot detect a
    * hang that way.

@@ -56,7 +56,10 @@ export class JustifiedKillChecker {
       case 'nameNodeSignalled':
         if (seen.signal === 'stop' && process.frozenMs === undefined) {
           process.frozenMs = now
-          process.wasFrozenInDoubt = this.#looksActive(seen.node, process)
+          // A NameNode whose answers are late could not yet report that it has stepped down.
+          const lateMs = this.#cluster.lateAnswerMs.get(seen.node)
+          const isLate = lateMs > Math.max(process.steppedDownMs, now - 1000)
+          process.wasFrozenInDoubt = isLate || this.#looksActive(seen.node, process)
         }
         if (seen.signal === 'continue') process.frozenMs = undefined
         if (seen.signal === 'kill') this.#judge(seen.node, process)

@@ -171,6 +171,8 @@ function lateAnswers(cluster, id, clock) {
     const isOwn = link.remote.port === RPC_PORT && hostOf(cluster.sim, link.remote.host) === id
     const delayMs = isOwn ? cluster.answerDelayMs() : 0
     if (delayMs === 0) return deliver()
+    const { sim, lateAnswerMs } = cluster
+    lateAnswerMs.set(id, Math.max(lateAnswerMs.get(id) ?? 0, sim.now + delayMs))
     const queue = [deliver]
     queues.set(link, queue)
     clock.after(delayMs, () => {
