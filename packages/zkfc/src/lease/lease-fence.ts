@@ -37,7 +37,7 @@ export interface LeaseFenceRequest {
 }
 
 const REFUSALS = {
-  notKept: 'its NameNode may be running, and no controller on its host keeps the lease',
+  notKept: 'no controller keeps its lease. Start the controller on its host, or stop the NameNode',
   reachableAgain: 'its host is reachable again, so the next attempt asks it to step down',
 }
 
