@@ -10,7 +10,7 @@ const TWO_FAULTS = { crashes: 2, restarts: 2, lost: 2, timeouts: 2, faults: 2, t
  * that every invariant holds. `npm run modelcheck` uses larger bounds.
  */
 test.each([
-  ['lease', {}, [0]],
+  ['lease', { lost: 1, timeouts: 1, crashes: 1, faults: 1 }, [0]],
   ['takeover', {}, [0, 1, 2]],
   ['successor', {}, [0, 1]],
   ['election', { timeouts: 1 }, [0, 4, 5, 6]],

@@ -89,7 +89,7 @@ export function runModel({ model, starts, serverCount = 3, isWhole = false, ...m
   const chosen = STARTS_OF[model]().filter((_, at) => starts.includes(at))
   const { txns: txnsMax, changes: changesMax, wipes: wipesMax, recent: recentCount } = bounds
   const others = {
-    lease: () => new LeaseModel({ waitTicks: bounds.waitTicks ?? 5 }),
+    lease: () => new LeaseModel(bounds),
     takeover: () => new TakeoverModel({ starts: chosen }),
     successor: () => new OldHostModel({ starts: chosen }),
     election: () => new ElectionModel({ serverCount, bounds, starts: chosen }),

@@ -1,177 +1,183 @@
 /*
- * A model of the lease. The lease is the guarantee of the active NameNode's controller that it
- * freezes that NameNode with SIGSTOP unless it renews the lease in time. The model runs the real
- * `LeaseKeeper` of that controller, and a successor controller that relies on the lease to take
- * over.
+ * A model of the old controller's side of the lease. `lease-world.ts` runs the real `LeaseKeeper`,
+ * `OfferedLease`, `ObservedState` and `Shutdown`, and this file lists what can happen to them.
  *
- * In this model the `LeaseKeeper` cannot reach the JournalNodes, so only its renewals in ZooKeeper
- * extend the lease. The answers of the JournalNodes could arrive in too many orders to try them
- * all, so `lease-keeper.test.ts` tries random orders instead. Time advances in ticks of a quarter
- * of the lease time. The timer that is set for 7/8 of the lease time therefore fires an eighth
- * late. One renewal is pending at a time. It may take any time, and may be lost.
+ * The controller activates its NameNode, may lose the lock at any moment, and may win it again. One
+ * successor may take over, by the lease or because the NameNode steps down. It may also give up
+ * after it has raised the epoch, or die after its takeover and leave no breadcrumb.
  *
- * The successor may take the lock at any moment. It then raises the epoch at one JournalNode after
- * the other. Once a majority has promised the epoch, it waits for `waitTicks` and takes over. By
- * then the old NameNode must be frozen.
+ * The bounds limit three kinds of faults:
+ *
+ *   lost       ZooKeeper or the JournalNodes are cut off, or the NameNode falls silent
+ *   timeouts   one answer is late: a state, an epoch, or the result of a write of the lease znode
+ *   crashes    the controller crashes, stalls or is stopped, or its host is suspended
+ *
+ * Time advances in ticks of a quarter of the lease time, so the timer for 7/8 of the lease time
+ * fires an eighth late. One JournalNode stands for a majority; `takeover-model.ts` has three.
  */
 import { Interner } from '../actors/interner.ts'
-import { LeaseKeeper } from '../../../packages/zkfc/src/core/lease/lease-keeper.ts'
+import { hasLeft, spend } from '../engine/model.ts'
+import { LeaseWorld, TICK_MS } from './lease-world.ts'
 
-const LEASE_TICKS = 4
-const JOURNAL_NODES = 3
-const MAJORITY = 2
-const IDENTITY = { pid: 1, startTicks: '1', bootId: '1' }
-const TIMES = ['evidenceMs', 'frozenMs', 'signalMs', 'roundMs', 'renewMs']
-/** Times older than this no longer affect the `LeaseKeeper`, so the model treats them as equal. */
-const OLD = -2 * LEASE_TICKS
+const isRunning = w => w.controller === 'running'
+const answers = w => w.process === 'running' && !w.isSilent
+const reachesZooKeeper = w => isRunning(w) && w.cut !== 'both' && w.cut !== 'zooKeeper'
+const set = change => world => Object.assign(world.w, change)
+
+/** Each step has its words, a condition, an action, and the kind of fault that it is, if any. */
+const stepsFor = waitTicks => [
+  ['time goes by', () => true, world => world.pass(waitTicks)],
+
+  // Our controller's election
+  [
+    'our controller wins the lock',
+    w => w.lock === 'free' && w.crumb !== 'theirs' && reachesZooKeeper(w) && !w.isStopping,
+    world => world.win(),
+  ],
+  [
+    'our controller activates its NameNode, or finds it active',
+    w =>
+      w.stage === 'activating' &&
+      w.call === null &&
+      w.lock === 'ours' &&
+      reachesZooKeeper(w) &&
+      answers(w),
+    world => world.activate(),
+  ],
+  [
+    'transitionToActive is answered',
+    w => w.call === 'done' && isRunning(w),
+    world => world.confirm(),
+  ],
+  [
+    'our session expires',
+    w => w.lock === 'ours' && w.successor === 'standby',
+    set({ lock: 'free' }),
+  ],
+
+  // The successor
+  [
+    'the successor takes the lock, and our NameNode steps down',
+    w => w.successor === 'standby' && w.lock === 'free' && w.call === null && answers(w),
+    set({ successor: 'fenced', lock: 'theirs', state: 'standby' }),
+  ],
+  [
+    'the successor takes the lock, finds a valid lease, and raises the epoch',
+    w => w.successor === 'standby' && w.lock === 'free' && w.isLeaseValid && w.call === null,
+    world => set({ successor: 'waiting', lock: 'theirs', epoch: world.w.epoch + 1 })(world),
+  ],
+  [
+    'the successor gives up',
+    w => w.successor === 'waiting' && w.waited > 0,
+    set({ successor: 'gone', lock: 'free', waited: 0 }),
+  ],
+  [
+    'the successor writes the breadcrumb',
+    w => w.successor === 'fenced' || (w.successor === 'waiting' && w.waited === waitTicks),
+    set({ successor: 'activating', crumb: 'theirs', isLeaseValid: false, waited: 0 }),
+  ],
+  [
+    'the successor activates its NameNode',
+    w => w.successor === 'activating',
+    world => set({ successor: 'active', epoch: world.w.epoch + 1, isReplaced: true })(world),
+  ],
+  [
+    "the successor's NameNode dies, and its breadcrumb is deleted",
+    w => w.successor === 'active',
+    set({ successor: 'gone', lock: 'free', crumb: 'none' }),
+  ],
+
+  // Faults, and their ends
+  ...['zooKeeper', 'journalNodes', 'both'].map(cut => [
+    `cut off: ${cut}`,
+    w => w.cut === 'none',
+    set({ cut }),
+    'lost',
+  ]),
+  ['only ZooKeeper is reached again', w => w.cut === 'both', set({ cut: 'journalNodes' })],
+  ['the network is back', w => w.cut !== 'none', set({ cut: 'none' })],
+  ['the NameNode falls silent', answers, set({ isSilent: true }), 'lost'],
+  ['the NameNode answers again', w => w.isSilent, set({ isSilent: false })],
+  ...['status', 'epochAnswered', 'leaseWritten'].map(kind => [
+    `the next answer of the kind ${kind} is late`,
+    w => w.late === null && isRunning(w),
+    set({ late: { kind } }),
+    'timeouts',
+  ]),
+  [
+    'the late answer arrives',
+    w => w.late?.input !== undefined && isRunning(w),
+    world => world.deliverLate(),
+  ],
+  ['the controller stalls', isRunning, set({ controller: 'stalled' }), 'crashes'],
+  ['the host is suspended', isRunning, set({ controller: 'suspended' }), 'crashes'],
+  [
+    'the controller goes on',
+    w => w.controller === 'stalled' || w.controller === 'suspended',
+    world => world.resume(),
+  ],
+  ['the controller crashes', isRunning, world => world.exit('crashed'), 'crashes'],
+  ['the controller starts again', w => w.controller === 'crashed', world => world.restart()],
+  ...[
+    ['keep', true],
+    ['keep', false],
+    ['handOver', true],
+  ].map(([mode, isHealthy]) => [
+    `the controller is stopped in the mode ${mode}, and its NameNode is ${isHealthy ? 'healthy' : 'unhealthy'}`,
+    w => isRunning(w) && !w.isStopping && w.stage === undefined,
+    world => world.stop(mode, isHealthy),
+    'crashes',
+  ]),
+]
 
 export class LeaseModel {
-  #waitTicks
+  #bounds
+  #steps
   #states = new Interner()
 
-  constructor({ waitTicks }) {
-    this.#waitTicks = waitTicks
+  /** `waitTicks` is how long the successor waits after it has raised the epoch. */
+  constructor({ waitTicks = 5, ...bounds }) {
+    this.#bounds = bounds
+    this.#steps = stepsFor(waitTicks)
   }
 
   get distinctCount() {
     return `${this.#states.size} states`
   }
 
-  /** The initial state: the lease file has been written, and the first renewal is pending. */
   get initial() {
-    const world = {
-      keeper: new LeaseKeeper({ leaseMs: LEASE_TICKS, journalNodeCount: JOURNAL_NODES }).state,
-      /** The pending write that renews the lease, with its outcome, or null if there is none. */
-      written: null,
-      epochs: [0, 0, 0],
-      isLockOurs: true,
-      isRunning: true,
-      /**
-       * The ticks since a majority of the JournalNodes promised the successor's epoch, or null if
-       * that has not happened.
-       */
-      waited: null,
-    }
-    give(world, { kind: 'held', identity: IDENTITY, stage: 'active' })
-    for (const journalNode of [0, 1]) {
-      give(world, { kind: 'epochAnswered', id: 1, journalNode, epoch: 0 })
-    }
-    give(world, { kind: 'recorded' })
-    return [this.#row(world)]
+    return [Int32Array.of(this.#states.idOf(new LeaseWorld().save()), 0)]
   }
 
   expand(row, steps) {
-    const world = this.#worldOf(row)
-    const step = (words, change) => {
-      const next = this.#worldOf(row)
-      change(next)
-      steps.begin(row, false, () => words).set(this.#row(next))
+    const { w } = this.#states.valueOf(row[0])
+    if (w.process === 'killed') return
+    for (const [words, isPossible, act, fault] of this.#steps) {
+      if (!isPossible(w) || (fault !== undefined && !hasLeft(row, this.#bounds, fault))) continue
+      const next = steps.begin(row, fault !== undefined, () => words)
+      const world = new LeaseWorld(this.#states.copyOf(row[0]))
+      act(world)
+      world.settle()
+      next[0] = this.#states.idOf(world.save())
+      if (fault !== undefined) spend(next, fault)
       steps.end()
-    }
-    if (world.waited === this.#waitTicks) return
-    step('time goes by', pass)
-    if (world.written !== null) {
-      step('the write or its answer is lost', next => (next.written = null))
-      step('the write is answered', answer)
-    }
-    if (world.isLockOurs) return step('the lock is lost', next => (next.isLockOurs = false))
-    for (const [at, epoch] of world.epochs.entries()) {
-      if (epoch === 0) step(`JournalNode ${at + 1} promises a newer epoch`, next => raise(next, at))
     }
   }
 
   check(row) {
-    const { waited, isRunning } = this.#worldOf(row)
-    if (waited === this.#waitTicks && isRunning) return 'both NameNodes answer'
-    return undefined
+    const { w } = this.#states.valueOf(row[0])
+    const isServing = w.state === 'active' && w.process === 'running'
+    // These are the cases of `deploy/limits.md`: the controller does not run, or has run for less
+    // than half the lease time since. A planned stop is no excuse unless it has warned.
+    const isAway =
+      w.controller === 'stopped' ? w.hasWarned : !isRunning(w) || w.backMs > -2 * TICK_MS
+    if (w.successor === 'active' && isServing && !isAway) return 'both NameNodes answer'
+    return w.wrong
   }
 
   describe(row) {
-    const { keeper, isRunning, waited, epochs } = this.#worldOf(row)
-    const evidence = `evidence of ${keeper.evidenceMs}`
-    return `${keeper.phase}, ${isRunning ? 'runs' : 'is frozen'}, ${evidence}, epochs ${epochs}, waited ${waited}`
+    const { w } = this.#states.valueOf(row[0])
+    const lease = w.isLeaseValid ? 'a valid lease' : 'no lease'
+    return `${w.state} and ${w.process}, controller ${w.controller}, ${lease}, successor ${w.successor}`
   }
-
-  #worldOf(row) {
-    return this.#states.copyOf(row[0])
-  }
-
-  #row(world) {
-    return Int32Array.of(this.#states.idOf(world), 0)
-  }
-}
-
-/**
- * Advances time by one tick. The clock of the `LeaseKeeper` always stays at 0, and the timestamps
- * in its state move one tick into the past instead. A clock that kept growing would give the model
- * infinitely many states.
- */
-function pass(world) {
-  const { keeper } = world
-  for (const name of TIMES) keeper[name] = older(keeper[name])
-  if (keeper.renewal !== null) keeper.renewal.sentMs = older(keeper.renewal.sentMs)
-  if (world.waited !== null) world.waited += 1
-  give(world, { kind: 'tick' })
-}
-
-function older(time) {
-  return time - 1 < OLD ? -Infinity : time - 1
-}
-
-function answer(world) {
-  const { id, outcome } = world.written
-  world.written = null
-  give(world, { kind: 'renewalEnded', id, result: { outcome } })
-}
-
-function raise(world, at) {
-  world.epochs[at] = 1
-  const raisedCount = world.epochs.filter(epoch => epoch === 1).length
-  if (raisedCount >= MAJORITY) world.waited ??= 0
-}
-
-function give(world, first) {
-  const keeper = new LeaseKeeper({ leaseMs: LEASE_TICKS, journalNodeCount: JOURNAL_NODES })
-  Object.assign(keeper.state, world.keeper)
-  const inputs = [first]
-  for (const input of inputs) {
-    for (const effect of keeper.step({ ...input, wallMs: 0, isPaused: false }, 0)) {
-      if (effect.kind === 'checkConnections') {
-        // The NameNode has no write in flight, so nothing but the lease keeps it frozen.
-        const connections = { busyCount: 0, deliveredCount: 0 }
-        inputs.push({ kind: 'connectionsChecked', askedMs: 0, connections })
-      } else if (effect.kind !== 'signal') ask(world, effect)
-      else {
-        const outcome = effect.signal === 'stop' && !world.isRunning ? 'stopped' : 'done'
-        world.isRunning = effect.signal === 'continue'
-        inputs.push({ kind: 'signalled', signal: effect.signal, outcome })
-      }
-    }
-  }
-  world.keeper = keeper.state
-  renumber(world)
-}
-
-function ask(world, { kind, id }) {
-  // Decide the outcome of a lease renewal at the moment when it is sent. That is the worst case for
-  // safety: the controller may lose the lock before the answer arrives, and still receive a
-  // success.
-  const outcome = world.isLockOurs ? 'renewed' : 'unknown'
-  if (kind === 'renew') world.written ??= { id, outcome }
-}
-
-/**
- * Resets the ids of the renewal requests to 0 or 1. States that differ only in the number of
- * earlier requests then become equal. This loses nothing, because an id is used only to tell
- * whether the pending write is the renewal that the `LeaseKeeper` waits for.
- */
-function renumber({ keeper, written }) {
-  if (keeper.phase === 'preparing') return
-  keeper.probes = []
-  if (keeper.ownStateId !== 0) keeper.ownStateId = 1
-  const { renewal } = keeper
-  const isKnown = renewal !== null && written?.id === renewal.id
-  if (renewal !== null) renewal.id = 1
-  if (written !== null) written.id = isKnown ? 1 : 0
-  keeper.lastId = 1
 }

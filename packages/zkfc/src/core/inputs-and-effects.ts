@@ -1,6 +1,8 @@
 import type { ServiceState, ServiceStatus } from '@baton/hadoop'
 import type { Pause, PauseRecord } from './pause-requests.ts'
 import type { EventDetails, EventKind } from './events.ts'
+import type { LeaseEffect, LeaseInput } from './lease/lease-messages.ts'
+import type { ProcessIdentity } from './name-node/process-identity.ts'
 import type { NameNodeSample } from './name-node/hang-verdict.ts'
 
 /*
@@ -20,34 +22,25 @@ export interface NodeRef {
   readonly zkfcPort: number
 }
 
-/**
- * Identifies the process that owned the NameNode's listening socket. A pid alone is not enough,
- * because pids are reused, so two identities are compared field by field.
- */
-export interface ProcessIdentity {
-  readonly pid: number
-  /** Field 22 of /proc/<pid>/stat: clock ticks from boot to the start of the process. */
-  readonly startTicks: string
-  readonly bootId: string
-  /** The PID namespace of the process as the kernel names it, for example `pid:[4026531836]`. */
-  readonly pidNamespace: string
-  readonly networkNamespace: string
-  /** The ports on which the process was listening when it was recorded. */
-  readonly ports: readonly number[]
-}
+export type { ProcessIdentity }
 
 export type ZkPath = 'parent' | 'lock' | 'crumb'
+
+type Write<Path> =
+  | { readonly op: 'create'; readonly path: Path; readonly data: Uint8Array }
+  | {
+      readonly op: 'setData'
+      readonly path: Path
+      readonly data: Uint8Array
+      readonly version: number
+    }
+
+export type BreadcrumbWrite = Write<'crumb'>
 
 export type ZkOperation =
   | { readonly op: 'exists'; readonly path: ZkPath; readonly watch: boolean }
   | { readonly op: 'getData'; readonly path: ZkPath }
-  | { readonly op: 'create'; readonly path: ZkPath; readonly data: Uint8Array }
-  | {
-      readonly op: 'setData'
-      readonly path: ZkPath
-      readonly data: Uint8Array
-      readonly version: number
-    }
+  | Write<ZkPath>
   | { readonly op: 'delete'; readonly path: ZkPath; readonly version: number }
   | { readonly op: 'sync'; readonly path: ZkPath }
 
@@ -59,6 +52,8 @@ export type ZkResult =
       readonly owner?: bigint
       /** The znode's `cversion`: how often a child was created or deleted. */
       readonly childVersion?: number
+      /** True if our lease was written in the same `multi`. */
+      readonly hasLease?: true
     }
   | { readonly ok: false; readonly error: string }
 
@@ -214,6 +209,9 @@ export type InputBody =
   | HealthInput
   | ProgressInput
   | ZooKeeperInput
+  /** The watch on the breadcrumb has fired. */
+  | { readonly kind: 'breadcrumbChanged' }
+  | LeaseInput
   | Called
   | Fenced
   | { readonly kind: 'processRecorded'; readonly id: number; readonly identity?: ProcessIdentity }
@@ -244,8 +242,6 @@ export interface InputCircumstances {
    * end of a pause of automatic failover is also a wall-clock time.
    */
   readonly wallMs?: number
-  /** True if this controller has frozen the NameNode's process with SIGSTOP. */
-  readonly isFrozen?: boolean
   /** True if our NameNode is not ready, and another standby is (`readiness/succession.ts`). */
   readonly isOutranked?: boolean
 }
@@ -260,6 +256,14 @@ interface Question<Kind> {
 }
 
 export type Effect =
+  | LeaseEffect
+  /** Writes the breadcrumb and the lease znode in one `multi`. The result is a `zkReplied`. */
+  | {
+      readonly kind: 'writeBreadcrumbAndLease'
+      readonly handle: number
+      readonly id: number
+      readonly operation: BreadcrumbWrite
+    }
   | { readonly kind: 'connectHealth'; readonly id: number; readonly limitMs: number }
   | { readonly kind: 'getStatus'; readonly id: number }
   | { readonly kind: 'checkHealth'; readonly id: number }
@@ -342,6 +346,7 @@ export type Effect =
    */
   | { readonly kind: 'parentChecked'; readonly exists: boolean }
   | { readonly kind: 'event'; readonly event: CoreEvent }
+  | { readonly kind: 'warn'; readonly text: string }
   | { readonly kind: 'fatal'; readonly text: string }
   | { readonly kind: 'ended'; readonly exitCode: number }
 

@@ -39,6 +39,11 @@ export interface FailoverSettings extends Readonly<Pick<Configured, Used>> {
    * NameNode that is making progress.
    */
   readonly isNewActiveTimeoutSet: boolean
+  /** The lease time, or 0 if the lease is turned off or the JournalNodes are not known. */
+  readonly leaseMs: number
+  readonly journalNodeCount: number
+  /** How long the NameNode waits for the JournalNodes to confirm a write before it exits. */
+  readonly writeTxnsMs: number
   readonly threadDumps: boolean
   readonly parentPath: string
   readonly lockPath: string

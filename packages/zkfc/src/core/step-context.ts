@@ -24,14 +24,12 @@ export class StepContext {
    * a suspension, so only the wall clock shows it.
    */
   wasSuspended = false
-  /** True if this controller has frozen its NameNode with SIGSTOP. */
-  isFrozen = false
   /** True if another standby should get the first chance to take a released lock. */
   isOutranked = false
   readonly #effects = new Effects<Effect>()
-  #lastId = 0
+  private lastId = 0
   /** The end of the last stall or suspension. Undefined before the first input. */
-  #resumedMs: number | undefined
+  private resumedMs: number | undefined
 
   /**
    * Starts handling one input, and returns the list that collects its effects. `dueMs` is the
@@ -41,19 +39,18 @@ export class StepContext {
   begin(now: number, input: InputCircumstances = {}, dueMs = Infinity): readonly Effect[] {
     const lateMs = now - Math.max(dueMs, this.now)
     const aheadMs = input.wallMs === undefined ? this.wallAheadMs : input.wallMs - now
-    const hasRun = this.#resumedMs !== undefined
+    const hasRun = this.resumedMs !== undefined
     this.stalledMs = hasRun && lateMs > LATE_MS_MAX ? lateMs : 0
     this.wasSuspended = hasRun && aheadMs > this.wallAheadMs + WALL_JUMP_MS_MAX
-    this.#resumedMs = this.stalledMs > 0 || this.wasSuspended ? now : (this.#resumedMs ?? -Infinity)
+    this.resumedMs = this.stalledMs > 0 || this.wasSuspended ? now : (this.resumedMs ?? -Infinity)
     this.now = now
     this.wallAheadMs = aheadMs
-    this.isFrozen = input.isFrozen === true
     return this.#effects.begin()
   }
 
   /** True if the controller has run without a stall or suspension since it sent a request. */
   isCurrent(askedMs: number): boolean {
-    return askedMs > (this.#resumedMs ?? -Infinity)
+    return askedMs > (this.resumedMs ?? -Infinity)
   }
 
   /** The wall clock, for times that operators read or set. */
@@ -63,7 +60,7 @@ export class StepContext {
 
   /** Returns an id that is unique within this process. */
   nextId(): number {
-    return (this.#lastId += 1)
+    return (this.lastId += 1)
   }
 
   emit(effect: Effect): void {

@@ -40,6 +40,22 @@ const CARRY_OUT: Carriers = {
   abortFencing: (p, e) => p.fence.abort(e.id),
   recordProcess: (p, e) => void p.process.record(e.id),
   proveGone: (p, e) => void p.process.proveGone(e.id, e.identity),
+  askEpochs: (p, e) => p.lease?.own.askEpochs(e.id),
+  askOthers: p => p.lease?.own.askOthers(),
+  sampleEdits: p => void p.lease?.own.sampleEdits(),
+  checkConnections: (p, e) => void p.lease?.own.checkConnections(e.identity, e.askedMs),
+  checkClients: (p, e) => void p.lease?.own.checkClients(e.identity),
+  recordLease: (p, e) => p.lease?.own.record(e.record),
+  signal: (p, e) => p.lease?.own.signal(e.identity, e.signal),
+  writeLease: (p, { id, isOffered }) =>
+    p.leaseZnode.write(isOffered ? p.lease?.own.offer : undefined, result =>
+      p.owner.step({ kind: 'leaseWritten', id, result }),
+    ),
+  writeBreadcrumbAndLease: (p, { handle, id, operation }) =>
+    p.lease &&
+    p.leaseZnode.writeWithBreadcrumb(operation, p.lease.own.offer, result =>
+      p.owner.step({ kind: 'zkReplied', handle, id, result }),
+    ),
   cedeRemote: (p, e) => p.remoteNodes.cede(e),
   answer: (p, e) => p.rpc.answer(e.request, e.error),
   threadDump: p => void p.process.dumpThreads(),
@@ -47,6 +63,7 @@ const CARRY_OUT: Carriers = {
   keepSession: (p, e) => void keepSession(p, e.id),
   parentChecked: (p, e) => p.owner.onParentChecked(e.exists),
   event: (p, e) => p.events.send(e.event),
+  warn: (p, e) => p.options.runtime.logger.warn({}, e.text),
   fatal: (p, e) => p.owner.onFatal(e.text),
   ended: (p, e) => p.owner.onEnded(e.exitCode),
 }
@@ -68,7 +85,6 @@ async function storeSession({ options, start, zk }: ZkfcParts): Promise<boolean>
  * session, so that the lock survives a restart of the controller.
  */
 async function keepSession(p: ZkfcParts, id: number): Promise<void> {
-  await p.lease?.keeper.withdraw()
   const returnByWallTime = p.options.runtime.clock.wallTime() + p.zk.timeoutMs
   const stored = storeSession(p)
   const answered = await p.zk.leaveStanding()

@@ -1,6 +1,5 @@
 import { AssertionFailure, CoreRunner } from '@baton/runtime'
 import type { Cancel } from '@baton/runtime'
-import { needsBreadcrumb } from '../core/lease/held-role.ts'
 import type { Effect, Input, InputBody } from '../core/inputs-and-effects.ts'
 import { ZkFailoverController } from '../core/controller/zk-failover-controller.ts'
 import { carryOut } from './effects.ts'
@@ -29,7 +28,9 @@ export class RunningController implements CoreOwner {
   ) {
     this.onFatal = onFatal
     this.onEnded = onEnded
-    this.core = new ZkFailoverController(buildFailoverSettings(start.config, start.targets))
+    const { config, targets, journal } = start
+    const settings = buildFailoverSettings(config, targets, journal?.journalNodes.length)
+    this.core = new ZkFailoverController(settings)
     this.parts = createParts(options, start, this)
     this.#runner = new CoreRunner({
       core: this.core,
@@ -40,22 +41,18 @@ export class RunningController implements CoreOwner {
   }
 
   step(input: InputBody): void {
-    const { options, zk, lease, breadcrumb, heartbeat, process } = this.parts
+    const { options, zk, heartbeat, process } = this.parts
     const { heardMs } = zk
     this.#stepOrCrash({
       ...input,
       ...(heardMs === undefined ? {} : { heardMs }),
       wallMs: options.runtime.clock.wallTime(),
-      isFrozen: lease?.keeper.isFrozen === true,
       isOutranked: this.parts.readiness.isOutranked,
     })
     if (this.#hasCrashed) return
     if (input.kind === 'statusReplied') heartbeat.heard(input.status.state)
     if (input.kind === 'healthConnected') process.onConnected()
     if (input.kind === 'healthReplied') void process.checkAccess()
-    lease?.follow()
-    this.parts.unkeptLease.follow()
-    breadcrumb.follow(!this.#runner.isClosed && needsBreadcrumb(this.core))
   }
 
   /**
@@ -107,10 +104,10 @@ export class RunningController implements CoreOwner {
   async close(isSessionOver: boolean): Promise<void> {
     const { heartbeat, lease, fence, fencers, zk, nameNode, rpc, ipc, web } = this.parts
     this.#runner.close()
-    this.parts.breadcrumb.follow(false)
+    if (this.core.lease.isFrozen) this.#reportLeftFrozen()
     heartbeat.stop()
     this.parts.readiness.stop()
-    await lease?.keeper.close()
+    await lease?.own.close()
     fence.stop()
     fencers.stop()
     if (isSessionOver) await zk.closeNow()
@@ -121,5 +118,18 @@ export class RunningController implements CoreOwner {
     ipc.close()
     // Do not wait for the HTTP port to close. It may still be waiting for a slow DNS lookup.
     void web?.close()
+  }
+
+  /** A frozen NameNode stays frozen when the controller stops, because another may be active. */
+  #reportLeftFrozen(): void {
+    const { options, events } = this.parts
+    const pid = this.core.lease.identity?.pid
+    const cause =
+      `this controller is stopping and leaves the NameNode (process ${pid}) frozen, because ` +
+      'another NameNode may be active. Start the controller again, and it will resume or kill ' +
+      `the NameNode. Otherwise run \`kill -KILL ${pid}\`. Do not continue it by hand, because ` +
+      'it could confirm a change and then lose it'
+    options.runtime.logger.error({ pid }, cause)
+    events.send({ kind: 'decision', text: `leaves its NameNode (process ${pid}) frozen` })
   }
 }

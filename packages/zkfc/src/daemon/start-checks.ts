@@ -156,7 +156,11 @@ const HADOOP_HEALTH_TIMEOUT_MS = 45_000
  */
 const PROOF_SHARE = 0.8
 
-export function buildFailoverSettings(config: ZkfcConfig, targets: Targets): FailoverSettings {
+export function buildFailoverSettings(
+  config: ZkfcConfig,
+  targets: Targets,
+  journalNodeCount = 0,
+): FailoverSettings {
   const { local, others } = targets
   return {
     ...config,
@@ -167,6 +171,8 @@ export function buildFailoverSettings(config: ZkfcConfig, targets: Targets): Fai
     // NameNode that is busy. So the limits for hung and busy NameNodes are shortened to fit.
     hungLimitMs: Math.min(config.hungLimitMs, config.healthTimeoutMs * PROOF_SHARE),
     busyLimitMs: config.healthTimeoutMs < HADOOP_HEALTH_TIMEOUT_MS ? 0 : config.busyLimitMs,
+    leaseMs: journalNodeCount === 0 ? 0 : config.leaseMs,
+    journalNodeCount,
     sharedEditsFenced: config.sharedEdits.startsWith('qjournal://'),
     threadDumps: config.threadDumpTimeoutMs > 0 && config.threadDumpBytesMax > 0,
     lockPath: `${config.parentPath}/${LOCK_NAME}`,

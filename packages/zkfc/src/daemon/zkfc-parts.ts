@@ -3,7 +3,6 @@ import { IpcClient, serviceAuthorization, zkfcBindAddress } from '@baton/hadoop'
 import type { Configuration, Identity, KerberosService } from '@baton/hadoop'
 import type { Runtime, StartHttp } from '@baton/runtime'
 import type { ZkfcConfig } from '../config/config.ts'
-import { needsBreadcrumb } from '../core/lease/held-role.ts'
 import type { InputBody } from '../core/inputs-and-effects.ts'
 import type { ZkFailoverController } from '../core/controller/zk-failover-controller.ts'
 import type { EventListener } from '../core/events.ts'
@@ -17,12 +16,11 @@ import { Reporter } from '../core/controller/report.ts'
 import { answerWeb } from '../web/answer-web.ts'
 import { ControllerCounts } from '../web/controller-counts.ts'
 import { AdminAccess } from '../control/admin-access.ts'
-import { BreadcrumbGuard } from '../zookeeper/breadcrumb-guard.ts'
 import { EventSender } from '../history/event-sender.ts'
 import { HaServiceClient } from '../name-node/ha-service-client.ts'
 import { createLease } from '../lease/lease.ts'
 import type { JournalQuorum } from '../lease/journal-quorum.ts'
-import { leasePath } from '../lease/lease-znode.ts'
+import { LeaseZnode } from '../lease/lease-znode.ts'
 import { NameNodeProcess } from '../name-node/name-node-process.ts'
 import { PauseStore } from '../storage/pause-store.ts'
 import type { LocalProcesses } from '../process/local-processes.ts'
@@ -32,9 +30,8 @@ import { StopGuard } from '../name-node/stop-guard.ts'
 import type { SessionKey, SessionStore } from '../storage/session-store.ts'
 import type { Targets } from '../config/ha-service-target.ts'
 import { nameNodeWeb } from '../name-node/thread-dump.ts'
-import { UnkeptLease } from '../lease/unkept-lease.ts'
 import { WebPort } from '../web/web-port.ts'
-import { CRUMB_NAME, ZkSessionIo } from '../zookeeper/zk-session-io.ts'
+import { ZkSessionIo } from '../zookeeper/zk-session-io.ts'
 import { ZkfcRpcServer } from '../control/zkfc-rpc-server.ts'
 
 export interface ZkfcOptions {
@@ -120,7 +117,11 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
   // ZooKeeper.
   const { parentPath, acl } = config
   const pauses = new PauseStore({ runtime, path: `${statePath}.pauses`, parentPath, acl, step })
-  const zk = new ZkSessionIo(runtime, config, nodes, step, client => pauses.follow(client))
+  const zk: ZkSessionIo = new ZkSessionIo(runtime, config, nodes, step, client => {
+    pauses.follow(client)
+    lease?.onConnected(client)
+  })
+  const leaseZnode = new LeaseZnode({ parentPath, acl, namenodeId, client: () => zk.client })
 
   // The NameNodes, ours first.
   const ipc = new IpcClient(runtime, {
@@ -171,30 +172,14 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
           config,
           targets,
           ipc,
-          zk,
-          events,
+          step,
+          znode: leaseZnode,
           quorum: journal,
           processes: localProcesses,
           web: nameNodePort,
           path: statePath,
-          core: owner.core,
         })
       : undefined
-  if (lease !== undefined) zk.writeBreadcrumb = (...write) => lease.keeper.writeBreadcrumb(...write)
-  const breadcrumb = new BreadcrumbGuard({
-    clock,
-    zk,
-    events,
-    path: `${parentPath}/${CRUMB_NAME}`,
-    ownData: () => owner.core.session.ownData,
-    onChanged: () => lease?.keeper.onBreadcrumbChanged(),
-  })
-  const unkeptLease = new UnkeptLease({
-    path: leasePath(parentPath, namenodeId),
-    logger,
-    clientIfUnkept: () =>
-      needsBreadcrumb(owner.core) && lease?.keeper.isKeptOrPending !== true ? zk.client : undefined,
-  })
   const fencers = new ReloadedFencers({
     runtime,
     conf,
@@ -227,7 +212,7 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
         ({ text }) => text !== '',
       ),
     fencingProofs: () => fence.proofs(),
-    lease: () => lease?.keeper.report ?? null,
+    lease: () => (lease ? { ...lease.own.offer, ...owner.core.lease.report } : null),
     freezeProblem: () => process.freezeProblem,
     activeAtMs: () => heartbeat.activeAtMs,
   })
@@ -279,8 +264,7 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     readiness,
     stopGuard,
     lease,
-    unkeptLease,
-    breadcrumb,
+    leaseZnode,
     fencers,
     fence,
     reporter,

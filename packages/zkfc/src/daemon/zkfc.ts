@@ -65,7 +65,7 @@ export class Zkfc {
       const start = await this.#prepare()
       this.#controller = new RunningController(this.#options, start, {
         onFatal: text => this.#onFatal(text),
-        onEnded: exitCode => void this.#onEnded(exitCode),
+        onEnded: exitCode => void this.#finish(exitCode),
       })
       await this.#enterElection(this.#controller)
     } catch (error) {
@@ -132,7 +132,7 @@ export class Zkfc {
     const { signal } = this.#startAbort
     const { parts } = controller
     const { config, targets, journal } = parts.start
-    await parts.lease?.keeper.load()
+    await parts.lease?.own.load()
     const earlier = await parts.heartbeat.earlier()
     controller.step({ kind: 'pausesReceived', records: await parts.pauses.load() })
     if (config.isUnattended) {
@@ -219,19 +219,6 @@ export class Zkfc {
     const ended = await this.whenEnded
     cancel()
     return ended
-  }
-
-  /**
-   * Finishes stopping the controller. After a stop in mode `handOver`, the controller may never be
-   * restarted, but the next controller may still rely on its lease. So it keeps enforcing the lease
-   * for as long as that is possible, and only then exits.
-   */
-  async #onEnded(exitCode: number): Promise<void> {
-    const { core, parts } = this.#controller ?? {}
-    if (core?.shutdown.mode === 'handOver' && parts?.lease !== undefined) {
-      await parts.lease.keeper.outlast(parts.start.config.gracefulFenceTimeoutMs)
-    }
-    await this.#finish(exitCode)
   }
 
   #onFatal(text: string): void {

@@ -13,7 +13,6 @@ export class LeaseWatch {
   readonly #clock: Pick<Clock, 'now'>
   readonly #path: string
   #client: ZooKeeper | undefined
-  #isWatching = false
   #seen: { readonly zxid: number | undefined; readonly sinceMs: number } | undefined
 
   constructor(clock: Pick<Clock, 'now'>, path: string) {
@@ -21,14 +20,11 @@ export class LeaseWatch {
     this.#path = path
   }
 
-  /** Call this with the election's current client after each input that the controller handles. */
-  follow(client: ZooKeeper | undefined): void {
-    if (client !== this.#client) {
-      this.#client = client
-      this.#isWatching = false
-      this.#seen = undefined
-    }
-    if (!this.#isWatching && client?.state === 'connected') this.#watch()
+  /** Called on each new connection to ZooKeeper. */
+  onConnected(client: ZooKeeper): void {
+    if (client !== this.#client) this.#seen = undefined
+    this.#client = client
+    this.#watch()
   }
 
   /** Returns the time at which the version with this `mzxid` was first seen, if it was. */
@@ -38,12 +34,10 @@ export class LeaseWatch {
 
   readonly #watch: Watch & (() => void) = () => {
     const client = this.#client
-    this.#isWatching = true
     client?.submit({ kind: 'exists', path: this.#path, watch: this.#watch }, (error, stat) => {
-      if (client !== this.#client) return
-      // After an error, `follow` sets the watch again.
-      if (error !== undefined) this.#isWatching = false
-      else if (stat?.mzxid !== this.#seen?.zxid) {
+      // After an error, the next connection sets the watch again.
+      if (client !== this.#client || error !== undefined) return
+      if (stat?.mzxid !== this.#seen?.zxid) {
         this.#seen = { zxid: stat?.mzxid, sinceMs: this.#clock.now() }
       }
     })

@@ -47,10 +47,10 @@ function openSession({ lock = [NN1], crumb = [NN1], isLeaseRefused = false } = {
   }
   const options = { parentPath: '/ha', acl: [], namenodeId: 'nn1', client: () => client }
   const znode = new LeaseZnode(options)
-  const renew = offer => answer(new Promise(resolve => znode.renew(offer, resolve)))
-  const write = { kind: 'setData', path: CRUMB, data: znodeData(NN1), version: 0 }
+  const renew = offer => answer(new Promise(resolve => znode.write(offer, resolve)))
+  const write = { op: 'setData', kind: 'setData', path: CRUMB, data: znodeData(NN1), version: 0 }
   const writeBoth = () =>
-    answer(new Promise(resolve => znode.writeWithBreadcrumb(client, write, OFFER, resolve)))
+    answer(new Promise(resolve => znode.writeWithBreadcrumb(write, OFFER, resolve)))
   const rewriteCrumb = () => run(write)
   return {
     znode,
@@ -64,9 +64,9 @@ function openSession({ lock = [NN1], crumb = [NN1], isLeaseRefused = false } = {
 }
 
 test.each([
-  ['lock and breadcrumb are ours', {}, 'renewed'],
-  ['the lock is free and the breadcrumb is ours', { lock: [] }, 'renewed'],
-  ['the lock is ours and the breadcrumb was deleted', { crumb: [] }, 'renewed'],
+  ['lock and breadcrumb are ours', {}, 'confirmed'],
+  ['the lock is free and the breadcrumb is ours', { lock: [] }, 'confirmed'],
+  ['the lock is ours and the breadcrumb was deleted', { crumb: [] }, 'unknown'],
   ['another controller holds the lock', { lock: [NN2] }, 'unknown'],
   ['there is neither lock nor breadcrumb', { lock: [], crumb: [] }, 'unknown'],
   ['the breadcrumb names another NameNode before ours', { crumb: [NN2, NN1] }, 'unknown'],
@@ -90,13 +90,6 @@ test.each(['renew', 'writeBoth'])(
   },
 )
 
-test('a controller that can no longer guarantee to stop its NameNode writes empty data to its lease znode at the next renewal', async () => {
-  const { renew, read } = openSession()
-  await renew(OFFER)
-  expect(await renew(undefined)).toEqual({ outcome: 'renewed' })
-  expect((await read()).reason).toContain('has offered no lease')
-})
-
 test('the breadcrumb is still written if ZooKeeper refuses the write of the lease znode', async () => {
   const { writeBoth, nodes } = openSession({ crumb: [NN2], isLeaseRefused: true })
   expect(await writeBoth()).toMatchObject({ ok: true })
@@ -104,10 +97,13 @@ test('the breadcrumb is still written if ZooKeeper refuses the write of the leas
 })
 
 test('a pending renewal does not recreate a lease znode that the controller has deleted', async () => {
-  const { znode, nodes, renew, answer } = openSession()
+  const { znode, nodes, renew } = openSession()
   await renew(OFFER)
-  znode.renew(OFFER, () => {})
-  expect(await answer(znode.withdraw())).toBe(true)
-  expect(await renew(OFFER)).toEqual({ outcome: 'unknown' })
+  znode.write(OFFER, () => {})
+  expect(await renew(undefined)).toEqual({ outcome: 'confirmed' })
   expect(nodes.has(LEASE)).toBe(false)
+})
+
+test('a withdrawal is not confirmed while another controller holds the lock, because it may have read the lease', async () => {
+  expect(await openSession({ lock: [NN2] }).renew(undefined)).toEqual({ outcome: 'unknown' })
 })

@@ -4,10 +4,9 @@ import { fail, succeed } from '@baton/runtime'
 import type { Result } from '@baton/runtime'
 import { decodeJson, encodeJson } from '../storage/stored-json.ts'
 import { nameOf, namedIn } from '../core/election/active-breadcrumb.ts'
-import type { ZkResult } from '../core/inputs-and-effects.ts'
-import type { RenewalResult } from '../core/lease/lease-messages.ts'
+import type { BreadcrumbWrite, ZkResult } from '../core/inputs-and-effects.ts'
+import type { LeaseWriteResult } from '../core/lease/lease-messages.ts'
 import { CRUMB_NAME, LOCK_NAME, submitTo } from '../zookeeper/zk-session-io.ts'
-import type { BreadcrumbWrite } from '../zookeeper/zk-session-io.ts'
 
 /*
  * The znode in which a controller offers its lease. Each NameNode has its own, because Hadoop's
@@ -58,14 +57,15 @@ export interface LeaseZnodeOptions {
   readonly client: () => ZooKeeper | undefined
 }
 
-const UNKNOWN: RenewalResult = { outcome: 'unknown' }
+const UNKNOWN: LeaseWriteResult = { outcome: 'unknown' }
 
+/** Sends the requests for the lease znodes. `core/lease/offered-lease.ts` decides on ours. */
 export class LeaseZnode {
   readonly #options: LeaseZnodeOptions
   readonly #crumbPath: string
   readonly #ownPath: string
-  /** Set once the lease is withdrawn, so that a pending renewal does not write the znode again. */
-  #isWithdrawn = false
+  /** Counts the writes. A renewal takes several requests, and stops when a newer write begins. */
+  #writeCount = 0
 
   constructor(options: LeaseZnodeOptions) {
     this.#options = options
@@ -78,64 +78,67 @@ export class LeaseZnode {
    * only the breadcrumb.
    */
   writeWithBreadcrumb(
-    client: ZooKeeper,
     write: BreadcrumbWrite,
     offer: LeaseOffer,
     reply: (result: ZkResult) => void,
   ): void {
+    const client = this.#options.client()
+    if (client === undefined) return
+    this.#writeCount += 1
     const path = this.#ownPath
     const data = encodeJson({ ...offer, crumb: '' } satisfies StoredOffer)
     // Create the lease znode in case it does not exist yet. The result is ignored, because the
     // `multi` below fails if the znode is still missing.
     client.submit(this.#creation(NO_DATA), () => {})
     const setLease: MultiOp = { type: OpCode.setData, body: { path, data, version: -1 } }
-    client.submit(
-      { kind: 'multi', ops: [toMultiOp(write, this.#options.acl), setLease] },
-      error => {
-        if (error === undefined) return reply({ ok: true })
-        if (error instanceof MultiError) return submitTo(client, write, reply)
-        reply({ ok: false, error: error.codeName })
-      },
-    )
+    const { acl } = this.#options
+    const crumb = { path: this.#crumbPath, data: write.data }
+    const [op, alone]: [MultiOp, OperationOf<'create' | 'setData'>] =
+      write.op === 'setData'
+        ? [
+            { type: OpCode.setData, body: { ...crumb, version: write.version } },
+            { kind: 'setData', ...crumb, version: write.version },
+          ]
+        : [
+            { type: OpCode.create, body: { ...crumb, acl, flags: CreateMode.persistent } },
+            { ...this.#creation(write.data), ...crumb },
+          ]
+    client.submit({ kind: 'multi', ops: [op, setLease] }, error => {
+      if (error === undefined) return reply({ ok: true, hasLease: true })
+      if (error instanceof MultiError) return submitTo(client, alone, reply)
+      reply({ ok: false, error: error.codeName })
+    })
   }
 
   /**
-   * Writes `offer` to the lease znode, or empty data if there is no offer. Then it checks whether
-   * another controller is taking over.
+   * Writes `offer` to the lease znode, or deletes the znode if there is no offer. Then it checks
+   * whether another controller is taking over.
    */
-  renew(offer: LeaseOffer | undefined, done: (result: RenewalResult) => void): void {
+  write(offer: LeaseOffer | undefined, done: (result: LeaseWriteResult) => void): void {
     const client = this.#options.client()
+    const path = this.#ownPath
+    const count = (this.#writeCount += 1)
     if (client?.state !== 'connected') return done(UNKNOWN)
+    // The write and the reads are sent together, and ZooKeeper executes them in that order.
+    const send = (request: OperationOf<'create' | 'setData' | 'delete'>): void => {
+      if (count !== this.#writeCount) return done(UNKNOWN)
+      let writeError: ZooKeeperError | undefined
+      client.submit(request, error => (writeError = error))
+      this.#checkForSuccessor(client, result => {
+        const isMissing = writeError?.codeName === 'noNode'
+        if (writeError === undefined || (isMissing && request.kind === 'delete'))
+          return done(result)
+        if (isMissing && request.kind === 'setData') send(this.#creation(request.data ?? NO_DATA))
+        else done(failure(writeError))
+      })
+    }
+    if (offer === undefined) return send({ kind: 'delete', path, version: -1 })
     client.submit({ kind: 'getData', path: this.#crumbPath }, (error, found) => {
-      if (error !== undefined && error.codeName !== 'noNode') return done(failure(error))
-      const objection = found && this.#objectionIn(found.data)
-      if (objection !== undefined || this.#isWithdrawn) return done(objection ?? UNKNOWN)
-      const crumb = String(found?.stat.mzxid ?? '')
-      const data = offer ? encodeJson({ ...offer, crumb } satisfies StoredOffer) : NO_DATA
-      this.#writeAndCheck(client, { kind: 'setData', path: this.#ownPath, data, version: -1 }, done)
-    })
-  }
-
-  /**
-   * Writes the lease znode, then checks whether another controller is taking over. The write and
-   * the reads are sent together, and ZooKeeper executes them in that order.
-   */
-  #writeAndCheck(
-    client: ZooKeeper,
-    write: OperationOf<'create' | 'setData'>,
-    done: (result: RenewalResult) => void,
-  ): void {
-    let isWritten = false
-    let writeError: ZooKeeperError | undefined
-    client.submit(write, error => {
-      isWritten = error === undefined
-      writeError = error
-    })
-    this.#checkForSuccessor(client, result => {
-      if (writeError === undefined) return done(isWritten ? result : UNKNOWN)
-      const mustCreate = writeError.codeName === 'noNode' && write.kind === 'setData'
-      if (!mustCreate || this.#isWithdrawn) return done(failure(writeError))
-      this.#writeAndCheck(client, this.#creation(write.data ?? NO_DATA), done)
+      if (found === undefined) return done(error === undefined ? UNKNOWN : failure(error))
+      const objection = this.#objectionIn(found.data)
+      if (objection !== undefined) return done(objection)
+      const data = encodeJson({ ...offer, crumb: String(found.stat.mzxid) } satisfies StoredOffer)
+      send({ kind: 'setData', path, data, version: -1 })
     })
   }
 
@@ -144,20 +147,17 @@ export class LeaseZnode {
    * are not stale, because they follow a committed write in the same session. The lock is read
    * first, because the other controller writes the breadcrumb while it holds the lock.
    */
-  #checkForSuccessor(client: ZooKeeper, done: (result: RenewalResult) => void): void {
+  #checkForSuccessor(client: ZooKeeper, done: (result: LeaseWriteResult) => void): void {
     const { parentPath, namenodeId } = this.#options
-    let lock: 'ours' | 'free' | 'taken' = 'taken'
+    let isTaken = true
     client.submit({ kind: 'getData', path: `${parentPath}/${LOCK_NAME}` }, (error, found) => {
-      if (error?.codeName === 'noNode') lock = 'free'
-      if (nameOf(found?.data ?? undefined)?.namenodeId === namenodeId) lock = 'ours'
+      const holder = nameOf(found?.data ?? undefined)?.namenodeId
+      isTaken = error?.codeName !== 'noNode' && holder !== namenodeId
     })
-    client.submit({ kind: 'getData', path: this.#crumbPath }, (error, found) => {
-      if (error !== undefined && error.codeName !== 'noNode') return done(failure(error))
-      const objection = found && this.#objectionIn(found.data)
-      // If both the lock and the breadcrumb are missing, another controller may have taken over and
-      // left again, so the lease is not renewed.
-      const isOurs = lock === 'ours' || (lock === 'free' && found !== undefined)
-      done(objection ?? (isOurs ? { outcome: 'renewed' } : UNKNOWN))
+    client.submit({ kind: 'getData', path: this.#crumbPath }, (_error, found) => {
+      // Without a breadcrumb, another controller may have taken over and left again.
+      if (found === undefined) return done(UNKNOWN)
+      done(this.#objectionIn(found.data) ?? (isTaken ? UNKNOWN : { outcome: 'confirmed' }))
     })
   }
 
@@ -166,7 +166,7 @@ export class LeaseZnode {
    * because it names our NameNode as the last active one. Otherwise returns the result to report
    * for the failed renewal.
    */
-  #objectionIn(breadcrumb: Uint8Array | null): RenewalResult | undefined {
+  #objectionIn(breadcrumb: Uint8Array | null): LeaseWriteResult | undefined {
     const named = namedIn(breadcrumb ?? NO_DATA)
     if (named[0] === undefined) return UNKNOWN
     const position = named.findIndex(node => node.namenodeId === this.#options.namenodeId)
@@ -177,21 +177,6 @@ export class LeaseZnode {
   #creation(data: Uint8Array): OperationOf<'create'> {
     const { acl } = this.#options
     return { kind: 'create', path: this.#ownPath, data, acl, mode: CreateMode.persistent }
-  }
-
-  /**
-   * Deletes our lease znode and prevents it from being written again. Resolves to true once no
-   * controller that takes over later can rely on the lease.
-   */
-  withdraw(): Promise<boolean> {
-    this.#isWithdrawn = true
-    const client = this.#options.client()
-    return new Promise(resolve => {
-      if (client === undefined) return resolve(false)
-      client.submit({ kind: 'delete', path: this.#ownPath, version: -1 }, error =>
-        resolve(error === undefined || error.codeName === 'noNode'),
-      )
-    })
   }
 
   /** Reads the lease of another NameNode. Fails if it has no valid lease. */
@@ -223,14 +208,6 @@ export class LeaseZnode {
   }
 }
 
-function toMultiOp(write: BreadcrumbWrite, acl: readonly ACL[]): MultiOp {
-  const { path, data } = write
-  if (write.kind === 'setData') {
-    return { type: OpCode.setData, body: { path, data, version: write.version ?? -1 } }
-  }
-  return { type: OpCode.create, body: { path, data, acl, flags: CreateMode.persistent } }
-}
-
 /** Temporary ZooKeeper errors: the request may have been applied, or a later one will succeed. */
 const TRANSIENT_ERRORS: ReadonlySet<string> = new Set([
   'connectionLoss',
@@ -243,7 +220,7 @@ const TRANSIENT_ERRORS: ReadonlySet<string> = new Set([
   'throttledOp',
 ])
 
-function failure({ codeName, path }: ZooKeeperError): RenewalResult {
+function failure({ codeName, path }: ZooKeeperError): LeaseWriteResult {
   if (TRANSIENT_ERRORS.has(codeName)) return UNKNOWN
   const problem = `the coordination service refuses access to ${path} (${codeName}). Check the ACL and the quota of that znode and its parent`
   return { outcome: 'refused', problem }

@@ -1,72 +1,50 @@
+import type { ZooKeeper } from '@baton/client'
 import { HAServiceProtocol, IpcError, NamenodeProtocol, RemoteException } from '@baton/hadoop'
 import type { IpcClient, NamespaceInfo } from '@baton/hadoop'
 import type { Result, Runtime } from '@baton/runtime'
 import { fail, succeed } from '@baton/runtime'
 import type { ZkfcConfig } from '../config/config.ts'
-import { deriveHeldRole } from '../core/lease/held-role.ts'
-import type { ZkFailoverController } from '../core/controller/zk-failover-controller.ts'
+import type { InputBody } from '../core/inputs-and-effects.ts'
 import { LeaseFence } from './lease-fence.ts'
 import { addressOf } from '../config/ha-service-target.ts'
 import type { HaServiceTarget } from '../config/ha-service-target.ts'
-import type { EventSender } from '../history/event-sender.ts'
 import type { NameNodeWeb } from '../name-node/thread-dump.ts'
 import { LeaseIo } from './lease-io.ts'
 import type { JournalQuorum } from './journal-quorum.ts'
 import { LeaseWatch } from './lease-watch.ts'
-import { leasePath, LeaseZnode } from './lease-znode.ts'
 import { checkOldHost } from './old-host.ts'
+import { leasePath } from './lease-znode.ts'
+import type { LeaseZnode } from './lease-znode.ts'
 import type { LocalProcesses } from '../process/local-processes.ts'
 import type { Targets } from '../config/ha-service-target.ts'
-import type { ZkSessionIo } from '../zookeeper/zk-session-io.ts'
 
-/**
- * The two components that implement the controller's lease. `keeper` freezes our own NameNode with
- * SIGSTOP before our lease expires. `fence` is used in a takeover, and waits until the lease of the
- * old active NameNode's controller has expired.
- */
+/** The I/O for both sides of the lease. `fence` waits for the lease of another controller. */
 export interface Lease {
-  readonly keeper: LeaseIo
+  readonly own: LeaseIo
   readonly fence: LeaseFence
-  /** Call this after each input that the controller has handled. */
-  follow(): void
+  /** Called on each new connection to ZooKeeper. */
+  onConnected(client: ZooKeeper): void
 }
 
 export interface LeaseSurroundings {
   readonly runtime: Runtime
-  readonly core: ZkFailoverController
   readonly config: ZkfcConfig
   readonly targets: Targets
   readonly quorum: JournalQuorum
   readonly processes: LocalProcesses
   readonly web: NameNodeWeb
   readonly ipc: IpcClient
-  readonly zk: Pick<ZkSessionIo, 'client'>
+  readonly znode: LeaseZnode
   /** The path of the state file, without its extension. */
   readonly path: string
-  readonly events: Pick<EventSender, 'send'>
+  readonly step: (input: InputBody) => void
 }
 
 export function createLease(surroundings: LeaseSurroundings): Lease {
-  const { runtime, core, config, targets, quorum, ipc, zk, path, processes, events } = surroundings
-  const { parentPath, acl, leaseMs } = config
-  const { namenodeId } = targets.local.ref
-  const znode = new LeaseZnode({ parentPath, acl, namenodeId, client: () => zk.client })
-  const keeper = new LeaseIo({
-    runtime,
-    leaseMs,
-    writeTimeoutMs: config.writeTxnsMs,
-    web: surroundings.web,
-    quorum,
-    znode,
-    processes,
-    ipc,
-    events,
-    path: `${path}.lease`,
-    own: targets.local.address,
-    others: targets.others.map(({ address }) => address),
-    role: () => deriveHeldRole(core),
-    isPaused: () => core.isPaused,
-  })
+  const { runtime, config, targets, quorum, ipc, znode, path } = surroundings
+  const { parentPath, leaseMs } = config
+  const others = targets.others.map(({ address }) => address)
+  const own = new LeaseIo({ ...surroundings, leaseMs, others, path: `${path}.lease` })
   const watches = new Map(
     targets.others.map(({ ref: { namenodeId: id } }) => [
       id,
@@ -88,11 +66,10 @@ export function createLease(surroundings: LeaseSurroundings): Lease {
       return checkOldHost({ ...runtime, ipc }, address, signal)
     },
   })
-  const follow = (): void => {
-    keeper.follow()
-    for (const watch of watches.values()) watch.follow(zk.client)
+  const onConnected = (client: ZooKeeper): void => {
+    for (const watch of watches.values()) watch.onConnected(client)
   }
-  return { keeper, fence, follow }
+  return { own, fence, onConnected }
 }
 
 const OWN_NAMENODE_MS_MAX = 5000

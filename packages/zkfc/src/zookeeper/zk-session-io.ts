@@ -31,11 +31,6 @@ export type SessionRuntime = Pick<Runtime, 'clock' | 'random' | 'network' | 'log
  * the core in the order in which they arrive.
  */
 export class ZkSessionIo {
-  /**
-   * Sends a write of the breadcrumb. If a lease is used, this function is replaced by one that
-   * writes the lease znode in the same `multi`.
-   */
-  writeBreadcrumb: (client: ZooKeeper, write: BreadcrumbWrite, reply: Reply) => void = submitTo
   readonly #runtime: SessionRuntime
   readonly #config: ZkfcConfig
   readonly #spelling: ZnodeSpelling
@@ -177,7 +172,7 @@ export class ZkSessionIo {
     const client = this.#client
     if (client === undefined || handle !== this.#handle) return
     const step = (result: ZkResult): void => this.#step({ kind: 'zkReplied', handle, id, result })
-    this.#send(client, operation, result => {
+    submitTo(client, this.#request(operation, handle), result => {
       if (!result.ok || result.data === undefined) return step(result)
       const data = this.#spelling.ours(result.data)
       if (data instanceof Uint8Array) return step({ ...result, data })
@@ -185,25 +180,13 @@ export class ZkSessionIo {
     })
   }
 
-  createBreadcrumb(data: Uint8Array, reply: Reply): void {
-    if (this.#client === undefined) return
-    this.#send(this.#client, { op: 'create', path: 'crumb', data }, reply)
-  }
-
-  #send(client: ZooKeeper, operation: ZkOperation, reply: Reply): void {
-    const request = this.#request(operation, this.#handle)
-    const isWrite = request.kind === 'create' || request.kind === 'setData'
-    if (isWrite && operation.path === 'crumb') this.writeBreadcrumb(client, request, reply)
-    else submitTo(client, request, reply)
-  }
-
   #request(operation: ZkOperation, handle: number): Request {
     const path = this.#path(operation.path)
     const { acl } = this.#config
     switch (operation.op) {
       case 'exists': {
-        const watch = operation.watch ? this.#watch(handle) : undefined
-        return { kind: 'exists', path, watch }
+        const watch = operation.path === 'crumb' ? this.#onBreadcrumbChanged : this.#watch(handle)
+        return { kind: 'exists', path, watch: operation.watch ? watch : undefined }
       }
       case 'getData':
         return { kind: 'getData', path }
@@ -242,6 +225,8 @@ export class ZkSessionIo {
   }
   #watcher: { handle: number; run: (event: WatchedEvent) => void } | undefined
 
+  readonly #onBreadcrumbChanged = (): void => this.#step({ kind: 'breadcrumbChanged' })
+
   #path(path: ZkPath): string {
     const { parentPath } = this.#config
     const names: Readonly<Record<ZkPath, string>> = {
@@ -274,7 +259,6 @@ export class ZkSessionIo {
 
 type Request = OperationOf<ZkOperation['op']>
 type Reply = (result: ZkResult) => void
-export type BreadcrumbWrite = OperationOf<'create' | 'setData'>
 
 export function submitTo(client: ZooKeeper, request: Request, reply: Reply): void {
   client.submit(request, (error, value) => {

@@ -120,9 +120,9 @@ export class Candidacy {
 
   // The state that the NameNode reports
 
-  onStatus(state: ServiceState): void {
+  onStatus(state: ServiceState, askedMs: number): void {
     const { nameNode, process, pauses } = this.#parts
-    nameNode.onReported(state)
+    nameNode.onReported(state, askedMs)
     if (nameNode.isBusy || this.isLeaving || process.isProving) return
     if (pauses.ours === undefined) this.#compareWithExpected(state)
     else this.#followOperator(state)

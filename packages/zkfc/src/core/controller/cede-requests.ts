@@ -74,10 +74,10 @@ export class CedeRequests {
   }
 
   /** Called when the transitionToStandby of a cedeActive has ended, with or without success. */
-  onSteppedDown({ cede, isForSwitchover }: EndedCall): void {
-    const { nameNode, pauses, election, candidacy } = this.#parts
+  onSteppedDown({ cede, isForSwitchover, hasSteppedDown }: EndedCall): void {
+    const { pauses, election, candidacy } = this.#parts
     assert(cede !== undefined, 'a call for cedeActive must name its request')
-    const proof = nameNode.hasSteppedDown ? 'standbyConfirmed' : undefined
+    const proof = hasSteppedDown ? 'standbyConfirmed' : undefined
     candidacy.stayOutFor(cede.periodMs)
     candidacy.quit({ reason: 'cede', proof, request: cede.request })
     // An operator paused automatic failover while our NameNode was stepping down, so the other

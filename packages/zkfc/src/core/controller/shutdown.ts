@@ -4,9 +4,13 @@ import type { Election } from '../election/election.ts'
 import type { Pauses } from '../election/pauses.ts'
 import type { ZkSession } from '../election/zk-session.ts'
 import type { InputBody } from '../inputs-and-effects.ts'
+import { LEASE_MARGIN_MS } from '../lease/lease-expiry.ts'
+import type { LeaseKeeper } from '../lease/lease-keeper.ts'
+import type { OfferedLease } from '../lease/offered-lease.ts'
 import type { ActiveProcess } from '../name-node/active-process.ts'
 import type { HealthMonitor } from '../name-node/health-monitor.ts'
-import type { LocalNameNode } from '../name-node/local-name-node.ts'
+import type { EndedCall, LocalNameNode } from '../name-node/local-name-node.ts'
+import type { FailoverSettings } from '../settings.ts'
 import type { StepContext } from '../step-context.ts'
 import type { Candidacy } from './candidacy.ts'
 
@@ -21,25 +25,48 @@ import type { Candidacy } from './candidacy.ts'
  * A host that shuts down for maintenance stops its controller in mode `handOver`. The role stays
  * during a pause, because the operator wants such maintenance to cause no failover. If a failover
  * would end the protection of safe mode, `name-node/stop-guard.ts` has begun a pause by now.
+ *
+ * Only a running controller keeps its lease. So the controller withdraws the lease of a NameNode
+ * that stays active. If a successor may already rely on the lease, it waits for that takeover.
+ * `#end` is the only way out, and warns if the lease is still owed.
  */
 type Phase =
   | 'running'
   /** An activation that has sent transitionToActive may finish first. */
   | 'requested'
   | 'findingSuccessor'
+  /** The NameNode stays as it is, so the lease is withdrawn first. */
+  | 'withdrawing'
   /** The session is stored on disk for a restart. */
   | 'keepingSession'
   /** The controller leaves the election, after its NameNode has stepped down if it must. */
   | 'leaving'
+  /** The controller keeps its lease for as long as a successor needs to take over. */
+  | 'outlasting'
+  /** Nobody has taken over, so the lease is withdrawn after all. */
+  | 'withdrawingLast'
   | 'ended'
 
 const PHASES: PhaseTable<Phase> = {
   running: { next: ['requested'] },
-  requested: { next: ['findingSuccessor', 'keepingSession', 'leaving'] },
-  findingSuccessor: { next: ['keepingSession', 'leaving'] },
+  requested: { next: ['findingSuccessor', 'withdrawing', 'leaving'] },
+  findingSuccessor: { next: ['withdrawing', 'leaving'] },
+  withdrawing: { next: ['keepingSession', 'leaving'] },
   keepingSession: { next: ['ended'] },
-  leaving: { next: ['ended'] },
+  leaving: { next: ['outlasting'] },
+  outlasting: { next: ['withdrawingLast'] },
+  withdrawingLast: { next: ['ended'] },
   ended: { next: [] },
+}
+
+const WITHDRAW_MS_MAX = 1000
+const LEASE_LEFT: Readonly<Record<ShutdownMode, string>> = {
+  keep:
+    'the lease could not be withdrawn. Start this controller again soon: until then, nothing ' +
+    'freezes the NameNode if this host is cut off',
+  handOver:
+    'the NameNode did not step down, and no other NameNode has taken over. Stop the NameNode, ' +
+    'or start this controller again soon',
 }
 
 export type ShutdownMode = 'keep' | 'handOver'
@@ -49,6 +76,8 @@ interface ShutdownState {
   mode: ShutdownMode | undefined
   /** The id of the pending request in the phases `findingSuccessor` and `keepingSession`. */
   id: number
+  /** The time limit of the phases that wait for the lease. */
+  untilMs: number
 }
 
 interface Parts {
@@ -57,17 +86,41 @@ interface Parts {
   readonly session: Pick<ZkSession, 'handle'>
   readonly process: Pick<ActiveProcess, 'isProving'>
   readonly pauses: Pick<Pauses, 'ours'>
-  readonly election: Pick<Election, 'isActive' | 'isSettled' | 'activationStage'>
+  readonly election: Pick<Election, 'isActive' | 'isSettled' | 'activationStage' | 'ensureSession'>
+  readonly lease: Pick<LeaseKeeper, 'isOwed' | 'isFrozen'>
+  readonly leaseZnode: Pick<OfferedLease, 'onOutdated'>
   readonly nameNode: LocalNameNode
   readonly candidacy: Candidacy
 }
 
 export class Shutdown {
-  private readonly state: ShutdownState = { phase: 'running', mode: undefined, id: 0 }
+  private readonly state: ShutdownState = {
+    phase: 'running',
+    mode: undefined,
+    id: 0,
+    untilMs: Infinity,
+  }
   readonly #parts: Parts
+  /** How long a successor needs to ask our NameNode to step down, and to wait out the lease. */
+  readonly #takeoverMs: number
 
-  constructor(parts: Parts) {
+  constructor(
+    settings: Pick<FailoverSettings, 'gracefulFenceTimeoutMs' | 'leaseMs'>,
+    parts: Parts,
+  ) {
     this.#parts = parts
+    this.#takeoverMs = settings.gracefulFenceTimeoutMs + settings.leaseMs + LEASE_MARGIN_MS
+  }
+
+  get deadline(): number {
+    return this.state.untilMs
+  }
+
+  /** True once the controller must not offer its lease any longer. */
+  get isWithdrawing(): boolean {
+    const { phase, mode } = this.state
+    if (phase === 'withdrawingLast' || phase === 'ended') return true
+    return mode === 'keep' && phase !== 'requested'
   }
 
   /** How the controller stops. Undefined while it runs. */
@@ -84,10 +137,28 @@ export class Shutdown {
 
   /** Takes the steps that have become possible. It is called after every input. */
   advance(): void {
-    const { nameNode, election, candidacy } = this.#parts
-    if (this.state.phase === 'requested' && !this.#isActivationSent) this.#begin()
-    if (this.state.phase !== 'leaving') return
-    if (!candidacy.isLeaving && !nameNode.isBusy && !election.isActive) this.#end()
+    const s = this.state
+    const { context, nameNode, election, candidacy, lease } = this.#parts
+    const isOver = (phase: Phase, mustWait: boolean): boolean =>
+      s.phase === phase && (!mustWait || context.now >= s.untilMs)
+    if (isOver('requested', this.#isActivationSent)) this.#begin()
+    if (isOver('withdrawing', lease.isOwed)) this.#leaveRole()
+    if (isOver('leaving', candidacy.isLeaving || nameNode.isBusy || election.isActive)) {
+      this.#enter('outlasting', this.#takeoverMs)
+    }
+    // After a hand-over no controller may follow, so this one kills a NameNode that was replaced.
+    if (isOver('outlasting', lease.isOwed || (lease.isFrozen && s.mode === 'handOver'))) {
+      this.#withdraw('withdrawingLast')
+    }
+    if (isOver('withdrawingLast', lease.isOwed)) this.#end()
+  }
+
+  #withdraw(phase: 'withdrawing' | 'withdrawingLast'): void {
+    this.#enter(phase, WITHDRAW_MS_MAX)
+    const { lease, leaseZnode, election } = this.#parts
+    if (!lease.isOwed) return
+    leaseZnode.onOutdated()
+    election.ensureSession()
   }
 
   /** True if leaving the election now would send a NameNode back that is just becoming active. */
@@ -126,20 +197,23 @@ export class Shutdown {
   }
 
   /** Called when the transitionToStandby of a hand-over has ended, with or without success. */
-  onSteppedDown(): void {
-    const { nameNode, candidacy } = this.#parts
-    const proof = nameNode.hasSteppedDown ? 'standbyConfirmed' : undefined
-    candidacy.quit({ reason: 'stop', proof })
+  onSteppedDown({ hasSteppedDown }: EndedCall): void {
+    const proof = hasSteppedDown ? 'standbyConfirmed' : undefined
+    this.#parts.candidacy.quit({ reason: 'stop', proof })
+  }
+
+  #keepRole(): void {
+    this.state.mode = 'keep'
+    this.#withdraw('withdrawing')
   }
 
   /**
    * Leaves the NameNode as it is. The ZooKeeper session is stored for a restart only if the
    * controller certainly holds the active role and the NameNode is healthy.
    */
-  #keepRole(): void {
+  #leaveRole(): void {
     const { context, health, session, nameNode, process, election, candidacy } = this.#parts
     const isHealthyActive = health.isHealthy && nameNode.expected === 'active' && !process.isProving
-    this.state.mode = 'keep'
     if (election.isSettled && isHealthyActive && !nameNode.isBusy) {
       const id = this.#await('keepingSession')
       return context.emit({ kind: 'keepSession', id, handle: session.handle })
@@ -155,8 +229,10 @@ export class Shutdown {
   }
 
   #end(): void {
+    const { context, lease } = this.#parts
     this.#enter('ended')
-    this.#parts.context.emit({ kind: 'ended', exitCode: 0 })
+    if (lease.isOwed) context.emit({ kind: 'warn', text: LEASE_LEFT[this.state.mode ?? 'keep'] })
+    context.emit({ kind: 'ended', exitCode: 0 })
   }
 
   /** Enters a phase that waits for a result, and returns the id of the request. */
@@ -166,7 +242,8 @@ export class Shutdown {
     return this.state.id
   }
 
-  #enter(phase: Phase): void {
+  #enter(phase: Phase, limitMs = Infinity): void {
     enterPhase(PHASES, this.state, phase)
+    this.state.untilMs = this.#parts.context.now + limitMs
   }
 }

@@ -1,11 +1,15 @@
 import { unreachable } from '@baton/runtime'
 import type { Core } from '@baton/runtime'
+import { BreadcrumbGuard } from '../election/breadcrumb-guard.ts'
 import { Election } from '../election/election.ts'
 import type { ElectionNews } from '../election/election.ts'
 import { Pauses } from '../election/pauses.ts'
 import { ZkSession } from '../election/zk-session.ts'
 import { describePause } from '../events.ts'
 import type { Called, Effect, Input, InputBody, ServiceRequest } from '../inputs-and-effects.ts'
+import { LeaseKeeper } from '../lease/lease-keeper.ts'
+import type { RoleFacts } from '../lease/lease-keeper.ts'
+import { OfferedLease } from '../lease/offered-lease.ts'
 import { ActiveProcess } from '../name-node/active-process.ts'
 import { HealthMonitor } from '../name-node/health-monitor.ts'
 import type { HangFacts, HealthNews } from '../name-node/health-monitor.ts'
@@ -25,6 +29,8 @@ import { Shutdown } from './shutdown.ts'
  *   Shutdown, CedeRequests, GracefulFailover    serve signals and requests
  *   Candidacy                                   decides whether to be in the election
  *   Election                                    wins the lock, fences and activates
+ *   LeaseKeeper, BreadcrumbGuard                keep the lease and the breadcrumb of our NameNode
+ *   OfferedLease                                owns the lease znode
  *   LocalNameNode, ZkSession, Pauses            send calls, and remember the answers
  *   HealthMonitor                               judges the NameNode's health
  *   ActiveProcess                               identifies the NameNode's process
@@ -38,9 +44,12 @@ export class ZkFailoverController implements Core<Input, Effect> {
   readonly nameNode: LocalNameNode
   readonly session: ZkSession
   readonly pauses: Pauses
+  readonly lease: LeaseKeeper
   readonly election: Election
   readonly shutdown: Shutdown
   private readonly graceful: GracefulFailover
+  private readonly leaseZnode: OfferedLease
+  private readonly breadcrumbGuard: BreadcrumbGuard
   readonly #context = new StepContext()
   readonly #candidacy: Candidacy
   readonly #cedes: CedeRequests
@@ -53,14 +62,20 @@ export class ZkFailoverController implements Core<Input, Effect> {
     this.session = new ZkSession(context)
     this.pauses = new Pauses(settings, context)
     const { process, health, nameNode, session, pauses } = this
-    const base = { context, process, health, nameNode, session, pauses }
+    const leaseZnode = new OfferedLease(settings.leaseMs, context, session)
+    const { observed } = nameNode
+    const lease = new LeaseKeeper(settings, { context, observed, process, znode: leaseZnode })
+    this.leaseZnode = leaseZnode
+    this.lease = lease
+    this.breadcrumbGuard = new BreadcrumbGuard(context, session)
+    const base = { context, process, health, nameNode, session, pauses, lease, leaseZnode }
     const election = new Election(settings, base)
     const candidacy = new Candidacy(settings, { ...base, election })
     this.election = election
     this.#candidacy = candidacy
     this.graceful = new GracefulFailover(settings, { ...base, election })
     this.#cedes = new CedeRequests(settings, { ...base, election, candidacy })
-    this.shutdown = new Shutdown({ ...base, election, candidacy })
+    this.shutdown = new Shutdown(settings, { ...base, election, candidacy })
   }
 
   get wakeAt(): number {
@@ -71,6 +86,9 @@ export class ZkFailoverController implements Core<Input, Effect> {
       this.election.deadline,
       this.#candidacy.deadline,
       this.graceful.deadline,
+      this.lease.deadline(this.#roleFacts),
+      this.breadcrumbGuard.deadline,
+      this.shutdown.deadline,
     )
   }
 
@@ -85,11 +103,16 @@ export class ZkFailoverController implements Core<Input, Effect> {
     return { isPaused, canFailOver: holdsRole && !this.#candidacy.isLeaving && !isPaused }
   }
 
+  get #roleFacts(): RoleFacts {
+    const { isActive: holdsRole, activationStage: stage } = this.election
+    return { holdsRole, stage, isPaused: this.isPaused, isWithdrawing: this.shutdown.isWithdrawing }
+  }
+
   step(input: Input, now: number): readonly Effect[] {
     const effects = this.#context.begin(now, input, this.wakeAt)
     this.session.onHeard(input.heardMs)
     this.health.allowForStall()
-    this.health.setFrozen(this.#context.isFrozen)
+    this.lease.beforeInput()
     // The target of a graceful failover was chosen by an operator, so it yields to nobody.
     this.#context.isOutranked = input.isOutranked === true && !this.graceful.isMoving
     const { holding } = this.pauses
@@ -97,8 +120,12 @@ export class ZkFailoverController implements Core<Input, Effect> {
     this.#dispatch(input)
     this.graceful.checkSession()
     this.#followPauses(this.pauses.changesSince(holding), wasPaused)
-    if (this.#context.isFrozen) this.#whileFrozen()
+    this.lease.advance(this.#roleFacts)
+    this.health.setFrozen(this.lease.isFrozen)
+    if (this.lease.isFrozen) this.#whileFrozen()
     this.shutdown.advance()
+    this.breadcrumbGuard.advance(this.#needsBreadcrumb)
+    this.lease.assertInvariant(this.#roleFacts)
     return effects
   }
 
@@ -116,10 +143,26 @@ export class ZkFailoverController implements Core<Input, Effect> {
         return this.shutdown.onRequested(input.mode)
       case 'zkReplied':
         this.graceful.onLockRead(input)
+        this.leaseZnode.onZkReply(input.id, input.result)
+        this.breadcrumbGuard.onReply(input.id, input.result)
         return this.#onElectionNews(this.election.step(input))
       case 'session':
       case 'watchFired':
         return this.#onElectionNews(this.election.step(input))
+      case 'breadcrumbChanged':
+        // A lease is valid for only one version of the breadcrumb.
+        this.leaseZnode.onOutdated()
+        return this.breadcrumbGuard.onChanged()
+      case 'leaseRestored':
+      case 'leaseRecorded':
+      case 'leaseWritten':
+      case 'epochAnswered':
+      case 'anotherActive':
+      case 'editsSampled':
+      case 'connectionsChecked':
+      case 'clientsChecked':
+      case 'signalled':
+        return this.lease.step(input, this.#roleFacts)
       case 'fenced':
         return this.#onElectionNews(this.election.onFenced(input))
       case 'healthConnected':
@@ -170,7 +213,7 @@ export class ZkFailoverController implements Core<Input, Effect> {
 
   #onHealthNews(news: HealthNews | undefined): void {
     if (news === undefined) return
-    if (news.kind === 'status') return this.#candidacy.onStatus(news.state)
+    if (news.kind === 'status') return this.#candidacy.onStatus(news.state, news.askedMs)
     if (news.health === 'healthy') return this.#candidacy.joinIfEligible()
     if (news.health === 'notResponding') this.nameNode.onSilent()
     if (this.isPaused) return
@@ -180,6 +223,7 @@ export class ZkFailoverController implements Core<Input, Effect> {
 
   /** Handles the result of a call to our NameNode, or to another NameNode or controller. */
   #onCalled(input: Called): void {
+    if (this.nameNode.onQueryEnded(input)) return this.lease.onQueryEnded(input.outcome)
     const ended = this.nameNode.end(input)
     if (ended === undefined) {
       this.election.onAnswered(input)
@@ -199,7 +243,7 @@ export class ZkFailoverController implements Core<Input, Effect> {
       case 'cede':
         return this.#cedes.onSteppedDown(ended)
       case 'handOver':
-        return this.shutdown.onSteppedDown()
+        return this.shutdown.onSteppedDown(ended)
       case 'read':
         return this.graceful.onStateRead(ended)
       default:
@@ -260,6 +304,13 @@ export class ZkFailoverController implements Core<Input, Effect> {
     // A failover that failed earlier may succeed under the new conditions.
     if (wasPaused !== isPaused) this.election.retryNow()
     if (change.ended && !isPaused) this.#candidacy.onPauseEnded()
+  }
+
+  /** True if our NameNode is active, and the election is not about to change the breadcrumb. */
+  get #needsBreadcrumb(): boolean {
+    const { election, session, nameNode } = this
+    const isSettled = election.isSettled && session.isConnected
+    return isSettled && nameNode.isActive && !nameNode.observed.isInactive
   }
 
   /**

@@ -2,10 +2,12 @@ import { assert, enterPhase, unreachable } from '@baton/runtime'
 import type { PhaseTable } from '@baton/runtime'
 import { alreadyActive } from '../events.ts'
 import type { CallOutcome, Fenced, ZkResult } from '../inputs-and-effects.ts'
+import type { LeaseKeeper } from '../lease/lease-keeper.ts'
+import type { OfferedLease } from '../lease/offered-lease.ts'
 import type { EndedCall, LocalNameNode } from '../name-node/local-name-node.ts'
 import type { FailoverSettings } from '../settings.ts'
 import type { StepContext } from '../step-context.ts'
-import { BreadcrumbClaim } from './breadcrumb-claim.ts'
+import { BreadcrumbClaim, MAY_BE_REPLACED } from './breadcrumb-claim.ts'
 import type { WriteVerdict } from './breadcrumb-claim.ts'
 import { FailoverRecord } from './failover-record.ts'
 import { LockCheck } from './lock-check.ts'
@@ -13,7 +15,13 @@ import { OldActiveFencing } from './old-active-fencing.ts'
 import { scheduleRetry } from './retry-backoff.ts'
 import type { Failure, RetryBackoff } from './retry-backoff.ts'
 import { Revocation } from './revocation.ts'
-import type { AttemptResult, ElectionFacts, Outcome, SessionUser } from './session-user.ts'
+import type {
+  ActivationStage,
+  AttemptResult,
+  ElectionFacts,
+  Outcome,
+  SessionUser,
+} from './session-user.ts'
 import { codeOf, isAbsent } from './zk-results.ts'
 import type { ZkSession } from './zk-session.ts'
 
@@ -70,6 +78,10 @@ type Phase =
   /** The lock was lost. The attempt is revoked, and then the lock is read again. */
   | 'surrender'
 
+const CANNOT_WRITE =
+  'is active but can no longer write, because another controller has raised the epoch on the ' +
+  'JournalNodes. It is sent to standby'
+
 const ENDS = ['off', 'givingUp', 'surrender'] as const
 
 const PHASES: PhaseTable<Phase> = {
@@ -85,8 +97,6 @@ const PHASES: PhaseTable<Phase> = {
   givingUp: { next: ['givingUp', 'off'] },
   surrender: { next: ['givingUp', 'off'] },
 }
-
-export type ActivationStage = 'readingBreadcrumb' | 'fencing' | 'writingBreadcrumb' | 'activating'
 
 /**
  * For each step: the stage that it belongs to, and whom it waits for. ZooKeeper itself rejects the
@@ -128,6 +138,8 @@ interface Parts {
   readonly context: StepContext
   readonly session: ZkSession
   readonly nameNode: LocalNameNode
+  readonly lease: Pick<LeaseKeeper, 'hasRunOut' | 'isEpochLost'>
+  readonly leaseZnode: OfferedLease
   readonly backoff: RetryBackoff
 }
 
@@ -144,20 +156,23 @@ export class Activation implements SessionUser {
   readonly #context: StepContext
   readonly #session: ZkSession
   readonly #nameNode: LocalNameNode
+  readonly #lease: Parts['lease']
   readonly #backoff: RetryBackoff
   readonly #lockCheck: LockCheck
   readonly #breadcrumb: BreadcrumbClaim
   readonly #revocation: Revocation
   readonly #record: FailoverRecord
 
-  constructor(settings: FailoverSettings, { context, session, nameNode, backoff }: Parts) {
+  constructor(settings: FailoverSettings, parts: Parts) {
+    const { context, session, nameNode, backoff } = parts
+    this.#lease = parts.lease
     this.#settings = settings
     this.#context = context
     this.#session = session
     this.#nameNode = nameNode
     this.#backoff = backoff
     this.#lockCheck = new LockCheck(session)
-    this.#breadcrumb = new BreadcrumbClaim(settings, session)
+    this.#breadcrumb = new BreadcrumbClaim(settings, session, parts.leaseZnode)
     this.#revocation = new Revocation(context, nameNode)
     this.#record = new FailoverRecord(context)
     this.fencing = new OldActiveFencing(settings, context, this.#record)
@@ -315,18 +330,13 @@ export class Activation implements SessionUser {
     if (isMissed || !facts.isBreadcrumbUpToDate) return this.#updateBreadcrumbFirst()
     const verdict = this.#breadcrumb.onRead(result)
     if (verdict.kind === 'refuse') return this.#fail({ text: verdict.reason })
+    if (verdict.kind !== 'own' && this.#lease.hasRunOut)
+      return this.#fail({ text: MAY_BE_REPLACED })
     if (verdict.kind !== 'fence') {
       this.#context.event({ kind: 'breadcrumbRead', own: verdict.kind === 'own' })
       return this.#proceed('writeCrumb')
     }
     this.#context.event({ kind: 'breadcrumbRead', own: false, names: verdict.names })
-    // Another NameNode became active while ours was frozen with SIGSTOP. The namespace in our
-    // NameNode's memory is therefore out of date, and it must not become active.
-    if (this.#context.isFrozen) {
-      return this.#fail({
-        text: `its NameNode is frozen, and ${verdict.names.namenodeId} has replaced it`,
-      })
-    }
     this.state.namesOwn = verdict.namesOwn
     this.fencing.setTargets(verdict.nodes)
     return this.#proceed('gracefulFence')
@@ -366,22 +376,26 @@ export class Activation implements SessionUser {
     return this.#fail(verdict.reason, this.state.namesOwn && this.#nameNode.isActive)
   }
 
-  onCalled(ended: EndedCall): Outcome | undefined {
+  onCalled(ended: EndedCall, facts: ElectionFacts): Outcome | undefined {
     const { call, outcome, durationMs, purpose, attempt } = ended
     if (purpose === 'revoke')
       return this.#revocation.onCalled(ended) ? this.#onRevoked() : undefined
     if (call === 'active') this.#record.add('activation', durationMs)
     if (attempt !== this.state.attempt) return this.#revocation.onCalledTooLate(ended)
-    if (call === 'status') return this.#onStateRead(outcome)
+    if (call === 'status') return this.#onStateRead(outcome, facts)
     if (call === 'active') return this.#onTransitioned(outcome)
     return outcome.ok ? this.#proceed('transition') : this.#fail(this.#couldNot(outcome))
   }
 
-  #onStateRead(outcome: CallOutcome): undefined {
+  #onStateRead(outcome: CallOutcome, { holdsRole }: ElectionFacts): undefined {
     if (!outcome.ok || outcome.state !== 'active') return this.#call('open')
     // The NameNode may be active only because of an earlier attempt, and a queued call may be about
     // to send it to standby. So check its state again after that call.
     if (this.#nameNode.isBusy) return this.#proceed('open')
+    if (!holdsRole && this.#lease.isEpochLost) {
+      this.#giveUp({ text: `${this.#settings.localName} ${CANNOT_WRITE}` })
+      return this.#revocation.sendStandby()
+    }
     this.#nameNode.expect('active')
     const event = alreadyActive(this.#settings.localName)
     this.state.result = { text: event.text }

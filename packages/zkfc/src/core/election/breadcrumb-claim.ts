@@ -1,10 +1,16 @@
 import type { ZkResult } from '../inputs-and-effects.ts'
+import type { OfferedLease } from '../lease/offered-lease.ts'
 import type { FailoverSettings } from '../settings.ts'
 import { judgeBreadcrumb } from './active-breadcrumb.ts'
 import type { BreadcrumbVerdict } from './active-breadcrumb.ts'
 import { codeOf, dataIn, isAbsent } from './zk-results.ts'
 import { NO_BREADCRUMB } from './zk-session.ts'
 import type { ZkSession } from './zk-session.ts'
+
+/** Why a controller whose lease has run out writes no breadcrumb. */
+export const MAY_BE_REPLACED =
+  'the lease of its NameNode has run out, and the breadcrumb does not show that it was the last ' +
+  'active one, so it may lack edits. If it stays frozen, restart that NameNode'
 
 export type WriteVerdict =
   | { readonly kind: 'written' }
@@ -22,8 +28,10 @@ export class BreadcrumbClaim {
   #isWritten = false
   readonly #settings: FailoverSettings
   readonly #session: ZkSession
+  readonly #leaseZnode: OfferedLease
 
-  constructor(settings: FailoverSettings, session: ZkSession) {
+  constructor(settings: FailoverSettings, session: ZkSession, leaseZnode: OfferedLease) {
+    this.#leaseZnode = leaseZnode
     this.#settings = settings
     this.#session = session
   }
@@ -61,7 +69,7 @@ export class BreadcrumbClaim {
   }
 
   write(): void {
-    this.#session.writeBreadcrumb(this.#session.ownData, this.#version)
+    this.#leaseZnode.writeBreadcrumb(this.#session.ownData, this.#version)
   }
 
   onWrite(result: ZkResult): WriteVerdict {

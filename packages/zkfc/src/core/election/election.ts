@@ -1,12 +1,13 @@
 import { assert, enterPhase, unreachable } from '@baton/runtime'
 import type { PhaseTable } from '@baton/runtime'
 import type { Called, Fenced, ZooKeeperInput } from '../inputs-and-effects.ts'
+import type { LeaseKeeper } from '../lease/lease-keeper.ts'
+import type { OfferedLease } from '../lease/offered-lease.ts'
 import type { ActiveProcess } from '../name-node/active-process.ts'
 import type { EndedCall, LocalNameNode } from '../name-node/local-name-node.ts'
 import type { FailoverSettings } from '../settings.ts'
 import type { StepContext } from '../step-context.ts'
 import { Activation } from './activation.ts'
-import type { ActivationStage } from './activation.ts'
 import { ActiveStandbyElector, HEAD_START_MS } from './active-standby-elector.ts'
 import type { ElectorRole } from './active-standby-elector.ts'
 import type { SharedBreadcrumb } from './breadcrumb-readers.ts'
@@ -17,7 +18,13 @@ import { RetryBackoff } from './retry-backoff.ts'
 import type { FailedAttempt } from './retry-backoff.ts'
 import { RoleKeeper } from './role-keeper.ts'
 import { RoleResumption } from './role-resumption.ts'
-import type { AttemptResult, ElectionFacts, Outcome, SessionUser } from './session-user.ts'
+import type {
+  ActivationStage,
+  AttemptResult,
+  ElectionFacts,
+  Outcome,
+  SessionUser,
+} from './session-user.ts'
 import type { ZkSession } from './zk-session.ts'
 
 /*
@@ -82,6 +89,8 @@ interface Parts {
   readonly context: StepContext
   readonly session: ZkSession
   readonly nameNode: LocalNameNode
+  readonly lease: LeaseKeeper
+  readonly leaseZnode: OfferedLease
   readonly process: ActiveProcess
   readonly pauses: Pauses
 }
@@ -340,7 +349,7 @@ export class Election {
 
   /** Handles the end of a call to our NameNode that an activation has made. */
   onCalled(ended: EndedCall): ElectionNews | undefined {
-    return this.#act(this.activation.onCalled(ended))
+    return this.#act(this.activation.onCalled(ended, this.#facts))
   }
 
   onFenced(input: Fenced): ElectionNews | undefined {

@@ -2,10 +2,13 @@ import { assert, enterPhase, sameBytes } from '@baton/runtime'
 import type { PhaseTable } from '@baton/runtime'
 import { alreadyActive } from '../events.ts'
 import type { Called, NodeRef, ZkResult } from '../inputs-and-effects.ts'
+import type { LeaseKeeper } from '../lease/lease-keeper.ts'
+import type { OfferedLease } from '../lease/offered-lease.ts'
 import type { LocalNameNode } from '../name-node/local-name-node.ts'
 import type { FailoverSettings } from '../settings.ts'
 import type { StepContext } from '../step-context.ts'
 import { isSamePlace, judgeBreadcrumb, namedIn, znodeData } from './active-breadcrumb.ts'
+import { MAY_BE_REPLACED } from './breadcrumb-claim.ts'
 import { BreadcrumbReaders } from './breadcrumb-readers.ts'
 import type { SharedBreadcrumb } from './breadcrumb-readers.ts'
 import type { Pauses } from './pauses.ts'
@@ -90,6 +93,8 @@ interface Parts {
   readonly context: StepContext
   readonly session: ZkSession
   readonly nameNode: LocalNameNode
+  readonly lease: Pick<LeaseKeeper, 'hasRunOut'>
+  readonly leaseZnode: OfferedLease
   readonly pauses: Pauses
   readonly backoff: RetryBackoff
 }
@@ -283,8 +288,10 @@ export class RoleKeeper implements SessionUser {
     const isOurs = unfenced.length === 0 && first === local
     const data = isOurs ? session.ownData : znodeData(first, unfenced)
     if (sameBytes(data, s.crumb.data)) return this.#decide(facts)
+    const wasLastActive = namedIn(s.crumb.data)[0]?.namenodeId === local.namenodeId
+    if (this.#parts.lease.hasRunOut && !wasLastActive) return this.#fail(MAY_BE_REPLACED)
     this.#enter('writeCrumb')
-    session.writeBreadcrumb(data, s.crumb.version)
+    this.#parts.leaseZnode.writeBreadcrumb(data, s.crumb.version)
     return undefined
   }
 

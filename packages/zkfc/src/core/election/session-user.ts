@@ -29,6 +29,8 @@ export interface ElectionFacts {
   readonly mayHaveLostBreadcrumb: boolean
 }
 
+export type ActivationStage = 'readingBreadcrumb' | 'fencing' | 'writingBreadcrumb' | 'activating'
+
 /** How an attempt to make our NameNode active has ended. */
 export interface AttemptResult {
   readonly isActive: boolean

@@ -4,13 +4,13 @@ import { isSamePlace } from './active-breadcrumb.ts'
 import { reportsInactive, saysActive, seemsActive } from './state-inquiry.ts'
 import type { StateAnswer } from './state-inquiry.ts'
 
-interface Evidence {
+interface Findings {
   readonly local: NodeRef
   /** The NameNodes that the breadcrumb names now. */
   readonly named: readonly NodeRef[]
   /** What the other NameNodes have answered to a query for their state. */
   readonly answers: readonly StateAnswer[]
-  readonly nameNode: Pick<LocalNameNode, 'isActive' | 'reportsInactiveWithNoCallPending'>
+  readonly nameNode: Pick<LocalNameNode, 'isActive' | 'observed' | 'reported'>
 }
 
 /**
@@ -18,11 +18,12 @@ interface Evidence {
  * is not active. The one that is known to be active comes first, because Hadoop's controller reads
  * only the first entry.
  */
-export function whoMayBeActive({ local, named, answers, nameNode }: Evidence): readonly NodeRef[] {
+export function whoMayBeActive({ local, named, answers, nameNode }: Findings): readonly NodeRef[] {
   const nodesThat = (test: (answer: StateAnswer) => boolean): readonly NodeRef[] =>
     answers.filter(test).map(({ node }) => node)
   const inactive = nodesThat(reportsInactive)
-  const isOursNamed = includes(named, local) && !nameNode.reportsInactiveWithNoCallPending
+  const isOursInactive = nameNode.observed.staysInactive && nameNode.reported !== 'unknown'
+  const isOursNamed = includes(named, local) && !isOursInactive
   const all = [
     ...(nameNode.isActive ? [local] : nodesThat(saysActive).slice(0, 1)),
     ...named.filter(node => !isSamePlace(node, local) && !includes(inactive, node)),

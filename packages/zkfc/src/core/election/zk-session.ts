@@ -236,22 +236,23 @@ export class ZkSession {
   }
 
   ask(operation: ZkOperation): void {
-    const s = this.state
+    this.#context.emit({ kind: 'zk', handle: this.handle, id: this.reserveRequest(), operation })
+  }
+
+  /** Returns the id for a request that the caller sends. The session waits for its reply. */
+  reserveRequest(): number {
     this.forgetRequest()
-    s.waiting = this.#context.nextId()
-    this.#context.emit({ kind: 'zk', handle: s.handle, id: s.waiting, operation })
+    return (this.state.waiting = this.#context.nextId())
+  }
+
+  awaits(id: number): boolean {
+    return this.state.waiting === id
   }
 
   /** Reads the owner of the lock and sets a watch on it. */
   watchLock(): void {
     this.state.unwatched = false
     this.ask({ op: 'exists', path: 'lock', watch: true })
-  }
-
-  /** Writes the breadcrumb, provided that it still has the `version` that was read. */
-  writeBreadcrumb(data: Uint8Array, version: number): void {
-    if (version === NO_BREADCRUMB) this.ask({ op: 'create', path: 'crumb', data })
-    else this.ask({ op: 'setData', path: 'crumb', data, version })
   }
 
   /**

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
+import { LeaseCore } from '../../../test/support/lease-core.ts'
 import { LEASE_MARGIN_MS } from './lease-expiry.ts'
-import { LeaseKeeper } from './lease-keeper.ts'
 
 const LEASE_MS = 4000
 const WRITE_TIMEOUT_MS = 20_000
@@ -38,18 +38,17 @@ class World {
   delayMs = () => 5
   timerLateMs = () => 0
   #queue = []
-  #keeper = new LeaseKeeper({
-    leaseMs: LEASE_MS,
-    writeTimeoutMs: WRITE_TIMEOUT_MS,
-    journalNodeCount: 3,
-  })
+  #core = new LeaseCore(
+    { leaseMs: LEASE_MS, writeTxnsMs: WRITE_TIMEOUT_MS, journalNodeCount: 3 },
+    IDENTITY,
+  )
 
   constructor(options = {}) {
     Object.assign(this, options)
   }
 
-  get phase() {
-    return this.#keeper.state.phase
+  get hasLease() {
+    return this.#core.keeper.identity !== null
   }
 
   at(delayMs, run) {
@@ -57,13 +56,42 @@ class World {
   }
 
   give(input) {
-    const now = this.now * this.rate
-    const effects = this.#keeper.step({ wallMs: now, isPaused: this.isPaused, ...input }, now)
-    for (const effect of effects) this.#carryOut[effect.kind](effect)
+    this.#step(core => core.dispatch(input), input.wallMs)
   }
 
-  hold(stage = 'active') {
-    this.give({ kind: 'held', identity: IDENTITY, stage })
+  #step(act, wallMs = this.now * this.rate) {
+    const core = this.#core
+    const time = { now: this.now * this.rate, wallMs, dueMs: core.wakeAt }
+    core.role.isPaused = this.isPaused
+    for (const effect of [...core.step(time, () => act(core))]) this.#carryOut[effect.kind](effect)
+  }
+
+  /** The controller holds the lock, and its NameNode is active. */
+  hold() {
+    this.#step(({ role, observed, context }) => {
+      role.holdsRole = true
+      observed.onAnswer('active', context.now)
+    })
+  }
+
+  /** The controller holds the lock, and has sent transitionToActive. */
+  activate() {
+    this.#step(({ role, observed }) => {
+      role.stage = 'activating'
+      observed.onActivationSent()
+    })
+  }
+
+  loseRole() {
+    this.#core.role.holdsRole = false
+  }
+
+  /** The controller loses the lock, and gives up the call. */
+  abortActivation() {
+    this.#step(({ role, observed }) => {
+      role.stage = undefined
+      observed.onActivationEnded({ ok: false, how: 'noAnswer' }, 0)
+    })
   }
 
   /**
@@ -71,6 +99,7 @@ class World {
    * NameNode.
    */
   replace() {
+    this.loseRole()
     Object.assign(this, {
       lock: 'theirs',
       breadcrumb: 'nn2',
@@ -94,7 +123,7 @@ class World {
     if (this.isRefusing) return { outcome: 'refused', problem: 'no access' }
     if (this.breadcrumb !== 'nn1') return { outcome: 'replaced', successorId: this.breadcrumb }
     this.isOffered = isOffered
-    return { outcome: this.lock === 'theirs' ? 'unknown' : 'renewed' }
+    return { outcome: this.lock === 'theirs' ? 'unknown' : 'confirmed' }
   }
 
   #answerOwnState(id) {
@@ -102,7 +131,8 @@ class World {
     if (!this.running || this.now < this.silentUntilMs) {
       return this.at(100, () => this.#answerOwnState(id))
     }
-    this.give({ kind: 'ownState', id, state: this.state })
+    const { state } = this
+    this.give({ kind: 'called', id, outcome: { ok: state !== 'unknown', state } })
   }
 
   #carryOut = {
@@ -113,9 +143,9 @@ class World {
         })
       }
     },
-    renew: ({ id, isOffered }) =>
-      this.#ask('zk', () => ({ kind: 'renewalEnded', id, result: this.#renewalResult(isOffered) })),
-    askOwnState: ({ id }) => this.at(5, () => this.#answerOwnState(id)),
+    writeLease: ({ id, isOffered }) =>
+      this.#ask('zk', () => ({ kind: 'leaseWritten', id, result: this.#renewalResult(isOffered) })),
+    call: ({ id }) => this.at(5, () => this.#answerOwnState(id)),
     askOthers: () => this.at(5, () => this.isAnotherActive && this.give({ kind: 'anotherActive' })),
     sampleEdits: () =>
       this.at(5, () => {
@@ -131,17 +161,20 @@ class World {
         const { areClientsWaiting: areWaiting, isAnotherActive } = this
         this.give({ kind: 'clientsChecked', areWaiting, isAnotherActive })
       }),
-    record: ({ record }) => {
+    recordLease: ({ record }) => {
       this.records.push(record)
-      if (record !== undefined) this.at(1, () => this.give({ kind: 'recorded' }))
+      if (record !== undefined) this.at(1, () => this.give({ kind: 'leaseRecorded' }))
     },
     signal: ({ signal }) => {
+      if (signal === 'probe' && !this.isKilled) return
+      if (signal === 'probe') return this.give({ kind: 'signalled', signal, outcome: 'gone' })
       const outcome = signal === 'stop' && !this.running ? 'stopped' : 'done'
       this.running = signal === 'continue' || (signal === 'stop' && this.ignoresStop)
       this.isKilled ||= signal === 'kill'
       this.at(0, () => this.give({ kind: 'signalled', signal, outcome }))
     },
-    report: ({ what, text }) => {
+    warn: ({ text }) => (this.lastText = text),
+    event: ({ event: { what, cause: text } }) => {
       this.news.push(what)
       this.lastText = text
     },
@@ -151,7 +184,7 @@ class World {
     const endMs = this.now + durationMs
     for (;;) {
       const next = this.#queue.toSorted((a, b) => a.atMs - b.atMs)[0]
-      const wakeMs = this.#keeper.wakeAt / this.rate
+      const wakeMs = this.#core.wakeAt / this.rate
       const atMs = Math.max(this.now, Math.min(next?.atMs ?? Infinity, wakeMs))
       if (atMs > endMs) break
       this.now = atMs
@@ -251,7 +284,7 @@ describe('the lease of an active NameNode that has not been replaced', () => {
 
   test("the controller does not kill its NameNode when that NameNode raises the JournalNodes' epoch by becoming active", () => {
     const world = new World()
-    world.hold('activating')
+    world.activate()
     world.run(2000)
     world.epochs = [6, 6, 6]
     world.runWithout(['zk'], 60_000)
@@ -285,10 +318,10 @@ describe('the lease of a NameNode that another NameNode has replaced', () => {
   })
 
   test('a NameNode that reports standby after an aborted activation gets neither SIGSTOP nor SIGKILL', () => {
-    const world = new World({ state: 'inactive' })
-    world.hold('activating')
+    const world = new World({ state: 'standby' })
+    world.activate()
     world.run(2000)
-    world.give({ kind: 'lockLost' })
+    world.abortActivation()
     world.replace()
     world.run(60_000)
     expect([world.running, world.news]).toEqual([true, ['kept']])
@@ -301,9 +334,9 @@ describe('the lease of a NameNode that another NameNode has replaced', () => {
     const world = leased()
     world.replace()
     world.run(2000)
-    world.state = 'inactive'
+    world.state = 'standby'
     world.run(60_000)
-    expect([world.running, world.news, world.phase]).toEqual([true, ['kept'], 'off'])
+    expect([world.running, world.news, world.hasLease]).toEqual([true, ['kept'], false])
   })
 })
 
@@ -393,6 +426,13 @@ describe('the lease znode', () => {
   })
 })
 
+test('the lease ends when the NameNode exits, although the controller still holds the role', () => {
+  const world = leased()
+  world.isKilled = true
+  world.runWithout(EVERYBODY, 10_000)
+  expect([world.hasLease, world.records.at(-1), world.news]).toEqual([false, undefined, ['kept']])
+})
+
 const RECORD = { identity: IDENTITY, epochs: [5, 5, 5] }
 
 describe.each([
@@ -400,7 +440,7 @@ describe.each([
     'restart',
     options => {
       const world = new World(options)
-      world.give({ kind: 'restored', record: RECORD, isStopped: false })
+      world.give({ kind: 'leaseRestored', record: RECORD, isStopped: false })
       return world
     },
   ],
@@ -409,6 +449,7 @@ describe.each([
     options => {
       const world = leased()
       world.stall(16_000)
+      world.loseRole()
       return Object.assign(world, options)
     },
   ],
@@ -427,11 +468,11 @@ describe.each([
   ])(
     'a NameNode that stepped down for another one that %s gets neither SIGSTOP nor SIGKILL, however long it takes to report its state',
     (_, options) => {
-      const world = afterGap({ ...replaced, ...options, state: 'inactive', silentUntilMs: 100_000 })
+      const world = afterGap({ ...replaced, ...options, state: 'standby', silentUntilMs: 100_000 })
       world.run(10_000)
       world.replace()
       world.run(200_000)
-      expect([world.running, world.isKilled, world.phase]).toEqual([true, false, 'off'])
+      expect([world.running, world.isKilled, world.hasLease]).toEqual([true, false, false])
     },
   )
 
@@ -449,12 +490,12 @@ describe.each([
   })
 
   test('another stall of the controller does not count as silence of its NameNode', () => {
-    const world = afterGap({ ...replaced, state: 'inactive' })
+    const world = afterGap({ ...replaced, state: 'standby' })
     world.run(1)
     world.stall(10_000)
     world.give({ kind: 'tick' })
     world.run(60_000)
-    expect([world.running, world.phase]).toEqual([true, 'off'])
+    expect([world.running, world.hasLease]).toEqual([true, false])
   })
 
   test('a NameNode whose state cannot be queried gets neither SIGSTOP nor SIGKILL', () => {
@@ -482,7 +523,7 @@ describe.each([
 
 test('a restarted controller sends SIGCONT to its stopped NameNode if no other NameNode has taken over', () => {
   const world = new World({ running: false, cut: new Set(['zk']) })
-  world.give({ kind: 'restored', record: RECORD, isStopped: true })
+  world.give({ kind: 'leaseRestored', record: RECORD, isStopped: true })
   world.run(100)
   expect(world.running).toBe(true)
 })
@@ -532,7 +573,7 @@ describe('a NameNode that is frozen in the middle of a write', () => {
   ])('a controller that is restarted after %d ms knows of the write: %s', (downMs, news) => {
     const before = frozenInWrite()
     const world = new World({ now: before.now + downMs, running: false, connections: IDLE })
-    world.give({ kind: 'restored', record: before.records.at(-1), isStopped: true })
+    world.give({ kind: 'leaseRestored', record: before.records.at(-1), isStopped: true })
     world.run(2000)
     expect(world.news).toContain(news)
     expect(world.running).toBe(news === 'thawed')

@@ -1,6 +1,5 @@
-/** The inputs and effects of `LeaseKeeper`. */
-import type { HeldRole } from './held-role.ts'
-import type { ProcessIdentity } from '../inputs-and-effects.ts'
+/** The inputs and effects of the controller's core that concern its own lease. */
+import type { ProcessIdentity } from '../name-node/process-identity.ts'
 import type { Epochs } from './lease-epochs.ts'
 import type { JournalConnections } from './unsynced-edits.ts'
 
@@ -16,54 +15,40 @@ export interface LeaseRecord {
   readonly frozenInWriteAt?: number
 }
 
-/**
- * The result of renewing the lease: a write of the lease znode, followed by reads of the lock and
- * the breadcrumb.
- */
-export type RenewalResult =
+/** The result of a write of the lease znode, and of the reads of the lock and the breadcrumb after it. */
+export type LeaseWriteResult =
   /**
-   * The write of the lease znode was committed. The reads after it showed that no other controller
-   * held the lock or had written the breadcrumb.
+   * The write was committed. After it, no other controller held the lock, and the breadcrumb named
+   * our NameNode as the last active one.
    */
-  | { readonly outcome: 'renewed' }
+  | { readonly outcome: 'confirmed' }
   /** The breadcrumb names only other NameNodes. */
   | { readonly outcome: 'replaced'; readonly successorId: string }
-  /** The coordination service does not allow the write. */
+  /** The coordination service does not allow the write, and has changed nothing. */
   | { readonly outcome: 'refused'; readonly problem: string }
-  /**
-   * The lease was not renewed: ZooKeeper did not answer, or another controller may be taking over.
-   */
+  /** ZooKeeper did not answer, or another controller may be taking over. */
   | { readonly outcome: 'unknown' }
-
-/** A NameNode's answer to a request for its state. `unknown`: the request failed. */
-export type ReportedState = 'active' | 'inactive' | 'unknown'
 
 /**
  * The result of sending a signal to the NameNode. `stopped` means that the process was already
  * stopped when SIGSTOP was sent.
  */
 export type SignalOutcome = 'done' | 'stopped' | 'gone' | 'refused'
-export type LeaseSignal = 'stop' | 'continue' | 'kill'
+/** `probe` only checks that the process exists. */
+export type LeaseSignal = 'stop' | 'continue' | 'kill' | 'probe'
 
-export type LeaseInputBody =
-  | { readonly kind: 'tick' }
-  | HeldRole
-  /**
-   * An earlier run of this controller left a lease file, and the NameNode process that the file
-   * names still exists.
-   */
-  | { readonly kind: 'restored'; readonly record: LeaseRecord; readonly isStopped: boolean }
+export type LeaseInput =
+  /** An earlier run of this controller left a lease file, and the process in it still exists. */
+  | { readonly kind: 'leaseRestored'; readonly record: LeaseRecord; readonly isStopped: boolean }
   /** `problem` says why no lease can be offered. It is absent if the lease file was written. */
-  | { readonly kind: 'recorded'; readonly problem?: string }
-  | { readonly kind: 'breadcrumbChanged' }
+  | { readonly kind: 'leaseRecorded'; readonly problem?: string }
+  | { readonly kind: 'leaseWritten'; readonly id: number; readonly result: LeaseWriteResult }
   | {
       readonly kind: 'epochAnswered'
       readonly id: number
       readonly journalNode: number
       readonly epoch: number
     }
-  | { readonly kind: 'renewalEnded'; readonly id: number; readonly result: RenewalResult }
-  | { readonly kind: 'ownState'; readonly id: number; readonly state: ReportedState }
   | { readonly kind: 'anotherActive' }
   | { readonly kind: 'editsSampled'; readonly hasUnsyncedEdits: boolean }
   | {
@@ -78,13 +63,8 @@ export type LeaseInputBody =
     }
   | { readonly kind: 'signalled'; readonly signal: LeaseSignal; readonly outcome: SignalOutcome }
 
-export type LeaseInput = LeaseInputBody & { readonly wallMs: number; readonly isPaused: boolean }
-
-export type LeaseNews = 'kept' | 'problem' | 'frozen' | 'thawed' | 'ended'
-
 export type LeaseEffect =
   | { readonly kind: 'askEpochs'; readonly id: number }
-  | { readonly kind: 'askOwnState'; readonly id: number }
   /** Asks the other NameNodes for their states. Each active one causes an input `anotherActive`. */
   | { readonly kind: 'askOthers' }
   /** Asks the running NameNode whether it has unsynced edits. It may not answer. */
@@ -101,19 +81,7 @@ export type LeaseEffect =
    */
   | { readonly kind: 'checkClients'; readonly identity: ProcessIdentity }
   /** Writes the lease file, or deletes it if `record` is undefined. */
-  | { readonly kind: 'record'; readonly record: LeaseRecord | undefined }
-  /**
-   * Writes the lease znode. If `isOffered` is false, it writes empty data, which offers no lease.
-   */
-  | { readonly kind: 'renew'; readonly id: number; readonly isOffered: boolean }
+  | { readonly kind: 'recordLease'; readonly record: LeaseRecord | undefined }
+  /** Writes the lease znode, or deletes it if `isOffered` is false. */
+  | { readonly kind: 'writeLease'; readonly id: number; readonly isOffered: boolean }
   | { readonly kind: 'signal'; readonly signal: LeaseSignal; readonly identity: ProcessIdentity }
-  /**
-   * Reports a change of the lease as an event. `durationMs` is how long the NameNode was frozen
-   * with SIGSTOP, or 0.
-   */
-  | {
-      readonly kind: 'report'
-      readonly what: LeaseNews
-      readonly text: string
-      readonly durationMs: number
-    }

@@ -44,6 +44,8 @@ interface HealthMonitorState {
   health: HealthState
   /** The id of the pending connection attempt or RPC to the NameNode. */
   waiting: number
+  /** When the last getServiceStatus was sent. */
+  askedMs: number
   /**
    * The id of the connection attempt that opened the current connection to the NameNode. It is 0
    * while there is no connection.
@@ -86,7 +88,7 @@ export interface HealthCause {
 
 export type HealthNews =
   /** The NameNode has reported its HA state. */
-  | { readonly kind: 'status'; readonly state: ServiceState }
+  | { readonly kind: 'status'; readonly state: ServiceState; readonly askedMs: number }
   | { readonly kind: 'changed'; readonly health: Verdict; readonly cause: HealthCause }
 
 /** What the monitor needs to know about the election. */
@@ -129,6 +131,7 @@ export class HealthMonitor implements TransitionListener {
     phase: 'off',
     health: 'initializing',
     waiting: 0,
+    askedMs: 0,
     connection: 0,
     fresh: true,
     dueMs: Infinity,
@@ -209,7 +212,7 @@ export class HealthMonitor implements TransitionListener {
         this.#ask('health')
         if (input.status.state === 'active' && this.#target(facts) !== null)
           this.watch.askNamespace()
-        return { kind: 'status', state: input.status.state }
+        return { kind: 'status', state: input.status.state, askedMs: s.askedMs }
       case 'healthReplied':
         this.#heard()
         this.#pause()
@@ -261,6 +264,7 @@ export class HealthMonitor implements TransitionListener {
   #ask(call: 'status' | 'health'): undefined {
     const s = this.state
     s.phase = call
+    if (call === 'status') s.askedMs = this.#context.now
     s.waiting = this.#context.nextId()
     s.dueMs = this.#context.now + this.#settings.healthTimeoutMs
     this.watch.onAsked('health')

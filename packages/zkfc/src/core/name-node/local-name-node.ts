@@ -3,6 +3,7 @@ import type { ServiceState } from '@baton/hadoop'
 import type { Called, CallOutcome } from '../inputs-and-effects.ts'
 import type { FailoverSettings } from '../settings.ts'
 import type { StepContext } from '../step-context.ts'
+import { ObservedState } from './observed-state.ts'
 import type { ProgressWatch } from './progress-watch.ts'
 
 /*
@@ -33,21 +34,15 @@ export interface NameNodeCall {
 export interface EndedCall extends NameNodeCall {
   readonly outcome: CallOutcome
   readonly durationMs: number
+  /** True if the NameNode has confirmed transitionToStandby, and no call can still activate it. */
+  readonly hasSteppedDown: boolean
 }
 
 interface LocalNameNodeState {
   /** The state that the NameNode should report. `initializing` means that any state is accepted. */
   expected: ServiceState
+  /** The last answer to a health check, however old. `ObservedState` knows what is certain. */
   reported: ServiceState | 'unknown'
-  /**
-   * True if the state in `reported` may be out of date, because transitionToActive was sent since.
-   */
-  isReportOld: boolean
-  /**
-   * True if the NameNode has confirmed transitionToStandby since its last status report, and no
-   * unanswered transitionToActive can still take effect.
-   */
-  hasSteppedDown: boolean
   /** The number of consecutive reports of an unexpected state. */
   mismatchCount: number
   /**
@@ -60,8 +55,6 @@ interface LocalNameNodeState {
    * still holds the election lock.
    */
   isUnconfirmed: boolean
-  /** True if a transitionToActive went unanswered, so that the NameNode may still carry it out. */
-  mayActLate: boolean
   calls: NameNodeCall[]
   current: NameNodeCall | null
   currentId: number
@@ -94,12 +87,9 @@ export class LocalNameNode {
   private readonly state: LocalNameNodeState = {
     expected: 'initializing',
     reported: 'unknown',
-    isReportOld: false,
-    hasSteppedDown: false,
     mismatchCount: 0,
     wasActive: false,
     isUnconfirmed: false,
-    mayActLate: false,
     calls: [],
     current: null,
     currentId: 0,
@@ -107,6 +97,7 @@ export class LocalNameNode {
     isOpened: false,
     callerContext: undefined,
   }
+  readonly observed: ObservedState
   readonly #settings: FailoverSettings
   readonly #context: StepContext
   readonly #listener: TransitionListener
@@ -115,6 +106,7 @@ export class LocalNameNode {
     this.#settings = settings
     this.#context = context
     this.#listener = listener
+    this.observed = new ObservedState(context)
   }
 
   // `LocalNameNodeState` explains the values that these getters return.
@@ -135,10 +127,6 @@ export class LocalNameNode {
     return this.state.isUnconfirmed
   }
 
-  get hasSteppedDown(): boolean {
-    return this.state.hasSteppedDown
-  }
-
   get currentCall(): NameNodeCall | null {
     return this.state.current
   }
@@ -152,16 +140,25 @@ export class LocalNameNode {
     this.state.mismatchCount = 0
   }
 
-  onReported(state: ServiceState): void {
-    const s = this.state
-    s.reported = state
-    s.isReportOld = false
-    s.hasSteppedDown = false
-    if (state !== 'active' || !s.mayActLate) return
+  /** Takes the answer to a health check that was sent at `askedMs`. */
+  onReported(state: ServiceState, askedMs: number): void {
+    this.state.reported = state
+    this.#observe(state, askedMs)
+  }
+
+  /** Returns true if `input` is the result of a query of `ObservedState`. */
+  onQueryEnded({ id, outcome }: Called): boolean {
+    const askedMs = this.observed.endQuery(id)
+    if (askedMs === undefined) return false
+    if (outcome.ok && outcome.state !== undefined) this.#observe(outcome.state, askedMs)
+    return true
+  }
+
+  #observe(state: ServiceState, askedMs: number): void {
     // The NameNode has carried out a transitionToActive that it never answered. The controller has
     // not checked since then that it still holds the lock, so the activation is unconfirmed.
-    s.mayActLate = false
-    s.isUnconfirmed = true
+    if (state === 'active' && this.observed.mayActLate) this.state.isUnconfirmed = true
+    this.observed.onAnswer(state, askedMs)
   }
 
   onSilent(): void {
@@ -199,14 +196,6 @@ export class LocalNameNode {
   /** True if the NameNode's last status report said that it is active. */
   get isActive(): boolean {
     return this.state.reported === 'active'
-  }
-
-  /**
-   * True if the NameNode reports that it is not active, and no call of ours can still activate it.
-   */
-  get reportsInactiveWithNoCallPending(): boolean {
-    const { reported, isReportOld, mayActLate } = this.state
-    return reported !== 'active' && reported !== 'unknown' && !isReportOld && !mayActLate
   }
 
   /**
@@ -286,8 +275,7 @@ export class LocalNameNode {
       }
       case 'active': {
         this.state.isOpened = false
-        this.state.isReportOld = true
-        this.state.hasSteppedDown = false
+        this.observed.onActivationSent()
         context.event({ kind: 'activationStarted' })
         const limitMs = this.#settings.isNewActiveTimeoutSet ? newActiveTimeoutMs : 0
         this.#listener.watch.beginTransition('active', limitMs)
@@ -324,7 +312,13 @@ export class LocalNameNode {
   end({ id, outcome }: Called): EndedCall | undefined {
     const s = this.state
     if (s.current === null || id !== s.currentId) return undefined
-    const ended = { ...s.current, outcome, durationMs: this.#context.now - s.currentSinceMs }
+    const { current, currentSinceMs } = s
+    const isConfirmed = current.call === 'standby' && outcome.ok
+    const hasSteppedDown = isConfirmed && !this.observed.mayActLate
+    const durationMs = this.#context.now - currentSinceMs
+    const ended = { ...current, outcome, durationMs, hasSteppedDown }
+    if (outcome.ok && outcome.state !== undefined && current.call === 'status')
+      this.#observe(outcome.state, currentSinceMs)
     s.current = null
     s.currentId = 0
     if (ended.call === 'open') s.isOpened = outcome.ok
@@ -338,15 +332,12 @@ export class LocalNameNode {
     this.#listener.onTransitionEnded(outcome.ok || outcome.how === 'remote')
     if (call === 'standby') {
       if (outcome.ok) s.isUnconfirmed = false
-      s.hasSteppedDown = outcome.ok && !s.mayActLate
+      if (outcome.ok) this.observed.onSteppedDown()
       return this.#context.event({ kind: 'standbyEnded', ok: outcome.ok, durationMs, ...cause })
     }
     const isUnknown = !outcome.ok && outcome.how === 'noAnswer'
-    if (isUnknown) s.mayActLate = true
-    if (outcome.ok) {
-      s.isUnconfirmed = true
-      s.mayActLate = false
-    }
+    this.observed.onActivationEnded(outcome, s.currentSinceMs)
+    if (outcome.ok) s.isUnconfirmed = true
     const taken = outcome.ok ? 'active' : isUnknown ? 'unknown' : 'failed'
     this.#context.event({ kind: 'activationEnded', outcome: taken, durationMs, ...cause })
   }

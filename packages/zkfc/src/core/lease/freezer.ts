@@ -1,0 +1,241 @@
+import { assert, enterPhase } from '@baton/runtime'
+import type { PhaseTable } from '@baton/runtime'
+import type { ProcessIdentity } from '../inputs-and-effects.ts'
+import { reasonToKill } from '../kill-decision.ts'
+import type { FrozenFacts } from '../kill-decision.ts'
+import type { FailoverSettings } from '../settings.ts'
+import type { StepContext } from '../step-context.ts'
+import type { LeaseInput, LeaseSignal } from './lease-messages.ts'
+import { isSafeToContinue, showsWrite } from './unsynced-edits.ts'
+import type { JournalConnections } from './unsynced-edits.ts'
+
+export type LeaseSettings = Pick<FailoverSettings, 'leaseMs' | 'writeTxnsMs' | 'journalNodeCount'>
+
+type Phase = 'running' | 'frozen' | 'killing'
+
+const PHASES: PhaseTable<Phase> = {
+  running: { next: ['frozen'] },
+  frozen: { next: ['running', 'killing'] },
+  /** `kill-decision.ts` has found a reason to kill the frozen NameNode. */
+  killing: { next: [] },
+}
+
+interface FreezerState {
+  phase: Phase
+  /** The process that the lease covers. Null if the controller keeps no lease. */
+  identity: ProcessIdentity | null
+  frozenMs: number
+  /** `stopped`: the process was seen stopped after the last freeze. `failed`: SIGSTOP is useless. */
+  effect: 'unseen' | 'stopped' | 'failed'
+  /** The time at which SIGSTOP or SIGKILL is sent again. */
+  signalMs: number
+  /** Since when every check has found client requests in the sockets of the frozen NameNode. */
+  clientsWaitingSinceMs: number
+  /** True if the NameNode was seen with edits that the JournalNodes had not confirmed. */
+  hasUnsyncedEdits: boolean
+  connections: JournalConnections | null
+  killReason: string
+}
+
+const initialState = (identity: ProcessIdentity | null): FreezerState => ({
+  phase: 'running',
+  identity,
+  frozenMs: -Infinity,
+  effect: 'unseen',
+  signalMs: Infinity,
+  clientsWaitingSinceMs: Infinity,
+  hasUnsyncedEdits: false,
+  connections: null,
+  killReason: '',
+})
+
+const RAN_OUT =
+  'the lease ran out, because neither the JournalNodes nor the coordination service renewed it'
+
+/** `problem` says why the NameNode cannot be frozen. */
+type FreezerNews = { readonly kind: 'gone' } | { readonly kind: 'failed'; readonly problem: string }
+
+/** Freezes (SIGSTOP), continues (SIGCONT) and kills the NameNode, and checks the result. */
+export class Freezer {
+  private readonly state = initialState(null)
+  readonly #settings: LeaseSettings
+  readonly #context: StepContext
+
+  constructor(settings: LeaseSettings, context: StepContext) {
+    this.#settings = settings
+    this.#context = context
+  }
+
+  get identity(): ProcessIdentity | null {
+    return this.state.identity
+  }
+
+  get phase(): Phase {
+    return this.state.phase
+  }
+
+  /** For the lease file: the wall-clock time of a freeze in the middle of a write. */
+  get frozenInWriteAt(): number | undefined {
+    const { phase, hasUnsyncedEdits, frozenMs } = this.state
+    if (phase === 'running' || !hasUnsyncedEdits) return undefined
+    return Math.round(frozenMs + this.#context.wallAheadMs)
+  }
+
+  get isVerifiedFrozen(): boolean {
+    return this.state.phase === 'frozen' && this.state.effect === 'stopped'
+  }
+
+  get hasFailed(): boolean {
+    return this.state.effect === 'failed'
+  }
+
+  get deadline(): number {
+    return this.state.signalMs
+  }
+
+  /** Turns to another process, or to none. */
+  cover(identity: ProcessIdentity | null): void {
+    Object.assign(this.state, initialState(identity))
+  }
+
+  /** Repeats the signal for as long as it must hold, because any program can send SIGCONT. */
+  advance(): void {
+    const s = this.state
+    // A controller that was stalled does not know whether the clients have waited all the time.
+    if (this.#context.stalledMs > this.#settings.leaseMs) s.clientsWaitingSinceMs = Infinity
+    if (this.#context.now >= s.signalMs) this.#signal(s.phase === 'killing' ? 'kill' : 'stop')
+  }
+
+  /** Checks that the process still exists, or inspects its sockets while it is frozen. */
+  inspect(): void {
+    const { phase, identity } = this.state
+    if (phase === 'running') this.#signal('probe')
+    if (phase === 'frozen' && identity !== null) {
+      this.#context.emit({ kind: 'checkConnections', identity, askedMs: this.#context.now })
+      this.#context.emit({ kind: 'checkClients', identity })
+    }
+  }
+
+  /** `frozenInWriteAt` is from the lease file, if an earlier run has frozen the NameNode. */
+  freeze(frozenInWriteAt = Infinity): void {
+    const s = this.state
+    enterPhase(PHASES, s, 'frozen')
+    s.frozenMs = Math.min(this.#context.now, frozenInWriteAt - this.#context.wallAheadMs)
+    s.hasUnsyncedEdits ||= frozenInWriteAt !== Infinity
+    s.connections = null
+    s.clientsWaitingSinceMs = Infinity
+    this.#signal('stop')
+  }
+
+  /** Continues the NameNode if the confirmation is newer than the freeze, and its edits are safe. */
+  onConfirmed(askedMs: number, reachesJournalNodes: boolean): void {
+    const s = this.state
+    if (s.phase === 'running') s.hasUnsyncedEdits = false
+    if (s.phase !== 'frozen' || askedMs < s.frozenMs) return
+    const { journalNodeCount } = this.#settings
+    const facts = { journalNodeCount, reachesJournalNodes, isWriteOverdue: this.#isWriteOverdue }
+    if (isSafeToContinue({ ...s, ...facts })) this.thaw('it was not replaced')
+  }
+
+  onEditsSampled(hasUnsyncedEdits: boolean): void {
+    if (hasUnsyncedEdits || this.state.phase === 'running')
+      this.state.hasUnsyncedEdits = hasUnsyncedEdits
+  }
+
+  onConnectionsChecked(askedMs: number, connections: JournalConnections): void {
+    const s = this.state
+    if (s.phase !== 'frozen' || askedMs < s.frozenMs) return
+    s.connections = connections
+    s.hasUnsyncedEdits ||= showsWrite(connections, this.#settings.journalNodeCount)
+  }
+
+  get #isWriteOverdue(): boolean {
+    const { hasUnsyncedEdits, frozenMs } = this.state
+    return hasUnsyncedEdits && this.#context.now >= frozenMs + this.#settings.writeTxnsMs
+  }
+
+  thaw(cause: string): void {
+    const s = this.state
+    enterPhase(PHASES, s, 'running')
+    s.signalMs = Infinity
+    s.hasUnsyncedEdits = false
+    this.#signal('continue')
+    if (s.effect !== 'stopped') return
+    s.effect = 'unseen'
+    this.#report('thawed', cause, s.frozenMs)
+  }
+
+  /** Kills a frozen NameNode if `reasonToKill` finds a reason in these facts. */
+  killIfJustified(facts: FrozenFacts, isPaused: boolean): void {
+    if (this.state.phase !== 'frozen') return
+    const frozen = { ...facts, isWriteOverdue: this.#isWriteOverdue }
+    const reason = reasonToKill({ isPaused, frozen })
+    if (reason === undefined) return
+    enterPhase(PHASES, this.state, 'killing')
+    this.state.killReason = reason
+    this.#signal('kill')
+  }
+
+  onClientsChecked(
+    input: Extract<LeaseInput, { kind: 'clientsChecked' }>,
+    isPaused: boolean,
+  ): void {
+    const s = this.state
+    const { now } = this.#context
+    s.clientsWaitingSinceMs = input.areWaiting ? Math.min(s.clientsWaitingSinceMs, now) : Infinity
+    const waitingMs = Math.max(0, now - s.clientsWaitingSinceMs)
+    const clients = { waitingMs, isAnotherActive: input.isAnotherActive }
+    this.killIfJustified({ clients }, isPaused)
+  }
+
+  /** `confirmedMs` is the time from which the lease was counted, for the event. */
+  onSignalled(
+    { signal, outcome }: Extract<LeaseInput, { kind: 'signalled' }>,
+    confirmedMs: number,
+  ): FreezerNews | undefined {
+    const s = this.state
+    if (s.identity === null) return undefined
+    if (outcome === 'gone') return { kind: 'gone' }
+    if (signal === 'probe') return undefined
+    if (outcome === 'refused') {
+      return this.#fail('this controller is no longer allowed to send it signals')
+    }
+    if (signal === 'kill') {
+      this.#report('ended', s.killReason, s.frozenMs)
+      return { kind: 'gone' }
+    }
+    if (signal !== 'stop' || s.phase !== 'frozen') return undefined
+    if (outcome === 'stopped') {
+      if (s.effect !== 'stopped') this.#report('frozen', RAN_OUT, confirmedMs)
+      s.effect = 'stopped'
+    } else if (s.effect === 'stopped') {
+      this.#report('frozen', 'another program had continued it, so it was frozen again')
+    } else if (this.#context.now >= s.frozenMs + this.#settings.leaseMs) {
+      return this.#fail('it keeps running after SIGSTOP')
+    }
+    return undefined
+  }
+
+  #fail(cause: string): FreezerNews | undefined {
+    if (this.hasFailed) return undefined
+    this.state.effect = 'failed'
+    const problem =
+      `the NameNode (process ${this.identity?.pid}) could not be frozen, because ${cause}. If ` +
+      'another NameNode is active, stop this one now. Run `baton check` on this host to find the cause'
+    return { kind: 'failed', problem }
+  }
+
+  #signal(signal: LeaseSignal): void {
+    const { identity } = this.state
+    assert(identity !== null, 'the process of the NameNode must be known before a signal is sent')
+    const isRepeated = signal === 'stop' || signal === 'kill'
+    if (isRepeated) this.state.signalMs = this.#context.now + this.#settings.leaseMs / 40
+    this.#context.emit({ kind: 'signal', signal, identity })
+  }
+
+  #report(what: 'frozen' | 'thawed' | 'ended', cause: string, sinceMs = -Infinity): void {
+    const durationMs = Math.round(this.#context.now - sinceMs)
+    const took = durationMs > 0 && durationMs < Infinity ? { durationMs } : {}
+    this.#context.event({ kind: 'leaseChanged', what, cause, ...took })
+  }
+}
