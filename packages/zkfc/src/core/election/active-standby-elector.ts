@@ -46,7 +46,6 @@ type Phase =
   /** It reads the owner of the lock and sets a watch. */
   | 'monitor'
   /** It proves with a `sync` and a read that another controller holds the lock. */
-  | 'proveSync'
   | 'proveLock'
 
 /** `interrupt` leads from every phase to `none`. */
@@ -55,11 +54,10 @@ const PHASES: PhaseTable<Phase> = {
   checkParent: { next: ['checkParent'] },
   awaitParent: { next: ['awaitParent', 'heldBack', 'createLock'] },
   heldBack: { next: ['heldBack', 'createLock'] },
-  createLock: { next: ['awaitParent', 'readLock', 'monitor', 'proveSync'] },
-  readLock: { next: ['heldBack', 'createLock', 'readLock', 'monitor', 'proveSync'] },
-  monitor: { next: ['heldBack', 'createLock', 'monitor', 'proveSync'] },
-  proveSync: { next: ['proveSync', 'proveLock'] },
-  proveLock: { next: ['heldBack', 'createLock', 'monitor', 'proveSync'] },
+  createLock: { next: ['awaitParent', 'readLock', 'monitor', 'proveLock'] },
+  readLock: { next: ['heldBack', 'createLock', 'readLock', 'monitor', 'proveLock'] },
+  monitor: { next: ['heldBack', 'createLock', 'monitor', 'proveLock'] },
+  proveLock: { next: ['heldBack', 'createLock', 'monitor', 'proveLock'] },
 }
 
 /**
@@ -131,8 +129,9 @@ export class ActiveStandbyElector implements SessionUser {
     return this.state.role
   }
 
-  get phase(): Phase {
-    return this.state.phase
+  get phase(): string {
+    const { phase } = this.state
+    return phase === 'proveLock' && this.#session.isSyncing ? 'proveSync' : phase
   }
 
   get deadline(): number {
@@ -238,8 +237,6 @@ export class ActiveStandbyElector implements SessionUser {
         return this.#onReadLock(result)
       case 'monitor':
         return this.#onMonitor(result)
-      case 'proveSync':
-        return this.#onProveSync(result)
       case 'proveLock':
         return this.#onProveLock(result)
       case 'none':
@@ -263,7 +260,6 @@ export class ActiveStandbyElector implements SessionUser {
         return this.#ask('readLock', { op: 'getData', path: 'lock' })
       case 'monitor':
         return this.watchLock()
-      case 'proveSync':
       case 'proveLock':
         return this.#prove()
       case 'none':
@@ -394,17 +390,13 @@ export class ActiveStandbyElector implements SessionUser {
   }
 
   #prove(): undefined {
-    this.#ask('proveSync', { op: 'sync', path: 'lock' })
-  }
-
-  #onProveSync(result: ZkResult): undefined {
-    if (!result.ok) return this.#fatalRead(result)
-    this.#ask('proveLock', { op: 'getData', path: 'lock' })
+    this.#enter('proveLock')
+    this.#session.verifyLock()
   }
 
   #onProveLock(result: ZkResult): Outcome | undefined {
     if (this.#session.owns(result)) return this.watchLock()
-    if (isAbsent(result)) return VACANT
+    if (isAbsent(result) && !this.#session.isSyncing) return VACANT
     if (!result.ok) return this.#fatalRead(result)
     if (!this.#session.hasOwnData(result)) return this.#becomeStandby(result.data)
     this.state.role = 'waiting'

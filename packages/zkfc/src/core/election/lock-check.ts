@@ -1,20 +1,8 @@
-import { enterPhase } from '@baton/runtime'
-import type { PhaseTable } from '@baton/runtime'
 import type { ZkResult } from '../inputs-and-effects.ts'
 import type { ZkSession } from './zk-session.ts'
 
-type Phase = 'passed' | 'parked' | 'verifySync' | 'verifyLock'
-
-/** A check can begin again, or be canceled, in every phase. */
-const ANY_TIME = ['passed', 'parked', 'verifySync'] as const
-
-const PHASES: PhaseTable<Phase> = {
-  passed: { next: ANY_TIME },
-  /** The check waits for a connection to ZooKeeper. */
-  parked: { next: ANY_TIME },
-  verifySync: { next: ['verifyLock', ...ANY_TIME] },
-  verifyLock: { next: ANY_TIME },
-}
+/** `parked`: the check waits for a connection to ZooKeeper. */
+type Phase = 'passed' | 'parked' | 'verifying'
 
 /**
  * Checks before each step of an activation that this session still holds the lock.
@@ -36,7 +24,8 @@ export class LockCheck {
   }
 
   get phase(): string {
-    return this.state.phase
+    if (this.state.phase !== 'verifying') return this.state.phase
+    return this.#session.isSyncing ? 'verifySync' : 'verifyLock'
   }
 
   get isPassed(): boolean {
@@ -47,30 +36,25 @@ export class LockCheck {
   passes(needsRecentContact: boolean): boolean {
     const session = this.#session
     const isOurs = needsRecentContact ? session.hasRecentContact : session.isTrusted
-    if (!session.isConnected) enterPhase(PHASES, this.state, 'parked')
-    else if (isOurs) enterPhase(PHASES, this.state, 'passed')
+    if (!session.isConnected) this.state.phase = 'parked'
+    else if (isOurs) this.state.phase = 'passed'
     else {
-      enterPhase(PHASES, this.state, 'verifySync')
-      session.ask({ op: 'sync', path: 'lock' })
+      this.state.phase = 'verifying'
+      session.verifyLock()
     }
     return this.isPassed
   }
 
   /** Handles a reply from ZooKeeper. After `held`, the caller must call `passes` again. */
   onReply(result: ZkResult): 'pending' | 'held' | 'lost' | 'failed' {
-    if (this.state.phase === 'verifySync') {
-      if (!result.ok) return 'failed'
-      enterPhase(PHASES, this.state, 'verifyLock')
-      this.#session.ask({ op: 'getData', path: 'lock' })
-      return 'pending'
-    }
-    if (this.state.phase !== 'verifyLock') return 'pending'
+    if (this.state.phase !== 'verifying') return 'pending'
+    if (this.#session.isSyncing) return 'failed'
     if (!this.#session.owns(result)) return 'lost'
     this.#session.trust()
     return 'held'
   }
 
   cancel(): void {
-    enterPhase(PHASES, this.state, 'passed')
+    this.state.phase = 'passed'
   }
 }

@@ -6,15 +6,14 @@ import type { Outcome, SessionUser } from './session-user.ts'
 import { codeOf } from './zk-results.ts'
 import type { ZkSession } from './zk-session.ts'
 
-type Phase = 'resumeSync' | 'resumeLock' | 'resumeCrumb' | 'resumeHold'
+type Phase = 'resumeLock' | 'resumeCrumb' | 'resumeHold'
 
-/** After a lost connection, the checks begin again with `resumeSync`. */
+/** After a lost connection, the checks begin again with `resumeLock`. */
 const PHASES: PhaseTable<Phase> = {
-  resumeSync: { next: ['resumeLock', 'resumeSync'] },
-  resumeLock: { next: ['resumeCrumb', 'resumeSync'] },
-  resumeCrumb: { next: ['resumeHold', 'resumeSync'] },
+  resumeLock: { next: ['resumeCrumb', 'resumeLock'] },
+  resumeCrumb: { next: ['resumeHold', 'resumeLock'] },
   /** The znodes are ours, and the controller waits until it finds its NameNode healthy. */
-  resumeHold: { next: ['resumeSync'] },
+  resumeHold: { next: ['resumeLock'] },
 }
 
 /*
@@ -30,7 +29,7 @@ const PHASES: PhaseTable<Phase> = {
  * could not be distinguished from a reboot of the host.
  */
 export class RoleResumption implements SessionUser {
-  private readonly state: { phase: Phase } = { phase: 'resumeSync' }
+  private readonly state: { phase: Phase } = { phase: 'resumeLock' }
   readonly #context: StepContext
   readonly #session: ZkSession
   readonly #untilMs: number
@@ -45,7 +44,7 @@ export class RoleResumption implements SessionUser {
   }
 
   get phase(): string {
-    return this.state.phase
+    return this.#session.isSyncing ? 'resumeSync' : this.state.phase
   }
 
   get deadline(): number {
@@ -53,8 +52,8 @@ export class RoleResumption implements SessionUser {
   }
 
   start(): undefined {
-    enterPhase(PHASES, this.state, 'resumeSync')
-    this.#session.ask({ op: 'sync', path: 'lock' })
+    enterPhase(PHASES, this.state, 'resumeLock')
+    this.#session.verifyLock()
   }
 
   onDeadline(): Outcome {
@@ -68,12 +67,10 @@ export class RoleResumption implements SessionUser {
   onReply(result: ZkResult): Outcome | undefined {
     const session = this.#session
     switch (this.state.phase) {
-      case 'resumeSync':
-        if (!result.ok) return this.#fail(`sync failed: ${codeOf(result)}`)
-        return this.#read('resumeLock', 'lock')
       case 'resumeLock':
+        if (session.isSyncing) return this.#fail(`sync failed: ${codeOf(result)}`)
         if (!session.owns(result)) return this.#fail('the old session does not hold the lock')
-        if (session.hasOwnData(result)) return this.#read('resumeCrumb', 'crumb')
+        if (session.hasOwnData(result)) return this.#readBreadcrumb()
         return this.#fail('the data of the lock was not written by this controller')
       case 'resumeCrumb':
         if (!session.hasOwnData(result)) {
@@ -86,9 +83,9 @@ export class RoleResumption implements SessionUser {
     }
   }
 
-  #read(phase: 'resumeLock' | 'resumeCrumb', path: 'lock' | 'crumb'): undefined {
-    enterPhase(PHASES, this.state, phase)
-    this.#session.ask({ op: 'getData', path })
+  #readBreadcrumb(): undefined {
+    enterPhase(PHASES, this.state, 'resumeCrumb')
+    this.#session.ask({ op: 'getData', path: 'crumb' })
   }
 
   /** Called when the restarted controller has found its NameNode healthy and joins the election. */

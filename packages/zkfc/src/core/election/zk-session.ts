@@ -24,6 +24,8 @@ interface ZkSessionState {
   timeoutMs: number
   /** The id of the pending request, or 0 if there is none or its reply was lost. */
   waiting: number
+  /** True while `verifyLock` waits for its `sync`, or if that has failed. */
+  isSyncing: boolean
   /** The time at which the controller repeats a request that ZooKeeper did not accept. */
   retryAtMs: number
   /**
@@ -68,6 +70,7 @@ export class ZkSession {
     sessionId: 0n,
     timeoutMs: 0,
     waiting: 0,
+    isSyncing: false,
     retryAtMs: Infinity,
     wanted: false,
     heardMs: -Infinity,
@@ -162,7 +165,9 @@ export class ZkSession {
         return s.link === 'none' ? undefined : this.#onChanged(input)
       case 'zkReplied':
         if (!this.#onReply(input.id, input.result)) return undefined
-        return { kind: 'replied', result: input.result }
+        if (!s.isSyncing || !input.result.ok) return { kind: 'replied', result: input.result }
+        this.ask({ op: 'getData', path: 'lock' })
+        return undefined
       case 'watchFired':
         // A watch fires only once, so it must be set again.
         s.unwatched = true
@@ -232,6 +237,7 @@ export class ZkSession {
 
   forgetRequest(): void {
     this.state.waiting = 0
+    this.state.isSyncing = false
     this.state.retryAtMs = Infinity
   }
 
@@ -247,6 +253,19 @@ export class ZkSession {
 
   awaits(id: number): boolean {
     return this.state.waiting === id
+  }
+
+  /**
+   * Reads the lock after a `sync`, because a plain read may be stale. The caller gets one reply: that
+   * of the read, or the error of the `sync`.
+   */
+  verifyLock(): void {
+    this.ask({ op: 'sync', path: 'lock' })
+    this.state.isSyncing = true
+  }
+
+  get isSyncing(): boolean {
+    return this.state.isSyncing
   }
 
   /** Reads the owner of the lock and sets a watch on it. */
