@@ -10,7 +10,7 @@ import type { FoundLease } from './lease-znode.ts'
 
 /*
  * Fences a NameNode by the lease of its controller: it raises the epoch, so that this controller
- * gets no new evidence, and waits until the last evidence has expired. `core/lease/lease-takeover.ts`
+ * gets no new confirmation, and waits until the last one has expired. `core/lease/lease-takeover.ts`
  * decides each step. As after any fence, the core goes on only if it still holds the lock.
  */
 export interface LeaseFenceOptions {

@@ -88,13 +88,13 @@ const IDENTITY = {
 type Args = readonly string[]
 
 /** The id of the first pending state query to another NameNode. */
-function firstAsked({ election: { keeper } }: ZkFailoverController): number {
-  return [...keeper.inquiry.state.asked.keys()][0] ?? 0
+function firstAsked({ election: { paused } }: ZkFailoverController): number {
+  return [...paused.inquiry.state.asked.keys()][0] ?? 0
 }
 
 /** The id of the first pending query to another controller. */
-function firstReader({ election: { keeper } }: ZkFailoverController): number {
-  return [...keeper.readers.inquiry.state.asked.keys()][0] ?? 0
+function firstReader({ election: { paused } }: ZkFailoverController): number {
+  return [...paused.readers.inquiry.state.asked.keys()][0] ?? 0
 }
 
 /** The id of the request for which a stopping controller waits in `phase`. */

@@ -52,7 +52,7 @@ import type { ZkSession } from './zk-session.ts'
  *
  * If the old NameNode's host is cut off, it counts as fenced in point 3 once its controller must
  * have frozen it (`src/lease/lease-fence.ts`). After a pause, or if ZooKeeper has lost the
- * breadcrumb, `RoleKeeper` first restores point 2. `deploy/limits.md` lists the cases that remain.
+ * breadcrumb, `PausedElection` first restores point 2. `deploy/limits.md` lists the cases that remain.
  *
  * After a failure the controller releases the lock, so that another controller can try, and backs
  * off. There is one exception. If our NameNode is active, and the breadcrumb names it together with
@@ -351,7 +351,7 @@ export class Activation implements SessionUser {
 
   #updateBreadcrumbFirst(): Outcome {
     this.#end('off')
-    return { kind: 'handOver', to: 'roleKeeper' }
+    return { kind: 'pass', to: 'pausedElection' }
   }
 
   #onConfirm(result: ZkResult): Outcome {

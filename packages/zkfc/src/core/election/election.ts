@@ -16,7 +16,7 @@ import type { InactivityProof } from './breadcrumb-removal.ts'
 import type { Pauses } from './pauses.ts'
 import { RetryBackoff } from './retry-backoff.ts'
 import type { FailedAttempt } from './retry-backoff.ts'
-import { RoleKeeper } from './role-keeper.ts'
+import { PausedElection } from './paused-election.ts'
 import { RoleResumption } from './role-resumption.ts'
 import type {
   ActivationStage,
@@ -35,7 +35,7 @@ import type { ZkSession } from './zk-session.ts'
  * | phase      | user of the session    | what happens                                          |
  * | electing   | `ActiveStandbyElector` | it contends for the lock, or watches it               |
  * | resuming   | `RoleResumption`       | it checks the stored session after a restart          |
- * | keeping    | `RoleKeeper`           | it updates the breadcrumb during or after a pause     |
+ * | paused     | `PausedElection`       | it updates the breadcrumb during or after a pause     |
  * | activating | `Activation`           | it fences the old active NameNode and activates ours  |
  * | removing   | `BreadcrumbRemoval`    | it deletes our breadcrumb before the controller quits |
  * | fenceAgain | none                   | the lock is kept until fencing is tried again         |
@@ -54,7 +54,7 @@ import type { ZkSession } from './zk-session.ts'
 type Phase =
   | 'electing'
   | 'resuming'
-  | 'keeping'
+  | 'paused'
   | 'activating'
   | 'removing'
   | 'fenceAgain'
@@ -62,12 +62,12 @@ type Phase =
   | 'backoff'
 
 const PHASES: PhaseTable<Phase> = {
-  electing: { next: ['electing', 'resuming', 'keeping', 'activating', 'removing', 'closing'] },
-  resuming: { next: ['electing', 'keeping', 'activating', 'closing'] },
-  keeping: { next: ['electing', 'activating', 'removing', 'closing'] },
-  activating: { next: ['electing', 'keeping', 'removing', 'fenceAgain', 'closing', 'backoff'] },
+  electing: { next: ['electing', 'resuming', 'paused', 'activating', 'removing', 'closing'] },
+  resuming: { next: ['electing', 'paused', 'activating', 'closing'] },
+  paused: { next: ['electing', 'activating', 'removing', 'closing'] },
+  activating: { next: ['electing', 'paused', 'removing', 'fenceAgain', 'closing', 'backoff'] },
   removing: { next: ['electing', 'closing'] },
-  fenceAgain: { next: ['electing', 'keeping', 'activating', 'removing', 'closing'] },
+  fenceAgain: { next: ['electing', 'paused', 'activating', 'removing', 'closing'] },
   closing: { next: ['electing', 'closing', 'backoff'] },
   backoff: { next: ['electing'] },
 }
@@ -99,7 +99,7 @@ export class Election {
   private readonly state: ElectionState = { phase: 'electing', hasBegun: false, failure: null }
   private readonly elector: ActiveStandbyElector
   private readonly activation: Activation
-  private readonly keeper: RoleKeeper
+  private readonly paused: PausedElection
   readonly #settings: FailoverSettings
   readonly #parts: Parts
   readonly #backoff: RetryBackoff
@@ -117,7 +117,7 @@ export class Election {
     this.#backoff = backoff
     this.elector = new ActiveStandbyElector(settings, parts)
     this.activation = new Activation(settings, { ...parts, backoff })
-    this.keeper = new RoleKeeper(settings, { ...parts, backoff })
+    this.paused = new PausedElection(settings, { ...parts, backoff })
     this.#user = this.elector
   }
 
@@ -161,13 +161,13 @@ export class Election {
   }
 
   get sharedBreadcrumb(): SharedBreadcrumb | undefined {
-    return this.keeper.sharedBreadcrumb
+    return this.paused.sharedBreadcrumb
   }
 
   get #facts(): ElectionFacts {
     return {
       holdsRole: this.isActive,
-      isBreadcrumbUpToDate: this.keeper.isBreadcrumbUpToDate,
+      isBreadcrumbUpToDate: this.paused.isBreadcrumbUpToDate,
       mayHaveLostBreadcrumb: this.elector.mayHaveLostBreadcrumb,
     }
   }
@@ -181,7 +181,7 @@ export class Election {
     return Math.min(
       this.#dueMs,
       this.#parts.session.deadline,
-      this.keeper.nextPollMs(this.isSettled),
+      this.paused.nextPollMs(this.isSettled),
     )
   }
 
@@ -233,9 +233,9 @@ export class Election {
     const needFence = proof === undefined && ownsBreadcrumb
     if (session.isWanted) context.event({ kind: 'electionLeft', needFence })
     session.want(false)
-    this.keeper.forgetFailover()
+    this.paused.forgetFailover()
     if (phase === 'activating') this.activation.abandon()
-    if (phase === 'keeping') this.keeper.abandon()
+    if (phase === 'paused') this.paused.abandon()
     if (session.link === 'none') return this.#onClosed()
     if (phase === 'removing') return undefined
     if (phase === 'closing') this.#enter('closing')
@@ -265,7 +265,7 @@ export class Election {
     // An activation that has already acted on the breadcrumb may finish although a pause begins.
     const stage = this.activation.stage
     const hasActed = stage !== undefined && stage !== 'readingBreadcrumb'
-    this.keeper.onPausesChanged({ isOutdated: hasEnded || !hasActed })
+    this.paused.onPausesChanged({ isOutdated: hasEnded || !hasActed })
   }
 
   /** Called when our NameNode was activated by hand. Its controller may then take the lock. */
@@ -275,7 +275,7 @@ export class Election {
 
   /** Called when a pause has interrupted a switchover after our NameNode stepped down. */
   onSwitchoverInterrupted(): void {
-    this.keeper.onFailoverFailed()
+    this.paused.onFailoverFailed()
   }
 
   /** Does what was not allowed during the pause of our NameNode, which has just ended. */
@@ -339,12 +339,12 @@ export class Election {
 
   /** Sends the periodic queries to the other NameNodes and their controllers that are due. */
   poll(): void {
-    this.keeper.poll(this.isSettled)
+    this.paused.poll(this.isSettled)
   }
 
   /** Handles the result of a query to another NameNode or controller. Ignores other results. */
   onAnswered(input: Called): void {
-    this.#act(this.keeper.onAnswered(input, this.#facts, this.isSettled))
+    this.#act(this.paused.onAnswered(input, this.#facts, this.isSettled))
   }
 
   /** Handles the end of a call to our NameNode that an activation has made. */
@@ -365,9 +365,9 @@ export class Election {
     const attempt = 'attempt' in outcome ? outcome.attempt : undefined
     if (attempt === undefined) return undefined
     if (attempt.isActive) {
-      this.keeper.forgetFailover()
+      this.paused.forgetFailover()
       this.#parts.process.record()
-    } else if (!this.isActive) this.keeper.onFailoverFailed()
+    } else if (!this.isActive) this.paused.onFailoverFailed()
     return { kind: 'attemptEnded', ...attempt }
   }
 
@@ -375,12 +375,12 @@ export class Election {
     const { nameNode, pauses } = this.#parts
     switch (outcome.kind) {
       case 'vacant':
-        if (!this.keeper.mayContend) return this.elector.holdBack()
+        if (!this.paused.mayContend) return this.elector.holdBack()
         return this.elector.createLock()
       case 'won':
         return this.#useLock()
       case 'standby':
-        this.keeper.forgetFailover()
+        this.paused.forgetFailover()
         if (pauses.ours === undefined) nameNode.becomeStandby()
         return
       case 'resumed':
@@ -394,8 +394,8 @@ export class Election {
         if (!outcome.keepsLock) return this.#release(outcome.failure)
         this.elector.setRole('active')
         return this.#enter('fenceAgain', outcome.failure)
-      case 'handOver':
-        return outcome.to === 'activation' ? this.#activate() : this.#lend('keeping', this.keeper)
+      case 'pass':
+        return outcome.to === 'activation' ? this.#activate() : this.#lend('paused', this.paused)
       case 'lost':
         this.elector.setRole('neutral')
         return void this.#act(this.activation.revoke())
@@ -409,7 +409,7 @@ export class Election {
 
   /** Uses the lock. If an operator may have moved the role, the breadcrumb is updated first. */
   #useLock(): void {
-    if (this.keeper.isNeeded) this.#lend('keeping', this.keeper)
+    if (this.paused.isNeeded) this.#lend('paused', this.paused)
     else this.#activate()
   }
 
@@ -446,7 +446,7 @@ export class Election {
 
   #enter(phase: Phase, failure: FailedAttempt | null = null): void {
     assert(
-      !this.activation.isRunning && !this.keeper.isRunning,
+      !this.activation.isRunning && !this.paused.isRunning,
       'a user of the ZooKeeper session must have finished before the session is taken from it',
     )
     enterPhase(PHASES, this.state, phase)
@@ -534,7 +534,7 @@ export class Election {
     }
     this.elector.loseLock(cause)
     if (phase === 'activating') return this.#act(this.activation.onSessionGone(cause))
-    if (phase === 'keeping') return this.#act(this.keeper.onSessionGone())
+    if (phase === 'paused') return this.#act(this.paused.onSessionGone())
     if (session.isWanted || !hasBegun || resumption !== undefined) this.#openSession()
     else this.#enterElecting()
     return undefined

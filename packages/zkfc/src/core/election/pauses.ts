@@ -5,7 +5,7 @@ import type { StepContext } from '../step-context.ts'
 
 /*
  * Tracks the pauses of automatic failover. During a pause no controller changes which NameNode is
- * active, even after a crash. `role-keeper.ts` manages the lock, requests to cede or to fail over
+ * active, even after a crash. `paused-election.ts` manages the lock, requests to cede or to fail over
  * are refused, and a stopping controller does not hand over the active role. A failover that is
  * already running is completed, because stopping it halfway would leave no active NameNode. If only
  * another NameNode is paused, this controller works as usual but does not take over from that

@@ -60,7 +60,7 @@ export type Outcome =
       readonly attempt?: AttemptResult
     }
   /** Pass the session and the lock to another user. */
-  | { readonly kind: 'handOver'; readonly to: 'activation' | 'roleKeeper' }
+  | { readonly kind: 'pass'; readonly to: 'activation' | 'pausedElection' }
   /** A read has shown that this session no longer holds the lock. Revoke the activation. */
   | { readonly kind: 'lost'; readonly attempt: AttemptResult }
   /** The activation that lost the lock is revoked. Find out who holds the lock now. */

@@ -2,14 +2,16 @@
  * Computes how long a successor must wait until the old controller's lease has expired.
  *
  * The lease runs for the lease time from the moment at which the old controller sent its last
- * request that was answered with evidence. That request is at least as old as the younger of these:
+ * request that was answered with a confirmation. That request is at least as old as the younger of
+ * these:
  *
- * - The last lease probe that a JournalNode of the successor's majority has answered. Evidence from
- *   the JournalNodes needs the answers of a majority, and two majorities share a JournalNode. Each
- *   JournalNode reports the age of that probe when it promises the successor's epoch. Its later
- *   answers show the new epoch, so they are no evidence.
- * - The successor's first sight of the current version of the lease znode. Evidence from ZooKeeper
- *   needs a committed write of that znode, and it must come before the successor takes the lock.
+ * - The last lease probe that a JournalNode of the successor's majority has answered. A
+ *   confirmation from the JournalNodes needs the answers of a majority, and two majorities share a
+ *   JournalNode. Each JournalNode reports the age of that probe when it promises the successor's
+ *   epoch. Its later answers show the new epoch, so they confirm nothing.
+ * - The successor's first sight of the current version of the lease znode. A confirmation from
+ *   ZooKeeper needs a committed write of that znode, and it must come before the successor takes
+ *   the lock.
  *
  * An unknown age counts as zero, and the successor then waits for the whole lease time.
  * `test/modelcheck/lease/takeover-model.ts` checks this argument.

@@ -52,7 +52,7 @@ import type { ZkSession } from './zk-session.ts'
  */
 type Phase = 'off' | 'readCrumb' | 'ask' | 'writeCrumb'
 
-/** The keeper starts again with `readCrumb` if a reply is lost or the pauses change. */
+/** It starts again with `readCrumb` if a reply is lost or the pauses change. */
 const PHASES: PhaseTable<Phase> = {
   off: { next: ['readCrumb'] },
   readCrumb: { next: ['readCrumb', 'ask', 'off'] },
@@ -60,7 +60,7 @@ const PHASES: PhaseTable<Phase> = {
   writeCrumb: { next: ['readCrumb', 'off'] },
 }
 
-interface RoleKeeperState {
+interface PausedElectionState {
   phase: Phase
   /**
    * True if another NameNode may have become active since the controller last compared the
@@ -87,7 +87,7 @@ interface RoleKeeperState {
 }
 
 const POLL_EVERY_MS = 1000
-const TO_ACTIVATION: Outcome = { kind: 'handOver', to: 'activation' }
+const TO_ACTIVATION: Outcome = { kind: 'pass', to: 'activation' }
 
 interface Parts {
   readonly context: StepContext
@@ -99,8 +99,8 @@ interface Parts {
   readonly backoff: RetryBackoff
 }
 
-export class RoleKeeper implements SessionUser {
-  private readonly state: RoleKeeperState = {
+export class PausedElection implements SessionUser {
+  private readonly state: PausedElectionState = {
     phase: 'off',
     isOutdated: false,
     isFailoverOpen: false,
@@ -209,7 +209,7 @@ export class RoleKeeper implements SessionUser {
     if (this.state.phase === 'readCrumb') return this.#onRead(result, facts)
     assert(
       this.state.phase === 'writeCrumb',
-      'the role keeper must get only replies that it awaits',
+      'the paused election must get only replies that it awaits',
     )
     if (!result.ok) return this.#fail(`could not write the breadcrumb: ${codeOf(result)}`)
     this.#parts.context.event({ kind: 'breadcrumbWritten' })
@@ -264,7 +264,7 @@ export class RoleKeeper implements SessionUser {
     if (this.state.phase === 'ask') return this.#onAnswers(answers, facts)
     if (!this.#isPolling(isSettled) || !answers.some(saysActive)) return undefined
     this.state.heard = answers
-    return { kind: 'handOver', to: 'roleKeeper' }
+    return { kind: 'pass', to: 'pausedElection' }
   }
 
   #onAnswers(answers: readonly StateAnswer[], facts: ElectionFacts): Outcome | undefined {
