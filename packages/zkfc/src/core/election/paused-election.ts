@@ -2,10 +2,13 @@ import { assert, enterPhase, sameBytes } from '@baton/runtime'
 import type { PhaseTable } from '@baton/runtime'
 import { alreadyActive } from '../events.ts'
 import type { Called, NodeRef, ZkResult } from '../inputs-and-effects.ts'
+import type { LeaseKeeper } from '../lease/lease-keeper.ts'
+import type { OfferedLease } from '../lease/offered-lease.ts'
 import type { LocalNameNode } from '../name-node/local-name-node.ts'
 import type { FailoverSettings } from '../settings.ts'
 import type { StepContext } from '../step-context.ts'
 import { isSamePlace, judgeBreadcrumb, namedIn, znodeData } from './active-breadcrumb.ts'
+import { MAY_BE_REPLACED } from './breadcrumb-claim.ts'
 import { BreadcrumbReaders } from './breadcrumb-readers.ts'
 import type { SharedBreadcrumb } from './breadcrumb-readers.ts'
 import type { Pauses } from './pauses.ts'
@@ -49,7 +52,7 @@ import type { ZkSession } from './zk-session.ts'
  */
 type Phase = 'off' | 'readCrumb' | 'ask' | 'writeCrumb'
 
-/** The keeper starts again with `readCrumb` if a reply is lost or the pauses change. */
+/** It starts again with `readCrumb` if a reply is lost or the pauses change. */
 const PHASES: PhaseTable<Phase> = {
   off: { next: ['readCrumb'] },
   readCrumb: { next: ['readCrumb', 'ask', 'off'] },
@@ -57,7 +60,7 @@ const PHASES: PhaseTable<Phase> = {
   writeCrumb: { next: ['readCrumb', 'off'] },
 }
 
-interface RoleKeeperState {
+interface PausedElectionState {
   phase: Phase
   /**
    * True if another NameNode may have become active since the controller last compared the
@@ -84,18 +87,20 @@ interface RoleKeeperState {
 }
 
 const POLL_EVERY_MS = 1000
-const TO_ACTIVATION: Outcome = { kind: 'handOver', to: 'activation' }
+const TO_ACTIVATION: Outcome = { kind: 'pass', to: 'activation' }
 
 interface Parts {
   readonly context: StepContext
   readonly session: ZkSession
   readonly nameNode: LocalNameNode
+  readonly lease: Pick<LeaseKeeper, 'hasRunOut'>
+  readonly leaseZnode: OfferedLease
   readonly pauses: Pauses
   readonly backoff: RetryBackoff
 }
 
-export class RoleKeeper implements SessionUser {
-  private readonly state: RoleKeeperState = {
+export class PausedElection implements SessionUser {
+  private readonly state: PausedElectionState = {
     phase: 'off',
     isOutdated: false,
     isFailoverOpen: false,
@@ -204,7 +209,7 @@ export class RoleKeeper implements SessionUser {
     if (this.state.phase === 'readCrumb') return this.#onRead(result, facts)
     assert(
       this.state.phase === 'writeCrumb',
-      'the role keeper must get only replies that it awaits',
+      'the paused election must get only replies that it awaits',
     )
     if (!result.ok) return this.#fail(`could not write the breadcrumb: ${codeOf(result)}`)
     this.#parts.context.event({ kind: 'breadcrumbWritten' })
@@ -259,7 +264,7 @@ export class RoleKeeper implements SessionUser {
     if (this.state.phase === 'ask') return this.#onAnswers(answers, facts)
     if (!this.#isPolling(isSettled) || !answers.some(saysActive)) return undefined
     this.state.heard = answers
-    return { kind: 'handOver', to: 'roleKeeper' }
+    return { kind: 'pass', to: 'pausedElection' }
   }
 
   #onAnswers(answers: readonly StateAnswer[], facts: ElectionFacts): Outcome | undefined {
@@ -283,8 +288,10 @@ export class RoleKeeper implements SessionUser {
     const isOurs = unfenced.length === 0 && first === local
     const data = isOurs ? session.ownData : znodeData(first, unfenced)
     if (sameBytes(data, s.crumb.data)) return this.#decide(facts)
+    const wasLastActive = namedIn(s.crumb.data)[0]?.namenodeId === local.namenodeId
+    if (this.#parts.lease.hasRunOut && !wasLastActive) return this.#fail(MAY_BE_REPLACED)
     this.#enter('writeCrumb')
-    session.writeBreadcrumb(data, s.crumb.version)
+    this.#parts.leaseZnode.writeBreadcrumb(data, s.crumb.version)
     return undefined
   }
 
