@@ -142,9 +142,10 @@ test('baton check warns about the short timeout that client-config once printed,
 
 test.each([
   [{ [RPC_TIMEOUT]: '15000' }, 15, ['client-timeout-short']],
+  [{ [WRITE_TIMEOUT]: '120000' }, 15, ['client-timeout-short']],
   [{ 'ipc.ping.interval': '1000' }, 5, ['client-gives-up-early']],
   [{ 'ipc.ping.interval': '1000' }, 15, []],
-  [{}, 5, []],
+  [{}, 5, ['client-gives-up-early']],
 ])('a client with %j and tcp_retries2=%d gets the warnings %j', (keys, tcpRetries, rules) => {
   const conf = Configuration.fromEntries(Object.entries(keys))
   expect(applyRules(CLIENT_RULES, { conf, tcpRetries }).map(({ rule }) => rule)).toEqual(rules)

@@ -193,7 +193,7 @@ const RETRY_SETTINGS: readonly ClientSetting[] = [
   setting(
     'dfs.client.failover.max.attempts',
     100,
-    "The attempts last longer than with Hadoop's defaults, but end before the NameNodes forget the call.",
+    "While no NameNode is active, the attempts last longer than with Hadoop's defaults, but under ten minutes.",
   ),
   setting(
     'dfs.client.retry.max.attempts',

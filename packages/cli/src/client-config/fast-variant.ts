@@ -3,7 +3,7 @@
  * ends the connection to a dead host. A timeout cannot tell a dead host from a busy NameNode, but
  * the kernel can, because the host of a busy NameNode still acknowledges the client's pings.
  */
-import { isKerberosOn, type Configuration } from '@baton/hadoop'
+import type { Configuration } from '@baton/hadoop'
 import {
   retransmissionsMs,
   safeWriteTimeoutMs,
@@ -72,16 +72,15 @@ export function explainFastVariant(conf: Configuration, variant: FastVariant): r
   const risks = [
     `A network outage of over ${outage} breaks the TCP connections of all programs on those hosts. Calls to ` +
       `the nameservice are repeated. But calls to an address such as hdfs://host:8020 fail, a file that is ` +
-      'being written can fail, and behind a Router a call can run twice. Do not set the sysctl on ' +
+      'being written can fail, and a call can run twice behind a Router or without a retry cache. Do not set the sysctl on ' +
       'hosts that run a NameNode or a JournalNode.',
     'A change can still be lost if a client and the NameNode lose their networks at once, while the call ' +
       'waits in a busy NameNode or the edit log waits for a local disk.',
     writeTimeoutMs !== undefined &&
       `The active NameNode exits if the JournalNodes do not answer for ${writeTimeoutMs / 1000} s, ` +
         `instead of ${conf.read(WRITE_TIMEOUT) / 1000} s.`,
-    isKerberosOn(conf) &&
-      `A login times out if the server pauses for ${pingIntervalMs / 1000} s. It is repeated at the ` +
-        'nameservice, but elsewhere the call can fail.',
+    `A login with Kerberos or a token times out if the server pauses for ${pingIntervalMs / 1000} s. It is repeated at the ` +
+      'nameservice, but elsewhere the call can fail.',
   ].filter(risk => risk !== false)
   return [
     `After these steps, a client leaves a dead host after about ${waitSeconds} s:`,

@@ -62,8 +62,6 @@ export function clientWait(
 interface Limits {
   /** The timeout of Hadoop's client. */
   readonly timeout: Limit
-  /** When the kernel gives up a connection on which a call waits for its answer. */
-  readonly kernel: Limit
   readonly earliestMs: number
   readonly latest: Limit
 }
@@ -83,7 +81,6 @@ export function callLimits(
   const kernel = hasPings ? { ms: pingMs + tcpMs, key: 'net.ipv4.tcp_retries2' } : KEEPALIVE
   return {
     timeout,
-    kernel,
     earliestMs: Math.min(timeout.ms, tcpMs),
     latest: timeout.ms <= kernel.ms ? timeout : kernel,
   }

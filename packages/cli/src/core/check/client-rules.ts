@@ -2,11 +2,17 @@
  * The rules of `baton check` for client settings that can lose an acknowledged change.
  * deploy/clients.md explains how a repeated call is confirmed too early.
  */
-import { durationText } from '@baton/runtime'
 import type { Configuration } from '@baton/hadoop'
-import { callLimits, safeWriteTimeoutMs, WRITE_TIMEOUT } from '../client-wait.ts'
+import { durationText } from '@baton/runtime'
+import {
+  callLimits,
+  retransmissionsMs,
+  safeWriteTimeoutMs,
+  TCP_RETRIES_DEFAULT,
+  WRITE_TIMEOUT,
+} from '../client-wait.ts'
 import type { Rule } from './findings.ts'
-import { about } from './name-nodes.ts'
+import { about, isSet } from './name-nodes.ts'
 
 export interface ClientFacts {
   readonly conf: Configuration
@@ -17,39 +23,60 @@ export interface ClientFacts {
 /** The shortest timeout that a client gets from Hadoop's defaults, which it does without pings. */
 const CALL_TIMEOUT_MIN_MS = 60_000
 
+/** The keys with which `baton client-config` of release 0.2 set a short timeout. */
+const SHORT_TIMEOUT_KEYS = [
+  'ipc.client.ping',
+  'ipc.ping.interval',
+  'ipc.client.rpc-timeout.ms',
+  'ipc.client.connect.timeout',
+  'dfs.client.failover.sleep.max.millis',
+  'dfs.client.failover.max.attempts',
+  'dfs.client.retry.max.attempts',
+  'dfs.datanode.socket.write.timeout',
+]
+
+const DANGER =
+  'A NameNode that waits for its edit log confirms a repeated call at once, and loses the change ' +
+  'if it then exits'
+
 export const CLIENT_RULES: readonly Rule<ClientFacts>[] = [
   {
     name: 'client-timeout-short',
     severity: 'warning',
     find: ({ conf, tcpRetries }) => {
       const { ms, key } = callLimits(conf, tcpRetries).timeout
-      if (ms >= CALL_TIMEOUT_MIN_MS) return []
-      const why =
-        `clients with these settings repeat a call after ${durationText(ms)}. A NameNode that ` +
-        'waits for its edit log confirms a repeated call at once, and loses the change if it then ' +
-        'exits. Long calls never finish, and calls to an address such as hdfs://host:8020 fail'
-      const remedy =
-        'set ipc.client.ping=true and ipc.ping.interval=60000, and remove ' +
-        'ipc.client.rpc-timeout.ms. If the settings came from an earlier baton client-config, ' +
-        'replace all of them with its present output, and restart the applications'
-      return [about(conf, key, why, remedy)]
+      const repeats = `clients with these settings repeat a call after ${durationText(ms)}`
+      if (ms < CALL_TIMEOUT_MIN_MS) {
+        const why = `${repeats}. ${DANGER}. Long calls never finish, and calls to an address such as hdfs://host:8020 fail`
+        const keys = SHORT_TIMEOUT_KEYS.filter(each => isSet(conf, each)).join(', ')
+        const remedy =
+          `remove ${keys}. Add the present output of baton client-config, which has ` +
+          'ipc.client.ping=true and ipc.ping.interval=60000, and restart the applications'
+        return [about(conf, key, why, remedy)]
+      }
+      const writeTimeoutMs = conf.read(WRITE_TIMEOUT)
+      if (ms > writeTimeoutMs) return []
+      const why = `${repeats}, but a NameNode waits ${durationText(writeTimeoutMs)} for the JournalNodes. ${DANGER}`
+      const remedy = `lower it, or set ipc.client.rpc-timeout.ms=${2 * writeTimeoutMs} for the clients`
+      return [about(conf, WRITE_TIMEOUT.key, why, remedy)]
     },
   },
   {
     name: 'client-gives-up-early',
     severity: 'warning',
     find: ({ conf, tcpRetries }) => {
-      const { ms } = callLimits(conf, tcpRetries).kernel
+      // The ping interval does not count, because any other call on the connection starts this time.
+      const ms = retransmissionsMs(tcpRetries)
       const writeTimeoutMs = conf.read(WRITE_TIMEOUT)
       if (ms >= writeTimeoutMs) return []
       const why =
-        `with these pings and net.ipv4.tcp_retries2=${tcpRetries}, a client repeats a call after ` +
-        `${durationText(ms)} without a network, but a NameNode waits ${durationText(writeTimeoutMs)} ` +
-        'for the JournalNodes. In between it confirms a repeated call that it may then lose'
+        `with net.ipv4.tcp_retries2=${tcpRetries}, a client on this host repeats a call after ` +
+        `${durationText(ms)} without a network, but a NameNode waits ` +
+        `${durationText(writeTimeoutMs)} for the JournalNodes. ${DANGER}`
       const remedy =
-        'set ipc.ping.interval=60000. Or read baton client-config --fast, and set ' +
-        `${WRITE_TIMEOUT.key}=${safeWriteTimeoutMs(tcpRetries)} on the NameNodes and in this file`
-      return [about(conf, 'ipc.ping.interval', why, remedy)]
+        `run sysctl net.ipv4.tcp_retries2=${TCP_RETRIES_DEFAULT}. Or read baton client-config --fast, ` +
+        `and set ${WRITE_TIMEOUT.key}=${safeWriteTimeoutMs(tcpRetries)} on the NameNodes and on this host`
+      return [about(conf, WRITE_TIMEOUT.key, why, remedy)]
     },
   },
 ]
