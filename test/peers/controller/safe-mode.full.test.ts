@@ -48,10 +48,13 @@ async function attribute(id: NameNodeId, bean: string, name: string): Promise<un
 const safeModeOf = (id: NameNodeId) => attribute(id, 'NameNodeInfo', 'Safemode')
 const pendingOf = (id: NameNodeId) => attribute(id, 'FSNamesystem', 'PendingDataNodeMessageCount')
 
-async function untilLive(id: NameNodeId, count: number): Promise<void> {
-  const live = () => attribute(id, 'FSNamesystemState', 'NumLiveDataNodes')
-  await expect.poll(live, SLOWLY).toBe(count)
+async function untilAttribute(id: NameNodeId, bean: string, name: string, value: number) {
+  const isReached = async (): Promise<boolean> => (await attribute(id, bean, name)) === value
+  await until(`${name} of ${id} is ${value}`, isReached, { everyMs: 500 })
 }
+
+const untilLive = (id: NameNodeId, count: number) =>
+  untilAttribute(id, 'FSNamesystemState', 'NumLiveDataNodes', count)
 
 /** Writes files of one block each, with three replicas. nn1 must be active. */
 async function store(name: string, count: number): Promise<void> {
@@ -172,7 +175,7 @@ describe('after a start from an old image, with block reports only at the standb
     await hadoop.probe.rollEdits('nn1')
     for (const folder of folders) cpSync(folder, `${folder}.backup`, { recursive: true })
     await store('new', 5)
-    await expect.poll(countBlockFiles).toBe(ALL_REPLICAS)
+    await until('all replicas are stored', () => countBlockFiles() === ALL_REPLICAS)
     await hadoop.nameNodes.get('nn1')?.kill()
     await Promise.all([cluster.dataNodes, ...journals].map(one => one.kill()))
     for (const folder of folders) {
@@ -188,7 +191,7 @@ describe('after a start from an old image, with block reports only at the standb
     await untilLive('nn2', 3)
     requestBlockReports('nn2')
     await cluster.untilHasDataNodes('nn2')
-    await expect.poll(() => pendingOf('nn2'), SLOWLY).toBe(15)
+    await untilAttribute('nn2', 'FSNamesystem', 'PendingDataNodeMessageCount', 15)
   })
 
   test('the role stays while a firewall keeps the DataNodes from the active NameNode', async () => {
