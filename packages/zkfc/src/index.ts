@@ -34,5 +34,9 @@ export { runZkfc, ZKFC_USAGE } from './daemon/run-zkfc.ts'
 export type { RunZkfcOptions, StopSignal } from './daemon/run-zkfc.ts'
 export * from './core/readiness/readiness.ts'
 export * from './core/readiness/safe-mode-guard.ts'
-export { fetchPendingReportCount, fetchSafeModeByRpc } from './name-node/safe-mode-facts.ts'
+export {
+  fetchPendingReportCount,
+  fetchSafeModeByRpc,
+  revealBlocksFromFuture,
+} from './name-node/safe-mode-facts.ts'
 export { fetchDataNodeContact, readStaleIntervalMs } from './name-node/data-node-contact.ts'

@@ -224,8 +224,11 @@ describe('after a start from an old image, with block reports only at the standb
   test('the role stays while its controller is stopped, and after that controller has started again', async () => {
     const { hadoop } = cluster
     const stopped = hadoop.controllers.get('nn1')
+    // The other controller does not answer during the stop, as on an overloaded host.
+    hadoop.controllers.get('nn2')?.signal('SIGSTOP')
     stopped?.signal('SIGUSR2')
     expect(await stopped?.exited).toBe(0)
+    hadoop.controllers.get('nn2')?.signal('SIGCONT')
     expect(stopped?.log).toContain('nn1 stays active and is paused')
     await expectToStayActive('nn1', 1.5 * SESSION_TIMEOUT_MS)
     await untilFinding('paused', UNKNOWN_BLOCKS)
@@ -250,6 +253,12 @@ describe('after a start from an old image, with block reports only at the standb
     await expect.poll(() => safeModeOf('nn1'), SLOWLY).toContain('generation stamps in future')
     await expectRefusedSwitchover(/nn2 would delete the blocks/)
     expect(countBlockFiles()).toBe(ALL_REPLICAS)
+  })
+
+  test('a manual safe mode on both NameNodes does not hide the newer blocks', async () => {
+    for (const id of IDS) await cluster.hadoop.probe.setSafeMode(id, 'enter')
+    await expectRefusedSwitchover(/nn2 would delete the blocks/)
+    await cluster.hadoop.probe.setSafeMode('nn2', 'leave')
   })
 
   test('switchover --force moves the role, and the newer blocks are then deleted', async () => {

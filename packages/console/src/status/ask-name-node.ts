@@ -6,6 +6,7 @@ import {
   fetchPendingReportCount,
   fetchSafeModeByRpc,
   readStaleIntervalMs,
+  revealBlocksFromFuture,
 } from '@baton/zkfc'
 import type { DataNodeContact, HaServiceTarget } from '@baton/zkfc'
 import { toAnswer, CALL_LIMITS, NotInAnswer } from './answer-of.ts'
@@ -48,7 +49,11 @@ async function askSafeMode(
   target: HaServiceTarget,
 ): Promise<NameNodeFacts['safeMode']> {
   const answer = await toAnswer(askInfo(tools, target, 'Safemode'))
-  if (answer.kind === 'told' || answer.why === NO_ANSWER) return answer
+  if (answer.kind === 'told') {
+    const web = { access: tools.web, url: target.web }
+    return { kind: 'told', value: await revealBlocksFromFuture(web, answer.value) }
+  }
+  if (answer.why === NO_ANSWER) return answer
   const value = await fetchSafeModeByRpc(tools.client, target.address, ANSWER_WITHIN_MS)
   return value === undefined ? answer : { kind: 'told', value }
 }

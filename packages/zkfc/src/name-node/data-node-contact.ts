@@ -83,7 +83,7 @@ async function fetchList(
 /** Reads one attribute of one of the NameNode's beans. Resolves to undefined if that fails. */
 export async function fetchAttribute(
   { access, url }: NameNodeWeb,
-  bean: 'FSNamesystem' | 'FSNamesystemState' | 'NameNodeInfo',
+  bean: 'FSNamesystem' | 'FSNamesystemState' | 'NameNodeInfo' | 'NameNodeStatus',
   attribute: string,
 ): Promise<unknown> {
   const query = `get=Hadoop:service=NameNode,name=${bean}::${attribute}`

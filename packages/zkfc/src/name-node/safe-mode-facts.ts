@@ -2,6 +2,7 @@
 import { ClientProtocol, IpcError, RemoteException, SAFEMODE_GET } from '@baton/hadoop'
 import type { IpcClient } from '@baton/hadoop'
 import type { Address } from '@baton/runtime'
+import { classifySafeMode } from '../core/readiness/readiness.ts'
 import { fetchAttribute } from './data-node-contact.ts'
 import type { NameNodeWeb } from './thread-dump.ts'
 
@@ -9,6 +10,18 @@ import type { NameNodeWeb } from './thread-dump.ts'
 export async function fetchPendingReportCount(web: NameNodeWeb): Promise<number | undefined> {
   const count = await fetchAttribute(web, 'FSNamesystem', 'PendingDataNodeMessageCount')
   return typeof count === 'number' ? count : undefined
+}
+
+/**
+ * Completes a safe mode message. Once an administrator or a full disk has turned safe mode on as
+ * well, Hadoop's message no longer mentions blocks that are newer than the namespace.
+ */
+export async function revealBlocksFromFuture(web: NameNodeWeb, message: string): Promise<string> {
+  const cause = classifySafeMode(message)
+  if (cause !== 'permanent' && cause !== 'other') return message
+  const bytes = await fetchAttribute(web, 'NameNodeStatus', 'BytesWithFutureGenerationStamps')
+  if (typeof bytes !== 'number' || bytes === 0) return message
+  return `${message} The NameNode has also detected blocks with generation stamps in future.`
 }
 
 /**

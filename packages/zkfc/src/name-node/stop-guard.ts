@@ -4,6 +4,7 @@
  * the controller pauses its NameNode before it stops, as `baton pause` would. It ends that pause
  * itself when it runs again beside the active NameNode.
  */
+import { HAServiceProtocol } from '@baton/hadoop'
 import type { IpcClient } from '@baton/hadoop'
 import { sleep } from '@baton/runtime'
 import type { Clock, HttpAccess, Logger } from '@baton/runtime'
@@ -18,8 +19,12 @@ import {
 } from '../core/readiness/safe-mode-guard.ts'
 import type { SafeModeRisk } from '../core/readiness/safe-mode-guard.ts'
 import { fetchAttribute } from './data-node-contact.ts'
-import { fetchServiceStatus } from './ha-service-client.ts'
-import { fetchPendingReportCount, fetchSafeModeByRpc } from './safe-mode-facts.ts'
+import { classifyCallError } from './ha-service-client.ts'
+import {
+  fetchPendingReportCount,
+  fetchSafeModeByRpc,
+  revealBlocksFromFuture,
+} from './safe-mode-facts.ts'
 
 export interface StopGuardOptions {
   readonly clock: Clock
@@ -32,9 +37,10 @@ export interface StopGuardOptions {
   readonly report: () => ControllerReport
 }
 
-const QUERY_LIMIT_MS = 1000
+const QUERY_LIMIT_MS = 2000
+const QUERY_LIMITS = { rpcTimeoutMs: QUERY_LIMIT_MS, connectTimeoutMs: QUERY_LIMIT_MS }
 /** A controller answers a pause request after at most 2 s, even if its disk does not. */
-const CALL_LIMITS = { rpcTimeoutMs: 3000, connectTimeoutMs: QUERY_LIMIT_MS }
+const CALL_LIMITS = { ...QUERY_LIMITS, rpcTimeoutMs: 3000 }
 /** The pause outlasts a weekend. */
 const PAUSE_MS = 3 * 24 * 3_600_000
 /** The reason of the pause begins with these words, by which a later run recognizes it. */
@@ -109,18 +115,22 @@ export class StopGuard {
   }
 
   /**
-   * Returns the standbys whose controllers run. The others take nothing over, so stopping a whole
-   * cluster, the standbys first, leaves no pause behind.
+   * Returns the NameNodes that may take over. One that is slow to answer counts. One that is down,
+   * or whose controller is, does not. So stopping a whole cluster, the standbys first, leaves no
+   * pause behind.
    */
   async #fetchSuccessors(): Promise<readonly ServingFacts[]> {
     const { ipc, webAccess, others } = this.#options
-    const control = new ControlClient(ipc, { ...CALL_LIMITS, rpcTimeoutMs: QUERY_LIMIT_MS })
+    const control = new ControlClient(ipc, QUERY_LIMITS)
     const fetch = async (target: HaServiceTarget): Promise<readonly ServingFacts[]> => {
-      const [status, controller] = await Promise.all([
-        fetchServiceStatus(ipc, target.address, QUERY_LIMIT_MS),
+      const [{ status, isUp }, controller] = await Promise.all([
+        ipc.call(target.address, HAServiceProtocol.getServiceStatus, {}, QUERY_LIMITS).then(
+          answer => ({ status: answer, isUp: answer.state !== 'observer' }),
+          (error: unknown) => ({ status: undefined, isUp: hasConnected(error) }),
+        ),
         control.getControllerStatus(target.zkfcAddress),
       ])
-      if (status?.state !== 'standby' || controller.kind === 'silent') return []
+      if (!isUp || (controller.kind === 'silent' && !hasConnected(controller.error))) return []
       const count = await fetchPendingReportCount({ access: webAccess, url: target.web })
       return [{ ...UNKNOWN, id: target.ref.namenodeId, status, pendingReportCount: count }]
     }
@@ -135,10 +145,17 @@ export class StopGuard {
       fetchAttribute(web, 'FSNamesystemState', 'NumLiveDataNodes'),
     ])
     const safeMode =
-      typeof message === 'string' ? message : await fetchSafeModeByRpc(ipc, address, QUERY_LIMIT_MS)
+      typeof message === 'string'
+        ? await revealBlocksFromFuture(web, message)
+        : await fetchSafeModeByRpc(ipc, address, QUERY_LIMIT_MS)
     const dataNodes = liveCount === 0 ? { liveCount, heardCount: 0 } : undefined
     return { ...UNKNOWN, id: ref.namenodeId, safeMode, dataNodes }
   }
+}
+
+function hasConnected(error: unknown): boolean {
+  const outcome = classifyCallError(error)
+  return outcome.ok || (outcome.how !== 'refused' && outcome.how !== 'notConnected')
 }
 
 const UNKNOWN = {

@@ -49,6 +49,12 @@ test.each([
   ['its threshold is exactly 1', waiting('1.0000'), {}, undefined],
   ['only it is in manual safe mode', MANUAL, {}, 'permanent'],
   ['it is in manual safe mode, and the standby is starting', MANUAL, STARTING, 'permanent'],
+  [
+    'both are in manual safe mode, and only the standby has DataNodes',
+    { ...MANUAL, ...ALONE },
+    { ...MANUAL, ...queued(9) },
+    'unknownBlocks',
+  ],
   ['both are in manual safe mode', MANUAL, { ...MANUAL, ...queued(9) }, undefined],
 ])('the risk of a change of roles if %s', (_, ofActive, ofStandby, kind) => {
   const risk = findSafeModeRisk(node('nn1', 'active', ofActive), node('nn2', 'standby', ofStandby))

@@ -42,11 +42,14 @@ export function findSafeModeRisk(from: ServingFacts, to: ServingFacts): SafeMode
     const text = `${to.id} would delete the blocks that are newer than the namespace, which the safe mode of ${from.id} protects`
     return { kind: 'unknownBlocks', text }
   }
-  if (classifySafeMode(safeModeMessage(to)) === 'permanent') return undefined
-  if (cause === 'permanent') {
+  const staysInSafeMode = classifySafeMode(safeModeMessage(to)) === 'permanent'
+  if (cause === 'permanent' && !staysInSafeMode) {
     const text = `an administrator keeps ${from.id} in safe mode, but ${to.id} would accept writes and delete blocks`
     return { kind: 'permanent', text }
   }
+  // `dfsadmin -safemode enter` on a busy cluster leaves reports in the queue. They are no sign of an
+  // old image, because the active NameNode hears the DataNodes and has found no such blocks.
+  if (staysInSafeMode && cause !== 'startup' && from.dataNodes?.liveCount !== 0) return undefined
   const count = to.pendingReportCount
   if (count === 0 || (count === undefined && cause === 'off')) return undefined
   const reports = count === undefined ? 'may hold reports' : `holds ${count} reports`
