@@ -136,10 +136,10 @@ function give(world, first) {
   const inputs = [first]
   for (const input of inputs) {
     for (const effect of keeper.step({ ...input, wallMs: 0, isPaused: false }, 0)) {
-      if (effect.kind === 'checkConnections') {
+      if (effect.kind === 'checkFreeze') {
         // The NameNode has no write in flight, so nothing but the lease keeps it frozen.
-        const connections = { busyCount: 0, deliveredCount: 0 }
-        inputs.push({ kind: 'connectionsChecked', askedMs: 0, connections })
+        const check = { busyCount: 0, hasAbandonedCalls: false }
+        inputs.push({ kind: 'freezeChecked', askedMs: 0, check })
       } else if (effect.kind !== 'signal') ask(world, effect)
       else {
         const outcome = effect.signal === 'stop' && !world.isRunning ? 'stopped' : 'done'

@@ -232,7 +232,8 @@ function localProcesses(cluster, id) {
     isStopped: ({ pid }) => running()?.pid === pid && running().frozen,
     whyCannotFreeze: ({ pid }) => (running()?.pid === pid ? undefined : 'the process has ended'),
     // The simulated network has no kernel that goes on sending for a frozen process.
-    journalConnections: () => Promise.resolve({ busyCount: 0, deliveredCount: 0 }),
+    frozenSockets: () =>
+      Promise.resolve({ busyCount: 0, stuckCount: 0, deliveredCount: 0, hasAbandonedCalls: false }),
     hasWaitingRequests: () => Promise.resolve(cluster.hasWaitingRequests(id)),
     sample({ pid }) {
       const found = running()

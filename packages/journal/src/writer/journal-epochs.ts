@@ -11,9 +11,11 @@ import type {
   NamespaceInfo,
 } from '@baton/hadoop'
 import { fail, formatAddress, succeed } from '@baton/runtime'
-import type { Address, Network, Result } from '@baton/runtime'
+import type { Address, HttpAccess, Network, Result } from '@baton/runtime'
+import { webUrlOf } from '../core/edit-log/segment-url.ts'
 import { resolveJournalNodes, peersOf } from '../journal-node/sync/quorum-members.ts'
 import type { JournalPeers } from '../journal-node/sync/quorum-members.ts'
+import { wasRestarted } from './restarted-journal.ts'
 import { majorityOf } from '../core/writer/quorum-call.ts'
 
 interface CallLimits {
@@ -81,6 +83,27 @@ export class JournalEpochs {
     const states = await this.#readStates(ipc, limits)
     if (!states.ok) return states
     return succeed({ probeAgesMs: states.value.map(({ leaseProbeAgeMs }) => leaseProbeAgeMs) })
+  }
+
+  /** Counts the JournalNodes that answer, and those of them that have not lost their open segment. */
+  async countWritable(
+    ipc: IpcClient,
+    web: HttpAccess,
+    limits: CallLimits,
+  ): Promise<{ readonly answeredCount: number; readonly writableCount: number }> {
+    const { all, journalId } = this.#peers
+    const calls = this.#callAll(ipc, QJournalProtocol.getJournalState, this.#journal, limits)
+    const restarted = await Promise.all(
+      all.map(async (address, at) => {
+        const state = await calls[at]
+        if (state?.ok !== true) return undefined
+        return wasRestarted(web, webUrlOf(address, state.value), journalId, limits.limitMs)
+      }),
+    )
+    return {
+      answeredCount: restarted.filter(each => each !== undefined).length,
+      writableCount: restarted.filter(each => each === false).length,
+    }
   }
 
   /**

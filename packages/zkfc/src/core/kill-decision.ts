@@ -8,9 +8,8 @@
  * | the NameNode is          | the proof                                                        |
  * | frozen, and was replaced | A majority of the JournalNodes has promised an epoch above the   |
  * |                          | NameNode's own, or the breadcrumb names only other NameNodes.    |
- * | frozen in the middle of  | It was frozen for longer than its own write timeout, after which |
- * | a write, for too long    | it would have exited. It can never continue safely again         |
- * |                          | (`lease/unsynced-edits.ts`).                                     |
+ * | frozen, and can never    | It would have exited by itself, or would at its next write, and  |
+ * | continue safely          | might confirm a change before that (`lease/unsynced-edits.ts`).  |
  * | frozen, and clients are  | Requests from other hosts have waited in its sockets for 20 s,   |
  * | stuck on it              | and another NameNode says that it is active.                     |
  * | hung                     | Requests or edits are stuck (`hang-verdict.ts`), and another     |
@@ -41,8 +40,8 @@ export interface FrozenFacts {
    * names that NameNode and not ours.
    */
   readonly successorId?: string | undefined
-  /** True if the NameNode has been frozen with unsynced edits for longer than its write timeout. */
-  readonly isWriteOverdue?: boolean
+  /** True if the NameNode could confirm a change and then lose it, whenever it continued. */
+  readonly cannotContinue?: boolean
   /**
    * How long client requests have waited in the frozen NameNode's sockets, and whether another
    * NameNode is active. Present only if both were just checked.
@@ -56,13 +55,13 @@ const CLIENTS_WAITING_MS_MAX = 20_000
  * Returns the reason to kill the NameNode as a log message, or undefined if it must not be killed.
  */
 export function reasonToKill({ isPaused, frozen = {}, hung }: KillFacts): string | undefined {
-  const { newerEpoch, successorId, isWriteOverdue, clients } = frozen
+  const { newerEpoch, successorId, cannotContinue, clients } = frozen
   if (newerEpoch !== undefined) {
     return `it was replaced: a majority of the JournalNodes has promised the newer epoch ${newerEpoch}`
   }
   if (successorId !== undefined) return `it was replaced: the breadcrumb names ${successorId}`
-  if (isWriteOverdue === true) {
-    return 'its edits did not reach the JournalNodes within dfs.qjournal.write-txns.timeout.ms. It would have exited by itself, and if it continued it could confirm a change and then lose it'
+  if (cannotContinue === true) {
+    return 'it could not write to a majority of the JournalNodes within dfs.qjournal.write-txns.timeout.ms. If it continued, it could confirm a change and then lose it'
   }
   if (isPaused) return undefined
   if (clients?.isAnotherActive === true && clients.waitingMs >= CLIENTS_WAITING_MS_MAX) {

@@ -1,5 +1,6 @@
 import type { IpcClient, NamespaceInfo } from '@baton/hadoop'
-import type { Address, Result } from '@baton/runtime'
+import type { Address, HttpAccess, Result } from '@baton/runtime'
+import type { WritableJournals } from '../core/lease/unsynced-edits.ts'
 
 export interface ProbeAges {
   /**
@@ -31,6 +32,8 @@ export interface JournalQuorum {
     onAnswer: (journalNode: number, epoch: number) => void,
   ): void
   readProbeAges(ipc: IpcClient, limits: Limits): Promise<Result<ProbeAges>>
+  /** Counts the JournalNodes that answer, and those that would take the active NameNode's next write. */
+  countWritable(ipc: IpcClient, web: HttpAccess, limits: Limits): Promise<WritableJournals>
   /** Raises the promised epoch on a majority of the JournalNodes. */
   raise(
     ipc: IpcClient,

@@ -19,6 +19,7 @@ import type { EventSender } from '../history/event-sender.ts'
 import { classifyCallError } from '../name-node/ha-service-client.ts'
 import { fetchHasUnsyncedEdits } from '../name-node/thread-dump.ts'
 import type { NameNodeWeb } from '../name-node/thread-dump.ts'
+import { checkFreeze } from './check-freeze.ts'
 import type { JournalQuorum } from './journal-quorum.ts'
 import { LeaseFile } from './lease-file.ts'
 import type { LeaseOffer, LeaseZnode } from './lease-znode.ts'
@@ -64,6 +65,7 @@ export class LeaseIo {
   #fileWritten: Promise<unknown> = Promise.resolve()
   #role: HeldRole | undefined
   #isWithdrawn = false
+  #isCheckingFreeze = false
   #cancelReload: Cancel | undefined
   /**
    * The pending writes of the breadcrumb that wait until the lease is ready to be written with
@@ -271,8 +273,8 @@ export class LeaseIo {
         return this.#options.others.forEach(address => void this.#askOther(address))
       case 'sampleEdits':
         return void this.#sampleEdits()
-      case 'checkConnections':
-        return void this.#checkConnections(effect.identity, effect.askedMs)
+      case 'checkFreeze':
+        return void this.#checkFreeze(effect)
       case 'checkClients':
         return void this.#checkClients(effect.identity)
       case 'record':
@@ -325,11 +327,13 @@ export class LeaseIo {
     if (hasUnsyncedEdits !== undefined) this.#step({ kind: 'editsSampled', hasUnsyncedEdits })
   }
 
-  async #checkConnections(identity: ProcessIdentity, askedMs: number): Promise<void> {
-    const { processes, quorum } = this.#options
-    const ports = quorum.journalNodes.map(({ port }) => port)
-    const connections = await processes.journalConnections(identity, ports)
-    this.#step({ kind: 'connectionsChecked', askedMs, connections })
+  /** One check runs at a time, because it takes seconds if the NameNode has many connections. */
+  async #checkFreeze(effect: Extract<LeaseEffect, { kind: 'checkFreeze' }>): Promise<void> {
+    if (this.#isCheckingFreeze) return
+    this.#isCheckingFreeze = true
+    const check = await checkFreeze(this.#options, effect.identity, effect.hasUnsyncedEdits)
+    this.#isCheckingFreeze = false
+    this.#step({ kind: 'freezeChecked', askedMs: effect.askedMs, check })
   }
 
   async #checkClients(identity: ProcessIdentity): Promise<void> {

@@ -1,13 +1,18 @@
 import type { ProcessIdentity } from '../core/inputs-and-effects.ts'
 import { describeFreezeProblem } from '../core/controller/report.ts'
 import type { FreezeProblem } from '../core/controller/report.ts'
-import type { JournalConnections } from '../core/lease/unsynced-edits.ts'
+import type { FrozenSockets } from '../core/lease/unsynced-edits.ts'
 import { explainUnseenOwner, FREEZE_PROBLEMS } from './freeze-problems.ts'
 import { codeOf, hasSignal, ifReadable, isMissing, numbersOf, parseStat } from './proc-files.ts'
 import type { ProcessSignal, ProcReader, ProcStat } from './proc-files.ts'
 import { ProcessSampler } from './process-look.ts'
 import type { DumpJavaThreads, ProcessSample } from './process-look.ts'
-import { countJournalConnections, hasUnreadBytes, parseTcpTable } from './tcp-table.ts'
+import {
+  countJournalConnections,
+  hasAbandonedCalls,
+  hasUnreadBytes,
+  parseTcpTable,
+} from './tcp-table.ts'
 import type { TcpSocket } from './tcp-table.ts'
 
 /*
@@ -80,11 +85,8 @@ export interface LocalProcesses {
   whyCannotFreeze(identity: ProcessIdentity): string | undefined
   /** True if requests from other hosts wait unread in the sockets of the process. Never rejects. */
   hasWaitingRequests(identity: ProcessIdentity): Promise<boolean>
-  /** Inspects the connections from the process to the JournalNodes' `ports`. Never rejects. */
-  journalConnections(
-    identity: ProcessIdentity,
-    ports: readonly number[],
-  ): Promise<JournalConnections>
+  /** Inspects the connections of its clients, and those to the JournalNodes' `ports`. Never rejects. */
+  frozenSockets(identity: ProcessIdentity, ports: readonly number[]): Promise<FrozenSockets>
   /**
    * Samples the state of the process. `withThreads` adds a check for deadlocks. Resolves to
    * undefined if the process has exited or cannot be inspected, and never rejects. The method is
@@ -307,11 +309,11 @@ export class ProcessScan implements LocalProcesses {
     return hasUnreadBytes(await this.#sockets(), ports)
   }
 
-  async journalConnections(
-    { pid }: ProcessIdentity,
+  async frozenSockets(
+    { pid, ports: ownPorts }: ProcessIdentity,
     ports: readonly number[],
-  ): Promise<JournalConnections> {
-    const sockets = (await this.#sockets()).filter(({ remotePort }) => ports.includes(remotePort))
+  ): Promise<FrozenSockets> {
+    const sockets = await this.#sockets()
     // The tables also list the connections of other processes, such as this controller's own.
     const folder = `/proc/${pid}/fd`
     const descriptors = (await ifReadable(() => this.#proc.list(folder))) ?? []
@@ -320,7 +322,13 @@ export class ProcessScan implements LocalProcesses {
         descriptors.map(name => ifReadable(() => this.#proc.link(`${folder}/${name}`))),
       ),
     )
-    return countJournalConnections(sockets.filter(({ inode }) => links.has(`socket:[${inode}]`)))
+    const toJournalNodes = sockets.filter(
+      ({ remotePort, inode }) => ports.includes(remotePort) && links.has(`socket:[${inode}]`),
+    )
+    return {
+      ...countJournalConnections(toJournalNodes),
+      hasAbandonedCalls: hasAbandonedCalls(sockets, ownPorts),
+    }
   }
 
   async #sockets(): Promise<readonly TcpSocket[]> {

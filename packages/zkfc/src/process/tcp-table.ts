@@ -1,8 +1,9 @@
 /** Reads the kernel's tables of TCP sockets, `/proc/net/tcp` and `/proc/net/tcp6`. */
-import type { JournalConnections } from '../core/lease/unsynced-edits.ts'
+import type { FrozenSockets } from '../core/lease/unsynced-edits.ts'
 
 const ESTABLISHED = '01'
 const SYN_SENT = '02'
+const CLOSE_WAIT = '08'
 /** 127.0.0.0/8, also mapped into IPv6, in the little-endian words that the kernel prints. */
 const LOOPBACK = /^(0{16}FFFF0000)?[0-9A-F]{6}7F$/
 
@@ -49,20 +50,34 @@ export function hasUnreadBytes(sockets: readonly TcpSocket[], ports: readonly nu
   })
 }
 
+/** True if a client has sent a request to one of `ports` and has closed before it was read. */
+export function hasAbandonedCalls(
+  sockets: readonly TcpSocket[],
+  ports: readonly number[],
+): boolean {
+  // The kernel counts the end of the stream as one unread byte.
+  return sockets.some(
+    ({ localPort, state, unreadBytes }) =>
+      state === CLOSE_WAIT && ports.includes(localPort) && unreadBytes > 1,
+  )
+}
+
 /**
  * Counts the JournalNodes by the state of `sockets`, which lead from the NameNode to them. A
  * NameNode may have several connections to one JournalNode.
  */
-export function countJournalConnections(sockets: readonly TcpSocket[]): JournalConnections {
+export function countJournalConnections(
+  sockets: readonly TcpSocket[],
+): Omit<FrozenSockets, 'hasAbandonedCalls'> {
   const peersWhere = (holds: (socket: TcpSocket) => boolean): ReadonlySet<string> =>
     new Set(sockets.filter(holds).map(({ remoteIp, remotePort }) => `${remoteIp}:${remotePort}`))
   const isSending = (socket: TcpSocket): boolean =>
     socket.state === SYN_SENT || (socket.state === ESTABLISHED && socket.unacknowledgedBytes > 0)
-  const sending = peersWhere(isSending)
-  const open = peersWhere(({ state }) => state === ESTABLISHED)
   const busy = peersWhere(
     socket => isSending(socket) || (socket.state === ESTABLISHED && socket.unreadBytes > 0),
   )
-  const deliveredCount = [...open].filter(peer => !sending.has(peer)).length
-  return { busyCount: busy.size, deliveredCount }
+  const stuck = peersWhere(socket => isSending(socket) || socket.state === CLOSE_WAIT)
+  const open = peersWhere(({ state }) => state === ESTABLISHED)
+  const deliveredCount = [...open].filter(peer => !stuck.has(peer)).length
+  return { busyCount: busy.size, stuckCount: stuck.size, deliveredCount }
 }

@@ -13,6 +13,7 @@ export const noLocalProcesses: LocalProcesses = {
   signal: () => 'refused',
   isStopped: () => false,
   hasWaitingRequests: () => Promise.resolve(false),
-  journalConnections: () => Promise.resolve({ busyCount: 0, deliveredCount: 0 }),
+  frozenSockets: () =>
+    Promise.resolve({ busyCount: 0, stuckCount: 0, deliveredCount: 0, hasAbandonedCalls: false }),
   whyCannotFreeze: () => 'this system has no /proc',
 }

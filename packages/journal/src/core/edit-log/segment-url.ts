@@ -1,10 +1,20 @@
 /** Builds the `/getJournal` URLs at which JournalNodes serve segments (`GetJournalEditServlet`). */
 import type { NamespaceInfo } from '@baton/hadoop'
+import { formatAddress, type Address } from '@baton/runtime'
 
 /** The HTTP endpoint as reported by `getJournalState` and `getEditLogManifest`. */
 export interface HttpEndpoint {
   readonly httpPort: number
   readonly fromURL?: string
+}
+
+/** Returns the address of a JournalNode's web port as `scheme://host:port`. */
+export function webUrlOf(
+  { host }: Address,
+  { httpPort: port, fromURL = '' }: HttpEndpoint,
+): string {
+  const scheme = fromURL.startsWith('https:') ? 'https' : 'http'
+  return `${scheme}://${formatAddress({ host, port })}`
 }
 
 export interface SegmentOwner {

@@ -14,6 +14,7 @@ import type { Address } from '@baton/runtime'
 import { HEADER_BYTES } from '../../core/edit-log/edit-log-ops.ts'
 import { JAVA_CLASSES, waitsForIn } from '../../core/journal-node/journal-error.ts'
 import { FetchError } from '../../edit-log/http-get.ts'
+import { webUrlOf } from '../../core/edit-log/segment-url.ts'
 import type { HttpEndpoint } from '../../core/edit-log/segment-url.ts'
 import type { SegmentFetch } from '../../edit-log/http-get.ts'
 import type { JournalPeers } from './quorum-members.ts'
@@ -89,7 +90,7 @@ export async function askPeer(
     const ask = (sinceTxId: number, inProgressOk: boolean) =>
       client.call(address, list, { ...request, sinceTxId, inProgressOk }, options)
     const web = state ?? (await ask(0, false))
-    const url = urlOf(address, web)
+    const url = webUrlOf(address, web)
     const told = await fetchStorageInfo(tools, address, request, url)
     const epochs = await fetchEpochs(tools, url, journalId)
     const manifest = await wholeManifest(ask)
@@ -205,11 +206,6 @@ function isLacking(error: unknown): boolean {
 
 class PeerAnswerError extends Error {
   override readonly name = 'PeerAnswerError'
-}
-
-function urlOf({ host }: Address, { httpPort: port, fromURL = '' }: HttpEndpoint): string {
-  const scheme = fromURL.startsWith('https:') ? 'https' : 'http'
-  return `${scheme}://${formatAddress({ host, port })}`
 }
 
 /**

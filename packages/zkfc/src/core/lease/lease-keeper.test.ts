@@ -6,6 +6,7 @@ import { LeaseKeeper } from './lease-keeper.ts'
 const LEASE_MS = 4000
 const WRITE_TIMEOUT_MS = 20_000
 const IDENTITY = { pid: 7, startTicks: '1', bootId: 'b' }
+const NO_SOCKETS = { busyCount: 0, stuckCount: 0, deliveredCount: 0, hasAbandonedCalls: false }
 const EVERYBODY = [0, 1, 2, 'zk']
 
 /** Simulates a NameNode, its `LeaseKeeper`, three JournalNodes and ZooKeeper in virtual time. */
@@ -30,7 +31,9 @@ class World {
   isAnotherActive = false
   /** Undefined if the NameNode's web port does not say. */
   hasUnsyncedEdits = false
-  connections = { busyCount: 0, deliveredCount: 0 }
+  /** What differs from the sockets of an idle NameNode. */
+  connections = {}
+  restartedCount = 0
   news = []
   lastText = ''
   records = []
@@ -122,10 +125,13 @@ class World {
         const { hasUnsyncedEdits } = this
         if (hasUnsyncedEdits !== undefined) this.give({ kind: 'editsSampled', hasUnsyncedEdits })
       }),
-    checkConnections: ({ askedMs }) =>
-      this.at(5, () =>
-        this.give({ kind: 'connectionsChecked', askedMs, connections: this.connections }),
-      ),
+    checkFreeze: ({ askedMs }) =>
+      this.at(5, () => {
+        const answeredCount = [0, 1, 2].filter(at => !this.cut.has(at)).length
+        const writableCount = Math.max(0, answeredCount - this.restartedCount)
+        const check = { ...NO_SOCKETS, ...this.connections, answeredCount, writableCount }
+        this.give({ kind: 'freezeChecked', askedMs, check })
+      }),
     checkClients: () =>
       this.at(5, () => {
         const { areClientsWaiting: areWaiting, isAnotherActive } = this
@@ -488,7 +494,7 @@ test('a restarted controller sends SIGCONT to its stopped NameNode if no other N
 })
 
 describe('a NameNode that is frozen in the middle of a write', () => {
-  const SENDING = { busyCount: 2, deliveredCount: 1 }
+  const SENDING = { busyCount: 2, stuckCount: 2, deliveredCount: 1 }
   const DELIVERED = { busyCount: 3, deliveredCount: 3 }
   const IDLE = { busyCount: 0, deliveredCount: 3 }
 
@@ -502,10 +508,11 @@ describe('a NameNode that is frozen in the middle of a write', () => {
     'it continues only when a majority of the JournalNodes has received the write (its web port says %s)',
     hasUnsyncedEdits => {
       const world = frozenInWrite({ hasUnsyncedEdits })
-      world.runWithout([], 5000)
+      world.runWithout([], 4000)
       expect(world.running).toBe(false)
+      world.runWithout([0, 1, 2], 1000)
       world.connections = DELIVERED
-      world.runWithout([0, 1, 2], 5000)
+      world.run(4000)
       expect(world.running).toBe(false)
       world.runWithout([], 2100)
       expect(world.news).toEqual(['kept', 'frozen', 'thawed'])
@@ -519,7 +526,7 @@ describe('a NameNode that is frozen in the middle of a write', () => {
     ['failover is paused', { isPaused: true }],
   ])('it is killed after its own write timeout, and not before, if %s', (_, options) => {
     const world = frozenInWrite(options)
-    world.run(WRITE_TIMEOUT_MS - 5000)
+    world.run(WRITE_TIMEOUT_MS - 7000)
     expect(world.isKilled).toBe(false)
     world.run(5000)
     expect(world.news).toEqual(['kept', 'frozen', 'ended'])
@@ -538,8 +545,38 @@ describe('a NameNode that is frozen in the middle of a write', () => {
     expect(world.running).toBe(news === 'thawed')
   })
 
+  test('it continues after a short outage if it had not yet connected to the JournalNodes', () => {
+    const world = frozenInWrite({ connections: {} })
+    world.runWithout([], 2100)
+    expect(world.news).toEqual(['kept', 'frozen', 'thawed'])
+  })
+
+  test('the calls of an activation are no write', () => {
+    const world = new World({ connections: SENDING })
+    world.hold('activating')
+    world.run(2000)
+    world.runWithout(EVERYBODY, 60_000)
+    expect(world.news).toEqual(['kept', 'frozen'])
+  })
+
+  test.each([
+    ['take writes', { restartedCount: 1 }, [], 2100, 'thawed'],
+    ['were restarted', { restartedCount: 2 }, [], 2100, 'ended'],
+    ['are still away', {}, [0, 1], 15_000, 'frozen'],
+    ['stay away', {}, [0, 1], WRITE_TIMEOUT_MS + 5000, 'ended'],
+  ])(
+    'after a long freeze in which clients gave up their calls, the JournalNodes %s',
+    (_, options, stillCut, durationMs, news) => {
+      const connections = { hasAbandonedCalls: true }
+      const world = frozenInWrite({ hasUnsyncedEdits: false, connections, ...options })
+      world.run(130_000)
+      world.runWithout(stillCut, durationMs)
+      expect(world.news.at(-1)).toBe(news)
+    },
+  )
+
   test('attempts to reach a single JournalNode that is down are no write', () => {
-    const connections = { busyCount: 1, deliveredCount: 0 }
+    const connections = { busyCount: 1, stuckCount: 1 }
     const world = frozenInWrite({ hasUnsyncedEdits: false, connections })
     world.run(600_000)
     world.runWithout([], 1100)

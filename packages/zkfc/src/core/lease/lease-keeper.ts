@@ -23,8 +23,8 @@ import type {
   ReportedState,
   SignalOutcome,
 } from './lease-messages.ts'
-import { isSafeToContinue, showsWrite } from './unsynced-edits.ts'
-import type { JournalConnections } from './unsynced-edits.ts'
+import { showsWrite, whenSafeToContinue } from './unsynced-edits.ts'
+import type { FreezeCheck } from './unsynced-edits.ts'
 import { addCheck } from './waiting-clients.ts'
 import type { WaitingClients } from './waiting-clients.ts'
 
@@ -169,7 +169,9 @@ export interface LeaseState {
   waitingClients: WaitingClients | null
   /** True if the NameNode was seen with edits that the JournalNodes had not confirmed. */
   hasUnsyncedEdits: boolean
-  connections: JournalConnections | null
+  check: FreezeCheck | null
+  /** When the first evidence since the freeze arrived, or Infinity. */
+  heldBackSinceMs: number
   killReason: string
 
   lastId: number
@@ -247,7 +249,8 @@ function initialState(): LeaseState {
     signalMs: Infinity,
     waitingClients: null,
     hasUnsyncedEdits: false,
-    connections: null,
+    check: null,
+    heldBackSinceMs: Infinity,
     killReason: '',
     lastId: 0,
     wallAheadMs: null,
@@ -325,8 +328,8 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
         return this.#advanceTakeover('breadcrumbMoved', 'anotherActive')
       case 'editsSampled':
         return this.#onEditsSampled(input.hasUnsyncedEdits)
-      case 'connectionsChecked':
-        return this.#onConnectionsChecked(input.askedMs, input.connections)
+      case 'freezeChecked':
+        return this.#onFreezeChecked(input.askedMs, input.check)
       case 'clientsChecked':
         return this.#onClientsChecked(input)
       case 'signalled':
@@ -518,7 +521,8 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     s.roundMs = this.#now + this.#intervalMs
     this.#effects.emit({ kind: 'askEpochs', id })
     if (s.phase === 'frozen' && s.identity !== null) {
-      this.#effects.emit({ kind: 'checkConnections', identity: s.identity, askedMs: this.#now })
+      const { identity, hasUnsyncedEdits } = s
+      this.#effects.emit({ kind: 'checkFreeze', identity, hasUnsyncedEdits, askedMs: this.#now })
       this.#effects.emit({ kind: 'checkClients', identity: s.identity })
     }
     if (s.phase !== 'kept') return
@@ -544,7 +548,7 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     this.#concludeTakeover(probe.epochs)
     if (!isUnchangedAtMajority(s.baseline, probe.epochs)) return
     s.isBaselineProof = s.isKnownActive
-    this.#onEvidence(probe.sentMs, 'journalNodes')
+    this.#onEvidence(probe.sentMs)
   }
 
   /**
@@ -625,11 +629,11 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     // like a takeover and cannot extend the lease. Only a successful write of the lease znode
     // updates them, so write that znode again at once.
     else if (s.isKnownActive && !s.isBaselineProof) s.renewMs = this.#now
-    this.#onEvidence(sentMs, 'zooKeeper')
+    this.#onEvidence(sentMs)
     if (!s.hasFreezeFailed) this.#reportStanding('')
   }
 
-  #onEvidence(sentMs: number, source: 'journalNodes' | 'zooKeeper'): void {
+  #onEvidence(sentMs: number): void {
     const s = this.state
     s.evidenceMs = Math.max(s.evidenceMs, sentMs)
     // An answer extends the lease from the time at which its request was sent. Ignore the answer if
@@ -638,8 +642,9 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     s.mustAskFirst = false
     s.waitingClients = null
     if (s.phase !== 'frozen') s.hasUnsyncedEdits = false
-    else if (sentMs >= s.frozenMs && this.#isSafeToContinue(source === 'journalNodes')) {
-      this.#thaw('it was not replaced')
+    else if (sentMs >= s.frozenMs) {
+      s.heldBackSinceMs = Math.min(s.heldBackSinceMs, this.#now)
+      if (this.#whenSafe === 'now') this.#thaw('it was not replaced')
     }
   }
 
@@ -650,11 +655,13 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     else if (hasUnsyncedEdits) this.#onFrozenInWrite()
   }
 
-  #onConnectionsChecked(askedMs: number, connections: JournalConnections): void {
+  #onFreezeChecked(askedMs: number, check: FreezeCheck): void {
     const s = this.state
     if (s.phase !== 'frozen' || askedMs < s.frozenMs) return
-    s.connections = connections
-    if (showsWrite(connections, this.#settings.journalNodeCount)) this.#onFrozenInWrite()
+    s.check = check
+    // A NameNode that is becoming active calls the JournalNodes too, but has accepted no change.
+    const isWriting = s.stage === 'active' && showsWrite(check, this.#settings.journalNodeCount)
+    if (isWriting) this.#onFrozenInWrite()
   }
 
   #onFrozenInWrite(): void {
@@ -664,21 +671,11 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     this.#record()
   }
 
-  #isSafeToContinue(reachesJournalNodes: boolean): boolean {
-    const { hasUnsyncedEdits, connections } = this.state
-    const { journalNodeCount } = this.#settings
-    const isWriteOverdue = this.#isWriteOverdue
-    return isSafeToContinue({
-      hasUnsyncedEdits,
-      connections,
-      journalNodeCount,
-      reachesJournalNodes,
-      isWriteOverdue,
-    })
-  }
-
-  get #isWriteOverdue(): boolean {
-    return this.state.hasUnsyncedEdits && this.#frozenForMs >= this.#settings.writeTimeoutMs
+  get #whenSafe(): ReturnType<typeof whenSafeToContinue> {
+    const { hasUnsyncedEdits, check, frozenMs, heldBackSinceMs } = this.state
+    const outageMs = this.#now - frozenMs + this.#freezeAfterMs
+    const heldBackMs = this.#now - heldBackSinceMs
+    return whenSafeToContinue({ ...this.#settings, hasUnsyncedEdits, check, outageMs, heldBackMs })
   }
 
   // The methods below ask our NameNode for its HA state, so that a standby is not frozen.
@@ -739,7 +736,8 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     const s = this.state
     enterPhase(PHASES, s, 'frozen')
     s.frozenMs = sinceMs
-    s.connections = null
+    s.check = null
+    s.heldBackSinceMs = Infinity
     s.isFreezeVerified = false
     s.waitingClients = null
     s.roundMs = this.#now
@@ -775,7 +773,7 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     const s = this.state
     if (s.phase !== 'frozen') return
     const newerEpoch = s.isBaselineProof ? newerEpochAtMajority(s.baseline, s.epochs) : undefined
-    const frozen = { ...news, newerEpoch, isWriteOverdue: this.#isWriteOverdue }
+    const frozen = { ...news, newerEpoch, cannotContinue: this.#whenSafe === 'never' }
     const reason = reasonToKill({ isPaused: this.#isPaused, frozen })
     if (reason === undefined) return
     enterPhase(PHASES, s, 'killing')

@@ -2,7 +2,7 @@
 import type { HeldRole } from './held-role.ts'
 import type { ProcessIdentity } from '../inputs-and-effects.ts'
 import type { Epochs } from './lease-epochs.ts'
-import type { JournalConnections } from './unsynced-edits.ts'
+import type { FreezeCheck } from './unsynced-edits.ts'
 
 /**
  * The content of the lease file. A controller with a lease guarantees to freeze its NameNode with
@@ -67,9 +67,9 @@ export type LeaseInputBody =
   | { readonly kind: 'anotherActive' }
   | { readonly kind: 'editsSampled'; readonly hasUnsyncedEdits: boolean }
   | {
-      readonly kind: 'connectionsChecked'
+      readonly kind: 'freezeChecked'
       readonly askedMs: number
-      readonly connections: JournalConnections
+      readonly check: FreezeCheck
     }
   | {
       readonly kind: 'clientsChecked'
@@ -89,9 +89,10 @@ export type LeaseEffect =
   | { readonly kind: 'askOthers' }
   /** Asks the running NameNode whether it has unsynced edits. It may not answer. */
   | { readonly kind: 'sampleEdits' }
-  /** Inspects the connections from the frozen NameNode to the JournalNodes. */
+  /** Finds out whether the frozen NameNode could continue safely. */
   | {
-      readonly kind: 'checkConnections'
+      readonly kind: 'checkFreeze'
+      readonly hasUnsyncedEdits: boolean
       readonly identity: ProcessIdentity
       readonly askedMs: number
     }

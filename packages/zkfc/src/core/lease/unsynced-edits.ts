@@ -1,48 +1,76 @@
 /*
- * Decides whether a frozen NameNode may continue although it has edits that a majority of the
- * JournalNodes has not confirmed.
+ * Decides whether a frozen NameNode may continue without the risk of losing a change.
  *
  * A NameNode applies a change in memory before it writes the edit. If a client repeats its call in
  * between, the NameNode confirms the change at once, and loses it if the write then fails. Without
  * a freeze this hardly happens, because the NameNode exits after its write timeout, long before a
  * client repeats a call. A freeze stops that timer, and repeated calls gather in the sockets.
  *
- * So such a NameNode continues only if its write will succeed, and only within its write timeout.
- * A write that arrives later is not enough, because further edits may wait in memory behind it.
+ * | the frozen NameNode has                   | it continues only if                              |
+ * | unsynced edits                            | the JournalNodes take writes, none of its bytes   |
+ * |                                           | are stuck, and its write timeout has not passed.  |
+ * |                                           | A write that arrives later is not enough, because |
+ * |                                           | further edits may wait in memory behind it.       |
+ * | unread calls that clients have given up,  | the JournalNodes take writes. It may run such a   |
+ * | after a freeze beyond its write timeout   | call and its repetition at the same moment.       |
  */
 
-/** Counts of the JournalNodes, by the state of the NameNode's TCP connections to them. */
-export interface JournalConnections {
+/** What the kernel's tables show of a frozen NameNode. The counts are counts of JournalNodes. */
+export interface FrozenSockets {
   /** The NameNode is connecting, its bytes are not acknowledged, or an answer is unread. */
   readonly busyCount: number
+  /** The NameNode is connecting, its bytes are not acknowledged, or the JournalNode has closed. */
+  readonly stuckCount: number
   /** The connection is open, and the JournalNode's host has acknowledged all bytes. */
   readonly deliveredCount: number
+  /** True if a client has closed a connection whose request the NameNode has not read. */
+  readonly hasAbandonedCalls: boolean
 }
+
+export interface WritableJournals {
+  readonly answeredCount: number
+  /** Of those that answered. A restarted JournalNode refuses writes until a new segment begins. */
+  readonly writableCount: number
+}
+
+/** One check of a frozen NameNode. The JournalNodes are asked only if the sockets give a reason. */
+export type FreezeCheck = FrozenSockets & WritableJournals
 
 /**
  * True if the sockets show a write in flight. A minority of busy connections shows nothing, because
  * a NameNode keeps trying to reach a JournalNode that is down.
  */
-export function showsWrite({ busyCount }: JournalConnections, journalNodeCount: number): boolean {
+export function showsWrite({ busyCount }: FrozenSockets, journalNodeCount: number): boolean {
   return busyCount >= journalNodeCount / 2
 }
 
 export interface FreezeFacts {
   readonly hasUnsyncedEdits: boolean
-  /** Null if the sockets have not been read since the freeze. */
-  readonly connections: JournalConnections | null
+  /** The last check since the freeze, or null. */
+  readonly check: FreezeCheck | null
+  /** The time since the outage began, which is the longest that a write can have waited. */
+  readonly outageMs: number
+  /** The time for which the NameNode has stayed frozen although nobody has taken over. */
+  readonly heldBackMs: number
+  readonly writeTimeoutMs: number
   readonly journalNodeCount: number
-  /** True if a majority of the JournalNodes has just answered the controller. */
-  readonly reachesJournalNodes: boolean
-  /** True if the NameNode has been frozen for longer than it waits for the JournalNodes. */
-  readonly isWriteOverdue: boolean
 }
 
-/** True if the frozen NameNode cannot confirm a change and then lose it, once it runs again. */
-export function isSafeToContinue(facts: FreezeFacts): boolean {
-  const { connections } = facts
-  if (connections === null) return false
-  if (!facts.hasUnsyncedEdits) return true
-  const isDelivered = connections.deliveredCount > facts.journalNodeCount / 2
-  return isDelivered && facts.reachesJournalNodes && !facts.isWriteOverdue
+/**
+ * Returns whether the NameNode can continue now, may be able to later, or never can. In the last
+ * case it would have exited by itself, or would do so at its next write.
+ */
+export function whenSafeToContinue(facts: FreezeFacts): 'now' | 'later' | 'never' {
+  const { hasUnsyncedEdits, check, writeTimeoutMs } = facts
+  const isMajority = (count: number): boolean => count > facts.journalNodeCount / 2
+  const isOverdue = facts.outageMs >= writeTimeoutMs
+  if (hasUnsyncedEdits && isOverdue) return 'never'
+  if (check === null) return 'later'
+  const isWritable = isMajority(check.writableCount)
+  if (hasUnsyncedEdits) {
+    const isDelivered = check.stuckCount === 0 || isMajority(check.deliveredCount)
+    return isWritable && isDelivered ? 'now' : 'later'
+  }
+  if (!isOverdue || !check.hasAbandonedCalls || isWritable) return 'now'
+  return isMajority(check.answeredCount) || facts.heldBackMs >= writeTimeoutMs ? 'never' : 'later'
 }
