@@ -1,4 +1,4 @@
-import { cpSync, globSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { Teardown, until } from '../../harness/child.ts'
@@ -72,8 +72,9 @@ function requestBlockReports(id: NameNodeId): void {
 }
 
 function countBlockFiles(): number {
-  const files = globSync('data/dn[123]/**/finalized/**/blk_*', { cwd: cluster.hadoop.directory })
-  return files.filter(name => !name.endsWith('.meta')).length
+  const data = join(cluster.hadoop.directory, 'data')
+  const files = readdirSync(data, { recursive: true, encoding: 'utf8' })
+  return files.filter(path => /^dn[123]\/.*\/finalized\/.*\/blk_\d+$/.test(path)).length
 }
 
 /** Checks that the role stays with `id`, by default for three times as long as a handover waits. */
