@@ -33,6 +33,8 @@ beforeAll(async () => {
       // The standby gets no new edits for that long, as in a busy cluster between two rolls.
       'dfs.ha.log-roll.period': '1h',
       'dfs.ha.tail-edits.period': '2s',
+      // With 0, a NameNode leaves safe mode in the middle of a report, before it sees newer blocks.
+      'dfs.namenode.safemode.extension': '5000',
       [HANDOVER_KEY]: String(HANDOVER_AFTER_MS),
     },
   })
