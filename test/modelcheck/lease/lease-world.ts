@@ -314,9 +314,9 @@ export class LeaseWorld {
     },
     call: ({ id }) => (this.w.query = { id }),
     askOthers: () => this.w.successor === 'active' && this.#answer({ kind: 'anotherActive' }),
-    checkConnections: ({ askedMs }) => {
-      const connections = { busyCount: 0, deliveredCount: 1 }
-      this.#answer({ kind: 'connectionsChecked', askedMs, connections })
+    checkFreeze: ({ askedMs }) => {
+      const check = { busyCount: 0, deliveredCount: 1 }
+      this.#answer({ kind: 'freezeChecked', askedMs, check })
     },
     signal: ({ signal }) => {
       const { w } = this

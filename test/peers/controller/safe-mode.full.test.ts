@@ -1,4 +1,4 @@
-import { cpSync, globSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { Teardown, until } from '../../harness/child.ts'
@@ -33,6 +33,8 @@ beforeAll(async () => {
       // The standby gets no new edits for that long, as in a busy cluster between two rolls.
       'dfs.ha.log-roll.period': '1h',
       'dfs.ha.tail-edits.period': '2s',
+      // With 0, a NameNode leaves safe mode in the middle of a report, before it sees newer blocks.
+      'dfs.namenode.safemode.extension': '5000',
       [HANDOVER_KEY]: String(HANDOVER_AFTER_MS),
     },
   })
@@ -48,10 +50,13 @@ async function attribute(id: NameNodeId, bean: string, name: string): Promise<un
 const safeModeOf = (id: NameNodeId) => attribute(id, 'NameNodeInfo', 'Safemode')
 const pendingOf = (id: NameNodeId) => attribute(id, 'FSNamesystem', 'PendingDataNodeMessageCount')
 
-async function untilLive(id: NameNodeId, count: number): Promise<void> {
-  const live = () => attribute(id, 'FSNamesystemState', 'NumLiveDataNodes')
-  await expect.poll(live, SLOWLY).toBe(count)
+async function untilAttribute(id: NameNodeId, bean: string, name: string, value: number) {
+  const isReached = async (): Promise<boolean> => (await attribute(id, bean, name)) === value
+  await until(`${name} of ${id} is ${value}`, isReached, { everyMs: 500 })
 }
+
+const untilLive = (id: NameNodeId, count: number) =>
+  untilAttribute(id, 'FSNamesystemState', 'NumLiveDataNodes', count)
 
 /** Writes files of one block each, with three replicas. nn1 must be active. */
 async function store(name: string, count: number): Promise<void> {
@@ -69,8 +74,9 @@ function requestBlockReports(id: NameNodeId): void {
 }
 
 function countBlockFiles(): number {
-  const files = globSync('data/dn[123]/**/finalized/**/blk_*', { cwd: cluster.hadoop.directory })
-  return files.filter(name => !name.endsWith('.meta')).length
+  const data = join(cluster.hadoop.directory, 'data')
+  const files = readdirSync(data, { recursive: true, encoding: 'utf8' })
+  return files.filter(path => /^dn[123]\/.*\/finalized\/.*\/blk_\d+$/.test(path)).length
 }
 
 /** Checks that the role stays with `id`, by default for three times as long as a handover waits. */
@@ -172,7 +178,7 @@ describe('after a start from an old image, with block reports only at the standb
     await hadoop.probe.rollEdits('nn1')
     for (const folder of folders) cpSync(folder, `${folder}.backup`, { recursive: true })
     await store('new', 5)
-    await expect.poll(countBlockFiles).toBe(ALL_REPLICAS)
+    await until('all replicas are stored', () => countBlockFiles() === ALL_REPLICAS)
     await hadoop.nameNodes.get('nn1')?.kill()
     await Promise.all([cluster.dataNodes, ...journals].map(one => one.kill()))
     for (const folder of folders) {
@@ -188,7 +194,7 @@ describe('after a start from an old image, with block reports only at the standb
     await untilLive('nn2', 3)
     requestBlockReports('nn2')
     await cluster.untilHasDataNodes('nn2')
-    await expect.poll(() => pendingOf('nn2'), SLOWLY).toBe(15)
+    await untilAttribute('nn2', 'FSNamesystem', 'PendingDataNodeMessageCount', 15)
   })
 
   test('the role stays while a firewall keeps the DataNodes from the active NameNode', async () => {
@@ -221,8 +227,11 @@ describe('after a start from an old image, with block reports only at the standb
   test('the role stays while its controller is stopped, and after that controller has started again', async () => {
     const { hadoop } = cluster
     const stopped = hadoop.controllers.get('nn1')
+    // The other controller does not answer during the stop, as on an overloaded host.
+    hadoop.controllers.get('nn2')?.signal('SIGSTOP')
     stopped?.signal('SIGUSR2')
     expect(await stopped?.exited).toBe(0)
+    hadoop.controllers.get('nn2')?.signal('SIGCONT')
     expect(stopped?.log).toContain('nn1 stays active and is paused')
     await expectToStayActive('nn1', 1.5 * SESSION_TIMEOUT_MS)
     await untilFinding('paused', UNKNOWN_BLOCKS)
@@ -247,6 +256,12 @@ describe('after a start from an old image, with block reports only at the standb
     await expect.poll(() => safeModeOf('nn1'), SLOWLY).toContain('generation stamps in future')
     await expectRefusedSwitchover(/nn2 would delete the blocks/)
     expect(countBlockFiles()).toBe(ALL_REPLICAS)
+  })
+
+  test('a manual safe mode on both NameNodes does not hide the newer blocks', async () => {
+    for (const id of IDS) await cluster.hadoop.probe.setSafeMode(id, 'enter')
+    await expectRefusedSwitchover(/nn2 would delete the blocks/)
+    await cluster.hadoop.probe.setSafeMode('nn2', 'leave')
   })
 
   test('switchover --force moves the role, and the newer blocks are then deleted', async () => {

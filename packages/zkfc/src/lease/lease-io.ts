@@ -2,11 +2,12 @@ import type { IpcClient } from '@baton/hadoop'
 import { DiskError } from '@baton/runtime'
 import type { Address, Cancel, Runtime } from '@baton/runtime'
 import type { InputBody, ProcessIdentity } from '../core/inputs-and-effects.ts'
-import type { LeaseRecord, LeaseSignal } from '../core/lease/lease-messages.ts'
+import type { LeaseEffect, LeaseRecord, LeaseSignal } from '../core/lease/lease-messages.ts'
 import { fetchServiceStatus } from '../name-node/ha-service-client.ts'
 import { fetchHasUnsyncedEdits } from '../name-node/thread-dump.ts'
 import type { NameNodeWeb } from '../name-node/thread-dump.ts'
 import type { LocalProcesses } from '../process/local-processes.ts'
+import { checkFreeze } from './check-freeze.ts'
 import type { JournalQuorum } from './journal-quorum.ts'
 import { LeaseFile } from './lease-file.ts'
 import type { LeaseOffer } from './lease-znode.ts'
@@ -35,6 +36,7 @@ export class LeaseIo {
   #fileWritten: Promise<unknown> = Promise.resolve()
   #cancelReload: Cancel | undefined
   #isClosed = false
+  #isCheckingFreeze = false
 
   constructor(options: LeaseIoOptions) {
     this.#options = options
@@ -113,11 +115,13 @@ export class LeaseIo {
     if (hasUnsyncedEdits !== undefined) step({ kind: 'editsSampled', hasUnsyncedEdits })
   }
 
-  async checkConnections(identity: ProcessIdentity, askedMs: number): Promise<void> {
-    const { processes, quorum, step } = this.#options
-    const ports = quorum.journalNodes.map(({ port }) => port)
-    const connections = await processes.journalConnections(identity, ports)
-    step({ kind: 'connectionsChecked', askedMs, connections })
+  /** One check runs at a time, because it takes seconds if the NameNode has many connections. */
+  async checkFreeze(effect: Extract<LeaseEffect, { kind: 'checkFreeze' }>): Promise<void> {
+    if (this.#isCheckingFreeze) return
+    this.#isCheckingFreeze = true
+    const check = await checkFreeze(this.#options, effect.identity, effect.hasUnsyncedEdits)
+    this.#isCheckingFreeze = false
+    this.#options.step({ kind: 'freezeChecked', askedMs: effect.askedMs, check })
   }
 
   async checkClients(identity: ProcessIdentity): Promise<void> {

@@ -159,7 +159,7 @@ export class ZkFailoverController implements Core<Input, Effect> {
       case 'epochAnswered':
       case 'anotherActive':
       case 'editsSampled':
-      case 'connectionsChecked':
+      case 'freezeChecked':
       case 'clientsChecked':
       case 'signalled':
         return this.lease.step(input, this.#roleFacts)

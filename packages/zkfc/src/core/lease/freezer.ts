@@ -6,8 +6,8 @@ import type { FrozenFacts } from '../kill-decision.ts'
 import type { FailoverSettings } from '../settings.ts'
 import type { StepContext } from '../step-context.ts'
 import type { LeaseInput, LeaseSignal } from './lease-messages.ts'
-import { isSafeToContinue, showsWrite } from './unsynced-edits.ts'
-import type { JournalConnections } from './unsynced-edits.ts'
+import { showsWrite, whenSafeToContinue } from './unsynced-edits.ts'
+import type { FreezeCheck } from './unsynced-edits.ts'
 
 export type LeaseSettings = Pick<FailoverSettings, 'leaseMs' | 'writeTxnsMs' | 'journalNodeCount'>
 
@@ -33,7 +33,9 @@ interface FreezerState {
   clientsWaitingSinceMs: number
   /** True if the NameNode was seen with edits that the JournalNodes had not confirmed. */
   hasUnsyncedEdits: boolean
-  connections: JournalConnections | null
+  check: FreezeCheck | null
+  /** When the first confirmation since the freeze arrived, or Infinity. */
+  heldBackSinceMs: number
   killReason: string
 }
 
@@ -45,7 +47,8 @@ const initialState = (identity: ProcessIdentity | null): FreezerState => ({
   signalMs: Infinity,
   clientsWaitingSinceMs: Infinity,
   hasUnsyncedEdits: false,
-  connections: null,
+  check: null,
+  heldBackSinceMs: Infinity,
   killReason: '',
 })
 
@@ -108,10 +111,15 @@ export class Freezer {
 
   /** Checks that the process still exists, or inspects its sockets while it is frozen. */
   inspect(): void {
-    const { phase, identity } = this.state
+    const { phase, identity, hasUnsyncedEdits } = this.state
     if (phase === 'running') this.#signal('probe')
     if (phase === 'frozen' && identity !== null) {
-      this.#context.emit({ kind: 'checkConnections', identity, askedMs: this.#context.now })
+      this.#context.emit({
+        kind: 'checkFreeze',
+        identity,
+        hasUnsyncedEdits,
+        askedMs: this.#context.now,
+      })
       this.#context.emit({ kind: 'checkClients', identity })
     }
   }
@@ -122,19 +130,19 @@ export class Freezer {
     enterPhase(PHASES, s, 'frozen')
     s.frozenMs = Math.min(this.#context.now, frozenInWriteAt - this.#context.wallAheadMs)
     s.hasUnsyncedEdits ||= frozenInWriteAt !== Infinity
-    s.connections = null
+    s.check = null
+    s.heldBackSinceMs = Infinity
     s.clientsWaitingSinceMs = Infinity
     this.#signal('stop')
   }
 
   /** Continues the NameNode if the confirmation is newer than the freeze, and its edits are safe. */
-  onConfirmed(askedMs: number, reachesJournalNodes: boolean): void {
+  onConfirmed(askedMs: number): void {
     const s = this.state
     if (s.phase === 'running') s.hasUnsyncedEdits = false
     if (s.phase !== 'frozen' || askedMs < s.frozenMs) return
-    const { journalNodeCount } = this.#settings
-    const facts = { journalNodeCount, reachesJournalNodes, isWriteOverdue: this.#isWriteOverdue }
-    if (isSafeToContinue({ ...s, ...facts })) this.thaw('it was not replaced')
+    s.heldBackSinceMs = Math.min(s.heldBackSinceMs, this.#context.now)
+    if (this.#whenSafe === 'now') this.thaw('it was not replaced')
   }
 
   onEditsSampled(hasUnsyncedEdits: boolean): void {
@@ -142,16 +150,29 @@ export class Freezer {
       this.state.hasUnsyncedEdits = hasUnsyncedEdits
   }
 
-  onConnectionsChecked(askedMs: number, connections: JournalConnections): void {
+  onChecked(
+    { askedMs, check }: Extract<LeaseInput, { kind: 'freezeChecked' }>,
+    isActivating: boolean,
+  ): void {
     const s = this.state
     if (s.phase !== 'frozen' || askedMs < s.frozenMs) return
-    s.connections = connections
-    s.hasUnsyncedEdits ||= showsWrite(connections, this.#settings.journalNodeCount)
+    s.check = check
+    // A NameNode that is becoming active calls the JournalNodes too, but has accepted no change.
+    s.hasUnsyncedEdits ||= !isActivating && showsWrite(check, this.#settings.journalNodeCount)
   }
 
-  get #isWriteOverdue(): boolean {
-    const { hasUnsyncedEdits, frozenMs } = this.state
-    return hasUnsyncedEdits && this.#context.now >= frozenMs + this.#settings.writeTxnsMs
+  get #whenSafe(): ReturnType<typeof whenSafeToContinue> {
+    const { hasUnsyncedEdits, check, frozenMs, heldBackSinceMs } = this.state
+    const { leaseMs, writeTxnsMs: writeTimeoutMs, journalNodeCount } = this.#settings
+    const { now } = this.#context
+    return whenSafeToContinue({
+      hasUnsyncedEdits,
+      check,
+      outageMs: now - frozenMs + (leaseMs * 7) / 8,
+      heldBackMs: now - heldBackSinceMs,
+      writeTimeoutMs,
+      journalNodeCount,
+    })
   }
 
   thaw(cause: string): void {
@@ -168,7 +189,7 @@ export class Freezer {
   /** Kills a frozen NameNode if `reasonToKill` finds a reason in these facts. */
   killIfJustified(facts: FrozenFacts, isPaused: boolean): void {
     if (this.state.phase !== 'frozen') return
-    const frozen = { ...facts, isWriteOverdue: this.#isWriteOverdue }
+    const frozen = { ...facts, cannotContinue: this.#whenSafe === 'never' }
     const reason = reasonToKill({ isPaused, frozen })
     if (reason === undefined) return
     enterPhase(PHASES, this.state, 'killing')

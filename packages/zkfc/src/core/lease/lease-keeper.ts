@@ -255,8 +255,8 @@ export class LeaseKeeper {
         return
       case 'editsSampled':
         return this.freezer.onEditsSampled(input.hasUnsyncedEdits)
-      case 'connectionsChecked':
-        return this.freezer.onConnectionsChecked(input.askedMs, input.connections)
+      case 'freezeChecked':
+        return this.freezer.onChecked(input, this.#parts.observed.isActivating)
       case 'clientsChecked':
         return this.freezer.onClientsChecked(input, role.isPaused)
       case 'signalled':
@@ -282,7 +282,7 @@ export class LeaseKeeper {
 
   #onEpochAnswered(input: Extract<LeaseInput, { kind: 'epochAnswered' }>): void {
     const askedMs = this.epochs.onAnswered(input)
-    if (askedMs !== undefined) this.#onConfirmed(askedMs, 'journalNodes')
+    if (askedMs !== undefined) this.#onConfirmed(askedMs)
     const first = this.state.file === 'none' ? this.epochs.newest : undefined
     if (first === undefined) return
     // The controller has just won the lock or holds the role, so no successor has raised these.
@@ -297,7 +297,7 @@ export class LeaseKeeper {
     if (write === undefined) return
     if (result.outcome === 'confirmed') {
       if (s.nextBaseline !== undefined) this.epochs.adopt(s.nextBaseline)
-      this.#onConfirmed(write.sentMs, 'zooKeeper')
+      this.#onConfirmed(write.sentMs)
       if (write.isOffered) this.#reportProblem('')
     } else if (result.outcome === 'replaced') {
       if (this.freezer.identity === null) return znode.onUnused()
@@ -310,13 +310,13 @@ export class LeaseKeeper {
     }
   }
 
-  #onConfirmed(askedMs: number, by: 'journalNodes' | 'zooKeeper'): void {
+  #onConfirmed(askedMs: number): void {
     const s = this.state
     s.confirmedMs = Math.max(s.confirmedMs, askedMs)
     // An answer that took so long that its own lease time has run out proves nothing about now.
     if (this.#parts.context.now >= askedMs + (this.#leaseMs * 7) / 8) return
     s.answerDueMs = null
-    this.freezer.onConfirmed(askedMs, by === 'journalNodes')
+    this.freezer.onConfirmed(askedMs)
   }
 
   #onTakeover(risesWithoutLease: 0 | 1): void {

@@ -58,6 +58,11 @@ export class ObservedState {
     return this.isInactive && !this.state.mayActLate
   }
 
+  /** True if a transitionToActive is pending or went unanswered. */
+  get isActivating(): boolean {
+    return this.state.activatedMs === Infinity || this.state.mayActLate
+  }
+
   /** True if the controller has stalled since the newest observation. */
   get isOutdated(): boolean {
     return !this.#context.isCurrent(this.state.askedMs)
