@@ -29,6 +29,7 @@ interface Options {
   readonly conf?: readonly string[]
   readonly ns?: string
   readonly offline?: true
+  readonly client?: true
   readonly json?: true
 }
 
@@ -39,7 +40,7 @@ export async function runCheck({
   options,
   ...generic
 }: Invocation<Options>): Promise<number> {
-  const { conf = [], json = false, ns, offline = false } = options
+  const { conf = [], json = false, ns, offline = false, client = false } = options
   const confs = [...generic.confs, ...conf]
   // `--conf` may be given several times, as `PATH` or as `NAME=PATH`. The first value without a
   // name is taken as the configuration of this host.
@@ -50,9 +51,9 @@ export async function runCheck({
   const all = isEmpty(named) ? await readDemoFiles(io) : named
   const files = ns === undefined ? all : restrictToNameservice(all, ns)
   if (isEmpty(files)) throw new InputError((await missingConfigurationHint(io, own)).trim())
-  const found = await checkFiles(io, files)
-  const asked = offline ? [] : await checkRunningDaemons(io, files)
-  const findings = merged([...found, ...asked])
+  const found = client ? unreadableFiles(files) : await checkFiles(io, files)
+  const asked = offline || client ? [] : await checkRunningDaemons(io, files)
+  const findings = merged([...(await clientFindings(files)), ...found, ...asked])
   const clients = await clientWaits(files)
   const page = detectPage(io)
   if (json) printJson(io, { ...toJson(files, findings), clients })
@@ -87,12 +88,15 @@ function restrictToNameservice(files: Files, nameservice: string): Files {
   return { ...files, sites }
 }
 
+function unreadableFiles({ problems }: Files): readonly Finding[] {
+  return problems.map(found => ({ rule: 'unreadable', ...found }))
+}
+
 async function checkFiles(io: CliIo, files: Files): Promise<readonly Finding[]> {
   const here = files.sites.find(({ isHere }) => isHere)
   return [
-    ...files.problems.map(found => ({ rule: 'unreadable', ...found })),
+    ...unreadableFiles(files),
     ...files.sites.flatMap(site => applyRules(SITE_RULES, site)),
-    ...(await clientFindings(files)),
     ...differences(files),
     ...applyRules(SERVER_RULES, files),
     ...applyRules(RIGHTS_RULES, await findSensitiveFiles(io, files)),

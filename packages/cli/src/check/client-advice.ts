@@ -59,7 +59,7 @@ export function renderClientWaits(all: readonly ClientAdvice[], page: Page): str
   const lines = [
     ...all.flatMap(advice => wrap(`ADVICE ${describe(advice)}`, page, '  ')),
     ...wrap(
-      '  -> baton client-config prints safe settings for clients, and --fast a shorter wait with its risks',
+      '  -> to compare, run baton client-config, or baton client-config --fast for the shortest wait',
       page,
       '     ',
     ),

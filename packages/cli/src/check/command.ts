@@ -15,6 +15,7 @@ export function checkCommand(): BatonCommand {
     )
     .addOption(nameserviceOption('only this nameservice'))
     .option('--offline', 'check only the files, without asking the daemons')
+    .option('--client', "the files are an application's: check only the settings of clients")
     .addOption(jsonOption())
     .examples(
       ['baton check', 'the files of this host, and the running daemons'],
@@ -23,6 +24,7 @@ export function checkCommand(): BatonCommand {
         'baton check conf/*',
         'one directory per host, with its core-site.xml,\nhdfs-site.xml, zoo.cfg and myid',
       ],
+      ['baton check --client --conf /etc/hadoop/conf', 'on the host of an application'],
       ['baton check zk1=/tmp/zk1.cfg zk2=/tmp/zk2.cfg'],
       ["baton check --offline --json conf/* | jq '.findings[]'"],
     )

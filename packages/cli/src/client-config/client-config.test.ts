@@ -55,6 +55,7 @@ test('the XML is a site file with the same settings as the JSON, and a reason fo
   expect(settings['dfs.namenode.kerberos.principal']).toBe('a&<b>')
   const again = await run(['--conf', directory, 'client-config'])
   expect(again).toEqual({ rc: 0, stdout, stderr: '' })
+  expect((await run(['--conf', directory, 'check', '--client'])).rc).toBe(0)
   const printed = [...stdout.matchAll(/<name>(.*)<\/name>\n.*\n *<description>.+<\/description>/g)]
   expect(printed.map(([, key]) => key)).toEqual(Object.keys(settings))
 })
@@ -128,7 +129,7 @@ test.each([
 
 test('baton check warns about the short timeout that client-config once printed, and not about its output', async () => {
   const old = { 'ipc.client.ping': 'false', 'ipc.ping.interval': '13500', [RPC_TIMEOUT]: '0' }
-  const check = keys => baton('check --offline --json', [...FENCING, ...pairs(keys)])
+  const check = keys => baton('check --client --json', pairs(keys))
   const { rc, stdout } = await check(old)
   expect(rc).toBe(1)
   expect(JSON.parse(stdout).findings).toContainEqual(
@@ -145,6 +146,7 @@ test.each([
   [{ [WRITE_TIMEOUT]: '120000' }, 15, ['client-timeout-short']],
   [{ 'ipc.ping.interval': '1000' }, 5, ['client-gives-up-early']],
   [{ 'ipc.ping.interval': '1000' }, 15, []],
+  [{ 'dfs.client.failover.max.attempts': '2000' }, 15, ['client-retries-too-long']],
   [{}, 5, ['client-gives-up-early']],
 ])('a client with %j and tcp_retries2=%d gets the warnings %j', (keys, tcpRetries, rules) => {
   const conf = Configuration.fromEntries(Object.entries(keys))
@@ -155,9 +157,9 @@ test('baton check says how long clients wait, and the advice does not change its
   const check = (key: string) => baton('check --offline', [...FENCING, key])
   const usual = await check(`${RPC_TIMEOUT}=90000`)
   expect(usual.stdout).toMatch(/clients of mycluster[^]* wait up to \d+[^]*baton client-config/)
-  const unreadable = await check('dfs.client.failover.sleep.max.millis=soon')
+  const unreadable = await check('dfs.client.failover.sleep.base.millis=soon')
   expect(unreadable.stdout).toMatch(
-    /is unknown: dfs\.client\.failover\.sleep\.max\.millis = "soon"/,
+    /is unknown: dfs\.client\.failover\.sleep\.base\.millis = "soon"/,
   )
   expect([usual.rc, unreadable.rc]).toEqual([0, 0])
 })

@@ -49,7 +49,7 @@ export function clientSettings(
     },
     {
       heading: [
-        'For hdfs-site.xml: how long a client waits for an answer. Leave ipc.client.rpc-timeout.ms unset.',
+        'For the hdfs-site.xml of applications, not of daemons: how long a client waits for an answer. Do not lower ipc.client.rpc-timeout.ms. Give a call of over two minutes, such as a huge -count, the value 0, or it is repeated at every other attempt.',
       ],
       settings: pingSettings(fast),
     },

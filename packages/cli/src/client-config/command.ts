@@ -17,7 +17,7 @@ export function clientConfigCommand(): BatonCommand {
     )
     .notes(`
 The command changes no file. Copy the settings to the hosts of your applications. Without --fast, they
-are as safe as Hadoop's defaults, and a connected client waits 2 minutes for a dead host (16 before
+shorten no timeout of a call, and a connected client waits 2 minutes for a dead host (16 before
 Hadoop 3.4). With --fast, a sysctl and a key on the NameNodes, it waits about 14 s. deploy/clients.md
 explains both.`)
     .exitCodes('0; 2 for wrong arguments or configuration.')

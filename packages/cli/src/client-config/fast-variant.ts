@@ -65,7 +65,9 @@ export function explainFastVariant(conf: Configuration, variant: FastVariant): r
       `Set ${WRITE_TIMEOUT.key}=${writeTimeoutMs} in hdfs-site.xml on the hosts of the NameNodes, and ` +
         'restart the NameNodes and their controllers one by one. Without this step, an acknowledged ' +
         'change can be lost.',
-    'Copy the settings to the applications.',
+    writeTimeoutMs === undefined
+      ? 'Copy the settings to the applications.'
+      : 'Copy the settings to the applications, and that key too, so that baton check knows of it.',
     `Run "sysctl net.ipv4.tcp_retries2=${tcpRetries}" on the hosts or in the pods of the applications, and ` +
       `add it to /etc/sysctl.d. Without this step, clients wait for ${DEFAULT_WAIT}.`,
   ].filter(step => step !== false)

@@ -1,5 +1,5 @@
 /**
- * The rules of `baton check` for client settings that can lose an acknowledged change.
+ * The rules of `baton check` for client settings that can lose a change or apply it twice.
  * deploy/clients.md explains how a repeated call is confirmed too early.
  */
 import type { Configuration } from '@baton/hadoop'
@@ -71,12 +71,27 @@ export const CLIENT_RULES: readonly Rule<ClientFacts>[] = [
       if (ms >= writeTimeoutMs) return []
       const why =
         `with net.ipv4.tcp_retries2=${tcpRetries}, a client on this host repeats a call after ` +
-        `${durationText(ms)} without a network, but a NameNode waits ` +
+        `${durationText(ms)} without a network, but by this host's files a NameNode waits ` +
         `${durationText(writeTimeoutMs)} for the JournalNodes. ${DANGER}`
       const remedy =
         `run sysctl net.ipv4.tcp_retries2=${TCP_RETRIES_DEFAULT}. Or read baton client-config --fast, ` +
-        `and set ${WRITE_TIMEOUT.key}=${safeWriteTimeoutMs(tcpRetries)} on the NameNodes and on this host`
+        `and set ${WRITE_TIMEOUT.key}=${safeWriteTimeoutMs(tcpRetries)} on the NameNodes first, and then on this host`
       return [about(conf, WRITE_TIMEOUT.key, why, remedy)]
+    },
+  },
+  {
+    name: 'client-retries-too-long',
+    severity: 'warning',
+    find: ({ conf }) => {
+      const key = 'dfs.client.failover.max.attempts'
+      const lastsMs =
+        conf.getInt(key, 15) * conf.getInt('dfs.client.failover.sleep.max.millis', 15_000)
+      const cacheMs = conf.getInt('dfs.namenode.retrycache.expirytime.millis', 600_000)
+      if (!isSet(conf, key) || lastsMs <= cacheMs) return []
+      const why =
+        `clients with these settings repeat a call for up to ${durationText(lastsMs)}, but the ` +
+        `NameNodes remember a call for only ${durationText(cacheMs)}. A late repetition can run twice`
+      return [about(conf, key, why, 'replace the retry settings with those of baton client-config')]
     },
   },
 ]
