@@ -72,7 +72,8 @@ test('baton switchover is refused while the active NameNode runs saveNamespace',
 test('if the checks of baton switchover miss a saveNamespace that is just starting, the switchover waits for it instead of fencing', async () => {
   let switchover: ReturnType<typeof cluster.baton> | undefined
   await whileSaving('hold-before-save', async () => {
-    switchover = cluster.baton('switchover', ['--json'])
+    // Only nn1 is in safe mode, so the switchover ends that protection and has to be forced.
+    switchover = cluster.baton('switchover', ['--json', '--force'])
     expect(await statusAfter('nn1', 15_000)).toContain('nn1 is stepping down')
   })
   const ended = await switchover
