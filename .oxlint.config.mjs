@@ -146,7 +146,7 @@ const PARSERS = [
   'packages/zkfc/src/core/readiness/readiness.ts',
   'packages/zkfc/src/fencing/ssh-fence-by-tcp-port.ts',
   'packages/zkfc/src/name-node/{ha-service-client,thread-dump}.ts',
-  'packages/zkfc/src/process/{java-deadlock,process-look}.ts',
+  'packages/zkfc/src/process/{java-deadlock,process-sampler}.ts',
 ]
 
 const config = {

@@ -262,7 +262,7 @@ async function askController() {
     getEvents: await control.getEvents(address, { sinceMs: 0 }),
   }
   for (const [name, answer] of Object.entries(answers)) {
-    expect(answer.kind, name).toBe('told')
+    expect(answer.kind, name).toBe('answered')
     outputs.set(name, JSON.stringify(answer))
   }
 }

@@ -15,7 +15,7 @@ export type {
   TransitionReport,
   LastFailover,
   LeaseReport,
-  PlaceReport,
+  AddressReport,
 } from './core/controller/report.ts'
 export { znodeData } from './core/election/active-breadcrumb.ts'
 export { createOtherTargets, createTarget } from './config/ha-service-target.ts'

@@ -127,7 +127,7 @@ async function openWith(statuses, failovers, problems = []) {
   const nameservice = statuses[0]?.nameservice
   const past = failovers.map(one => ({ ...one, nameservice }))
   const history = { problems, failovers: past, turns: [], heard: [] }
-  const source = { look: async () => statuses, history: async () => history }
+  const source = { poll: async () => statuses, history: async () => history }
   const feed = new ConsoleFeed(nodeClock, source)
   const server = await serveConsole({ host: '127.0.0.1', port: 0 }, feed, PAGE_DIRECTORY)
   served = server

@@ -88,7 +88,7 @@ describe.skipIf(!hasKdc())('GSSAPI', () => {
       { conf, runtime, hostName: 'localhost' },
     )
     const history = { problems: [], failovers: [], turns: [], heard: [] }
-    const feed = new ConsoleFeed(nodeClock, { look: async () => [], history: async () => history })
+    const feed = new ConsoleFeed(nodeClock, { poll: async () => [], history: async () => history })
     const loopback = { host: '127.0.0.1', port: 0 }
     const server = await serveConsole(loopback, feed, PAGE_DIRECTORY, access)
     teardown.add(() => server.close())

@@ -290,7 +290,7 @@ export class Cluster {
       const tell = async host => {
         for (;;) {
           const answer = await run(control, { host, port: ZKFC_PORT })
-          if (answer.kind === 'told') return answer.value
+          if (answer.kind === 'answered') return answer.value
           if (answer.kind === 'foreign') throw answer.error
           await this.sim.sleep(200)
         }

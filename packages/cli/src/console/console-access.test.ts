@@ -74,7 +74,7 @@ test('over HTTPS, the web console requires a password for every page except its 
   const file = await passwords('\uFEFF# ours\r\n\r\nops:se:cret \r\n')
   const access = await open({ isSecured: true, ...(await pemFiles()), ...file })
   const history = { problems: [], failovers: [] }
-  const feed = new ConsoleFeed(nodeClock, { look: async () => [], history: async () => history })
+  const feed = new ConsoleFeed(nodeClock, { poll: async () => [], history: async () => history })
   for (const name of ['index.html', 'page.css', 'page.js', 'icon.svg']) {
     await writeFile(join(directory, name), name)
   }

@@ -284,7 +284,7 @@ export class DemoCluster {
   async reports(): Promise<readonly ControllerReport[]> {
     const addresses = NAMENODES.map(id => this.addressOf(`zkfc-${id}`))
     const answers = addresses.map(address => this.#control.getControllerStatus(address))
-    return (await Promise.all(answers)).flatMap(one => (one.kind === 'told' ? [one.value] : []))
+    return (await Promise.all(answers)).flatMap(one => (one.kind === 'answered' ? [one.value] : []))
   }
 
   async areInElection(): Promise<boolean> {

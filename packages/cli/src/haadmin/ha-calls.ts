@@ -100,7 +100,7 @@ export class HaCalls {
     const limits = { rpcTimeoutMs: PAUSES_WITHIN_MS, connectTimeoutMs: PAUSES_WITHIN_MS }
     const control = new ControlClient(this.#client, limits)
     const answer = await control.getControllerStatus(target.zkfcAddress)
-    return answer.kind === 'told' ? answer.value.pauses : []
+    return answer.kind === 'answered' ? answer.value.pauses : []
   }
 
   close(): void {

@@ -215,7 +215,7 @@ async function failover(run: HaAdminRun): Promise<void> {
  */
 async function requestGracefulFailover(run: HaAdminRun, to: HaTarget): Promise<void> {
   const answer = await run.calls.gracefulFailover(to)
-  if (answer.kind === 'told') return
+  if (answer.kind === 'answered') return
   if (answer.kind !== 'silent' || !NOT_REACHED.has(answer.error.code)) throw answer.error
   throw new HaAdminError(
     `Operation failed: ${answer.why}\n${formatAddress(to.zkfcAddress)} is the controller of` +

@@ -51,7 +51,7 @@ async function fetchEvents(
 ): Promise<readonly ControllerEvent[]> {
   const pages: (readonly ControllerEvent[])[] = []
   let answer = await control.getEvents(address, { sinceMs: 0 })
-  while (answer.kind === 'told') {
+  while (answer.kind === 'answered') {
     const { events, next, hasMore } = answer.value
     pages.push(events)
     if (!hasMore) break

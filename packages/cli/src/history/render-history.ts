@@ -1,5 +1,5 @@
 import { durationText } from '@baton/runtime'
-import { describeChange, describeDeed, fencingOutput, withoutActiveText } from '@baton/zkfc'
+import { describeChange, describeWithoutId, fencingOutput, withoutActiveText } from '@baton/zkfc'
 import type { ControllerEvent, Finding, RoleChange } from '@baton/zkfc'
 import { table } from '../shared/io/print.ts'
 import { plain } from '../shared/io/text-page.ts'
@@ -98,7 +98,7 @@ function buildStepRows(events: readonly ControllerEvent[]): readonly (readonly s
 function stepRows(event: ControllerEvent): readonly (readonly string[])[] {
   const time = new Date(event.at).toISOString().slice(11, 23)
   const outputRows = fencingOutput(event).map(line => ['', '', `  | ${line}`])
-  return [[time, event.namenodeId, describeDeed(event)], ...outputRows]
+  return [[time, event.namenodeId, describeWithoutId(event)], ...outputRows]
 }
 
 export function renderWhyNot(findings: readonly Finding[]): string {

@@ -84,7 +84,7 @@ const askStatus = (control: ControlClient, address: Address): Promise<Answered['
   control.getControllerStatus(address)
 
 function reportOf({ answer }: Answered): ControllerReport | undefined {
-  return answer.kind === 'told' ? answer.value : undefined
+  return answer.kind === 'answered' ? answer.value : undefined
 }
 
 type CarryOut = (io: CliIo, controllers: Controllers, given: Asked) => Promise<number>
@@ -97,7 +97,7 @@ async function pause(io: CliIo, controllers: Controllers, given: Asked): Promise
     control.pause(address, { reason, untilMs, ...scope }),
   )
   const whom = given.namenodeId ?? controllers.nameservice
-  const knows = answered.some(({ answer }) => answer.kind === 'told')
+  const knows = answered.some(({ answer }) => answer.kind === 'answered')
   const head = knows
     ? `${whom} is paused until ${minuteText(untilMs)} UTC: ${reason}`
     : `${whom} is NOT paused: no controller accepted the request`
@@ -127,7 +127,7 @@ async function resume(io: CliIo, controllers: Controllers, given: Asked): Promis
   const left = answered.flatMap(one => reportOf(one)?.pauses ?? [])
   const whom = given.namenodeId ?? controllers.nameservice
   const wasPaused = before.some(one => reportOf(one)?.pauses.some(isEndedBy(given)))
-  const head = !answered.some(({ answer }) => answer.kind === 'told')
+  const head = !answered.some(({ answer }) => answer.kind === 'answered')
     ? `no controller of ${controllers.nameservice} accepted the request`
     : wasPaused
       ? `${whom} is not paused any more: failovers are possible again`
@@ -161,10 +161,10 @@ function show(
   { json }: Asked,
   { head, answered, foot, describeProblem }: Shown,
 ): number {
-  const isComplete = answered.every(({ answer }) => answer.kind === 'told')
+  const isComplete = answered.every(({ answer }) => answer.kind === 'answered')
   if (json) {
     const controllers = answered.map(({ namenodeId, answer }) =>
-      answer.kind === 'told'
+      answer.kind === 'answered'
         ? { namenodeId, isTold: true, report: answer.value }
         : { namenodeId, isTold: false, why: answer.why },
     )
@@ -172,7 +172,7 @@ function show(
   } else {
     const lines = answered.map(one => {
       const { namenodeId, answer } = one
-      if (answer.kind !== 'told')
+      if (answer.kind !== 'answered')
         return `  ${namenodeId}: NOT CONFIRMED, ${answer.why}. ${describeProblem(one)}`
       const problems = answer.value.problems.map(text => `; ${text}`).join('')
       return `  ${namenodeId}: confirmed${problems}`
@@ -215,7 +215,7 @@ async function retry(io: CliIo, controllers: Controllers, given: Asked): Promise
   // running.
   const begun = answered.flatMap(one => {
     const earlier = before.find(({ namenodeId }) => namenodeId === one.namenodeId)
-    if (one.answer.kind === 'told') return one
+    if (one.answer.kind === 'answered') return one
     return earlier !== undefined && isTrying(earlier) ? earlier : []
   })
   const endMs = clock.now() + FOLLOW_MS
@@ -295,11 +295,11 @@ function describeOutcome(
   readonly isActive: boolean
   readonly text: string
 } {
-  if (answer.kind !== 'told') {
-    const why = before?.kind === 'told' ? before.value.why.reason : ''
+  if (answer.kind !== 'answered') {
+    const why = before?.kind === 'answered' ? before.value.why.reason : ''
     // Do not print the reason twice: while automatic failover is paused, the controller's refusal
     // already gives that reason.
-    const pauses = before?.kind === 'told' ? before.value.pauses : []
+    const pauses = before?.kind === 'answered' ? before.value.pauses : []
     const isPaused = pauses.some(pause => (pause.namenodeId ?? namenodeId) === namenodeId)
     const isRefused = answer.kind === 'refused' && answer.error.className === SERVICE_FAILED
     if (why === '' || (isRefused && isPaused)) {

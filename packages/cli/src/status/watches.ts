@@ -44,7 +44,7 @@ export async function withWatches<T>(
 export function queryStatuses(
   watches: readonly NameserviceWatch[],
 ): Promise<readonly NameserviceStatus[]> {
-  return Promise.all(watches.map(watch => watch.look()))
+  return Promise.all(watches.map(watch => watch.poll()))
 }
 
 /**

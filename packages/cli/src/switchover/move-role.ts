@@ -61,7 +61,7 @@ async function requestMove(tools: Tools, { from, to }: Move): Promise<string | u
   const announced = await control.announceSwitchover(oldController, true)
   if (announced.kind === 'silent')
     return `the controller of ${from} does not answer: ${announced.why}`
-  if (announced.kind !== 'told') {
+  if (announced.kind !== 'answered') {
     const limit = durationText(conf.read(CONTROLLER_KEYS.gracefulFenceTimeoutMs))
     io.stderr(
       `The switchover could not be announced to the controller of ${from} (${announced.why}), ` +
@@ -71,7 +71,7 @@ async function requestMove(tools: Tools, { from, to }: Move): Promise<string | u
   const rpcTimeoutMs = conf.read(HAADMIN_KEYS.newActiveTimeoutMs)
   const newController = zkfcAddress(conf, nameservice, to)
   const answer = await new ControlClient(client, { rpcTimeoutMs }).gracefulFailover(newController)
-  if (answer.kind === 'told') return undefined
+  if (answer.kind === 'answered') return undefined
   // The old active NameNode's controller was told above to expect a planned failover. Cancel that
   // notice only if the new controller has clearly refused. If the request only timed out, the
   // failover may still start, so leave the notice in place until it expires.
@@ -90,7 +90,7 @@ async function untilSettled(
   let busyAtMs = clock.now()
   let printed = ''
   for (;;) {
-    const status = await watch.look()
+    const status = await watch.poll()
     const hasActive = status.nameNodes.some(({ state }) => state === 'active')
     const work = workIn(status)
     if (work !== undefined) busyAtMs = clock.now()

@@ -13,7 +13,7 @@ import { linesText, printJson } from '../shared/io/print.ts'
 import { render, renderJudgement } from '../status/render.ts'
 import { detectPage } from '../shared/io/text-page.ts'
 import { expectedOutage, outageText, type ExpectedOutage } from './expected-outage.ts'
-import { runPreflight } from './look-ahead.ts'
+import { runPreflight } from './run-preflight.ts'
 import { preflight, type Preflight } from '../core/switchover/preflight.ts'
 import { renderPreflight } from './render-preflight.ts'
 import { moveRole } from './move-role.ts'
@@ -112,7 +112,7 @@ class Switchover {
    */
   async #explainNoControllers(): Promise<number> {
     const { io, nameservice, watch } = this.#tools
-    const status = await watch.look()
+    const status = await watch.poll()
     const plan = preflight(status, this.#options.to, [])
     io.stderr(
       `${nameservice} has no failover controllers (dfs.ha.automatic-failover.enabled is not true)\n`,

@@ -53,7 +53,7 @@ async function buildNotifier(
   const nodes = Object.fromEntries(
     getNameServiceIds(conf).map(id => [id, getNameNodeIds(conf, id)] as const),
   )
-  const look = async (): Promise<NameserviceStatus | undefined> => {
+  const poll = async (): Promise<NameserviceStatus | undefined> => {
     // The notifier needs the cluster's status. Get it by running `baton status` as a separate
     // process, so that a failure of that query cannot affect the controller.
     const overrides = generic.overrides.flatMap(([key, value]) => ['-D', `${key}=${value}`])
@@ -65,7 +65,7 @@ async function buildNotifier(
     })
     return parseStatus(stdout)
   }
-  return new Notifier({ runtime, nodes, look, send })
+  return new Notifier({ runtime, nodes, poll, send })
 }
 
 function isUrl(text: string): boolean {

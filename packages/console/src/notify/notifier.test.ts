@@ -42,7 +42,7 @@ function start({ looks = [], send }) {
     const logger = { warn: (_, text) => lines.push(text), error: (_, text) => lines.push(text) }
     notifier = new Notifier({
       ...{ runtime: { clock, logger }, nodes: NODES },
-      look: async () => looks.shift(),
+      poll: async () => looks.shift(),
       send: send ?? (async news => void sent.push(`${news.kind}: ${news.text}`)),
     })
   })

@@ -13,7 +13,7 @@ export interface NotifierOptions {
   readonly runtime: { readonly clock: Clock; readonly logger: Logger }
   readonly nodes: NameNodeIds
   /** Resolves with the nameservice's status, or undefined if the poll failed. Never rejects. */
-  readonly look: () => Promise<NameserviceStatus | undefined>
+  readonly poll: () => Promise<NameserviceStatus | undefined>
   /** Resolves with undefined on success, or with the reason for the failure. Never rejects. */
   readonly send: (notification: Notification) => Promise<string | undefined>
 }
@@ -66,14 +66,14 @@ export class Notifier {
   }
 
   #carryOut(effect: NotificationEffect): void {
-    if (effect.kind === 'poll') return void this.#look()
+    if (effect.kind === 'poll') return void this.#poll()
     this.#waiting.push(effect.notification)
     if (this.#waiting.length > WAITING_MAX) this.#waiting.shift()
     if (!this.#isSending) void this.#sendAll()
   }
 
-  async #look(): Promise<void> {
-    const status = await this.#options.look()
+  async #poll(): Promise<void> {
+    const status = await this.#options.poll()
     this.#step({ kind: 'polled', status })
   }
 

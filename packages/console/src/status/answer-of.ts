@@ -40,7 +40,7 @@ function withheld(why: string): Answer<never> {
 /** Turns the result or error of a query into an `Answer`. Unexpected errors are rethrown. */
 export async function toAnswer<T>(asked: Promise<T>): Promise<Answer<T>> {
   try {
-    return { kind: 'told', value: await asked }
+    return { kind: 'answered', value: await asked }
   } catch (error) {
     if (error instanceof IpcError) return ipcErrorToAnswer(error)
     if (error instanceof NotWorking) {
@@ -70,9 +70,9 @@ export async function toControllerAnswer<T>(
   asked: Promise<ControllerAnswer<T>>,
 ): Promise<Answer<T | null>> {
   const answer = await asked
-  if (answer.kind === 'told') return answer
+  if (answer.kind === 'answered') return answer
   const silence = answer.kind === 'silent' ? ipcErrorToAnswer(answer.error) : undefined
-  return silence?.kind === 'silent' ? silence : { kind: 'told', value: null }
+  return silence?.kind === 'silent' ? silence : { kind: 'answered', value: null }
 }
 
 function ipcErrorToAnswer({ code, message }: IpcError): Answer<never> {

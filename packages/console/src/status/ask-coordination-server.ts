@@ -45,9 +45,9 @@ function answerIn(text: string): ServerAnswer {
   if (mode !== undefined && zxid !== undefined) {
     const isBaton = /^Zookeeper version: [\d.]+-baton-/.test(text)
     const hostTimeoutMs = Number(/^Host timeout: (\d+) ms/m.exec(text)?.[1] ?? 0)
-    return { kind: 'told', value: { mode, zxid, isBaton, hostTimeoutMs } }
+    return { kind: 'answered', value: { mode, zxid, isBaton, hostTimeoutMs } }
   }
-  if (isNotServing) return { kind: 'told', value: null }
+  if (isNotServing) return { kind: 'answered', value: null }
   const why = isForbidden ? 'srvr is not in its 4lw.commands.whitelist' : 'it does not answer srvr'
   return { kind: 'withheld', why }
 }

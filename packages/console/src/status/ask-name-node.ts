@@ -50,13 +50,13 @@ async function askSafeMode(
   target: HaServiceTarget,
 ): Promise<NameNodeFacts['safeMode']> {
   const answer = await toAnswer(askInfo(tools, target, 'Safemode'))
-  if (answer.kind === 'told') {
+  if (answer.kind === 'answered') {
     const web = { access: tools.web, url: target.web }
-    return { kind: 'told', value: await revealBlocksFromFuture(web, answer.value) }
+    return { kind: 'answered', value: await revealBlocksFromFuture(web, answer.value) }
   }
   if (isLate(answer)) return answer
   const value = await fetchSafeModeByRpc(tools.client, target.address, ANSWER_WITHIN_MS)
-  return value === undefined ? answer : { kind: 'told', value }
+  return value === undefined ? answer : { kind: 'answered', value }
 }
 
 export function askPendingReportCount(
@@ -132,7 +132,7 @@ export async function askIsSaving(
   target: HaServiceTarget,
 ): Promise<boolean | undefined> {
   const answer = await toAnswer(askInfo(tools, target, 'NameJournalStatus'))
-  if (answer.kind !== 'told') return undefined
+  if (answer.kind !== 'answered') return undefined
   const streams = [...answer.value.matchAll(/"stream":"([^"]*)/g)].map(([, stream]) => stream)
   const working = streams.filter(stream => stream !== 'Failed')
   return working.length > 0 && working.every(stream => stream === 'not currently writing')

@@ -81,7 +81,7 @@ export class FencingRehearsal {
     const failed = found.filter(({ outcome }) => outcome === 'failed')
     const value = failed.map(({ method, text }) => `${method}: ${text}`)
     if (!signal.aborted)
-      return { failures: { kind: 'told', value }, spare: describeSpareMethod(found) }
+      return { failures: { kind: 'answered', value }, spare: describeSpareMethod(found) }
     const why = `the test did not finish within ${WITHIN_MS / 1_000} s`
     return { failures: { kind: 'silent', cause: 'other', why } }
   }

@@ -15,22 +15,22 @@ test('only the first status poll waits for a hung server, and later polls use it
       const answer = await lastAnswers.orLastSilence('nn1', after(ms, { kind, why: '' }))
       seen.push([answer.kind, clock.now() - begun])
     }
-    await look(1_500, 'told')
+    await look(1_500, 'answered')
     await look(2_000, 'silent')
     await look(2_000, 'silent')
-    await look(100, 'told')
+    await look(100, 'answered')
     await look(2_000, 'silent')
     await after(60_000, undefined)
-    await look(1_500, 'told')
+    await look(1_500, 'answered')
     isDone = true
   })
   await sim.runUntil(() => isDone)
   expect(seen).toEqual([
-    ['told', 1_500],
+    ['answered', 1_500],
     ['silent', 2_000],
     ['silent', 300],
-    ['told', 100],
+    ['answered', 100],
     ['silent', 2_000],
-    ['told', 1_500],
+    ['answered', 1_500],
   ])
 })

@@ -41,6 +41,6 @@ export class LastAnswers {
    * `key` failed, that failure is reused. A successful answer is not reused, as it may be outdated.
    */
   orLastSilence<T>(key: string, asked: Promise<Answer<T>>): Promise<Answer<T>> {
-    return this.orLast(key, asked, ({ kind }) => kind !== 'told')
+    return this.orLast(key, asked, ({ kind }) => kind !== 'answered')
   }
 }

@@ -81,7 +81,7 @@ interface Part {
   readonly fencing: FencingRehearsal
 }
 
-/** Queries all components of one nameservice in parallel each time `look` is called. */
+/** Queries all components of one nameservice in parallel each time `poll` is called. */
 export class NameserviceWatch {
   readonly #options: NameserviceWatchOptions
   readonly #tools: NameNodeTools
@@ -159,7 +159,7 @@ export class NameserviceWatch {
     return new NameserviceWatch(options, parts, coordination, journal, httpsNetwork)
   }
 
-  async look(): Promise<NameserviceStatus> {
+  async poll(): Promise<NameserviceStatus> {
     const { runtime, nameservice } = this.#options
     const { clock } = runtime
     const { lastAnswers } = this.#tools
@@ -221,7 +221,7 @@ export class NameserviceWatch {
     const part = this.#parts.find(({ target }) => target.ref.namenodeId === namenodeId)
     if (part === undefined || this.#coordination === undefined) return undefined
     const answer = await this.#control.getEvents(part.target.zkfcAddress, request)
-    return answer.kind === 'told' ? answer.value : undefined
+    return answer.kind === 'answered' ? answer.value : undefined
   }
 
   /** Returns whether an active NameNode is saving its namespace, or undefined if unknown. */
@@ -245,7 +245,7 @@ export class NameserviceWatch {
     const ask = async (server: Address): Promise<CoordinationServerFacts> => {
       const address = formatAddress(server)
       const asked = askCoordinationServer(withTls(runtime, tls), server)
-      return lastAnswers.orLast(address, asked, ({ answer }) => answer.kind !== 'told')
+      return lastAnswers.orLast(address, asked, ({ answer }) => answer.kind !== 'answered')
     }
     const [first, configured] = await Promise.all([
       lastAnswers.orLastSilence('election', askElection()),
@@ -281,7 +281,7 @@ export class NameserviceWatch {
     const found = active.length < 2 ? first : await this.#askActiveAgain(first, active)
     // Only the HDFS superuser may call monitorHealth. So if a NameNode answered that call, this
     // process is taken to run as the same user as the controllers.
-    const isControllerUser = found.some(({ health }) => health.kind === 'told')
+    const isControllerUser = found.some(({ health }) => health.kind === 'answered')
     const mustCount = found.some(
       node =>
         isActive(node) &&
@@ -353,7 +353,7 @@ export class NameserviceWatch {
 }
 
 function isActive({ status }: Asked): boolean {
-  return status.kind === 'told' && status.value.state === 'active'
+  return status.kind === 'answered' && status.value.state === 'active'
 }
 
 /** Access to the coordination service that the controllers use. */

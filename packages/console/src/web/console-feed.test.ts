@@ -9,7 +9,7 @@ async function withFeed(lookMs, body, stateIn = _ => 'active') {
   const looks: number[] = []
   sim.host('here').spawn('console', async ({ clock }) => {
     const sleep = ms => new Promise<void>(resolve => clock.after(ms, resolve))
-    const look = async () => {
+    const poll = async () => {
       const number = looks.push(clock.now())
       await sleep(typeof lookMs === 'function' ? lookMs(number) : lookMs)
       return [{ number, nameNodes: [{ state: stateIn(number) }] }]
@@ -17,7 +17,7 @@ async function withFeed(lookMs, body, stateIn = _ => 'active') {
     let history = { problems: [], failovers: [] }
     const told = () => [history, (history = undefined)][0]
     await body({
-      feed: new ConsoleFeed(clock, { look, history: async () => told() }),
+      feed: new ConsoleFeed(clock, { poll, history: async () => told() }),
       looks,
       sleep,
     })

@@ -26,7 +26,7 @@ export interface Viewer {
 }
 
 export interface ConsoleSource {
-  look(): Promise<readonly NameserviceStatus[]>
+  poll(): Promise<readonly NameserviceStatus[]>
   /** Returns the failover history, or undefined if there are no new events since the last call. */
   history(): Promise<ConsoleHistory | undefined>
 }
@@ -105,14 +105,14 @@ export class ConsoleFeed {
 
   async #pollNow(): Promise<void> {
     this.#polledAt = this.#clock.now()
-    await Promise.all([this.#look(), this.#readHistory()])
+    await Promise.all([this.#poll(), this.#readHistory()])
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     const number = ++this.#begun
     this.#underWay += 1
     try {
-      const nameservices = await this.#source.look()
+      const nameservices = await this.#source.poll()
       // A slow poll must not overwrite the result of a later one.
       if (number < this.#shownPoll) return
       this.#shownPoll = number

@@ -2,7 +2,7 @@
 import { durationText } from '@baton/runtime'
 import {
   describeChange,
-  describeDeed,
+  describeWithoutId,
   fencingOutput,
   roleChanges,
   whyNot,
@@ -163,7 +163,7 @@ function toFailover(change: RoleChange): Failover {
     steps: shown.map(event => ({
       atMs: event.at,
       who: event.namenodeId,
-      what: describeDeed(event),
+      what: describeWithoutId(event),
       output: fencingOutput(event),
     })),
     omittedCount: events.length - shown.length,

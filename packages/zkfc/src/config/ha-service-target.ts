@@ -7,7 +7,7 @@ import {
 } from '@baton/hadoop'
 import type { Configuration, HaTarget, Identity } from '@baton/hadoop'
 import type { Address, Network } from '@baton/runtime'
-import { isSamePlace } from '../core/election/active-breadcrumb.ts'
+import { isSameAddress } from '../core/election/active-breadcrumb.ts'
 import type { NodeRef } from '../core/inputs-and-effects.ts'
 
 /** An `HaTarget` with its resolved host names. */
@@ -31,7 +31,7 @@ export interface Targets {
  * `targets`, that is the configured address. Otherwise it is the host and port in `node`.
  */
 export function addressOf(node: NodeRef, targets: readonly HaServiceTarget[]): Address {
-  const same = targets.find(({ ref }) => isSamePlace(ref, node))
+  const same = targets.find(({ ref }) => isSameAddress(ref, node))
   return same?.address ?? { host: node.host, port: node.port }
 }
 

@@ -12,7 +12,7 @@ import { ControlProtocol } from './control-protocol.ts'
  * The result of a request to a controller. After a failure, `why` is a message for the operator.
  */
 export type ControllerAnswer<T> =
-  | { readonly kind: 'told'; readonly value: T }
+  | { readonly kind: 'answered'; readonly value: T }
   /** The controller answered with an error. */
   | { readonly kind: 'refused'; readonly why: string; readonly error: RemoteException }
   /** The controller does not know the request. It is Hadoop's own, or an older version of Baton. */
@@ -96,7 +96,7 @@ export class ControlClient {
   ): Promise<ControllerAnswer<Reply>> {
     try {
       const value = await this.#ipc.call(address, method, request, this.#options)
-      return { kind: 'told', value: upgrade(value) }
+      return { kind: 'answered', value: upgrade(value) }
     } catch (error) {
       if (error instanceof IpcError) return { kind: 'silent', why: error.message, error }
       if (!(error instanceof RemoteException)) throw error

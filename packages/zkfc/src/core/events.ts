@@ -491,11 +491,11 @@ function describeFailover(
 
 /** Describes an event in one line: the NameNode, the action, its duration and its cause. */
 export function describeEvent(event: ControllerEvent): string {
-  return `${event.namenodeId}: ${describeDeed(event)}`
+  return `${event.namenodeId}: ${describeWithoutId(event)}`
 }
 
 /** Like `describeEvent`, but without the NameNode's id. */
-export function describeDeed(event: ControllerEvent): string {
+export function describeWithoutId(event: ControllerEvent): string {
   const describe = DESCRIPTIONS[event.kind] as (event: ControllerEvent) => string
   // Omit the duration of a `retryScheduled` event. It is the duration of the failed attempt, and
   // would make the line confusing: "retries in 600 ms in 24 ms".

@@ -72,9 +72,9 @@ export interface FenceMethod {
    * How the method combines with fencing by lease (`lease-fence.ts`):
    * - `replaceable`: the method is canceled once the lease counts as a fence.
    * - `runsToItsEnd`: the failover waits for the method, because it may do more than fence.
-   * - `leavesToPeople`: the lease is not used, because the operator wants a person to decide.
+   * - `requiresOperator`: the lease is not used, because the operator wants a person to decide.
    */
-  readonly leasePolicy: 'replaceable' | 'runsToItsEnd' | 'leavesToPeople'
+  readonly leasePolicy: 'replaceable' | 'runsToItsEnd' | 'requiresOperator'
   /** Returns false if the method must be skipped because it would harm a node in this role. */
   appliesTo(role: FenceRole): boolean
   tryFence(request: FenceRequest): Promise<MethodVerdict>

@@ -199,7 +199,7 @@ export class NodeFencer {
     { lease, signal }: FenceOptions,
     methodsFailed: AbortSignal,
   ): (() => Promise<FenceAttempt>) | undefined {
-    const needsPerson = this.#methods.some(method => method.leasePolicy === 'leavesToPeople')
+    const needsPerson = this.#methods.some(method => method.leasePolicy === 'requiresOperator')
     if (lease === undefined || task === undefined || needsPerson) return undefined
     const tryFence = async (): Promise<MethodVerdict> => {
       const result = await lease(signal, methodsFailed)

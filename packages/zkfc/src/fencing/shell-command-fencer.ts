@@ -97,7 +97,7 @@ export class ShellCommandFencer implements FenceMethod {
     const shown = shownCommand(argument)
     this.text = `shell(${shown})`
     this.javaText = `${line.className}(${shown})`
-    this.leasePolicy = NEVER_FENCES.test(commands[0]) ? 'leavesToPeople' : 'runsToItsEnd'
+    this.leasePolicy = NEVER_FENCES.test(commands[0]) ? 'requiresOperator' : 'runsToItsEnd'
     this.#commands = commands
     this.#runtime = runtime
     this.#sources = {

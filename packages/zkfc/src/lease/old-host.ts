@@ -48,7 +48,7 @@ export async function checkOldHost(
     port: zkfcPort,
   })
   if (answer.kind === 'silent' || answer.kind === 'refused') return ports
-  const lease = answer.kind === 'told' ? answer.value.lease : undefined
+  const lease = answer.kind === 'answered' ? answer.value.lease : undefined
   if (!lease) return { ...ports, controller: 'hasNoLease' }
   return { ...ports, controller: lease.isFrozen ? 'hasFrozen' : 'hasNotFrozen' }
 }

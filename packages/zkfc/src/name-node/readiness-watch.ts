@@ -151,8 +151,10 @@ export class ReadinessWatch {
     })
     const announced = await own.announceSwitchover(local.zkfcAddress, true)
     const answer =
-      announced.kind === 'told' ? await remote.gracefulFailover(successor.zkfcAddress) : announced
-    if (answer.kind === 'told' || this.#cancel === undefined) return
+      announced.kind === 'answered'
+        ? await remote.gracefulFailover(successor.zkfcAddress)
+        : announced
+    if (answer.kind === 'answered' || this.#cancel === undefined) return
     events.send({ kind: 'decision', text: `the handover to ${to} failed: ${answer.why}` })
     // After a timeout the failover may still begin, so only a refusal withdraws the announcement.
     if (answer.kind === 'refused') await own.announceSwitchover(local.zkfcAddress, false)

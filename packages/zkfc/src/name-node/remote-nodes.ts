@@ -39,7 +39,7 @@ export class RemoteNodes {
     const control = new ControlClient(this.#ipc, { ...this.#limits(limitMs), callerContext })
     this.#callController(id, namenodeId, async address => {
       const answer = await control.cedeActive(address, { millisToCede: periodMs })
-      return answer.kind === 'told' ? { ok: true } : classifyCallError(answer.error)
+      return answer.kind === 'answered' ? { ok: true } : classifyCallError(answer.error)
     })
   }
 
@@ -87,7 +87,7 @@ export class RemoteNodes {
     if (!isReadyStandby(status) || controller.kind === 'silent') return false
     // Hadoop's controller cannot report its state. Its error reply shows that it is running, so it
     // counts as ready.
-    return controller.kind !== 'told' || this.#isWaitingForLock(controller.value)
+    return controller.kind !== 'answered' || this.#isWaitingForLock(controller.value)
   }
 
   /**
@@ -127,7 +127,7 @@ export class RemoteNodes {
  */
 function whoseController(answer: ControllerAnswer<unknown>): CallOutcome {
   switch (answer.kind) {
-    case 'told':
+    case 'answered':
       return { ok: true }
     case 'foreign':
       return { ok: false, how: 'remote', text: answer.why }

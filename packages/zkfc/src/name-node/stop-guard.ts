@@ -73,7 +73,7 @@ export class StopGuard {
     const isBack = role === 'active' && session.state === 'connected'
     if (!isOurs || !isBack || this.#protected !== undefined) return
     const answer = await this.#control.resume(local.zkfcAddress, { namenodeId })
-    if (answer.kind === 'told') return
+    if (answer.kind === 'answered') return
     logger.warn(
       {},
       `the pause of ${namenodeId} could not be ended (${answer.why}): run baton resume`,
@@ -97,7 +97,7 @@ export class StopGuard {
     } as const
     const pause = async ({ ref, zkfcAddress }: HaServiceTarget): Promise<void> => {
       const answer = await this.#control.pause(zkfcAddress, request)
-      if (answer.kind === 'told') return
+      if (answer.kind === 'answered') return
       const text = `the controller of ${ref.namenodeId} has not confirmed the pause (${answer.why}). If it is Hadoop's controller, stop it at once, or it takes over`
       logger.error({}, text)
     }

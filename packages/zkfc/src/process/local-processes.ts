@@ -5,8 +5,8 @@ import type { FrozenSockets } from '../core/lease/unsynced-edits.ts'
 import { explainUnseenOwner, FREEZE_PROBLEMS } from './freeze-problems.ts'
 import { codeOf, hasSignal, ifReadable, isMissing, numbersOf, parseStat } from './proc-files.ts'
 import type { ProcessSignal, ProcReader, ProcStat } from './proc-files.ts'
-import { ProcessSampler } from './process-look.ts'
-import type { DumpJavaThreads, ProcessSample } from './process-look.ts'
+import { ProcessSampler } from './process-sampler.ts'
+import type { DumpJavaThreads, ProcessSample } from './process-sampler.ts'
 import {
   countJournalConnections,
   hasAbandonedCalls,

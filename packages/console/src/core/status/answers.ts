@@ -1,5 +1,5 @@
 /** Helpers that read what a NameNode, a controller or another server answered to a status query. */
-import { isLeftToPeople } from '@baton/zkfc'
+import { requiresOperator } from '@baton/zkfc'
 import type { ControllerReport, FencingProof } from '@baton/zkfc'
 import type { Answer, CoordinationServerFacts, NameNodeFacts } from './facts.ts'
 
@@ -37,7 +37,7 @@ interface Rehearsed extends Pick<FencingProof, 'outcome' | 'method'> {
  */
 export function describeSpareMethod(proofs: readonly Rehearsed[]): string | undefined {
   const mayFence = ({ outcome, isOld, method }: Rehearsed): boolean =>
-    outcome !== 'failed' && isOld !== true && !isLeftToPeople(method)
+    outcome !== 'failed' && isOld !== true && !requiresOperator(method)
   const best = pickBestProof(proofs.filter(mayFence))
   if (best === undefined) return undefined
   const { method, outcome } = best
@@ -59,15 +59,15 @@ export function collectProofs(
 }
 
 export function valueOf<T>(answer: Answer<T>): T | undefined {
-  return answer.kind === 'told' ? answer.value : undefined
+  return answer.kind === 'answered' ? answer.value : undefined
 }
 
 export function whyNot(answer: Answer<unknown>): string {
-  return answer.kind === 'told' ? '' : answer.why
+  return answer.kind === 'answered' ? '' : answer.why
 }
 
 export function causeOf(answer: Answer<unknown>) {
-  return answer.kind === 'told' ? undefined : answer.cause
+  return answer.kind === 'answered' ? undefined : answer.cause
 }
 
 /** True if the query timed out. The component may be working, so it must not be called down. */

@@ -6,7 +6,7 @@ import { EXIT_CODES } from './verdict.ts'
 
 /* Generates clusters in which a few things are wrong, and checks that no report contradicts itself. */
 
-const told = value => ({ kind: 'told', value })
+const told = value => ({ kind: 'answered', value })
 const refused = REFUSED
 const late = NO_ANSWER
 /** Mostly generates `usual`, because the interesting reports are close to a healthy cluster. */
@@ -156,7 +156,7 @@ const RULES: Record<string, (status: NameserviceStatus, facts) => boolean> = {
   'no advice starts a server or a JournalNode that answers': (status, facts) =>
     [...facts.coordinationServers, ...facts.journalNodes].every(
       ({ address, answer }) =>
-        answer.kind !== 'told' ||
+        answer.kind !== 'answered' ||
         !new RegExp(`systemctl start [^;\\n]*${address}`).test(adviceOf(status)),
     ),
   'no advice rolls the edit log while the active NameNode cannot write': status =>

@@ -4,7 +4,7 @@ import type { Address } from '@baton/runtime'
 import type { ControllerReport, DataNodeContact, Pause } from '@baton/zkfc'
 
 export type Answer<T> =
-  | { readonly kind: 'told'; readonly value: T }
+  | { readonly kind: 'answered'; readonly value: T }
   | Silent
   /**
    * The component answered but did not give the information. `denied`: this user may not have it.

@@ -11,7 +11,7 @@
 import { majorityOf } from '@baton/journal'
 import { fail, succeed } from '@baton/runtime'
 import type { Result } from '@baton/runtime'
-import { fencesNothing, isLeftToPeople, needsHost } from '@baton/zkfc'
+import { fencesNothing, requiresOperator, needsHost } from '@baton/zkfc'
 import type { FencingProof, LeaseReport } from '@baton/zkfc'
 import { collectProofs, isServing, reportOf, valueOf } from './answers.ts'
 import type { CoordinationServerFacts, JournalNodeFacts } from './facts.ts'
@@ -85,7 +85,7 @@ function predictTakeover(
   const rehearsed = collectProofs(facts.nameNodes, active.id).filter(({ by }) => by === id)
   const methods =
     rehearsed.length === 0 ? active.fencing.methods : rehearsed.map(({ method }) => method)
-  const people = methods.find(isLeftToPeople)
+  const people = methods.find(requiresOperator)
   if (people !== undefined) {
     return {
       outcome: 'nobody',

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { faultsOf, judgeJournalNodes } from './journal-faults.ts'
 
 const OURS = { clusterId: 'c1', namespaceId: 7 }
-const told = value => ({ kind: 'told', value })
+const told = value => ({ kind: 'answered', value })
 
 function sample({ lastTxid = 9, epoch = 2, isInProgress = true, ...beans } = {}) {
   const usual = { namespaces: [OURS], lastWrittenTxid: lastTxid, batchCount: 4, writerEpoch: 2 }

@@ -91,8 +91,8 @@ export function judgeJournalNodes(
   const txids = ours.map(({ lastTxid }) => lastTxid).sort((a, b) => b - a)
   const committedTxid = Math.max(txids[majority - 1] ?? 0, ...ours.map(one => one.committedTxid))
   return nodes.map(({ address, first, last }): JournalNodeFacts => {
-    if (last.kind !== 'told') return { address, answer: last }
-    if (last.value === null) return { address, answer: { kind: 'told', value: null } }
+    if (last.kind !== 'answered') return { address, answer: last }
+    if (last.value === null) return { address, answer: { kind: 'answered', value: null } }
     const sample = last.value
     const { beans, isInProgress, lastTxid, epoch, reportsLeaseProbes = false } = sample
     const jmx = valueOf(beans)
@@ -111,11 +111,11 @@ export function judgeJournalNodes(
     }
     const faults = (Object.keys(found) as JournalFault[]).filter(fault => found[fault])
     const isBehind = !found.otherCluster && lastTxid < (txids[0] ?? 0)
-    const unchecked = beans.kind === 'told' ? undefined : beans.why
+    const unchecked = beans.kind === 'answered' ? undefined : beans.why
     return {
       address,
       answer: {
-        kind: 'told',
+        kind: 'answered',
         value: { lastTxid, epoch, reportsLeaseProbes, isBehind, faults, unchecked },
       },
     }
@@ -151,7 +151,7 @@ export function faultsOf({ answer }: JournalNodeFacts): readonly JournalFault[] 
 
 /** True if a JournalNode is unreachable or not formatted. */
 export function isMissing({ answer }: JournalNodeFacts): boolean {
-  return answer.kind === 'silent' || (answer.kind === 'told' && answer.value === null)
+  return answer.kind === 'silent' || (answer.kind === 'answered' && answer.value === null)
 }
 
 export function refusesEdits(node: JournalNodeFacts): boolean {

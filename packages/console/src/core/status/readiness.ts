@@ -26,7 +26,7 @@ export function whyNotReady(
   node: NameNodeFacts,
   all: readonly NameNodeFacts[],
 ): Obstacle | undefined {
-  if (node.status.kind !== 'told') return undefined
+  if (node.status.kind !== 'answered') return undefined
   return findObstacle(toServingFacts(node), all.map(toServingFacts))
 }
 

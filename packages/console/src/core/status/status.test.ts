@@ -4,7 +4,7 @@ import type { ControllerReport } from '@baton/zkfc'
 import type { Answer, NameNodeFacts, NameserviceFacts } from './facts.ts'
 import { buildStatus } from './status.ts'
 
-const tell = <T>(value: T): Answer<T> => ({ kind: 'told', value })
+const tell = <T>(value: T): Answer<T> => ({ kind: 'answered', value })
 const silent: Answer<never> = REFUSED
 const withheld: Answer<never> = {
   kind: 'withheld',

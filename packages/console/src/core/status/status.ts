@@ -165,7 +165,7 @@ function nameNodeStatus(view: View, node: NameNodeFacts): NameNodeStatus {
         ? null
         : {
             address: controller.address,
-            isAlive: controller.answer.kind === 'told',
+            isAlive: controller.answer.kind === 'answered',
             report: valueOf(controller.answer) ?? null,
             lock: isOwner ? { session: lock.session, sinceMs: lock.sinceMs } : null,
           },
@@ -190,7 +190,7 @@ function fencingStatus({ nameNodes }: View, id: string): FencingStatus | null {
 }
 
 function isNone(problem: Answer<string>): boolean | null {
-  return problem.kind === 'told' ? problem.value === '' : null
+  return problem.kind === 'answered' ? problem.value === '' : null
 }
 
 function not(value: boolean | null): boolean | null {
@@ -198,5 +198,5 @@ function not(value: boolean | null): boolean | null {
 }
 
 function silenceField(answer: Answer<unknown>): { readonly silence?: string } {
-  return answer.kind === 'told' ? {} : { silence: whyNot(answer) }
+  return answer.kind === 'answered' ? {} : { silence: whyNot(answer) }
 }

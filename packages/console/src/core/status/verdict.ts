@@ -98,7 +98,7 @@ const REASONS_MAX = 3
 function noneActiveText({ nameNodes }: View, findings: readonly Finding[]): string {
   const [worst] = findings
   if (worst?.rule === 'everything-down') return 'NO NameNode is active: nothing runs'
-  const isSure = nameNodes.every(({ status }) => status.kind === 'told')
+  const isSure = nameNodes.every(({ status }) => status.kind === 'answered')
   const text = isSure ? 'NO NameNode is active' : 'NO NameNode says that it is active'
   const reasons =
     worst?.gist === undefined

@@ -1,5 +1,5 @@
 import { preventsServing } from '@baton/zkfc'
-import type { Pause, PlaceReport } from '@baton/zkfc'
+import type { Pause, AddressReport } from '@baton/zkfc'
 import { causeOf, isLate, reportOf, valueOf } from './answers.ts'
 import type { Answer, ElectionFacts, NameNodeFacts, NameserviceFacts } from './facts.ts'
 import { predictHostLoss, type HostLoss } from './host-loss.ts'
@@ -106,7 +106,7 @@ export function isJournalUnsure({ journalNodes = [], active, isJournalLost }: Vi
 export function findAddresses(
   nameNodes: readonly NameNodeFacts[],
   id: string,
-): PlaceReport | undefined {
+): AddressReport | undefined {
   const own = nameNodes.filter(node => node.id === id)
   const others = nameNodes.filter(node => node.id !== id)
   const places = [...own, ...others].flatMap(({ controller }) => reportOf(controller)?.places ?? [])
@@ -130,7 +130,7 @@ function withStateFromController(node: NameNodeFacts): NameNodeFacts {
   const state = reportOf(node.controller)?.nameNode.reported
   if (state !== 'active' && state !== 'standby' && state !== 'observer') return node
   const value = { state, readyToBecomeActive: state === 'standby' }
-  return { ...node, status: { kind: 'told', value }, health: { kind: 'told', value: '' } }
+  return { ...node, status: { kind: 'answered', value }, health: { kind: 'answered', value: '' } }
 }
 
 function pausesIn(
@@ -151,7 +151,7 @@ function canTakeOver(node: NameNodeFacts, all: readonly NameNodeFacts[]): boolea
   const { health, controller } = node
   const isReady = !preventsServing(whyNotReady(node, all))
   const isHealthy = (valueOf(health) ?? '') === ''
-  return isReady && isHealthy && (controller === undefined || controller.answer.kind === 'told')
+  return isReady && isHealthy && (controller === undefined || controller.answer.kind === 'answered')
 }
 
 /** Returns the remedy for a component that answers but refuses a query. */

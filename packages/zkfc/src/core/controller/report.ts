@@ -78,7 +78,7 @@ export interface ControllerReport {
   /** The transition that the NameNode is carrying out, or null. */
   readonly transition?: TransitionReport | null
   /** The address of each NameNode and controller, according to this controller's configuration. */
-  readonly places?: readonly PlaceReport[]
+  readonly places?: readonly AddressReport[]
   /** Problems of the controller itself. */
   readonly problems: readonly string[]
   /** The kind of each entry of `problems`. */
@@ -127,7 +127,7 @@ export interface SilenceReport {
 }
 
 /** The addresses of a NameNode and its controller, each as `host:port`. */
-export interface PlaceReport {
+export interface AddressReport {
   readonly namenodeId: string
   readonly address: string
   readonly controllerAddress: string

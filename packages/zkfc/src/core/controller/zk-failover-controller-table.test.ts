@@ -64,7 +64,7 @@ import {
  *   NameNode is working or in a transition (`health-silence`, `health-busy`, `activation-hung`,
  *   `health-own-pause`, `health-always-late`; `hang`).
  * - It kills a hung NameNode only after 12 s of proof and while another NameNode is ready, and only
- *   the process that it recorded as active (`core/name-node/hang-watch.test.ts`; `hang-proven`).
+ *   the process that it recorded as active (`core/name-node/progress-watch.test.ts`; `hang-proven`).
  * - During a pause it does not fence, activate, demote, or release the lock of an active NameNode.
  *   A failover that has already begun is completed, and is retried without fencing if it fails.
  *   When the pause expires, the controller of the active NameNode gets the lock first

@@ -49,16 +49,16 @@ export function judgeBreadcrumb(
     return { kind: 'refuse', reason: `it is not an ActiveNodeInfo (${decoded.reason})` }
   const named = decoded.value
   const nodes: NodeRef[] = []
-  const isKnown = (place: NodeRef): boolean => nodes.some(node => isSamePlace(node, place))
+  const isKnown = (target: NodeRef): boolean => nodes.some(node => isSameAddress(node, target))
   const [active, ...unfenced] = named
   for (const stored of [...unfenced, active]) {
     const configured = configuredAs(stored, [local, ...others])
     if (configured === undefined) return { kind: 'refuse', reason: whyUnknown(stored, local) }
-    nodes.push(...addressesToFence(stored, configured, local).filter(place => !isKnown(place)))
+    nodes.push(...addressesToFence(stored, configured, local).filter(target => !isKnown(target)))
   }
   const names = named.find(isKnown)
   if (names === undefined) return { kind: 'own' }
-  const namesOwn = named.some(node => isSamePlace(node, local))
+  const namesOwn = named.some(node => isSameAddress(node, local))
   return { kind: 'fence', nodes, names: nodeName(names), namesOwn }
 }
 
@@ -77,7 +77,7 @@ function whyUnknown(stored: NodeRef, local: NodeRef): string {
 }
 
 function addressesToFence(stored: NodeRef, configured: NodeRef, local: NodeRef): NodeRef[] {
-  const hasMoved = !isSamePlace(stored, configured)
+  const hasMoved = !isSameAddress(stored, configured)
   if (configured === local) return hasMoved ? [stored] : []
   return hasMoved ? [stored, configured] : [stored]
 }
@@ -140,6 +140,6 @@ export function nodeName(node: NodeRef): NodeName {
   return { namenodeId: node.namenodeId, address: `${node.host}:${node.port}` }
 }
 
-export function isSamePlace(a: NodeRef, b: NodeRef): boolean {
+export function isSameAddress(a: NodeRef, b: NodeRef): boolean {
   return a.namenodeId === b.namenodeId && a.host === b.host && a.port === b.port
 }

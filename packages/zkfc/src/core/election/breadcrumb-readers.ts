@@ -1,4 +1,4 @@
-import { isSamePlace } from './active-breadcrumb.ts'
+import { isSameAddress } from './active-breadcrumb.ts'
 import type { BreadcrumbReader } from '../events.ts'
 import type { Called, NodeRef } from '../inputs-and-effects.ts'
 import type { FailoverSettings } from '../settings.ts'
@@ -44,7 +44,7 @@ export class BreadcrumbReaders {
     const s = this.state
     const isSame = names.every((node, at) => {
       const before = s.names[at]
-      return before !== undefined && isSamePlace(node, before)
+      return before !== undefined && isSameAddress(node, before)
     })
     if (isSame && names.length === s.names.length) return
     s.names = names
@@ -85,7 +85,7 @@ export class BreadcrumbReaders {
     if (outcome.ok) return []
     const [, ...unfenced] = this.state.names
     const misses = unfenced
-      .filter(other => !isSamePlace(other, node))
+      .filter(other => !isSameAddress(other, node))
       .map(other => other.namenodeId)
     return [{ namenodeId: node.namenodeId, isForeign: outcome.how === 'remote', misses }]
   }

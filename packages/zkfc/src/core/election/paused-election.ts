@@ -7,7 +7,7 @@ import type { OfferedLease } from '../lease/offered-lease.ts'
 import type { LocalNameNode } from '../name-node/local-name-node.ts'
 import type { FailoverSettings } from '../settings.ts'
 import type { StepContext } from '../step-context.ts'
-import { isSamePlace, judgeBreadcrumb, namedIn, znodeData } from './active-breadcrumb.ts'
+import { isSameAddress, judgeBreadcrumb, namedIn, znodeData } from './active-breadcrumb.ts'
 import { MAY_BE_REPLACED } from './breadcrumb-claim.ts'
 import { BreadcrumbReaders } from './breadcrumb-readers.ts'
 import type { SharedBreadcrumb } from './breadcrumb-readers.ts'
@@ -245,7 +245,7 @@ export class PausedElection implements SessionUser {
     const isHeld = this.#isHeld
     const named = this.#others
     const unnamed = this.#settings.others.filter(
-      node => !named.some(other => isSamePlace(other, node)),
+      node => !named.some(other => isSameAddress(other, node)),
     )
     const isUnnamedAsked =
       !nameNode.isActive && (isHeld || pauses.isUnsettled || isBreadcrumbMissing)
@@ -281,7 +281,7 @@ export class PausedElection implements SessionUser {
     }
     s.names = whoMayBeActive({ local, named: s.names, answers, nameNode })
     assert(
-      answers.filter(saysActive).every(({ node }) => s.names.some(one => isSamePlace(one, node))),
+      answers.filter(saysActive).every(({ node }) => s.names.some(one => isSameAddress(one, node))),
       'the breadcrumb must name every NameNode that has reported that it is active',
     )
     const [first = local, ...unfenced] = s.names
@@ -297,7 +297,7 @@ export class PausedElection implements SessionUser {
 
   /** The NameNodes in the breadcrumb other than our own. */
   get #others(): readonly NodeRef[] {
-    return this.state.names.filter(node => !isSamePlace(node, this.#settings.local))
+    return this.state.names.filter(node => !isSameAddress(node, this.#settings.local))
   }
 
   // Deciding what to do with the lock

@@ -1,6 +1,6 @@
 import type { NodeRef } from '../inputs-and-effects.ts'
 import type { LocalNameNode } from '../name-node/local-name-node.ts'
-import { isSamePlace } from './active-breadcrumb.ts'
+import { isSameAddress } from './active-breadcrumb.ts'
 import { reportsInactive, saysActive, seemsActive } from './state-inquiry.ts'
 import type { StateAnswer } from './state-inquiry.ts'
 
@@ -26,7 +26,7 @@ export function whoMayBeActive({ local, named, answers, nameNode }: Findings): r
   const isOursNamed = includes(named, local) && !isOursInactive
   const all = [
     ...(nameNode.isActive ? [local] : nodesThat(saysActive).slice(0, 1)),
-    ...named.filter(node => !isSamePlace(node, local) && !includes(inactive, node)),
+    ...named.filter(node => !isSameAddress(node, local) && !includes(inactive, node)),
     ...nodesThat(seemsActive).filter(node => !includes(named, node)),
     ...(isOursNamed ? [local] : []),
   ]
@@ -34,5 +34,5 @@ export function whoMayBeActive({ local, named, answers, nameNode }: Findings): r
 }
 
 function includes(nodes: readonly NodeRef[], node: NodeRef): boolean {
-  return nodes.some(other => isSamePlace(other, node))
+  return nodes.some(other => isSameAddress(other, node))
 }

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
-import { fencesNothing, isLeftToPeople } from './method-names.ts'
+import { fencesNothing, requiresOperator } from './method-names.ts'
 import { needsHost } from '../../fencing/methods.ts'
 
 const kindOf = (method: string): string | undefined => {
   if (fencesNothing(method)) return 'nothing'
-  if (isLeftToPeople(method)) return 'people'
+  if (requiresOperator(method)) return 'people'
   return needsHost(method) ? 'ssh' : undefined
 }
 

@@ -23,6 +23,6 @@ export function fencesNothing(method: string): boolean {
  * True for the fencing script `always-fail.sh`. An operator configures it so that a person decides
  * on every failover that needs fencing. The controller's lease is then not used either.
  */
-export function isLeftToPeople(method: string): boolean {
+export function requiresOperator(method: string): boolean {
   return ALWAYS_FAIL.test(method)
 }

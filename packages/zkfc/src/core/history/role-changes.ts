@@ -208,11 +208,11 @@ class ChangeFinder {
   take(event: ControllerEvent): void {
     const watch = this.#watches.get(event.namenodeId) ?? new LockWatch()
     this.#watches.set(event.namenodeId, watch)
-    this.#place(event, watch)
+    this.#assign(event, watch)
     watch.take(event)
   }
 
-  #place(event: ControllerEvent, watch: LockWatch): void {
+  #assign(event: ControllerEvent, watch: LockWatch): void {
     if (event.kind === 'controllerStarted' && event.namenodeId === this.#active) {
       this.#unseen ??= event
     }

@@ -1,4 +1,4 @@
-import { describeDeed, describePause, describeSilence, timeOfDay } from '../events.ts'
+import { describeWithoutId, describePause, describeSilence, timeOfDay } from '../events.ts'
 import type { ControllerEvent, FailureKind } from '../events.ts'
 import { holderOf } from './role-changes.ts'
 import type { NameNodeIds } from './role-changes.ts'
@@ -121,7 +121,7 @@ const ROWS: readonly Row[] = [
             'once the lock is free',
         }
       : undefined,
-  ({ last }) => ({ since: last.at, reason: `under way: ${describeDeed(last)}` }),
+  ({ last }) => ({ since: last.at, reason: `under way: ${describeWithoutId(last)}` }),
 ]
 
 /** What the operator can do about a failed activation. */

@@ -45,7 +45,7 @@ export const CONTROLLER_RULES: readonly Rule[] = [
 ]
 
 function isNoControllerRunning({ nameNodes }: View): boolean {
-  return nameNodes.every(({ controller }) => controller?.answer.kind !== 'told')
+  return nameNodes.every(({ controller }) => controller?.answer.kind !== 'answered')
 }
 
 function withoutController(
@@ -53,7 +53,7 @@ function withoutController(
   { id, host, controller }: NameNodeFacts,
   so: string,
 ): readonly Found[] {
-  if (controller === undefined || controller.answer.kind === 'told') return []
+  if (controller === undefined || controller.answer.kind === 'answered') return []
   const { nameNodes, electionState, nameservice } = view
   const { address, answer } = controller
   const about = `controller of ${id}`

@@ -36,7 +36,7 @@ function usesOtherEnsemble(view: View): boolean {
 /** True if a server certainly takes no part. One that answers too late may well be working. */
 function isOut(server: CoordinationServerFacts): boolean {
   const { answer } = server
-  return isRefused(answer) || (answer.kind === 'told' && !isServing(server))
+  return isRefused(answer) || (answer.kind === 'answered' && !isServing(server))
 }
 
 /** True if no write can be committed, and full disks are among the reasons. */

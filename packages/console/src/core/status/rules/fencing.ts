@@ -1,6 +1,6 @@
 /** Rules that check whether the old active NameNode could be fenced in a failover. */
 import { ageText } from '@baton/runtime'
-import { fencesNothing, isLeftToPeople } from '@baton/zkfc'
+import { fencesNothing, requiresOperator } from '@baton/zkfc'
 import {
   aboutFencing,
   collectProofs,
@@ -49,7 +49,7 @@ export const FENCING_RULES: readonly Rule[] = [
     severity: 'warning',
     find: view =>
       view.active.flatMap(({ id, ...node }) => {
-        const method = listMethods(view, { id, ...node }).find(isLeftToPeople)
+        const method = listMethods(view, { id, ...node }).find(requiresOperator)
         if (method === undefined) return []
         const why = `${method} never fences: if ${id} does not step down by itself, a person has to end the outage`
         const remedy =

@@ -53,7 +53,7 @@ export const JOURNAL_NODE_RULES: readonly Rule[] = [
       if (isJournalLost || isNewWriterRefused) return []
       return journalNodes.filter(isMissing).map(member => {
         const { address, answer } = member
-        const isBlank = answer.kind === 'told'
+        const isBlank = answer.kind === 'answered'
         return {
           about: address,
           why: isBlank

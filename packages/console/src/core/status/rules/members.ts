@@ -34,8 +34,8 @@ export function adviseStarts(
   const plain = members.filter(member => adviseOtherwise(view, daemon, member) === undefined)
   const commands = (['start', 'restart'] as const).flatMap(verb => {
     const list = plain.filter(({ answer }) => verbFor(answer) === verb)
-    const places = list.map(({ address, answer }) => `${address} (${whyNot(answer)})`)
-    return places.length === 0 ? [] : `${commandTo(view, verb, daemon)} on ${places.join(', ')}`
+    const listed = list.map(({ address, answer }) => `${address} (${whyNot(answer)})`)
+    return listed.length === 0 ? [] : `${commandTo(view, verb, daemon)} on ${listed.join(', ')}`
   })
   return [
     ...(commands.length === 0 ? [] : [`${lead}: ${commands.join('; ')}`]),

@@ -11,7 +11,7 @@ export const NAMENODE_RULES: readonly Rule[] = [
     severity: errorIfNoCandidate,
     find: view =>
       view.others
-        .filter(({ id, status }) => status.kind !== 'told' && !isExplained(view, id))
+        .filter(({ id, status }) => status.kind !== 'answered' && !isExplained(view, id))
         .map(node => ({
           about: node.id,
           why: `the NameNode at ${node.address} does not report its state: ${whyNot(node.status)}`,

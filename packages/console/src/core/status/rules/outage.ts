@@ -70,7 +70,7 @@ export const OUTAGE_RULES: readonly Rule[] = [
         transitionsIn(view).length > 0 ||
         failuresIn(view).some(({ failure }) => failure.unfenced !== null)
       if (active.length > 0 || isNamed) return []
-      const silent = nameNodes.filter(({ status }) => status.kind !== 'told')
+      const silent = nameNodes.filter(({ status }) => status.kind !== 'answered')
       const hidden = silent.length === 0 ? '' : ` (${joinIds(silent)} did not report a state)`
       const why = `no NameNode says that it is active, so clients cannot write${hidden}`
       return [{ about: nameservice, why, remedy: adviseOnOutage(view), never: FORCED }]
@@ -93,7 +93,7 @@ export function isExplained(view: View, id: string): boolean {
 /** True if another NameNode holds the lock and is about to replace the NameNode `id`. */
 function isBeingReplaced({ active, electionState, nameNodes }: View, id: string): boolean {
   const owner = nameNodes.find(node => node.id === electionState?.lock?.namenodeId)
-  const isUnderWay = active.length === 0 && owner?.status.kind === 'told' && owner.id !== id
+  const isUnderWay = active.length === 0 && owner?.status.kind === 'answered' && owner.id !== id
   return isUnderWay && electionState?.breadcrumb === id
 }
 
@@ -197,7 +197,7 @@ function beingFenced(view: View, { by, fencing, forMs }: Fence): Found {
   const remedy =
     forMs < FENCE_MS || old === undefined
       ? `wait: ${by.id} takes over as soon as one of them has fenced ${id}`
-      : old.status.kind === 'told'
+      : old.status.kind === 'answered'
         ? `${id} answers again, as ${old.status.value.state}. So, ${again}`
         : `on ${old.host}: ${adviseRestart(old)}. When it answers again, ${again}`
   return { ...aboutFencing(id), why, remedy, never: FORCED, gist: `${id} is being fenced` }
@@ -257,7 +257,7 @@ function adviseRestart(node: NameNodeFacts): string {
  */
 function adviseOnFailedFence(node: NameNodeFacts): string {
   const { id, host, status } = node
-  if (status.kind === 'told')
+  if (status.kind === 'answered')
     return 'it answers again, so the next try will work. To try at once: baton retry'
   return (
     `on ${host}: ${adviseRestart(node)}. It starts as standby, and the failover continues by itself, or at once with baton retry.` +
@@ -318,7 +318,7 @@ function adviseOnOutage(view: View): string {
   const [failing] = failuresIn(view)
   const log = `check again in a few seconds. If nothing has changed: ${commandForLog(view, 'zkfc')} on `
   if (pauses.length > 0) {
-    const isThere = nameNodes.some(({ status }) => status.kind === 'told')
+    const isThere = nameNodes.some(({ status }) => status.kind === 'answered')
     const first = isThere ? '' : 'start a NameNode as described below. Then '
     return `${first}end the pause, so that a NameNode becomes active: baton resume`
   }
@@ -327,7 +327,7 @@ function adviseOnOutage(view: View): string {
     return `${failing.node.id} cannot become active: ${failing.failure.reason}. ${FAILURE_ADVICE[failing.failure.kind]}`
   }
   const owner = nameNodes.find(({ id }) => id === asked?.lock?.namenodeId)
-  if (owner?.status.kind === 'told') {
+  if (owner?.status.kind === 'answered') {
     return `${owner.id} holds the lock and takes over: ${log}${owner.host}`
   }
   if (candidate === undefined) return NEXT
@@ -344,7 +344,7 @@ const NEXT = 'correct the problems below; a controller then acts by itself'
  * may still be active, so the advice is `-failover`, which fences, and not `-transitionToActive`.
  */
 function adviseManualFailover({ nameNodes }: View, { id }: NameNodeFacts): string {
-  const silent = nameNodes.find(({ status }) => status.kind !== 'told')
+  const silent = nameNodes.find(({ status }) => status.kind !== 'answered')
   return silent === undefined
     ? `baton haadmin -transitionToActive ${id}`
     : `baton haadmin -failover ${silent.id} ${id}, which fences ${silent.id} first`

@@ -22,7 +22,7 @@ export const PAUSE_RULES: readonly Rule[] = [
       pauses.length === 0
         ? []
         : nameNodes.flatMap(({ id, host, controller }) => {
-            const isAlive = controller?.answer.kind === 'told'
+            const isAlive = controller?.answer.kind === 'answered'
             const known = reportOf(controller)?.pauses ?? []
             if (!isAlive || known.length === pauses.length) return []
             const why =

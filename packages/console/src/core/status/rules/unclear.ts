@@ -5,7 +5,7 @@ import type { Rule } from './rule.ts'
 
 /** True if the command already runs as the NameNodes' user, who alone may check their health. */
 function isSuperuser(nameNodes: readonly NameNodeFacts[]): boolean {
-  return nameNodes.some(({ health }) => health.kind === 'told')
+  return nameNodes.some(({ health }) => health.kind === 'answered')
 }
 
 export const UNCLEAR_RULES: readonly Rule[] = [
@@ -56,10 +56,11 @@ export const NOTICE_RULES: readonly Rule[] = [
     find: ({ nameNodes, adviceOnRights, wrongAddresses }) =>
       nameNodes
         .filter(
-          ({ id, status }) => status.kind === 'told' && !wrongAddresses.some(one => one.id === id),
+          ({ id, status }) =>
+            status.kind === 'answered' && !wrongAddresses.some(one => one.id === id),
         )
         .flatMap(node => {
-          const missing = QUESTIONS.filter(([key]) => node[key].kind !== 'told')
+          const missing = QUESTIONS.filter(([key]) => node[key].kind !== 'answered')
           const [first] = missing
           if (first === undefined) return []
           const why = whyNot(node[first[0]])
@@ -76,7 +77,7 @@ export const NOTICE_RULES: readonly Rule[] = [
     severity: 'notice',
     find: ({ active, nameNodes, adviceOnRights }) =>
       active.flatMap(({ id, fencing: { mistakes, failures } }) => {
-        const isTried = failures.kind === 'told' || collectProofs(nameNodes, id).length > 0
+        const isTried = failures.kind === 'answered' || collectProofs(nameNodes, id).length > 0
         if (isTried || mistakes.length > 0) return []
         const why = `the fencing methods have not been tested: ${failures.why}`
         const remedy = !isSuperuser(nameNodes)

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { ProcReader } from './proc-files.ts'
-import { ProcessSampler } from './process-look.ts'
+import { ProcessSampler } from './process-sampler.ts'
 
 const IDENTITY = {
   ...{ pid: 9, startTicks: '77', bootId: 'b', pidNamespace: 'p', networkNamespace: 'n' },

@@ -50,7 +50,7 @@ async function checkRepeatedly(
   isForced: boolean,
 ): Promise<PreflightResult> {
   for (let attempt = 1; ; attempt++) {
-    const [status, events] = await Promise.all([tools.watch.look(), fetchAllEvents(tools)])
+    const [status, events] = await Promise.all([tools.watch.poll(), fetchAllEvents(tools)])
     const pauses = status.nameNodes.flatMap(({ controller }) => controller?.report?.pauses ?? [])
     const first = preflight(status, to, pauses, isForced)
     const found =
