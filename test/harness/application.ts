@@ -1,8 +1,31 @@
 import { until } from './child.ts'
 import type { Child } from './child.ts'
+import type { HostCluster } from './host-cluster.ts'
 
-/** The kinds of work that `Application.java` does side by side. */
-const WORKS = ['directories', 'renames', 'deletes', 'files', 'log'] as const
+/**
+ * The kinds of work that an application does side by side, each with its rest between two steps in
+ * milliseconds. `creates` makes empty files. Only `files` and `log` need DataNodes.
+ */
+type Works = Readonly<
+  Partial<Record<'directories' | 'creates' | 'renames' | 'deletes' | 'files' | 'log', number>>
+>
+
+const USUAL_WORKS: Works = {
+  directories: 200,
+  renames: 1000,
+  deletes: 1000,
+  files: 2000,
+  log: 1000,
+}
+
+export interface ApplicationOptions {
+  /** The application writes below `/NAME`. */
+  readonly name: string
+  readonly host: number
+  /** Settings that override the cluster's configuration. */
+  readonly settings: Readonly<Record<string, string>>
+  readonly works?: Works
+}
 
 /** One step of an application, such as writing one file. The times are wall-clock times. */
 export interface Step {
@@ -26,15 +49,39 @@ export interface ApplicationReport {
 /** A running `test/peers/java/Application.java`, which writes to HDFS through Hadoop's client. */
 export class Application {
   readonly child: Child
+  readonly #works: readonly string[]
 
-  constructor(child: Child) {
+  private constructor(child: Child, works: Works) {
     this.child = child
+    this.#works = Object.keys(works)
+  }
+
+  /**
+   * Starts an application, and waits until it works. Each application has its own JVM, because
+   * Hadoop's clients in one JVM share their connections and their connect timeout.
+   */
+  static async start(
+    cluster: HostCluster,
+    { name, host, settings, works = USUAL_WORKS }: ApplicationOptions,
+  ): Promise<Application> {
+    const child = cluster.startJava('Application', `application-${name}`, host, [
+      `/${name}`,
+      Object.entries(works)
+        .map(pair => pair.join(':'))
+        .join(','),
+      ...Object.entries(settings).map(pair => pair.join('=')),
+    ])
+    const application = new Application(child, works)
+    await application.untilWorks()
+    return application
   }
 
   /** Returns true if each kind of work has completed a step that began at or after `time`. */
   hasWorkedSince(time: number): boolean {
     const steps = this.#lines('done').map(parseStep)
-    return WORKS.every(work => steps.some(step => step.work === work && step.startedAt >= time))
+    return this.#works.every(work =>
+      steps.some(step => step.work === work && step.startedAt >= time),
+    )
   }
 
   async untilWorks(since = Date.now()): Promise<void> {
@@ -47,8 +94,22 @@ export class Application {
     this.child.type('rest')
   }
 
-  async resume(): Promise<void> {
+  /** Suspends the work, and waits until no step is under way. */
+  async untilRests(): Promise<void> {
+    const earlier = this.#lines('rests').length
+    this.rest()
+    const rests = (): boolean =>
+      new Set(this.#lines('rests').slice(earlier)).size === this.#works.length
+    await until(`${this.child.name} rests`, rests, { watch: [this.child] })
+  }
+
+  /** Makes each kind of work begin its next step at once. */
+  work(): void {
     this.child.type('work')
+  }
+
+  async resume(): Promise<void> {
+    this.work()
     await this.untilWorks()
   }
 
@@ -63,20 +124,29 @@ export class Application {
    */
   async report(since: number): Promise<ApplicationReport> {
     await this.untilWorks()
-    const longestPause = [...this.#lines('done'), ...this.#lines('failed')]
+    const longestPause = this.longestStep(since)
+    return { longestPause, ...(await this.verify()), failed: this.failures(since) }
+  }
+
+  /** Returns the longest of the steps that ended at or after `since`. There must be such a step. */
+  longestStep(since: number): Step {
+    return [...this.#lines('done'), ...this.#lines('failed')]
       .map(parseStep)
       .filter(step => step.endedAt >= since)
       .reduce((longest, step) => (step.durationMs > longest.durationMs ? step : longest))
-    const verifiedCount = await this.#verify()
-    return { longestPause, failed: this.failures(since), lost: this.#lines('lost'), verifiedCount }
   }
 
-  async #verify(): Promise<number> {
+  /**
+   * Has the application read back all that was ever acknowledged to it. With the `uri` of the active
+   * NameNode, it can do so while its other calls still wait for a dead host.
+   */
+  async verify(uri = ''): Promise<Pick<ApplicationReport, 'lost' | 'verifiedCount'>> {
     const earlier = this.#lines('verified').length
-    this.child.type('verify')
+    this.child.type(`verify ${uri}`)
     const what = `${this.child.name} has read its data back`
     const options = { everyMs: 250, watch: [this.child] }
-    return Number(await until(what, () => this.#lines('verified')[earlier], options))
+    const count = await until(what, () => this.#lines('verified')[earlier], options)
+    return { lost: this.#lines('lost'), verifiedCount: Number(count) }
   }
 
   /** Returns the rest of each complete output line that starts with `word`. */

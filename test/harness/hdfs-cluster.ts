@@ -5,7 +5,6 @@ import type { Child, Teardown } from './child.ts'
 import type { ControllerKind, HadoopCluster, NameNodeId } from './hadoop-cluster.ts'
 import { HostCluster } from './host-cluster.ts'
 import type { HostClusterOptions } from './host-cluster.ts'
-import { classesOf, javaCommand, QUICK_JAVA } from './java.ts'
 import { nameNodeBean } from './name-node-beans.ts'
 
 const DATA_NODES = ['dn1', 'dn2', 'dn3'] as const
@@ -24,10 +23,8 @@ export class HdfsCluster {
   readonly applicationHost: number
   /** The process that runs all DataNodes. */
   dataNodes: Child
-  readonly #teardown: Teardown
 
-  private constructor(teardown: Teardown, hosts: HostCluster) {
-    this.#teardown = teardown
+  private constructor(hosts: HostCluster) {
     this.hosts = hosts
     this.hadoop = hosts.hadoop
     this.dataNodeHost = hosts.hosts.length + 1
@@ -48,7 +45,7 @@ export class HdfsCluster {
       hdfs,
       spareHosts: 2,
     })
-    const cluster = new HdfsCluster(teardown, hosts)
+    const cluster = new HdfsCluster(hosts)
     await cluster.untilHasDataNodes('nn1')
     await cluster.untilHasDataNodes('nn2')
     return cluster
@@ -58,7 +55,7 @@ export class HdfsCluster {
   startDataNodes(host = this.dataNodeHost, names: readonly string[] = DATA_NODES): Child {
     const address = this.hosts.fabric.clientAddress(host).host
     const directories = names.map(name => join(this.hadoop.directory, 'data', name))
-    return this.#startJava('DataNodes', `datanodes-${host}`, host, [address, ...directories])
+    return this.hosts.startJava('DataNodes', `datanodes-${host}`, host, [address, ...directories])
   }
 
   /** Waits until the NameNode counts all DataNodes as live, and has left safe mode. */
@@ -109,33 +106,13 @@ export class HdfsCluster {
 
   /**
    * Starts an application that writes below `/NAME`, and waits until it works. `settings` override
-   * the cluster's configuration. Each application has its own JVM, because Hadoop's clients in one
-   * JVM share their connections and some of their timeouts.
+   * the cluster's configuration.
    */
   async startApplication(
     name: string,
     settings: Readonly<Record<string, string>> = {},
     host = this.applicationHost,
   ): Promise<Application> {
-    const args = [`/${name}`, ...Object.entries(settings).map(pair => pair.join('='))]
-    const child = this.#startJava('Application', `application-${name}`, host, args)
-    const application = new Application(child)
-    await application.untilWorks()
-    return application
-  }
-
-  #startJava(program: string, name: string, host: number, args: readonly string[]): Child {
-    const { configuration, directory } = this.hadoop
-    const java = javaCommand('hadoop', program, {
-      flags: ['-Xms16m', '-Xmx192m', ...QUICK_JAVA, `-Dhadoop.log.dir=${directory}`],
-      classPath: [configuration, classesOf(program)],
-    })
-    return this.#teardown.start({
-      name,
-      command: this.hosts.command(host, [...java, ...args]),
-      logFile: join(directory, 'logs', `${name}.log`),
-      cwd: directory,
-      stdin: 'pipe',
-    })
+    return Application.start(this.hosts, { name, host, settings })
   }
 }

@@ -9,6 +9,7 @@ import { Ensemble, serversOf } from './ensemble.ts'
 import type { Fabric } from './ensemble.ts'
 import { HadoopCluster } from './hadoop-cluster.ts'
 import type { ClusterOptions, ControllerKind, NameNodeId } from './hadoop-cluster.ts'
+import { classesOf, javaCommand, quickestHadoop } from './java.ts'
 import { NamespaceFabric } from './namespace-fabric.ts'
 import { temporaryDirectory } from './paths.ts'
 
@@ -42,11 +43,13 @@ export interface HostClusterOptions extends Pick<
    * with the NameNodes.
    */
   readonly hasServerHosts?: boolean
-  /**
-   * The number of further hosts, on which the cluster itself starts nothing. With such hosts, all
-   * hosts are behind a gateway (see `NamespaceFabric.useGateway`).
-   */
+  /** The number of further hosts, on which the cluster itself starts nothing. */
   readonly spareHosts?: number
+  /**
+   * Whether all hosts are behind a gateway (see `NamespaceFabric.useGateway`). By default they are if
+   * there are spare hosts.
+   */
+  readonly hasGateway?: boolean
   /** Additional lines for the zoo.cfg of the coordination servers. */
   readonly serverLines?: readonly string[]
   /**
@@ -70,11 +73,13 @@ export class HostCluster {
   readonly hosts: readonly number[]
   /** Wraps a command so that it runs on a host and can resolve the names of all hosts. */
   readonly command: Fabric['command']
+  readonly #teardown: Teardown
   readonly #ssh: SshServers
   #controllers: ControllerKind
 
   private constructor(
     parts: Pick<HostCluster, 'fabric' | 'ensemble' | 'hadoop' | 'hosts' | 'command'>,
+    teardown: Teardown,
     ssh: SshServers,
     controllers: ControllerKind,
   ) {
@@ -83,6 +88,7 @@ export class HostCluster {
     this.hadoop = parts.hadoop
     this.hosts = parts.hosts
     this.command = parts.command
+    this.#teardown = teardown
     this.#ssh = ssh
     this.#controllers = controllers
   }
@@ -97,6 +103,7 @@ export class HostCluster {
     {
       hasServerHosts = false,
       spareHosts = 0,
+      hasGateway = spareHosts > 0,
       serverLines = [],
       isLeaderBesideActive = false,
       ...options
@@ -107,7 +114,7 @@ export class HostCluster {
     const hosts = hasServerHosts ? [1, 2, 3, 4, 5] : [1, 2, 3]
     const fabric = await NamespaceFabric.create(hosts.length + spareHosts)
     teardown.add(() => fabric.close())
-    if (spareHosts > 0) await fabric.useGateway()
+    if (hasGateway) await fabric.useGateway()
     const named = withNames(fabric, hosts.length + spareHosts, directory)
     const serverFabric = hasServerHosts ? shifted(named, IDS.length) : named
     const ensemble = await Ensemble.start({
@@ -135,6 +142,7 @@ export class HostCluster {
     })
     const cluster = new HostCluster(
       { fabric, ensemble, hadoop, hosts, command: named.command },
+      teardown,
       ssh,
       controllers,
     )
@@ -169,6 +177,22 @@ export class HostCluster {
 
   hostOf(id: NameNodeId): number {
     return HOST[id]
+  }
+
+  /** Starts a program of `test/peers/java` on a host, with the configuration of the cluster. */
+  startJava(program: string, name: string, host: number, args: readonly string[]): Child {
+    const { configuration, directory } = this.hadoop
+    const java = javaCommand('hadoop', program, {
+      flags: ['-Xms16m', '-Xmx192m', ...quickestHadoop(), `-Dhadoop.log.dir=${directory}`],
+      classPath: [configuration, classesOf(program)],
+    })
+    return this.#teardown.start({
+      name,
+      command: this.command(host, [...java, ...args]),
+      logFile: join(directory, 'logs', `${name}.log`),
+      cwd: directory,
+      stdin: 'pipe',
+    })
   }
 
   /**

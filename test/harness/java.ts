@@ -35,10 +35,13 @@ export type JavaPeer =
  */
 export const QUICK_JAVA: readonly string[] = ['-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1']
 
+const ARCHIVE_FLAG = '-XX:SharedArchiveFile='
+let archive: string | undefined
+
 export interface JavaOptions {
   /** JVM flags. The default is `QUICK_JAVA`. */
   readonly flags?: readonly string[]
-  /** Folders and jars that come before Hadoop's or ZooKeeper's jars on the class path. */
+  /** Further folders and jars for the class path. */
   readonly classPath?: readonly string[]
 }
 
@@ -53,7 +56,30 @@ export function javaCommand(
   // directory explicitly, and its file of performance counters is turned off.
   const places = ['-XX:-UsePerfData', `-Djava.io.tmpdir=${tmpdir()}`]
   const network = '-Djava.net.preferIPv4Stack=true'
-  return ['java', ...flags, ...places, network, '-cp', [...classPath, ...jars].join(':'), main]
+  // The JVM uses an archive only if the class path begins with the jars from which it was made.
+  const hasArchive = flags.some(flag => flag.startsWith(ARCHIVE_FLAG))
+  const paths = hasArchive ? [...jars, ...classPath] : [...classPath, ...jars]
+  return ['java', ...flags, ...places, network, '-cp', paths.join(':'), main]
+}
+
+/**
+ * Returns `QUICK_JAVA` and a flag with which the JVM maps Hadoop's classes from an archive. That
+ * halves the CPU time of a start. The archive is made on first use, and kept in the user's cache.
+ */
+export function quickestHadoop(): readonly string[] {
+  archive ??= hadoopArchive()
+  return [...QUICK_JAVA, ARCHIVE_FLAG + archive]
+}
+
+function hadoopArchive(): string {
+  const source = join(ROOT, 'test/peers/java/LoadClasses.java')
+  const jdk = execaSync('java', ['--version']).stdout
+  const hash = createHash('sha256').update(readFileSync(source)).update(jarsOf('hadoop'))
+  const folder = cached(`archive-${hash.update(jdk).digest('hex').slice(0, 12)}`, aside => {
+    const flags = [...QUICK_JAVA, `-XX:ArchiveClassesAtExit=${join(aside, 'hadoop.jsa')}`]
+    execaSync('java', [...javaCommand('hadoop', source, { flags }).slice(1), aside])
+  })
+  return join(folder, 'hadoop.jsa')
 }
 
 /**

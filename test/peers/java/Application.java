@@ -1,10 +1,13 @@
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.net.URI;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.IntFunction;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.FSDataInputStream;
 import org.apache.hadoop.fs.FSDataOutputStream;
@@ -13,50 +16,55 @@ import org.apache.hadoop.fs.Path;
 import org.apache.hadoop.hdfs.HdfsConfiguration;
 
 /**
- * Application ROOT [KEY=VALUE]...: uses HDFS through Hadoop's own client, and never repeats a call
- * itself. Five threads create directories, rename, delete, write small files, and append to a log
- * with hflush. On standard input, the line "verify" makes the program read back everything that
- * HDFS has acknowledged. The line "rest" suspends the threads after their current step, until
- * "work".
+ * Application ROOT WORK:REST_MS,... [KEY=VALUE]...: uses HDFS through Hadoop's own client, and never
+ * repeats a call itself. Each kind of work has a thread, which rests between its steps.
+ *
+ * On standard input, the line "verify" makes the program read back everything that HDFS has
+ * acknowledged, and "verify URI" does so at one NameNode. The line "rest" suspends the threads after
+ * their current step, and "work" makes them all begin a step at once.
  *
  * It prints these lines, with times in milliseconds since 1970:
  *
  *   done WORK START END
  *   failed WORK START END MESSAGE
+ *   rests WORK
  *   lost WORK NUMBER MESSAGE
  *   verified COUNT
  */
 public class Application {
   private static final int RECORD_BYTES = 4096;
-  private static volatile boolean isResting;
+  private static final Object ORDERS = new Object();
+  private static boolean isResting;
 
   private interface Step {
     void run(int number) throws IOException;
   }
 
-  /** One kind of work: a thread that repeats `write`, and remembers the steps that succeeded. */
-  private static final class Work extends Thread {
+  private interface Check {
+    void run(FileSystem reader, int number) throws IOException;
+  }
+
+  /**
+   * One kind of work. `prepare` creates what a step needs. It runs at the end of the step before,
+   * so that `write` is the call that meets a failure which began while the thread rested.
+   */
+  private record Work(Step prepare, Step write, Check check) {
+    Work(Step write, Check check) {
+      this(number -> {}, write, check);
+    }
+  }
+
+  /** A thread that repeats one kind of work, and remembers the steps that succeeded. */
+  private static final class Worker extends Thread {
     private final List<Integer> acknowledged = new CopyOnWriteArrayList<>();
     private final int restMs;
-    private final Step prepare;
-    private final Step write;
-    private final Step check;
+    private final Work work;
 
-    Work(String name, int restMs, Step write, Step check) throws IOException {
-      this(name, restMs, number -> {}, write, check);
-    }
-
-    /**
-     * `prepare` creates what a step needs. It runs at the end of the step before, so that `write`
-     * is the call that meets a failure which began while the thread rested.
-     */
-    Work(String name, int restMs, Step prepare, Step write, Step check) throws IOException {
+    Worker(String name, int restMs, Work work) throws IOException {
       super(name);
-      prepare.run(0);
       this.restMs = restMs;
-      this.prepare = prepare;
-      this.write = write;
-      this.check = check;
+      this.work = work;
+      work.prepare.run(0);
       setDaemon(true);
     }
 
@@ -65,31 +73,44 @@ public class Application {
       for (int number = 0; ; number++) {
         long start = System.currentTimeMillis();
         try {
-          try {
-            write.run(number);
-            acknowledged.add(number);
-          } finally {
-            prepare.run(number + 1);
-          }
+          step(number);
           print("done", getName(), start, System.currentTimeMillis());
         } catch (IOException | RuntimeException error) {
           print("failed", getName(), start, System.currentTimeMillis(), error);
         }
         try {
-          do Thread.sleep(restMs);
-          while (isResting);
+          rest();
         } catch (InterruptedException interrupted) {
           return;
         }
       }
     }
 
+    private void step(int number) throws IOException {
+      try {
+        work.write.run(number);
+        acknowledged.add(number);
+      } finally {
+        work.prepare.run(number + 1);
+      }
+    }
+
+    private void rest() throws InterruptedException {
+      synchronized (ORDERS) {
+        if (!isResting) ORDERS.wait(restMs);
+        while (isResting) {
+          print("rests", getName());
+          ORDERS.wait();
+        }
+      }
+    }
+
     /** Checks every acknowledged step, and returns their number. */
-    int verify() {
+    int verify(FileSystem reader) {
       List<Integer> numbers = List.copyOf(acknowledged);
       for (int number : numbers) {
         try {
-          check.run(number);
+          work.check.run(reader, number);
         } catch (IOException error) {
           print("lost", getName(), number, error);
         }
@@ -100,71 +121,77 @@ public class Application {
 
   public static void main(String[] args) throws Exception {
     Configuration conf = new HdfsConfiguration();
-    for (int at = 1; at < args.length; at++) {
+    for (int at = 2; at < args.length; at++) {
       String[] pair = args[at].split("=", 2);
       conf.set(pair[0], pair[1]);
     }
     FileSystem fs = FileSystem.get(conf);
     Path root = new Path(args[0]);
-    List<Work> works = List.of(
-        directories(fs, root), renames(fs, root), deletes(fs, root), files(fs, root), log(fs, root));
-    works.forEach(Thread::start);
+    List<Worker> workers = new ArrayList<>();
+    for (String each : args[1].split(",")) {
+      String[] pair = each.split(":");
+      workers.add(new Worker(pair[0], Integer.parseInt(pair[1]), work(pair[0], fs, root)));
+    }
+    workers.forEach(Thread::start);
     BufferedReader input = new BufferedReader(new InputStreamReader(System.in));
     for (String line = input.readLine(); line != null; line = input.readLine()) {
-      if (line.equals("verify")) print("verified", works.stream().mapToInt(Work::verify).sum());
-      else isResting = line.equals("rest");
+      String[] words = line.split(" ");
+      if (words[0].equals("verify")) {
+        FileSystem reader = words.length == 1 ? fs : FileSystem.get(URI.create(words[1]), conf);
+        print("verified", workers.stream().mapToInt(worker -> worker.verify(reader)).sum());
+      } else {
+        synchronized (ORDERS) {
+          isResting = line.equals("rest");
+          ORDERS.notifyAll();
+        }
+      }
     }
   }
 
-  private static Work directories(FileSystem fs, Path root) throws IOException {
-    Step write = number -> mkdirs(fs, new Path(root, "directory-" + number));
-    Step check = number -> fs.getFileStatus(new Path(root, "directory-" + number));
-    return new Work("directories", 200, write, check);
+  private static Work work(String name, FileSystem fs, Path root) throws IOException {
+    IntFunction<Path> path = number -> new Path(root, name + "-" + number);
+    IntFunction<Path> source = number -> new Path(root, "source-" + number);
+    Check exists = (reader, number) -> reader.getFileStatus(path.apply(number));
+    return switch (name) {
+      case "directories" -> new Work(number -> mkdirs(fs, path.apply(number)), exists);
+      case "creates" -> new Work(number -> fs.create(path.apply(number)).close(), exists);
+      case "renames" -> new Work(
+          number -> mkdirs(fs, source.apply(number)),
+          number -> require(fs.rename(source.apply(number), path.apply(number)), "rename failed"),
+          exists);
+      case "deletes" -> new Work(
+          number -> mkdirs(fs, path.apply(number)),
+          number -> require(fs.delete(path.apply(number), true), "delete failed"),
+          (reader, number) -> require(!reader.exists(path.apply(number)), "it is not deleted"));
+      case "files" -> files(fs, path);
+      case "log" -> log(fs, new Path(root, "log"));
+      default -> throw new IllegalArgumentException("there is no work named " + name);
+    };
   }
 
-  private static Work renames(FileSystem fs, Path root) throws IOException {
-    Step prepare = number -> mkdirs(fs, new Path(root, "old-" + number));
-    Step write = number -> require(
-        fs.rename(new Path(root, "old-" + number), new Path(root, "new-" + number)),
-        "rename returned false");
-    Step check = number -> fs.getFileStatus(new Path(root, "new-" + number));
-    return new Work("renames", 1000, prepare, write, check);
-  }
-
-  private static Work deletes(FileSystem fs, Path root) throws IOException {
-    Step prepare = number -> mkdirs(fs, new Path(root, "deleted-" + number));
-    Step write = number ->
-        require(fs.delete(new Path(root, "deleted-" + number), true), "delete returned false");
-    Step check = number ->
-        require(!fs.exists(new Path(root, "deleted-" + number)), "the deleted directory exists");
-    return new Work("deletes", 1000, prepare, write, check);
-  }
-
-  private static Work files(FileSystem fs, Path root) throws IOException {
-    Step check = number -> expectRecord(fs, new Path(root, "file-" + number), 0, number);
+  private static Work files(FileSystem fs, IntFunction<Path> path) {
     Step write = number -> {
-      try (FSDataOutputStream out = fs.create(new Path(root, "file-" + number))) {
+      try (FSDataOutputStream out = fs.create(path.apply(number))) {
         out.write(record(number));
         out.hflush();
       }
     };
-    return new Work("files", 2000, write, check);
+    return new Work(write, (reader, number) -> expectRecord(reader, path.apply(number), 0, number));
   }
 
   /** The log stays open, like the write-ahead log of a database. */
-  private static Work log(FileSystem fs, Path root) throws IOException {
-    Path path = new Path(root, "log");
+  private static Work log(FileSystem fs, Path path) throws IOException {
     FSDataOutputStream out = fs.create(path);
     Step write = number -> {
       out.write(record(number));
       out.hflush();
     };
-    Step check = number -> expectRecord(fs, path, (long) number * RECORD_BYTES, number);
-    return new Work("log", 1000, write, check);
+    return new Work(
+        write, (reader, number) -> expectRecord(reader, path, (long) number * RECORD_BYTES, number));
   }
 
   private static void mkdirs(FileSystem fs, Path path) throws IOException {
-    require(fs.mkdirs(path), "mkdirs returned false");
+    require(fs.mkdirs(path), "mkdirs failed");
   }
 
   private static void require(boolean isTrue, String problem) throws IOException {
