@@ -4,6 +4,7 @@ import { until } from '../../../harness/child.ts'
 import { otherThan } from '../../../harness/hadoop-cluster.ts'
 import type { NameNodeId } from '../../../harness/hadoop-cluster.ts'
 import { seconds } from '../../../harness/host-cluster.ts'
+import type { ApplicationOutcome } from './applications.ts'
 import { bothActiveMs } from './name-node-watch.ts'
 import type { Row } from './rows.ts'
 import { IDS } from './trial.ts'
@@ -35,8 +36,13 @@ interface Loss {
  * rely on what the controllers report.
  */
 export interface Outcome {
+  /** The acknowledged writes of the writer that are missing. */
   readonly lostWrites: readonly string[]
+  /** The longest time in which the writer was not served. */
   readonly longestPauseMs: number
+  readonly applications: readonly ApplicationOutcome[]
+  /** True if the test has given the applications the time of their own timeouts to work again. */
+  readonly hasAwaitedApplications: boolean
   /** True if the cluster serves clients at the end of the test. */
   readonly isServing: boolean
   readonly bothActiveMs: number
@@ -65,7 +71,7 @@ export interface Outcome {
  * time limit has passed.
  */
 export async function observe(trial: Trial, row: Row): Promise<Outcome> {
-  const { writer, watches } = trial
+  const { writer, applications, watches } = trial
   await trial.untilWritten()
   await row.prepare?.(trial)
   writer.takeLongestGapMs()
@@ -74,14 +80,21 @@ export async function observe(trial: Trial, row: Row): Promise<Outcome> {
   await row.fail(trial)
   const isServing = await waitForRecovery(trial, row.watchMs ?? WATCH_MS)
   const longestPauseMs = writer.takeLongestGapMs()
-  await Promise.all([writer.stop(), watches.nn1.stop(), watches.nn2.stop()])
+  await writer.stop()
+  const servedAt = Date.now() - QUIET_MS
+  // The applications wait 120 s for a host that stays silent, which most rows do not sit out.
+  const hasAwaitedApplications = isServing && (trial.unplugged.size === 0 || row.isPatient === true)
+  if (hasAwaitedApplications) await applications.waitForWorkSince(servedAt)
+  const pauses = applications.pauses(startedAt, servedAt)
+  await Promise.all([watches.nn1.stop(), watches.nn2.stop()])
 
   const active = IDS.filter(id => watches[id].state === 'active')
   const sinceFault = (id: NameNodeId): number[] =>
     watches[id].activations.map(at => at - trial.faultAt).filter(ms => ms > 0)
   const isReachable = (id: NameNodeId): boolean => !trial.unplugged.has(trial.cluster.hostOf(id))
-  return {
+  const observed = {
     longestPauseMs,
+    hasAwaitedApplications,
     isServing,
     bothActiveMs: bothActiveMs(watches.nn1, watches.nn2),
     losses: IDS.flatMap(id => lossOf(trial, id) ?? []),
@@ -89,9 +102,16 @@ export async function observe(trial: Trial, row: Row): Promise<Outcome> {
     failoverMs: active.flatMap(sinceFault).at(-1),
     activations: IDS.flatMap(sinceFault).length,
     course: courseOf(trial, startedAt),
-    // Look for lost writes last. That step may have to make a NameNode active by hand, which would
-    // change the other results.
-    lostWrites: await findLostWrites(trial, isServing),
+  }
+  // Look for lost writes last. That step may have to make a NameNode active by hand, which would
+  // change the other results.
+  if (!isServing) await recoverByHand(trial)
+  const { id, lostWrites } = await findLostWrites(trial)
+  const verified = await applications.verify(id)
+  return {
+    ...observed,
+    lostWrites,
+    applications: verified.map(each => ({ ...each, longestPauseMs: pauses.get(each.kind) })),
   }
 }
 
@@ -131,13 +151,16 @@ function courseOf({ watches, hadoop }: Trial, startedAt: number): string {
   return [start, ...changes, `load ${loadavg()[0]?.toFixed(1)}`, hadoop.directory].join(', ')
 }
 
-async function findLostWrites(trial: Trial, isServing: boolean): Promise<readonly string[]> {
-  if (!isServing) await recoverByHand(trial)
+/** Returns the active NameNode, and the acknowledged writes of the writer that it does not have. */
+function findLostWrites(trial: Trial): Promise<{ id: NameNodeId; lostWrites: readonly string[] }> {
   return until('an active NameNode answers for every write', async () => {
-    const [id] = await trial.hadoop.probe.active()
+    const [active] = await trial.hadoop.probe.active()
+    const id = IDS.find(each => each === active)
+    if (id === undefined) return undefined
     // The lookup of the acknowledged paths can fail if another failover happens meanwhile. Return
     // undefined in that case, so that `until` tries again.
-    return id !== undefined && trial.writer.missingOn(id).catch(() => undefined)
+    const lostWrites = await trial.writer.missingOn(id).catch(() => undefined)
+    return lostWrites && { id, lostWrites }
   })
 }
 

@@ -8,8 +8,10 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { execaSync } from 'execa'
 import { until } from '../../../harness/child.ts'
+import { nameNodeBean } from '../../../harness/name-node-beans.ts'
 import { ROOT } from '../../../harness/paths.ts'
 import { sampleProperties } from '../../../harness/site.ts'
+import { SERVER_HOSTS } from './trial.ts'
 import type { Setup, Trial } from './trial.ts'
 
 export interface Row {
@@ -48,6 +50,11 @@ export interface Row {
    * it only for a case that `deploy/limits.md` documents.
    */
   readonly bothActiveLimitMs?: number
+  /**
+   * If true, the test waits for the applications even though a host stays silent, which takes them
+   * 120 s.
+   */
+  readonly isPatient?: boolean
   /** If true, `npm run test:peers` runs this scenario, and so does CI. */
   readonly isInCi?: boolean
 }
@@ -99,6 +106,66 @@ const NETWORK: readonly Row[] = [5, 15, 30, 90].flatMap((length): Row[] => {
   ]
 })
 
+/**
+ * The cluster of the scenarios in which changes wait for the JournalNodes. No JournalNode is on
+ * nn1's host, where it would save the first of these changes. Behind a gateway, TCP sends them again
+ * only when its backoff is over, which can be long after the network is back.
+ */
+const WAITING_CHANGES: Setup = {
+  hasServerHosts: true,
+  hasGateway: true,
+  applications: ['default', 'advised', 'repeating'],
+}
+const ALL_HOSTS = [1, 2, ...SERVER_HOSTS]
+
+const DURING_WRITES: readonly Row[] = [
+  {
+    name: 'the active NameNode stops reaching the JournalNodes while changes wait',
+    fail: trial => trial.blockEdits(),
+    failover: 'required',
+    // The NameNode exits by itself after 20 s.
+    failoverWithinMs: 35_000,
+    isInCi: true,
+  },
+  ...[130, 28, 15, 5].map((length): Row => ({
+    name: `all hosts have no network for ${length} s while changes wait`,
+    fail: async trial => {
+      await trial.blockEdits()
+      await trial.unplugAtOnce(ALL_HOSTS)
+      await trial.plugInAfter(length * 1000)
+    },
+    ...(length > 10 && { failover: 'allowed' }),
+  })),
+  {
+    name: 'all hosts have no network for 28 s while changes wait for answers of the JournalNodes',
+    fail: async trial => {
+      await trial.holdAnswers()
+      await trial.unplugAtOnce(ALL_HOSTS)
+      trial.signalJournalNodes('SIGCONT')
+      await trial.plugInAfter(28_000)
+    },
+    failover: 'allowed',
+  },
+  {
+    name: "the active NameNode's host has no network for 30 s while changes wait",
+    fail: async trial => {
+      await trial.blockEdits()
+      await trial.unplugAtOnce([1])
+      await trial.plugInAfter(30_000)
+    },
+    failover: 'required',
+  },
+  {
+    name: "the active NameNode's host loses power while changes wait",
+    fail: async trial => {
+      await trial.blockEdits()
+      await trial.powerOff('nn1')
+    },
+    failover: 'required',
+    isPatient: true,
+  },
+]
+
 const PARTIAL_OUTAGES: readonly Row[] = [
   {
     name: "the active NameNode's host has no network for 30 s during a pause",
@@ -111,13 +178,14 @@ const PARTIAL_OUTAGES: readonly Row[] = [
   {
     name: 'the active NameNode reaches only the JournalNodes and clients that read',
     setup: () => ({ hasServerHosts: true }),
-    // The client only reads during the outage, because a write would make the old active NameNode
-    // exit by itself after the failover.
-    fail: ({ writer, cluster: { fabric } }) =>
-      writer.whileReading(async () => {
+    // Nobody writes during the outage, because a write would make the old active NameNode exit by
+    // itself after the failover.
+    fail: trial =>
+      trial.withoutWrites(async () => {
+        const { fabric } = trial.cluster
         fabric.cut(1, 2)
         fabric.cut(2, 1)
-        for (const host of [3, 4, 5]) fabric.cut(1, host, fabric.clientAddress(host).port)
+        for (const host of SERVER_HOSTS) fabric.cut(1, host, fabric.clientAddress(host).port)
         await sleep(40_000)
       }),
     failover: 'required',
@@ -176,11 +244,10 @@ const POWER: readonly Row[] = [
     name: 'a host loses power, and the JournalNodes do not answer for 30 s',
     setup: () => ({ hasServerHosts: true }),
     fail: async trial => {
-      const journalNodes = [...trial.hadoop.journalNodes.values()]
       await trial.powerOff('nn1')
-      for (const { child } of journalNodes) child.signal('SIGSTOP')
+      trial.signalJournalNodes('SIGSTOP')
       await sleep(30_000)
-      for (const { child } of journalNodes) child.signal('SIGCONT')
+      trial.signalJournalNodes('SIGCONT')
     },
     failover: 'required',
     failoverWithinMs: 45_000,
@@ -286,7 +353,10 @@ const NAME_NODES: readonly Row[] = [
     setup: () => ({ hdfs: { 'dfs.ha.tail-edits.period': '3600s' } }),
     fail: async trial => {
       await trial.untilWritten(100)
-      await trial.trouble('nn2', `replay ${Math.round(70_000 / trial.writer.acknowledged.length)}`)
+      const { host, http } = trial.hadoop.ports.nn1
+      const bean = await nameNodeBean(http, 'FSNamesystem', host)
+      const edits = Number(bean['LastWrittenTransactionId'])
+      await trial.trouble('nn2', `replay ${Math.round(70_000 / edits)}`)
       await trial.killNameNode('nn1')
     },
     watchMs: 180_000,
@@ -327,8 +397,9 @@ const NAME_NODES: readonly Row[] = [
         ].join('\n'),
       },
     }),
-    fail: ({ writer, disks, scratch }) =>
-      writer.whileReading(async () => {
+    fail: trial =>
+      trial.withoutWrites(async () => {
+        const { disks, scratch } = trial
         execaSync('sync', ['--file-system', join(scratch, 'name/disk')])
         await disks.get('metrics')?.freeze()
         await sleep(30_000)
@@ -347,7 +418,7 @@ const NAME_NODES: readonly Row[] = [
         'dfs.namenode.redundancy.interval.seconds': '3600',
       },
     }),
-    fail: trial => trial.writer.whileReading(() => switchOverWhileSaving(trial)),
+    fail: trial => trial.withoutWrites(() => switchOverWhileSaving(trial)),
   },
   {
     name: 'the host is cut off, and somebody sends SIGCONT to its NameNode before and after the failover',
@@ -382,6 +453,7 @@ const UNREACHABLE_PROCESSES: Readonly<Record<string, Setup>> = {
 }
 
 export const ROWS: readonly Row[] = [
+  ...DURING_WRITES.map((row): Row => ({ ...row, setup: () => WAITING_CHANGES, watchMs: 90_000 })),
   ...NETWORK,
   ...PARTIAL_OUTAGES,
   ...POWER,

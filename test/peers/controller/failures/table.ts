@@ -10,7 +10,7 @@ import { Teardown } from '../../../harness/child.ts'
 import { HadoopCluster } from '../../../harness/hadoop-cluster.ts'
 import type { ControllerKind } from '../../../harness/hadoop-cluster.ts'
 import { seconds } from '../../../harness/host-cluster.ts'
-import { classesOf } from '../../../harness/java.ts'
+import { classesOf, quickestHadoop } from '../../../harness/java.ts'
 import { observe } from './outcome.ts'
 import type { Outcome } from './outcome.ts'
 import type { Row } from './rows.ts'
@@ -29,7 +29,7 @@ const PAUSE_NOISE_MS = 8_000
  */
 const FAILOVER_MS = 25_000
 const TABLE_HEAD = `
-| failure: longest pause of the client | Hadoop's controllers | Baton's |
+| failure: longest pause of the writer (and of the applications) | Hadoop's controllers | Baton's |
 | --- | --- | --- |
 `
 /**
@@ -64,10 +64,22 @@ function expectNoWorse(
 ): void {
   soft(hadoop.lostWrites, "lost writes with Hadoop's controllers").toEqual([])
   soft(baton.lostWrites, 'lost writes').toEqual([])
+  for (const { kind, lost } of hadoop.applications) {
+    // A NameNode can confirm a repeated call too early, and Hadoop's controllers do not prevent it.
+    if (kind !== 'repeating') soft(lost, `lost by ${kind} with Hadoop's controllers`).toEqual([])
+  }
+  for (const { kind, lost, failed, longestPauseMs } of baton.applications) {
+    soft(lost, `changes that the ${kind} application has lost`).toEqual([])
+    soft(failed, `failed calls of the ${kind} application`).toEqual([])
+    if (baton.hasAwaitedApplications) soft(longestPauseMs, `${kind} works again`).toBeDefined()
+  }
   soft(baton.bothActiveMs, 'time with two active NameNodes').toBeLessThanOrEqual(bothActiveLimitMs)
 
   const mayReplace = failover !== undefined
-  const unjustified = baton.losses.filter(({ isReplaced }) => !(mayReplace && isReplaced))
+  const exited = hadoop.losses.filter(({ how }) => how === 'exited').map(({ id }) => id)
+  const unjustified = baton.losses.filter(
+    ({ id, isReplaced }) => !(mayReplace && (isReplaced || exited.includes(id))),
+  )
   soft(unjustified, 'healthy NameNodes that have ended').toEqual([])
   soft(baton.leftFrozen, 'frozen NameNodes that clients reach').toEqual([])
 
@@ -119,6 +131,9 @@ async function both<T>(first: Promise<T>, second: Promise<T>): Promise<readonly 
 }
 
 async function prepare(teardown: Teardown): Promise<Shared> {
+  // Building these blocks the test process, so it must not happen while clusters are observed.
+  quickestHadoop()
+  classesOf('Application')
   const template = await HadoopCluster.createTemplate(teardown)
   return { template, classes: classesOf('TroubledNameNode') }
 }
@@ -126,9 +141,16 @@ async function prepare(teardown: Teardown): Promise<Shared> {
 /** Formats an outcome as a cell of the results table in `test/bench/README.md`. */
 function summary(outcome: Outcome): string {
   const pause = seconds(outcome.longestPauseMs)
-  const parts = [outcome.isServing ? pause : `still down after ${pause}`]
+  const pauses = outcome.applications.map(({ longestPauseMs }) =>
+    longestPauseMs === undefined ? 'waits' : Math.round(longestPauseMs / 1000),
+  )
+  const parts = [
+    outcome.isServing ? `${pause} (${pauses.join(', ')})` : `still down after ${pause}`,
+  ]
   if (outcome.failoverMs !== undefined) parts.push('failover')
   parts.push(...outcome.losses.map(({ id, how }) => `${id} ${how}`))
   if (outcome.bothActiveMs > 0) parts.push(`two active for ${seconds(outcome.bothActiveMs)}`)
+  const lost = outcome.applications.flatMap(each => each.lost).length + outcome.lostWrites.length
+  if (lost > 0) parts.push(`**${lost} changes lost**`)
   return parts.join(', ')
 }
