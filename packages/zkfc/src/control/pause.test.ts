@@ -1,6 +1,9 @@
 import { expect, test } from 'vitest'
 import { ask } from '../../test/support/ask.ts'
 import { World } from '../../test/support/world.ts'
+import { describeEvent } from '../core/events.ts'
+import { describeChange } from '../core/history/describe-change.ts'
+import { roleChanges } from '../core/history/role-changes.ts'
 
 const MINUTE_MS = 60_000
 const at = id => ({ host: id, port: 8019 })
@@ -101,4 +104,34 @@ test('only an administrator may pause automatic failover, and must give a reason
   }
   const { error } = await tell('nn1', (c, to) => c.resume(to, { namenodeId: 'nn7' }))
   expect(error.message).toBe('unknown NameNode id; the ids of this nameservice are nn1, nn2')
+})
+
+/** Pauses nn1 as its stopping controller does, stops that controller, and lets its lock expire. */
+async function stoppedInSafeMode() {
+  const world = new World()
+  await world.startAll('nn1')
+  const untilMs = wallTime(world) + 60 * MINUTE_MS
+  const request = { namenodeId: 'nn1', reason: 'blocks are at risk', cause: 'safeMode', untilMs }
+  for (const id of ['nn1', 'nn2']) await ask(world.sim, c => c.pause(at(id), request), 'hdfs')
+  void world.zkfc('nn1').stop('keep')
+  await world.sim.runFor(30_000)
+  return world
+}
+
+test('a controller that stops during a pause does not log that another controller will take over', async () => {
+  const world = await stoppedInSafeMode()
+  const find = wanted => world.events.find(({ kind }) => kind === wanted)
+  expect(describeEvent(find('paused'))).toMatch(/ends by itself when the controller of nn1 runs/)
+  expect(describeEvent(find('controllerStopping'))).not.toMatch(/must be back|takes over/)
+})
+
+test('the history reports no takeover if another controller only held the lock during a pause', async () => {
+  const world = await stoppedInSafeMode()
+  const last = () => describeChange(roleChanges(world.events).at(-1))
+  const why =
+    'the controller of nn1 was away, and the controller of nn2 took the lock but did not make nn2 active'
+  expect(last()).toBe(`nobody took over from nn1: ${why}`)
+  world.startController('nn1')
+  await world.sim.runUntil(() => world.kinds('nn1').includes('resumed'))
+  expect(last()).toBe(`nn1 is still active: ${why}`)
 })

@@ -1,3 +1,4 @@
+import { causeOfPause } from './history/older-formats.ts'
 import type { Pause } from './pause-requests.ts'
 import type { FenceAttempt, RehearsalOutcome } from './fencing/fence-results.ts'
 import { fencesNothing, LEASE_METHOD } from './fencing/method-names.ts'
@@ -56,7 +57,8 @@ export interface EventDetails {
   }
   /**
    * The controller is stopping. In mode `keep`, it must be running again by `returnByWallTime`.
-   * Otherwise its ZooKeeper session expires and a failover begins.
+   * Otherwise its ZooKeeper session expires and a failover begins. That time is absent if its
+   * NameNode is paused, because no controller takes over then.
    */
   controllerStopping: {
     readonly mode: 'keep' | 'handOver' | 'abort'
@@ -409,7 +411,11 @@ export function timeOfDay(wallTime: number): string {
 /** Describes a pause and how to end it. */
 export function describePause(pause: Pause): string {
   const whom = pause.namenodeId ?? 'the nameservice'
-  return `${whom} is ${pausedUntil(pause)}. No role moves until then; \`baton resume\` ends it`
+  const end =
+    causeOfPause(pause) === 'safeMode'
+      ? `it ends by itself when the controller of ${whom} runs again and ${whom} is still active`
+      : '`baton resume` ends it'
+  return `${whom} is ${pausedUntil(pause)}. No role moves until then; ${end}`
 }
 
 /** Formats a time as `2026-12-21 03:00`. */

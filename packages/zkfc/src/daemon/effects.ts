@@ -89,7 +89,8 @@ async function keepSession(p: ZkfcParts, id: number): Promise<void> {
   const stored = storeSession(p)
   const answered = await p.zk.leaveStanding()
   const ok = (await stored) && answered
-  p.events.send({ kind: 'controllerStopping', mode: 'keep', returnByWallTime })
+  const limit = p.owner.core.pauses.ours === undefined ? { returnByWallTime } : {}
+  p.events.send({ kind: 'controllerStopping', mode: 'keep', ...limit })
   const what = answered ? 'the session could not be stored' : 'ZooKeeper did not answer the ping'
   const text = ok
     ? ''

@@ -76,7 +76,7 @@ export class StopGuard {
     if (answer.kind === 'answered') return
     logger.warn(
       {},
-      `the pause of ${namenodeId} could not be ended (${answer.why}): run baton resume`,
+      `the pause of ${namenodeId} could not be ended (${answer.why}): run baton resume ${namenodeId} --force`,
     )
   }
 
@@ -101,7 +101,7 @@ export class StopGuard {
       const text = `the controller of ${ref.namenodeId} has not confirmed the pause (${answer.why}). If it is Hadoop's controller, stop it at once, or it takes over`
       logger.error({}, text)
     }
-    const text = `${namenodeId} stays active and is paused, because ${risk.text}. To move the role anyway, run baton resume`
+    const text = `${namenodeId} stays active and is paused, because ${risk.text}. Start this controller again to end the pause`
     logger.warn({}, text)
     await Promise.all([local, ...others].map(pause))
   }

@@ -37,6 +37,7 @@ function fencedText(from = 'it', method: string): string {
 }
 
 const AROUND_THE_LOCK: ReadonlySet<EventKind> = new Set([
+  'lockAcquired',
   'lockLost',
   'sessionChanged',
   'electionZnodeMissing',
@@ -45,7 +46,7 @@ const AROUND_THE_LOCK: ReadonlySet<EventKind> = new Set([
 function describeOutcome({ from, to, events }: RoleChange): string {
   if (to === undefined) {
     if (from === undefined) return 'no NameNode became active'
-    // Losing the lock alone does not change the NameNode's state.
+    // Losing or taking the lock alone does not change a NameNode's state.
     const isUntouched = events.every(({ kind }) => AROUND_THE_LOCK.has(kind))
     return isUntouched ? `nobody took over from ${from}` : `${from} is not active any more`
   }

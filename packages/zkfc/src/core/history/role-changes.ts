@@ -460,7 +460,7 @@ function describeCause(
   if (mismatch !== undefined) return `${from} reported ${mismatch.reported} by itself`
   const lost = find('lockLost', from)
   if (lost !== undefined) return `the controller of ${from} lost the lock${because(lost.cause)}`
-  return lockFree(from, events)
+  return lockFree(events, { from, to })
 }
 
 /**
@@ -486,11 +486,18 @@ function heldBack(
  * Describes why the active NameNode changed when its own controller recorded no cause. The text is
  * based on what the other controllers saw of the lock, the breadcrumb and the fencing.
  */
-function lockFree(from: string, events: readonly ControllerEvent[]): string {
+function lockFree(events: readonly ControllerEvent[], { from, to }: { readonly from: string; readonly to: string | undefined }): string {
   const find = finderIn(events)
   const crumb = find('breadcrumbRead')
-  if (crumb === undefined)
-    return `another NameNode took over while the controller of ${from} was away`
+  if (crumb === undefined) {
+    const away = `the controller of ${from} was away`
+    if (to !== undefined && to !== from) return `another NameNode took over while ${away}`
+    // During a pause, a controller may get the lock and release it without activating its NameNode.
+    const other = events.find(event => event.kind === 'lockAcquired' && event.namenodeId !== from)?.namenodeId
+    return other === undefined
+      ? away
+      : `${away}, and the controller of ${other} took the lock but did not make ${other} active`
+  }
   if (crumb.own) return `the controller of ${from} was away, and ${from} had to become active again`
   const freed = `the controller of ${from} released the lock`
   if (crumb.names === undefined) return `${freed} after ${from} had exited or stepped down`
