@@ -1,7 +1,7 @@
 /** `baton pause`, `baton resume` and `baton retry`, which send requests to the controllers. */
 import { requireOffered } from '@baton/hadoop'
 import { sleep, type Address } from '@baton/runtime'
-import { PAUSE_MS_MAX, type ControlClient, type ControllerReport } from '@baton/zkfc'
+import { causeOfPause, PAUSE_MS_MAX, type ControlClient, type ControllerReport, type Pause } from '@baton/zkfc'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { UsageError } from '../shared/command-line/errors.ts'
 import type { Handler, Invocation } from '../shared/command-line/invocation.ts'
@@ -22,6 +22,7 @@ type Act = 'pause' | 'resume' | 'retry'
 interface Options {
   readonly ns?: string
   readonly json?: true
+  readonly force?: true
   readonly reason?: string
   readonly for?: string
   readonly until?: string
@@ -121,15 +122,20 @@ function isNoneActive(answered: readonly Answered[]): boolean {
 
 async function resume(io: CliIo, controllers: Controllers, given: Asked): Promise<number> {
   const before = await controllers.ask(askStatus)
-  const answered = await controllers.ask((control, address) =>
-    control.resume(address, pauseScope(given)),
-  )
+  const ending = before.flatMap(one => reportOf(one)?.pauses ?? []).filter(isEndedBy(given))
+  const guard = ending.find(one => causeOfPause(one) === 'safeMode')
+  if (guard !== undefined && !given.force) return refuseToResume(io, given, guard, before)
+  const answered = await controllers.ask(async (control, address) => {
+    // A controller that has not reported its pauses may know one that protects safe mode.
+    const earlier = before.find(one => one.address === address)?.answer
+    if (earlier?.kind === 'silent' && !given.force) return earlier
+    return control.resume(address, pauseScope(given))
+  })
   const left = answered.flatMap(one => reportOf(one)?.pauses ?? [])
   const whom = given.namenodeId ?? controllers.nameservice
-  const wasPaused = before.some(one => reportOf(one)?.pauses.some(isEndedBy(given)))
   const head = !answered.some(({ answer }) => answer.kind === 'answered')
     ? `no controller of ${controllers.nameservice} accepted the request`
-    : wasPaused
+    : ending.length > 0
       ? `${whom} is not paused any more: failovers are possible again`
       : `${whom} was not paused${given.namenodeId === undefined ? '' : ' individually'}: nothing has changed`
   const others = new Set(left.map(({ namenodeId }) => namenodeId ?? 'the whole nameservice'))
@@ -137,7 +143,25 @@ async function resume(io: CliIo, controllers: Controllers, given: Asked): Promis
   return show(io, given, { head, answered, foot, describeProblem: whyNotResumed })
 }
 
-function isEndedBy({ namenodeId }: Asked): (pause: ControllerReport['pauses'][number]) => boolean {
+function refuseToResume(
+  io: CliIo,
+  { json }: Asked,
+  { namenodeId: id, reason }: Pause,
+  asked: readonly Answered[],
+): number {
+  const lines = [
+    `${id} stays paused, because ${reason}`,
+    `Start the controller of ${id}. If ${id} is still active, that controller ends the pause by itself, about 11 s later`,
+    'To end the pause anyway, and risk deleted blocks, repeat this command with --force',
+  ]
+  const why = lines.join('. ')
+  const controllers = asked.map(({ namenodeId }) => ({ namenodeId, isTold: false, why }))
+  if (json) printJson(io, { isComplete: false, controllers })
+  else io.stdout(linesText(lines.map(plain)))
+  return EXIT.problem
+}
+
+function isEndedBy({ namenodeId }: Asked): (pause: Pause) => boolean {
   return pause => namenodeId === undefined || pause.namenodeId === namenodeId
 }
 

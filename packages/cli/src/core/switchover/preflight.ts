@@ -1,6 +1,6 @@
 /** The checks that must pass before a switchover. This module does no I/O. */
 import type { Finding, NameNodeStatus, NameserviceStatus } from '@baton/console/status'
-import { LAG_TXNS_MAX, type Pause } from '@baton/zkfc'
+import { causeOfPause, LAG_TXNS_MAX, type Pause } from '@baton/zkfc'
 import { FENCES_NOTHING } from '../fencing-words.ts'
 
 export interface Check {
@@ -99,7 +99,7 @@ function checkProtection(
 
 function explainRisk({ id, safeModeRisk }: NameNodeStatus): readonly Finding[] {
   if (!safeModeRisk) return []
-  const remedy = `leave the roles as they are. Only if you accept that: baton switchover ${id} --force`
+  const remedy = `leave the roles as they are. To move the role anyway, and risk deleted blocks: baton switchover ${id} --force`
   return [{ rule: 'ends-safe-mode', severity: 'error', about: id, why: safeModeRisk.text, remedy }]
 }
 
@@ -189,7 +189,7 @@ function runChecks(
       value:
         pause === undefined
           ? 'none'
-          : `by ${pause.owner}: ${pause.reason}. End it with baton resume`,
+          : `by ${pause.owner}: ${pause.reason}. ${causeOfPause(pause) === 'safeMode' ? `Start the controller of ${pause.namenodeId} to end it` : 'End it with baton resume'}`,
       isOk: pause === undefined,
     },
     {

@@ -6,6 +6,7 @@ import { aboutFencing, isRefused, isLate, hostOf, joinIds, reportOf, valueOf } f
 import { adviseOnUnit, commandForLog, commandTo } from '../commands.ts'
 import { REFUSED, startCommandFor, type NameNodeFacts } from '../facts.ts'
 import { listAnswers, type View } from '../view.ts'
+import { adviseOnSafeModePause } from './pauses.ts'
 import type { Found, Rule } from './rule.ts'
 
 export const FORCED =
@@ -320,7 +321,8 @@ function adviseOnOutage(view: View): string {
   if (pauses.length > 0) {
     const isThere = nameNodes.some(({ status }) => status.kind === 'answered')
     const first = isThere ? '' : 'start a NameNode as described below. Then '
-    return `${first}end the pause, so that a NameNode becomes active: baton resume`
+    const end = 'end the pause, so that a NameNode becomes active: baton resume'
+    return first + (adviseOnSafeModePause(view)?.remedy ?? end)
   }
   if (election?.kind === 'silent' || isJournalLost || asked?.isFormatted === false) return NEXT
   if (failing !== undefined) {

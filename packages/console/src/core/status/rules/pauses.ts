@@ -1,16 +1,18 @@
-import { pausedUntil } from '@baton/zkfc'
+import { causeOfPause, pausedUntil, type Pause } from '@baton/zkfc'
 import { controllerName, reportOf } from '../answers.ts'
-import { errorIfNoCandidate, type Rule } from './rule.ts'
+import { commandTo, verbFor } from '../commands.ts'
+import type { View } from '../view.ts'
+import { errorIfNoCandidate, type Found, type Rule } from './rule.ts'
 
 export const PAUSE_RULES: readonly Rule[] = [
   {
     name: 'paused',
     severity: errorIfNoCandidate,
-    find: ({ pauses, nameservice }) =>
-      pauses.map(pause => ({
-        about: pause.namenodeId ?? nameservice,
+    find: view =>
+      view.pauses.map(pause => ({
+        about: pause.namenodeId ?? view.nameservice,
         why: `${pausedUntil(pause)}. Until then there is no failover, even if the active NameNode dies`,
-        remedy: 'once the work is done: baton resume',
+        ...(adviseOnSafeModePause(view, [pause]) ?? { remedy: 'once the work is done: baton resume' }),
         gist:
           pause.namenodeId === undefined ? 'failovers are paused' : `${pause.namenodeId} is paused`,
       })),
@@ -32,3 +34,28 @@ export const PAUSE_RULES: readonly Rule[] = [
           }),
   },
 ]
+
+/** Returns how to end the pause that keeps the protection of safe mode, if `pauses` has one. */
+export function adviseOnSafeModePause(
+  view: View,
+  pauses: readonly Pause[] = view.pauses,
+): Pick<Found, 'remedy' | 'never'> | undefined {
+  const pause = pauses.find(one => causeOfPause(one) === 'safeMode')
+  if (pause === undefined) return undefined
+  const node = view.active.find(({ id }) => id === pause.namenodeId)
+  if (node === undefined) {
+    const remedy =
+      `the pause ends by itself only while ${pause.namenodeId} is active. If the NameNodes were started from an old image,` +
+      ' follow "Start from an old image" in deploy/backup.md. Otherwise, if safe mode is no longer needed: baton resume --force'
+    return { remedy }
+  }
+  const { id, host, controller } = node
+  const start =
+    controller === undefined || controller.answer.kind === 'answered'
+      ? `wait: the controller of ${id} ends the pause by itself, about 11 s after its start`
+      : `on ${host}: ${commandTo(view, verbFor(controller.answer), 'zkfc')}. That controller ends the pause by itself, about 11 s later`
+  return {
+    remedy: start,
+    never: `end this pause with baton resume --force: another NameNode would take over, and the safe mode of ${id} would no longer protect the blocks`,
+  }
+}

@@ -10,6 +10,7 @@ import { startCommandFor, type NameNodeFacts } from '../facts.ts'
 import { findRiskOfTakeover, whyNotReady, type DueHandover } from '../readiness.ts'
 import { estimateCatchUp, secondsText, type CatchUp } from '../takeover-time.ts'
 import type { View } from '../view.ts'
+import { adviseOnSafeModePause } from './pauses.ts'
 import { errorIfNoCandidate, type Found, type Rule } from './rule.ts'
 
 const LEAVE_BY_HAND = 'If somebody put it there by hand: hdfs dfsadmin -safemode leave'
@@ -26,6 +27,11 @@ const ADVICE_ON_THRESHOLD = {
   remedy:
     'this safe mode does not end by itself, because dfs.namenode.safemode.threshold-pct is above 1.' +
     ' When it is no longer needed, correct that key, and run hdfs dfsadmin -safemode leave',
+}
+const ADVICE_ON_MANUAL_SAFE_MODE = {
+  remedy:
+    'this safe mode does not end by itself, because somebody turned it on by hand.' +
+    ' When it is no longer needed: hdfs dfsadmin -safemode leave',
 }
 
 export const READINESS_RULES: readonly Rule[] = [
@@ -128,8 +134,10 @@ function explainUnready({ nameNodes }: View, node: NameNodeFacts): Found | undef
 }
 
 function adviseOnLastingSafeMode(message: string): Pick<Found, 'remedy' | 'never'> | undefined {
-  if (classifySafeMode(message) === 'blocksFromFuture') return ADVICE_ON_FUTURE_BLOCKS
-  return hasUnreachableThreshold(message) ? ADVICE_ON_THRESHOLD : undefined
+  const cause = classifySafeMode(message)
+  if (cause === 'blocksFromFuture') return ADVICE_ON_FUTURE_BLOCKS
+  if (cause !== 'permanent') return undefined
+  return hasUnreachableThreshold(message) ? ADVICE_ON_THRESHOLD : ADVICE_ON_MANUAL_SAFE_MODE
 }
 
 function warnOfFailover({ nameNodes }: View): Pick<Found, 'never'> {
@@ -147,7 +155,10 @@ function adviseHandover(view: View, { from, to, isPartial }: DueHandover): strin
   }
   if (view.election === undefined) return `baton haadmin -failover ${from.id} ${to.id}`
   const command = `baton switchover --to ${to.id}`
-  if (view.pauses.length > 0) return `end the pause with baton resume, then run ${command}`
+  if (view.pauses.length > 0) {
+    const end = adviseOnSafeModePause(view)?.remedy ?? 'end the pause with baton resume'
+    return `${end}, then run ${command}`
+  }
   if (reportOf(from.controller) === undefined || valueOf(from.safeMode) !== '') return command
   return `${command}. The controller does this by itself after a minute, unless baton.zkfc.handover.after.ms is set`
 }

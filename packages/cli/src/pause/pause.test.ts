@@ -1,0 +1,41 @@
+import { ControlClient } from '@baton/zkfc'
+import { afterEach, expect, test, vi } from 'vitest'
+import { run } from '../../test/test-io.ts'
+
+const CONFIGURATION = [
+  'dfs.nameservices=mycluster',
+  'dfs.ha.namenodes.mycluster=nn1,nn2',
+  'dfs.ha.automatic-failover.enabled=true',
+  'dfs.namenode.rpc-address.mycluster.nn1=127.0.0.1:1',
+  'dfs.namenode.rpc-address.mycluster.nn2=127.0.0.1:2',
+].flatMap(entry => ['-D', entry])
+const BY_HAND = { namenodeId: 'nn1', reason: 'blocks are at risk' }
+const BY_GUARD = { ...BY_HAND, cause: 'safeMode' }
+
+const reporting = (...pauses) => ({ kind: 'answered', value: { pauses, problems: [] } })
+afterEach(() => void vi.restoreAllMocks())
+
+/** Runs `baton resume` against stand-ins for two controllers, which give `status` as their status. */
+async function resume(status, ...args) {
+  vi.spyOn(ControlClient.prototype, 'getControllerStatus').mockResolvedValue(status)
+  const sent = vi.spyOn(ControlClient.prototype, 'resume').mockResolvedValue(reporting())
+  return { ...(await run([...CONFIGURATION, 'resume', ...args])), sentCount: sent.mock.calls.length }
+}
+
+test.each([[[]], [['nn1']], [['--json']]])('baton resume %j refuses to end a pause that protects safe mode, and says why', async args => {
+  const result = await resume(reporting(BY_GUARD), ...args)
+  expect(result).toMatchObject({ rc: 1, sentCount: 0 })
+  expect(result.stdout).toMatch(/because blocks are at risk.*Start the controller of nn1.*--force/s)
+})
+
+test.each([
+  ['a pause that protects safe mode, with --force', BY_GUARD, ['--force']],
+  ['the pause of another NameNode', BY_GUARD, ['nn2']],
+  ["an operator's pause", BY_HAND, []],
+])('baton resume ends %s', async (_, pause, args) => {
+  expect(await resume(reporting(pause), ...args)).toMatchObject({ rc: 0, sentCount: 2 })
+})
+
+test('baton resume sends no request to a controller that has not reported its pauses', async () => {
+  expect(await resume({ kind: 'silent', why: 'no answer' })).toMatchObject({ rc: 1, sentCount: 0 })
+})
