@@ -19,14 +19,22 @@ afterEach(() => void vi.restoreAllMocks())
 async function resume(status, ...args) {
   vi.spyOn(ControlClient.prototype, 'getControllerStatus').mockResolvedValue(status)
   const sent = vi.spyOn(ControlClient.prototype, 'resume').mockResolvedValue(reporting())
-  return { ...(await run([...CONFIGURATION, 'resume', ...args])), sentCount: sent.mock.calls.length }
+  return {
+    ...(await run([...CONFIGURATION, 'resume', ...args])),
+    sentCount: sent.mock.calls.length,
+  }
 }
 
-test.each([[[]], [['nn1']], [['--json']]])('baton resume %j refuses to end a pause that protects safe mode, and says why', async args => {
-  const result = await resume(reporting(BY_GUARD), ...args)
-  expect(result).toMatchObject({ rc: 1, sentCount: 0 })
-  expect(result.stdout).toMatch(/because blocks are at risk.*Start the controller of nn1.*--force/s)
-})
+test.each([[[]], [['nn1']], [['--json']]])(
+  'baton resume %j refuses to end a pause that protects safe mode, and says why',
+  async args => {
+    const result = await resume(reporting(BY_GUARD), ...args)
+    expect(result).toMatchObject({ rc: 1, sentCount: 0 })
+    expect(result.stdout).toMatch(
+      /because blocks are at risk.*Start the controller of nn1.*--force/s,
+    )
+  },
+)
 
 test.each([
   ['a pause that protects safe mode, with --force', BY_GUARD, ['--force']],

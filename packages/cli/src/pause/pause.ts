@@ -1,7 +1,13 @@
 /** `baton pause`, `baton resume` and `baton retry`, which send requests to the controllers. */
 import { requireOffered } from '@baton/hadoop'
 import { sleep, type Address } from '@baton/runtime'
-import { causeOfPause, PAUSE_MS_MAX, type ControlClient, type ControllerReport, type Pause } from '@baton/zkfc'
+import {
+  causeOfPause,
+  PAUSE_MS_MAX,
+  type ControlClient,
+  type ControllerReport,
+  type Pause,
+} from '@baton/zkfc'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { UsageError } from '../shared/command-line/errors.ts'
 import type { Handler, Invocation } from '../shared/command-line/invocation.ts'

@@ -5,7 +5,10 @@ export function resumeCommand(): BatonCommand {
   return new BatonCommand('resume')
     .description('end a pause')
     .argument('[namenode]', 'end only the pause of this NameNode')
-    .option('--force', 'also end a pause that keeps the protection of safe mode, which can delete blocks')
+    .option(
+      '--force',
+      'also end a pause that keeps the protection of safe mode, which can delete blocks',
+    )
     .addOption(nameserviceOption())
     .addOption(jsonOption('print the answer of each controller as JSON'))
     .examples(
@@ -17,6 +20,8 @@ The active NameNode stays active. If there is none, one becomes active some seco
 
 A controller that stops pauses its NameNode if a failover would end the protection of safe mode. Start
 that controller again to end such a pause. Without --force, this command refuses and changes nothing.`)
-    .exitCodes('0; 1 if a controller could not be reached, or the pause protects safe mode; 2 for wrong arguments.')
+    .exitCodes(
+      '0; 1 if a controller could not be reached, or the pause protects safe mode; 2 for wrong arguments.',
+    )
     .runsLazily(async () => (await import('../pause/pause.ts')).runResume)
 }

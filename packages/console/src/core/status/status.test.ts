@@ -1208,14 +1208,17 @@ const knowing = nameNode('nn2', 'standby', knows('nn2', safeModePause))
 test.each([
   ['is stopped', noController, /^on nn1.example.com: .*start.*zkfc.* by itself, about 11 s later$/],
   ['runs again', knows('nn1', safeModePause), /^wait: .* by itself/],
-])('the status warns against ending a pause that protects safe mode if the controller %s', (_, controller, remedy) => {
-  const nameNodes = [nameNode('nn1', 'active', controller), knowing]
-  const { findings } = buildStatus({ ...well, nameNodes })
-  expect(findings[0]?.rule).toBe('paused')
-  expect(findings[0]?.remedy).toMatch(remedy)
-  expect(findings[0]?.never).toContain('baton resume')
-  expect(findings.map(found => found.remedy).join()).not.toContain('baton resume')
-})
+])(
+  'the status warns against ending a pause that protects safe mode if the controller %s',
+  (_, controller, remedy) => {
+    const nameNodes = [nameNode('nn1', 'active', controller), knowing]
+    const { findings } = buildStatus({ ...well, nameNodes })
+    expect(findings[0]?.rule).toBe('paused')
+    expect(findings[0]?.remedy).toMatch(remedy)
+    expect(findings[0]?.never).toContain('baton resume')
+    expect(findings.map(found => found.remedy).join()).not.toContain('baton resume')
+  },
+)
 
 test('the status asks about an old image before it advises to end such a pause with no active NameNode', () => {
   const nameNodes = [nameNode('nn1', 'standby', knows('nn1', safeModePause)), knowing]

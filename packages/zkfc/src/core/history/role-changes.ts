@@ -486,14 +486,19 @@ function heldBack(
  * Describes why the active NameNode changed when its own controller recorded no cause. The text is
  * based on what the other controllers saw of the lock, the breadcrumb and the fencing.
  */
-function lockFree(events: readonly ControllerEvent[], { from, to }: { readonly from: string; readonly to: string | undefined }): string {
+function lockFree(
+  events: readonly ControllerEvent[],
+  { from, to }: { readonly from: string; readonly to: string | undefined },
+): string {
   const find = finderIn(events)
   const crumb = find('breadcrumbRead')
   if (crumb === undefined) {
     const away = `the controller of ${from} was away`
     if (to !== undefined && to !== from) return `another NameNode took over while ${away}`
     // During a pause, a controller may get the lock and release it without activating its NameNode.
-    const other = events.find(event => event.kind === 'lockAcquired' && event.namenodeId !== from)?.namenodeId
+    const other = events.find(
+      event => event.kind === 'lockAcquired' && event.namenodeId !== from,
+    )?.namenodeId
     return other === undefined
       ? away
       : `${away}, and the controller of ${other} took the lock but did not make ${other} active`

@@ -12,7 +12,9 @@ export const PAUSE_RULES: readonly Rule[] = [
       view.pauses.map(pause => ({
         about: pause.namenodeId ?? view.nameservice,
         why: `${pausedUntil(pause)}. Until then there is no failover, even if the active NameNode dies`,
-        ...(adviseOnSafeModePause(view, [pause]) ?? { remedy: 'once the work is done: baton resume' }),
+        ...(adviseOnSafeModePause(view, [pause]) ?? {
+          remedy: 'once the work is done: baton resume',
+        }),
         gist:
           pause.namenodeId === undefined ? 'failovers are paused' : `${pause.namenodeId} is paused`,
       })),
