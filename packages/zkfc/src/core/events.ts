@@ -1,4 +1,3 @@
-import { causeOfPause } from './history/older-formats.ts'
 import type { Pause } from './pause-requests.ts'
 import type { FenceAttempt, RehearsalOutcome } from './fencing/fence-results.ts'
 import { fencesNothing, LEASE_METHOD } from './fencing/method-names.ts'
@@ -412,7 +411,7 @@ export function timeOfDay(wallTime: number): string {
 export function describePause(pause: Pause): string {
   const whom = pause.namenodeId ?? 'the nameservice'
   const end =
-    causeOfPause(pause) === 'safeMode'
+    pause.cause === 'safeMode'
       ? `it ends by itself when the controller of ${whom} runs again and ${whom} is still active`
       : '`baton resume` ends it'
   return `${whom} is ${pausedUntil(pause)}. No role moves until then; ${end}`
