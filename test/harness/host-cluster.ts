@@ -249,6 +249,10 @@ export class HostCluster {
     await this.hadoop.untilWatches(id)
   }
 
+  signalSshServer(id: NameNodeId, signal: NodeJS.Signals): void {
+    this.#ssh.signal(id, signal)
+  }
+
   async startNameNode(id: NameNodeId): Promise<void> {
     await this.hadoop.startNameNode(id)
     await this.hadoop.untilStandby(id)
@@ -411,6 +415,10 @@ class SshServers {
     this.#children.set(id, child)
     const listens = (): boolean => readFileSync(child.logFile, 'utf8').includes('Server listening')
     await until(`sshd of ${id} listens`, listens, { watch: [child] })
+  }
+
+  signal(id: NameNodeId, signal: NodeJS.Signals): void {
+    this.#children.get(id)?.signal(signal)
   }
 
   async kill(id: NameNodeId): Promise<void> {

@@ -18,8 +18,8 @@ import org.apache.log4j.varia.NullAppender;
 /**
  * A NameNode that deadlocks or becomes slow when a test tells it to. The test writes the file
  * `trouble-<NameNode id>` into the log directory. The file contains the name of a fault and its
- * duration in seconds (for `replay`, the delay per edit in milliseconds). The NameNode deletes the
- * file once it has started the fault.
+ * duration in seconds (for `replay`, the delay per edit in milliseconds, and for `pauses`, one
+ * duration per pause). The NameNode deletes the file once it has started the fault.
  */
 public class TroubledNameNode {
   private static final Object OTHER_LOCK = new Object();
@@ -44,6 +44,7 @@ public class TroubledNameNode {
         case "deadlock" -> deadlock(namesystem);
         case "work" -> start(() -> work(namesystem, endNanos));
         case "collect" -> start(() -> collect(endNanos));
+        case "pauses" -> start(() -> pause(List.of(told).subList(1, told.length)));
         case "save" -> SlowCodec.endNanos = endNanos;
         case "replay" -> replaySlowly(Long.parseLong(told[1]));
         default -> throw new IllegalArgumentException(told[0]);
@@ -93,6 +94,18 @@ public class TroubledNameNode {
     while (System.nanoTime() < endNanos) System.gc();
     kept.clear();
   }
+
+  /** Runs a garbage collection of each of these lengths, with 2 s before each. */
+  private static void pause(List<String> lengthsInSeconds) throws InterruptedException {
+    for (String seconds : lengthsInSeconds) {
+      Thread.sleep(2_000);
+      prolongNextCollection(Integer.parseInt(seconds));
+      System.gc();
+    }
+  }
+
+  /** The JVM must have the agent `long-collections.c`, which implements this method. */
+  private static native void prolongNextCollection(int seconds);
 
   /**
    * Makes replaying a few hundred edits take as long as replaying a million. The edit log loader

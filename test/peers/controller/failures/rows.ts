@@ -329,6 +329,24 @@ const CONTROLLERS: readonly Row[] = [
     bothActiveLimitMs: 15_000,
   },
   {
+    name: 'the controller dies, and its host swaps: sshd stands still for 25 s, and the NameNode for longer',
+    // Nobody writes, because a write would end an old active NameNode that was not fenced.
+    fail: trial =>
+      trial.withoutWrites(async () => {
+        trial.nameNode('nn1').signal('SIGSTOP')
+        trial.cluster.signalSshServer('nn1', 'SIGSTOP')
+        await trial.controller('nn1').kill()
+        await sleep(25_000)
+        trial.cluster.signalSshServer('nn1', 'SIGCONT')
+        await sleep(10_000)
+        await trial.waitForActive('nn2')
+        trial.nameNode('nn1').signal('SIGCONT')
+        await sleep(5_000)
+      }),
+    failover: 'required',
+    failoverWithinMs: 45_000,
+  },
+  {
     name: 'the breadcrumb is deleted, and the host is cut off 35 s later',
     fail: async trial => {
       const { connectString, nameservice } = trial.hadoop
@@ -373,6 +391,20 @@ const NAME_NODES: readonly Row[] = [
     watchMs: 120_000,
     failover: 'required',
     failoverWithinMs: 15_000,
+  },
+  {
+    name: 'the active NameNode pauses for garbage collections of 20 s and 40 s',
+    setup: withLongCollections,
+    fail: trial => collectGarbage(trial, [20, 40]),
+  },
+  {
+    name: 'the active NameNode pauses for six garbage collections of 60 s',
+    setup: withLongCollections,
+    fail: trial => collectGarbage(trial, [60, 60, 60, 60, 60, 60]),
+    failover: 'required',
+    failoverWithinMs: 150_000,
+    // Hadoop's controller gives up during the first pause, and Baton's waits for a second one.
+    extraPauseMs: 90_000,
   },
   {
     name: 'the active NameNode is stopped for 16 s while the standby has no controller',
@@ -487,11 +519,30 @@ function withDeadBmc(scratch: string): Setup {
  * copy first on the PATH.
  */
 function withCopyOfJava(scratch: string): readonly string[] {
-  const java = realpathSync(execaSync('sh', ['-c', 'command -v java']).stdout)
+  const java = javaExecutable()
   mkdirSync(join(scratch, 'bin'))
   copyFileSync(java, join(scratch, 'bin/java'))
   symlinkSync(join(java, '../../lib'), join(scratch, 'lib'))
   return withPath(join(scratch, 'bin'))
+}
+
+function javaExecutable(): string {
+  return realpathSync(execaSync('sh', ['-c', 'command -v java']).stdout)
+}
+
+/** Compiles the JVM agent that `collectGarbage` needs. */
+function withLongCollections(scratch: string): Setup {
+  const agent = join(scratch, 'long-collections.so')
+  const headers = join(javaExecutable(), '../../include')
+  const source = join(ROOT, 'test/peers/java/long-collections.c')
+  execaSync('cc', ['-shared', '-fPIC', `-I${headers}`, `-I${headers}/linux`, '-o', agent, source])
+  return { javaFlags: [`-agentpath:${agent}`] }
+}
+
+/** Pauses nn1 for each of these numbers of seconds, 2 s apart. Returns early if nn2 takes over. */
+async function collectGarbage(trial: Trial, lengths: readonly number[]): Promise<void> {
+  await trial.trouble('nn1', `pauses ${lengths.join(' ')}`)
+  await trial.waitForActive('nn2', 1000 * lengths.reduce((sum, length) => sum + 2 + length, 0))
 }
 
 function withPath(folder: string): readonly string[] {
