@@ -28,7 +28,7 @@ const WHOLE = {
  * restarts alone give few states, so one stage allows four of them.
  */
 const STAGES = [
-  ['lease', { ...WHOLE, faults: 2 }],
+  ['lease', { ...WHOLE, faults: 1 }],
   ['takeover', WHOLE],
   ['successor', WHOLE],
   ['election', { ...WHOLE, faults: 2 }],

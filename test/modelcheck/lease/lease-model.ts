@@ -135,10 +135,13 @@ export class LeaseModel {
   #steps
   #states = new Interner()
 
-  /** `waitTicks` is how long the successor waits after it has raised the epoch. */
-  constructor({ waitTicks = 5, ...bounds }) {
+  /**
+   * `waitTicks` is how long the successor waits after it has raised the epoch. `without` is a
+   * pattern for the words of the steps to leave out, for a short search.
+   */
+  constructor({ waitTicks = 5, without = '^$', ...bounds }) {
     this.#bounds = bounds
-    this.#steps = stepsFor(waitTicks)
+    this.#steps = stepsFor(waitTicks).filter(([words]) => !new RegExp(without).test(words))
   }
 
   get distinctCount() {

@@ -19,7 +19,7 @@ const IDENTITY = { pid: 1, startTicks: '1', bootId: '1' }
 /** A request or a confirmation of this age has expired, however much older it gets. */
 const OLD_MS = -5 * TICK_MS
 /** The times that are only compared with other times. */
-const ORDERED = /^(asked|sent|since|activeSince|activated|resumed|frozen)Ms$/
+const ORDERED = /^(asked|sent|since|activeSince|activated|resumed|frozen|heldBackSince)Ms$/
 
 const INITIAL = {
   state: 'standby',
@@ -111,6 +111,7 @@ export class LeaseWorld {
   /** Returns the state as plain data, in a form that is equal for states that behave alike. */
   save() {
     const { w } = this
+    if (w.backMs <= -2 * TICK_MS) w.backMs = -Infinity
     if (w.controller === 'crashed' || w.controller === 'stopped') return { w }
     const { keeper, znode, observed, context } = this.#core
     const { state: watch, newest } = keeper.epochs
@@ -122,8 +123,9 @@ export class LeaseWorld {
     if (znode.state.renewedMs > -Infinity) znode.state.renewedMs = Infinity
     if (znode.state.nextMs <= 0) znode.state.nextMs = -Infinity
     if (keeper.state.confirmedMs < OLD_MS) keeper.state.confirmedMs = -Infinity
-    if (keeper.freezer.phase === 'running') keeper.freezer.state.frozenMs = -Infinity
-    if (w.backMs <= -2 * TICK_MS) w.backMs = -Infinity
+    if (keeper.freezer.phase === 'running') {
+      Object.assign(keeper.freezer.state, { frozenMs: -Infinity, heldBackSinceMs: Infinity })
+    }
     if (!observed.isActive) observed.state.activeSinceMs = -Infinity
     const saved = { w, parts: this.#parts, resumedMs: context.resumedMs ?? -Infinity }
     for (const [of, name] of fieldsOf(saved, /^(round|signal|until|answerDue)Ms$/)) {
@@ -134,7 +136,7 @@ export class LeaseWorld {
       watch.probes.find(({ id }) => id === w.late?.input?.id)?.askedMs,
       znode.state.pending?.sentMs,
     ]
-    packTimes(fieldsOf(saved, ORDERED), [0, ...pending.filter(ms => ms > OLD_MS)])
+    packTimes(fieldsOf(saved, ORDERED), [0, ...pending])
     const ids = fieldsOf(saved, /^id$/).filter(([{ id }]) => id !== 0)
     const order = distinct(ids)
     for (const [of] of ids) of.id = order.length - order.indexOf(of.id)
@@ -352,12 +354,12 @@ function distinct(fields) {
   return [...new Set(fields.map(([of, name]) => of[name]))].sort((a, b) => b - a)
 }
 
-/** Moves the times as close to the present as their order allows. Those in `fixed` stay. */
+/** Moves the times as close to the present as their order allows. Those in `fixed` keep their age, up to `OLD_MS`. */
 function packTimes(fields, fixed) {
   const packed = new Map()
   let lastMs = 0
   for (const ms of distinct(fields).filter(Number.isFinite)) {
-    lastMs = fixed.includes(ms) ? ms : lastMs - 1
+    lastMs = fixed.includes(ms) ? Math.max(ms, Math.min(lastMs - 1, OLD_MS)) : lastMs - 1
     packed.set(ms, lastMs)
   }
   for (const [of, name] of fields) of[name] = packed.get(of[name]) ?? of[name]

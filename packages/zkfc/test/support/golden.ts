@@ -209,6 +209,7 @@ function zkResult(core: ZkFailoverController, args: Args): ZkResult {
   return {
     ok: true,
     ...(named === undefined ? {} : { data: named }),
+    ...(args.includes('lease') && { hasLease: true }),
     ...(version === undefined ? {} : { version: Number(version) }),
     ...(owner === undefined
       ? {}
@@ -319,6 +320,13 @@ const INPUTS: Readonly<Record<string, MakeInput>> = {
     id: id(args, core.process.state.proof?.waiting ?? 0),
     verdict: args[0] as 'gone',
   }),
+  epoch: (core, args) => ({
+    kind: 'epochAnswered',
+    id: core.lease.epochs.state.probes.at(-1)?.id ?? 0,
+    journalNode: 0,
+    epoch: Number(args[0]),
+  }),
+  leaseRecorded: () => ({ kind: 'leaseRecorded' }),
   successor: (core, args) => ({
     kind: 'successorFound',
     id: id(args, stopId(core, 'findingSuccessor')),

@@ -27,6 +27,17 @@ export function printEffect(effect: Effect): string {
     }
     case 'keepPauses':
       return `keepPauses ${JSON.stringify(effect.records)}`
+    case 'recordLease':
+      return effect.record === undefined
+        ? 'removeLeaseFile'
+        : `recordLease epochs=${effect.record.epochs.join()}`
+    case 'writeBreadcrumbAndLease':
+      return `writeBreadcrumbAndLease ${effect.operation.op}`
+    case 'checkFreeze':
+    case 'checkClients':
+      return effect.kind
+    case 'signal':
+      return `signal ${effect.signal}`
     case 'proveGone':
       return `proveGone pid=${effect.identity.pid}`
     default:
