@@ -13,7 +13,7 @@ const nameservices = [
   { nameservice: 'ns', nameNodes: [], verdict: { outcome: 'notReady' }, findings: [fault, fault] },
 ]
 const source = {
-  look: async () => nameservices,
+  poll: async () => nameservices,
   history: async () => history,
 }
 let directory = ''
