@@ -85,6 +85,12 @@ class World {
     })
   }
 
+  /** The NameNode is in this state from now on, and a health check reports that. */
+  report(state) {
+    this.state = state
+    this.#step(({ observed, context }) => observed.onAnswer(state, context.now))
+  }
+
   loseRole() {
     this.#core.role.holdsRole = false
   }
@@ -532,6 +538,37 @@ test('a restarted controller sends SIGCONT to its stopped NameNode if no other N
   world.give({ kind: 'leaseRestored', record: RECORD, isStopped: true })
   world.run(100)
   expect(world.running).toBe(true)
+})
+
+describe('a NameNode that an operator activates by hand during a pause', () => {
+  test("it stays frozen if its host was cut off at once, and the successor's epoch is the first that arrives", () => {
+    const world = leased({ isPaused: true })
+    world.report('standby')
+    world.run(2000)
+    world.cut = new Set(EVERYBODY)
+    world.report('active')
+    world.run(10_000)
+    world.replace()
+    world.runWithout(['zk'], 60_000)
+    expect(world.running).toBe(false)
+    world.runWithout([], 10_000)
+    expect(world.isKilled).toBe(true)
+  })
+
+  test('it is not taken for replaced because of an unanswered activation long ago', () => {
+    const world = new World()
+    world.activate()
+    world.run(2000)
+    world.abortActivation()
+    world.report('standby')
+    world.replace()
+    world.run(120_000)
+    world.report('standby')
+    Object.assign(world, { isPaused: true, isAnotherActive: false, epochs: [8, 8, 8] })
+    world.report('active')
+    world.run(10_000)
+    expect([world.running, world.isKilled]).toEqual([true, false])
+  })
 })
 
 describe('a NameNode that is frozen in the middle of a write', () => {

@@ -284,8 +284,9 @@ export class LeaseKeeper {
     const askedMs = this.epochs.onAnswered(input)
     if (askedMs !== undefined) this.#onConfirmed(askedMs)
     const first = this.state.file === 'none' ? this.epochs.newest : undefined
-    if (first === undefined) return
-    // The controller has just won the lock or holds the role, so no successor has raised these.
+    // The controller has just won the lock or holds the role, so no successor has raised these. That
+    // is no longer certain once an earlier lease, which is still offered, has run out.
+    if (first === undefined || this.hasRunOut) return
     this.state.file = 'writing'
     this.epochs.adopt(first)
   }
@@ -383,10 +384,11 @@ export class LeaseKeeper {
     const { observed, process, znode } = this.#parts
     const covered = this.freezer.identity
     const isNeeded = this.#isNeeded(role)
+    const isInactive = observed.staysInactive || observed.hasDroppedActivation
     const known = covered ?? this.state.exited
     if (isNeeded && process.identity !== null && !isSameProcess(process.identity, known)) {
       this.#cover(process.identity)
-    } else if (covered !== null && observed.staysInactive && !isNeeded) {
+    } else if (covered !== null && isInactive && !isNeeded) {
       if (this.isFrozen) this.freezer.thaw('it is not active')
       this.#end()
     } else if (!isNeeded && !znode.isOffered && this.freezer.phase === 'running') this.#end()

@@ -23,6 +23,9 @@ interface Observation {
   query: { readonly id: number; readonly askedMs: number } | null
 }
 
+/** A NameNode takes its calls in order, so one that answers this much later has no earlier call left. */
+const LATE_ACTIVATION_MS_MAX = 60_000
+
 export class ObservedState {
   private readonly state: Observation = {
     value: 'unknown',
@@ -56,6 +59,11 @@ export class ObservedState {
   /** True if the NameNode is inactive, and no call of ours can still activate it. */
   get staysInactive(): boolean {
     return this.isInactive && !this.state.mayActLate
+  }
+
+  /** True if the NameNode was still inactive long after an unanswered transitionToActive. */
+  get hasDroppedActivation(): boolean {
+    return this.isInactive && this.state.askedMs >= this.state.activatedMs + LATE_ACTIVATION_MS_MAX
   }
 
   /** True if a transitionToActive is pending or went unanswered. */
