@@ -226,6 +226,9 @@ export class Freezer {
       return { kind: 'gone' }
     }
     if (signal !== 'stop' || s.phase !== 'frozen') return undefined
+    // The check of all threads blocks the controller, on a starved host for longer than the interval.
+    // Without this, the next check would be due at once, and no answer would ever be read.
+    s.signalMs = this.#context.now + this.#settings.leaseMs / 40
     if (outcome === 'stopped') {
       if (s.effect !== 'stopped') this.#report('frozen', RAN_OUT, confirmedMs)
       s.effect = 'stopped'

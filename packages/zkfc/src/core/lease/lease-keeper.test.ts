@@ -24,6 +24,7 @@ class World {
   running = true
   isKilled = false
   ignoresStop = false
+  signalCount = 0
   state = 'active'
   /** The NameNode answers nothing before this time. */
   silentUntilMs = 0
@@ -178,6 +179,7 @@ class World {
       if (record !== undefined) this.at(1, () => this.give({ kind: 'leaseRecorded' }))
     },
     signal: ({ signal }) => {
+      this.signalCount += 1
       if (signal === 'probe' && !this.isKilled) return
       if (signal === 'probe') return this.give({ kind: 'signalled', signal, outcome: 'gone' })
       const outcome = signal === 'stop' && !this.running ? 'stopped' : 'done'
@@ -538,6 +540,15 @@ test('a restarted controller sends SIGCONT to its stopped NameNode if no other N
   world.give({ kind: 'leaseRestored', record: RECORD, isStopped: true })
   world.run(100)
   expect(world.running).toBe(true)
+})
+
+test('a slow check of the frozen NameNode is not repeated at once, so that answers can be read', () => {
+  const world = leased()
+  world.runWithout(EVERYBODY, 5000)
+  world.stall(150)
+  const { signalCount } = world
+  world.give({ kind: 'signalled', signal: 'stop', outcome: 'stopped' })
+  expect(world.signalCount).toBe(signalCount)
 })
 
 describe('a NameNode that an operator activates by hand during a pause', () => {
