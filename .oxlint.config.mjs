@@ -199,6 +199,11 @@ const config = {
       rules: { 'baton/no-sentence-matching': 'error' },
     },
     {
+      files: ['packages/*/src/**', 'packages/console/page/**'],
+      excludeFiles: TESTS,
+      rules: { 'baton/no-spread-arguments': 'error' },
+    },
+    {
       files: [CORES],
       excludeFiles: TESTS,
       rules: {

@@ -4,6 +4,7 @@
  */
 import { dirname, resolve } from 'node:path'
 import { noSentenceMatching } from './lint-sentences.mjs'
+import { noSpreadArguments } from './lint-spread.mjs'
 
 const SOURCE = /\/packages\/([^/]+)\/src\/(?:([^/]+)\/)?/
 
@@ -40,5 +41,9 @@ const importsPointDown = {
 
 export default {
   meta: { name: 'baton' },
-  rules: { 'imports-point-down': importsPointDown, 'no-sentence-matching': noSentenceMatching },
+  rules: {
+    'imports-point-down': importsPointDown,
+    'no-sentence-matching': noSentenceMatching,
+    'no-spread-arguments': noSpreadArguments,
+  },
 }

@@ -23,7 +23,7 @@ function filled(made: Element, attributes: Attributes, children: readonly Child[
     if (value !== undefined && value !== false)
       made.setAttribute(name, value === true ? '' : visibleText(`${value}`))
   }
-  made.append(...nodesOf(children))
+  for (const node of nodesOf(children)) made.append(node)
   return made
 }
 

@@ -1,6 +1,6 @@
 /** Renders the list of failovers, each with its cause and the length of its outage. */
 import type { Failover, Phase } from '@baton/console/web'
-import { durationText } from '@baton/runtime'
+import { durationText, maxOf } from '@baton/runtime'
 import { drawing, element, type Child } from './dom.ts'
 import { capital, dayOf, sentence, timeOfDay } from './words.ts'
 
@@ -36,7 +36,7 @@ export function failovers({ failovers: all, problems, open, soFar }: Shown): Ele
     const isNow = at === 0 && !one.isOver && soFar !== undefined
     return { one, outage: isNow ? { ...soFar, seenMs: soFar.durationMs } : one.outage }
   })
-  const longestMs = Math.max(SCALE_MIN_MS, ...rows.map(({ outage }) => outage?.durationMs ?? 0))
+  const longestMs = Math.max(SCALE_MIN_MS, maxOf(rows.map(({ outage }) => outage?.durationMs ?? 0)))
   return element(
     'section',
     { class: 'failovers' },

@@ -4,7 +4,7 @@
  *     JournalNodes <- NameNodes <- controllers -> coordination servers
  */
 import type { NameNodeStatus, NameserviceStatus } from '@baton/console/status'
-import { ageText } from '@baton/runtime'
+import { ageText, maxOf, minOf } from '@baton/runtime'
 import { drawing, element, type Child } from './dom.ts'
 import { numberText } from './words.ts'
 
@@ -125,7 +125,7 @@ function talk(to: 'left' | 'right', what: string, left: Column, right: Column): 
     drawing(
       'svg',
       { 'aria-hidden': 'true' },
-      line('well', [50, 50], [Math.min(...heights), Math.max(...heights)]),
+      line('well', [50, 50], [minOf(heights), maxOf(heights)]),
       ends.map(({ side, grade, y }) => line(grade, side === 0 ? [0, 50] : [50, 100], [y, y])),
     ),
   )
@@ -192,7 +192,7 @@ function coordinationServers({ coordinationServers: all }: NameserviceStatus): r
 }
 
 function journalNodes({ journalNodes: all }: NameserviceStatus): readonly Part[] {
-  const newest = Math.max(0, ...all.map(({ lastTxid }) => lastTxid ?? 0))
+  const newest = Math.max(0, maxOf(all.map(({ lastTxid }) => lastTxid ?? 0)))
   return all.map(({ address, lastTxid, isBehind, faults, silence }) => {
     const isHere = lastTxid !== null
     const behind = isBehind === true && isHere ? newest - lastTxid : 0

@@ -6,6 +6,7 @@ import {
   QJOURNAL_TIMEOUT_KEYS,
 } from '@baton/hadoop'
 import type { Configuration } from '@baton/hadoop'
+import { maxOf } from '@baton/runtime'
 import type { QuorumTimeouts } from './core/writer/inputs-and-effects.ts'
 
 /** The fields of `QuorumJournalOptions` that come from the configuration. */
@@ -22,7 +23,7 @@ export interface ConfiguredQuorum {
  * `ConfigurationError` if a timeout key is invalid.
  */
 export function majorityWaitMsMax(conf: Configuration): number {
-  return Math.max(...Object.values(conf.readAll(QJOURNAL_MAJORITY_KEYS)))
+  return maxOf(Object.values(conf.readAll(QJOURNAL_MAJORITY_KEYS)))
 }
 
 /** Reads the settings. Throws one `ConfigurationError` that names all invalid keys. */

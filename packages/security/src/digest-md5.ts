@@ -177,8 +177,8 @@ export function computeResponseDigest(
     ':',
     encodeForDigest(password),
   ).digest()
-  const more = authzid === undefined ? [] : [':', authzid]
-  const first = md5(secret, `:${nonce}:${cnonce}`, ...more).digest('hex')
+  const more = authzid === undefined ? '' : `:${authzid}`
+  const first = md5(secret, `:${nonce}:${cnonce}`, more).digest('hex')
   const second = md5(`${method}:${uri}`).digest('hex')
   return md5([first, nonce, NONCE_COUNT, cnonce, 'auth', second].join(':')).digest('hex')
 }

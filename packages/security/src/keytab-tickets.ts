@@ -119,7 +119,7 @@ export class KeytabTickets {
     } finally {
       releaseCredential(this.#calls, credential)
     }
-    return { lifeMs: Math.min(...lives), refused }
+    return { lifeMs: lives.reduce((a, b) => Math.min(a, b), Infinity), refused }
   }
 
   /**

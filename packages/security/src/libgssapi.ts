@@ -269,8 +269,17 @@ class Initiating implements Side {
 
   initiator(context: Pointer): string {
     const name: [Pointer] = [null]
-    const others = [null, null, null, null, null, null]
-    this.#calls.run(this.#calls.native.inquire_context, context, name, ...others)
+    this.#calls.run(
+      this.#calls.native.inquire_context,
+      context,
+      name,
+      null,
+      null,
+      null,
+      null,
+      null,
+      null,
+    )
     try {
       return this.#calls.nameText(name[0])
     } finally {

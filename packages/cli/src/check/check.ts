@@ -1,6 +1,7 @@
 /** `baton check`: compares the configuration of all hosts with each other and with the daemons. */
 import { dirname } from 'node:path'
 import { ConfigurationError, GssError } from '@baton/hadoop'
+import { maxOf } from '@baton/runtime'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { missingConfigurationHint } from '../shared/cluster/load-configuration.ts'
 import { loadNearest } from '../shared/cluster/load-nearest.ts'
@@ -58,7 +59,7 @@ export async function runCheck({
   const page = detectPage(io)
   if (json) printJson(io, { ...toJson(files, findings), clients })
   else io.stdout(renderClientWaits(clients, page) + render(files, findings, page))
-  return Math.max(0, ...findings.map(({ severity }) => EXIT[severity]))
+  return Math.max(0, maxOf(findings.map(({ severity }) => EXIT[severity])))
 }
 
 function isEmpty({ sites, servers, problems }: Files): boolean {

@@ -227,7 +227,7 @@ async function search(disk: Disk, path: string, depth: number): Promise<readonly
   for (const name of names) {
     const below = join(path, name)
     const isDirectory = (await disk.stat(below))?.isDirectory === true
-    if (isDirectory) found.push(...(await search(disk, below, depth + 1)))
+    if (isDirectory) for (const one of await search(disk, below, depth + 1)) found.push(one)
   }
   return found
 }

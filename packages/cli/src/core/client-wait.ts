@@ -9,6 +9,7 @@ import {
   QJOURNAL_MAJORITY_KEYS,
   type Configuration,
 } from '@baton/hadoop'
+import { maxOf } from '@baton/runtime'
 import { isSet } from './check/name-nodes.ts'
 
 /** How long the active NameNode waits for the JournalNodes before it exits. */
@@ -110,7 +111,7 @@ export function safeWriteTimeoutMs(tcpRetries: number): number {
 /** Returns how long after the loss of a host another NameNode is usually active. */
 export function takeoverMs(conf: Configuration, nameservice: string): number {
   const views = getNameNodeIds(conf, nameservice).map(id => promoteKeys(conf, nameservice, id))
-  return Math.max(...views.map(view => view.read(CONTROLLER_KEYS.sessionTimeoutMs))) + ACTIVATION_MS
+  return maxOf(views.map(view => view.read(CONTROLLER_KEYS.sessionTimeoutMs))) + ACTIVATION_MS
 }
 
 function waitMs(conf: Configuration, nameservice: string, limits: Limits): number {

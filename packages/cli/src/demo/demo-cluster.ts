@@ -405,7 +405,7 @@ export class DemoCluster {
         [STATE_DIRECTORY.key]: this.#stateDirectory,
         [FENCING_METHODS_KEY]: `shell(${fence})`,
       },
-      ...perNameNode,
+      Object.fromEntries(perNameNode.flatMap(keys => Object.entries(keys))),
     )
   }
 }

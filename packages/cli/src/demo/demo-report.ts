@@ -1,4 +1,5 @@
 import type { ControllerEvent } from '@baton/zkfc'
+import { maxOf } from '@baton/runtime'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { printJson } from '../shared/io/print.ts'
 import { tableLines } from '../shared/io/text-page.ts'
@@ -159,7 +160,7 @@ export function formatTable(rows: readonly TourRow[]): string {
     ...[row.detectionMs, row.fencingMs, row.activationMs, row.writeOutageMs].map(time),
   ])
   const widths = HEADINGS.map((heading, column) =>
-    Math.max(heading.length, ...cells.map(row => row[column]?.length ?? 0)),
+    Math.max(heading.length, maxOf(cells.map(row => row[column]?.length ?? 0))),
   )
   // Durations are right-aligned.
   const aligned = [HEADINGS, widths.map(width => '-'.repeat(width)), ...cells].map(row =>

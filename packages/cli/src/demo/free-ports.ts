@@ -27,7 +27,7 @@ export async function freePorts(count: number): Promise<number[]> {
   const found: number[] = []
   while (found.length < count) {
     const port = left.shift()
-    if (port === undefined) left.push(...(await takeBlock()))
+    if (port === undefined) for (const one of await takeBlock()) left.push(one)
     else if (await isFree(port)) found.push(port)
   }
   return found

@@ -1,6 +1,6 @@
 /** Reads the membership of an ensemble from `/zookeeper/config`, and the state of each server. */
 import { askWord, DEFAULT_PORT, readSrvr, ZooKeeper, ZooKeeperError } from '@baton/client'
-import { formatAddress, type Address, type Runtime } from '@baton/runtime'
+import { formatAddress, maxOf, type Address, type Runtime } from '@baton/runtime'
 import { readQuorumText } from '@baton/server'
 import type { QuorumVerifier, QuorumServer } from '@baton/server'
 import { CommandFailure } from '../shared/command-line/errors.ts'
@@ -161,7 +161,7 @@ const COUNTER_RANGE = 2 ** 32
  * then.
  */
 export function behindBy(member: Member, members: readonly Member[]): number | undefined {
-  const newest = Math.max(...members.map(({ zxid }) => zxid ?? 0))
+  const newest = maxOf(members.map(({ zxid }) => zxid ?? 0))
   if (member.zxid === undefined) return undefined
   const isOfOneLeader =
     Math.floor(newest / COUNTER_RANGE) === Math.floor(member.zxid / COUNTER_RANGE)

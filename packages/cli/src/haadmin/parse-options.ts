@@ -19,7 +19,7 @@ export function parseOptions(
   let optionCount = 0
   for (const [index, arg] of argv.entries()) {
     if (arg === '--') {
-      args.push(...argv.slice(index + 1))
+      for (const rest of argv.slice(index + 1)) args.push(rest)
       break
     }
     if (!arg.startsWith('-') || arg === '-') {

@@ -1,5 +1,5 @@
 import type { PeerJournal, SilentPeer } from '@baton/journal'
-import { formatAddress } from '@baton/runtime'
+import { formatAddress, maxOf } from '@baton/runtime'
 import { printJson, table } from '../shared/io/print.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { findUnusableJournalNodes } from '../core/unusable-members.ts'
@@ -50,7 +50,7 @@ function formatRow(answer: PeerJournal | SilentPeer, isWaiting: boolean): readon
   const { logs, committedTxid, promisedEpoch, writerEpoch } = answer
   // Show only the newest in-progress segment. Older ones were left behind by writers that died.
   const open = logs.findLast(({ isInProgress }) => isInProgress === true)
-  const last = Math.max(0, ...logs.map(({ endTxId }) => endTxId))
+  const last = Math.max(0, maxOf(logs.map(({ endTxId }) => endTxId)))
   return [
     address,
     String(last),

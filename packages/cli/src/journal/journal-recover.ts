@@ -1,6 +1,6 @@
 import { chooseSegment, majorityOf } from '@baton/journal'
 import type { PeerJournal, RecoveryChoice } from '@baton/journal'
-import { formatAddress } from '@baton/runtime'
+import { formatAddress, maxOf } from '@baton/runtime'
 import { printJson } from '../shared/io/print.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { InputError } from '../shared/command-line/errors.ts'
@@ -42,9 +42,9 @@ interface Plan {
 }
 
 function planRecovery(answered: readonly PeerJournal[]): Plan {
-  const epoch = Math.max(0, ...answered.map(({ promisedEpoch }) => promisedEpoch)) + 1
+  const epoch = Math.max(0, maxOf(answered.map(({ promisedEpoch }) => promisedEpoch))) + 1
   const starts = answered.flatMap(({ logs }) => logs.map(({ startTxId }) => startTxId))
-  const segmentTxid = starts.length === 0 ? undefined : Math.max(...starts)
+  const segmentTxid = starts.length === 0 ? undefined : maxOf(starts)
   const candidates = answered.map((peer, node) => {
     const log = peer.logs.find(({ startTxId }) => startTxId === segmentTxid)
     const isHeld = log !== undefined && log.endTxId >= log.startTxId

@@ -1,6 +1,6 @@
 import { opcodeName, qjournalOptions, QuorumError, QuorumJournal, readOp } from '@baton/journal'
 import type { PeerJournal } from '@baton/journal'
-import { sleep } from '@baton/runtime'
+import { maxOf, sleep } from '@baton/runtime'
 import { userName } from '../shared/io/cli-io.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { InputError } from '../shared/command-line/errors.ts'
@@ -92,7 +92,7 @@ function toNamespaceInfo({
 }
 
 function newest(answered: readonly PeerJournal[]): number {
-  return Math.max(0, ...answered.flatMap(({ logs }) => logs.map(({ endTxId }) => endTxId)))
+  return Math.max(0, maxOf(answered.flatMap(({ logs }) => logs.map(({ endTxId }) => endTxId))))
 }
 
 function formatOps(records: Uint8Array, asJson: boolean): string {

@@ -41,7 +41,7 @@ async function journalDirectories({
       const from = options.dir === undefined ? ' (dfs.journalnode.edits.dir)' : ''
       throw new InputError(`${root}${from} is not a directory: use --dir DIR`)
     }
-    found.push(...(await journalsIn(disk, root, options.journal)))
+    for (const journal of await journalsIn(disk, root, options.journal)) found.push(journal)
   }
   if (found.length > 0) return found
   const all = roots.join(', ')

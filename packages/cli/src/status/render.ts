@@ -9,7 +9,7 @@ import type {
   Severity,
   Verdict,
 } from '@baton/console/status'
-import { ageText } from '@baton/runtime'
+import { ageText, maxOf } from '@baton/runtime'
 import { FENCES_NOTHING } from '../core/fencing-words.ts'
 import {
   findingLines,
@@ -173,8 +173,8 @@ export function renderServices(status: NameserviceStatus): readonly string[] {
   if (journalNodes.length > 0) {
     const answering = journalNodes.filter(({ lastTxid }) => lastTxid !== null)
     const ours = answering.filter(({ faults }) => !faults.includes('otherCluster'))
-    const newest = Math.max(...ours.map(({ lastTxid }) => lastTxid ?? 0))
-    const epoch = Math.max(...ours.map(one => one.epoch ?? 0))
+    const newest = maxOf(ours.map(({ lastTxid }) => lastTxid ?? 0))
+    const epoch = maxOf(ours.map(one => one.epoch ?? 0))
     const usableCount = answering.filter(({ faults }) => faults.length === 0).length
     const usable = usableCount === answering.length ? '' : `, only ${usableCount} usable`
     const held = ours.length === 0 ? '' : `, up to txid ${newest}, epoch ${epoch}`

@@ -1,3 +1,4 @@
+import { maxOf } from '@baton/runtime'
 import { renderFinding } from '../status/render.ts'
 import { paint, plain, type Page } from '../shared/io/text-page.ts'
 import type { Check, Preflight } from '../core/switchover/preflight.ts'
@@ -21,7 +22,7 @@ export function renderPreflight(
   { from, to, checks, findings }: Preflight,
   page: Page,
 ): readonly string[] {
-  const width = Math.max(...checks.map(({ name }) => name.length))
+  const width = maxOf(checks.map(({ name }) => name.length))
   const line = ({ name, value, isOk }: Check): string => {
     const [word, colour] = isOk === null ? (['?   ', 'yellow'] as const) : WORDS[`${isOk}`]
     return `  ${paint(word, colour, page)} ${name.padEnd(width)}  ${SHOWN_VALUES.get(value) ?? plain(value)}`

@@ -93,6 +93,7 @@ async function addAll(
   lengthMax: number,
 ): Promise<void> {
   const adding = entries.map(({ key, fields }) =>
+    // oxlint-disable-next-line baton/no-spread-arguments -- the fields of one event
     redis.xadd(key, 'MAXLEN', '~', lengthMax, '*', ...fields.flat()),
   )
   for (const result of await Promise.allSettled(adding)) {

@@ -84,6 +84,7 @@ export class SharedEventReader {
     const streams = [...this.#streams]
     if (streams.length === 0) return
     const args = [...streams.map(([key]) => key), ...streams.map(([, { id }]) => id)]
+    // oxlint-disable-next-line baton/no-spread-arguments -- two for each stream
     const found = await redis.xread('COUNT', PAGE_LENGTH, 'STREAMS', ...args)
     for (const [key, rows] of found ?? []) this.#take(key, rows)
   }

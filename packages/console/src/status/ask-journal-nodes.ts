@@ -4,7 +4,14 @@
  */
 import { NamenodeProtocol, QJournalProtocol, RemoteException, type IpcClient } from '@baton/hadoop'
 import { wholeManifest, type JournalPeers } from '@baton/journal'
-import { formatAddress, sleep, type Address, type Clock, type HttpAccess } from '@baton/runtime'
+import {
+  formatAddress,
+  maxOf,
+  sleep,
+  type Address,
+  type Clock,
+  type HttpAccess,
+} from '@baton/runtime'
 import { toAnswer, CALL_LIMITS, NotWorking } from './answer-of.ts'
 import { askJournalBeans } from './ask-journal-beans.ts'
 import type { Answer, JournalNodeFacts } from '../core/status/facts.ts'
@@ -108,7 +115,7 @@ async function askJournal(
       ),
     ),
   ])
-  const lastTxid = Math.max(0, ...logs.map(({ endTxId }) => endTxId))
+  const lastTxid = Math.max(0, maxOf(logs.map(({ endTxId }) => endTxId)))
   const scheme = state.fromURL?.startsWith('https:') === true ? 'https' : 'http'
   const url = `${scheme}://${formatAddress({ host: address.host, port: state.httpPort })}`
   return {

@@ -40,7 +40,7 @@ export function hostFinder(
     for (const { name, ips } of await Promise.all([...new Set(names)].map(resolve))) {
       const same = hosts.find(host => host.ips.some(ip => ips.includes(ip)))
       same?.names.push(name)
-      same?.ips.push(...ips)
+      for (const ip of ips) same?.ips.push(ip)
       if (same === undefined) hosts.push({ names: [name], ips: [...ips] })
     }
     return hosts.map(host => ({

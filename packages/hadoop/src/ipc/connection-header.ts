@@ -84,7 +84,8 @@ function encodeOldVersionRefusal(version: number, message: string): Uint8Array {
   const answer: number[] = [...head]
   for (const part of parts) {
     answer.push(part.length >>> 24, (part.length >>> 16) & 0xff, (part.length >>> 8) & 0xff)
-    answer.push(part.length & 0xff, ...part)
+    answer.push(part.length & 0xff)
+    for (const byte of part) answer.push(byte)
   }
   return new Uint8Array(answer)
 }

@@ -10,7 +10,7 @@ import type {
   Method,
   NamespaceInfo,
 } from '@baton/hadoop'
-import { fail, formatAddress, succeed } from '@baton/runtime'
+import { fail, formatAddress, maxOf, succeed } from '@baton/runtime'
 import type { Address, HttpAccess, Network, Result } from '@baton/runtime'
 import { webUrlOf } from '../core/edit-log/segment-url.ts'
 import { resolveJournalNodes, peersOf } from '../journal-node/sync/quorum-members.ts'
@@ -117,7 +117,7 @@ export class JournalEpochs {
   ): Promise<Result<ProbeAges & { readonly epoch: number }>> {
     const states = await this.#readStates(ipc, limits)
     if (!states.ok) return states
-    const epoch = Math.max(...states.value.map(({ lastPromisedEpoch }) => lastPromisedEpoch)) + 1
+    const epoch = maxOf(states.value.map(({ lastPromisedEpoch }) => lastPromisedEpoch)) + 1
     const request = { ...this.#journal, nsInfo, epoch, wantsLeaseProbeAge: true }
     const longer = { ...limits, limitMs: limits.newEpochLimitMs }
     const promised = await awaitMajority(

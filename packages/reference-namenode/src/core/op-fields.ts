@@ -59,7 +59,7 @@ export class FieldWriter {
       throw new FieldError(`a string of ${bytes.length} bytes is longer than ${UTF8_BYTES_MAX}`)
     }
     this.short(bytes.length)
-    this.#bytes.push(...bytes)
+    for (const byte of bytes) this.#bytes.push(byte)
     return this
   }
 
@@ -130,9 +130,5 @@ function decodeUtf8(bytes: Uint8Array): string {
     else units.push(((first & 0x0f) << 12) | (low(1) << 6) | low(2))
     at += length
   }
-  let text = ''
-  for (let at = 0; at < units.length; at += 1_000) {
-    text += String.fromCharCode(...units.slice(at, at + 1_000))
-  }
-  return text
+  return units.map(unit => String.fromCharCode(unit)).join('')
 }

@@ -357,7 +357,7 @@ function finish(unchecked: Draft, { serverList, mayLackFlags }: OtherSettings): 
   if (quorum === undefined) warnAboutOpenMetrics(draft)
   warnAboutMaxBuffer(draft)
   warnAboutIneffectiveKeys(draft)
-  warnings.push(...draft.unknown.map(unknownText))
+  for (const text of draft.unknown.map(unknownText)) warnings.push(text)
   for (const [{ text }, keys] of draft.unsupported) warnings.push(`${keys.join(', ')}: ${text}`)
   const adminNeedsTls = [...draft.unsupported.keys()].some(
     ({ effect }) => effect === 'disableAdminServer',

@@ -101,7 +101,7 @@ export function buildQuorumConfig(draft: QuorumDraft): QuorumConfig | undefined 
   }
   const verifier = membershipOf(lines, version, text => report(0, text))
   if (verifier === undefined) return undefined
-  draft.warnings.push(...surplusWeights(lines, verifier))
+  for (const warning of surplusWeights(lines, verifier)) draft.warnings.push(warning)
   return {
     ...values,
     initLimit,

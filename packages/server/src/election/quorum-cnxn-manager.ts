@@ -133,6 +133,7 @@ export class QuorumCnxnManager {
 
   get #header(): Uint8Array {
     const { sid, electionAddress, advertisedAddresses = [electionAddress] } = this.#options
+    // oxlint-disable-next-line baton/no-spread-arguments -- the addresses of one server
     return encodeElectionHeader(sid, ...advertisedAddresses)
   }
 

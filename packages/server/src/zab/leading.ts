@@ -16,7 +16,7 @@ import {
   TouchedSessions,
 } from '@baton/jute'
 import type { QuorumPacket } from '@baton/jute'
-import { CoreRunner, formatAddress, unreachable } from '@baton/runtime'
+import { CoreRunner, formatAddress, maxOf, unreachable } from '@baton/runtime'
 import type { Address, Connection } from '@baton/runtime'
 import type { LeaderStatus } from '../metrics/server-status.ts'
 import { HostWatch } from './host-watch.ts'
@@ -236,7 +236,10 @@ export class Leading implements PeerRole {
   #reportLagMs(): number {
     const now = this.#context.runtime.clock.now()
     const learners = [...this.#learners.values()]
-    return Math.max(0, ...learners.map(({ reports }) => reports.lagMs(now, this.#options.tickMs)))
+    return Math.max(
+      0,
+      maxOf(learners.map(({ reports }) => reports.lagMs(now, this.#options.tickMs))),
+    )
   }
 
   #quorumAddressOf(id: number): Address | undefined {

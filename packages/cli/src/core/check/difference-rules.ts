@@ -187,6 +187,7 @@ function formatNameNode({ nameserviceId, namenodeId }: NameNode): string {
 
 function differentNodes(known: readonly Known[]): readonly Finding[] {
   const values = known.map(({ site, nodes }) => {
+    // oxlint-disable-next-line baton/no-spread-arguments -- one key for each NameNode
     const files = findFilesThatSet(site.conf, 'dfs.nameservices', ...nodes.map(keyOfList))
     return { name: site.name, value: nodes.map(formatNameNode).sort().join(', '), files }
   })

@@ -4,7 +4,7 @@
  */
 import { majorityOf } from '@baton/journal'
 import type { PeerJournal, SilentPeer } from '@baton/journal'
-import { formatAddress } from '@baton/runtime'
+import { formatAddress, maxOf, minOf } from '@baton/runtime'
 
 /** A problem with a JournalNode or one of its segments, and advice for the operator. */
 export interface Problem {
@@ -95,7 +95,7 @@ const NO_MAJORITY =
 
 export function compareSegmentLists({ answered: answers, size, dueTxid }: Quorum): Overview {
   const answered = answers.map(withLogsByStart)
-  const committedTxid = Math.max(...answered.map(peer => peer.committedTxid))
+  const committedTxid = maxOf(answered.map(peer => peer.committedTxid))
   const survey = { answered, size, dueTxid: dueTxid ?? committedTxid, committedTxid }
   const starts = new Set(answered.flatMap(({ logs }) => logs.map(({ startTxId }) => startTxId)))
   const all = [...starts].sort((a, b) => a - b).map(start => segmentAt(survey, start))
@@ -225,7 +225,7 @@ function inProgressAt(
       return lacks(peer, segment, problem, LACKS_BEGUN)
     }),
   ]
-  const lastTxid = Math.min(committedTxid, ...rest.map(({ log }) => log.endTxId))
+  const lastTxid = Math.min(committedTxid, minOf(rest.map(({ log }) => log.endTxId)))
   const holders = rest.map(({ peer }) => peer)
   const range = { firstTxid: start, lastTxid, isInProgress: true, holders }
   return { ranges: lastTxid < start || holders.length === 0 ? [] : [range], problems }

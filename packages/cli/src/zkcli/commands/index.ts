@@ -1,5 +1,5 @@
 /** The table of zkcli commands. Names, options and output match zkCli.sh in ZooKeeper 3.9. */
-import { nearest } from '@baton/runtime'
+import { maxOf, nearest } from '@baton/runtime'
 import type { CommandRow, CommandTable } from '../shell-command.ts'
 import { ArgumentError } from '../../shared/zookeeper/errors.ts'
 import { parseCommand, type OptionTable, type ParsedCommand } from '../arguments.ts'
@@ -98,6 +98,6 @@ function helpText(): string {
 const FIRST_WIDTH_MAX = 34
 
 function columns(rows: readonly (readonly string[])[]): string {
-  const width = Math.min(FIRST_WIDTH_MAX, Math.max(...rows.map(([first = '']) => first.length)))
+  const width = Math.min(FIRST_WIDTH_MAX, maxOf(rows.map(([first = '']) => first.length)))
   return rows.map(([first = '', help]) => `  ${first.padEnd(width)}  ${help}\n`).join('')
 }

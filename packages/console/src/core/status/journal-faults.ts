@@ -4,6 +4,7 @@
  * `journal ls` all use this definition.
  */
 import { majorityOf } from '@baton/journal'
+import { maxOf } from '@baton/runtime'
 import { valueOf } from './answers.ts'
 import type { Answer, JournalFacts, JournalFault, JournalNodeFacts } from './facts.ts'
 
@@ -89,7 +90,10 @@ export function judgeJournalNodes(
     own !== undefined && namespacesOf(sample).length > 0 && !hasNamespace(sample, own)
   const ours = samples.filter(sample => !isForeign(sample))
   const txids = ours.map(({ lastTxid }) => lastTxid).sort((a, b) => b - a)
-  const committedTxid = Math.max(txids[majority - 1] ?? 0, ...ours.map(one => one.committedTxid))
+  const committedTxid = Math.max(
+    txids[majority - 1] ?? 0,
+    maxOf(ours.map(one => one.committedTxid)),
+  )
   return nodes.map(({ address, first, last }): JournalNodeFacts => {
     if (last.kind !== 'answered') return { address, answer: last }
     if (last.value === null) return { address, answer: { kind: 'answered', value: null } }

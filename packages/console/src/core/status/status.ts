@@ -1,6 +1,6 @@
 /** The status of a nameservice. `baton status`, the web page and the metrics all show it. */
 import type { ServiceState } from '@baton/hadoop'
-import { durationText } from '@baton/runtime'
+import { durationText, maxOf } from '@baton/runtime'
 import { fencesNothing } from '@baton/zkfc'
 import type { ControllerReport, FencingProof, Obstacle, SafeModeRisk } from '@baton/zkfc'
 import type { Answer, JournalFault, LastActive, NameNodeFacts, NameserviceFacts } from './facts.ts'
@@ -186,7 +186,7 @@ function fencingStatus({ nameNodes }: View, id: string): FencingStatus | null {
         best.some(proof => proof.outcome === one),
       )
   if (outcome === undefined) return null
-  return { outcome, ageMs: Math.max(...best.map(({ ageMs }) => ageMs)) }
+  return { outcome, ageMs: maxOf(best.map(({ ageMs }) => ageMs)) }
 }
 
 function isNone(problem: Answer<string>): boolean | null {

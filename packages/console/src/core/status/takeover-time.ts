@@ -2,6 +2,7 @@
  * Estimates how long no NameNode is active after the loss of the active NameNode's host, if the
  * failover relies on the lease. The time of fencing scripts is not included.
  */
+import { maxOf } from '@baton/runtime'
 import { reportOf, valueOf } from './answers.ts'
 import type { NameNodeFacts, NameserviceFacts } from './facts.ts'
 import { countMissingEdits } from './readiness.ts'
@@ -55,7 +56,7 @@ export function estimateTakeover(
       valueOf(answer)?.mode === 'leader' && sharesHostWith?.includes(active.id),
   )
   const limitsMs = voters.map(({ hostTimeoutMs }) => hostTimeoutMs || SYNC_LIMIT_MS)
-  const electionMs = isLeaderLost ? Math.max(...limitsMs) : 0
+  const electionMs = isLeaderLost ? maxOf(limitsMs) : 0
   const lockGoneMs = electionMs + facts.sessionTimeoutMs + (isAllBaton ? 0 : JAVA_EXPIRY_DELAY_MS)
   const leaseWaitMs = leaseMs + LEASE_MARGIN_MS
   const fencedMs = canProveSilence(facts, [active, standby])

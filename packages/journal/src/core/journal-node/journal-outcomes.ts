@@ -3,7 +3,7 @@
  * file that changes the fields of that state which describe the disk. Memory and disk therefore
  * agree whenever no call is running.
  */
-import { assert } from '@baton/runtime'
+import { assert, maxOf } from '@baton/runtime'
 import type { JournalContext } from './journal-context.ts'
 import type { StorageOperation, StorageOutcome } from './inputs-and-effects.ts'
 import { scanIfNeeded } from './journal-plan.ts'
@@ -112,7 +112,10 @@ function onInstalled(state: JournalState): void {
   const { startTxId: firstTxid, endTxId: lastTxid } = halfDone.segmentState
   state.halfDone = undefined
   putSegment(state, { firstTxid, lastTxid, isInProgress: true })
-  state.highestWrittenTxid = Math.max(0, ...state.segments.map(segment => segment.lastTxid ?? 0))
+  state.highestWrittenTxid = Math.max(
+    0,
+    maxOf(state.segments.map(segment => segment.lastTxid ?? 0)),
+  )
 }
 
 /**

@@ -169,7 +169,7 @@ export class Journal implements Core<JournalInput, JournalEffect> {
       const step = steps.shift() ?? DONE
       if (typeof step !== 'function') return step
       try {
-        steps.unshift(...(step(this.#context) ?? []))
+        for (const next of (step(this.#context) ?? []).toReversed()) steps.unshift(next)
       } catch (error) {
         if (!(error instanceof JournalError)) throw error
         return { kind: 'refuse', error }

@@ -4,7 +4,7 @@
  * JournalNodes, and ends when enough of them have answered or failed, or when it times out.
  */
 import type { GetJournalStateResponse, JournalId, RequestInfo } from '@baton/hadoop'
-import { assert, Effects, formatAddress } from '@baton/runtime'
+import { assert, Effects, formatAddress, maxOf } from '@baton/runtime'
 import { segmentUrl } from '../edit-log/segment-url.ts'
 import { deadlineIn, hasExpired } from './deadline.ts'
 import type { Deadline } from './deadline.ts'
@@ -260,7 +260,7 @@ export class AsyncLoggerSet implements ChannelRequests {
     const epochs = call.failures.flatMap(failure => parseNewerEpoch(failure) ?? [])
     const words = call.words(this.names)
     if (epochs.length > 0) {
-      const what = `${call.name}: a newer writer was promised epoch ${Math.max(...epochs)}`
+      const what = `${call.name}: a newer writer was promised epoch ${maxOf(epochs)}`
       return new QuorumError('fenced', what, words)
     }
     const what = `${call.name}: ${call.failures.length} failed, so a quorum of ${call.size} cannot be reached`

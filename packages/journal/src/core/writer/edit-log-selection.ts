@@ -19,6 +19,7 @@
  * of newer edits than the other answers list. See `asKnownBefore`.
  */
 import type { RemoteEditLogManifest } from '@baton/hadoop'
+import { maxOf, minOf } from '@baton/runtime'
 
 export interface NodeManifest {
   readonly node: number
@@ -92,13 +93,13 @@ function listCopies({ node, manifest }: NodeManifest, onlyDurable: boolean): rea
 function withoutGivenUp(copy: Copy, all: readonly Copy[]): Copy {
   if (!copy.isInProgress) return copy
   const later = all.filter(({ startTxid }) => startTxid > copy.startTxid)
-  const endTxid = Math.min(copy.endTxid, ...later.map(({ startTxid }) => startTxid - 1))
+  const endTxid = Math.min(copy.endTxid, minOf(later.map(({ startTxid }) => startTxid - 1)))
   return { ...copy, endTxid }
 }
 
 /** Returns the highest committed txid in the manifests, or -1 if there is none. */
 export function committedIn(manifests: readonly NodeManifest[]): number {
-  return Math.max(-1, ...manifests.map(({ manifest }) => manifest.committedTxnId ?? -1))
+  return Math.max(-1, maxOf(manifests.map(({ manifest }) => manifest.committedTxnId ?? -1)))
 }
 
 /** Returns true if a reader that starts at `sinceTxid` would read from an in-progress segment. */

@@ -9,7 +9,7 @@
  * If a write fails to reach a majority, the stored state is unknown, so the writer stops and
  * rejects all requests. To continue, create a new writer, which runs recovery.
  */
-import { assert, unreachable } from '@baton/runtime'
+import { assert, maxOf, unreachable } from '@baton/runtime'
 import type { Core, Effects } from '@baton/runtime'
 import { AsyncLoggerSet } from './async-logger-set.ts'
 import type { Question } from './async-logger-set.ts'
@@ -313,7 +313,7 @@ export class QuorumJournalManager implements Core<QuorumInput, QuorumEffect> {
     )
     const edits = `edits up to txid ${lastTxid}`
     if (epochs.length > 0) {
-      const newer = Math.max(...epochs)
+      const newer = maxOf(epochs)
       this.#endWith('fenced', `${edits}: a newer writer was promised epoch ${newer}`)
     } else {
       const need = `${majority}/${nodes.length}`

@@ -7,7 +7,7 @@
  * overlap.
  */
 import type { PrepareRecoveryResponse, SegmentState } from '@baton/hadoop'
-import { assert } from '@baton/runtime'
+import { assert, maxOf } from '@baton/runtime'
 import type { Answers, AsyncLoggerSet, Question } from './async-logger-set.ts'
 import type { NodeMethod } from './inputs-and-effects.ts'
 import { QuorumError } from './quorum-error.ts'
@@ -46,7 +46,7 @@ export class QuorumRecovery {
   #onStates(states: Answers<'getJournalState'>): void {
     const { ofJournal, options } = this.#q
     const promised = [...states.values()].map(({ lastPromisedEpoch }) => lastPromisedEpoch)
-    const epoch = Math.max(0, ...promised) + 1
+    const epoch = Math.max(0, maxOf(promised)) + 1
     if (!Number.isSafeInteger(epoch)) {
       throw new QuorumError(
         'inconsistent',
@@ -71,7 +71,7 @@ export class QuorumRecovery {
       return this.#onDone()
     }
     // Recover the newest segment that any JournalNode of this majority has.
-    const txid = Math.max(...txids)
+    const txid = maxOf(txids)
     if (txid <= 0) {
       throw new QuorumError('inconsistent', `a JournalNode has a segment that begins at ${txid}`)
     }

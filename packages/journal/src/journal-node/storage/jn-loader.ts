@@ -80,7 +80,7 @@ export class JournalLoader {
     const segments = await this.#readDurable()
     const accepted: PersistedRecoveryPaxosData[] = []
     for (const decision of decisions) {
-      accepted.push(...(await this.#validateDecision(decision, segments)))
+      for (const data of await this.#validateDecision(decision, segments)) accepted.push(data)
     }
     const committed = await this.#directory.readSmall(this.#directory.path(COMMITTED_FILE))
     this.#segments.listAnew()

@@ -2,6 +2,7 @@
  * Cleans up segments that Hadoop's JournalNode leaves behind, so that no two files start at the
  * same txid. Files are only renamed here; a later purge removes them.
  */
+import { maxOf } from '@baton/runtime'
 import { inProgressName, parseEditsName, STALE, SUPERSEDED, TRASH } from './jn-files.ts'
 import type { EditsFile } from './jn-files.ts'
 import type { JournalDirectory } from './journal-directory.ts'
@@ -39,7 +40,7 @@ async function restoreStaleSegment(
   })
   const stale = beyond.filter(({ suffix, lastTxid }) => suffix === STALE && lastTxid === undefined)
   if (stale.length === 0 || beyond.some(({ suffix }) => suffix === TRASH)) return
-  const name = inProgressName(Math.max(...stale.map(({ firstTxid }) => firstTxid)))
+  const name = inProgressName(maxOf(stale.map(({ firstTxid }) => firstTxid)))
   const path = directory.path(name)
   directory.logger.warn({ path }, 'restoring the newest segment, which a purge marked stale')
   await directory.rename(path + STALE, path)

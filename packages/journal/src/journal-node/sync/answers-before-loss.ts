@@ -23,6 +23,7 @@
  * writer overlook the newest segments. That is harmless: each later step needs a new majority, and
  * a segment with more than its start op is never restarted.
  */
+import { maxOf } from '@baton/runtime'
 import type { PeerJournal } from './journal-peers.ts'
 
 export type Witness = Pick<PeerJournal, 'promisedEpoch' | 'writerEpoch' | 'committedTxid' | 'logs'>
@@ -33,7 +34,7 @@ export function lastTxidOf(witnesses: readonly Witness[]): number {
     committedTxid,
     ...logs.flatMap(({ startTxId, endTxId }) => [startTxId, endTxId]),
   ])
-  return Math.max(0, ...txids)
+  return Math.max(0, maxOf(txids))
 }
 
 /**

@@ -13,7 +13,7 @@
  */
 import { INVALID_TXID } from '@baton/hadoop'
 import type { RemoteEditLog } from '@baton/hadoop'
-import { assert, fail, formatAddress, succeed } from '@baton/runtime'
+import { assert, fail, formatAddress, maxOf, succeed } from '@baton/runtime'
 import type { Clock, Logger, Result } from '@baton/runtime'
 import { segmentUrl } from '../../core/edit-log/segment-url.ts'
 import { FetchError } from '../../edit-log/http-get.ts'
@@ -105,7 +105,7 @@ export async function restore(
   journal.restoration.fetches(wanted)
   for (const segment of wanted) await fetch(tools, journal, segment)
   journal.restoration.installs()
-  const most = (number: (peer: PeerJournal) => number): number => Math.max(...answering.map(number))
+  const most = (number: (peer: PeerJournal) => number): number => maxOf(answering.map(number))
   const restored = {
     info,
     promisedEpoch: most(({ promisedEpoch }) => promisedEpoch),
@@ -213,7 +213,7 @@ function isBetter(one: WantedSegment, other: WantedSegment): boolean {
 function withoutOverlaps(segments: readonly WantedSegment[]): readonly WantedSegment[] {
   const lastFinalized = Math.max(
     0,
-    ...segments.filter(({ isInProgress }) => !isInProgress).map(({ lastTxid }) => lastTxid),
+    maxOf(segments.filter(({ isInProgress }) => !isInProgress).map(({ lastTxid }) => lastTxid)),
   )
   return segments.filter(
     ({ isInProgress, firstTxid, lastTxid }) =>

@@ -52,7 +52,7 @@ const TLS_HELLO = /^\x16\x03/
  * and browsers, and TLS from misconfigured clients. These bytes cannot be a valid frame length.
  */
 export function detectForeignProtocol(bytes: Uint8Array): 'HTTP' | 'TLS' | undefined {
-  const first = String.fromCharCode(...bytes.subarray(0, 4))
+  const first = Array.from(bytes.subarray(0, 4), byte => String.fromCharCode(byte)).join('')
   if (HTTP_METHODS.test(first)) return 'HTTP'
   return TLS_HELLO.test(first) ? 'TLS' : undefined
 }

@@ -13,7 +13,7 @@
  * in notifications and NEWLEADER, and to clients as the data of /zookeeper/config. Java prints
  * servers in HashMap order, which is ascending as long as the ids are below 16.
  */
-import { ipv6Groups, assert, type Address } from '@baton/runtime'
+import { assert, ipv6Groups, maxOf, type Address } from '@baton/runtime'
 import type { PeerAddresses } from './server-line.ts'
 
 /** The largest server id that a JavaScript number holds exactly. Java allows any long. */
@@ -82,7 +82,7 @@ export function jointly(own: QuorumVerifier, others: readonly QuorumVerifier[]):
   return {
     servers,
     voters: new Set(memberships.flatMap(membership => [...membership.voters])),
-    weightOf: sid => Math.max(...memberships.map(membership => membership.weightOf(sid))),
+    weightOf: sid => maxOf(memberships.map(membership => membership.weightOf(sid))),
     containsQuorum: sids => memberships.every(membership => membership.containsQuorum(sids)),
     version: own.version,
     text: own.text,

@@ -110,7 +110,7 @@ export function fixupAcl(
           )
         : validated(acl, offered)
     if (expanded.length === 0 || room.bytes < 0) return undefined
-    fixed.push(...expanded)
+    for (const one of expanded) fixed.push(one)
   }
   return fixed
 }

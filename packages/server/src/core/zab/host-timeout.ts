@@ -16,6 +16,7 @@
  * The timeout only ends roles. Zab is safe if any role ends at any time, which is the fault
  * `timeouts` of the model check.
  */
+import { maxOf } from '@baton/runtime'
 import type { Core } from '@baton/runtime'
 
 /**
@@ -28,7 +29,7 @@ export function agreedHostTimeoutMs(
   offersMs: ReadonlyMap<number, number>,
 ): number {
   const offered = [...voters].map(sid => offersMs.get(sid) ?? 0)
-  return offered.some(ms => ms <= 0) ? 0 : Math.max(0, ...offered)
+  return offered.some(ms => ms <= 0) ? 0 : Math.max(0, maxOf(offered))
 }
 
 /** The probes are spread over the second half of the timeout. */

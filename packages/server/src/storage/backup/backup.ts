@@ -21,6 +21,7 @@
  * new one.
  */
 import { OpCode } from '@baton/jute'
+import { maxOf } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
 import type { ServerConfig } from '../../config/config.ts'
 import type { DataTree } from '../../core/tree/data-tree.ts'
@@ -118,7 +119,7 @@ export async function restore(
   const lock = await lockDirectories(disk, options)
   try {
     const found = await findDataFiles(disk, directories)
-    const ownZxid = Math.max(0, ...[...found.snapshots, ...found.logs].map(({ zxid }) => zxid))
+    const ownZxid = Math.max(0, maxOf([...found.snapshots, ...found.logs].map(({ zxid }) => zxid)))
     const hasData = found.snapshots.length + found.logs.length > 0
     if (hasData && !options.replaces) {
       throw new DataThereError(dataDir, `there is data up to ${formatZxid(ownZxid)} or later`)

@@ -54,7 +54,9 @@ export function judgeBreadcrumb(
   for (const stored of [...unfenced, active]) {
     const configured = configuredAs(stored, [local, ...others])
     if (configured === undefined) return { kind: 'refuse', reason: whyUnknown(stored, local) }
-    nodes.push(...addressesToFence(stored, configured, local).filter(target => !isKnown(target)))
+    for (const target of addressesToFence(stored, configured, local)) {
+      if (!isKnown(target)) nodes.push(target)
+    }
   }
   const names = named.find(isKnown)
   if (names === undefined) return { kind: 'own' }

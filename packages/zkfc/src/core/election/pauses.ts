@@ -1,3 +1,4 @@
+import { maxOf, minOf } from '@baton/runtime'
 import { PAUSE_MS_MAX } from '../pause-requests.ts'
 import type { Pause, PauseRecord } from '../pause-requests.ts'
 import type { FailoverSettings } from '../settings.ts'
@@ -71,7 +72,7 @@ export class Pauses {
 
   /** The time at which the next pause of automatic failover ends, on the monotonic clock. */
   get deadline(): number {
-    const untilMs = Math.min(...this.state.holding.map(pause => pause.untilMs))
+    const untilMs = minOf(this.state.holding.map(pause => pause.untilMs))
     return untilMs - this.#context.wallAheadMs
   }
 
@@ -147,7 +148,7 @@ export class Pauses {
    */
   get #nextChangeMs(): number {
     const known = this.state.records.map(record => record.changedMs + 1)
-    return Math.max(this.#context.wallMs, ...known)
+    return Math.max(this.#context.wallMs, maxOf(known))
   }
 
   /**

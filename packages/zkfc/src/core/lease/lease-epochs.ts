@@ -4,6 +4,7 @@
  * baseline is needed because the controller cannot ask its NameNode for its writer epoch. The
  * baseline gives only bounds for that epoch.
  */
+import { maxOf } from '@baton/runtime'
 
 /** One entry per JournalNode: its `promisedEpoch`, or null if it did not answer. */
 export type Epochs = readonly (number | null)[]
@@ -46,7 +47,7 @@ export function isRaisedAtMost(count: number, baseline: Epochs, current: Epochs)
  * epoch is at most the highest in the baseline.
  */
 export function newerEpochAtMajority(baseline: Epochs, current: Epochs): number | undefined {
-  const ceiling = Math.max(...baseline.map(epoch => epoch ?? -Infinity))
+  const ceiling = maxOf(baseline.map(epoch => epoch ?? -Infinity))
   const epoch = majorityEpoch(current)
   return epoch !== undefined && epoch > ceiling ? epoch : undefined
 }

@@ -16,6 +16,7 @@
  * An unknown age counts as zero, and the successor then waits for the whole lease time.
  * `test/modelcheck/lease/takeover-model.ts` checks this argument.
  */
+import { minOf } from '@baton/runtime'
 
 /**
  * The successor waits this much longer than the lease time, to allow for clocks that run at
@@ -39,6 +40,6 @@ export interface LeaseAges {
 /** Returns the time that is left until the lease has certainly expired. */
 export function remainingLeaseMs(ages: LeaseAges): number {
   const { leaseMs, marksProbes, renewalAgeMs, probeAgesMs } = ages
-  const silentMs = marksProbes ? Math.min(renewalAgeMs, ...probeAgesMs.map(ms => ms ?? 0)) : 0
+  const silentMs = marksProbes ? Math.min(renewalAgeMs, minOf(probeAgesMs.map(ms => ms ?? 0))) : 0
   return Math.max(0, leaseMs + LEASE_MARGIN_MS - silentMs)
 }

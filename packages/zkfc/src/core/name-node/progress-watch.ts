@@ -1,3 +1,4 @@
+import { minOf } from '@baton/runtime'
 import { HANG_PROOFS } from '../events.ts'
 import type { EventDetails } from '../events.ts'
 import { judgeSilence } from './hang-verdict.ts'
@@ -285,7 +286,7 @@ export class ProgressWatch {
   // Outstanding requests, and the samples of the process
 
   get #sinceMs(): number {
-    return Math.min(...Object.values(this.state.outstanding))
+    return minOf(Object.values(this.state.outstanding))
   }
 
   /** The verdict on what is outstanding, or null if that has not lasted for the hung limit. */

@@ -13,6 +13,7 @@
  * the NameNodes, so it is no obstacle in a cluster whose DataNodes are all down or do not exist.
  */
 import type { ServiceStatus } from '@baton/hadoop'
+import { maxOf } from '@baton/runtime'
 
 /** What a NameNode reports about itself. A field is undefined if its query failed. */
 export interface ServingFacts {
@@ -87,7 +88,7 @@ export function findObstacle(
   const safeMode = safeModeMessage(node)
   const endsByItself = classifySafeMode(safeMode) === 'startup'
   if (safeMode !== '' && !endsByItself) return { kind: 'safeMode', text: `${id} is in safe mode` }
-  const mostHeard = Math.max(0, ...all.map(other => other.dataNodes?.heardCount ?? 0))
+  const mostHeard = Math.max(0, maxOf(all.map(other => other.dataNodes?.heardCount ?? 0)))
   const heard = dataNodes?.heardCount ?? mostHeard
   if (heard === 0 && mostHeard > 0) {
     return { kind: 'noDataNodes', text: `no DataNode reaches ${id}` }
@@ -96,7 +97,7 @@ export function findObstacle(
   if (heard < mostHeard / 2) {
     return { kind: 'fewDataNodes', text: `only ${heard} of ${mostHeard} DataNodes reach ${id}` }
   }
-  const newestTxid = Math.max(0, ...all.map(other => other.lastTxid ?? 0))
+  const newestTxid = Math.max(0, maxOf(all.map(other => other.lastTxid ?? 0)))
   const behindTxns = newestTxid - (lastTxid ?? newestTxid)
   if (behindTxns > LAG_TXNS_MAX) return { kind: 'lag', text: `${id} lacks ${behindTxns} edits` }
   return undefined

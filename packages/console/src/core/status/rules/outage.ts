@@ -1,5 +1,5 @@
 /** Rules that explain why no NameNode is serving clients. */
-import { ageText } from '@baton/runtime'
+import { ageText, maxOf } from '@baton/runtime'
 import { FAILURE_ADVICE } from '@baton/zkfc'
 import type { FailureReport, FencingReport, TransitionReport } from '@baton/zkfc'
 import { aboutFencing, isRefused, isLate, hostOf, joinIds, reportOf, valueOf } from '../answers.ts'
@@ -242,7 +242,10 @@ function progressText(
   if (txid === null) return 'Its web port has reported no progress yet'
   const worked = `last made progress ${ageText(idleMs)} ago`
   if (to === 'standby') return `It ${worked}`
-  const lastTxid = Math.max(0, ...journalNodes.map(({ answer }) => valueOf(answer)?.lastTxid ?? 0))
+  const lastTxid = Math.max(
+    0,
+    maxOf(journalNodes.map(({ answer }) => valueOf(answer)?.lastTxid ?? 0)),
+  )
   const total = lastTxid >= txid ? ` of ${lastTxid}` : ''
   return `It has finished the segments up to txid ${txid}${total}, has ${fileCount} files and directories, and ${worked}`
 }

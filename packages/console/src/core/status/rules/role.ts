@@ -1,4 +1,5 @@
 /** Rules that compare the NameNodes' reported states with the lock and the breadcrumb. */
+import { maxOf } from '@baton/runtime'
 import { joinIds, reportOf, valueOf } from '../answers.ts'
 import { commandForLog } from '../commands.ts'
 import type { Rule } from './rule.ts'
@@ -12,7 +13,7 @@ export const DANGER_RULES: readonly Rule[] = [
       // Of several active NameNodes, the one that became active last has the highest txid, because
       // it began a new edit log segment. The election lock does not identify that NameNode, because
       // an operator may have forced the transition.
-      const newest = Math.max(...active.map(({ lastTxid }) => valueOf(lastTxid) ?? 0))
+      const newest = maxOf(active.map(({ lastTxid }) => valueOf(lastTxid) ?? 0))
       const writing = active.filter(({ lastTxid }) => valueOf(lastTxid) === newest)
       const isPlain = journalNodes !== undefined && writing.length === 1
       const kept = isPlain ? writing[0]?.id : election?.lock?.namenodeId
