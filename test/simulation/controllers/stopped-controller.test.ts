@@ -60,6 +60,19 @@ test('a controller that is restarted with leases turned off deletes the lease th
   expect(cluster.activeNameNodes()).toEqual(['nn1'])
 })
 
+test('a controller that is restarted with a longer lease time keeps the shorter lease until it has replaced it', async () => {
+  await startWithLease()
+  cluster.options.entries = [['baton.zkfc.lease.ms', '60000']]
+  cluster.controllers.get('nn1').process.kill()
+  const journalNodes = [...cluster.journalNodes.values()].map(({ host }) => host.name)
+  cluster.cutOff(['nn1'], journalNodes)
+  cluster.controllers.get('nn1').start()
+  await cluster.sim.runFor(1000)
+  cluster.cutOff(['nn1'])
+  await untilActive('nn2')
+  expect(cluster.nameNodes.get('nn1').process.frozen).toBe(true)
+})
+
 test('a controller that froze its NameNode with SIGSTOP during the transition to active resumes it once ZooKeeper is reachable again', async () => {
   const told = await startWithLease()
   const slow = { syncMinMs: 300, syncMaxMs: 300 }

@@ -22,10 +22,15 @@ export class LeaseFile {
   /** Returns undefined if there is no valid lease file. Rejects with `DiskError`. */
   async read(): Promise<LeaseRecord | undefined> {
     const bytes = await readFile(this.#runtime.disk, this.path, FILE_BYTES_MAX)
-    const { identity, epochs, frozenInWriteAt } = decodeJson<LeaseRecord>(bytes) ?? {}
+    const { identity, epochs, leaseMs, frozenInWriteAt } = decodeJson<LeaseRecord>(bytes) ?? {}
     const isIdentity = typeof identity?.pid === 'number' && typeof identity.startTicks === 'string'
     if (!isIdentity || !Array.isArray(epochs)) return undefined
-    return { identity, epochs, ...(typeof frozenInWriteAt === 'number' && { frozenInWriteAt }) }
+    return {
+      identity,
+      epochs,
+      ...(typeof leaseMs === 'number' && { leaseMs }),
+      ...(typeof frozenInWriteAt === 'number' && { frozenInWriteAt }),
+    }
   }
 
   /** Writes the lease file. Returns undefined on success, or a message that says why it failed. */

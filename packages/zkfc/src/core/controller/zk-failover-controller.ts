@@ -308,8 +308,8 @@ export class ZkFailoverController implements Core<Input, Effect> {
 
   /** True if our NameNode is active, and the election is not about to change the breadcrumb. */
   get #needsBreadcrumb(): boolean {
-    const { election, session, nameNode } = this
-    const isSettled = election.isSettled && session.isConnected
+    const { election, session, nameNode, lease } = this
+    const isSettled = election.isSettled && session.isConnected && !lease.hasRunOut
     return isSettled && nameNode.isActive && !nameNode.observed.isInactive
   }
 

@@ -106,11 +106,11 @@ export class LeaseKeeper {
   private readonly state = initialState()
   private readonly epochs: EpochWatch
   private readonly freezer: Freezer
-  readonly #leaseMs: number
+  readonly #configuredMs: number
   readonly #parts: Parts
 
   constructor(settings: LeaseSettings, parts: Parts) {
-    this.#leaseMs = settings.leaseMs
+    this.#configuredMs = settings.leaseMs
     this.#parts = parts
     this.epochs = new EpochWatch(settings.journalNodeCount, parts.context)
     this.freezer = new Freezer(settings, parts.context)
@@ -136,6 +136,11 @@ export class LeaseKeeper {
         (context.now < latestMs && this.deadline(role) <= latestMs),
       'a NameNode that may be active must be frozen before its lease expires',
     )
+  }
+
+  /** After a restart, a shorter lease of the earlier run holds until the znode has been replaced. */
+  get #leaseMs(): number {
+    return Math.min(this.#configuredMs, this.state.record?.leaseMs ?? Infinity)
   }
 
   /** True if a successor may rely on this controller to freeze the process that it covers. */
@@ -299,7 +304,11 @@ export class LeaseKeeper {
     if (result.outcome === 'confirmed') {
       if (s.nextBaseline !== undefined) this.epochs.adopt(s.nextBaseline)
       this.#onConfirmed(write.sentMs)
-      if (write.isOffered) this.#reportProblem('')
+      if (!write.isOffered) return
+      this.#reportProblem('')
+      if (s.record !== undefined && s.record.leaseMs !== this.#configuredMs) {
+        this.#record({ ...s.record, leaseMs: this.#configuredMs })
+      }
     } else if (result.outcome === 'replaced') {
       if (this.freezer.identity === null) return znode.onUnused()
       if (s.takeover === null) this.#onTakeover(0)
@@ -479,8 +488,13 @@ export class LeaseKeeper {
     const isInWrite = frozenInWriteAt !== undefined
     const wasInWrite = s.record?.frozenInWriteAt !== undefined
     if (String(epochs) === String(s.record?.epochs) && isInWrite === wasInWrite) return
-    s.record = { identity, epochs, ...(isInWrite && { frozenInWriteAt }) }
-    this.#parts.context.emit({ kind: 'recordLease', record: s.record })
+    const leaseMs = this.#leaseMs
+    this.#record({ identity, epochs, leaseMs, ...(isInWrite && { frozenInWriteAt }) })
+  }
+
+  #record(record: LeaseRecord): void {
+    this.state.record = record
+    this.#parts.context.emit({ kind: 'recordLease', record })
   }
 
   #prepareAgainLater(problem: string): void {

@@ -11,6 +11,8 @@ import type { FreezeCheck } from './unsynced-edits.ts'
 export interface LeaseRecord {
   readonly identity: ProcessIdentity
   readonly epochs: Epochs
+  /** The shortest lease time that the znode may name. Earlier releases did not store it. */
+  readonly leaseMs?: number
   /** The wall-clock time of the freeze. Present while the NameNode is frozen with unsynced edits. */
   readonly frozenInWriteAt?: number
 }
