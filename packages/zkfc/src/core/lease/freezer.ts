@@ -233,7 +233,10 @@ export class Freezer {
       if (s.effect !== 'stopped') this.#report('frozen', RAN_OUT, confirmedMs)
       s.effect = 'stopped'
     } else if (s.effect === 'stopped') {
-      this.#report('frozen', 'another program had continued it or is killing it, so it was frozen again')
+      this.#report(
+        'frozen',
+        'another program had continued it or is killing it, so it was frozen again',
+      )
     } else if (this.#context.now >= s.frozenMs + this.#settings.leaseMs) {
       return this.#fail('it keeps running after SIGSTOP')
     }
