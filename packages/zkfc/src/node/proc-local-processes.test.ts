@@ -1,6 +1,8 @@
+import { once } from 'node:events'
 import { existsSync } from 'node:fs'
+import { connect, createServer } from 'node:net'
 import { execa } from 'execa'
-import { afterEach, expect, test } from 'vitest'
+import { afterEach, expect, onTestFinished, test } from 'vitest'
 import { createProcLocalProcesses } from './proc-local-processes.ts'
 
 const LISTENER = `
@@ -31,4 +33,43 @@ test('/proc identifies a real listening process and shows when it is gone', asyn
   expect(processes.signal(identity, 'continue')).toBe('gone')
   expect(await processes.gone(identity, [port])).toBe('gone')
   expect(await processes.listener([port])).toBeUndefined()
+})
+
+/** Listens, connects to the port in its argument, and then reads nothing, like a frozen NameNode. */
+const FROZEN = `
+const net = require('node:net')
+const server = net.createServer().listen(0, '127.0.0.1', () => {
+  for (let count = 0; count < 600; count++) require('node:fs').openSync('/dev/null')
+  net.connect(Number(process.argv[1]), '127.0.0.1', () => process.send(server.address()))
+})
+`
+
+test('/proc shows the connections of a frozen process among many others', async () => {
+  const processes = createProcLocalProcesses()
+  const journalNode = createServer().listen(0, '127.0.0.1')
+  onTestFinished(() => void journalNode.close())
+  await once(journalNode, 'listening')
+  const journalPort = journalNode.address().port
+  const accepted = once(journalNode, 'connection')
+  child = execa(process.execPath, ['-e', FROZEN, String(journalPort)], { ipc: true, reject: false })
+  const { port } = await child.getOneMessage()
+  const [fromNameNode] = await accepted
+  // These connections of another process fill several pieces of the table, and must not count.
+  const others = Array.from({ length: 60 }, () => connect(journalPort, '127.0.0.1'))
+  onTestFinished(() => [fromNameNode, ...others].forEach(socket => socket.destroy()))
+  await Promise.all(others.map(socket => once(socket, 'connect')))
+  const identity = await processes.listener([port])
+  processes.signal(identity, 'stop')
+  await expect.poll(() => processes.isStopped(identity)).toBe(true)
+  const sockets = () => processes.frozenSockets(identity, [journalPort])
+  const idle = { busyCount: 0, stuckCount: 0, deliveredCount: 1, hasAbandonedCalls: false }
+  await expect.poll(sockets).toEqual(idle)
+
+  fromNameNode.write('an answer')
+  connect(port, '127.0.0.1')
+    .end('a call')
+    .unref()
+    .on('error', () => {})
+  await expect.poll(sockets).toEqual({ ...idle, busyCount: 1, hasAbandonedCalls: true })
+  fromNameNode.destroy()
 })

@@ -1,6 +1,16 @@
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
+import {
+  closeSync,
+  opendirSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  readSync,
+} from 'node:fs'
 import { readdir, readFile, readlink } from 'node:fs/promises'
-import type { ProcessSignal, ProcReader } from '../process/proc-files.ts'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { isMissing } from '../process/proc-files.ts'
+import type { Descriptor, ProcessSignal, ProcReader } from '../process/proc-files.ts'
 import { ProcessScan } from '../process/local-processes.ts'
 import type { LocalProcesses } from '../process/local-processes.ts'
 import { JavaAttach } from './java-attach.ts'
@@ -16,7 +26,52 @@ const procReader: ProcReader = {
   readNow: path => readFileSync(path, 'latin1'),
   listNow: path => readdirSync(path),
   linkNow: path => readlinkSync(path),
+  pieces,
+  descriptors,
   signal: (pid, signal) => void process.kill(pid, SIGNALS[signal]),
+}
+
+/** The kernel returns about one page for each read of a table. */
+const PIECE_BYTES_MAX = 65_536
+const DESCRIPTORS_PER_TURN = 256
+
+async function* pieces(path: string): AsyncIterable<string> {
+  const file = openSync(path, 'r')
+  try {
+    const buffer = Buffer.allocUnsafe(PIECE_BYTES_MAX)
+    let rest = ''
+    for (let count = readSync(file, buffer); count > 0; count = readSync(file, buffer)) {
+      const text = rest + buffer.toString('latin1', 0, count)
+      const end = text.lastIndexOf('\n') + 1
+      rest = text.slice(end)
+      yield text.slice(0, end)
+      await nextTurn()
+    }
+  } finally {
+    closeSync(file)
+  }
+}
+
+async function* descriptors(folder: string): AsyncIterable<readonly Descriptor[]> {
+  const entries = opendirSync(folder, { bufferSize: DESCRIPTORS_PER_TURN })
+  try {
+    let batch: Descriptor[] = []
+    for (let entry = entries.readSync(); entry !== null; entry = entries.readSync()) {
+      try {
+        batch.push({ name: entry.name, target: readlinkSync(`${folder}/${entry.name}`) })
+      } catch (error) {
+        // The process may have closed the file meanwhile.
+        if (!isMissing(error)) throw error
+      }
+      if (batch.length < DESCRIPTORS_PER_TURN) continue
+      yield batch
+      batch = []
+      await nextTurn()
+    }
+    yield batch
+  } finally {
+    entries.closeSync()
+  }
 }
 
 const SIGNALS: Readonly<Record<ProcessSignal, NodeJS.Signals | 0>> = {
@@ -31,5 +86,5 @@ const DUMP_WITHIN_MS = 1000
 /** Creates the `LocalProcesses` for this host. Without /proc it finds no process. */
 export function createProcLocalProcesses(): LocalProcesses {
   const java = new JavaAttach()
-  return new ProcessScan(procReader, pid => java.dumpThreads(pid, DUMP_WITHIN_MS))
+  return new ProcessScan(procReader, identity => java.dumpThreads(identity, DUMP_WITHIN_MS))
 }

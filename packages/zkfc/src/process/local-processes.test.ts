@@ -8,7 +8,7 @@ type Files = Record<string, string | NodeJS.ErrnoException>
 const failure = (code: string): NodeJS.ErrnoException => Object.assign(new Error(code), { code })
 
 class FakeProc implements ProcReader {
-  readonly files: Files
+  files: Files
   constructor(files: Files) {
     this.files = files
   }
@@ -33,6 +33,20 @@ class FakeProc implements ProcReader {
   read = (path: string) => Promise.resolve().then(() => this.readNow(path))
   link = (path: string) => Promise.resolve().then(() => this.linkNow(path))
   list = (path: string) => Promise.resolve().then(() => this.listNow(path))
+  /** Counts the lines of tables and the file descriptors that were read. */
+  readCount = 0
+  async *pieces(path: string) {
+    for (const line of this.readNow(path).split(/^/m)) {
+      this.readCount++
+      yield line
+    }
+  }
+  async *descriptors(folder: string) {
+    for (const name of this.listNow(folder)) {
+      this.readCount++
+      yield [{ name, target: this.linkNow(`${folder}/${name}`) }]
+    }
+  }
   signal(): void {
     if (this.files['kill'] instanceof Error) throw this.files['kill']
   }
@@ -95,13 +109,13 @@ const GONE: Files = Object.fromEntries(
 const CLOSED: Files = { '/proc/net/tcp': HEAD }
 const KILLED = { killed: true }
 /**
- * The /proc files of a NameNode that is exiting. Its main thread has exited and shows no file
- * descriptors. Its second thread still shows them.
+ * The /proc files of a NameNode that is exiting. Its main thread has exited, and Linux 5 and 6 show
+ * the file descriptors of its second thread only to root.
  */
 const ENDING: Files = {
   ...thread(100, 'Z'),
   '/proc/100/fd/7': '(absent)',
-  '/proc/100/task/101/fd/7': 'socket:[4711]',
+  '/proc/100/task/101/fd': failure('EACCES'),
 }
 
 const IDENTITY = {
@@ -213,7 +227,7 @@ describe('checking whether the NameNode process is gone', () => {
     [
       'alive',
       'it was killed, and another process listens',
-      { ...thread(100, 'Z'), ...thread(101, 'D', KILLED) },
+      { ...ENDING, ...thread(101, 'D', KILLED), '/proc/net/tcp': row('0:1F54', '0A', 4712) },
     ],
     ['alive', 'it has ended, but another process listens on its port', GONE],
     ['unknown', '/proc/net/tcp cannot be read', { ...GONE, '/proc/net/tcp': failure('EACCES') }],
@@ -240,7 +254,25 @@ describe('checking whether the NameNode process is gone', () => {
     ],
   ]
   test.each(cases)('the process is reported as %s if %s', async (verdict, _what, changes) => {
-    expect(await new ProcessScan(world(changes)).gone(IDENTITY, [PORT])).toBe(verdict)
+    const proc = world()
+    const scan = new ProcessScan(proc)
+    const identity = await scan.listener([PORT])
+    proc.files = world(changes).files
+    expect(await scan.gone(identity, [PORT])).toBe(verdict)
+  })
+
+  test('neither the search nor the proof reads the connections of the NameNode', async () => {
+    const inodes = Array.from({ length: 1000 }, (_, at) => 5000 + at)
+    const connections = inodes.map(inode => row('0100007F:1F54', '01', inode)).join('')
+    const proc = world({
+      '/proc/net/tcp': HEAD + row('00000000:1F54', '0A', 4711) + connections,
+      ...Object.fromEntries(inodes.map(inode => [`/proc/100/fd/${inode}`, `socket:[${inode}]`])),
+    })
+    const scan = new ProcessScan(proc)
+    expect(await scan.listener([PORT])).toEqual(IDENTITY)
+    Object.assign(proc.files, thread(100, 'R', { flags: 4 }))
+    expect(await scan.gone(IDENTITY, [PORT])).toBe('gone')
+    expect(proc.readCount).toBeLessThan(20)
   })
 
   test('the process is not reported as gone while one of its recorded ports has a listener', async () => {

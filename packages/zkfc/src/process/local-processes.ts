@@ -2,6 +2,7 @@ import type { ProcessIdentity } from '../core/inputs-and-effects.ts'
 import { describeFreezeProblem } from '../core/controller/report.ts'
 import type { FreezeProblem } from '../core/controller/report.ts'
 import type { FrozenSockets } from '../core/lease/unsynced-edits.ts'
+import { isSameProcess } from '../core/name-node/process-identity.ts'
 import { explainUnseenOwner, FREEZE_PROBLEMS } from './freeze-problems.ts'
 import { codeOf, hasSignal, ifReadable, isMissing, numbersOf, parseStat } from './proc-files.ts'
 import type { ProcessSignal, ProcReader, ProcStat } from './proc-files.ts'
@@ -11,7 +12,9 @@ import {
   countJournalConnections,
   hasAbandonedCalls,
   hasUnreadBytes,
+  LISTEN,
   parseTcpTable,
+  unreadOrLeadingTo,
 } from './tcp-table.ts'
 import type { TcpSocket } from './tcp-table.ts'
 
@@ -99,36 +102,31 @@ export interface LocalProcesses {
 const PROCESSES_MAX = 50_000
 const DESCRIPTORS_MAX = 2_000_000
 const BOOT_ID = '/proc/sys/kernel/random/boot_id'
-const LISTEN_STATE = '0A'
 /** The flag `PF_EXITING`, which marks a thread that has begun to exit. */
 const EXITING = 0x4
 const SIGKILL = 9
 const SIGSTOP = 19
 const TCP_TABLES = ['/proc/net/tcp', '/proc/net/tcp6'] as const
 
-interface ListeningSocket {
-  readonly inode: string
-  /** The user who created the socket. */
-  readonly uid: number
-}
-
 /** The LISTEN sockets of each requested port. */
-type Listeners = ReadonlyMap<number, readonly ListeningSocket[]>
+type Listeners = ReadonlyMap<number, readonly TcpSocket[]>
 
 /**
  * The state of a process as /proc shows it. `ending` means that the process got SIGKILL, and that
- * none of its remaining `threads` can run user code again. A large process stays in that state for
+ * none of its remaining threads can run user code again. A large process stays in that state for
  * seconds while it releases its memory. If a thread waits for a dead disk, the process and its
  * sockets can stay in that state indefinitely.
  */
 type Found =
-  | { readonly state: 'running'; readonly startTicks: string }
-  | { readonly state: 'ending'; readonly startTicks: string; readonly threads: readonly string[] }
+  | { readonly state: 'running' | 'ending'; readonly startTicks: string }
   | { readonly state: 'ended' | 'unreadable' }
 
 export class ProcessScan implements LocalProcesses {
   readonly #proc: ProcReader
   readonly #sampler: ProcessSampler
+  /** The process that was found last, and the inodes of its listening sockets. */
+  #owner: { readonly identity: ProcessIdentity; readonly inodes: readonly string[] } | undefined
+  #waitingRequests: Promise<boolean> | undefined
 
   constructor(proc: ProcReader, dumpJavaThreads: DumpJavaThreads) {
     this.#proc = proc
@@ -165,7 +163,8 @@ export class ProcessScan implements LocalProcesses {
       return { problem: FREEZE_PROBLEMS.ended(pid) }
     // The pid may have been reused since the scan. Check again that the process holds the sockets,
     // so that the start time that was just read belongs to their owner.
-    const isSoleOwner = owners.length === 1 && (await this.#holdsAll(`/proc/${pid}/fd`, sockets))
+    const isSoleOwner =
+      owners.length === 1 && (await this.#heldBy(pid, sockets)).held.length === sockets.length
     if (!isSoleOwner) return { problem: FREEZE_PROBLEMS.severalOwners(owners) }
     // Reject a process in another PID namespace, such as a container. Its pid there differs from
     // the pid that this controller sees.
@@ -175,6 +174,7 @@ export class ProcessScan implements LocalProcesses {
       return { problem: FREEZE_PROBLEMS.otherNetworkNamespace }
     }
     const identity = { pid, startTicks: found.startTicks, ...here, ports: [...ports] }
+    this.#owner = { identity, inodes: sockets.map(({ inode }) => inode) }
     const problem = this.#freezeProblem(identity)
     return problem === undefined ? { identity } : { identity, problem }
   }
@@ -195,16 +195,12 @@ export class ProcessScan implements LocalProcesses {
     const sockets = [...listeners.values()].flat()
     if (sockets.length === 0) return 'gone'
     if (found.state !== 'ending' || found.startTicks !== identity.startTicks) return 'alive'
-    // A killed process may still hold its sockets, but it cannot answer on them. To check that the
-    // sockets are its own, read the file descriptors of one of its remaining threads. The main
-    // thread may have exited, and then shows none.
-    const folder = `/proc/${identity.pid}/task/${found.threads[0] ?? ''}/fd`
-    return (await this.#holdsAll(folder, sockets)) ? 'gone' : 'alive'
-  }
-
-  async #holdsAll(folder: string, sockets: readonly ListeningSocket[]): Promise<boolean> {
-    const descriptors = (await ifReadable(() => this.#proc.list(folder))) ?? []
-    return (await this.#countOpen(folder, descriptors, sockets)) === sockets.length
+    // A killed process keeps its sockets until it has freed its memory, but cannot answer on them.
+    // Linux 5 and 6 show its file descriptors only to root by then, so compare the inodes.
+    const owner = this.#owner
+    const inodes =
+      owner !== undefined && isSameProcess(identity, owner.identity) ? owner.inodes : []
+    return sockets.every(({ inode }) => inodes.includes(inode)) ? 'gone' : 'alive'
   }
 
   sample(identity: ProcessIdentity, withThreads: boolean): Promise<ProcessSample | undefined> {
@@ -305,35 +301,41 @@ export class ProcessScan implements LocalProcesses {
     }
   }
 
-  async hasWaitingRequests({ ports }: ProcessIdentity): Promise<boolean> {
-    return hasUnreadBytes(await this.#sockets(), ports)
+  /** Calls share a check that is still running, so that checks cannot pile up on a starved host. */
+  hasWaitingRequests({ ports }: ProcessIdentity): Promise<boolean> {
+    const check = async (): Promise<boolean> => {
+      for await (const sockets of this.#sockets(unreadOrLeadingTo([]))) {
+        if (hasUnreadBytes(sockets, ports)) return true
+      }
+      return false
+    }
+    return (this.#waitingRequests ??= ifReadable(check)
+      .then(areWaiting => areWaiting === true)
+      .finally(() => (this.#waitingRequests = undefined)))
   }
 
   async frozenSockets(
     { pid, ports: ownPorts }: ProcessIdentity,
     ports: readonly number[],
   ): Promise<FrozenSockets> {
-    const sockets = await this.#sockets()
+    const toJournalNodes: TcpSocket[] = []
+    let isAnyAbandoned = false
+    await ifReadable(async () => {
+      for await (const sockets of this.#sockets(unreadOrLeadingTo(ports))) {
+        isAnyAbandoned ||= hasAbandonedCalls(sockets, ownPorts)
+        for (const socket of sockets)
+          if (ports.includes(socket.remotePort)) toJournalNodes.push(socket)
+      }
+    })
     // The tables also list the connections of other processes, such as this controller's own.
-    const folder = `/proc/${pid}/fd`
-    const descriptors = (await ifReadable(() => this.#proc.list(folder))) ?? []
-    const links = new Set(
-      await Promise.all(
-        descriptors.map(name => ifReadable(() => this.#proc.link(`${folder}/${name}`))),
-      ),
-    )
-    const toJournalNodes = sockets.filter(
-      ({ remotePort, inode }) => ports.includes(remotePort) && links.has(`socket:[${inode}]`),
-    )
-    return {
-      ...countJournalConnections(toJournalNodes),
-      hasAbandonedCalls: hasAbandonedCalls(sockets, ownPorts),
-    }
+    const { held } = await this.#heldBy(pid, toJournalNodes)
+    return { ...countJournalConnections(held), hasAbandonedCalls: isAnyAbandoned }
   }
 
-  async #sockets(): Promise<readonly TcpSocket[]> {
-    const tables = await Promise.all(TCP_TABLES.map(table => this.#table(table)))
-    return tables.flatMap(text => parseTcpTable(text ?? ''))
+  async *#sockets(wanted: RegExp): AsyncIterable<readonly TcpSocket[]> {
+    for (const table of TCP_TABLES) {
+      for await (const piece of this.#table(table)) yield parseTcpTable(piece, wanted)
+    }
   }
 
   async bootId(): Promise<string | undefined> {
@@ -341,32 +343,30 @@ export class ProcessScan implements LocalProcesses {
     return text?.trim() || undefined
   }
 
-  /**
-   * Finds the listening sockets on `ports` in /proc/net. Returns undefined if a table cannot be
-   * read. A kernel without IPv6 has no tcp6 table.
-   */
-  async #listeners(ports: readonly number[]): Promise<Listeners | undefined> {
-    const found = new Map<number, ListeningSocket[]>(ports.map(port => [port, []]))
-    for (const table of TCP_TABLES) {
-      const text = await this.#table(table)
-      if (text === undefined) return undefined
-      for (const line of text.split('\n')) {
-        const fields = line.trim().split(/\s+/)
-        if (fields[3] !== LISTEN_STATE) continue
-        // Compare only the port of the socket, not its IP address. The NameNode may be bound to any
-        // address of this host.
-        const port = Number.parseInt(fields[1]?.split(':').at(-1) ?? '', 16)
-        found.get(port)?.push({ inode: fields[9] ?? '', uid: Number(fields[7]) })
+  /** Finds the listening sockets on `ports`. Returns undefined if a table cannot be read. */
+  #listeners(ports: readonly number[]): Promise<Listeners | undefined> {
+    return ifReadable(async () => {
+      const found = new Map<number, TcpSocket[]>(ports.map(port => [port, []]))
+      for (const table of TCP_TABLES) {
+        for await (const piece of this.#table(table)) {
+          const sockets = parseTcpTable(piece)
+          const listening = sockets.filter(({ state }) => state === LISTEN)
+          // Compare only the port. The NameNode may be bound to any address of this host.
+          for (const socket of listening) found.get(socket.localPort)?.push(socket)
+          // Linux lists all listening sockets before the first connection (`tcp_seq_next`).
+          if (listening.length < sockets.length) break
+        }
       }
-    }
-    return found
+      return found
+    })
   }
 
-  async #table(path: string): Promise<string | undefined> {
+  async *#table(path: string): AsyncIterable<string> {
     try {
-      return await this.#proc.read(path)
+      yield* this.#proc.pieces(path)
     } catch (error) {
-      return path.endsWith('6') && isMissing(error) ? '' : undefined
+      // A kernel without IPv6 has no tcp6 table.
+      if (!path.endsWith('6') || !isMissing(error)) throw error
     }
   }
 
@@ -376,33 +376,36 @@ export class ProcessScan implements LocalProcesses {
    */
   async #owners(
     pids: readonly number[],
-    sockets: readonly ListeningSocket[],
+    sockets: readonly TcpSocket[],
   ): Promise<readonly number[] | undefined> {
     if (pids.length > PROCESSES_MAX) return undefined
     const owners: number[] = []
     let descriptorCount = 0
     for (const pid of pids) {
-      const folder = `/proc/${pid}/fd`
-      const descriptors = (await ifReadable(() => this.#proc.list(folder))) ?? []
-      descriptorCount += descriptors.length
+      const { held, readCount } = await this.#heldBy(pid, sockets)
+      descriptorCount += readCount
       if (descriptorCount > DESCRIPTORS_MAX) return undefined
-      if ((await this.#countOpen(folder, descriptors, sockets)) > 0) owners.push(pid)
+      if (held.length > 0) owners.push(pid)
     }
     return owners
   }
 
-  /** Counts how many of the sockets are among the descriptors in `folder`. */
-  async #countOpen(
-    folder: string,
-    descriptors: readonly string[],
-    sockets: readonly ListeningSocket[],
-  ): Promise<number> {
-    const missing = new Set(sockets.map(({ inode }) => `socket:[${inode}]`))
-    for (const descriptor of descriptors) {
-      missing.delete((await ifReadable(() => this.#proc.link(`${folder}/${descriptor}`))) ?? '')
-      if (missing.size === 0) break
-    }
-    return sockets.length - missing.size
+  /** Reads the file descriptors of a process, as far as it may, until it has found all `sockets`. */
+  async #heldBy(
+    pid: number,
+    sockets: readonly TcpSocket[],
+  ): Promise<{ readonly held: readonly TcpSocket[]; readonly readCount: number }> {
+    const targetOf = ({ inode }: TcpSocket): string => `socket:[${inode}]`
+    const missing = new Set(sockets.map(targetOf))
+    let readCount = 0
+    await ifReadable(async () => {
+      for await (const descriptors of this.#proc.descriptors(`/proc/${pid}/fd`)) {
+        readCount += descriptors.length
+        for (const { target } of descriptors) missing.delete(target)
+        if (missing.size === 0) break
+      }
+    })
+    return { held: sockets.filter(socket => !missing.has(targetOf(socket))), readCount }
   }
 
   /**
@@ -414,14 +417,14 @@ export class ProcessScan implements LocalProcesses {
       const stat = parseStat(await this.#proc.read(`/proc/${pid}/stat`))
       if (stat === undefined) return { state: 'unreadable' }
       const { startTicks } = stat
-      const threads: string[] = []
+      let isEnding = false
       // The main thread may exit before the others, and the process then continues without it.
       for (const thread of await this.#proc.list(`/proc/${pid}/task`)) {
         const state = await this.#threadState(`/proc/${pid}/task/${thread}`)
         if (state === 'running') return { state, startTicks }
-        if (state === 'ending') threads.push(thread)
+        isEnding ||= state === 'ending'
       }
-      return threads.length === 0 ? { state: 'ended' } : { state: 'ending', startTicks, threads }
+      return isEnding ? { state: 'ending', startTicks } : { state: 'ended' }
     } catch (error) {
       return { state: isMissing(error) ? 'ended' : 'unreadable' }
     }

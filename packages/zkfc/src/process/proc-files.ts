@@ -10,8 +10,21 @@ export interface ProcReader {
   readNow(path: string): string
   listNow(path: string): readonly string[]
   linkNow(path: string): string
+  /**
+   * Read a long file in pieces of whole lines, and the links in a folder of file descriptors. A
+   * NameNode can have 50,000 connections, so both read only as far as the caller iterates, and let
+   * timers run between two pieces. They do not need the thread pool.
+   */
+  pieces(path: string): AsyncIterable<string>
+  descriptors(folder: string): AsyncIterable<readonly Descriptor[]>
   /** Sends a signal. Throws if this user has no permission. */
   signal(pid: number, signal: ProcessSignal): void
+}
+
+/** An open file of a process. `target` is a path, or a name such as `socket:[4711]`. */
+export interface Descriptor {
+  readonly name: string
+  readonly target: string
 }
 
 export type ProcessSignal = 'probe' | 'stop' | 'continue' | 'kill'

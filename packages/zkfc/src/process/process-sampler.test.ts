@@ -56,9 +56,12 @@ function world(changed: Record<string, string> = {}): {
   const proc: ProcReader = {
     ...{ readNow, listNow, linkNow: readNow },
     ...{ read: waits, list: waits, link: waits, signal: waits },
+    async *descriptors(folder) {
+      yield listNow(folder).map(name => ({ name, target: readNow(`${folder}/${name}`) }))
+    },
   }
   const dumped: number[] = []
-  const dump = (pid: number): Promise<string> => {
+  const dump = ({ pid }): Promise<string> => {
     dumped.push(pid)
     return Promise.resolve('')
   }

@@ -1,7 +1,7 @@
 import type { ProcessIdentity } from '../core/inputs-and-effects.ts'
 import type { NameNodeSample } from '../core/name-node/hang-verdict.ts'
 import { deadlockIn } from './java-deadlock.ts'
-import { codeOf, hasSignal, isMissing, parseStat } from './proc-files.ts'
+import { codeOf, hasSignal, ifReadable, isMissing, parseStat } from './proc-files.ts'
 import type { ProcReader } from './proc-files.ts'
 
 /** One sample of the NameNode's process, read from /proc. */
@@ -11,7 +11,7 @@ export type ProcessSample = Omit<NameNodeSample, 'atMs' | 'txid'>
  * Takes a thread dump of a JVM, in the format of `jstack`. Resolves to undefined if the JVM does
  * not answer in time, and rejects if a system call fails.
  */
-export type DumpJavaThreads = (pid: number) => Promise<string | undefined>
+export type DumpJavaThreads = (identity: ProcessIdentity) => Promise<string | undefined>
 
 /**
  * The length of a clock tick in /proc (1 / `USER_HZ`). It is the same on every Linux that runs
@@ -53,17 +53,17 @@ export class ProcessSampler {
     identity: ProcessIdentity,
     withThreads: boolean,
   ): Promise<ProcessSample | undefined> {
-    const sample = this.#attempt(() => this.#sample(identity))
+    const sample = await ifReadable(() => this.#sample(identity))
     if (sample === undefined || !withThreads || sample.isStopped) return sample
-    const deadlock = await this.#deadlock(identity.pid)
+    const deadlock = await this.#deadlock(identity)
     return deadlock === undefined ? sample : { ...sample, deadlock }
   }
 
-  #sample(identity: ProcessIdentity): ProcessSample | undefined {
+  async #sample(identity: ProcessIdentity): Promise<ProcessSample | undefined> {
     const { pid, startTicks } = identity
     const stat = parseStat(this.#proc.readNow(`/proc/${pid}/stat`))
     if (stat?.startTicks !== startTicks) return undefined
-    const disks = this.#disksOf(identity)
+    const disks = await this.#disksOf(identity)
     const counts = disks.size === 0 ? '' : this.#proc.readNow('/proc/diskstats')
     const waits = this.#diskWaits(pid)
     return {
@@ -91,24 +91,26 @@ export class ProcessSampler {
   }
 
   /** Returns the device numbers, such as `8:0`, of the disks under the storage directories. */
-  #disksOf({ pid, startTicks }: ProcessIdentity): ReadonlySet<string> {
+  async #disksOf({ pid, startTicks }: ProcessIdentity): Promise<ReadonlySet<string>> {
     if (this.#known?.startTicks === startTicks) return this.#known.disks
     const mounts = this.#proc.readNow(`/proc/${pid}/mountinfo`)
-    const disks = this.#proc.listNow(`/proc/${pid}/fd`).flatMap(descriptor => {
-      const path = this.#ifThere(() => this.#proc.linkNow(`/proc/${pid}/fd/${descriptor}`))
-      if (path?.endsWith(STORAGE_LOCK) !== true) return []
-      const info = this.#ifThere(() => this.#proc.readNow(`/proc/${pid}/fdinfo/${descriptor}`))
-      const mount = numberAfter('mnt_id', info ?? '')
-      return new RegExp(`^${mount} \\d+ (\\d+:\\d+) `, 'm').exec(mounts)?.[1] ?? []
-    })
-    this.#known = { startTicks, disks: new Set(disks) }
-    return this.#known.disks
+    const disks = new Set<string>()
+    for await (const descriptors of this.#proc.descriptors(`/proc/${pid}/fd`)) {
+      for (const { name } of descriptors.filter(({ target }) => target.endsWith(STORAGE_LOCK))) {
+        const info = this.#ifThere(() => this.#proc.readNow(`/proc/${pid}/fdinfo/${name}`))
+        const mount = numberAfter('mnt_id', info ?? '')
+        const disk = new RegExp(`^${mount} \\d+ (\\d+:\\d+) `, 'm').exec(mounts)?.[1]
+        if (disk !== undefined) disks.add(disk)
+      }
+    }
+    this.#known = { startTicks, disks }
+    return disks
   }
 
-  async #deadlock(pid: number): Promise<readonly string[] | undefined> {
-    if (this.#attempt(() => this.#isJavaWithDumps(pid)) !== true) return undefined
+  async #deadlock(identity: ProcessIdentity): Promise<readonly string[] | undefined> {
+    if (this.#attempt(() => this.#isJavaWithDumps(identity.pid)) !== true) return undefined
     try {
-      const dump = await this.#dumpJavaThreads(pid)
+      const dump = await this.#dumpJavaThreads(identity)
       return dump === undefined ? undefined : deadlockIn(dump)
     } catch (error) {
       // The JVM may refuse to attach. The rest of the sample is still valid.

@@ -4,6 +4,7 @@ import {
   hasAbandonedCalls,
   hasUnreadBytes,
   parseTcpTable,
+  unreadOrLeadingTo,
 } from './tcp-table.ts'
 
 const MAPPED = '0000000000000000FFFF0000'
@@ -24,7 +25,7 @@ test.each([
   'a socket counts as a waiting client only if it has unread data from another host: %s',
   (_, socket, isWaiting) => {
     const table = `  sl  local_address rem_address   st tx_queue rx_queue\n   0: ${socket} 00:0\n`
-    expect(hasUnreadBytes(parseTcpTable(table), [8020])).toBe(isWaiting)
+    expect(hasUnreadBytes(parseTcpTable(table, unreadOrLeadingTo([])), [8020])).toBe(isWaiting)
   },
 )
 

@@ -4,6 +4,7 @@ import type { FrozenSockets } from '../core/lease/unsynced-edits.ts'
 const ESTABLISHED = '01'
 const SYN_SENT = '02'
 const CLOSE_WAIT = '08'
+export const LISTEN = '0A'
 /** 127.0.0.0/8, also mapped into IPv6, in the little-endian words that the kernel prints. */
 const LOOPBACK = /^(0{16}FFFF0000)?[0-9A-F]{6}7F$/
 
@@ -16,12 +17,25 @@ export interface TcpSocket {
   readonly state: string
   readonly unacknowledgedBytes: number
   readonly unreadBytes: number
+  /** The user who created the socket. */
+  readonly uid: number
   readonly inode: string
 }
 
-export function parseTcpTable(table: string): readonly TcpSocket[] {
+const ANY_SOCKET = /^ *\d+: .*/gm
+
+/**
+ * Returns a pattern for the lines of sockets that have unread bytes, or lead to one of
+ * `remotePorts`. Matching a line costs far less than parsing it, and most connections are idle.
+ */
+export function unreadOrLeadingTo(remotePorts: readonly number[]): RegExp {
+  const ports = remotePorts.map(port => `|${port.toString(16).padStart(4, '0')} `).join('')
+  return new RegExp(`^ *\\d+: \\S+ \\w+:(?:\\w+ \\w+ \\w+:0*[1-9A-F]${ports}).*`, 'gim')
+}
+
+export function parseTcpTable(table: string, wanted = ANY_SOCKET): readonly TcpSocket[] {
   const hex = (digits = ''): number => Number.parseInt(digits, 16)
-  return table.split('\n').map(line => {
+  return (table.match(wanted) ?? []).map(line => {
     const [, local = '', remote = '', state = '', queues = '', ...rest] = line.trim().split(/\s+/)
     const [localIp = '', localPort] = local.split(':')
     const [remoteIp = '', remotePort] = remote.split(':')
@@ -34,6 +48,7 @@ export function parseTcpTable(table: string): readonly TcpSocket[] {
       state,
       unacknowledgedBytes: hex(unacknowledged),
       unreadBytes: hex(unread),
+      uid: Number(rest[2]),
       inode: rest[4] ?? '',
     }
   })
