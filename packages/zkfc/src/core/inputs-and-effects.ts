@@ -274,11 +274,12 @@ export type Effect =
       readonly kind: 'sampleProcess'
       readonly id: number
       readonly identity: ProcessIdentity
-      /**
-       * If true, the sample also includes a check for a deadlock, and a check for another NameNode
-       * that can take over.
-       */
+      /** If true, the sample includes a check for another NameNode that can take over. */
       readonly isThorough: boolean
+      /** If true, the sample includes a check for a deadlock, which halts all threads. */
+      readonly withThreads: boolean
+      /** If true, the sample includes the txid. The NameNode logs each request for it. */
+      readonly withTxid: boolean
     }
   | { readonly kind: 'killProcess'; readonly identity: ProcessIdentity }
   | { readonly kind: 'openSession'; readonly handle: number; readonly resume: boolean }

@@ -136,12 +136,12 @@ export class NameNodeProcess {
   }
 
   async sample(effect: Extract<Effect, { kind: 'sampleProcess' }>): Promise<void> {
-    const { id, identity, isThorough } = effect
+    const { id, identity, isThorough, withThreads, withTxid } = effect
     const { localProcesses, remoteNodes, web, step } = this.#options
     const others = isThorough ? remoteNodes.isAnyReady() : undefined
-    const sample = await localProcesses.sample?.(identity, isThorough)
+    const sample = await localProcesses.sample?.(identity, withThreads)
     if (sample === undefined) return step({ kind: 'processSampled', id })
-    const txid = sample.isStopped ? undefined : await fetchTxid(web)
+    const txid = withTxid && !sample.isStopped ? await fetchTxid(web) : undefined
     const more = {
       ...(others && { hasSuccessor: await others }),
       ...(txid !== undefined && { txid }),

@@ -22,6 +22,7 @@ class Beside {
   hasSuccessor = true
   readonly verdicts: string[] = []
   readonly reported: string[] = []
+  readonly asked = { dumps: 0, txids: 0 }
   endedAt = 0
   readonly #context = new StepContext()
   readonly #late: (() => void)[] = []
@@ -81,9 +82,14 @@ class Beside {
     if (kind !== 'sampleProcess') return
     const seen = this.sample?.(this.now)
     const sample = { isStopped: false, cpuMs: 0, readBytes: 0, diskWaits: [], disks: [], ...seen }
-    const more = { hasSuccessor: this.hasSuccessor, deadlock: sample.deadlock ?? [] }
-    delete sample.deadlock
-    const all = { ...sample, ...(effect.isThorough && more) }
+    this.asked.dumps += Number(effect.withThreads)
+    this.asked.txids += Number(effect.withTxid)
+    const all = {
+      ...sample,
+      hasSuccessor: effect.isThorough ? this.hasSuccessor : undefined,
+      deadlock: effect.withThreads ? (sample.deadlock ?? []) : undefined,
+      txid: effect.withTxid ? sample.txid : undefined,
+    }
     this.#input({ kind: 'processSampled', id, ...(seen && { sample: all }) })
   }
 
@@ -146,6 +152,21 @@ describe('killing a hung active NameNode', () => {
     beside.sample = () => ({ isStopped: true })
     beside.run(3500)
     expect(beside.verdicts).toEqual(['notResponding: hung @3'])
+  })
+})
+
+describe('what the samples cost the NameNode', () => {
+  test('a NameNode that answers is asked for no txid and no thread dump', () => {
+    beside.run(600_000)
+    expect(beside.asked).toEqual({ dumps: 0, txids: 0 })
+  })
+
+  test('thread dumps end if they show no deadlock, so that they do not make a silent NameNode look busy', () => {
+    beside.answers = silent
+    beside.sample = () => ({ cpuMs: beside.asked.dumps * 400 })
+    beside.run(61_500)
+    expect(beside.asked.dumps).toBe(3)
+    expect(beside.verdicts).toEqual(['notResponding: silence @61'])
   })
 })
 

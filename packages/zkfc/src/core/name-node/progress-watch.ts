@@ -103,8 +103,8 @@ const ROUTINE_INTERVAL_MS = 2000
 /** The interval between samples of the process while something is outstanding. */
 const SAMPLE_INTERVAL_MS = 1000
 /**
- * How long a request must be unanswered before a thread dump is taken. A dump halts all threads of
- * the NameNode, so a slightly late answer must not trigger one.
+ * How long a request must be unanswered before the txid is fetched and a thread dump is taken. A
+ * dump halts all threads of the NameNode, so a slightly late answer must not trigger one.
  */
 const THOROUGH_AFTER_MS = 2000
 const THOROUGH_INTERVAL_MS = 4000
@@ -343,7 +343,22 @@ export class ProgressWatch {
       now - sinceMs >= THOROUGH_AFTER_MS && now - s.lastThoroughMs >= THOROUGH_INTERVAL_MS
     if (isThorough) s.lastThoroughMs = now
     s.sampleId = this.#context.nextId()
-    this.#context.emit({ kind: 'sampleProcess', id: s.sampleId, identity, isThorough })
+    // Further dumps of a NameNode without a deadlock would slow it down, and make it look busy.
+    const lastDump = this.#samplesOfSilence.findLast(({ deadlock }) => deadlock !== undefined)
+    const isCleared = now >= verdictMs && lastDump?.deadlock?.length === 0
+    this.#context.emit({
+      kind: 'sampleProcess',
+      id: s.sampleId,
+      identity,
+      isThorough,
+      withThreads: isThorough && !isCleared,
+      withTxid: now - sinceMs >= THOROUGH_AFTER_MS,
+    })
+  }
+
+  get #samplesOfSilence(): readonly NameNodeSample[] {
+    const sinceMs = this.#sinceMs
+    return this.state.samples.filter(({ atMs }) => atMs >= sinceMs)
   }
 
   /**
@@ -364,7 +379,7 @@ export class ProgressWatch {
   #onSeen(sample: NameNodeSample): void {
     const s = this.state
     const before = s.samples.at(-1)?.diskWaits ?? []
-    const lastTxid = s.samples.findLast(({ txid }) => txid !== undefined)?.txid
+    const lastTxid = this.#samplesOfSilence.findLast(({ txid }) => txid !== undefined)?.txid
     s.samples = [...s.samples.slice(1 - SAMPLES_MAX), sample]
     if ((sample.txid ?? 0) > (lastTxid ?? Infinity)) {
       this.#endSilence()
@@ -379,7 +394,7 @@ export class ProgressWatch {
     const s = this.state
     const { now: nowMs } = this.#context
     const sinceMs = this.#sinceMs
-    const samples = s.samples.filter(({ atMs }) => atMs >= sinceMs)
+    const samples = this.#samplesOfSilence
     const verdict = judgeSilence(samples, { nowMs, sinceMs, limitMs: this.#settings.hungLimitMs })
     if (verdict.kind === 'busy') s.workedMs = nowMs
     if (identity === null || nowMs - sinceMs < this.#settings.hungLimitMs) return undefined
