@@ -12,6 +12,7 @@ const PORT_STATES: Readonly<Record<string, PortState>> = {
   ECONNREFUSED: 'refuses',
   ECONNRESET: 'accepts',
   EHOSTUNREACH: 'silent',
+  ENETUNREACH: 'silent',
   ETIMEDOUT: 'silent',
 }
 
