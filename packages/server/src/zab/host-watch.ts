@@ -14,6 +14,9 @@ export class HostWatch {
   readonly #context: Context
   readonly #address: () => Address | undefined
   readonly #core = new Reachability()
+  /** The peer's IP addresses. They are kept, so that a slow name server cannot delay a probe. */
+  #ips: readonly string[] = []
+  #isResolving = false
   readonly #run: CoreRunner<ReachabilityInput, ReachabilityEffect>
 
   /** `address` returns the peer's quorum port. The watch does nothing until it has a timeout. */
@@ -23,7 +26,7 @@ export class HostWatch {
     this.#run = new CoreRunner({
       core: this.#core,
       clock: context.runtime.clock,
-      carryOut: effect => (effect === 'probe' ? void this.#probe() : onUnreachable()),
+      carryOut: effect => (effect === 'probe' ? this.#probe() : onUnreachable()),
       wake: () => this.#run.step({ kind: 'tick' }),
     })
   }
@@ -39,6 +42,7 @@ export class HostWatch {
 
   setTimeoutMs(timeoutMs: number): void {
     this.#run.step({ kind: 'timeout', timeoutMs })
+    if (timeoutMs > 0) void this.#resolve()
   }
 
   onHeard(): void {
@@ -49,9 +53,29 @@ export class HostWatch {
     this.#run.close()
   }
 
-  async #probe(): Promise<void> {
-    const address = this.#address()
-    if (address === undefined) return
+  async #resolve(): Promise<void> {
+    const host = this.#address()?.host
+    if (host === undefined || this.#ips.length > 0 || this.#isResolving) return
+    this.#isResolving = true
+    try {
+      this.#ips = await this.#context.plainNetwork.resolve(host)
+    } catch (error) {
+      if (!(error instanceof NetworkError)) throw error
+    }
+    this.#isResolving = false
+  }
+
+  #probe(): void {
+    const port = this.#address()?.port
+    if (port === undefined) return
+    for (const host of this.#ips) void this.#connect({ host, port })
+    if (this.#ips.length > 0) return
+    // Without an address nothing shows that the host is dead, so `syncLimit` applies.
+    this.onHeard()
+    void this.#resolve()
+  }
+
+  async #connect(address: Address): Promise<void> {
     try {
       const { timeoutMs } = this
       discard(await this.#context.plainNetwork.connect(address, { timeoutMs }), 'it was a probe')
