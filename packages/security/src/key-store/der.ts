@@ -11,6 +11,8 @@ export interface DerValue {
 
 const SEQUENCE = 0x30
 const SET = 0x31
+/** Java's limit (`MAX_ITERATION_COUNT`). A damaged count could otherwise block the process for days. */
+const ITERATIONS_MAX = 5_000_000
 
 /** Parses a series of concatenated DER values. Throws `RangeError` if a value is truncated. */
 export function derValues(bytes: Buffer): DerValue[] {
@@ -55,8 +57,11 @@ export function octets({ tag, content }: DerValue): Buffer {
   return isConstructed ? Buffer.concat(derValues(content).map(octets)) : content
 }
 
-export function derInteger({ content }: DerValue): number {
-  return content.length > 6 ? Number.POSITIVE_INFINITY : content.readUIntBE(0, content.length)
+/** Reads how often a password is hashed. Throws `RangeError` if Java would refuse the count. */
+export function iterationCount({ content }: DerValue): number {
+  const count = content.reduce((sum, byte) => sum * 256 + byte, 0)
+  if (count >= 1 && count <= ITERATIONS_MAX) return count
+  throw new RangeError(`an iteration count is not between 1 and ${ITERATIONS_MAX}`)
 }
 
 export function objectIdentifier({ content }: DerValue): string {

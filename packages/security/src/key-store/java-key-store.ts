@@ -9,9 +9,16 @@
  *           | 3, alias, date, secret key as a serialized `SealedObject`
  */
 import { createDecipheriv, createHash, timingSafeEqual } from 'node:crypto'
-import { derAt, derValues, objectIdentifier, derInteger } from './der.ts'
-import { readJavaObject, type JavaObject } from './java-object.ts'
-import { KeyStoreError, toPem, WRONG_PASSWORD, type KeyEntry, type KeyStore } from './key-store.ts'
+import { derAt, derValues, objectIdentifier, iterationCount } from './der.ts'
+import { readJavaObject, type JavaObject, type JavaValue } from './java-object.ts'
+import {
+  asKeyStoreError,
+  KeyStoreError,
+  toPem,
+  WRONG_PASSWORD,
+  type KeyEntry,
+  type KeyStore,
+} from './key-store.ts'
 import { repeatedDigest } from '../node/repeated-digest.ts'
 
 const JKS = 0xfe_ed_fe_ed
@@ -63,7 +70,7 @@ export function readJavaKeyStore(bytes: Buffer, passwords: Passwords): KeyStore 
     else {
       const { value, end: length } = readJavaObject(bytes.subarray(at, end))
       at += length
-      secrets.set(alias.toLowerCase(), () => decryptSecret(value as JavaObject, keyPassword))
+      secrets.set(alias.toLowerCase(), () => decryptSecret(value, keyPassword))
     }
   }
   return { keys, trusted, secrets }
@@ -109,7 +116,7 @@ function decryptTripleDes(content: Buffer, parameters: Buffer, password: string)
   const [salt, count] = derValues(derAt(parameters).content)
   if (salt === undefined || count === undefined)
     throw new RangeError('an encrypted key has no salt')
-  const iterations = derInteger(count)
+  const iterations = iterationCount(count)
   const secret = Buffer.from(password, 'latin1').map(byte => byte & 0x7f)
   const halves = [salt.content.subarray(0, 4), salt.content.subarray(4, 8)].map(half =>
     repeatedDigest('md5', Buffer.concat([half, secret]), iterations, secret),
@@ -123,16 +130,25 @@ function decryptTripleDes(content: Buffer, parameters: Buffer, password: string)
   }
 }
 
-/** Decrypts a JCEKS secret, which is a `javax.crypto.SealedObject` containing a `SecretKeySpec`. */
-function decryptSecret({ fields }: JavaObject, password: string): Buffer {
-  const { encryptedContent, encodedParams } = fields
+/** Decrypts a JCEKS secret, which is a `javax.crypto.SealedObject` containing a `SecretKeySpec`, or a `KeyRep` if `keytool -importpass` wrote it. */
+function decryptSecret(sealed: JavaValue, password: string): Buffer {
+  const { encryptedContent, encodedParams } = fieldsOf(sealed)
   if (!Buffer.isBuffer(encryptedContent) || !Buffer.isBuffer(encodedParams)) {
     throw new KeyStoreError('a secret is encrypted with an unsupported algorithm')
   }
-  const { value } = readJavaObject(decryptTripleDes(encryptedContent, encodedParams, password))
-  const { key } = (value as JavaObject).fields
-  if (!Buffer.isBuffer(key)) throw new KeyStoreError('a secret entry has no key bytes')
-  return key
+  try {
+    const { value } = readJavaObject(decryptTripleDes(encryptedContent, encodedParams, password))
+    const { key, encoded } = fieldsOf(value)
+    const bytes = key ?? encoded
+    if (!Buffer.isBuffer(bytes)) throw new KeyStoreError('a secret entry has no key bytes')
+    return bytes
+  } catch (error) {
+    throw asKeyStoreError(error)
+  }
+}
+
+function fieldsOf(value: JavaValue): JavaObject['fields'] {
+  return (value as Partial<JavaObject> | null)?.fields ?? {}
 }
 
 function utf16(text: string): Buffer {

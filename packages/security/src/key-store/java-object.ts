@@ -16,8 +16,8 @@ interface ClassDescription {
 }
 
 const MAGIC = 0xac_ed_00_05
-const [NULL, REFERENCE, CLASS, OBJECT, STRING, ARRAY, BLOCK, END] = [
-  0x70, 0x71, 0x72, 0x73, 0x74, 0x75, 0x77, 0x78,
+const [NULL, REFERENCE, CLASS, OBJECT, STRING, ARRAY, BLOCK, END, ENUM] = [
+  0x70, 0x71, 0x72, 0x73, 0x74, 0x75, 0x77, 0x78, 0x7e,
 ]
 const FIRST_HANDLE = 0x7e_00_00
 const HAS_WRITE_METHOD = 1
@@ -82,6 +82,11 @@ class ObjectReader {
       }
       case ARRAY:
         return this.#array()
+      case ENUM: {
+        this.value()
+        const handle = this.#handles.push(undefined) - 1
+        return (this.#handles[handle] = this.value())
+      }
       case OBJECT:
         return this.#object()
       default:
@@ -101,12 +106,19 @@ class ObjectReader {
       return field
     })
     this.#skipBlocks()
-    const parent = this.value() as ClassDescription | null
+    const parent = this.#description()
     return (this.#handles[handle] = { name, flags, fields, parent }) as ClassDescription
   }
 
+  #description(): ClassDescription | null {
+    const value = this.value()
+    if (value === null || Object.hasOwn(Object(value), 'parent'))
+      return value as ClassDescription | null
+    throw new RangeError('a serialized Java object lacks its class')
+  }
+
   #array(): Buffer {
-    const { name } = this.value() as ClassDescription
+    const name = this.#description()?.name ?? 'null'
     if (name !== '[B')
       throw new RangeError(`a serialized Java object has the unsupported array type ${name}`)
     const handle = this.#handles.push(undefined) - 1
@@ -114,7 +126,7 @@ class ObjectReader {
   }
 
   #object(): JavaObject {
-    const description = this.value() as ClassDescription
+    const description = this.#description()
     const fields: Record<string, JavaValue> = {}
     this.#handles.push({ fields })
     const classes: ClassDescription[] = []

@@ -24,6 +24,16 @@ export class KeyStoreError extends Error {
   override readonly name = 'KeyStoreError'
 }
 
+/** Converts the error of a parser, of a `Buffer` or of OpenSSL. Any other error is returned as it is. */
+export function asKeyStoreError(error: unknown): unknown {
+  const { code = '', message } = error as NodeJS.ErrnoException
+  const damaged = (what: string): KeyStoreError =>
+    new KeyStoreError(`the file is damaged: ${what}`, { cause: error })
+  if (/^ERR_(OSSL|CRYPTO)/.test(code)) return damaged('a key or a certificate is malformed')
+  if (!(error instanceof RangeError)) return error
+  return damaged(code === '' ? message : 'a length does not match the data')
+}
+
 export const WRONG_PASSWORD = 'the password is incorrect'
 
 export function toPem(kind: 'CERTIFICATE' | 'PRIVATE KEY', der: Uint8Array): string {

@@ -25,6 +25,6 @@ function readPrivateKey(block: string, password: string): string {
     return key.export({ type: 'pkcs8', format: 'pem' }).toString()
   } catch (error) {
     if (/ENCRYPTED/.test(block)) throw new KeyStoreError(`${WRONG_PASSWORD} for the private key`)
-    throw new KeyStoreError(`the private key cannot be read: ${(error as Error).message}`)
+    throw new KeyStoreError('the file is damaged: the private key is malformed', { cause: error })
   }
 }

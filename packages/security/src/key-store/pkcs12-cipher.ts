@@ -3,7 +3,7 @@
  * and older OpenSSL use the key derivation of RFC 7292, appendix B.
  */
 import { createDecipheriv, createHash, pbkdf2Sync } from 'node:crypto'
-import { derAt, derValues, objectIdentifier, octets, derInteger } from './der.ts'
+import { derAt, derValues, objectIdentifier, octets, iterationCount } from './der.ts'
 import { KeyStoreError, WRONG_PASSWORD } from './key-store.ts'
 import { repeatedDigest } from '../node/repeated-digest.ts'
 
@@ -47,7 +47,7 @@ export async function decrypt(
     if (legacy === undefined)
       throw new KeyStoreError(`the store is encrypted with an unsupported algorithm (${name})`)
     const salt = octets(derAt(algorithm, 1, 0))
-    const count = derInteger(derAt(algorithm, 1, 1))
+    const count = iterationCount(derAt(algorithm, 1, 1))
     const derive = (id: number, size: number): Buffer =>
       deriveBytes({ digest: 'sha1', id, password, salt, count, size })
     const [key, iv] = [derive(1, legacy.keyBytes), derive(2, 8)]
@@ -74,7 +74,7 @@ function decryptPbes2(algorithm: Buffer, ciphertext: Buffer, password: string): 
   if (digestName === undefined || cipher === undefined) {
     throw new KeyStoreError(`the store is encrypted with an unsupported algorithm (${cipherName})`)
   }
-  const iterations = derInteger(count)
+  const iterations = iterationCount(count)
   const key = pbkdf2Sync(password, octets(salt), iterations, cipher.keyBytes, digestName)
   const decipher = createDecipheriv(cipher.name, key, octets(derAt(algorithm, 1, 1, 1)))
   return Buffer.concat([decipher.update(ciphertext), decipher.final()])

@@ -3,7 +3,7 @@
  * key, or a store whose certificates were encrypted by Java 8.
  */
 import { createHmac, createPrivateKey, timingSafeEqual, X509Certificate } from 'node:crypto'
-import { derAt, derValues, objectIdentifier, octets, derInteger } from './der.ts'
+import { derAt, derValues, objectIdentifier, octets, iterationCount } from './der.ts'
 import { KeyStoreError, toPem, WRONG_PASSWORD, type KeyStore } from './key-store.ts'
 import { deriveBytes, decrypt } from './pkcs12-cipher.ts'
 
@@ -68,7 +68,7 @@ function checkMac(mac: Buffer, content: Buffer, password: string): void {
   const expected = octets(derAt(mac, 0, 1))
   const [, salt, iterations] = derValues(derAt(mac).content)
   if (salt === undefined) throw new RangeError('the MAC salt is missing')
-  const count = iterations === undefined ? 1 : derInteger(iterations)
+  const count = iterations === undefined ? 1 : iterationCount(iterations)
   const size = expected.length
   const key = deriveBytes({ digest, id: 3, password, salt: octets(salt), count, size })
   const found = createHmac(digest, key).update(content).digest()

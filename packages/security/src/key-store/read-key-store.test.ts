@@ -65,6 +65,21 @@ test('readKeyStore reports a truncated store and a file that is not a key store'
   await expect(readKeyStore(Buffer.from('hello'), { store: '' })).rejects.toThrow('not a key store')
 })
 
+test('readKeyStore reads a password that keytool has imported', async () => {
+  const { secrets } = await readKeyStore(read('quick.jceks'), { store: 'secret' })
+  expect(secrets.get('zk.pass')().toString()).toBe('hello')
+})
+
+test('readKeyStore refuses an iteration count that would block the process', async () => {
+  // The store ends with the salt of its MAC, and the count 10,000. The count takes five salt bytes.
+  const bytes = read('key.p12')
+  const saltAt = bytes.length - 4 - 22
+  expect(bytes.toString('hex', saltAt)).toMatch(/^0414.{40}02022710$/)
+  bytes[saltAt + 1] -= 5
+  bytes.write('02077fffffffffffff', bytes.length - 9, 'hex')
+  await expect(readKeyStore(bytes, { store: 'secret' })).rejects.toThrow('an iteration count')
+})
+
 test('isX500Name accepts only distinguished names', () => {
   const names = [SUBJECT, 'CN=x', 'x', 'CN', '']
   expect(names.map(isX500Name)).toEqual([true, true, false, false, false])

@@ -1,6 +1,7 @@
+import { createPrivateKey } from 'node:crypto'
 import { certificateEndMs } from '../node/certificate-end.ts'
 import { isJavaKeyStore, readJavaKeyStore, type Passwords } from './java-key-store.ts'
-import { KeyStoreError, type KeyEntry, type KeyStore } from './key-store.ts'
+import { asKeyStoreError, KeyStoreError, type KeyEntry, type KeyStore } from './key-store.ts'
 import { readPem } from './pem.ts'
 import { readPkcs12 } from './pkcs12.ts'
 
@@ -12,15 +13,23 @@ const SEQUENCE = 0x30
  */
 export async function readKeyStore(content: Uint8Array, passwords: Passwords): Promise<KeyStore> {
   const bytes = Buffer.from(content.buffer, content.byteOffset, content.byteLength)
-  if (bytes.includes('-----BEGIN ')) return readPem(bytes.toString('latin1'), passwords.store)
   try {
-    if (isJavaKeyStore(bytes)) return readJavaKeyStore(bytes, passwords)
-    if (bytes[0] === SEQUENCE) return await readPkcs12(bytes, passwords.store)
+    const store = await readByFormat(bytes, passwords)
+    // Parse the keys and their certificates now, so that a damaged store never replaces a good one.
+    for (const { key, chain } of store.keys) {
+      createPrivateKey(key)
+      for (const certificate of chain) certificateEndMs(certificate)
+    }
+    return store
   } catch (error) {
-    if (error instanceof RangeError)
-      throw new KeyStoreError(`the file is damaged: ${error.message}`)
-    throw error
+    throw asKeyStoreError(error)
   }
+}
+
+function readByFormat(bytes: Buffer, passwords: Passwords): KeyStore | Promise<KeyStore> {
+  if (bytes.includes('-----BEGIN ')) return readPem(bytes.toString('latin1'), passwords.store)
+  if (isJavaKeyStore(bytes)) return readJavaKeyStore(bytes, passwords)
+  if (bytes[0] === SEQUENCE) return readPkcs12(bytes, passwords.store)
   throw new KeyStoreError('the file is not a key store in JKS, JCEKS, PKCS#12 or PEM format')
 }
 

@@ -61,6 +61,8 @@ export async function loadTls(settings: TlsSettings, read: ReadFile): Promise<Tl
   const entry = own && bestKey(own)
   if (own !== undefined && entry === undefined)
     throw storeError(keyStore, 'the store contains no private key')
+  if (entry?.chain.length === 0)
+    throw storeError(keyStore, 'the store contains no certificate for its private key')
   const trusted = trustStore && trustedCertificates(await openStore(trustStore, read))
   if (trusted?.length === 0) throw storeError(trustStore, 'the store contains no certificate')
   return {

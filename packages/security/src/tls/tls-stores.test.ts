@@ -31,12 +31,24 @@ test('a key store whose file has changed is reloaded, unless the new file is unr
   await stores.reloadIfChanged()
   await stores.reloadIfChanged()
   expect(stores.current()).toBe(first)
+  // The key is intact, but the text of its certificate is not.
+  files.set(
+    '/k',
+    Buffer.from(
+      read('key.pem')
+        .toString()
+        .replace(/(CERTIFICATE-+\n)MII/, '$1AAA'),
+    ),
+  )
+  await stores.reloadIfChanged()
+  expect(stores.current()).toBe(first)
   files.set('/k', read('key.jks').subarray(0))
   files.set('/pw', Buffer.from('secret'))
   await stores.reloadIfChanged()
   expect(stores.current()).not.toBe(first)
   expect(said).toEqual([
     'loaded the TLS certificate of this process',
+    'a changed key store cannot be used: the previous one stays in use',
     'a changed key store cannot be used: the previous one stays in use',
     'the key stores have changed: new connections use the new content',
     'loaded the TLS certificate of this process',
