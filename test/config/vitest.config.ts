@@ -30,6 +30,7 @@ const SLOW = [
   'packages/server/src/storage/*/{backup,log-rewrite,snapshot-stream,torn-tail}.test.ts',
   'packages/server/src/storage/{file-txn-snap-log-rewritten,txn-log/txn-log-range}.test.ts',
   'packages/zkfc/src/control/pause-by-hand.test.ts',
+  'test/fuzz/parsers.test.ts',
   'test/simulation/{simulation,*/*}.test.ts',
 ]
 const { filter, options } = parseCLI(['vitest', ...process.argv.slice(2)])

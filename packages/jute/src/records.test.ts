@@ -1,19 +1,10 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { decode, encode, Id, JuteError, MultiRequest, MultiResponse, OpCode } from './index.ts'
+import { decode, encode, Id, MultiRequest, MultiResponse, OpCode } from './index.ts'
 import { errorName, ErrorResponse, long, Reader, record, Stat } from './index.ts'
 import { vector, Writer } from './index.ts'
 import type { AnyType, RecordType } from './index.ts'
 import { allRecords, multiRequests, multiResponses, valuesOf } from '../test/arbitrary.ts'
-
-/** Decodes the bytes and ignores a `JuteError`. Any other error is a bug in the decoder. */
-function survive(type: AnyType, bytes: Uint8Array): void {
-  try {
-    decode(type, bytes)
-  } catch (error) {
-    if (!(error instanceof JuteError)) throw error
-  }
-}
 
 test('the package exports at least 50 record types, so the tests of each record are not vacuous', () => {
   expect(allRecords.length).toBeGreaterThanOrEqual(50)
@@ -41,24 +32,6 @@ describe.each(allRecords.map(type => [type.name, type] as const))('%s', (_name, 
       }),
     )
   })
-
-  test('decoding arbitrary bytes yields a value or a JuteError', () => {
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 96 }), bytes => survive(type, bytes)))
-  })
-
-  test('decoding a truncated or corrupted value yields a value or a JuteError', () => {
-    const damage = fc.tuple(fc.nat(), fc.integer({ min: 0, max: 255 }))
-    fc.assert(
-      fc.property(valuesOf(type), damage, (value, [position, byte]) => {
-        const bytes = encode(type, value)
-        const at = bytes.length === 0 ? 0 : position % bytes.length
-        survive(type, bytes.subarray(0, at))
-        const changed = Buffer.from(bytes)
-        if (at < changed.length) changed[at] = byte
-        survive(type, changed)
-      }),
-    )
-  })
 })
 
 describe('multi', () => {
@@ -83,16 +56,6 @@ describe('multi', () => {
     const bytes = Buffer.from('0000000b00ffffffff', 'hex')
     expect(() => decode(MultiRequest, bytes)).toThrow(
       'MultiRequest: operation type 11 is not allowed in a multi',
-    )
-  })
-
-  test('decoding arbitrary bytes as a multi yields a list or a JuteError', () => {
-    const anyBytes = fc.uint8Array({ maxLength: 200 })
-    fc.assert(
-      fc.property(anyBytes, bytes => {
-        survive(MultiRequest, bytes)
-        survive(MultiResponse, bytes)
-      }),
     )
   })
 })

@@ -326,19 +326,4 @@ describe('garbage never crashes a server', () => {
     await fc.assert(run)
     expect(server.connectionCount).toBe(0)
   })
-
-  test("the server does not crash if any one byte of a client's valid conversation is changed", async () => {
-    const honest = dialogue('a ping, then a call')
-    for (let at = 0; at < honest.length; at += 1) {
-      const { server, link: connect } = await serve()
-      registerRecorded(server, BOTH)
-      const link = connect()
-      const bent = honest.slice()
-      bent[at] = (bent[at] ?? 0) ^ 0x41
-      link.onData(bent)
-      await settled()
-      if (link.closed === undefined) link.end({ kind: 'reset' })
-      expect(server.connectionCount).toBe(0)
-    }
-  })
 })

@@ -93,18 +93,6 @@ describe('ActiveNodeInfo', () => {
     const info = { ...ZNODES[0].info, namenodeId: '\ufeffnn1' }
     expect(decodeActiveNodeInfo(encodeActiveNodeInfo(info))).toEqual(info)
   })
-
-  test('decoding arbitrary bytes as an ActiveNodeInfo either succeeds or throws a ProtocolError', () => {
-    fc.assert(
-      fc.property(fc.uint8Array({ maxLength: 60 }), garbage => {
-        try {
-          decodeActiveNodeInfo(garbage)
-        } catch (error) {
-          expect(error).toBeInstanceOf(ProtocolError)
-        }
-      }),
-    )
-  })
 })
 
 describe('cedeActive carries a Java int in an unsigned field', () => {
