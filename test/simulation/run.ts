@@ -42,7 +42,10 @@ let failedCount = 0
 const results = await runMany(tasks, {
   threads,
   onResult: (result, doneCount) => {
-    if (result.failure !== undefined) failedCount += 1
+    if (result.failure !== undefined) {
+      failedCount += 1
+      process.stderr.write(`failed: ${result.failure.split('\n')[0]}\n`)
+    }
     for (const [what, times] of Object.entries(result.counts ?? {})) {
       counts[what] = (counts[what] ?? 0) + times
     }

@@ -36,6 +36,8 @@ const BEGUN_ENDS_MS = 7000
 const LEASE_WARNING = /start this controller again soon/i
 /** A link with this delay looks cut, because a controller waits only 240 ms for a connection. */
 const CUT_DELAY_MS = 100
+/** A controller that could not read its lease file tries again within this time. */
+const READ_AGAIN_MS = 5000
 
 /**
  * A cluster in virtual time: a coordination server, JournalNodes, NameNodes with their controllers,
@@ -309,6 +311,7 @@ export class Cluster {
     const endMs = sim.now + durationMs
     const untilMs = Math.floor(sim.wallTimeAtStartMs + endMs)
     let isStrict = true
+    let isTold = false
     this.isPaused = true
     this.endStrictPause = () => {
       isStrict = false
@@ -325,16 +328,21 @@ export class Cluster {
     this.tellControllers(
       'pause',
       (control, to) => control.pause(to, { reason: 'a fault', untilMs }),
-      reports => sim.schedule(sim.now + BEGUN_ENDS_MS, () => begin(reports)),
+      reports => {
+        isTold = true
+        sim.schedule(sim.now + BEGUN_ENDS_MS, () => begin(reports))
+      },
     )
     sim.schedule(endMs, this.endStrictPause)
     const end = () => {
       if (this.#isMovedByHand) return sim.schedule(sim.now + 100, end)
       this.endStrictPause()
+      // A request to pause that is still being repeated may arrive after this one, and undo it.
+      const isFinal = isTold
       this.tellControllers(
         'resume',
         (control, to) => control.resume(to),
-        () => (this.isPaused = false),
+        () => (isFinal ? (this.isPaused = false) : end()),
       )
     }
     return end
@@ -468,8 +476,24 @@ export class Cluster {
   }
   #unkept = new Set()
 
+  /** Makes the state directory of controller `id` fail, and returns a function that repairs it. */
+  failStateDisk(id, code) {
+    const repair = this.sim.host(id).disk.fail({ code, pathPart: '/state' })
+    const failure = { id, fromMs: this.sim.now, untilMs: Infinity }
+    this.#diskFailures.push(failure)
+    return () => {
+      failure.untilMs = this.sim.now + READ_AGAIN_MS
+      repair()
+    }
+  }
+  #diskFailures = []
+
+  /** True if controller `id` has lost its lease file, or has been unable to read it since its start. */
   hasLostState(id) {
-    return this.#unkept.has(this.nameNodes.get(id)?.process)
+    const startedMs = this.controllers.get(id).process?.startedAtMs
+    const isUnread = each =>
+      each.id === id && each.fromMs <= startedMs && this.sim.now < each.untilMs
+    return this.#unkept.has(this.nameNodes.get(id)?.process) || this.#diskFailures.some(isUnread)
   }
 
   #isBlocked(...names) {

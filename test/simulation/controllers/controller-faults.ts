@@ -247,10 +247,10 @@ export const CONTROLLER_FAULTS = {
     return true
   },
   stateDiskFails: c => {
-    const { disk } = c.world.sim.host(anyNode(c))
+    const id = anyNode(c)
     const code = c.random.pick(['ENOSPC', 'EIO', 'EROFS'])
     c.world.endStrictPause()
-    c.undoAfter(sampleMs(c.random), disk.fail({ code, pathPart: '/state' }))
+    c.undoAfter(sampleMs(c.random), c.world.failStateDisk(id, code))
     return true
   },
   journalDiskFails: c => {
