@@ -163,6 +163,8 @@ export interface NewEpochResponse extends LeaseProbeAge {
 export interface GetEditLogManifestRequest extends JournalRequestBase {
   readonly sinceTxId: number
   readonly inProgressOk?: boolean
+  /** Baton's JournalNode then considers only this many of its newest segments. Hadoop's lists all. */
+  readonly newestCount?: number | undefined
 }
 export interface GetEditLogManifestResponse {
   readonly manifest: RemoteEditLogManifest

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { JournalRequestSchema } from './gen/qjournal_pb.ts'
+import { JournalRequestSchema, RemoteEditLogManifestSchema } from './gen/qjournal_pb.ts'
 import { encodeMessage } from './message-codec.ts'
 import { quickCodec } from './quick-codec.ts'
 
@@ -26,7 +26,7 @@ const journalRequest = fc.record({
   segmentTxnId: long,
 })
 
-test('the fast codec encodes like the protobuf library, and decodes all messages with numbers up to 49 bits', () => {
+test('the fast codec encodes like the protobuf library, and decodes all messages with safe integers', () => {
   fc.assert(
     fc.property(journalRequest, request => {
       const { reqInfo } = request
@@ -47,13 +47,17 @@ test('the fast codec encodes like the protobuf library, and decodes all messages
       })
       const bytes = encode(request)
       expect(Buffer.from(bytes)).toEqual(Buffer.from(general))
-      const found = decode(bytes)
-      if (found !== undefined) expect(found).toEqual(request)
-      const numbers = [request.firstTxnId, request.segmentTxnId, reqInfo.epoch]
-      const isSmall = [...numbers, reqInfo.ipcSerialNumber, reqInfo.committedTxId ?? 0].every(
-        value => value >= 0 && value < 2 ** 49,
-      )
-      expect(found !== undefined).toBe(isSmall)
+      expect(decode(bytes)).toEqual(request)
+    }),
+  )
+})
+
+test('the fast codec decodes lists, because the library needs seconds for a long manifest', () => {
+  const manifests = quickCodec(RemoteEditLogManifestSchema)
+  const log = fc.record({ startTxId: long, endTxId: long, isInProgress: fc.boolean() })
+  fc.assert(
+    fc.property(fc.record({ logs: fc.array(log), committedTxnId: long }), manifest => {
+      expect(manifests.decode(manifests.encode(manifest))).toEqual(manifest)
     }),
   )
 })

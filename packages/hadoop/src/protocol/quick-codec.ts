@@ -17,8 +17,8 @@ export interface QuickCodec<Value> {
   readonly encode: (value: Value) => Uint8Array
   /**
    * Decodes a message, or returns undefined for unusual input: a malformed or incomplete message, a
-   * number above 49 bits, an unknown or duplicated field, or a `repeated` field. The caller then
-   * falls back to the protobuf library, which decodes the message or reports the error.
+   * number that is not a safe integer, or an unknown or duplicated field. The caller then falls
+   * back to the protobuf library, which decodes the message or reports the error.
    */
   readonly decode: (bytes: Uint8Array) => Value | undefined
 }
@@ -46,7 +46,7 @@ interface Kind {
 const { Varint, LengthDelimited } = WireType
 const LONG: Kind = {
   wireType: Varint,
-  read: reader => reader.varint(),
+  read: reader => reader.long(),
   write: (writer, value: number) => writer.varint(value),
 }
 
@@ -91,11 +91,6 @@ interface FieldPlan extends Kind {
   readonly tag: number
   readonly isList: boolean
   readonly isRequired: boolean
-  /**
-   * True if the decoded object must have a property for this field. This is the case for a required
-   * field, and also for a `repeated` field, which needs an array even if it has no elements.
-   */
-  readonly isNeeded: boolean
 }
 
 interface Plan {
@@ -115,7 +110,6 @@ function buildPlan({ fields }: DescMessage): Plan {
       tag: (field.number << 3) | kind.wireType,
       isList,
       isRequired,
-      isNeeded: isList || isRequired,
     }
   })
   const byTag: FieldPlan[] = []
@@ -148,9 +142,10 @@ function writeFields({ fields }: Plan, writer: WireWriter, values: Fields): void
       assert(!isRequired, `the required field ${name} must be set`)
       continue
     }
-    for (const one of isList ? (value as readonly unknown[]) : [value]) {
+    const count = isList ? (value as readonly unknown[]).length : 1
+    for (let at = 0; at < count; at += 1) {
       writer.varint(tag)
-      write(writer, one as never)
+      write(writer, (isList ? (value as readonly unknown[])[at] : value) as never)
     }
   }
 }
@@ -167,14 +162,18 @@ function readFields(plan: Plan, reader: WireReader, end: number): Fields | undef
   const values: Record<string, unknown> = {}
   while (reader.at < end) {
     const field = plan.byTag[reader.varint()]
-    if (field === undefined || field.isList || values[field.name] !== undefined) return undefined
+    if (field === undefined) return undefined
+    const known = values[field.name]
     const value = field.read(reader)
     if (value === undefined) return undefined
-    values[field.name] = value
+    if (known === undefined) values[field.name] = field.isList ? [value] : value
+    else if (Array.isArray(known)) known.push(value)
+    else return undefined
   }
   if (reader.at !== end) return undefined
-  for (const { name, isNeeded } of plan.fields) {
-    if (isNeeded && values[name] === undefined) return undefined
+  for (const { name, isList, isRequired } of plan.fields) {
+    if (isList) values[name] ??= []
+    else if (isRequired && values[name] === undefined) return undefined
   }
   return values
 }

@@ -4,10 +4,7 @@
  */
 import { getTextEncoding } from '@bufbuild/protobuf/wire'
 
-/**
- * The length of the longest varint that `WireReader` reads: 7 bytes, which hold 49 bits. A negative
- * number takes 10 bytes, so a message that contains one is decoded by the protobuf library instead.
- */
+/** The length of the longest varint that is read without a BigInt: 7 bytes, which hold 49 bits. */
 const READ_BYTES_MAX = 7
 const WRITTEN_BYTES_MAX = 10
 const CAPACITY_BYTES = 128
@@ -41,6 +38,26 @@ export class WireReader {
     throw new RangeError('a number has more than 49 bits')
   }
 
+  /** Reads a signed 64-bit number, which must be a safe integer. A negative one takes 10 bytes. */
+  long(): number {
+    let last = this.at
+    while ((this.#bytes[last] ?? 0) > 0x7f && last - this.at < WRITTEN_BYTES_MAX) last += 1
+    if (last - this.at < READ_BYTES_MAX) return this.varint()
+    const groups = this.#bytes.subarray(this.at, last + 1)
+    const wire = groups.reduceRight((sum, byte) => (sum << 7n) | BigInt(byte & 0x7f), 0n)
+    const value = Number(BigInt.asIntN(64, wire))
+    if (
+      last >= this.#bytes.length ||
+      wire >> 64n !== 0n ||
+      groups.length > WRITTEN_BYTES_MAX ||
+      !Number.isSafeInteger(value)
+    ) {
+      throw new RangeError('a number is truncated or too large')
+    }
+    this.at = last + 1
+    return value
+  }
+
   /** Reads a length-prefixed byte array, without copying it. */
   bytes(): Uint8Array {
     const length = this.varint()
@@ -71,10 +88,14 @@ export class WireWriter {
 
   varint(value: number): void {
     this.#reserve(WRITTEN_BYTES_MAX)
-    // A value that is not an unsigned 32-bit integer is converted to a BigInt and written by slower
-    // code. The conversion throws if the value is not an integer.
-    if (value >>> 0 !== value) return this.#long(BigInt.asUintN(64, BigInt(value)))
-    this.#end = putVarint(this.#bytes, this.#end, value)
+    // A negative value is converted to a BigInt and written by slower code. The conversion throws if
+    // the value is not an integer.
+    if (value < 0 || !Number.isSafeInteger(value))
+      return this.#long(BigInt.asUintN(64, BigInt(value)))
+    let left = value
+    for (; left > 0x7fff_ffff; left = Math.floor(left / 0x80))
+      this.#bytes[this.#end++] = (left & 0x7f) | 0x80
+    this.#end = putVarint(this.#bytes, this.#end, left)
   }
 
   #long(value: bigint): void {
