@@ -43,8 +43,9 @@ export interface DiskFile {
   size(): Promise<number>
   /**
    * Reads `length` bytes from the offset `at`. The result is shorter only if the file ends first.
+   * If `into` is given, it must have room for them, and the result may be a view of it.
    */
-  read(at: number, length: number): Promise<Uint8Array>
+  read(at: number, length: number, into?: Uint8Array): Promise<Uint8Array>
   /**
    * Appends all bytes to the file. This object tracks the end of the file itself, so it does not
    * notice appends by others. The bytes are not durable until `sync` has finished.

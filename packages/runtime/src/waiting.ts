@@ -46,3 +46,21 @@ export function oneByOne(): <T>(task: () => Promise<T>) => Promise<T> {
     return result
   }
 }
+
+/** `inSlices` visits this many items in one turn of the event loop. */
+const SLICE_LENGTH = 2_048
+
+/**
+ * Calls `visit` for each item, and lets the event loop handle I/O after every few thousand. The list
+ * must not change meanwhile.
+ */
+export async function inSlices<T>(
+  clock: Pick<Clock, 'afterTurn'>,
+  items: readonly T[],
+  visit: (item: T) => void,
+): Promise<void> {
+  for (let at = 0; at < items.length; at += SLICE_LENGTH) {
+    if (at > 0) await new Promise<void>(resolve => clock.afterTurn(resolve))
+    for (const item of items.slice(at, at + SLICE_LENGTH)) visit(item)
+  }
+}

@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { buffer } from 'node:stream/consumers'
@@ -38,6 +39,22 @@ test('the HTTP server closes the file that it is sending if the client disconnec
   for (let times = 0; times < 3; times += 1) await ask(server.address.port)
   readOn()
   await expect.poll(() => closeCount, { timeout: 60_000 }).toBe(1)
+  await server.close()
+})
+
+test('a file arrives intact although the buffers for its pieces are used again', async () => {
+  const content = randomBytes(20_000_000)
+  const file = {
+    path: 'edits',
+    read: async (at: number, length: number, into: Uint8Array) =>
+      into.subarray(0, content.copy(into, 0, at, at + length)),
+    close: () => Promise.resolve(),
+  }
+  const server = await nodeHttp(silentLogger)({ host: '127.0.0.1', port: 0 }, () =>
+    Promise.resolve({ status: 200, headers: {}, body: { file, sizeBytes: content.length } }),
+  )
+  const response = await fetch(`http://127.0.0.1:${server.address.port}/`)
+  expect(content.equals(Buffer.from(await response.arrayBuffer()))).toBe(true)
   await server.close()
 })
 

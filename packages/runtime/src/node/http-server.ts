@@ -1,13 +1,13 @@
 /** Implements `StartHttp` with Node's HTTP server. */
 import type { ServerResponse } from 'node:http'
-import type { HttpAnswer, HttpReader, StartHttp } from '../http.ts'
+import type { HttpAnswer, HttpReader, SentFile, StartHttp } from '../http.ts'
 import type { Logger } from '../logger.ts'
 import type { TlsSource } from '../tls.ts'
 import { ConnectionLimit } from './connection-limit.ts'
 import { listenHttp } from './http-listener.ts'
 
 /** Files are read and sent in chunks of this size. */
-const PIECE_BYTES = 256 * 1024
+const PIECE_BYTES = 512 * 1024
 /** The default time limit for receiving a whole request. */
 const REQUEST_TIMEOUT_MS = 10_000
 const TIMEOUT_CHECK_MS = 1_000
@@ -109,30 +109,44 @@ async function send(
     response.on('close', body(reader))
     return
   }
-  const { file, sizeBytes } = body
   try {
-    for (let at = 0; at < sizeBytes && !isHead && !response.destroyed;) {
-      const bytes = await file.read(at, Math.min(PIECE_BYTES, sizeBytes - at))
-      if (bytes.length === 0) throw new Error(`${file.path} ended before its ${sizeBytes} bytes`)
-      at += bytes.length
-      // If the send buffer is full, wait until it has drained. Do not wait if the response is
-      // already destroyed, because it would never emit the event that ends the wait.
-      if (!response.write(bytes) && !response.destroyed) await drained(response)
-    }
+    if (!isHead) await sendFile(response, body.file, body.sizeBytes)
     response.end()
   } finally {
-    await file.close()
+    await body.file.close()
   }
 }
 
-function drained(response: ServerResponse): Promise<void> {
+/**
+ * Sends a file through two buffers: one is read while the other is sent. A new buffer for each piece
+ * would cost more time than the copying, and its memory would stay until a garbage collection.
+ */
+async function sendFile(
+  response: ServerResponse,
+  file: SentFile,
+  sizeBytes: number,
+): Promise<void> {
+  const buffers: Uint8Array[] = []
+  let sending = Promise.resolve()
+  for (let at = 0, turn = 0; at < sizeBytes && !response.destroyed; turn = 1 - turn) {
+    const length = Math.min(PIECE_BYTES, sizeBytes - at)
+    const bytes = await file.read(at, length, (buffers[turn] ??= new Uint8Array(length)))
+    if (bytes.length === 0) throw new Error(`${file.path} ended before its ${sizeBytes} bytes`)
+    at += bytes.length
+    await sending
+    sending = write(response, bytes)
+  }
+}
+
+/** Resolves when the bytes are no longer needed: they were sent, or the connection has ended. */
+function write(response: ServerResponse, bytes: Uint8Array): Promise<void> {
   return new Promise(resolve => {
+    if (response.destroyed) return resolve()
     const done = (): void => {
-      response.off('drain', done)
       response.off('close', done)
       resolve()
     }
-    response.on('drain', done)
     response.on('close', done)
+    response.write(bytes, done)
   })
 }

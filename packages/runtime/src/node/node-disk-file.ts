@@ -62,30 +62,30 @@ export class NodeDiskFile implements DiskFile {
     return this.#inOrder(async () => (await this.#handle.stat()).size)
   }
 
-  async read(at: number, length: number): Promise<Uint8Array> {
+  async read(at: number, length: number, into?: Uint8Array): Promise<Uint8Array> {
     await settled(this.#last)
     if (this.#closed) throw this.#closedError()
     try {
-      return await this.#readAll(at, length)
+      return await this.#readAll(at, length, into)
     } catch (error) {
       throw toDiskError(error, this.path)
     }
   }
 
-  async #readAll(at: number, length: number): Promise<Uint8Array> {
+  async #readAll(at: number, length: number, into: Uint8Array | undefined): Promise<Uint8Array> {
     let wanted = length
-    if (wanted > READ_UNCHECKED_BYTES_MAX) {
+    if (into === undefined && wanted > READ_UNCHECKED_BYTES_MAX) {
       const { size } = await this.#handle.stat()
       wanted = Math.max(0, Math.min(wanted, size - at))
     }
-    const bytes = new Uint8Array(wanted)
+    const bytes = into ?? new Uint8Array(wanted)
     let got = 0
     while (got < wanted) {
       const { bytesRead } = await this.#handle.read(bytes, got, wanted - got, at + got)
       if (bytesRead === 0) break
       got += bytesRead
     }
-    return got === wanted ? bytes : bytes.subarray(0, got)
+    return got === bytes.length ? bytes : bytes.subarray(0, got)
   }
 
   append(bytes: Uint8Array): Promise<void> {
