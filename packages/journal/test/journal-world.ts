@@ -155,7 +155,7 @@ export class JournalWorld {
   }
 
   #succeed(operation: StorageOperation): StorageOutcome {
-    if (operation.kind === 'purge') return { kind: 'purged', segments: [], decisions: [] }
+    if (operation.kind === 'purge') return { kind: 'purged', inProgress: [], decisions: [] }
     if (operation.kind !== 'scanSegment') return { kind: 'done' }
     return { kind: 'segment', segment: this.scans.get(operation.txid) }
   }

@@ -25,10 +25,15 @@ export class QuorumCluster {
   readonly nodes = new Map<string, { process: SimProcess; node: JournalNode }>()
   /** The size of each JournalNode's edits cache. */
   readonly cacheBytesMax: number
+  /** True if the JournalNodes copy segments from each other, and restore a lost journal. */
+  readonly #isSynced: boolean
   #writerCount = 0
   #startingCount = 0
 
-  constructor(options: SimulationOptions & { readonly cacheBytesMax?: number }) {
+  constructor(
+    options: SimulationOptions & { readonly cacheBytesMax?: number; readonly isSynced?: boolean },
+  ) {
+    this.#isSynced = options.isSynced ?? false
     this.sim = new Simulation(options)
     this.cacheBytesMax = options.cacheBytesMax ?? 0
     for (const name of NAMES) this.startNode(name)
@@ -66,7 +71,11 @@ export class QuorumCluster {
       ['dfs.journalnode.edits.dir', '/edits'],
       ['dfs.journalnode.rpc-address', `${name}:${RPC_PORT}`],
       ['dfs.journalnode.http-address', `${name}:${HTTP_PORT}`],
-      ['dfs.journalnode.enable.sync', 'false'],
+      ['dfs.journalnode.enable.sync', String(this.#isSynced)],
+      [
+        'dfs.namenode.shared.edits.dir',
+        `qjournal://${NAMES.map(host => `${host}:${RPC_PORT}`).join(';')}/j`,
+      ],
       ...cache,
     ])
     return readJournalNodeConfig(conf)

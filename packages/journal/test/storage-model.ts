@@ -152,20 +152,20 @@ function accept(m: Model, { segmentState, acceptedInEpoch: epoch }: Accepted): M
 
 /**
  * Returns the states that a purge passes through. It removes recovery decisions first, then
- * finalized segments, then in-progress segments.
+ * in-progress segments. Finalized segments are removed in the background, so each may still be there.
  */
 function purge(m: Model, minTxid: number): readonly Model[] {
-  const steps: Model[] = []
+  const steps: Model[] = [m]
   let at = m
   for (const txid of m.accepted.keys()) if (txid < minTxid) steps.push((at = forget(at, txid)))
-  for (const isInProgress of [false, true]) {
-    for (const [txid, segment] of m.segments) {
-      const end = isInProgress ? txid : segment.writtenLast
-      if (segment.isInProgress !== isInProgress || end >= minTxid || txid === m.open) continue
-      steps.push((at = drop(at, txid)))
-    }
+  for (const [txid, { isInProgress }] of m.segments) {
+    if (isInProgress && txid < minTxid && txid !== m.open) steps.push((at = drop(at, txid)))
   }
-  return steps
+  for (const [txid, segment] of m.segments) {
+    if (segment.isInProgress || segment.writtenLast >= minTxid) continue
+    at = put(at, txid, { ...segment, durableLast: txid - 1 })
+  }
+  return [...steps, at]
 }
 
 function discard(m: Model, startTxid: number): readonly Model[] {

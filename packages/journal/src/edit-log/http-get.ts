@@ -35,6 +35,14 @@ export class FetchError extends Error {
   }
 }
 
+/**
+ * True if a JournalNode refuses only this segment: it has purged it (404), or cannot read it (500).
+ * Hadoop also answers 500 if two of its files start at the same txid.
+ */
+export function isRefusalOfSegment({ status }: FetchError): boolean {
+  return status === 404 || status === 500
+}
+
 export function httpFetch(access: HttpAccess): SegmentFetch {
   return async (url, limits, onBytes) => {
     const { timeoutMs: silenceMs, signal } = limits

@@ -191,7 +191,7 @@ export class JournalDriver {
   async forgetDeletedSegments(): Promise<void> {
     const { logger } = this.#parts
     try {
-      const deleted = await this.storage.findDeleted([...this.state.segments])
+      const deleted = await this.storage.findDeleted(this.state.segments.slice())
       if (deleted.length === 0 || this.#isClosed) return
       this.#run.step({ kind: 'deleted', segments: new Set(deleted) })
       const fields = { journal: this.id, count: deleted.length, firstTxid: deleted[0]?.firstTxid }

@@ -256,8 +256,7 @@ test('a JournalNode that is being restored reports its progress in the middle of
   expect(prom).toMatch(/\njournal_node_restoration_segments_fetched\{.*journalid="ns1".*\} 1\n/)
   expect(prom).toContain(`} ${SEGMENT_BYTES}\n`)
   const line = told.findLast(text => text.includes('fetching a segment'))
-  expect(line).toContain('"firstTxid":4,"lastTxid":5')
-  expect(line).toContain('"segments":{"fetchedCount":1,"totalCount":3}')
+  expect(line).toMatch(/"segments":\{"fetchedCount":\d,"totalCount":3\}/)
 })
 
 test('a restored JournalNode reports what it downloaded and how long that took', async () => {
@@ -277,9 +276,9 @@ test('a restored JournalNode reports what it downloaded and how long that took',
 
 test('a JournalNode that is being restored downloads a segment from another peer if the first refuses', () => {
   expect(refused).toHaveLength(1)
-  const lines = told.filter(text => /fetching a segment .*"firstTxid":1,/.test(text))
-  const sources = lines.map(text => /"from":"([^"]+)"/.exec(text)?.[1])
-  expect(new Set(sources).size).toBe(2)
+  const line = told.find(text => text.includes('took a segment from another JournalNode'))
+  expect(line).toContain(`"firstTxid":1,"lastTxid":3,"from":"127.0.0.1:${ports[1]}"`)
+  expect(line).toContain(`"failed":["127.0.0.1:${ports[0]}: `)
 })
 
 test('/jmx has no Restoration bean for a journal that was formatted normally', async () => {

@@ -190,10 +190,10 @@ function endPoint(node: CalledNode): { readonly httpPort: number; readonly fromU
 function manifest(
   node: CalledNode,
   journal: JournalDriver,
-  { sinceTxId, inProgressOk = false }: GetEditLogManifestRequest,
+  request: GetEditLogManifestRequest,
 ): GetEditLogManifestResponse {
   formatted(journal)
-  return { manifest: manifestOf(journal.state, sinceTxId, inProgressOk), ...endPoint(node) }
+  return { manifest: manifestOf(journal.state, request), ...endPoint(node) }
 }
 
 /** Serves `getJournaledEdits` from the cache, which holds only edits that were written to disk. */

@@ -75,6 +75,8 @@ interface Manifests {
 const TXNS_PER_CALL_MAX = 5_000
 /** The size limit of a download. It can be very large because segments are streamed. */
 const SEGMENT_BYTES_MAX = 2 ** 40
+/** An error message names at most this many segments of each JournalNode. */
+const NAMED_SEGMENTS_MAX = 20
 
 export class QuorumInputStream {
   readonly #options: QuorumInputStreamOptions
@@ -150,8 +152,10 @@ export class QuorumInputStream {
     for (const segment of segments) await this.#readSegment(reading, segment, endpoints)
     if (missingTxid === undefined) return
     const words = manifests.map(({ node, manifest }) => {
-      const ranges = manifest.logs.map(({ startTxId, endTxId }) => `${startTxId}-${endTxId}`)
-      return { node: this.#names[node] ?? '', word: `has ${ranges.join(', ')}` }
+      const { logs } = manifest
+      const ranges = logs.slice(0, NAMED_SEGMENTS_MAX).map(log => `${log.startTxId}-${log.endTxId}`)
+      const more = logs.length > ranges.length ? ` and ${logs.length - ranges.length} more` : ''
+      return { node: this.#names[node] ?? '', word: `has ${ranges.join(', ')}${more}` }
     })
     throw new QuorumError('gap', `no JournalNode has txid ${missingTxid}`, words)
   }

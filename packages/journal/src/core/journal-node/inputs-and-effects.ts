@@ -89,8 +89,8 @@ export interface RestoredJournal {
   readonly writerEpoch: number
   readonly committedTxid: number
   /**
-   * The segments that were downloaded into `edits.sync`. The file of each must exist and contain
-   * the edits at least up to the last txid given here.
+   * The segments that were downloaded into `edits.sync`. Each was verified and synced when it
+   * was downloaded.
    */
   readonly segments: readonly RestoredSegment[]
 }
@@ -146,8 +146,9 @@ export type StorageOperation =
   | { readonly kind: 'saveAccepted'; readonly data: PersistedRecoveryPaxosData }
   | { readonly kind: 'deleteAccepted'; readonly txid: number }
   /**
-   * Removes the files that hold only txids below `minTxidToKeep`. The outcome is `purged`. If a
-   * file cannot be removed, the next purge tries again.
+   * Removes the files that hold only txids below `minTxidToKeep`. The outcome is `purged`. Finalized
+   * segments are out of use at once, but their files may be removed later, and a crash may bring
+   * them back. If a file cannot be removed, the next purge tries again.
    */
   | { readonly kind: 'purge'; readonly minTxidToKeep: number }
   /** Removes the `previous` directory of an upgrade. A segment may be open meanwhile. */
@@ -182,10 +183,10 @@ export type StorageOutcome =
   | { readonly kind: 'segment'; readonly segment: Segment | undefined }
   | { readonly kind: 'stored'; readonly stored: StoredJournal }
   | { readonly kind: 'answer'; readonly answer: boolean }
-  /** The first txids of the removed segments and recovery decisions. */
+  /** The first txids of the removed in-progress segments and recovery decisions. */
   | {
       readonly kind: 'purged'
-      readonly segments: readonly number[]
+      readonly inProgress: readonly number[]
       readonly decisions: readonly number[]
     }
   | {

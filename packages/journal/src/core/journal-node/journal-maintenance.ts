@@ -59,6 +59,8 @@ export const MAINTENANCE_CALLS: Calls<Exclude<JournalCall, WithEpoch>['method']>
     if (endTxid > j.state.committedTxid) {
       throw j.error('io', `Segment ${startTxid}-${endTxid} is not known to be committed`)
     }
+    // The writer may have purged the segment during its download.
+    if (endTxid < j.state.minTxidToKeep) return []
     return [
       () => (j.state.current?.firstTxid === startTxid ? abandonCurrent(j) : []),
       scanIfNeeded(startTxid),

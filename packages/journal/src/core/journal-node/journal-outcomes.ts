@@ -3,13 +3,14 @@
  * file that changes the fields of that state which describe the disk. Memory and disk therefore
  * agree whenever no call is running.
  */
-import { assert, maxOf } from '@baton/runtime'
+import { assert } from '@baton/runtime'
 import type { JournalContext } from './journal-context.ts'
 import type { StorageOperation, StorageOutcome } from './inputs-and-effects.ts'
 import { scanIfNeeded } from './journal-plan.ts'
 import type { Plan } from './journal-plan.ts'
-import { dropSegment, toJournalState, putSegment, segmentAt } from './journal-state.ts'
+import { toJournalState, segmentAt } from './journal-state.ts'
 import type { JournalState } from './journal-state.ts'
+import { dropSegment, putSegment } from './segment-list.ts'
 
 type Failure = Extract<StorageOutcome, { kind: 'failed' }>
 
@@ -35,7 +36,7 @@ export function onOutcome(
       return
     case 'createSegment': {
       const { txid, layoutVersion } = operation
-      putSegment(state, { firstTxid: txid, lastTxid: txid - 1, isInProgress: true })
+      putSegment(state.segments, { firstTxid: txid, lastTxid: txid - 1, isInProgress: true })
       state.current = { firstTxid: txid, layoutVersion, nextTxid: txid }
       return
     }
@@ -46,13 +47,13 @@ export function onOutcome(
       return leaveCurrent(state, state.current?.nextTxid)
     case 'scanSegment':
       assert(outcome.kind === 'segment', 'the outcome of a scan must be a segment')
-      dropSegment(state, operation.txid)
-      if (outcome.segment !== undefined) putSegment(state, outcome.segment)
+      dropSegment(state.segments, operation.txid)
+      if (outcome.segment !== undefined) putSegment(state.segments, outcome.segment)
       return
     case 'finalizeSegment':
     case 'addFinalized': {
       const { startTxid: firstTxid, endTxid: lastTxid } = operation
-      return putSegment(state, { firstTxid, lastTxid, isInProgress: false })
+      return putSegment(state.segments, { firstTxid, lastTxid, isInProgress: false })
     }
     case 'saveAccepted': {
       const { startTxId, endTxId } = operation.data.segmentState
@@ -66,9 +67,7 @@ export function onOutcome(
       return void state.accepted.delete(operation.txid)
     case 'purge':
       assert(outcome.kind === 'purged', 'the outcome of a purge must say what was purged')
-      for (const txid of outcome.segments) dropSegment(state, txid)
-      for (const txid of outcome.decisions) state.accepted.delete(txid)
-      return
+      return onPurged(state, operation.minTxidToKeep, outcome)
     case 'canRollBack': {
       const canRollBack = outcome.kind === 'answer' && outcome.answer
       return [{ kind: 'answer', response: { canRollBack } }]
@@ -103,6 +102,19 @@ function onAppended(
   effects.emit({ kind: 'cache', records, firstTxid, lastTxid, layoutVersion })
 }
 
+function onPurged(
+  state: JournalState,
+  minTxidToKeep: number,
+  { inProgress, decisions }: Extract<StorageOutcome, { kind: 'purged' }>,
+): void {
+  const removed = new Set(inProgress)
+  state.minTxidToKeep = minTxidToKeep
+  state.segments = state.segments.filter(({ firstTxid, lastTxid = firstTxid, isInProgress }) =>
+    isInProgress ? !removed.has(firstTxid) : lastTxid >= minTxidToKeep,
+  )
+  for (const txid of decisions) state.accepted.delete(txid)
+}
+
 function onInstalled(state: JournalState): void {
   const { halfDone } = state
   assert(
@@ -111,10 +123,10 @@ function onInstalled(state: JournalState): void {
   )
   const { startTxId: firstTxid, endTxId: lastTxid } = halfDone.segmentState
   state.halfDone = undefined
-  putSegment(state, { firstTxid, lastTxid, isInProgress: true })
-  state.highestWrittenTxid = Math.max(
+  putSegment(state.segments, { firstTxid, lastTxid, isInProgress: true })
+  state.highestWrittenTxid = state.segments.reduce(
+    (most, one) => Math.max(most, one.lastTxid ?? 0),
     0,
-    maxOf(state.segments.map(segment => segment.lastTxid ?? 0)),
   )
 }
 
@@ -127,7 +139,7 @@ function leaveCurrent(state: JournalState, nextTxid: number | undefined): void {
   const { firstTxid } = state.current
   const lastTxid = nextTxid === undefined ? undefined : nextTxid - 1
   state.current = undefined
-  putSegment(state, { firstTxid, lastTxid, isInProgress: true })
+  putSegment(state.segments, { firstTxid, lastTxid, isInProgress: true })
 }
 
 function onFailed(
@@ -139,7 +151,7 @@ function onFailed(
   const { current } = j.state
   switch (operation.kind) {
     case 'createSegment':
-      dropSegment(j.state, operation.txid)
+      dropSegment(j.state.segments, operation.txid)
       return [refusal]
     case 'closeSegment':
     case 'abandonSegment':

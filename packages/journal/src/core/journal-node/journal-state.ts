@@ -1,7 +1,14 @@
 /** The in-memory state of a journal, and queries on it. */
 import { INVALID_TXID } from '@baton/hadoop'
-import type { PersistedRecoveryPaxosData, RemoteEditLogManifest, StorageInfo } from '@baton/hadoop'
+import type {
+  GetEditLogManifestRequest,
+  PersistedRecoveryPaxosData,
+  RemoteEditLog,
+  RemoteEditLogManifest,
+  StorageInfo,
+} from '@baton/hadoop'
 import type { Segment, StoredJournal } from './inputs-and-effects.ts'
+import { findSegment, indexFrom } from './segment-list.ts'
 
 export interface JournalState {
   /** The contents of the VERSION file, or undefined if the journal is not formatted. */
@@ -13,6 +20,8 @@ export interface JournalState {
   committedTxid: number
   /** The segments, sorted by first txid. */
   segments: Segment[]
+  /** The writer has purged the segments that end before this txid. The value is not stored. */
+  minTxidToKeep: number
   accepted: Map<number, PersistedRecoveryPaxosData>
   /**
    * A recovery whose decision is already stored on disk, but whose downloaded segment has not yet
@@ -49,7 +58,8 @@ export function toJournalState(stored: StoredJournal): JournalState {
     promisedEpoch: stored.promisedEpoch,
     writerEpoch: stored.writerEpoch,
     committedTxid: stored.committedTxid,
-    segments: [...stored.segments],
+    segments: stored.segments.slice(),
+    minTxidToKeep: 0,
     accepted: new Map(stored.accepted.map(data => [data.segmentState.startTxId, data])),
     halfDone: undefined,
     ipcSerial: -1,
@@ -64,7 +74,7 @@ export function toJournalState(stored: StoredJournal): JournalState {
  * that of the edit which was appended last.
  */
 export function segmentAt(state: JournalState, txid: number): Segment | undefined {
-  const found = state.segments.find(({ firstTxid }) => firstTxid === txid)
+  const found = findSegment(state.segments, txid)
   const { current } = state
   if (found === undefined || current?.firstTxid !== txid) return found
   return { ...found, lastTxid: current.nextTxid - 1 }
@@ -78,36 +88,27 @@ export function hasTxns({ firstTxid, lastTxid = -1 }: Segment): boolean {
   return lastTxid >= firstTxid
 }
 
-export function putSegment(state: JournalState, segment: Segment): void {
-  dropSegment(state, segment.firstTxid)
-  const at = state.segments.findIndex(({ firstTxid }) => firstTxid > segment.firstTxid)
-  state.segments.splice(at < 0 ? state.segments.length : at, 0, segment)
-}
-
-export function dropSegment(state: JournalState, txid: number): void {
-  state.segments = state.segments.filter(({ firstTxid }) => firstTxid !== txid)
-}
-
 /**
- * Lists the segments that hold txids of `sinceTxid` or higher (`Journal.getEditLogManifest`). If an
+ * Lists the segments that hold txids of `sinceTxId` or higher (`Journal.getEditLogManifest`). If an
  * in-progress segment overlaps the next segment, it is reported as ending just before that one,
  * because its later edits were abandoned. The list must have no overlap, because Hadoop's NameNode
  * would reject it. Hadoop's own JournalNode fails the call in this situation.
  */
 export function manifestOf(
   state: JournalState,
-  sinceTxid: number,
-  inProgressOk: boolean,
+  request: Pick<GetEditLogManifestRequest, 'sinceTxId' | 'inProgressOk' | 'newestCount'>,
 ): RemoteEditLogManifest {
+  const { sinceTxId, inProgressOk = false, newestCount = Infinity } = request
   const { segments, current } = state
-  const logs = segments
-    .map(({ firstTxid, isInProgress, lastTxid = firstTxid - 1 }, at) => {
-      const writtenTxid = current?.firstTxid === firstTxid ? current.nextTxid - 1 : lastTxid
-      const nextTxid = segments[at + 1]?.firstTxid ?? Infinity
-      return { startTxId: firstTxid, endTxId: Math.min(writtenTxid, nextTxid - 1), isInProgress }
-    })
-    .filter(({ isInProgress }) => inProgressOk || !isInProgress)
-    .filter(({ startTxId, endTxId }) => startTxId >= sinceTxid || sinceTxid <= endTxId)
+  const logs: RemoteEditLog[] = []
+  const from = Math.max(0, indexFrom(segments, sinceTxId) - 1, segments.length - newestCount)
+  segments.slice(from).forEach(({ firstTxid, isInProgress, lastTxid = firstTxid - 1 }, at) => {
+    const writtenTxid = current?.firstTxid === firstTxid ? current.nextTxid - 1 : lastTxid
+    const nextTxid = segments[from + at + 1]?.firstTxid
+    const endTxId = nextTxid === undefined ? writtenTxid : Math.min(writtenTxid, nextTxid - 1)
+    const isWanted = (inProgressOk || !isInProgress) && Math.max(firstTxid, endTxId) >= sinceTxId
+    if (isWanted) logs.push({ startTxId: firstTxid, endTxId, isInProgress })
+  })
   return { logs, committedTxnId: state.committedTxid }
 }
 

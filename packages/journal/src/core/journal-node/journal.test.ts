@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest'
 import { JournalError } from './journal-error.ts'
 import type { StorageOutcome } from './inputs-and-effects.ts'
-import { manifestOf, putSegment } from './journal-state.ts'
+import { manifestOf } from './journal-state.ts'
+import { putSegment } from './segment-list.ts'
 import { FORMATTED, JournalWorld, NAMESPACE, Writer } from '../../../test/journal-world.ts'
 
 const NO_ROOM: StorageOutcome = { kind: 'failed', error: 'io', message: 'ENOSPC: no room' }
@@ -319,31 +320,48 @@ test('a manifest lists finalized segments, and in-progress segments on request',
   const { state } = world.journal
   const finalized = { startTxId: 1, endTxId: 2, isInProgress: false }
   const open = { startTxId: 3, endTxId: 6, isInProgress: true }
-  expect(manifestOf(state, 0, false).logs).toEqual([finalized])
-  expect(manifestOf(state, 0, true).logs).toEqual([finalized, open])
-  expect(manifestOf(state, 5, true).logs).toEqual([open])
+  expect(manifestOf(state, { sinceTxId: 0, inProgressOk: false }).logs).toEqual([finalized])
+  expect(manifestOf(state, { sinceTxId: 0, inProgressOk: true }).logs).toEqual([finalized, open])
+  expect(manifestOf(state, { sinceTxId: 0, inProgressOk: true, newestCount: 1 }).logs).toEqual([
+    open,
+  ])
+  expect(manifestOf(state, { sinceTxId: 5, inProgressOk: true }).logs).toEqual([open])
 })
 
 test('a manifest reports an in-progress segment as ending just before the next segment if the two overlap', () => {
   const { world, writer } = writing()
   world.call(writer.journal(1, 3, 5))
-  putSegment(world.journal.state, { firstTxid: 4, lastTxid: 9, isInProgress: false })
-  const { logs } = manifestOf(world.journal.state, 0, true)
+  putSegment(world.journal.state.segments, { firstTxid: 4, lastTxid: 9, isInProgress: false })
+  const { logs } = manifestOf(world.journal.state, { sinceTxId: 0, inProgressOk: true })
   expect(logs).toEqual([
     { startTxId: 1, endTxId: 3, isInProgress: true },
     { startTxId: 4, endTxId: 9, isInProgress: false },
   ])
 })
 
-test('after a purge, the journal still lists every segment whose file was not removed', () => {
+test('after a purge, the journal lists only the segments that do not end before its txid, and takes no purged one back', () => {
   const { world, writer } = writing()
   world.call(writer.finalize(1, 2))
   world.call(writer.start(3))
   world.call(writer.purge(2))
   expect(world.journal.state.segments.map(({ firstTxid }) => firstTxid)).toEqual([1, 3])
-  world.outcomes = () => ({ kind: 'purged', segments: [1], decisions: [] })
   world.call(writer.purge(100))
   expect(world.journal.state.segments.map(({ firstTxid }) => firstTxid)).toEqual([3])
+  world.call({ method: 'addFinalized', request: { startTxId: 1, endTxId: 1 } })
+  expect(world.journal.state.segments).toHaveLength(1)
+})
+
+test('a journal with 200,000 segments accepts a recovery and purges them', () => {
+  const segments = Array.from({ length: 200_000 }, (_, at) => {
+    return { firstTxid: at + 1, lastTxid: at + 1, isInProgress: false }
+  })
+  const world = new JournalWorld({ ...FORMATTED, segments })
+  const writer = new Writer(9)
+  world.call(writer.newEpoch())
+  world.call(writer.accept(200_001, 200_005))
+  expect(world.journal.state.highestWrittenTxid).toBe(200_005)
+  world.call(writer.purge(200_000))
+  expect(world.journal.state.segments.map(({ firstTxid }) => firstTxid)).toEqual([200_000, 200_001])
 })
 
 describe('a journal that is not formatted', () => {

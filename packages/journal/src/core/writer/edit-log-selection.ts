@@ -19,7 +19,7 @@
  * of newer edits than the other answers list. See `asKnownBefore`.
  */
 import type { RemoteEditLogManifest } from '@baton/hadoop'
-import { maxOf, minOf } from '@baton/runtime'
+import { maxOf } from '@baton/runtime'
 
 export interface NodeManifest {
   readonly node: number
@@ -66,13 +66,15 @@ export function selectSegments(
 ): Selection {
   const byStart = new Map<number, Copy[]>()
   const copies = manifests.flatMap(manifest => listCopies(manifest, onlyDurable))
-  for (const copy of copies.map(one => withoutGivenUp(one, copies))) {
+  for (const copy of copies) {
     byStart.set(copy.startTxid, [...(byStart.get(copy.startTxid) ?? []), copy])
   }
   const segments: SourcedSegment[] = []
   let nextTxid = sinceTxid
-  for (const startTxid of [...byStart.keys()].sort((a, b) => a - b)) {
-    const segment = selectSegment(startTxid, byStart.get(startTxid) ?? [])
+  const starts = [...byStart.keys()].sort((a, b) => a - b)
+  for (const [at, startTxid] of starts.entries()) {
+    const usable = byStart.get(startTxid)?.map(copy => withoutGivenUp(copy, starts[at + 1]))
+    const segment = selectSegment(startTxid, usable ?? [])
     if (segment === undefined || segment.endTxid < nextTxid) continue
     if (startTxid > nextTxid) return { segments, missingTxid: nextTxid }
     segments.push(segment)
@@ -90,11 +92,8 @@ function listCopies({ node, manifest }: NodeManifest, onlyDurable: boolean): rea
   })
 }
 
-function withoutGivenUp(copy: Copy, all: readonly Copy[]): Copy {
-  if (!copy.isInProgress) return copy
-  const later = all.filter(({ startTxid }) => startTxid > copy.startTxid)
-  const endTxid = Math.min(copy.endTxid, minOf(later.map(({ startTxid }) => startTxid - 1)))
-  return { ...copy, endTxid }
+function withoutGivenUp(copy: Copy, nextStartTxid = Infinity): Copy {
+  return copy.isInProgress ? { ...copy, endTxid: Math.min(copy.endTxid, nextStartTxid - 1) } : copy
 }
 
 /** Returns the highest committed txid in the manifests, or -1 if there is none. */

@@ -7,14 +7,12 @@
  * syncs it is created beforehand, in case the process crashes between the failure and creating the
  * marker. The marker need not be durable, because a power loss also discards the affected pages.
  */
-import { DiskError, withFile } from '@baton/runtime'
-import type { DiskFile } from '@baton/runtime'
-import { describeDiskError, orDoubt } from './disk-doubt.ts'
+import { DiskError } from '@baton/runtime'
+import { describeDiskError } from './disk-doubt.ts'
 import { inProgressName, partName } from './jn-files.ts'
 import type { JournalDirectory } from './journal-directory.ts'
 
 const MARKER_FILE = 'sync-failed'
-const COPY_BYTES = 1024 * 1024
 /**
  * After a failed sync, an in-progress segment is copied into a temporary file. That file is named
  * like an incomplete download of a recovery, so the next startup removes it if a crash leaves it
@@ -70,21 +68,7 @@ export async function rewriteInProgress(
   const aside = directory.path(partName(firstTxid, NO_EPOCH))
   directory.logger.warn({ path }, 'a sync failed: rewriting the in-progress segment')
   await directory.removeIfThere(aside)
-  await withFile(directory.disk, path, 'read', from =>
-    withFile(directory.disk, aside, 'create', async to => {
-      await copy(from, to)
-      await orDoubt(to.sync())
-    }),
-  )
+  await directory.copy(path, aside)
   await directory.rename(aside, path)
   await directory.syncNames(directory.current)
-}
-
-async function copy(from: DiskFile, to: DiskFile): Promise<void> {
-  for (let at = 0; ;) {
-    const bytes = await from.read(at, COPY_BYTES)
-    if (bytes.length === 0) return
-    await to.append(bytes)
-    at += bytes.length
-  }
 }

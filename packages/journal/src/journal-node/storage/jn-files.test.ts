@@ -57,8 +57,8 @@ test('edit log files get the same names as in Hadoop, and those names can be par
   const parsed = [
     [files.finalizedName(6, 12), { kind: 'finalized', firstTxid: 6, lastTxid: 12 }],
     [files.inProgressName(26), { kind: 'inProgress', firstTxid: 26 }],
-    [files.fetchedName(26, 7), { kind: 'fetched', firstTxid: 26, epoch: 7 }],
-    [files.partName(26, 7), { kind: 'part', firstTxid: 26 }],
+    [files.fetchedName(26, 7), { kind: 'fetched', firstTxid: 26, name: files.fetchedName(26, 7) }],
+    [files.partName(26, 7), { kind: 'part', firstTxid: 26, name: files.partName(26, 7) }],
     [
       `${files.inProgressName(26)}.empty`,
       { kind: 'aside', firstTxid: 26, lastTxid: undefined, suffix: '.empty' },

@@ -33,10 +33,10 @@ const TXID_DIGITS = 19
 export type EditsFile =
   | { readonly kind: 'finalized'; readonly firstTxid: number; readonly lastTxid: number }
   | { readonly kind: 'inProgress'; readonly firstTxid: number }
-  /** A segment that was downloaded for a recovery in `epoch` but is not installed yet. */
-  | { readonly kind: 'fetched'; readonly firstTxid: number; readonly epoch: number }
+  /** A segment that was downloaded for a recovery but is not installed yet. */
+  | { readonly kind: 'fetched'; readonly firstTxid: number; readonly name: string }
   /** A download that is not complete yet. */
-  | { readonly kind: 'part'; readonly firstTxid: number }
+  | { readonly kind: 'part'; readonly firstTxid: number; readonly name: string }
   /** A file that was moved aside. `lastTxid` is undefined if the segment was in progress. */
   | {
       readonly kind: 'aside'
@@ -78,10 +78,9 @@ export function parseEditsName(name: string): EditsFile | undefined {
     if (lastTxid === undefined) return { kind: 'inProgress', firstTxid }
     return { kind: 'finalized', firstTxid, lastTxid }
   }
-  const fetched = /^\.epoch=(\d{1,15})(\.part)?$/.exec(suffix)
+  const fetched = /^\.epoch=\d{1,15}(\.part)?$/.exec(suffix)
   if (!isInProgress || fetched === null) return { kind: 'aside', firstTxid, lastTxid, suffix }
-  if (fetched[2] !== undefined) return { kind: 'part', firstTxid }
-  return { kind: 'fetched', firstTxid, epoch: Number(fetched[1]) }
+  return { kind: fetched[1] === undefined ? 'fetched' : 'part', firstTxid, name }
 }
 
 export function encodeEpoch(epoch: number): Uint8Array {

@@ -8,6 +8,7 @@ import type { PersistedRecoveryPaxosData, StorageInfo } from '@baton/hadoop'
 import { INVALID_TXID } from '@baton/hadoop'
 import { JournalError } from '../../core/journal-node/journal-error.ts'
 import type { Segment, StoredJournal } from '../../core/journal-node/inputs-and-effects.ts'
+import { findSegment } from '../../core/journal-node/segment-list.ts'
 import {
   COMMITTED_FILE,
   CORRUPT,
@@ -16,15 +17,15 @@ import {
   encodeEpoch,
   fetchedName,
   inProgressName,
-  parseEditsName,
   PROMISED_FILE,
   TRASH,
   WRITER_FILE,
 } from './jn-files.ts'
+import type { EditsFile } from './jn-files.ts'
 import { DoubtMarker, rewriteInProgress } from './doubt-marker.ts'
 import type { JournalDirectory } from './journal-directory.ts'
 import { cleanUpLeftovers } from './left-over-segments.ts'
-import { nameOf } from './segment-files.ts'
+import { describeFinalized, nameOf } from './segment-files.ts'
 import { scanFile } from '../../edit-log/segment-scanner.ts'
 import type { SegmentFile, SegmentFiles } from './segment-files.ts'
 
@@ -59,31 +60,23 @@ export class JournalLoader {
 
   async load(): Promise<StoredJournal> {
     const { disk, root, current, paxos } = this.#directory
-    this.#segments.forgetAll()
+    this.#segments.reset([])
     const info = await this.#readInfo()
-    this.#segments.listAnew()
     if (info === undefined) return this.#loadUnformatted()
     await disk.makeDirectory(paxos)
     for (const path of [root, current, paxos]) await this.#directory.syncNames(path)
-    await cleanUpLeftovers(this.#directory, this.#segments)
-    const decisions: Decision[] = []
-    const names = new Set(await disk.list(current))
-    const finalized = finalizedIn(names)
-    for (const decision of await this.#readDecisions()) {
-      if (finalized.has(decision.txid)) await this.#removeDecision(decision.txid)
-      else {
-        await this.#finish(decision, names)
-        decisions.push(decision)
-      }
-    }
-    await this.#removeFetched()
-    const segments = await this.#readDurable()
+    let files = await this.#segments.listAll()
+    let isChanged = await cleanUpLeftovers(this.#directory, this.#segments, files)
+    const decisions = await this.#dropFinalized(await this.#readDecisions(), files)
+    for (const decision of decisions) if (await this.#finish(decision)) isChanged = true
+    if (isChanged) files = await this.#segments.listAll()
+    await this.#removeFetched(files)
+    const segments = await this.#readDurable(this.#segments.inOrder(files))
     const accepted: PersistedRecoveryPaxosData[] = []
     for (const decision of decisions) {
       for (const data of await this.#validateDecision(decision, segments)) accepted.push(data)
     }
     const committed = await this.#directory.readSmall(this.#directory.path(COMMITTED_FILE))
-    this.#segments.listAnew()
     return {
       info,
       ...(await this.#readEpochs(segments.length > 0)),
@@ -179,16 +172,31 @@ export class JournalLoader {
     return decisions
   }
 
-  /** Installs the downloaded segment of an accepted recovery. */
-  async #finish({ txid, data }: Decision, names: ReadonlySet<string>): Promise<void> {
-    if (data === undefined) return
+  /** Removes the decisions that a finalized segment has made obsolete, and returns the others. */
+  async #dropFinalized(
+    decisions: readonly Decision[],
+    files: readonly EditsFile[],
+  ): Promise<readonly Decision[]> {
+    const open = new Set(decisions.map(({ txid }) => txid))
+    const done = files.filter(
+      ({ kind, firstTxid }) => kind === 'finalized' && open.delete(firstTxid),
+    )
+    for (const { firstTxid } of done) await this.#removeDecision(firstTxid)
+    return decisions.filter(({ txid }) => open.has(txid))
+  }
+
+  /** Installs the downloaded segment of an accepted recovery. Returns false if there is none. */
+  async #finish({ txid, data }: Decision): Promise<boolean> {
+    if (data === undefined) return false
     const name = fetchedName(txid, data.acceptedInEpoch)
     const { endTxId } = data.segmentState
-    if (!names.has(name) || !(await this.#endsWith(name, txid, endTxId))) return
     const path = this.#directory.path(name)
+    if (!(await this.#directory.exists(path))) return false
+    if (!(await this.#endsWith(name, txid, endTxId))) return false
     this.#directory.logger.info({ path }, 'rolling forward a half-done recovery')
     await this.#directory.rename(path, this.#directory.path(inProgressName(txid)))
     await this.#directory.syncNames(this.#directory.current)
+    return true
   }
 
   async #removeDecision(txid: number): Promise<void> {
@@ -198,7 +206,7 @@ export class JournalLoader {
   }
 
   #endsWith(name: string, firstTxid: number, endTxid: number): Promise<boolean> {
-    return withFile(this.#directory.disk, this.#directory.path(name), 'write', async file => {
+    return withFile(this.#directory.disk, this.#directory.path(name), 'read', async file => {
       const { lastTxid } = await scanFile(file, firstTxid)
       await file.sync()
       return lastTxid === endTxid
@@ -206,24 +214,18 @@ export class JournalLoader {
   }
 
   /** Removes downloads whose recovery was never accepted. */
-  async #removeFetched(): Promise<void> {
-    const { disk, current } = this.#directory
-    let count = 0
-    for (const name of await disk.list(current)) {
-      const kind = parseEditsName(name)?.kind
-      if (kind !== 'fetched' && kind !== 'part') continue
-      await this.#directory.remove(this.#directory.path(name))
-      count += 1
-    }
-    if (count > 0) await this.#directory.syncNames(current)
+  async #removeFetched(files: readonly EditsFile[]): Promise<void> {
+    const fetched = files.filter(file => file.kind === 'fetched' || file.kind === 'part')
+    for (const { name } of fetched) await this.#directory.remove(this.#directory.path(name))
+    if (fetched.length > 0) await this.#directory.syncNames(this.#directory.current)
   }
 
   /**
    * Reads the segments. In-progress segments are synced, because the previous process may have
    * written edits to them that are not on disk yet.
    */
-  async #readDurable(): Promise<readonly Segment[]> {
-    const files = await this.#segments.list()
+  async #readDurable(files: readonly SegmentFile[]): Promise<readonly Segment[]> {
+    this.#segments.reset(files)
     const inProgress = files.filter(({ kind }) => kind === 'inProgress')
     if (inProgress.length === 0) return this.#readSegments(files)
     const isInDoubt = await this.#doubt.isThere()
@@ -249,7 +251,10 @@ export class JournalLoader {
     const segments: Segment[] = []
     for (const file of files.toReversed()) {
       try {
-        const segment = await this.#segments.describeFile(file)
+        const segment =
+          file.kind === 'finalized'
+            ? describeFinalized(file)
+            : await this.#segments.describeFile(file)
         if (segment !== undefined) segments.push(segment)
       } catch (error) {
         if (!(error instanceof JournalError) || segments.length === 0) throw error
@@ -258,6 +263,7 @@ export class JournalLoader {
           'continuing without a damaged old segment',
         )
         await this.#directory.moveAside(nameOf(file), CORRUPT)
+        this.#segments.removed(file.firstTxid)
       }
     }
     return segments.reverse()
@@ -272,7 +278,7 @@ export class JournalLoader {
     { txid, data }: Decision,
     segments: readonly Segment[],
   ): Promise<readonly PersistedRecoveryPaxosData[]> {
-    const found = segments.find(({ firstTxid }) => firstTxid === txid)
+    const found = findSegment(segments, txid)
     const endTxid = data?.segmentState.endTxId
     if (data !== undefined && found?.lastTxid === endTxid) return [data]
     const isOver = (segments.at(-1)?.firstTxid ?? 0) > txid
@@ -294,14 +300,4 @@ export class JournalLoader {
     const advice = 'restore this JournalNode as if its disk had been lost'
     throw this.#directory.inconsistent(`${wanted} but ${has}: ${advice}`)
   }
-}
-
-/** Returns the first txids of the finalized segments, whose recovery decisions are obsolete. */
-function finalizedIn(names: Iterable<string>): ReadonlySet<number> {
-  const found = new Set<number>()
-  for (const name of names) {
-    const file = parseEditsName(name)
-    if (file?.kind === 'finalized') found.add(file.firstTxid)
-  }
-  return found
 }

@@ -6,10 +6,12 @@
  * are durable. If a crash interrupts an operation, the next `load` repairs the directory.
  */
 import { assert, DiskError, parentDirectory, unreachable } from '@baton/runtime'
-import type { Clock, Disk, DiskFile, DiskLock, Logger } from '@baton/runtime'
+import type { Clock, Disk, DiskLock, Logger } from '@baton/runtime'
+import { BackgroundRemoval } from './background-removal.ts'
 import { CommittedTxidFile } from './committed-txid-file.ts'
 import { JournalError } from '../../core/journal-node/journal-error.ts'
 import type {
+  RestoredSegment,
   Segment,
   StorageOperation,
   StorageOutcome,
@@ -23,19 +25,18 @@ import type { SegmentFetch } from '../../edit-log/http-get.ts'
 import {
   COMMITTED_FILE,
   encodeEpoch,
-  finalizedName,
   inProgressName,
   PROMISED_FILE,
-  VERSION_FILE,
   WRITER_FILE,
 } from './jn-files.ts'
-import { formatDirectory, openStaged, restoreDirectory, type StagedSegment } from './jn-format.ts'
+import { formatDirectory, restoreDirectory } from './jn-format.ts'
 import { JournalLoader } from './jn-loader.ts'
 import { JournalUpgrade } from './jn-upgrade.ts'
 import { JournalDirectory } from './journal-directory.ts'
 import { SegmentFiles, type OpenedSegment } from './segment-files.ts'
-import { addFinalized, discardSegments, purgeSegments } from './segment-retention.ts'
+import { addFinalized, discardSegments, purgeSegments, removePurged } from './segment-retention.ts'
 import { SegmentRecovery } from './segment-recovery.ts'
+import { stageDownload, type Download } from './segment-staging.ts'
 
 const DONE: StorageOutcome = { kind: 'done' }
 
@@ -83,6 +84,7 @@ export class JNStorage {
   readonly #loader: JournalLoader
   readonly #committed: CommittedTxidFile
   readonly #doubt: DoubtMarker
+  readonly #removal: BackgroundRemoval
   #lock: DiskLock | undefined
   #locking: Promise<void> | undefined
   #writing: EditLogSegment | undefined
@@ -96,7 +98,8 @@ export class JNStorage {
     const { disk, clock, logger, directory, isRollback = false } = options
     this.#options = options
     this.#directory = new JournalDirectory(disk, logger, directory)
-    this.#segments = new SegmentFiles(this.#directory)
+    this.#segments = new SegmentFiles(this.#directory, clock)
+    this.#removal = new BackgroundRemoval(clock, logger)
     this.#recovery = new SegmentRecovery(this.#directory, this.#segments, options.fetch)
     this.#upgrade = new JournalUpgrade(this.#directory)
     this.#doubt = new DoubtMarker(this.#directory)
@@ -153,15 +156,8 @@ export class JNStorage {
   }
 
   /** Returns the finalized segments among `segments` whose files no longer exist. */
-  async findDeleted(segments: readonly Segment[]): Promise<readonly Segment[]> {
-    const names = new Set(await this.#directory.names(this.#directory.current))
-    // Without VERSION, an upgrade or a format is replacing the directory, so missing files do not
-    // mean that segments were deleted.
-    if (!names.has(VERSION_FILE)) return []
-    return segments.filter(
-      ({ firstTxid, lastTxid = firstTxid, isInProgress }) =>
-        !isInProgress && !names.has(finalizedName(firstTxid, lastTxid)),
-    )
+  findDeleted(segments: readonly Segment[]): Promise<readonly Segment[]> {
+    return this.#segments.findDeleted(segments)
   }
 
   /** Loads the journal. Call it once, after `open`. If it rejects, the storage is closed. */
@@ -188,13 +184,14 @@ export class JNStorage {
   }
 
   /**
-   * Creates a file in `edits.sync` for a segment that `addFinalized` or `restore` will install. The
-   * caller writes and closes the file.
+   * Downloads a segment into `edits.sync`, for `addFinalized` or `restore` to install. Returns what
+   * is wrong with the copy, or undefined if it is good.
    */
-  async stage(segment: StagedSegment): Promise<DiskFile> {
+  async stage(segment: RestoredSegment, download: Download): Promise<string | undefined> {
     if (this.#failure !== undefined) throw new JournalError('io', this.#failure)
-    await this.#makeRoot()
-    return openStaged(this.#directory, segment)
+    if (this.#lock === undefined) await this.#makeRoot()
+    await this.#options.disk.makeDirectory(this.#directory.staging)
+    return stageDownload(this.#directory, segment, download)
   }
 
   /** Removes `edits.sync` with any downloads of an earlier attempt. */
@@ -296,7 +293,7 @@ export class JNStorage {
       case 'canRollBack':
         return this.#canRollBack(operation)
       case 'finalizeUpgrade':
-        return done(this.#upgrade.finalize())
+        return done(this.#finalizeUpgrade())
       default:
         return this.#change(operation)
     }
@@ -312,6 +309,8 @@ export class JNStorage {
       'the open segment must be closed before the journal directory is changed',
     )
     await this.#committed.flush()
+    await this.#removal.stop()
+    await this.#upgrade.removeFinalized()
     await this.#changeDirectory(operation)
     try {
       return { kind: 'stored', stored: await this.#loader.load() }
@@ -431,10 +430,17 @@ export class JNStorage {
   }
 
   async #purge(minTxidToKeep: number): Promise<StorageOutcome> {
-    const writing =
-      this.#writing === undefined ? undefined : inProgressName(this.#writing.firstTxid)
-    const options = { minTxidToKeep, writing }
-    return { kind: 'purged', ...(await purgeSegments(this.#directory, this.#segments, options)) }
+    const options = { minTxidToKeep, writingTxid: this.#writing?.firstTxid }
+    const purged = await purgeSegments(this.#directory, this.#segments, options)
+    await this.#removal.start(signal =>
+      removePurged(this.#directory, this.#segments, { minTxidToKeep, signal }),
+    )
+    return { kind: 'purged', ...purged }
+  }
+
+  async #finalizeUpgrade(): Promise<void> {
+    await this.#upgrade.finalize()
+    await this.#removal.start(signal => this.#upgrade.removeFinalized(signal))
   }
 
   async #addFinalized(firstTxid: number, lastTxid: number): Promise<StorageOutcome> {
@@ -473,6 +479,7 @@ export class JNStorage {
   async close(): Promise<void> {
     this.#recovery.abortFetch('this JournalNode stops')
     if (this.#isBusy) await new Promise<void>(resolve => (this.#onIdle = resolve))
+    await this.#removal.stop()
     try {
       if (this.#failure !== undefined) await this.#doubt.make()
       await this.#committed.flush()

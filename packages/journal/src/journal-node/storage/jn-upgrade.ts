@@ -12,6 +12,7 @@
  * last and marks this), and neither an undo nor a rollback lowers the promised epoch.
  */
 import type { StorageInfo } from '@baton/hadoop'
+import { DiskError } from '@baton/runtime'
 import { JournalError } from '../../core/journal-node/journal-error.ts'
 import {
   COMMITTED_FILE,
@@ -104,12 +105,22 @@ export class JournalUpgrade {
     await this.#directory.syncNames(root)
     for (const name of await disk.list(previous)) {
       if (parseEditsName(name) === undefined) continue
-      await disk.link(`${previous}/${name}`, this.#directory.path(name))
+      await this.#link(`${previous}/${name}`, this.#directory.path(name))
     }
     await this.#directory.syncNames(current)
     await this.#copyMissing(previous)
     const promised = (await this.#directory.readEpoch(`${previous}/${PROMISED_FILE}`)) ?? 0
     await this.#directory.replace(this.#directory.path(PROMISED_FILE), encodeEpoch(promised))
+  }
+
+  /** Linux refuses a link to a file of another user without write access, so that file is copied. */
+  async #link(from: string, to: string): Promise<void> {
+    try {
+      await this.#directory.disk.link(from, to)
+    } catch (error) {
+      if (!(error instanceof DiskError) || error.code !== 'EPERM') throw error
+      await this.#directory.copy(from, to)
+    }
   }
 
   async upgrade(info: StorageInfo, wallTimeMs: number): Promise<void> {
@@ -130,7 +141,11 @@ export class JournalUpgrade {
     if (!previous) return
     this.#checkState(current, 'Current directory must exist.')
     await this.#move(PREVIOUS, FINALIZED_TMP)
-    await this.#remove(FINALIZED_TMP)
+  }
+
+  /** Removes the directory that `finalize` has renamed. It has a link to every old segment. */
+  removeFinalized(signal?: AbortSignal): Promise<void> {
+    return this.#directory.removeTree(this.#path(FINALIZED_TMP), signal)
   }
 
   async rollback(): Promise<void> {

@@ -14,6 +14,7 @@ import {
 } from './jn-files.ts'
 import { decodeVersion } from './version-file.ts'
 
+const COPY_BYTES = 1024 * 1024
 const SMALL_FILE_BYTES_MAX = 64 * 1024
 /**
  * The deepest nesting of directories that `removeTree` follows. No real journal directory is nested
@@ -82,6 +83,20 @@ export class JournalDirectory {
     await this.syncNames(parentDirectory(path))
   }
 
+  /** Copies a file to a new file, and syncs the copy. */
+  copy(from: string, to: string): Promise<void> {
+    return withFile(this.disk, from, 'read', source =>
+      withFile(this.disk, to, 'create', async target => {
+        for (let at = 0; ;) {
+          const bytes = await source.read(at, COPY_BYTES)
+          if (bytes.length === 0) return orDoubt(target.sync())
+          await target.append(bytes)
+          at += bytes.length
+        }
+      }),
+    )
+  }
+
   /** Syncs a directory, which makes its entries durable. */
   syncNames(path: string): Promise<void> {
     return orDoubt(this.disk.syncDirectory(path))
@@ -126,17 +141,19 @@ export class JournalDirectory {
     return found.value
   }
 
-  /** Durably removes a directory and everything in it. */
-  async removeTree(path: string, depth = 0): Promise<void> {
+  /** Durably removes a directory and everything in it, or a part of it if `signal` aborts. */
+  async removeTree(path: string, signal?: AbortSignal, depth = 0): Promise<void> {
     if (depth > DEPTH_MAX)
       throw new DiskError('ELOOP', path, `${path} is nested too deeply for a journal`)
     if (!(await this.exists(path))) return
     for (const name of await this.disk.list(path)) {
+      if (signal?.aborted === true) return
       const child = `${path}/${name}`
       const found = await this.disk.stat(child)
-      if (found?.isDirectory === true) await this.removeTree(child, depth + 1)
+      if (found?.isDirectory === true) await this.removeTree(child, signal, depth + 1)
       else await this.remove(child)
     }
+    if (signal?.aborted === true) return
     await this.disk.removeDirectory(path)
     await this.syncNames(parentDirectory(path))
   }

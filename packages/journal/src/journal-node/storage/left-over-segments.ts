@@ -3,7 +3,7 @@
  * same txid. Files are only renamed here; a later purge removes them.
  */
 import { maxOf } from '@baton/runtime'
-import { inProgressName, parseEditsName, STALE, SUPERSEDED, TRASH } from './jn-files.ts'
+import { inProgressName, STALE, SUPERSEDED, TRASH } from './jn-files.ts'
 import type { EditsFile } from './jn-files.ts'
 import type { JournalDirectory } from './journal-directory.ts'
 import type { SegmentFiles } from './segment-files.ts'
@@ -11,16 +11,15 @@ import type { SegmentFiles } from './segment-files.ts'
 /**
  * Cleans up the segment files that Hadoop's JournalNode left behind in a journal's directory. A
  * segment may have both an in-progress and a finalized copy. If the finalized copy is damaged, this
- * function rejects and keeps both files.
+ * function rejects and keeps both files. Returns true if it has renamed any of `files`.
  */
 export async function cleanUpLeftovers(
   directory: JournalDirectory,
   segments: SegmentFiles,
-): Promise<void> {
-  const names = await directory.names(directory.current)
-  const files = names.flatMap(name => parseEditsName(name) ?? [])
-  await restoreStaleSegment(directory, files)
-  await setAsideUnfinished(directory, segments, files)
+  files: readonly EditsFile[],
+): Promise<boolean> {
+  const isRestored = await restoreStaleSegment(directory, files)
+  return (await setAsideUnfinished(directory, segments, files)) || isRestored
 }
 
 /**
@@ -31,20 +30,21 @@ export async function cleanUpLeftovers(
 async function restoreStaleSegment(
   directory: JournalDirectory,
   files: readonly EditsFile[],
-): Promise<void> {
+): Promise<boolean> {
   const newestTxid = files.reduce((newest, { kind, firstTxid }) => {
     return kind === 'finalized' || kind === 'inProgress' ? Math.max(newest, firstTxid) : newest
   }, 0)
-  const beyond = files.flatMap(file => {
-    return file.kind === 'aside' && file.firstTxid > newestTxid ? file : []
-  })
+  const beyond = files
+    .filter(file => file.kind === 'aside')
+    .filter(({ firstTxid }) => firstTxid > newestTxid)
   const stale = beyond.filter(({ suffix, lastTxid }) => suffix === STALE && lastTxid === undefined)
-  if (stale.length === 0 || beyond.some(({ suffix }) => suffix === TRASH)) return
+  if (stale.length === 0 || beyond.some(({ suffix }) => suffix === TRASH)) return false
   const name = inProgressName(maxOf(stale.map(({ firstTxid }) => firstTxid)))
   const path = directory.path(name)
   directory.logger.warn({ path }, 'restoring the newest segment, which a purge marked stale')
   await directory.rename(path + STALE, path)
   await directory.syncNames(directory.current)
+  return true
 }
 
 /**
@@ -57,14 +57,16 @@ async function setAsideUnfinished(
   directory: JournalDirectory,
   segments: SegmentFiles,
   files: readonly EditsFile[],
-): Promise<void> {
+): Promise<boolean> {
   const unfinished = new Set(
     files.filter(({ kind }) => kind === 'inProgress').map(({ firstTxid }) => firstTxid),
   )
+  const count = unfinished.size
   for (const file of files) {
     if (file.kind !== 'finalized' || !unfinished.has(file.firstTxid)) continue
     await segments.checkFinalized(file)
     await directory.moveAside(inProgressName(file.firstTxid), SUPERSEDED)
     unfinished.delete(file.firstTxid)
   }
+  return unfinished.size < count
 }

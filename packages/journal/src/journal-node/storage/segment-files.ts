@@ -1,11 +1,12 @@
 /** Finds, scans and repairs the segment files that are not open for writing. */
-import { DiskError, withFile } from '@baton/runtime'
-import type { DiskFile } from '@baton/runtime'
+import { DiskError, inSlices, withFile } from '@baton/runtime'
+import type { Clock, DiskFile, OpenMode } from '@baton/runtime'
 import { JournalError } from '../../core/journal-node/journal-error.ts'
 import type { Segment } from '../../core/journal-node/inputs-and-effects.ts'
+import { dropSegment, findSegment, putSegment } from '../../core/journal-node/segment-list.ts'
 import { OP_INVALID } from '../../core/edit-log/edit-log-ops.ts'
 import { orDoubt } from './disk-doubt.ts'
-import { EMPTY, finalizedName, inProgressName, parseEditsName } from './jn-files.ts'
+import { EMPTY, finalizedName, inProgressName, parseEditsName, VERSION_FILE } from './jn-files.ts'
 import type { EditsFile } from './jn-files.ts'
 import type { JournalDirectory } from './journal-directory.ts'
 import { scanFile } from '../../edit-log/segment-scanner.ts'
@@ -26,9 +27,11 @@ export interface OpenedSegment {
 }
 
 export type SegmentFile = Extract<EditsFile, { kind: 'finalized' | 'inProgress' }>
+type FinalizedFile = Extract<EditsFile, { kind: 'finalized' }>
 
 export class SegmentFiles {
   readonly #directory: JournalDirectory
+  readonly #clock: Clock
   /** The cached results of scanning in-progress segments that have been synced, by first txid. */
   readonly #scans = new Map<number, Scan>()
   /**
@@ -37,17 +40,18 @@ export class SegmentFiles {
    */
   readonly #inOrder = new Set<number>()
   /**
-   * A cache of the directory listing by first txid, or undefined if it must be read again. Code
-   * that adds a file must call `added`.
+   * The segment files, sorted by first txid, so that no call of a writer has to list the directory.
+   * Code that adds or removes a file must call `added` or `removed`.
    */
-  #files: Map<number, SegmentFile> | undefined
+  #files: SegmentFile[] = []
   /**
    * Counts changes to the segment files. If the count changes while the directory is being listed,
    * the listing may be outdated and is not cached.
    */
   #changeCount = 0
 
-  constructor(directory: JournalDirectory) {
+  constructor(directory: JournalDirectory, clock: Clock) {
+    this.#clock = clock
     this.#directory = directory
   }
 
@@ -57,21 +61,35 @@ export class SegmentFiles {
     this.#inOrder.delete(firstTxid)
   }
 
-  forgetAll(): void {
+  /** Forgets all scans, and takes `files` as the content of the directory. */
+  reset(files: readonly SegmentFile[]): void {
     this.#scans.clear()
     this.#inOrder.clear()
+    this.#files = files.slice()
+    this.#changeCount += 1
   }
 
   /** Records a new or renamed segment file. */
   added(file: SegmentFile): void {
-    this.#files?.set(file.firstTxid, file)
+    putSegment(this.#files, file)
     this.#changeCount += 1
   }
 
-  /** Discards the cached listing after the directory has changed as a whole. */
-  listAnew(): void {
-    this.#files = undefined
+  removed(firstTxid: number): void {
+    this.forget(firstTxid)
+    dropSegment(this.#files, firstTxid)
     this.#changeCount += 1
+  }
+
+  /** Takes the finalized segments that end before `txid` out of use. Their files still exist. */
+  dropFinalizedBefore(txid: number): void {
+    this.#files = this.#files.filter(file => file.kind !== 'finalized' || file.lastTxid >= txid)
+    this.#changeCount += 1
+  }
+
+  /** The segment files that are in use, in the order of their first txids. */
+  get known(): readonly SegmentFile[] {
+    return this.#files
   }
 
   remember(firstTxid: number, scan: Scan): void {
@@ -83,41 +101,68 @@ export class SegmentFiles {
     this.#inOrder.add(firstTxid)
   }
 
-  /**
-   * Lists the segment files in the order of their first txids. Throws if two files start at the
-   * same txid; `cleanUpLeftovers` resolves such pairs at startup.
-   */
-  async list(): Promise<readonly SegmentFile[]> {
-    const found = new Map<number, SegmentFile>()
-    for (const name of await this.#directory.names(this.#directory.current)) {
+  /** Visits the edit log files of every kind in `current`, in the order of their names. */
+  async forEachFile(visit: (file: EditsFile, name: string) => void): Promise<void> {
+    await inSlices(this.#clock, await this.#directory.names(this.#directory.current), name => {
       const file = parseEditsName(name)
-      if (file?.kind !== 'finalized' && file?.kind !== 'inProgress') continue
-      const other = found.get(file.firstTxid)
-      if (other !== undefined) {
-        const both = `${nameOf(other)} and ${nameOf(file)}`
-        const text = `More than one log segment starting at txid ${file.firstTxid}: ${both}`
-        const advice = 'compare with the other JournalNodes, then move the wrong one away'
-        throw this.#directory.inconsistent(`${text}; ${advice}`)
-      }
-      found.set(file.firstTxid, file)
-    }
-    return [...found.values()].sort((a, b) => a.firstTxid - b.firstTxid)
+      if (file !== undefined) visit(file, name)
+    })
+  }
+
+  async listAll(): Promise<readonly EditsFile[]> {
+    const files: EditsFile[] = []
+    await this.forEachFile(file => files.push(file))
+    return files
+  }
+
+  /**
+   * Returns the segments among `all` in the order of their first txids. Throws if two files start at
+   * the same txid; `cleanUpLeftovers` resolves such pairs at startup.
+   */
+  inOrder(all: readonly EditsFile[]): SegmentFile[] {
+    const files = all
+      .filter(file => file.kind === 'finalized' || file.kind === 'inProgress')
+      .sort((a, b) => a.firstTxid - b.firstTxid)
+    files.forEach((file, at) => {
+      const other = files[at + 1]
+      if (other?.firstTxid !== file.firstTxid) return
+      const both = `${nameOf(file)} and ${nameOf(other)}`
+      const text = `More than one log segment starting at txid ${file.firstTxid}: ${both}`
+      const advice = 'compare with the other JournalNodes, then move the wrong one away'
+      throw this.#directory.inconsistent(`${text}; ${advice}`)
+    })
+    return files
   }
 
   async find(firstTxid: number): Promise<SegmentFile | undefined> {
-    const known = this.#files?.get(firstTxid)
-    if (known === undefined && this.#files !== undefined) return undefined
-    // Check that the cached file still exists, because an operator may have moved it.
-    if (
-      known !== undefined &&
-      (await this.#directory.exists(this.#directory.path(nameOf(known))))
-    ) {
-      return known
-    }
+    const known = findSegment(this.#files, firstTxid)
+    if (known === undefined) return undefined
+    // Check that the file still exists, because an operator may have moved it.
+    if (await this.#directory.exists(this.#directory.path(nameOf(known)))) return known
+    if (findSegment(this.#files, firstTxid) !== known) return this.find(firstTxid)
     const before = this.#changeCount
-    const files = new Map((await this.list()).map(file => [file.firstTxid, file]))
+    const files = this.inOrder(await this.listAll())
     if (this.#changeCount === before) this.#files = files
-    return files.get(firstTxid)
+    return findSegment(files, firstTxid)
+  }
+
+  /** Returns the finalized segments among `segments` whose files no longer exist. */
+  async findDeleted(segments: readonly Segment[]): Promise<readonly Segment[]> {
+    const names = await this.#directory.names(this.#directory.current)
+    // Without VERSION, an upgrade or a format is replacing the directory, so missing files do not
+    // mean that segments were deleted.
+    if (!names.includes(VERSION_FILE)) return []
+    const lastTxids = new Map<number, number>()
+    await inSlices(this.#clock, names, name => {
+      const file = parseEditsName(name)
+      if (file?.kind === 'finalized') lastTxids.set(file.firstTxid, file.lastTxid)
+    })
+    const deleted: Segment[] = []
+    await inSlices(this.#clock, segments, segment => {
+      const { firstTxid, lastTxid, isInProgress } = segment
+      if (!isInProgress && lastTxids.get(firstTxid) !== lastTxid) deleted.push(segment)
+    })
+    return deleted
   }
 
   /** Opens a segment for reading, and retries if the file was renamed in the meantime. */
@@ -143,10 +188,8 @@ export class SegmentFiles {
   }
 
   async describeFile(file: SegmentFile): Promise<Segment | undefined> {
+    if (file.kind === 'finalized') return describeFinalized(file)
     const { firstTxid } = file
-    if (file.kind === 'finalized') {
-      return { firstTxid, lastTxid: file.lastTxid, isInProgress: false }
-    }
     const { lastTxid, isHeadDamaged, why } = await this.scan(firstTxid)
     if (isHeadDamaged) {
       const what = 'although valid ops follow: the file is damaged. Move it away, then restart'
@@ -155,6 +198,7 @@ export class SegmentFiles {
     if (lastTxid >= firstTxid) return { firstTxid, lastTxid, isInProgress: true }
     this.forget(firstTxid)
     await this.#directory.moveAside(inProgressName(firstTxid), EMPTY)
+    this.removed(firstTxid)
     return undefined
   }
 
@@ -176,7 +220,7 @@ export class SegmentFiles {
    * Reads a finalized segment and verifies that it holds every txn that its file name states.
    * Hadoop makes no such check.
    */
-  async checkFinalized(file: Extract<SegmentFile, { kind: 'finalized' }>): Promise<void> {
+  async checkFinalized(file: FinalizedFile): Promise<void> {
     const { firstTxid, lastTxid } = file
     const name = nameOf(file)
     const path = this.#directory.path(name)
@@ -195,7 +239,7 @@ export class SegmentFiles {
     const path = this.#directory.path(nameOf(file))
     if (file.kind === 'finalized') {
       this.#checkEnd(path, file.lastTxid, endTxid)
-      await this.#with(path, opened => orDoubt(opened.sync()))
+      await this.#with(path, 'read', opened => orDoubt(opened.sync()))
       return
     }
     if (this.#inOrder.has(firstTxid)) return
@@ -203,7 +247,7 @@ export class SegmentFiles {
     this.#checkEnd(path, scan.lastTxid, endTxid)
     if (scan.isTailClean) return
     this.forget(firstTxid)
-    await this.#with(path, opened => orDoubt(clearTail(opened, scan)))
+    await this.#with(path, 'write', opened => orDoubt(clearTail(opened, scan)))
     this.remember(firstTxid, { ...scan, isTailClean: true, why: undefined })
   }
 
@@ -222,15 +266,16 @@ export class SegmentFiles {
   }
 
   #scanDurably(path: string, firstTxid: number, lastTxidMax?: number): Promise<Scan> {
-    return this.#with(path, async file => {
+    return this.#with(path, 'read', async file => {
       const scan = await scanFile(file, firstTxid, lastTxidMax)
       await orDoubt(file.sync())
       return scan
     })
   }
 
-  #with<T>(path: string, run: (file: DiskFile) => Promise<T>): Promise<T> {
-    return withFile(this.#directory.disk, path, 'write', run)
+  /** A sync needs no write access, which is missing for a segment that root has copied here. */
+  #with<T>(path: string, mode: OpenMode, run: (file: DiskFile) => Promise<T>): Promise<T> {
+    return withFile(this.#directory.disk, path, mode, run)
   }
 }
 
@@ -252,6 +297,10 @@ async function sizeOf(file: DiskFile): Promise<number> {
     await file.close()
     throw error
   }
+}
+
+export function describeFinalized({ firstTxid, lastTxid }: FinalizedFile): Segment {
+  return { firstTxid, lastTxid, isInProgress: false }
 }
 
 export function nameOf(file: SegmentFile): string {

@@ -1,7 +1,9 @@
+import { DiskError } from '@baton/runtime'
 import { expect, test } from 'vitest'
 import { encodeHeader } from '../../core/edit-log/edit-log-ops.ts'
 import type { StorageOperation } from '../../core/journal-node/inputs-and-effects.ts'
 import { encodePaxosFile, finalizedName, inProgressName } from './jn-files.ts'
+import { JNStorage } from './jn-storage.ts'
 import { ops } from '../../../test/journal-world.ts'
 import { javaFile } from '../../../test/java-files.ts'
 import { CURRENT, DIRECTORY, StorageWorld } from '../../../test/storage-world.ts'
@@ -34,6 +36,7 @@ test('a purge removes the segments and leftover files that end before its txid',
   const world = filled()
   const { storage } = await world.open()
   await world.perform(storage, { kind: 'purge', minTxidToKeep: 6 })
+  await world.sim.runUntil(() => edits(world).length === 3)
   expect(edits(world)).toEqual([
     finalizedName(4, 6),
     `${finalizedName(4, 6)}.trash`,
@@ -53,10 +56,12 @@ test('a purge continues if one file cannot be removed, and reports what it remov
     world.disk.fail({ code: 'EACCES', kinds: ['remove'], pathPart, times: 1 })
   }
   const first = await world.perform(storage, purge)
-  expect(first).toEqual({ kind: 'purged', segments: [4], decisions: [] })
+  expect(first).toEqual({ kind: 'purged', inProgress: [], decisions: [] })
+  await world.sim.runUntil(() => edits(world).length === 2)
   expect(edits(world)).toEqual([finalizedName(1, 3), inProgressName(7)])
   const second = await world.perform(storage, purge)
-  expect(second).toEqual({ kind: 'purged', segments: [1, 7], decisions: [7] })
+  expect(second).toEqual({ kind: 'purged', inProgress: [7], decisions: [7] })
+  await world.sim.runUntil(() => edits(world).length === 0)
 })
 
 test('a purge keeps the open segment', async () => {
@@ -64,7 +69,68 @@ test('a purge keeps the open segment', async () => {
   const { storage } = await world.open()
   const create: StorageOperation = { kind: 'createSegment', txid: 9, layoutVersion: -67 }
   await world.perform(storage, create, { kind: 'purge', minTxidToKeep: 100 })
+  await world.sim.runUntil(() => edits(world).length === 1)
   expect(edits(world)).toEqual([inProgressName(9)])
+})
+
+/** Adds the finalized segments from txid 10 on, one txid each. Returns the txid after them. */
+function addBacklog(world: StorageWorld, directory = CURRENT): number {
+  for (let txid = 10; txid < 2_010; txid += 1) {
+    world.disk.put(`${directory}/${finalizedName(txid, txid)}`, file(txid, txid))
+  }
+  return 2_010
+}
+
+test.each([
+  ['a purge', CURRENT, { kind: 'purge', minTxidToKeep: 2_010 }],
+  ['finalizing an upgrade', `${DIRECTORY}/previous`, { kind: 'finalizeUpgrade' }],
+] as const)('the writer goes on while %s removes many files', async (_, directory, operation) => {
+  const world = filled()
+  const txid = addBacklog(world, directory)
+  const { storage } = await world.open()
+  await world.perform(storage, { kind: 'createSegment', txid, layoutVersion: -67 })
+  const begunMs = world.sim.now
+  const append = { kind: 'append', records: ops(txid, 1), lastTxid: txid, isSynced: true } as const
+  expect(await world.perform(storage, operation, append)).toEqual({ kind: 'done' })
+  expect(world.sim.now - begunMs).toBeLessThan(100)
+  expect(world.disk.paths().length).toBeGreaterThan(1_000)
+  await world.sim.runFor(60_000)
+  expect(world.disk.paths().length).toBeLessThan(20)
+})
+
+test('a purge that is still removing files leaves the segments of a new format alone', async () => {
+  const world = filled()
+  const minTxidToKeep = addBacklog(world)
+  const { storage } = await world.open()
+  await world.perform(storage, { kind: 'purge', minTxidToKeep })
+  const removed: string[] = []
+  const format = { kind: 'format', info: javaInfo(), isForced: true } as const
+  expect(await world.perform(storage, format)).toMatchObject({ kind: 'stored' })
+  world.disk.onOperation = ({ kind, path }) => void (kind === 'remove' && removed.push(path))
+  await world.sim.runFor(60_000)
+  expect(removed).toEqual([])
+})
+
+test('segments without write access can be loaded, served, recovered and upgraded', async () => {
+  const world = filled()
+  world.disk.fail({ code: 'EPERM', kinds: ['link'] })
+  const outcomes = await world.run(async runtime => {
+    const open = runtime.disk.open.bind(runtime.disk)
+    runtime.disk.open = (path, mode) =>
+      mode === 'write' && path.includes('/edits_')
+        ? Promise.reject(new DiskError('EACCES', path))
+        : open(path, mode)
+    const storage = await JNStorage.open(world.options(runtime))
+    await storage.load()
+    expect(await storage.openSegment(4)).toMatchObject({ name: finalizedName(4, 6) })
+    return [
+      await storage.perform({ kind: 'settleSegment', txid: 4, endTxid: 6 }),
+      await storage.perform({ kind: 'finalizeSegment', startTxid: 7, endTxid: 8 }),
+      await storage.perform({ kind: 'preUpgrade' }),
+    ]
+  })
+  expect(outcomes?.map(({ kind }) => kind)).toEqual(['done', 'done', 'stored'])
+  expect(file(4, 6).equals(world.disk.peek(`${CURRENT}/${finalizedName(4, 6)}`))).toBe(true)
 })
 
 test('discardSegments refuses a txid inside a segment and accepts the first txid of a segment', async () => {
@@ -80,11 +146,8 @@ test('discardSegments refuses a txid inside a segment and accepts the first txid
 
 async function bring(world: StorageWorld, bytes: Uint8Array): Promise<unknown> {
   const { storage } = await world.open()
-  await world.until(async () => {
-    const staged = await storage.stage({ firstTxid: 7, lastTxid: 9 })
-    await staged.append(bytes)
-    await staged.close()
-  })
+  const segment = { firstTxid: 7, lastTxid: 9, isInProgress: false }
+  await world.until(() => storage.stage(segment, append => append(bytes)))
   return world.perform(storage, { kind: 'addFinalized', startTxid: 7, endTxid: 9 })
 }
 
@@ -124,7 +187,7 @@ test('the bytes after the last edit of a segment from a peer are overwritten wit
   expect(file(7, 9, Buffer.alloc(7, 0xff)).equals(bytes)).toBe(true)
 })
 
-test('a journal is restored only if it is unformatted and all downloaded segments are complete', async () => {
+test('a journal is restored only if it is unformatted and all segments are downloaded', async () => {
   const state = { info: javaInfo(), promisedEpoch: 4, writerEpoch: 3, committedTxid: 8 }
   const segments = [
     { firstTxid: 1, lastTxid: 3, isInProgress: false },
@@ -144,21 +207,18 @@ test('a journal is restored only if it is unformatted and all downloaded segment
     expect((await world.open()).stored.info).toBeUndefined()
   }
   await refusedFor('is missing')
-  // The peer reported that this segment reaches txid 8.
-  for (const bytes of [Buffer.of(), file(4, 7)]) {
-    world.disk.put(`${staging}/${inProgressName(4)}`, bytes)
-    await refusedFor('expected txns up to 8')
-  }
-  world.disk.put(`${staging}/${inProgressName(4)}`, file(4, 9))
-  world.disk.put(`${staging}/${finalizedName(9, 9)}`, file(9, 9))
-  await refusedFor('is not one of the segments to be restored')
   const again = await world.open()
-  await world.until(() => again.storage.clearStaging())
-  world.disk.put(`${staging}/${finalizedName(1, 3)}`, file(1, 3))
-  world.disk.put(`${staging}/${inProgressName(4)}`, file(4, 9))
+  // The peer reported that this segment reaches txid 8.
+  const stage = (bytes: Uint8Array) =>
+    world.until(() => again.storage.stage(segments[1], append => append(bytes)))
+  expect(await stage(file(4, 7))).toBe('its copy can be read up to txid 7 only, then it ends')
+  expect(await stage(file(4, 9))).toBeUndefined()
+  // An earlier attempt downloaded a segment that is no longer wanted.
+  world.disk.put(`${staging}/${finalizedName(9, 9)}`, file(9, 9))
   const done = await world.perform(again.storage, operation)
   const held = segments.map(one => (one.isInProgress ? { ...one, lastTxid: 9 } : one))
   expect(done).toEqual({ kind: 'stored', stored: { ...state, segments: held, accepted: [] } })
+  expect(world.disk.paths().filter(path => path.includes('edits.sync'))).toEqual([])
 })
 
 function javaInfo(): {

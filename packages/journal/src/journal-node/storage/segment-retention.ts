@@ -3,54 +3,86 @@
  * were downloaded from other JournalNodes.
  */
 import { INVALID_TXID } from '@baton/hadoop'
-import { DiskError, unlessMissing } from '@baton/runtime'
+import { DiskError, removeIfThere, unlessMissing } from '@baton/runtime'
 import { JournalError } from '../../core/journal-node/journal-error.ts'
+import { findSegment } from '../../core/journal-node/segment-list.ts'
 import { describeDiskError, DiskDoubt } from './disk-doubt.ts'
 import {
   COMMITTED_FILE,
   encodeCommitted,
   finalizedName,
   inProgressName,
-  parseEditsName,
   TRASH,
 } from './jn-files.ts'
-import { checkStaged } from './jn-format.ts'
 import type { JournalDirectory } from './journal-directory.ts'
 import { nameOf } from './segment-files.ts'
 import type { SegmentFiles } from './segment-files.ts'
 
-/** The first txids of the removed segments and recovery decisions. */
+/** The first txids of the removed in-progress segments and recovery decisions. */
 export interface Purged {
-  readonly segments: readonly number[]
+  readonly inProgress: readonly number[]
   readonly decisions: readonly number[]
 }
 
 /**
- * Removes the segments, moved-aside files and recovery decisions before `minTxidToKeep`. Decisions
- * are removed first, because a decision without its segment is an error at startup.
+ * The part of a purge for which the writer waits. It removes the few recovery decisions and
+ * in-progress segments before `minTxidToKeep`, and takes the finalized segments out of use.
+ * Decisions are removed first, because a decision without its segment is an error at startup.
+ * `writingTxid` is the first txid of the open segment.
  */
 export async function purgeSegments(
   directory: JournalDirectory,
   segments: SegmentFiles,
-  options: { readonly minTxidToKeep: number; readonly writing: string | undefined },
+  options: { readonly minTxidToKeep: number; readonly writingTxid: number | undefined },
 ): Promise<Purged> {
-  const { current } = directory
-  const { minTxidToKeep, writing } = options
+  const { minTxidToKeep, writingTxid } = options
   const decisions = await purgeDecisions(directory, minTxidToKeep)
-  const gone: number[] = []
-  let count = 0
-  for (const name of await directory.names(current)) {
-    const file = parseEditsName(name)
-    if (file === undefined || name === writing || decisions.left.has(file.firstTxid)) continue
-    const endTxid = ('lastTxid' in file ? file.lastTxid : undefined) ?? file.firstTxid
-    if (endTxid >= minTxidToKeep || !(await removeOld(directory, directory.path(name)))) continue
-    count += 1
-    if (file.kind !== 'finalized' && file.kind !== 'inProgress') continue
-    segments.forget(file.firstTxid)
-    gone.push(file.firstTxid)
+  const old = segments.known.filter(
+    ({ kind, firstTxid }) => kind === 'inProgress' && firstTxid < minTxidToKeep,
+  )
+  const inProgress: number[] = []
+  for (const { firstTxid } of old) {
+    if (firstTxid === writingTxid || decisions.left.has(firstTxid)) continue
+    if (!(await removeOld(directory, directory.path(inProgressName(firstTxid))))) continue
+    segments.removed(firstTxid)
+    inProgress.push(firstTxid)
   }
-  if (count > 0) await directory.syncNames(current)
-  return { segments: gone, decisions: decisions.gone }
+  if (inProgress.length > 0) await directory.syncNames(directory.current)
+  segments.dropFinalizedBefore(minTxidToKeep)
+  return { inProgress, decisions: decisions.gone }
+}
+
+/**
+ * The part of a purge that runs in the background. It removes the files of the finalized segments
+ * that `purgeSegments` has taken out of use, oldest first, and the old files that were moved aside.
+ * It does not sync the directory: a failure of that sync could hide a failure of the writer's.
+ */
+export async function removePurged(
+  directory: JournalDirectory,
+  segments: SegmentFiles,
+  { minTxidToKeep, signal }: { readonly minTxidToKeep: number; readonly signal: AbortSignal },
+): Promise<void> {
+  const { disk, current, logger } = directory
+  const old: string[] = []
+  await segments.forEachFile((file, name) => {
+    if (file.kind !== 'finalized' && file.kind !== 'aside') return
+    const isInUse =
+      file.kind === 'finalized' && findSegment(segments.known, file.firstTxid) !== undefined
+    if (!isInUse && (file.lastTxid ?? file.firstTxid) < minTxidToKeep) old.push(name)
+  })
+  let failedCount = 0
+  let firstError: string | undefined
+  for (const name of old) {
+    if (signal.aborted) break
+    await removeIfThere(disk, directory.path(name)).catch((error: unknown) => {
+      if (!(error instanceof DiskError)) throw error
+      failedCount += 1
+      firstError ??= describeDiskError(error)
+    })
+  }
+  if (failedCount === 0) return
+  const fields = { directory: current, failedCount, error: firstError }
+  logger.warn(fields, 'could not purge some files; the next purge tries again')
 }
 
 async function purgeDecisions(
@@ -97,9 +129,10 @@ export async function discardSegments(
   startTxid: number,
 ): Promise<void> {
   const { paxos } = directory
-  const files = await segments.list()
+  const files = segments.inOrder(await segments.listAll())
   for (const file of files) {
     if (file.firstTxid >= startTxid) continue
+    if (file.kind === 'finalized' && file.lastTxid < startTxid) continue
     const found = await segments.describeFile(file)
     const lastTxid = found?.lastTxid ?? INVALID_TXID
     if (lastTxid < startTxid) continue
@@ -121,7 +154,7 @@ export async function discardSegments(
 }
 
 /**
- * Moves a downloaded finalized segment from `edits.sync` into `current`. Returns false if the
+ * Moves a verified finalized segment from `edits.sync` into `current`. Returns false if the
  * journal already has that segment. If the journal has an in-progress copy, the download first
  * replaces that file and then gets its finalized name. That way, exactly one file starts at this
  * txid at all times.
@@ -140,7 +173,6 @@ export async function addFinalized(
     return false
   }
   if (!(await directory.exists(staged))) throw new JournalError('io', `${staged} is missing`)
-  await checkStaged(directory, name, lastTxid)
   // Remove any stored recovery decision for this segment, because its last txid may differ from
   // that of the finalized copy.
   if (await directory.removeIfThere(`${paxos}/${firstTxid}`)) await directory.syncNames(paxos)

@@ -134,12 +134,12 @@ class Verifier {
    * that an old writer abandoned is allowed to overlap other segments.
    */
   #checkOrder(): void {
-    const isDouble = (one: VerifiedSegment): boolean =>
-      one.isInProgress &&
-      this.#segments.some(other => !other.isInProgress && other.firstTxid === one.firstTxid)
+    const finalized = new Set(
+      this.#segments.filter(({ isInProgress }) => !isInProgress).map(({ firstTxid }) => firstTxid),
+    )
     let before: VerifiedSegment | undefined
     for (const segment of this.#segments) {
-      if (isDouble(segment)) continue
+      if (segment.isInProgress && finalized.has(segment.firstTxid)) continue
       const overlaps = before !== undefined && segment.firstTxid <= before.lastTxid
       if (before !== undefined && overlaps && !before.isInProgress) {
         this.#problems.push(

@@ -30,11 +30,9 @@ export type Witness = Pick<PeerJournal, 'promisedEpoch' | 'writerEpoch' | 'commi
 
 /** Returns the highest txid that any of the peers has stored or knows to be committed. */
 export function lastTxidOf(witnesses: readonly Witness[]): number {
-  const txids = witnesses.flatMap(({ committedTxid, logs }) => [
-    committedTxid,
-    ...logs.flatMap(({ startTxId, endTxId }) => [startTxId, endTxId]),
-  ])
-  return Math.max(0, maxOf(txids))
+  const lastOf = ({ committedTxid, logs }: Witness): number =>
+    logs.reduce((last, log) => Math.max(last, log.startTxId, log.endTxId), committedTxid)
+  return Math.max(0, maxOf(witnesses.map(lastOf)))
 }
 
 /**

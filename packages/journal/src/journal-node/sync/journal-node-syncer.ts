@@ -5,19 +5,20 @@
  */
 import { IpcError, RemoteException } from '@baton/hadoop'
 import type { RemoteEditLog } from '@baton/hadoop'
-import { DiskError, formatAddress, sleep } from '@baton/runtime'
+import { DiskError, formatAddress, inSlices, sleep } from '@baton/runtime'
 import type { Address, Clock, Logger } from '@baton/runtime'
 import { JournalError } from '../../core/journal-node/journal-error.ts'
+import { segmentAt } from '../../core/journal-node/journal-state.ts'
 import { segmentUrl } from '../../core/edit-log/segment-url.ts'
 import { DiskDoubt } from '../storage/disk-doubt.ts'
-import { FetchError } from '../../edit-log/http-get.ts'
+import { FetchError, isRefusalOfSegment } from '../../edit-log/http-get.ts'
 import type { JournalNodeConfig } from '../journal-config.ts'
 import type { JournalDriver } from '../journal-driver.ts'
 import { manifestOf } from './journal-peers.ts'
 import type { PeerTools } from './journal-peers.ts'
 import type { Quorum } from './quorum-members.ts'
 import { restore } from './journal-restorer.ts'
-import type { FirstSample } from './journal-restorer.ts'
+import type { RestoreMemory } from './journal-restorer.ts'
 import { stageSegment } from './segment-transfer.ts'
 
 export interface SyncerOptions extends Quorum, Omit<PeerTools, 'signal'> {
@@ -44,7 +45,7 @@ export class JournalNodeSyncer {
   #running: Promise<void> = Promise.resolve()
   #roundCount = 0
   /** The data that `restore` keeps from one attempt to restore the journal to the next. */
-  readonly #memory: { firstSample?: FirstSample } = {}
+  readonly #memory: RestoreMemory = {}
 
   constructor(options: SyncerOptions) {
     this.#options = options
@@ -106,54 +107,81 @@ export class JournalNodeSyncer {
   }
 
   async #sync(): Promise<void> {
-    const { journal, others, client, peers } = this.#options
+    const { journal, others, client, peers, clock, logger } = this.#options
     const address = others[this.#roundCount % others.length]
     this.#roundCount += 1
     if (address === undefined) return
     const { nameServiceId } = peers
     const jid = { identifier: journal.id }
-    const request = { jid, nameServiceId, sinceTxId: 0, inProgressOk: false }
+    const request = {
+      jid,
+      nameServiceId,
+      sinceTxId: journal.state.minTxidToKeep,
+      inProgressOk: false,
+    }
     const options = { rpcTimeoutMs: RPC_TIMEOUT_MS, signal: this.#abort.signal }
     const answer = await manifestOf(client, address, request, options)
-    for (const log of this.#missing(answer.manifest.logs)) {
-      await this.#fetch(address, answer, log)
+    const missing: RemoteEditLog[] = []
+    await inSlices(clock, answer.manifest.logs, log => {
+      if (this.#isMissing(log)) missing.push(log)
+    })
+    // A copy that this peer cannot deliver must not keep the later segments from being fetched.
+    let firstProblem: object | undefined
+    let failedCount = 0
+    for (const log of missing) {
+      if (!this.#isMissing(log)) continue
+      const why = await this.#fetch(address, answer, log).catch(reasonIfRefused)
+      if (why === undefined) continue
+      firstProblem ??= { firstTxid: log.startTxId, lastTxid: log.endTxId, why }
+      failedCount += 1
     }
+    if (firstProblem === undefined) return
+    const fields = { from: formatAddress(address), ...firstProblem, failedCount }
+    logger.warn(
+      fields,
+      'a JournalNode has no good copy of a missing segment; the next one is asked',
+    )
   }
 
   /**
-   * Returns the finalized segments of another JournalNode that this JournalNode lacks. A segment is
-   * included only if its txids are known to be committed. Otherwise a later recovery could still
-   * choose a different copy of it.
+   * True if this JournalNode lacks a finalized segment of another one, and has not purged it. Its
+   * txids must be known to be committed. Otherwise a later recovery could still choose a different
+   * copy of it.
    */
-  #missing(theirs: readonly RemoteEditLog[]): readonly RemoteEditLog[] {
+  #isMissing({ startTxId, endTxId }: RemoteEditLog): boolean {
     const { state } = this.#options.journal
-    const finalized = new Set(
-      state.segments.filter(({ isInProgress }) => !isInProgress).map(({ firstTxid }) => firstTxid),
-    )
-    return theirs.filter(
-      ({ startTxId, endTxId }) => endTxId <= state.committedTxid && !finalized.has(startTxId),
-    )
+    if (endTxId < state.minTxidToKeep || endTxId > state.committedTxid) return false
+    return segmentAt(state, startTxId)?.isInProgress !== false
   }
 
+  /** Downloads and installs a segment. Returns what is wrong with the peer's copy, if anything. */
   async #fetch(
     address: Address,
     endpoint: { readonly httpPort: number; readonly fromURL?: string },
     { startTxId, endTxId }: RemoteEditLog,
-  ): Promise<void> {
+  ): Promise<string | undefined> {
     const { journal, logger } = this.#options
     const { info } = journal.state
-    if (info === undefined) return
+    if (info === undefined) return undefined
     const owner = { journalId: journal.id, namespace: { storageInfo: info } }
     const url = segmentUrl(address.host, endpoint, owner, startTxId)
-    if (url === undefined) return
-    const staged = { firstTxid: startTxId, lastTxid: endTxId }
-    await stageSegment(this.#tools, journal.storage, url, staged)
+    if (url === undefined) return undefined
+    const staged = { firstTxid: startTxId, lastTxid: endTxId, isInProgress: false }
+    const damage = await stageSegment(this.#tools, journal.storage, url, staged)
+    if (damage !== undefined) return damage
     const request = { startTxId, endTxId }
     await journal.call({ method: 'addFinalized', request }, 'this JournalNode')
     journal.metrics.editLogsSynced += 1
     const from = formatAddress(address)
     logger.info({ from, firstTxid: startTxId, lastTxid: endTxId }, 'fetched a missing segment')
+    return undefined
   }
+}
+
+/** A `catch` handler for a peer that refuses one segment, but may still serve the others. */
+function reasonIfRefused(error: unknown): string {
+  if (error instanceof FetchError && isRefusalOfSegment(error)) return error.message
+  throw error
 }
 
 function isExpected(error: unknown): error is Error {

@@ -13,7 +13,7 @@ import { formatAddress, joinBytes } from '@baton/runtime'
 import type { Address } from '@baton/runtime'
 import { HEADER_BYTES } from '../../core/edit-log/edit-log-ops.ts'
 import { JAVA_CLASSES, waitsForIn } from '../../core/journal-node/journal-error.ts'
-import { FetchError } from '../../edit-log/http-get.ts'
+import { FetchError, isRefusalOfSegment } from '../../edit-log/http-get.ts'
 import { webUrlOf } from '../../core/edit-log/segment-url.ts'
 import type { HttpEndpoint } from '../../core/edit-log/segment-url.ts'
 import type { SegmentFetch } from '../../edit-log/http-get.ts'
@@ -72,11 +72,15 @@ export interface PeerTools {
   readonly signal: AbortSignal
 }
 
-/** Queries one peer for the state that is needed to restore a journal. */
+/**
+ * Queries one peer for the state that is needed to restore a journal. With `newestCount`, the peer
+ * may leave out all segments but that many of the newest.
+ */
 export async function askPeer(
   tools: PeerTools,
   address: Address,
   { journalId, nameServiceId }: Pick<JournalPeers, 'journalId' | 'nameServiceId'>,
+  newestCount?: number,
 ): Promise<PeerJournal | SilentPeer> {
   const request = { jid: { identifier: journalId }, nameServiceId }
   try {
@@ -88,8 +92,9 @@ export async function askPeer(
     const list =
       state === undefined ? InterQJournalProtocol.getEditLogManifestFromJournal : getEditLogManifest
     const ask = (sinceTxId: number, inProgressOk: boolean) =>
-      client.call(address, list, { ...request, sinceTxId, inProgressOk }, options)
-    const web = state ?? (await ask(0, false))
+      client.call(address, list, { ...request, sinceTxId, inProgressOk, newestCount }, options)
+    const { httpPort, fromURL } = state ?? (await ask(0, false))
+    const web = fromURL === undefined ? { httpPort } : { httpPort, fromURL }
     const url = webUrlOf(address, web)
     const reported = await fetchStorageInfo(tools, address, request, url)
     const epochs = await fetchEpochs(tools, url, journalId)
@@ -132,7 +137,7 @@ export async function wholeManifest(
       if (sinceTxid === 0) return manifest
       const begun = manifest.logs.filter(({ isInProgress }) => isInProgress)
       const finalized = (await ask(0, false)).manifest
-      return { ...finalized, logs: [...finalized.logs, ...begun] }
+      return { ...finalized, logs: finalized.logs.concat(begun) }
     } catch (error) {
       const nextTxid = behindLeftOver(error)
       if (nextTxid === undefined || nextTxid <= sinceTxid || count >= LEFT_OVER_MAX) throw error
@@ -275,10 +280,7 @@ async function fetchLayoutVersion(
       const head = await fetchFirstBytes(tools, segment)
       return new DataView(head.buffer, head.byteOffset, head.length).getInt32(0)
     } catch (error) {
-      // Try another segment if this one was purged (404), or if Hadoop refuses to serve it because
-      // two of its files start at the same txid (500).
-      const isRefused = error instanceof FetchError && [404, 500].includes(error.status ?? 0)
-      if (!isRefused) throw error
+      if (!(error instanceof FetchError && isRefusalOfSegment(error))) throw error
     }
   }
   return OLD_LAYOUT

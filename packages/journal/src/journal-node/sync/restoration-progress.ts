@@ -37,6 +37,7 @@ export interface SegmentRange {
 }
 
 const REPORT_INTERVAL_MS = 10_000
+const NONE = { fetchedCount: 0, totalCount: 0 }
 
 export class RestorationProgress {
   readonly #clock: Pick<Clock, 'now'>
@@ -45,11 +46,11 @@ export class RestorationProgress {
   #state: RestorationState = 'waiting'
   #waitsFor: string | undefined
   #dueMs: number | undefined
-  #segments: readonly SegmentRange[] = []
-  #segmentsFetchedCount = 0
+  #segments = NONE
+  #txns = NONE
   #current: SegmentProgress | undefined
   #fetchedBytes = 0
-  #reportedMs = 0
+  #reportedMs = -Infinity
 
   constructor(clock: Pick<Clock, 'now'>) {
     this.#clock = clock
@@ -58,14 +59,13 @@ export class RestorationProgress {
   /** The current progress, or undefined if this journal has not needed a restoration. */
   get view(): RestorationView | undefined {
     if (this.#begunMs === undefined) return undefined
-    const fetched = this.#segments.slice(0, this.#segmentsFetchedCount)
     return {
       state: this.#state,
       waitsFor: this.#waitsFor,
       waitLeftMs: Math.max(0, (this.#dueMs ?? 0) - this.#clock.now()),
       segment: this.#current,
-      segments: { fetchedCount: fetched.length, totalCount: this.#segments.length },
-      txns: { fetchedCount: txnCountOf(fetched), totalCount: txnCountOf(this.#segments) },
+      segments: this.#segments,
+      txns: this.#txns,
       fetchedBytes: this.#fetchedBytes,
       elapsedMs: (this.#endedMs ?? this.#clock.now()) - this.#begunMs,
     }
@@ -85,20 +85,21 @@ export class RestorationProgress {
     if (this.#state === 'waiting') this.#begunMs = undefined
   }
 
-  /** Starts a download attempt. Segments from an earlier attempt are downloaded again. */
+  /** Starts an attempt to download these segments. */
   fetches(segments: readonly SegmentRange[]): void {
     this.#begin('fetching')
-    this.#segments = segments
+    this.#segments = { fetchedCount: 0, totalCount: segments.length }
+    const totalCount = segments.reduce((sum, segment) => sum + txnCountOf(segment), 0)
+    this.#txns = { fetchedCount: 0, totalCount }
   }
 
   /** Records the start of a segment's download. */
   segmentBegins({ firstTxid, lastTxid }: SegmentRange, from: string): void {
     this.#current = { firstTxid, lastTxid, from, fetchedBytes: 0, totalBytes: undefined }
-    this.#reportedMs = this.#clock.now()
   }
 
   /**
-   * Returns true if the progress of the current download should be logged now, which is the case
+   * Returns true if the progress should be logged now, which is the case
    * once every ten seconds.
    */
   isReportDue(): boolean {
@@ -118,12 +119,14 @@ export class RestorationProgress {
     this.#current = { ...this.#current, fetchedBytes: this.#current.fetchedBytes + bytes }
   }
 
-  segmentEnds(): void {
-    this.#segmentsFetchedCount += 1
+  /** Records that a segment is here, from this attempt or an earlier one. */
+  segmentEnds(segment: SegmentRange): void {
+    this.#segments = { ...this.#segments, fetchedCount: this.#segments.fetchedCount + 1 }
+    this.#txns = { ...this.#txns, fetchedCount: this.#txns.fetchedCount + txnCountOf(segment) }
     this.#current = undefined
   }
 
-  /** Records that all segments are downloaded and are now being verified and installed. */
+  /** Records that all segments are downloaded and are now being installed. */
   installs(): void {
     this.#state = 'installing'
   }
@@ -134,23 +137,24 @@ export class RestorationProgress {
   }
 
   #begin(state: RestorationState): void {
-    if (this.#begunMs === undefined || this.#endedMs !== undefined)
+    if (this.#begunMs === undefined || this.#endedMs !== undefined) {
       this.#begunMs = this.#clock.now()
+      this.#fetchedBytes = 0
+    }
     this.#endedMs = undefined
     this.#state = state
     this.#waitsFor = undefined
     this.#dueMs = undefined
-    this.#segments = []
-    this.#segmentsFetchedCount = 0
+    this.#segments = NONE
+    this.#txns = NONE
     this.#current = undefined
-    this.#fetchedBytes = 0
   }
 }
 
 /**
- * Returns the total number of txns in the segments, as the other JournalNodes listed them. The
+ * Returns the number of txns in a segment, as the other JournalNodes listed it. The
  * download can hold more, because an in-progress segment may have grown since it was listed.
  */
-function txnCountOf(segments: readonly SegmentRange[]): number {
-  return segments.reduce((sum, { firstTxid, lastTxid }) => sum + lastTxid - firstTxid + 1, 0)
+function txnCountOf({ firstTxid, lastTxid }: SegmentRange): number {
+  return lastTxid - firstTxid + 1
 }

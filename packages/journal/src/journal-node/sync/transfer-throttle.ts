@@ -43,10 +43,10 @@ export class TransferThrottle {
 export function throttledFile(file: SentFile, throttle: TransferThrottle): SentFile {
   return {
     path: file.path,
-    async read(at, length) {
+    async read(at, length, into) {
       const piece = throttle.piece(length)
       await throttle.admit(piece)
-      return file.read(at, piece)
+      return file.read(at, piece, into)
     },
     close: () => file.close(),
   }

@@ -31,7 +31,7 @@ function restorationInWords(view: RestorationView | undefined): string {
     case 'fetching':
       return `restoring for ${seconds}: ${fetchedCount} of ${totalCount} segments,${current(view)}`
     case 'installing':
-      return `restoring for ${seconds}: all ${totalCount} segments are here, checking them`
+      return `restoring for ${seconds}: all ${totalCount} segments are here, installing them`
     case 'restored':
       return `restored in ${seconds}: ${totalCount} segments, ${view.fetchedBytes} bytes`
     default:

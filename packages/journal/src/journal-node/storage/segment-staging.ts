@@ -1,0 +1,50 @@
+/**
+ * Stores a segment from another JournalNode in `edits.sync`, from where it is installed. The segment
+ * is verified while it arrives. A damaged copy is therefore noticed while another peer can still be
+ * asked, and the writer does not wait for the check.
+ */
+import { withFile } from '@baton/runtime'
+import type { RestoredSegment } from '../../core/journal-node/inputs-and-effects.ts'
+import { SegmentScanner } from '../../edit-log/segment-scanner.ts'
+import { finalizedName, inProgressName } from './jn-files.ts'
+import type { JournalDirectory } from './journal-directory.ts'
+import { clearTail } from './segment-files.ts'
+
+/** Passes the bytes of a segment to `append`, and resolves at their end. */
+export type Download = (append: (bytes: Uint8Array) => Promise<void>) => Promise<void>
+
+/** The name of a segment in `edits.sync`, which is the name that it will have in `current`. */
+export function stagedName({ firstTxid, lastTxid, isInProgress }: RestoredSegment): string {
+  return isInProgress ? inProgressName(firstTxid) : finalizedName(firstTxid, lastTxid)
+}
+
+/**
+ * Downloads and syncs a segment. An in-progress segment may reach beyond its `lastTxid`. If the copy
+ * is damaged, this function removes it and returns what is wrong with it.
+ */
+export async function stageDownload(
+  directory: JournalDirectory,
+  segment: RestoredSegment,
+  download: Download,
+): Promise<string | undefined> {
+  const { firstTxid, lastTxid, isInProgress } = segment
+  const path = `${directory.staging}/${stagedName(segment)}`
+  // The sync of an earlier attempt may have failed, so its file is not used again.
+  await directory.removeIfThere(path)
+  const damage = await withFile(directory.disk, path, 'create', async file => {
+    const scanner = new SegmentScanner(firstTxid, isInProgress ? undefined : lastTxid)
+    await download(bytes => {
+      scanner.push(bytes)
+      return file.append(bytes)
+    })
+    const scan = scanner.finish()
+    if (scan.lastTxid < Math.max(firstTxid, lastTxid)) {
+      return `its copy can be read up to txid ${scan.lastTxid} only, then it ${scan.why ?? 'ends'}`
+    }
+    if (scan.isTailClean) await file.sync()
+    else await clearTail(file, scan)
+    return undefined
+  })
+  if (damage !== undefined) await directory.remove(path)
+  return damage
+}
