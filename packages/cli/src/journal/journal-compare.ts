@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto'
 import { askPeer, FetchError, SegmentScanner, segmentUrl } from '@baton/journal'
 import type { JournalPeers, PeerJournal, PeerTools } from '@baton/journal'
 import { formatAddress, sleep } from '@baton/runtime'
+import type { Address } from '@baton/runtime'
 import {
   findDifferences,
   isPurged,
@@ -35,9 +36,10 @@ export async function compare(run: JournalRun): Promise<number> {
   const { segments, problems } = await withTools(run, async tools => {
     const { ranges, problems: missing } = await listSegments(run, tools, peers)
     const compared: Compared[] = []
+    const reading = { tools, peers, isPurgedNow: purgeCheck(tools, peers) }
     for (const range of ranges) {
       if (!options.json) io.progress(`reading ${range.firstTxid}-${range.lastTxid}\n`)
-      compared.push(await compareRange(tools, peers, range))
+      compared.push(await compareRange(reading, range))
     }
     const differences = findDifferences(compared, peers.all.length)
     return { segments: compared, problems: [...missing, ...differences] }
@@ -85,13 +87,34 @@ async function listSegmentsOnce(
   }
 }
 
+interface Reading {
+  readonly tools: PeerTools
+  readonly peers: JournalPeers
+  readonly isPurgedNow: (address: Address, firstTxid: number) => Promise<boolean>
+}
+
+/**
+ * Returns a function that tells whether a JournalNode has purged a segment that it no longer serves.
+ * One new list of its segments answers this for all segments of the same purge.
+ */
+function purgeCheck(tools: PeerTools, peers: JournalPeers): Reading['isPurgedNow'] {
+  const lists = new Map<Address, PeerJournal>()
+  return async (address, firstTxid) => {
+    const known = lists.get(address)
+    if (known !== undefined && isPurged(known, firstTxid)) return true
+    const now = await askPeer(tools, address, peers)
+    if ('why' in now) return false
+    lists.set(address, now)
+    return isPurged(now, firstTxid)
+  }
+}
+
 async function compareRange(
-  tools: PeerTools,
-  peers: JournalPeers,
+  reading: Reading,
   { firstTxid, lastTxid, isInProgress, holders }: Range,
 ): Promise<Compared> {
   const parts = await Promise.all(
-    holders.map(peer => hashCopy(tools, peers, peer, { firstTxid, lastTxid })),
+    holders.map(peer => hashCopy(reading, peer, { firstTxid, lastTxid })),
   )
   const there = parts.filter(part => part !== undefined)
   return { firstTxid, lastTxid, isInProgress, parts: there }
@@ -102,8 +125,7 @@ async function compareRange(
  * the JournalNode has purged the segment since it was listed.
  */
 async function hashCopy(
-  tools: PeerTools,
-  peers: JournalPeers,
+  { tools, peers, isPurgedNow }: Reading,
   { address, info, web }: PeerJournal,
   { firstTxid, lastTxid }: { readonly firstTxid: number; readonly lastTxid: number },
 ): Promise<Part | undefined> {
@@ -126,8 +148,7 @@ async function hashCopy(
     })
   } catch (error) {
     if (!(error instanceof FetchError)) throw error
-    const now = await askPeer(tools, address, peers)
-    if ('info' in now && isPurged(now, firstTxid)) return undefined
+    if (error.status === 404 && (await isPurgedNow(address, firstTxid))) return undefined
     return { journalNode, problem: `was not read: ${error.message}` }
   }
   const { lastTxid: found, why } = scanner.finish()

@@ -93,11 +93,16 @@ function segmentRows(
   ]
   starts.sort((a, b) => a - b)
   const head = ['FROM TXID', ...answers.map(({ address }) => formatAddress(address))]
+  const indexes = answers.map(answer =>
+    'why' in answer
+      ? undefined
+      : new Map(answer.logs.toReversed().map(log => [log.startTxId, log])),
+  )
   const rows = starts.map(start => [
     String(start),
-    ...answers.map(answer => {
-      if ('why' in answer) return '?'
-      const log = answer.logs.find(({ startTxId }) => startTxId === start)
+    ...indexes.map(logAt => {
+      if (logAt === undefined) return '?'
+      const log = logAt.get(start)
       if (log === undefined) return '-'
       return log.isInProgress === true ? `to ${log.endTxId}, in progress` : `to ${log.endTxId}`
     }),

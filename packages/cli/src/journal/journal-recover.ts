@@ -19,7 +19,7 @@ export async function recover(run: JournalRun): Promise<number> {
     const why = 'only a NameNode that becomes active can recover a segment'
     throw new InputError(`${why}: add --dry-run to see what it would do`)
   }
-  const { peers, answers, answered } = await askJournal(run)
+  const { peers, answers, answered } = await askJournal(run, 1)
   for (const answer of answers) if ('why' in answer) io.stderr(`WARN: ${answer.why}\n`)
   const majority = majorityOf(peers.all.length)
   if (answered.length < majority) {

@@ -105,17 +105,21 @@ export async function withTools<T>(
 export function askAll(
   tools: PeerTools,
   peers: JournalPeers,
+  newestCount?: number,
 ): Promise<readonly (PeerJournal | SilentPeer)[]> {
-  return Promise.all(peers.all.map(address => askPeer(tools, address, peers)))
+  return Promise.all(peers.all.map(address => askPeer(tools, address, peers, newestCount)))
 }
 
-/** Queries the state of every JournalNode of the journal. */
-export async function askJournal(run: JournalRun): Promise<{
+/** Queries the state of every JournalNode of the journal. `newestCount` is that of `askPeer`. */
+export async function askJournal(
+  run: JournalRun,
+  newestCount?: number,
+): Promise<{
   readonly peers: JournalPeers
   readonly answers: readonly (PeerJournal | SilentPeer)[]
   readonly answered: readonly PeerJournal[]
 }> {
   const peers = await selectJournal(run)
-  const answers = await withTools(run, tools => askAll(tools, peers))
+  const answers = await withTools(run, tools => askAll(tools, peers, newestCount))
   return { peers, answers, answered: answers.filter(answer => 'info' in answer) }
 }

@@ -18,7 +18,7 @@ const READ_OPTIONS = { inProgressOk: true, onlyDurable: false }
  */
 export async function tail(run: JournalRun): Promise<number> {
   const { io, runtime, options } = run
-  const { peers, answers, answered } = await askJournal(run)
+  const { peers, answers, answered } = await askJournal(run, 1)
   const [first] = answered
   if (first === undefined) {
     const argv = answers.map(answer => ('why' in answer ? answer.why : '')).join('\n  ')

@@ -110,7 +110,7 @@ async function askJournal(
       client.call(
         address,
         getEditLogManifest,
-        { ...request, sinceTxId, inProgressOk },
+        { ...request, sinceTxId, inProgressOk, newestCount: 1 },
         CALL_LIMITS,
       ),
     ),

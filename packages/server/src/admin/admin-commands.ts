@@ -201,7 +201,9 @@ function dump({ sessions, tree }: AdminSource): Fields {
   if (sessions.isExpiring) {
     for (const { id, deadline } of sessions.all.sessions()) {
       const at = Math.floor(deadline)
-      ends.set(at, [...(ends.get(at) ?? []), long(id)])
+      const ids = ends.get(at) ?? []
+      ids.push(long(id))
+      ends.set(at, ids)
     }
   }
   const owners = [...tree.ephemeralSessions()].map(id => [id, tree.ephemerals(id)] as const)

@@ -1,6 +1,6 @@
 import type { PeerJournal } from '@baton/journal'
 import { expect, test } from 'vitest'
-import { compareSegmentLists } from './journal-differences.ts'
+import { compareSegmentLists, findDifferences } from './journal-differences.ts'
 
 type Log = readonly [firstTxid: number, lastTxid: number, state?: 'open']
 
@@ -44,3 +44,13 @@ test.each<[what: string, told: readonly PeerJournal[], missing: readonly string[
     expect(onNone.map(({ segment }) => segment)).toEqual(missing)
   },
 )
+
+test('a damaged copy is to be replaced if the only other copy is intact', () => {
+  const parts = [
+    { journalNode: 'a:8485', digest: 'x', problem: 'is intact only up to txid 0' },
+    { journalNode: 'b:8485', digest: 'y' },
+  ]
+  const problems = findDifferences([{ firstTxid: 1, lastTxid: 4, isInProgress: false, parts }], 3)
+  const advice = expect.stringContaining('it then fetches the segment from the others')
+  expect(problems).toMatchObject([{ journalNode: 'a:8485', advice }])
+})

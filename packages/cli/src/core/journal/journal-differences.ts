@@ -117,9 +117,7 @@ function findMissingEverywhere({ answered, dueTxid }: Survey): readonly Problem[
     // A JournalNode that was down while old segments were purged still has those segments. The gap
     // between them and the newer segments is harmless. To avoid reporting such a gap, require that
     // a majority of the answering JournalNodes has segments from before the gap.
-    const before = answered.filter(({ logs }) =>
-      logs.some(({ startTxId }) => startTxId < firstTxid),
-    )
+    const before = answered.filter(({ logs }) => (logs[0]?.startTxId ?? Infinity) < firstTxid)
     if (before.length < majorityOf(answered.length)) return
     const segment = `${firstTxid}-${lastTxid}`
     const problem = 'is on none of these JournalNodes: these edits are missing'
@@ -232,7 +230,8 @@ function inProgressAt(
 }
 
 export function isPurged({ logs }: PeerJournal, start: number): boolean {
-  return logs.length > 0 && logs.every(({ startTxId }) => startTxId > start)
+  // A JournalNode lists its oldest segment first.
+  return (logs[0]?.startTxId ?? -Infinity) > start
 }
 
 function lacks({ address }: PeerJournal, segment: string, problem: string, advice: string) {
@@ -272,8 +271,14 @@ function differencesAt(
     if (digest === undefined) {
       return [{ journalNode, segment, problem: problem ?? 'was not read', advice: NOT_READ }]
     }
-    if (problem !== undefined) return [{ journalNode, segment, problem, advice }]
-    if (digest === right || new Set(whole).size === 1) return []
+    // A copy with wrong checksums is no rival of an intact one.
+    const isUndisputed = new Set(whole).size === 1
+    if (problem !== undefined) {
+      return [
+        { journalNode, segment, problem, advice: isUndisputed && !isFork ? outvoted : advice },
+      ]
+    }
+    if (digest === right || isUndisputed) return []
     return [{ journalNode, segment, problem: differs, advice }]
   })
 }

@@ -1,3 +1,4 @@
+import { firstIndex } from '@baton/runtime'
 import type { ControllerEvent, EventKind } from '../events.ts'
 import { LockWatch } from './lock-watch.ts'
 import type { BeforeLock } from './lock-watch.ts'
@@ -377,9 +378,8 @@ class ChangeFinder {
    */
   #wasUnwatched(seenAt: number | undefined, at: number, by: string | undefined): boolean {
     if (seenAt === undefined) return false
-    return this.#starts.some(
-      start => start.namenodeId === by && start.at > seenAt && start.at <= at,
-    )
+    const start = this.#firstStart(seenAt, one => one.namenodeId === by && one.at > seenAt)
+    return start !== undefined && start.at <= at
   }
 
   /**
@@ -387,9 +387,17 @@ class ChangeFinder {
    * NameNode was last active.
    */
   #nextStart({ at, nameserviceId }: ControllerEvent, id: string | undefined): Started | undefined {
-    return this.#starts.find(
-      start => start.at >= at && start.namenodeId === id && start.nameserviceId === nameserviceId,
-    )
+    return this.#firstStart(at, one => one.namenodeId === id && one.nameserviceId === nameserviceId)
+  }
+
+  /** Finds a start at or after `fromAt`. A controller that keeps crashing leaves thousands. */
+  #firstStart(fromAt: number, isIt: (start: Started) => boolean): Started | undefined {
+    const starts = this.#starts
+    for (let at = firstIndex(starts, start => start.at >= fromAt); at < starts.length; at += 1) {
+      const start = starts[at]
+      if (start !== undefined && isIt(start)) return start
+    }
+    return undefined
   }
 }
 
