@@ -1,4 +1,5 @@
 import type { JournalNodeKind } from '../harness/journal-node-process.ts'
+import { measureBacklog, measureRestore } from './journal-backlog.ts'
 import { openWriters } from './journal-load.ts'
 import { measureMkdirs } from './journal-mkdirs.ts'
 import { recoveryMs } from './journal-recovery.ts'
@@ -15,6 +16,8 @@ export type JournalFigure =
   | 'mkdirs'
   | 'recovery'
   | 'getjournal'
+  | 'backlog'
+  | 'restore'
 
 /** One row of the table of benchmark results. */
 export type JournalRow = Omit<Measured, 'java' | 'baton'>
@@ -28,6 +31,7 @@ export type JournalValues = Readonly<Partial<Record<JournalFigure, readonly numb
 export interface MeasureOptions {
   readonly only: ReadonlySet<JournalFigure>
   readonly segmentMb: number
+  readonly segments: number
 }
 
 /** A group of benchmarks that are measured together. Each run of the group starts new processes. */
@@ -39,6 +43,16 @@ export interface JournalGroup {
 const WARM_MS = 5_000
 const LOAD_MS = 5_000
 const MB_BYTES = 1024 * 1024
+const LONGEST_WAIT = {
+  name: 'meanwhile: longest wait of a writer',
+  unit: 'ms',
+  goal: '100 ms',
+} as const
+const LONGEST_STRETCH = {
+  name: 'longest processor time between two answers to it',
+  unit: 'ms',
+  goal: '100 ms',
+} as const
 
 export const ROWS: Readonly<Record<JournalFigure, readonly JournalRow[]>> = {
   start: [{ name: 'process start to serving', unit: 'ms', goal: '0.3' }],
@@ -68,8 +82,28 @@ export const ROWS: Readonly<Record<JournalFigure, readonly JournalRow[]>> = {
     { name: 'the same, and one of the other two down', unit: 'ms', goal: '' },
   ],
   getjournal: [
-    { name: '/getJournal of the segment: megabytes', unit: '/s', goal: '1.0' },
+    { name: '/getJournal of the segment: megabytes', unit: '/s', goal: '1.3' },
     { name: 'the same: memory it grew by', unit: 'MB', goal: 'flat' },
+  ],
+  backlog: [
+    { name: 'many segments: process start to the first answer', unit: 'ms', goal: '' },
+    { name: 'recovery, until the first edit of the next writer', unit: 'ms', goal: '' },
+    { name: '/jmx', unit: 'ms', goal: '' },
+    { name: 'baton journal ls', unit: 'ms', goal: '' },
+    LONGEST_WAIT,
+    { name: 'fetching 20 missed segments', unit: 'ms', goal: '' },
+    LONGEST_WAIT,
+    { name: 'purge of all but 10,000', unit: 'ms', goal: '' },
+    LONGEST_WAIT,
+    LONGEST_STRETCH,
+    { name: 'memory before the purge', unit: 'MB', goal: '' },
+  ],
+  restore: [
+    { name: 'restore of many segments', unit: 'ms', goal: '' },
+    { name: 'the same: processor time for a segment', unit: 'ms', goal: '' },
+    { name: 'the same: memory afterwards', unit: 'MB', goal: '' },
+    LONGEST_WAIT,
+    LONGEST_STRETCH,
   ],
 }
 
@@ -97,6 +131,14 @@ export const GROUPS: readonly JournalGroup[] = [
       const { mbPerSecond, grownMB } = await measureTransfer(kind, segmentMb * MB_BYTES)
       return { getjournal: [mbPerSecond, grownMB] }
     },
+  },
+  {
+    figures: ['backlog'],
+    measure: async (kind, { segments }) => ({ backlog: await measureBacklog(kind, segments) }),
+  },
+  {
+    figures: ['restore'],
+    measure: async (kind, { segments }) => ({ restore: await measureRestore(kind, segments) }),
   },
 ]
 

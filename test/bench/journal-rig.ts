@@ -28,6 +28,7 @@ export class JournalRig {
   readonly httpUrl: string
   readonly directory: string
   readonly #teardown = new Teardown()
+  readonly #site: Required<Site>
   #child: Child | undefined
   /** The time from the JournalNode's most recent start until it listened on its port. */
   startMs = Number.NaN
@@ -47,7 +48,7 @@ export class JournalRig {
     this.kind = kind
     this.address = { host: HOST, port }
     this.httpUrl = `http://${HOST}:${httpPort}`
-    writeSite(this.#configuration, {
+    this.#site = {
       core: core ?? {},
       hdfs: {
         ...hdfs,
@@ -58,7 +59,13 @@ export class JournalRig {
         // the benchmark measures the highest possible speed.
         'dfs.image.transfer.bandwidthPerSec': '0',
       },
-    })
+    }
+    this.configure({})
+  }
+
+  /** Adds properties to hdfs-site.xml for the next start. */
+  configure(more: Readonly<Record<string, string>>): void {
+    writeSite(this.configuration, { ...this.#site, hdfs: { ...this.#site.hdfs, ...more } })
   }
 
   static async start(kind: JournalNodeKind, site: Site = {}): Promise<JournalRig> {
@@ -87,7 +94,7 @@ export class JournalRig {
   /** Starts the JournalNode on its existing files. Kills it first if it is running. */
   async restart(): Promise<void> {
     await this.kill()
-    const java = { flags: ['-Xmx256m'], classPath: [this.#configuration] }
+    const java = { flags: ['-Xmx256m'], classPath: [this.configuration] }
     const begunMs = performance.now()
     const child = this.#teardown.start({
       name: `journalnode-${this.kind}`,
@@ -95,7 +102,7 @@ export class JournalRig {
       logFile: join(this.directory, 'log'),
       env: {
         ...unitEnvironment('baton-journalnode.service'),
-        HADOOP_CONF_DIR: this.#configuration,
+        HADOOP_CONF_DIR: this.configuration,
       },
       cwd: this.directory,
     })
@@ -115,6 +122,14 @@ export class JournalRig {
     await this.#teardown.run()
   }
 
+  get pid(): number | undefined {
+    return this.#child?.pid
+  }
+
+  get log(): string {
+    return this.#child?.log ?? ''
+  }
+
   /** The processor seconds that the JournalNode has used since its start. */
   get cpuSeconds(): number {
     const text = readFileSync(`/proc/${this.#child?.pid}/stat`, 'utf8')
@@ -126,7 +141,7 @@ export class JournalRig {
     return (this.#child?.residentBytes() ?? Number.NaN) / 1_000_000
   }
 
-  get #configuration(): string {
+  get configuration(): string {
     return join(this.directory, 'conf')
   }
 }

@@ -10,6 +10,8 @@ export interface JournalBenchOptions {
   readonly only: readonly string[]
   /** The size of the segment that is recovered or fetched. */
   readonly segmentMb: number
+  /** The number of segments for `backlog` and `restore`. */
+  readonly segments: number
 }
 
 const KINDS: readonly JournalNodeKind[] = ['java', 'baton']
@@ -41,19 +43,21 @@ export async function benchJournal(options: JournalBenchOptions): Promise<string
 async function take(
   group: JournalGroup,
   figures: readonly JournalFigure[],
-  { runs, segmentMb }: JournalBenchOptions,
+  { runs, segmentMb, segments }: JournalBenchOptions,
 ): Promise<readonly Measured[]> {
   const taken: Record<JournalNodeKind, JournalValues[]> = { java: [], baton: [] }
   for (let run = 0; run < runs; run += 1) {
     for (const kind of KINDS) {
-      const values = await group.measure(kind, { only: new Set(figures), segmentMb })
+      const values = await group.measure(kind, { only: new Set(figures), segmentMb, segments })
       taken[kind].push(values)
       const words = figures.flatMap(name => values[name] ?? []).map(value => value.toFixed(2))
       process.stderr.write(`${figures.join(' ')}: ${kind} ${words.join(' ')}\n`)
     }
   }
   const of = (kind: JournalNodeKind, name: JournalFigure, at: number): readonly number[] =>
-    taken[kind].map(values => values[name]?.[at] ?? Number.NaN)
+    taken[kind]
+      .map(values => values[name]?.[at] ?? Number.NaN)
+      .filter(value => !Number.isNaN(value))
   return figures.flatMap(name =>
     ROWS[name].map((row, at) => ({
       ...row,

@@ -83,6 +83,12 @@ bench('journal', JOURNAL_FIGURES, benchJournal)
     wholeNumber,
     1024,
   )
+  .option(
+    '--segments <count>',
+    'the number of segments for backlog and restore',
+    positiveNumber,
+    200_000,
+  )
 
 bench('client', CLIENT_FIGURES, benchClient).description(
   'our client beside the Java one, Curator and another for Node, on one Apache ZooKeeper',
