@@ -1,14 +1,16 @@
+import { truncateSync } from 'node:fs'
 import { until } from './child.ts'
 import type { Child } from './child.ts'
 import type { HostCluster } from './host-cluster.ts'
 
+type Change = 'directories' | 'creates' | 'renames' | 'deletes' | 'marks'
+
 /**
  * The kinds of work that an application does side by side, each with its rest between two steps in
- * milliseconds. `creates` makes empty files. Only `files` and `log` need DataNodes.
+ * milliseconds. `creates` makes empty files. `marks` makes directories in one that is shared with
+ * other applications, and `reads` counts them. Only `files`, `log` and `appends` need DataNodes.
  */
-type Works = Readonly<
-  Partial<Record<'directories' | 'creates' | 'renames' | 'deletes' | 'files' | 'log', number>>
->
+type Works = Readonly<Partial<Record<Change | 'reads' | 'files' | 'log' | 'appends', number>>>
 
 const USUAL_WORKS: Works = {
   directories: 200,
@@ -49,7 +51,7 @@ export interface ApplicationReport {
 /** A running `test/peers/java/Application.java`, which writes to HDFS through Hadoop's client. */
 export class Application {
   readonly child: Child
-  readonly #works: readonly string[]
+  #works: readonly string[]
 
   private constructor(child: Child, works: Works) {
     this.child = child
@@ -61,14 +63,12 @@ export class Application {
    * Hadoop's clients in one JVM share their connections and their connect timeout.
    */
   static async start(
-    cluster: HostCluster,
+    cluster: Pick<HostCluster, 'startJava'>,
     { name, host, settings, works = USUAL_WORKS }: ApplicationOptions,
   ): Promise<Application> {
     const child = cluster.startJava('Application', `application-${name}`, host, [
       `/${name}`,
-      Object.entries(works)
-        .map(pair => pair.join(':'))
-        .join(','),
+      formatWorks(works),
       ...Object.entries(settings).map(pair => pair.join('=')),
     ])
     const application = new Application(child, works)
@@ -76,9 +76,26 @@ export class Application {
     return application
   }
 
+  /** Makes a resting application forget its steps, and begin other work below `root`. */
+  async begin(root: string, works: Works): Promise<void> {
+    truncateSync(this.child.logFile)
+    this.#works = Object.keys(works)
+    this.child.type(`begin ${root} ${formatWorks(works)}`)
+    await this.untilWorks()
+  }
+
+  steps(outcome: 'done' | 'failed'): readonly Step[] {
+    return this.#lines(outcome).map(parseStep)
+  }
+
+  /** Returns when each step of `reads` began, and how many marks it saw. */
+  reads(): readonly (readonly [at: number, count: number])[] {
+    return this.#lines('saw').map(line => line.split(' ').map(Number) as [number, number])
+  }
+
   /** Returns true if each kind of work has completed a step that began at or after `time`. */
   hasWorkedSince(time: number): boolean {
-    const steps = this.#lines('done').map(parseStep)
+    const steps = this.steps('done')
     return this.#works.every(work =>
       steps.some(step => step.work === work && step.startedAt >= time),
     )
@@ -130,8 +147,7 @@ export class Application {
 
   /** Returns the longest of the steps that ended at or after `since`. There must be such a step. */
   longestStep(since: number): Step {
-    return [...this.#lines('done'), ...this.#lines('failed')]
-      .map(parseStep)
+    return [...this.steps('done'), ...this.steps('failed')]
       .filter(step => step.endedAt >= since)
       .reduce((longest, step) => (step.durationMs > longest.durationMs ? step : longest))
   }
@@ -154,6 +170,12 @@ export class Application {
     const lines = this.child.log.split('\n').slice(0, -1)
     return lines.flatMap(line => (line.startsWith(`${word} `) ? [line.slice(word.length + 1)] : []))
   }
+}
+
+function formatWorks(works: Works): string {
+  return Object.entries(works)
+    .map(pair => pair.join(':'))
+    .join(',')
 }
 
 function parseStep(line: string): Step {

@@ -20,7 +20,7 @@ export type NameNodeId = 'nn1' | 'nn2'
 export type ControllerKind = 'baton' | 'java'
 type DaemonName = NameNodeId | `zkfc-${NameNodeId}`
 
-const MAIN = {
+export const MAIN = {
   nn: 'org.apache.hadoop.hdfs.server.namenode.NameNode',
   zkfc: 'org.apache.hadoop.hdfs.tools.DFSZKFailoverController',
   haadmin: 'org.apache.hadoop.hdfs.tools.DFSHAAdmin',

@@ -1,8 +1,8 @@
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { run, until } from './child.ts'
+import { until } from './child.ts'
 import type { Child, Teardown } from './child.ts'
 import { eventsIn } from './controller-events.ts'
 import { Ensemble, serversOf } from './ensemble.ts'
@@ -12,6 +12,7 @@ import type { ClusterOptions, ControllerKind, NameNodeId } from './hadoop-cluste
 import { classesOf, javaCommand, quickestHadoop } from './java.ts'
 import { NamespaceFabric } from './namespace-fabric.ts'
 import { temporaryDirectory } from './paths.ts'
+import { createSshKey, sshServerCommand } from './ssh-server.ts'
 
 const HOST: Readonly<Record<NameNodeId, number>> = { nn1: 1, nn2: 2 }
 const IDS = ['nn1', 'nn2'] as const
@@ -324,7 +325,7 @@ export class HostCluster {
  * Gives each host an /etc/hosts with the names of all hosts. The hosts cannot reach a DNS server,
  * so each of Hadoop's frequent lookups would otherwise block for seconds.
  */
-function withNames(fabric: NamespaceFabric, count: number, directory: string): Fabric {
+export function withNames(fabric: NamespaceFabric, count: number, directory: string): Fabric {
   const hosts = Array.from({ length: count }, (_, at) => at + 1)
   const names = hosts.map(host => `${fabric.clientAddress(host).host} host${host}`)
   const files = {
@@ -352,10 +353,7 @@ function shifted(fabric: Fabric, offset: number): Fabric {
   }
 }
 
-/**
- * Runs an sshd on the host of each NameNode. The servers accept an RSA key in PEM format, which
- * Hadoop's old ssh client can use too.
- */
+/** Runs an sshd on the host of each NameNode. */
 class SshServers {
   readonly key: string
   readonly #teardown: Teardown
@@ -376,41 +374,15 @@ class SshServers {
     directory: string,
   ): Promise<SshServers> {
     const servers = new SshServers(teardown, fabric, directory)
-    const made = await run([
-      'ssh-keygen',
-      '-q',
-      '-t',
-      'rsa',
-      '-b',
-      '2048',
-      '-m',
-      'PEM',
-      '-N',
-      '',
-      '-f',
-      servers.key,
-    ])
-    if (made.exitCode !== 0) throw new Error(`ssh-keygen: ${made.text}`)
+    await createSshKey(servers.key)
     return servers
   }
 
   async start(id: NameNodeId): Promise<void> {
-    // Debian's sshd does not start unless this directory exists.
-    mkdirSync('/run/sshd', { recursive: true })
     const file = join(this.#directory, `sshd-${id}`)
-    const lines = [
-      `ListenAddress ${this.#fabric.clientAddress(HOST[id]).host}`,
-      `HostKey ${this.key}`,
-      `AuthorizedKeysFile ${this.key}.pub`,
-      'PidFile none',
-      'StrictModes no',
-      'UsePAM no',
-      'PermitRootLogin yes',
-      'HostKeyAlgorithms +ssh-rsa',
-      'PubkeyAcceptedAlgorithms +ssh-rsa',
-    ]
-    writeFileSync(file, `${lines.join('\n')}\n`)
-    const command = this.#fabric.command(HOST[id], ['/usr/sbin/sshd', '-D', '-e', '-f', file])
+    const address = this.#fabric.clientAddress(HOST[id]).host
+    const sshd = sshServerCommand(file, { address, key: this.key })
+    const command = this.#fabric.command(HOST[id], sshd)
     const child = this.#teardown.start({ name: `sshd-${id}`, command, logFile: `${file}.log` })
     this.#children.set(id, child)
     const listens = (): boolean => readFileSync(child.logFile, 'utf8').includes('Server listening')

@@ -197,6 +197,11 @@ export class NameNodeProbe {
     await this.#ask(id, HAServiceProtocol.transitionToActive, { source: 'userForced' })
   }
 
+  /** Does what `haadmin -transitionToStandby --forcemanual` does. */
+  async forceStandby(id: string): Promise<void> {
+    await this.#ask(id, HAServiceProtocol.transitionToStandby, { source: 'userForced' })
+  }
+
   #ask<Request, Response>(
     id: string,
     method: Method<Request, Response>,

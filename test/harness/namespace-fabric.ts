@@ -76,6 +76,11 @@ export class NamespaceFabric implements CuttableFabric {
     return this.#homes[sid - 1]?.command(command) ?? command
   }
 
+  /** Wraps a command so that it runs on the router. */
+  routerCommand(command: readonly string[]): readonly string[] {
+    return this.#hub.command(command)
+  }
+
   /**
    * Makes every host send its packets to the router as a gateway. Otherwise the hosts look each
    * other up with ARP, and some time after a cut they fail fast with "No route to host". Behind a

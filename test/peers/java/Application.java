@@ -5,15 +5,21 @@ import java.net.URI;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntFunction;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.FSDataInputStream;
 import org.apache.hadoop.fs.FSDataOutputStream;
 import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.fs.Path;
+import org.apache.hadoop.hdfs.CannotObtainBlockLengthException;
+import org.apache.hadoop.hdfs.DistributedFileSystem;
 import org.apache.hadoop.hdfs.HdfsConfiguration;
+import org.apache.hadoop.hdfs.protocol.HdfsFileStatus;
 
 /**
  * Application ROOT WORK:REST_MS,... [KEY=VALUE]...: uses HDFS through Hadoop's own client, and never
@@ -21,13 +27,15 @@ import org.apache.hadoop.hdfs.HdfsConfiguration;
  *
  * On standard input, the line "verify" makes the program read back everything that HDFS has
  * acknowledged, and "verify URI" does so at one NameNode. The line "rest" suspends the threads after
- * their current step, and "work" makes them all begin a step at once.
+ * their current step, and "work" makes them all begin a step at once. While they rest,
+ * "begin ROOT WORK:REST_MS,..." replaces them with new threads.
  *
  * It prints these lines, with times in milliseconds since 1970:
  *
  *   done WORK START END
  *   failed WORK START END MESSAGE
  *   rests WORK
+ *   saw START COUNT
  *   lost WORK NUMBER MESSAGE
  *   verified COUNT
  */
@@ -46,7 +54,8 @@ public class Application {
 
   /**
    * One kind of work. `prepare` creates what a step needs. It runs at the end of the step before,
-   * so that `write` is the call that meets a failure which began while the thread rested.
+   * so that `write` is the call that meets a failure which began while the thread rested. Work that
+   * changes nothing has no `check`.
    */
   private record Work(Step prepare, Step write, Check check) {
     Work(Step write, Check check) {
@@ -107,6 +116,7 @@ public class Application {
 
     /** Checks every acknowledged step, and returns their number. */
     int verify(FileSystem reader) {
+      if (work.check == null) return 0;
       List<Integer> numbers = List.copyOf(acknowledged);
       for (int number : numbers) {
         try {
@@ -126,19 +136,18 @@ public class Application {
       conf.set(pair[0], pair[1]);
     }
     FileSystem fs = FileSystem.get(conf);
-    Path root = new Path(args[0]);
-    List<Worker> workers = new ArrayList<>();
-    for (String each : args[1].split(",")) {
-      String[] pair = each.split(":");
-      workers.add(new Worker(pair[0], Integer.parseInt(pair[1]), work(pair[0], fs, root)));
-    }
-    workers.forEach(Thread::start);
+    List<Worker> workers = start(fs, new Path(args[0]), args[1]);
     BufferedReader input = new BufferedReader(new InputStreamReader(System.in));
     for (String line = input.readLine(); line != null; line = input.readLine()) {
       String[] words = line.split(" ");
       if (words[0].equals("verify")) {
         FileSystem reader = words.length == 1 ? fs : FileSystem.get(URI.create(words[1]), conf);
         print("verified", workers.stream().mapToInt(worker -> worker.verify(reader)).sum());
+      } else if (words[0].equals("begin")) {
+        workers.forEach(Thread::interrupt);
+        for (Worker worker : workers) worker.join();
+        isResting = false;
+        workers = start(fs, new Path(words[1]), words[2]);
       } else {
         synchronized (ORDERS) {
           isResting = line.equals("rest");
@@ -148,9 +157,21 @@ public class Application {
     }
   }
 
+  private static List<Worker> start(FileSystem fs, Path root, String works) throws IOException {
+    List<Worker> workers = new ArrayList<>();
+    for (String each : works.split(",")) {
+      String[] pair = each.split(":");
+      workers.add(new Worker(pair[0], Integer.parseInt(pair[1]), work(pair[0], fs, root)));
+    }
+    workers.forEach(Thread::start);
+    return workers;
+  }
+
   private static Work work(String name, FileSystem fs, Path root) throws IOException {
     IntFunction<Path> path = number -> new Path(root, name + "-" + number);
     IntFunction<Path> source = number -> new Path(root, "source-" + number);
+    Path marks = new Path(root.getParent(), "marks");
+    IntFunction<Path> mark = number -> new Path(marks, root.getName() + "-" + number);
     Check exists = (reader, number) -> reader.getFileStatus(path.apply(number));
     return switch (name) {
       case "directories" -> new Work(number -> mkdirs(fs, path.apply(number)), exists);
@@ -163,10 +184,74 @@ public class Application {
           number -> mkdirs(fs, path.apply(number)),
           number -> require(fs.delete(path.apply(number), true), "delete failed"),
           (reader, number) -> require(!reader.exists(path.apply(number)), "it is not deleted"));
+      case "marks" -> new Work(
+          number -> mkdirs(fs, mark.apply(number)),
+          (reader, number) -> reader.getFileStatus(mark.apply(number)));
+      case "reads" -> reads(fs, marks);
+      case "appends" -> new Appender(fs, path).work();
       case "files" -> files(fs, path);
       case "log" -> log(fs, new Path(root, "log"));
       default -> throw new IllegalArgumentException("there is no work named " + name);
     };
+  }
+
+  private static Work reads(FileSystem fs, Path directory) throws IOException {
+    mkdirs(fs, directory);
+    Step read = number -> {
+      long start = System.currentTimeMillis();
+      print("saw", start, ((HdfsFileStatus) fs.getFileStatus(directory)).getChildrenNum());
+    };
+    return new Work(read, null);
+  }
+
+  /** Appends records to a file. It goes on to a new file after ten records, or after a failure. */
+  private static final class Appender {
+    private final Map<Integer, Integer> firstOfFile = new ConcurrentHashMap<>();
+    private final FileSystem fs;
+    private final IntFunction<Path> path;
+    private FSDataOutputStream out;
+    private int first;
+
+    Appender(FileSystem fs, IntFunction<Path> path) {
+      this.fs = fs;
+      this.path = path;
+    }
+
+    Work work() {
+      return new Work(this::write, this::check);
+    }
+
+    private void write(int number) throws IOException {
+      FSDataOutputStream stream = out;
+      out = null;
+      if (stream == null) {
+        first = number;
+        fs.create(path.apply(first)).close();
+        stream = fs.append(path.apply(first));
+      }
+      firstOfFile.put(number, first);
+      stream.write(record(number));
+      stream.hflush();
+      if (number - first == 9) stream.close();
+      else out = stream;
+    }
+
+    private void check(FileSystem reader, int number) throws IOException {
+      int start = firstOfFile.get(number);
+      Path file = path.apply(start);
+      long offset = (long) (number - start) * RECORD_BYTES;
+      try {
+        expectRecord(reader, file, offset, number);
+      } catch (CannotObtainBlockLengthException unrecovered) {
+        // After a restart of its DataNodes, an open file can be read only once it is recovered.
+        DistributedFileSystem hdfs = (DistributedFileSystem) reader;
+        hdfs.recoverLease(file);
+        for (int tries = 0; tries < 60 && !hdfs.isFileClosed(file); tries++) {
+          LockSupport.parkNanos(1_000_000_000L);
+        }
+        expectRecord(reader, file, offset, number);
+      }
+    }
   }
 
   private static Work files(FileSystem fs, IntFunction<Path> path) {

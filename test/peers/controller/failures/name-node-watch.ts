@@ -1,26 +1,16 @@
-import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
-import { connect, createServer } from 'node:net'
-import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
-import { pipeline } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Child, Teardown } from '../../../harness/child.ts'
 import type { NameNodeId } from '../../../harness/hadoop-cluster.ts'
 import type { HostCluster } from '../../../harness/host-cluster.ts'
 import { NameNodeProbe } from '../../../harness/name-node-probe.ts'
+import { startRelay } from '../../../harness/relay.ts'
 
 const POLL_MS = 200
 const ANSWER_MS_MAX = 2_000
 const OWN_EXIT = /Exiting with status/
 const ACTIVATION = /^(\S+) (\S+),(\d+) .*Starting services required for active state/gm
-
-/** A program that passes each connection from a Unix socket on to a TCP address. */
-const RELAY = `
-const [path, host, port] = process.argv.slice(1)
-net.createServer(client => {
-  stream.pipeline(client, net.connect({ host, port, noDelay: true }), client, () => {})
-}).listen(path)`
 
 /**
  * The observed state of a NameNode. `silent` means that it runs but does not answer, and `frozen`
@@ -66,7 +56,13 @@ export class NameNodeWatch {
   ): Promise<NameNodeWatch> {
     const child = cluster.hadoop.nameNodes.get(id)
     if (child === undefined) throw new Error(`${id} was never started`)
-    const probe = new NameNodeProbe({ [id]: { rpc: await startRelay(teardown, cluster, id) } })
+    const { host, rpc: port } = cluster.hadoop.ports[id]
+    const rpc = await startRelay(teardown, {
+      path: join(cluster.hadoop.directory, `${id}.sock`),
+      target: { host, port },
+      wrap: command => cluster.fabric.command(cluster.hostOf(id), command),
+    })
+    const probe = new NameNodeProbe({ [id]: { rpc } })
     teardown.add(() => probe.close())
     const watch = new NameNodeWatch(id, child, probe)
     watch.#done = watch.#run()
@@ -133,7 +129,7 @@ export function innerPid(pid: number): number {
   return Number.parseInt(readProc(`${pid}/task/${pid}/children`), 10)
 }
 
-function isStopped(pid: number): boolean {
+export function isStopped(pid: number): boolean {
   return /^State:\s+T/m.test(readProc(`${innerPid(pid)}/status`))
 }
 
@@ -146,34 +142,4 @@ function readProc(path: string): string {
     if (code === 'ENOENT' || code === 'ESRCH') return ''
     throw error
   }
-}
-
-/**
- * Starts a relay to the NameNode, which runs in another network namespace, and returns the relay's
- * loopback port. The relay uses a Unix socket, because those work across network namespaces.
- */
-async function startRelay(
-  teardown: Teardown,
-  cluster: HostCluster,
-  id: NameNodeId,
-): Promise<number> {
-  const { hadoop, fabric } = cluster
-  const path = join(hadoop.directory, `${id}.sock`)
-  const { host, rpc } = hadoop.ports[id]
-  const command = fabric.command(cluster.hostOf(id), [
-    process.execPath,
-    '-e',
-    RELAY,
-    path,
-    host,
-    `${rpc}`,
-  ])
-  teardown.start({ name: `relay-${id}`, command, logFile: `${path}.log` })
-  // Ignore connection errors here. The poll that used the connection sees them as a missing answer.
-  const server = createServer({ noDelay: true }, client =>
-    pipeline(client, connect(path), client, () => {}),
-  )
-  await once(server.listen(0, '127.0.0.1'), 'listening')
-  teardown.add(() => server.close())
-  return (server.address() as AddressInfo).port
 }

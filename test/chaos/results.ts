@@ -1,0 +1,101 @@
+import type { ControllerKind } from '../harness/hadoop-cluster.ts'
+import { check, coveredMs, endedNameNodes, seconds, sum, twoActive, waitMs } from './check.ts'
+import type { Violation } from './check.ts'
+import type { History } from './history.ts'
+import { parseSchedule } from './schedule.ts'
+
+/** One line of the file of results. It holds no verdict, so a changed checker judges it anew. */
+export interface Result {
+  /** The seed or the file of the schedule. */
+  readonly name: string
+  readonly schedule: string
+  readonly controllers: ControllerKind
+  /** The commit of the Baton program. */
+  readonly commit: string
+  /** The highest load average of the machine during the run. */
+  readonly load: number
+  /** What the run cost, from the start of its controllers until all processes run again. */
+  readonly cpuMs: number
+  readonly wallMs: number
+  readonly history: History
+}
+
+const NAMES = { java: "Hadoop's", baton: "Baton's" } as const
+
+export function runsOf(results: readonly Result[], schedule: string, kind: ControllerKind) {
+  return results.filter(each => each.schedule === schedule && each.controllers === kind)
+}
+
+/** Returns the violations in the first run of a schedule, and those that a repetition had too. */
+export function verdictOf(
+  results: readonly Result[],
+  schedule: string,
+): { readonly suspected: readonly Violation[]; readonly confirmed: readonly Violation[] } {
+  const { setup } = parseSchedule(schedule)
+  const hadoop = runsOf(results, schedule, 'java')
+  const [suspected = [], ...later] = runsOf(results, schedule, 'baton').map(({ history }, index) =>
+    check(setup, history, hadoop[index]?.history),
+  )
+  const kinds = new Set(later.flat().map(({ kind }) => kind))
+  return { suspected, confirmed: suspected.filter(({ kind }) => kinds.has(kind)) }
+}
+
+const lostCount = ({ applications }: History): number =>
+  sum(applications.map(({ lost }) => lost.length))
+
+export function formatResult({ controllers, history, load, cpuMs, wallMs }: Result): string {
+  const verified = sum(history.applications.map(({ verifiedCount }) => verifiedCount))
+  const ended = endedNameNodes(history).map(({ part }) => part)
+  return [
+    `${NAMES[controllers]}: active ${history.active.map(({ nameNode }) => nameNode).join(' ')}`,
+    `ended ${ended.join(' ') || 'none'}`,
+    `two active ${seconds(coveredMs(twoActive(history)))}`,
+    `wait ${seconds(waitMs(history))}`,
+    `failed calls ${sum(history.applications.map(({ failed }) => failed.length))}`,
+    `lost ${lostCount(history)} of ${verified}`,
+    ...(history.unsettled === undefined ? [] : [`gave up because ${history.unsettled}`]),
+    `took ${seconds(wallMs)} and ${seconds(cpuMs)} of CPU at load ${load.toFixed(0)}`,
+  ].join(', ')
+}
+
+/** Lists the schedules with violations, and says whether a repetition confirmed each. */
+export function formatViolations(results: readonly Result[]): string[] {
+  const names = new Map(results.map(({ schedule, name }) => [schedule, name]))
+  return [...names].flatMap(([schedule, name]) => {
+    const { suspected, confirmed } = verdictOf(results, schedule)
+    return suspected.map(
+      each => `${name}: ${each.text} (${confirmed.includes(each) ? 'confirmed' : 'seen once'})`,
+    )
+  })
+}
+
+/** Adds up the first runs of the schedules that have run under both kinds of controller. */
+export function formatTable(results: readonly Result[]): string {
+  const pairs = [...new Set(results.map(({ schedule }) => schedule))]
+    .map(each => ({
+      java: runsOf(results, each, 'java')[0],
+      baton: runsOf(results, each, 'baton')[0],
+    }))
+    .filter(({ java, baton }) => java !== undefined && baton !== undefined)
+  if (pairs.length === 0) return 'No schedule has run under both kinds of controller.'
+  const rows = Object.entries(NAMES).map(([kind, name]) => {
+    const total = (figure: (history: History) => number): number =>
+      sum(pairs.map(pair => figure(pair[kind].history)))
+    const both = seconds(total(history => coveredMs(twoActive(history))))
+    const ended = total(history => endedNameNodes(history).length)
+    return [name, pairs.length, total(lostCount), both, ended, seconds(total(waitMs))]
+  })
+  const head = ['controllers', 'schedules', 'lost changes', 'two active NameNodes']
+  const table = [[...head, 'NameNodes ended', "an application's total wait"], Array(6).fill('---')]
+  const runs = pairs.flatMap(Object.values) as Result[]
+  const loads = runs.map(({ load }) => Math.round(load))
+  const mean = (key: 'cpuMs' | 'wallMs'): string =>
+    seconds(sum(runs.map(run => run[key])) / runs.length)
+  return [
+    ...[...table, ...rows].map(cells => `| ${cells.join(' | ')} |`),
+    '',
+    `Commit ${[...new Set(runs.map(({ commit }) => commit))].join(', ')}, at a load of ` +
+      `${Math.min(...loads)} to ${Math.max(...loads)}. ` +
+      `The mean run took ${mean('wallMs')}, and ${mean('cpuMs')} of CPU.`,
+  ].join('\n')
+}

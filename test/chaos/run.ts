@@ -1,0 +1,67 @@
+import { randomInt } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { basename, join, resolve } from 'node:path'
+import { cleanUpAfterUs } from '../harness/clean-up.ts'
+import { ROOT } from '../harness/paths.ts'
+import { program, someOf, wholeNumber } from '../harness/program.ts'
+import { Campaign } from './campaign.ts'
+import { generate } from './generate.ts'
+import { formatTable, formatViolations, verdictOf } from './results.ts'
+import { formatSchedule, parseSchedule, shorten } from './schedule.ts'
+
+const KINDS = ['baton', 'java']
+
+const options = program('chaos')
+  .description(
+    "Causes random failures in a real HDFS, under Baton's controllers and under Hadoop's. Needs " +
+      'root and nftables. Exits with 1 if a schedule shows the same violation in two runs.',
+  )
+  .option('--seed <number>', 'the first seed (default: a random one)', wholeNumber)
+  .option('--seeds <count>', 'the number of seeds', wholeNumber, 100)
+  .option('--minutes <count>', 'begin no run after this time; 0 prints the table', wholeNumber, 10)
+  .option('--print', 'only print the schedules')
+  .option('--replay <file...>', 'run the schedules in these files instead')
+  .option('--shorten', 'look for a shorter schedule with the same violation')
+  .option('--controllers <kind,...>', 'the controllers to run', someOf(KINDS), KINDS)
+  .option('--baton <folder>', 'the bundled checkout to test', folder => resolve(folder), ROOT)
+  .option(
+    '--results <file>',
+    'each result is appended to this file; the runs that it already has are not repeated',
+    join(tmpdir(), `baton-chaos-${Date.now()}.jsonl`),
+  )
+  .parse()
+  .opts()
+
+const tell = line => void process.stdout.write(`${line}\n`)
+const { seed = randomInt(1e6), seeds, minutes, replay } = options
+const schedules =
+  replay?.map(file => [basename(file), parseSchedule(readFileSync(file, 'utf8'))]) ??
+  Array.from({ length: seeds }, (_, at) => [`seed ${seed + at}`, generate(seed + at)])
+
+if (options.print) {
+  for (const [name, schedule] of schedules) tell(`# ${name}\n${formatSchedule(schedule)}\n`)
+} else {
+  cleanUpAfterUs()
+  tell(`# The results go to ${options.results}, and the logs to ${options.results}.logs.`)
+  const campaign = new Campaign({ ...options, deadline: Date.now() + minutes * 60_000, tell })
+  try {
+    for (const [name, schedule] of schedules) {
+      const [violation] = await campaign.judge(name, schedule)
+      if (violation === undefined || !options.shorten) continue
+      const shortest = await shorten(schedule, async shorter =>
+        (await campaign.judge(`part of ${name}`, shorter)).some(
+          each => each.kind === violation.kind,
+        ),
+      )
+      tell(`# The shortest form of ${name} that was found\n${formatSchedule(shortest)}\n`)
+    }
+  } finally {
+    await campaign.close()
+  }
+  const { results } = campaign
+  tell([formatTable(results), '', ...formatViolations(results)].join('\n'))
+  if (results.some(({ schedule }) => verdictOf(results, schedule).confirmed.length > 0)) {
+    process.exitCode = 1
+  }
+}
