@@ -43,6 +43,7 @@ public class Application {
   private static final int RECORD_BYTES = 4096;
   private static final Object ORDERS = new Object();
   private static boolean isResting;
+  private static FileSystem secondClient;
 
   private interface Step {
     void run(int number) throws IOException;
@@ -195,11 +196,24 @@ public class Application {
     };
   }
 
+  /**
+   * The reads have their own connection. On that of the writes, their answers would keep every call
+   * from timing out, and they would follow the writes to a new active NameNode.
+   */
   private static Work reads(FileSystem fs, Path directory) throws IOException {
     mkdirs(fs, directory);
+    if (secondClient == null) {
+      // Hadoop shares a connection only between calls of the same user object.
+      try {
+        secondClient = FileSystem.get(fs.getUri(), fs.getConf(), System.getProperty("user.name"));
+      } catch (InterruptedException interrupted) {
+        throw new IOException(interrupted);
+      }
+    }
     Step read = number -> {
       long start = System.currentTimeMillis();
-      print("saw", start, ((HdfsFileStatus) fs.getFileStatus(directory)).getChildrenNum());
+      HdfsFileStatus status = (HdfsFileStatus) secondClient.getFileStatus(directory);
+      print("saw", start, status.getChildrenNum());
     };
     return new Work(read, null);
   }
