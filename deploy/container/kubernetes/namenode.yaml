@@ -7,6 +7,7 @@ metadata:
   name: namenode
 spec:
   clusterIP: None
+  # A standby becomes ready only after the DataNodes have reached it.
   publishNotReadyAddresses: true
   selector: { app: namenode }
   ports:
@@ -68,9 +69,11 @@ spec:
           ports:
             - { name: controller, containerPort: 8019 }
             - { name: metrics, containerPort: 9872 }
+          # A standby is ready once it can take over, so a rolling update waits for that.
           readinessProbe:
             httpGet: { path: /health/ready, port: metrics }
             periodSeconds: 5
+            timeoutSeconds: 3
           livenessProbe:
             httpGet: { path: /health/live, port: metrics }
             timeoutSeconds: 5

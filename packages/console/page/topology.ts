@@ -136,14 +136,12 @@ function nameNode(node: NameNodeStatus): Part {
   if (state === null) {
     return { grade: 'missing', name, state: 'no answer', address, facts: [silence] }
   }
-  const isServing = isHealthy !== false && !obstacle
+  const isServing = isHealthy !== false && !obstacle && node.takeover?.isPossible !== false
   const { lastTxid, behindTxns } = node
   const facts = [
     isHealthy === false ? 'not healthy' : undefined,
     isInSafeMode === true ? 'in safe mode' : undefined,
-    obstacle?.kind === 'noDataNodes' || obstacle?.kind === 'fewDataNodes'
-      ? obstacle.text
-      : undefined,
+    isInSafeMode === true || obstacle?.kind === 'lag' ? undefined : obstacle?.text,
     lastTxid === null ? undefined : `txid ${txidText(lastTxid, behindTxns ?? 0)}`,
     fencingText(node),
   ]

@@ -35,6 +35,7 @@ export { runZkfc, ZKFC_USAGE } from './daemon/run-zkfc.ts'
 export type { RunZkfcOptions, StopSignal } from './daemon/run-zkfc.ts'
 export * from './core/readiness/readiness.ts'
 export * from './core/readiness/safe-mode-guard.ts'
+export * from './core/readiness/takeover.ts'
 export {
   fetchPendingReportCount,
   fetchSafeModeByRpc,

@@ -23,7 +23,7 @@ const SILENCES: Readonly<Record<Exclude<IpcErrorCode, 'login'>, Silent>> = {
   timeout: NO_ANSWER,
   aborted: NO_ANSWER,
   unreachable: silent('its host cannot be reached', 'unreachable'),
-  unknownHost: silent('its host name does not resolve', 'unreachable'),
+  unknownHost: { ...silent('its host name does not resolve', 'unreachable'), isUnknownHost: true },
   closed: silent('it closed the connection'),
   reset: silent('it closed the connection'),
   protocol: silent('another program answers there'),

@@ -20,9 +20,10 @@ import {
   mayProtectBlocks,
   readZkfcConfig,
   stateDirectories,
+  TAKEOVER_ANSWER_MS,
   withTicketLogin,
 } from '@baton/zkfc'
-import type { EventsPage, EventsRequest, HaServiceTarget } from '@baton/zkfc'
+import type { EventsPage, EventsRequest, HaServiceTarget, Takeover } from '@baton/zkfc'
 import { toControllerAnswer, CALL_LIMITS } from './answer-of.ts'
 import { askCoordinationServer } from './ask-coordination-server.ts'
 import { askJournalNodes, askNamespace } from './ask-journal-nodes.ts'
@@ -52,7 +53,7 @@ import { lastActiveReader } from './last-active.ts'
 import { hostFinder } from './shared-hosts.ts'
 import { LastAnswers } from './last-answers.ts'
 import { buildStatus, type NameserviceStatus } from '../core/status/status.ts'
-import { collectProofs, hostOf, reportOf, valueOf } from '../core/status/answers.ts'
+import { collectProofs, hostOf, isLate, reportOf, valueOf } from '../core/status/answers.ts'
 
 export interface NameserviceWatchOptions {
   readonly runtime: Runtime
@@ -322,14 +323,27 @@ export class NameserviceWatch {
         ),
     ])
     const address = formatAddress(target.zkfcAddress)
+    const mayTakeOver = !isLate(own.status) && valueOf(own.status)?.state !== 'active'
+    const takeover =
+      mayTakeOver && controller && valueOf(controller)
+        ? await lastAnswers.orLast(`takeover by ${id}`, this.#askTakeover(target), () => true)
+        : undefined
     return {
       id,
       address: formatAddress(target.address),
       host: target.address.host,
       startCommand: this.#options.startCommand?.(id),
       ...own,
-      controller: controller === undefined ? undefined : { address, answer: controller },
+      controller: controller === undefined ? undefined : { address, answer: controller, takeover },
     }
+  }
+
+  /** This request is separate, so that a slow check does not make the controller seem to hang. */
+  async #askTakeover({ zkfcAddress }: HaServiceTarget): Promise<Takeover | undefined> {
+    const limits = { ...CALL_LIMITS, rpcTimeoutMs: TAKEOVER_ANSWER_MS }
+    const control = new ControlClient(this.#tools.client, limits)
+    const answer = await control.getControllerStatus(zkfcAddress, { checksTakeover: true })
+    return answer.kind === 'answered' ? answer.value.takeover : undefined
   }
 
   /**

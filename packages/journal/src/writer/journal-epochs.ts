@@ -28,6 +28,10 @@ interface ProbeAges {
   readonly probeAgesMs: readonly (number | undefined)[]
 }
 
+type CallResult<T> = Result<T> & { readonly isDenied?: boolean }
+
+const DENIED = /AccessControlException|AuthorizationException/
+
 /**
  * The upper limit of the timeout for connecting to a JournalNode. Waiting longer would not help,
  * because even a busy JournalNode accepts a connection quickly.
@@ -83,6 +87,19 @@ export class JournalEpochs {
     const states = await this.#readStates(ipc, limits)
     if (!states.ok) return states
     return succeed({ probeAgesMs: states.value.map(({ leaseProbeAgeMs }) => leaseProbeAgeMs) })
+  }
+
+  /**
+   * Succeeds as soon as a majority of the JournalNodes has answered. One that only denies access to
+   * this user counts, because it may still admit the NameNode.
+   */
+  reach(ipc: IpcClient, limits: CallLimits): Promise<Result<unknown>> {
+    const calls = this.#callAll(ipc, QJournalProtocol.getJournalState, this.#journal, limits)
+    const count = async (call: (typeof calls)[number]): Promise<Result<unknown>> => {
+      const answer = await call
+      return !answer.ok && answer.isDenied ? succeed(undefined) : answer
+    }
+    return awaitMajority(calls.map(count))
   }
 
   /** Counts the JournalNodes that answer, and those of them that have not lost their open segment. */
@@ -146,16 +163,18 @@ export class JournalEpochs {
     method: Method<Request, Response>,
     request: Request,
     { limitMs, signal }: CallLimits,
-  ): readonly Promise<Result<Response>>[] {
+  ): readonly Promise<CallResult<Response>>[] {
     const connectTimeoutMs = Math.min(limitMs, CONNECT_MS_MAX)
     const options = { rpcTimeoutMs: limitMs, connectTimeoutMs, signal }
-    return this.#peers.all.map(async (address): Promise<Result<Response>> => {
+    return this.#peers.all.map(async (address): Promise<CallResult<Response>> => {
       try {
         return succeed(await ipc.call(address, method, request, options))
       } catch (error) {
         if (!(error instanceof RemoteException || error instanceof IpcError)) throw error
         const text = error instanceof RemoteException ? error.shortMessage : error.message
-        return fail(`${formatAddress(address)}: ${text}`)
+        const isDenied =
+          error instanceof IpcError ? error.code === 'login' : DENIED.test(error.className)
+        return { ...fail(`${formatAddress(address)}: ${text}`), isDenied }
       }
     })
   }

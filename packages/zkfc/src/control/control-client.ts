@@ -7,6 +7,7 @@ import type { ControllerReport } from '../core/controller/report.ts'
 import { upgradeEvent, upgradeReport } from '../core/history/older-formats.ts'
 import type { PauseRequest, ResumeRequest } from '../core/pause-requests.ts'
 import { ControlProtocol } from './control-protocol.ts'
+import type { StatusReply, StatusRequest } from './control-protocol.ts'
 
 /**
  * The result of a request to a controller. After a failure, `why` is a message for the operator.
@@ -33,8 +34,11 @@ export class ControlClient {
     this.#options = options
   }
 
-  getControllerStatus(address: Address): Promise<ControllerAnswer<ControllerReport>> {
-    return this.#ask(address, ControlProtocol.getControllerStatus, {}, upgradeReport)
+  getControllerStatus(
+    address: Address,
+    request: StatusRequest = {},
+  ): Promise<ControllerAnswer<StatusReply>> {
+    return this.#ask(address, ControlProtocol.getControllerStatus, request, upgradeReport)
   }
 
   /**

@@ -2,6 +2,16 @@ import { CONTROL_PROTOCOL, defineJsonMethod, type Empty } from '@baton/hadoop'
 import type { EventsPage, EventsRequest } from '../history/event-page.ts'
 import type { ControllerReport } from '../core/controller/report.ts'
 import type { PauseRequest, ResumeRequest } from '../core/pause-requests.ts'
+import type { Takeover } from '../core/readiness/takeover.ts'
+
+export interface StatusRequest {
+  /** Asks the controller to check whether its NameNode can take over. An older one ignores this. */
+  readonly checksTakeover?: boolean
+}
+
+export interface StatusReply extends ControllerReport {
+  readonly takeover?: Takeover
+}
 
 /**
  * Baton's own protocol, served on the controller's RPC port next to ZKFCProtocol. Hadoop's
@@ -10,7 +20,7 @@ import type { PauseRequest, ResumeRequest } from '../core/pause-requests.ts'
 export const ControlProtocol = {
   name: CONTROL_PROTOCOL,
   /** `getControllerStatus` and `getEvents` are read-only, so any client may call them. */
-  getControllerStatus: defineJsonMethod<Empty, ControllerReport>(
+  getControllerStatus: defineJsonMethod<StatusRequest, StatusReply>(
     CONTROL_PROTOCOL,
     'getControllerStatus',
   ),

@@ -7,6 +7,7 @@ import { PAUSE_MS_MAX } from '../core/pause-requests.ts'
 import type { PauseRequest, ResumeRequest } from '../core/pause-requests.ts'
 import type { EventsPage, EventsRequest } from '../history/event-page.ts'
 import type { ControllerReport } from '../core/controller/report.ts'
+import type { Takeover } from '../core/readiness/takeover.ts'
 import type { EventSender } from '../history/event-sender.ts'
 import type {
   ServiceAnswerError,
@@ -45,6 +46,7 @@ export interface ZkfcRpcServerOptions {
   readonly step: (request: ServiceRequest) => void
   readonly events: Pick<EventSender, 'send'>
   readonly report: () => ControllerReport
+  readonly judgeTakeover: () => Promise<Takeover>
   /** Resolves when the pauses have been written to disk, or when that has failed. */
   readonly whenPausesWritten: () => Promise<void>
   readonly readEvents: (request: EventsRequest) => Promise<EventsPage>
@@ -88,7 +90,12 @@ export class ZkfcRpcServer {
       ),
     })
     this.#server.register(ControlProtocol.name, {
-      getControllerStatus: implement(ControlProtocol.getControllerStatus, () => options.report()),
+      getControllerStatus: implement(ControlProtocol.getControllerStatus, async request => {
+        const checked = request.checksTakeover === true && {
+          takeover: await options.judgeTakeover(),
+        }
+        return { ...options.report(), ...checked }
+      }),
       getEvents: implement(ControlProtocol.getEvents, request => this.#readEvents(request)),
       pause: implement(ControlProtocol.pause, (request, context) =>
         this.#act('pause', context, base => {

@@ -35,7 +35,10 @@ const CARRY_OUT: Carriers = {
   gracefulFence: (p, e) => p.fence.graceful(e.id, e.node, e.limitMs),
   askState: (p, e) => p.remoteNodes.askState(e),
   askController: (p, e) => p.remoteNodes.askController(e),
-  findSuccessor: (p, e) => void p.remoteNodes.findSuccessor(e.id),
+  findSuccessor: (p, { id }) =>
+    void p.takeover
+      .hasSuccessor()
+      .then(isReady => p.owner.step({ kind: 'successorFound', id, isReady })),
   runFencing: (p, e) => p.fence.methods(e.id, e.node),
   abortFencing: (p, e) => p.fence.abort(e.id),
   recordProcess: (p, e) => void p.process.record(e.id),

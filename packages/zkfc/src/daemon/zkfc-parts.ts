@@ -27,6 +27,7 @@ import type { LocalProcesses } from '../process/local-processes.ts'
 import { ReadinessWatch } from '../name-node/readiness-watch.ts'
 import { RemoteNodes } from '../name-node/remote-nodes.ts'
 import { StopGuard } from '../name-node/stop-guard.ts'
+import { TakeoverCheck } from '../name-node/takeover-check.ts'
 import type { SessionKey, SessionStore } from '../storage/session-store.ts'
 import type { Targets } from '../config/ha-service-target.ts'
 import { nameNodeWeb } from '../name-node/thread-dump.ts'
@@ -132,9 +133,7 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
   })
   const nameNode = new HaServiceClient(ipc, targets.local, step)
   const { fenceConnectTimeoutMs } = config
-  const remoteNodes = new RemoteNodes(ipc, targets.others, fenceConnectTimeoutMs, step, id =>
-    readiness.cannotServe(id),
-  )
+  const remoteNodes = new RemoteNodes(ipc, targets.others, fenceConnectTimeoutMs, step)
   const nameNodePort = nameNodeWeb(runtime, targets.local, config.webTls, kerberos?.webTicket)
   const surveyed = {
     clock,
@@ -145,19 +144,26 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     report: () => reporter.report(),
   }
   const stopGuard: StopGuard = new StopGuard({ ...surveyed, logger: runtime.logger })
+  const takeover: TakeoverCheck = new TakeoverCheck({
+    ...surveyed,
+    runtime,
+    journal,
+    parentPath,
+    client: () => zk.client,
+  })
   const readiness: ReadinessWatch = new ReadinessWatch({
     ...surveyed,
     events,
     stopGuard,
     handoverAfterMs: config.handoverAfterMs,
-    wouldTakeOver: target => remoteNodes.wouldTakeOver(target),
+    takeover,
   })
   const process = new NameNodeProcess({
     runtime,
     config,
     localProcesses,
     nameNode,
-    remoteNodes,
+    hasSuccessor: limitMs => takeover.hasSuccessor(limitMs),
     events,
     step,
     ports: rpcPorts(targets.local),
@@ -227,6 +233,7 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     authorize: serviceAuthorization({ conf: targets.local.conf, runtime, exec, env }),
     access: new AdminAccess(user, config.administrators, { exec, env }, logger),
     report: () => reporter.report(),
+    judgeTakeover: takeover.judgeOwn,
     readEvents: request => readEventPage(disk, eventFile.path, request),
     whenPausesWritten: () => pauses.whenWritten(),
   })
@@ -241,11 +248,12 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
       address,
       nameNode: targets.local,
       answer: target =>
-        answerWeb(target, () => ({
+        answerWeb(target, {
           report: reporter.report(),
+          takeover,
           counts,
           droppedEvents: { file: eventFile.droppedTotal, ...droppedEvents?.() },
-        })),
+        }),
     })
 
   return {
@@ -262,6 +270,7 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     remoteNodes,
     process,
     readiness,
+    takeover,
     stopGuard,
     lease,
     leaseZnode,

@@ -1,6 +1,7 @@
 import type { IpcClient, NamespaceInfo } from '@baton/hadoop'
-import type { Address, HttpAccess, Result } from '@baton/runtime'
+import type { HttpAccess, Result } from '@baton/runtime'
 import type { WritableJournals } from '../core/lease/unsynced-edits.ts'
+import type { JournalAccess } from '../name-node/takeover-facts.ts'
 
 export interface ProbeAges {
   /**
@@ -21,8 +22,7 @@ interface Limits {
 }
 
 /** Access to the epochs of the JournalNodes that hold the shared edits. */
-export interface JournalQuorum {
-  readonly journalNodes: readonly Address[]
+export interface JournalQuorum extends JournalAccess {
   /** Identifies the set of JournalNodes. It is equal on all hosts that configure the same ones. */
   readonly name: string
   /** Sends a lease probe, which asks each JournalNode for its promised epoch. */

@@ -208,14 +208,6 @@ export function fetchServiceStatus(
   return ipc.call(address, HAServiceProtocol.getServiceStatus, {}, limits).catch(unlessOfPeer)
 }
 
-/**
- * True if a NameNode is a standby that can take over. A standby in safe mode cannot take over, and
- * safe mode may last for half an hour.
- */
-export function isReadyStandby(status: ServiceStatus | undefined): boolean {
-  return status?.state === 'standby' && status.readyToBecomeActive
-}
-
 function unlessOfPeer(error: unknown): undefined {
   if (!(error instanceof IpcError || error instanceof RemoteException)) throw error
 }

@@ -7,7 +7,6 @@ import type { EventSender } from '../history/event-sender.ts'
 import { FREEZE_PROBLEMS } from '../process/freeze-problems.ts'
 import type { HaServiceClient } from './ha-service-client.ts'
 import type { Inspection, LocalProcesses } from '../process/local-processes.ts'
-import type { RemoteNodes } from './remote-nodes.ts'
 import { fetchProgress, fetchThreadDump, fetchTxid } from './thread-dump.ts'
 import type { NameNodeWeb } from './thread-dump.ts'
 
@@ -18,7 +17,8 @@ export interface NameNodeProcessOptions {
   /** All RPC ports of the NameNode. Its process has to own every one of them. */
   readonly ports: readonly number[]
   readonly web: NameNodeWeb
-  readonly remoteNodes: RemoteNodes
+  /** Resolves to true if another NameNode can take over now. */
+  readonly hasSuccessor: (limitMs: number) => Promise<boolean>
   readonly config: Pick<
     ZkfcConfig,
     'leaseMs' | 'hungLimitMs' | 'healthTimeoutMs' | 'threadDumpTimeoutMs' | 'threadDumpBytesMax'
@@ -32,6 +32,8 @@ export interface NameNodeProcessOptions {
  * search reads all open files of this user's processes.
  */
 const RECHECK_MS = 30_000
+/** A sample waits this long for a successor. A longer wait would leave a gap in the proof of a hang. */
+const SUCCESSOR_LIMIT_MS = 1000
 
 /** Finds, samples and kills the process of the local NameNode when the controller requests it. */
 export class NameNodeProcess {
@@ -137,8 +139,8 @@ export class NameNodeProcess {
 
   async sample(effect: Extract<Effect, { kind: 'sampleProcess' }>): Promise<void> {
     const { id, identity, isThorough, withThreads, withTxid } = effect
-    const { localProcesses, remoteNodes, web, step } = this.#options
-    const others = isThorough ? remoteNodes.isAnyReady() : undefined
+    const { localProcesses, hasSuccessor, web, step } = this.#options
+    const others = isThorough ? hasSuccessor(SUCCESSOR_LIMIT_MS) : undefined
     const sample = await localProcesses.sample?.(identity, withThreads)
     if (sample === undefined) return step({ kind: 'processSampled', id })
     const txid = withTxid && !sample.isStopped ? await fetchTxid(web) : undefined

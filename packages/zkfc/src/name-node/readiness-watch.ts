@@ -1,36 +1,27 @@
 import { IpcError, NamenodeProtocol, RemoteException } from '@baton/hadoop'
 import type { IpcClient } from '@baton/hadoop'
-import type { Cancel, Clock, HttpAccess } from '@baton/runtime'
+import type { Cancel, Clock } from '@baton/runtime'
 import type { HaServiceTarget } from '../config/ha-service-target.ts'
 import { ControlClient } from '../control/control-client.ts'
 import { formatCallerContext } from '../core/controller/reason.ts'
 import type { ControllerReport } from '../core/controller/report.ts'
 import { findObstacle } from '../core/readiness/readiness.ts'
-import {
-  HandoverPolicy,
-  isColdStart,
-  isOutranked,
-  lacksDataNodes,
-} from '../core/readiness/succession.ts'
+import { HandoverPolicy, isColdStart, isOutranked } from '../core/readiness/succession.ts'
 import type { HandoverOrder, Survey } from '../core/readiness/succession.ts'
+import { isFault } from '../core/readiness/takeover.ts'
 import type { EventSender } from '../history/event-sender.ts'
-import { readStaleIntervalMs } from './data-node-contact.ts'
-import { fetchServiceStatus } from './ha-service-client.ts'
-import { fetchServingFacts } from './serving-facts.ts'
-import type { FactSource } from './serving-facts.ts'
 import type { StopGuard } from './stop-guard.ts'
+import type { TakeoverCheck } from './takeover-check.ts'
 
 export interface ReadinessWatchOptions {
   readonly clock: Clock
   readonly ipc: IpcClient
-  readonly webAccess: HttpAccess
   readonly local: HaServiceTarget
   readonly others: readonly HaServiceTarget[]
   readonly handoverAfterMs: number
   /** Returns the current state of this controller. */
   readonly report: () => ControllerReport
-  /** Resolves to true if the controller of another NameNode would take the election lock. */
-  readonly wouldTakeOver: (target: HaServiceTarget) => Promise<boolean>
+  readonly takeover: TakeoverCheck
   readonly stopGuard: Pick<StopGuard, 'endPause'>
   readonly events: Pick<EventSender, 'send'>
 }
@@ -48,7 +39,6 @@ const HANDOVER_LIMIT_MS = 90_000
 export class ReadinessWatch {
   readonly #options: ReadinessWatchOptions
   readonly #policy: HandoverPolicy
-  readonly #staleIntervalMs: number
   #last: Survey | undefined
   #isColdStart = true
   #cancel: Cancel | undefined
@@ -56,17 +46,11 @@ export class ReadinessWatch {
   constructor(options: ReadinessWatchOptions) {
     this.#options = options
     this.#policy = new HandoverPolicy(options.handoverAfterMs)
-    this.#staleIntervalMs = readStaleIntervalMs(options.local.conf)
   }
 
   /** True if the last survey showed that another standby should take over before ours. */
   get isOutranked(): boolean {
     return this.#last !== undefined && isOutranked(this.#last, this.#isColdStart)
-  }
-
-  /** True if the last survey showed that too few DataNodes reach another NameNode. */
-  cannotServe(namenodeId: string): boolean {
-    return this.#last !== undefined && lacksDataNodes(this.#last, namenodeId)
   }
 
   start(): void {
@@ -83,16 +67,14 @@ export class ReadinessWatch {
   }
 
   async #runOnce(): Promise<void> {
-    const { clock, others, report } = this.#options
-    // The only standby takes over whether it is ready or not, so it needs no survey.
-    if (others.length < 2 && report().role !== 'active') {
-      this.#last = undefined
-      return
-    }
+    const { clock, report } = this.#options
     const survey = await this.#survey()
     this.#last = survey
     this.#isColdStart = isColdStart(survey, this.#isColdStart)
-    const isResponsive = survey.waitingIds.length > 0 && (await this.#answersRequests())
+    const isResponsive =
+      survey.own.status?.state === 'active' &&
+      survey.betterIds.length > 0 &&
+      (await this.#answersRequests())
     if (this.#cancel === undefined) return
     await this.#options.stopGuard.endPause()
     const mayHandOver = isResponsive && holdsRoleUndisturbed(report())
@@ -101,23 +83,19 @@ export class ReadinessWatch {
   }
 
   async #survey(): Promise<Survey> {
-    const { ipc, webAccess, local, others: targets, wouldTakeOver } = this.#options
-    const sourceOf = ({ ref, web, address }: HaServiceTarget): FactSource => ({
-      id: ref.namenodeId,
-      web: { access: webAccess, url: web },
-      fetchStatus: () => fetchServiceStatus(ipc, address, QUERY_LIMIT_MS),
-    })
-    const { own, others } = await fetchServingFacts(
-      sourceOf(local),
-      targets.map(sourceOf),
-      this.#staleIntervalMs,
-    )
-    // The other controllers matter only if our NameNode is not ready. They are not asked otherwise,
-    // because Hadoop's controller logs each request that it does not know.
-    const asked = findObstacle(own, [own, ...others]) === undefined ? [] : targets
-    const answers = await Promise.all(asked.map(wouldTakeOver))
-    const waitingIds = asked.filter((_, at) => answers[at]).map(({ ref }) => ref.namenodeId)
-    return { own, others, waitingIds }
+    const { others: targets, takeover, report } = this.#options
+    const { own, others } = await takeover.survey()
+    // The other controllers matter only if our NameNode has an obstacle. They are not asked
+    // otherwise, because Hadoop's controller logs each request that it does not know. The only
+    // standby takes over whether it has an obstacle or not.
+    const hasObstacle =
+      report().role === 'active'
+        ? findObstacle(own, [own, ...others]) !== undefined
+        : targets.length > 1 && (await takeover.judgeOwn()).obstacles.some(isFault)
+    const asked = hasObstacle ? targets : []
+    const answers = await Promise.all(asked.map(one => takeover.ask(one)))
+    const better = asked.filter((_, at) => answers[at]?.obstacles.length === 0)
+    return { own, others, betterIds: better.map(({ ref }) => ref.namenodeId) }
   }
 
   /** Sends our NameNode a request that needs the namespace lock, as a heartbeat does. */

@@ -2,14 +2,10 @@ import { HAServiceProtocol } from '@baton/hadoop'
 import type { CallOptions, IpcClient } from '@baton/hadoop'
 import type { Address } from '@baton/runtime'
 import { ControlClient, type ControllerAnswer } from '../control/control-client.ts'
-import type { Pause } from '../core/pause-requests.ts'
 import type { CallOutcome, Effect, InputBody } from '../core/inputs-and-effects.ts'
 import { addressOf } from '../config/ha-service-target.ts'
 import type { HaServiceTarget } from '../config/ha-service-target.ts'
-import type { ControllerReport } from '../core/controller/report.ts'
-import { isReadyStandby, classifyCallError, fetchServiceStatus } from './ha-service-client.ts'
-
-const READY_LIMIT_MS = 1000
+import { classifyCallError } from './ha-service-client.ts'
 
 /** Calls the other NameNodes and their controllers, and passes each result to this controller. */
 export class RemoteNodes {
@@ -17,20 +13,17 @@ export class RemoteNodes {
   readonly #targets: readonly HaServiceTarget[]
   readonly #connectTimeoutMs: number
   readonly #step: (input: InputBody) => void
-  readonly #cannotServe: (namenodeId: string) => boolean
 
   constructor(
     ipc: IpcClient,
     targets: readonly HaServiceTarget[],
     connectTimeoutMs: number,
     step: (input: InputBody) => void,
-    cannotServe: (namenodeId: string) => boolean,
   ) {
     this.#ipc = ipc
     this.#targets = targets
     this.#connectTimeoutMs = connectTimeoutMs
     this.#step = step
-    this.#cannotServe = cannotServe
   }
 
   /** Asks another controller to cede, which takes it out of the election for a period. */
@@ -58,47 +51,6 @@ export class RemoteNodes {
     this.#callController(id, node.namenodeId, async address =>
       whoseController(await control.getControllerStatus(address)),
     )
-  }
-
-  async findSuccessor(id: number): Promise<void> {
-    this.#step({ kind: 'successorFound', id, isReady: await this.isAnyReady() })
-  }
-
-  /**
-   * True if another NameNode and its controller can take over now, and that NameNode is not known
-   * to lack contact with the DataNodes. The check takes about a second at most.
-   */
-  async isAnyReady(): Promise<boolean> {
-    const answers = await Promise.all(
-      this.#targets
-        .filter(({ ref }) => !this.#cannotServe(ref.namenodeId))
-        .map(target => this.wouldTakeOver(target)),
-    )
-    return answers.includes(true)
-  }
-
-  /** True if a NameNode is a standby outside safe mode, and its controller waits for the lock. */
-  async wouldTakeOver({ address, zkfcAddress }: HaServiceTarget): Promise<boolean> {
-    const control = new ControlClient(this.#ipc, this.#limits(READY_LIMIT_MS))
-    const [status, controller] = await Promise.all([
-      fetchServiceStatus(this.#ipc, address, READY_LIMIT_MS),
-      control.getControllerStatus(zkfcAddress),
-    ])
-    if (!isReadyStandby(status) || controller.kind === 'silent') return false
-    // Hadoop's controller cannot report its state. Its error reply shows that it is running, so it
-    // counts as ready.
-    return controller.kind !== 'answered' || this.#isWaitingForLock(controller.value)
-  }
-
-  /**
-   * True if another controller is a standby that would take the lock. That is not the case if it is
-   * stopping, has ceded or has an unhealthy NameNode, because it has then left the election.
-   */
-  #isWaitingForLock({ namenodeId, role, session, pauses }: ControllerReport): boolean {
-    const isOfThirdNameNode = (pause: Pause): boolean =>
-      pause.namenodeId !== namenodeId &&
-      this.#targets.some(({ ref }) => ref.namenodeId === pause.namenodeId)
-    return role === 'standby' && session.state === 'connected' && pauses.every(isOfThirdNameNode)
   }
 
   #callController(

@@ -1,4 +1,5 @@
 /** Queries the NameNodes for the facts from which their readiness follows. */
+import { NO_FACTS } from '../core/readiness/readiness.ts'
 import type { ServingFacts } from '../core/readiness/readiness.ts'
 import { mayProtectBlocks } from '../core/readiness/safe-mode-guard.ts'
 import type { Survey } from '../core/readiness/succession.ts'
@@ -43,9 +44,7 @@ async function query(
     fetchAttribute(web, 'NameNodeInfo', 'Safemode'),
   ])
   // Without the safe mode message, a safe mode that an administrator entered could be overlooked.
-  if (typeof safeMode !== 'string') {
-    return { id, status, safeMode: undefined, dataNodes: undefined, lastTxid: undefined }
-  }
+  if (typeof safeMode !== 'string') return { ...NO_FACTS, id, status }
   const [dataNodes, lastTxid] = await Promise.all([
     fetchDataNodeContact(web, staleIntervalMs, mustList),
     fetchTxid(web),

@@ -12,6 +12,7 @@ import type { HaServiceTarget } from '../config/ha-service-target.ts'
 import { ControlClient } from '../control/control-client.ts'
 import type { ControllerReport } from '../core/controller/report.ts'
 import { causeOfPause } from '../core/history/older-formats.ts'
+import { NO_FACTS } from '../core/readiness/readiness.ts'
 import type { ServingFacts } from '../core/readiness/readiness.ts'
 import {
   findSafeModeRisk,
@@ -137,7 +138,7 @@ export class StopGuard {
       ])
       if (!isUp || (controller.kind === 'silent' && !hasConnected(controller.error))) return []
       const count = await fetchPendingReportCount({ access: webAccess, url: target.web })
-      return [{ ...UNKNOWN, id: target.ref.namenodeId, status, pendingReportCount: count }]
+      return [{ ...NO_FACTS, id: target.ref.namenodeId, status, pendingReportCount: count }]
     }
     return (await Promise.all(others.map(fetch))).flat()
   }
@@ -154,18 +155,11 @@ export class StopGuard {
         ? await revealBlocksFromFuture(web, message)
         : await fetchSafeModeByRpc(ipc, address, QUERY_LIMIT_MS)
     const dataNodes = liveCount === 0 ? { liveCount, heardCount: 0 } : undefined
-    return { ...UNKNOWN, id: ref.namenodeId, safeMode, dataNodes }
+    return { ...NO_FACTS, id: ref.namenodeId, safeMode, dataNodes }
   }
 }
 
 function hasConnected(error: unknown): boolean {
   const outcome = classifyCallError(error)
   return outcome.ok || (outcome.how !== 'refused' && outcome.how !== 'notConnected')
-}
-
-const UNKNOWN = {
-  status: undefined,
-  safeMode: undefined,
-  dataNodes: undefined,
-  lastTxid: undefined,
 }

@@ -31,6 +31,12 @@ test('the health routes and the metrics of a controller show the new state after
   expect(await ask('nn1', '/health/active')).toBe('200 active\n')
   expect(await ask('nn2', '/health/active?x')).toBe('503 not active\n')
   expect(await ask('nn2', '/health/ready')).toBe('200 standby\n')
+  expect(await ask('nn2', '/metrics')).toMatch(/^baton_zkfc_can_take_over\S+ 1$/m)
+  world.nameNodes.get('nn2').node.setSafeMode(true)
+  expect(await ask('nn2', '/health/ready')).toBe('503 nn2 is in safe mode\n')
+  expect(await ask('nn2', '/metrics')).toMatch(/^baton_zkfc_can_take_over\S+ 0$/m)
+  world.nameNodes.get('nn2').node.setSafeMode(false)
+  expect(await ask('nn2', '/health/ready')).toBe('200 standby\n')
   world.nameNodes.get('nn1').process.kill()
   await world.sim.runUntil(() => world.isActive('nn2'))
   expect(await ask('nn2', '/health/active')).toBe('200 active\n')
@@ -107,5 +113,24 @@ test.each([
   [{ session: { state: 'disconnected' } }, false, 'no session'],
   [{ role: 'init' }, false, 'it waits'],
 ])('a controller is ready only if it takes part in the election: %o', (difference, ok, text) => {
-  expect(readiness({ ...well, ...difference })).toEqual({ ok, text: expect.stringContaining(text) })
+  expect(readiness({ ...well, ...difference }, undefined, [])).toEqual({
+    ok,
+    text: expect.stringContaining(text),
+  })
 })
+
+test.each([
+  ['startupSafeMode', '', false],
+  ['journalNodeName', '', false],
+  ['lag', '', true],
+  ['paused', '', true],
+  ['startupSafeMode', 'Safe mode is ON', true],
+  ['journalNodes', 'Safe mode is ON', false],
+])(
+  'whether a rolling update goes on past a standby with the obstacle %s, if the safe mode of the active NameNode is "%s"',
+  (kind, safeMode, ok) => {
+    const active = { status: { state: 'active' }, safeMode }
+    const takeover = { obstacles: [{ kind, text: kind }] }
+    expect(readiness({ ...well, role: 'standby' }, takeover, [active]).ok).toBe(ok)
+  },
+)

@@ -1,27 +1,32 @@
 /** The controller's HTTP routes. The coordination server uses the same paths. */
 import { PROMETHEUS_TYPE, textAnswer } from '@baton/runtime'
 import type { HttpAnswer } from '@baton/runtime'
+import type { TakeoverCheck } from '../name-node/takeover-check.ts'
 import { controllerMetrics } from './controller-metrics.ts'
 import type { MetricSources } from './controller-metrics.ts'
 import { isActive, readiness } from './health.ts'
 
 const PATHS = '/metrics, /health/live, /health/ready and /health/active'
 
+interface WebSources extends MetricSources {
+  readonly takeover: Pick<TakeoverCheck, 'judgeOwn' | 'others'>
+}
+
 /** Answers a GET request. `target` is its path and query. */
-export function answerWeb(target: string, sources: () => MetricSources): HttpAnswer {
+export async function answerWeb(target: string, sources: WebSources): Promise<HttpAnswer> {
+  const { report, takeover } = sources
+  const judge = async () => (report.role === 'standby' ? takeover.judgeOwn() : undefined)
   switch (target.replace(/[?#].*/, '')) {
     case '/metrics':
-      return textAnswer(200, controllerMetrics(sources()), PROMETHEUS_TYPE)
+      return textAnswer(200, controllerMetrics(sources, await judge()), PROMETHEUS_TYPE)
     case '/health/live':
       return textAnswer(200, 'live\n')
     case '/health/ready': {
-      const { ok, text } = readiness(sources().report)
+      const { ok, text } = readiness(report, await judge(), takeover.others)
       return textAnswer(ok ? 200 : 503, `${text}\n`)
     }
-    case '/health/active': {
-      const { report } = sources()
+    case '/health/active':
       return isActive(report) ? textAnswer(200, 'active\n') : textAnswer(503, 'not active\n')
-    }
     default:
       return textAnswer(404, `not found; the paths are ${PATHS}\n`)
   }

@@ -3,6 +3,7 @@ import type { Metric, Sample } from '@baton/runtime'
 import type { ControllerReport } from '../core/controller/report.ts'
 import type { ControllerCounts } from './controller-counts.ts'
 import { fencesNothing } from '../core/fencing/method-names.ts'
+import type { Takeover } from '../core/readiness/takeover.ts'
 import { isActive } from './health.ts'
 
 const HEALTH = ['initializing', 'healthy', 'unhealthy', 'notResponding', 'monitorFailed']
@@ -19,7 +20,10 @@ export interface MetricSources {
  * Formats the controller's metrics for Prometheus. Every sample has labels for the nameservice and
  * the NameNode, so that alert rules work without labels from the scrape configuration.
  */
-export function controllerMetrics({ report, counts, droppedEvents }: MetricSources): string {
+export function controllerMetrics(
+  { report, counts, droppedEvents }: MetricSources,
+  takeover: Takeover | undefined,
+): string {
   const { nameserviceId: nameservice, namenodeId: namenode } = report
   const own = { nameservice, namenode }
   const one = (value: number | boolean): readonly Sample[] => [
@@ -64,6 +68,12 @@ export function controllerMetrics({ report, counts, droppedEvents }: MetricSourc
       help: 'The role of the controller in the election. standby means that another controller holds the lock.',
       type: 'gauge',
       samples: states(ROLES, report.role),
+    },
+    {
+      name: 'baton_zkfc_can_take_over',
+      help: 'Whether the NameNode is a standby that can take over now. baton status gives the reason if not.',
+      type: 'gauge',
+      samples: one(takeover?.isPossible === true),
     },
     {
       name: 'baton_zkfc_lock_held',

@@ -1,4 +1,7 @@
 import type { ControllerReport } from '../core/controller/report.ts'
+import { safeModeMessage } from '../core/readiness/readiness.ts'
+import type { Obstacle, ServingFacts } from '../core/readiness/readiness.ts'
+import type { Takeover } from '../core/readiness/takeover.ts'
 
 /** The answer to a probe from a load balancer or Kubernetes: 200 or 503, with a short reason. */
 export interface HealthAnswer {
@@ -17,12 +20,27 @@ export function isActive({ health, nameNode, role, session }: ControllerReport):
   return nameNode.expected === 'active' && role === 'active' && session.state === 'connected'
 }
 
-/** The controller is ready if its NameNode is healthy and it takes part in the election. */
-export function readiness({ health, role, session, why }: ControllerReport): HealthAnswer {
+/**
+ * The controller is ready if its NameNode is healthy, and is active or can take over. A rolling
+ * update waits for that before it stops the active NameNode. So two obstacles do not count, because
+ * the update would never end: a pause, and a safe mode in which the active NameNode is too.
+ */
+export function readiness(
+  { health, role, session, why }: ControllerReport,
+  takeover: Takeover | undefined,
+  others: readonly ServingFacts[],
+): HealthAnswer {
   if (health.state !== 'healthy') return { ok: false, text: `its NameNode is ${health.state}` }
   if (session.state !== 'connected') {
     return { ok: false, text: 'it has no session with the coordination service' }
   }
-  const isIn = role === 'active' || role === 'standby'
-  return isIn ? { ok: true, text: role } : { ok: false, text: why.reason }
+  if (takeover === undefined) {
+    return role === 'active' ? { ok: true, text: role } : { ok: false, text: why.reason }
+  }
+  const isReadOnly = others.some(one => one.status?.state === 'active' && safeModeMessage(one))
+  const ignored: readonly Obstacle['kind'][] = isReadOnly
+    ? ['lag', 'paused', 'safeMode', 'startupSafeMode']
+    : ['lag', 'paused']
+  const obstacle = takeover.obstacles.find(({ kind }) => !ignored.includes(kind))
+  return { ok: obstacle === undefined, text: obstacle?.text ?? role }
 }

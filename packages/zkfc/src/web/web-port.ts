@@ -16,7 +16,7 @@ interface WebPortOptions {
   readonly address: Address
   /** The local NameNode. */
   readonly nameNode: Pick<HaServiceTarget, 'conf'>
-  readonly answer: (target: string) => HttpAnswer
+  readonly answer: (target: string) => Promise<HttpAnswer>
 }
 
 /**
@@ -37,7 +37,7 @@ export class WebPort {
   open(): void {
     const { address, answer } = this.#options
     this.#server ??= guardIfRequired(this.#options)
-      .then(start => start(address, async target => answer(target)))
+      .then(start => start(address, answer))
       .then(
         server => this.#onOpen(server),
         (error: unknown) => this.#onFailed(address, error),

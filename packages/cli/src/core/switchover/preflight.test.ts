@@ -7,6 +7,7 @@ function node(id, state, more = {}) {
     address: `${id}:8020`,
     state,
     isReady: state === 'standby',
+    takeover: state === 'standby' ? { isPossible: true, obstacles: [], isConfirmed: true } : null,
     isHealthy: true,
     isInSafeMode: false,
     lastTxid: 7,
@@ -44,6 +45,23 @@ const down = { mode: null, zxid: null }
 
 test.each([
   ['that automatic failover is paused', status([nn1, nn2]), [pause], 'pause'],
+  [
+    'that the controller of the target reports an obstacle',
+    status([nn1, node('nn2', 'standby', { takeover: { obstacles: [{ kind: 'journalNodes' }] } })]),
+    [],
+    'takeover by nn2',
+  ],
+  [
+    'that a running controller does not know the target',
+    status([
+      node('nn1', 'active', {
+        controller: { isAlive: true, report: { places: [{ namenodeId: 'nn1' }] } },
+      }),
+      nn2,
+    ]),
+    [],
+    'later takeover by nn1',
+  ],
   [
     'that the target NameNode is unhealthy',
     status([nn1, node('nn2', 'standby', { isHealthy: false })]),

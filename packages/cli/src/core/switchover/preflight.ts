@@ -28,10 +28,11 @@ export interface NoSwitchover {
 }
 
 const BLOCKING: readonly Finding['severity'][] = ['critical', 'error']
-/** Serious findings that do not block a switchover, because the switchover ends them. */
+/** Serious findings that do not block a switchover, because the switchover may end them. */
 const FIXED_BY_SWITCHOVER: ReadonlySet<string> = new Set([
   'breadcrumb-of-other',
   'active-cannot-serve',
+  'active-without-datanodes',
   // `checkProtection` decides whether the switchover may do that.
   'active-in-safe-mode',
 ])
@@ -62,6 +63,7 @@ export function preflight(
   if (target === undefined) return { obstacle: `no NameNode can take over from ${from.id}` }
   const checks = [
     ...runChecks(status, from, target, pauses),
+    ...checkTakeover(nameNodes, target),
     ...checkProtection(from, target, isForced),
   ]
   const isBlocked = findings.some(
@@ -77,6 +79,31 @@ export function preflight(
     ],
     isReady: !isBlocked && checks.every(({ isOk }) => isOk !== false),
   }
+}
+
+/** Shows the answer of the target's controller, and whether the role could ever leave the target. */
+function checkTakeover(
+  nameNodes: readonly NameNodeStatus[],
+  { id, takeover }: NameNodeStatus,
+): readonly Check[] {
+  if (!takeover) return []
+  const name = `takeover by ${id}`
+  const obstacles = takeover.obstacles.filter(({ kind }) => kind !== 'lag').map(({ text }) => text)
+  const unaware = nameNodes.filter(
+    ({ controller }) => controller?.report?.places?.every(one => one.namenodeId !== id) === true,
+  )
+  return [
+    !takeover.isPossible
+      ? { name, value: obstacles.join('; '), isOk: false }
+      : takeover.isConfirmed
+        ? { name, value: 'confirmed by its controller', isOk: true }
+        : { name, value: 'unconfirmed by its controller', isOk: null },
+    ...unaware.map(other => ({
+      name: `later takeover by ${other.id}`,
+      value: `its controller does not know ${id}. Restart it with files that list ${id}`,
+      isOk: false,
+    })),
+  ]
 }
 
 /** The check is left out in the usual case, in which the active NameNode is not in safe mode. */
@@ -155,11 +182,11 @@ export function withStepDownCheck(plan: Preflight, isSaving: boolean | undefined
   }
 }
 
-/** Chooses the standby that is least behind, preferring those that are ready and healthy. */
+/** Chooses the standby that is least behind, preferring those that can take over at once. */
 function chooseStandby(nameNodes: readonly NameNodeStatus[]): NameNodeStatus | undefined {
   const behind = (node: NameNodeStatus): number => node.behindTxns ?? Infinity
   const standbys = nameNodes.filter(({ state }) => state === 'standby')
-  const fit = standbys.filter(({ isReady, isHealthy }) => isReady === true && isHealthy !== false)
+  const fit = standbys.filter(({ takeover }) => takeover?.obstacles.length === 0)
   const [best] = [...(fit.length > 0 ? fit : standbys)].sort((a, b) => behind(a) - behind(b))
   return best ?? nameNodes.find(({ state }) => state === null)
 }

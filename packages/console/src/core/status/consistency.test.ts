@@ -40,6 +40,7 @@ const nameNode = (id, usual) =>
         report(),
         ...[refused, late, told(null)],
         ...[report({ pauses: [PAUSE] }), report({ silence: { text: 'stuck', isProven: true } })],
+        ...[report({ role: 'init' }), report({ places: [{ namenodeId: id }] })],
       ).map(answer => ({ address: `${id}:8019`, answer })),
       fencing: mostly([], ['no such method']).map(mistakes => {
         return { methods: ['sshfence'], mistakes, failures: told([]) }

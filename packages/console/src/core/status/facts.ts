@@ -1,7 +1,7 @@
 /** The answers of all components of one nameservice. The status is computed from them alone. */
 import type { ServiceStatus } from '@baton/hadoop'
 import type { Address } from '@baton/runtime'
-import type { ControllerReport, DataNodeContact, Pause } from '@baton/zkfc'
+import type { ControllerReport, DataNodeContact, Pause, Takeover } from '@baton/zkfc'
 
 export type Answer<T> =
   | { readonly kind: 'answered'; readonly value: T }
@@ -25,6 +25,8 @@ export interface Silent {
    * host is lost. `unreachable`: there is no route to the host, or its name does not resolve.
    */
   readonly cause: 'refused' | 'late' | 'unreachable' | 'diskFull' | 'other'
+  /** True if the name of the host does not resolve. */
+  readonly isUnknownHost?: boolean
   readonly why: string
 }
 
@@ -149,6 +151,8 @@ export interface ControllerFacts {
    * report. Hadoop's own controller never gives one.
    */
   readonly answer: Answer<ControllerReport | null>
+  /** The controller's answer to whether its NameNode can take over, if it has given one. */
+  readonly takeover?: Takeover | undefined
 }
 
 /** How this NameNode would be fenced. */

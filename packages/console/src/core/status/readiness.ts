@@ -1,14 +1,19 @@
-/** Applies the controller's definition of "ready" to the answers of the NameNodes. */
+/** Reads from the controllers whether the standbys can take over, and finds out whether they should. */
+import { succeed } from '@baton/runtime'
 import {
   findObstacle,
   findReasonToHandOver,
   findSafeModeRisk,
-  isProvenToServe,
+  hearsDataNodes,
+  isFault,
+  judgeTakeover,
   mayLackDataNodesOf,
 } from '@baton/zkfc'
-import type { Obstacle, SafeModeRisk, ServingFacts } from '@baton/zkfc'
-import { valueOf } from './answers.ts'
-import type { NameNodeFacts } from './facts.ts'
+import type { Obstacle, SafeModeRisk, ServingFacts, Takeover } from '@baton/zkfc'
+import { hostOf, reportOf, valueOf } from './answers.ts'
+import type { NameNodeFacts, NameserviceFacts } from './facts.ts'
+
+type Cluster = Pick<NameserviceFacts, 'nameNodes' | 'election' | 'journalNodes'>
 
 function toServingFacts(node: NameNodeFacts): ServingFacts {
   return {
@@ -21,13 +26,36 @@ function toServingFacts(node: NameNodeFacts): ServingFacts {
   }
 }
 
-/** Returns why a NameNode is not ready. Undefined if it is ready or does not report its state. */
-export function whyNotReady(
-  node: NameNodeFacts,
-  all: readonly NameNodeFacts[],
-): Obstacle | undefined {
+/**
+ * Returns the answer of a standby's controller. Without one, the same definition is applied to what
+ * this host can observe. Undefined if `node` is not a standby.
+ */
+export function takeoverBy(node: NameNodeFacts, cluster: Cluster): Takeover | undefined {
+  const { status, health, controller } = node
+  const { nameNodes, election, journalNodes = [] } = cluster
+  if (valueOf(status)?.state !== 'standby') return undefined
+  if (controller?.takeover !== undefined) return controller.takeover
+  const named = election && valueOf(election)?.breadcrumb
+  const isSilent = controller !== undefined && controller.answer.kind !== 'answered'
+  const facts = {
+    nameNode: toServingFacts(node),
+    others: nameNodes.map(toServingFacts),
+    controller: isSilent ? ('silent' as const) : reportOf(controller),
+    breadcrumb: succeed(named === undefined ? [] : [named]),
+    unresolved: journalNodes
+      .filter(({ answer }) => answer.kind === 'silent' && answer.isUnknownHost)
+      .map(({ address }) => hostOf(address)),
+    isHealthy: (valueOf(health) ?? '') === '',
+  }
+  return judgeTakeover(facts, false)
+}
+
+/** Returns what is wrong with a NameNode or its host, if it reports its state and something is. */
+export function whyNotReady(node: NameNodeFacts, cluster: Cluster): Obstacle | undefined {
   if (node.status.kind !== 'answered') return undefined
-  return findObstacle(toServingFacts(node), all.map(toServingFacts))
+  const takeover = takeoverBy(node, cluster)
+  if (takeover !== undefined) return takeover.obstacles.find(isFault)
+  return findObstacle(toServingFacts(node), cluster.nameNodes.map(toServingFacts))
 }
 
 /** Returns the protection of safe mode that would end if `node`, a standby, took over. */
@@ -49,15 +77,34 @@ export interface DueHandover {
 }
 
 /** Finds an active NameNode that cannot serve blocks, and a standby that can. */
-export function findDueHandover(nameNodes: readonly NameNodeFacts[]): DueHandover | undefined {
+export function findDueHandover(cluster: Cluster): DueHandover | undefined {
+  const { nameNodes } = cluster
   const all = nameNodes.map(toServingFacts)
   const from = nameNodes.find(({ status }) => valueOf(status)?.state === 'active')
-  const to = nameNodes.find(node => isProvenToServe(toServingFacts(node), all))
+  const to = nameNodes.find(
+    node =>
+      hearsDataNodes(toServingFacts(node)) &&
+      takeoverBy(node, cluster)?.obstacles.every(({ kind }) => kind === 'paused'),
+  )
   const reason = from && findReasonToHandOver(toServingFacts(from), all)
   if (from === undefined || to === undefined || reason === undefined) return undefined
   const isPartial =
     reason.kind === 'noDataNodes' && mayLackDataNodesOf(toServingFacts(from), toServingFacts(to))
   return { from, to, reason, isPartial }
+}
+
+/** Returns a clause such as "no DataNode reaches it", if the active NameNode cannot serve blocks. */
+export function describeLostDataNodes(
+  active: NameNodeFacts,
+  { nameNodes }: Cluster,
+): string | undefined {
+  const { liveCount = 0, heardCount, lostNames = [] } = active.dataNodes ?? {}
+  // Safe mode would hide the obstacle.
+  const all = nameNodes.map(toServingFacts)
+  const kind = findObstacle({ ...toServingFacts(active), safeMode: '' }, all)?.kind
+  if (kind === 'fewDataNodes') return 'too few DataNodes reach it'
+  const hadSome = kind === 'noDataNodes' || liveCount + lostNames.length > 0
+  return heardCount === 0 && hadSome ? 'no DataNode reaches it' : undefined
 }
 
 /** Returns how many edits `node` lacks compared with `active`, or undefined if that is unknown. */

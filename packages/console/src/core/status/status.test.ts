@@ -2,7 +2,21 @@ import { expect, test } from 'vitest'
 import { NO_ANSWER, REFUSED } from './facts.ts'
 import type { ControllerReport } from '@baton/zkfc'
 import type { Answer, NameNodeFacts, NameserviceFacts } from './facts.ts'
-import { buildStatus } from './status.ts'
+import { takeoverBy } from './readiness.ts'
+import { buildStatus as buildFromAnswers } from './status.ts'
+
+/** Lets each of Baton's controllers that has no answer yet confirm what the facts show. */
+function buildStatus(facts: NameserviceFacts) {
+  const nameNodes = facts.nameNodes.map(node => {
+    const { controller } = node
+    if (controller?.answer.kind !== 'answered' || !controller.answer.value) return node
+    const answer = tell({ ...controller.answer.value, ...MEETS, health: { state: 'healthy' } })
+    const seen = takeoverBy({ ...node, controller: { ...controller, answer } }, facts)
+    const takeover = seen && { ...seen, isConfirmed: true }
+    return { ...node, controller: { takeover, ...controller } }
+  })
+  return buildFromAnswers({ ...facts, nameNodes })
+}
 
 const tell = <T>(value: T): Answer<T> => ({ kind: 'answered', value })
 const silent: Answer<never> = REFUSED
@@ -1026,7 +1040,20 @@ const manual = { safeMode: tell('Safe mode is ON. It was turned on manually.') }
 test.each([
   ['no DataNode reaches the standby', {}, reached(0), ['error not-ready nn2']],
   ['no DataNode reaches the active NameNode', reached(0), {}, ['error active-cannot-serve nn1']],
-  ['all DataNodes are down', reached(0), reached(0), ['warning active-without-datanodes nn1']],
+  ['all DataNodes are down', reached(0), reached(0), ['error active-without-datanodes nn1']],
+  [
+    'all DataNodes have been declared dead',
+    { dataNodes: { liveCount: 0, heardCount: 0, lostNames: ['dn1'] } },
+    { dataNodes: { liveCount: 0, heardCount: 0 } },
+    ['error active-without-datanodes nn1'],
+  ],
+  [
+    'two of three DataNodes reach only the standby',
+    reached(1),
+    {},
+    ['error active-without-datanodes nn1'],
+  ],
+  ['one of three DataNodes reaches only the standby', reached(2), {}, []],
   [
     'only the active NameNode is in startup safe mode',
     starting,
@@ -1053,6 +1080,52 @@ test.each([
     expected,
   )
 })
+
+test.each([
+  ['journalNodes', /^let nn2.example.com connect to these JournalNodes/],
+  ['journalNodeName', /^make that name resolve on nn2.example.com/],
+  ['unknownNameNode', /lists that NameNode, then systemctl restart baton-zkfc$/],
+  ['election', /^check again in a few seconds/],
+])(
+  'status promises no takeover if the controller of the standby reports the obstacle %s, which this host cannot see',
+  (kind, remedy) => {
+    const takeover = { isPossible: false, obstacles: [{ kind, text: 'why' }], isConfirmed: true }
+    const standby = { ...nn2, controller: { ...nn2.controller, takeover } }
+    const { verdict, findings, hostLoss } = buildStatus({ ...well, nameNodes: [nn1, standby] })
+    expect([verdict.outcome, hostLoss]).toEqual(['notReady', null])
+    expect(verdict.survival).toMatch(/^No standby can take over: /)
+    expect(findings).toMatchObject([{ rule: 'not-ready', remedy: expect.stringMatching(remedy) }])
+  },
+)
+
+const older = (...ids: string[]) => {
+  const places = ids.map(namenodeId => ({ namenodeId }))
+  return told('nn2', { ...MEETS, health: { state: 'healthy' }, places })
+}
+const hadoops = { controller: { address: 'nn2.example.com:8019', answer: tell(null) } }
+const nameless = journalNode(3, { ...REFUSED, cause: 'unreachable', isUnknownHost: true })
+test.each([
+  ["Hadoop's", hadoops, {}, 'nn2 can take over (unconfirmed by its controller)'],
+  ['an older Baton', older('nn1', 'nn2'), {}, 'nn2 can take over (unconfirmed by its controller)'],
+  [
+    'an older Baton that was started without nn1',
+    older('nn0', 'nn2'),
+    {},
+    'No standby can take over: the controller of nn2 does not know nn1',
+  ],
+  [
+    "Hadoop's, and the name of a JournalNode is lost",
+    hadoops,
+    { journalNodes: [...journalNodes.slice(0, 2), nameless] },
+    'No standby can take over: the name of the JournalNode jn3.example.com does not resolve',
+  ],
+])(
+  'status uses what it can observe if the controller of the standby is %s',
+  (_, of, more, text) => {
+    const nameNodes = [nn1, nameNode('nn2', 'standby', of)]
+    expect(buildFromAnswers({ ...well, nameNodes, ...more }).verdict.survival).toBe(text)
+  },
+)
 
 const lost = { dataNodes: { liveCount: 2, heardCount: 0, lostNames: ['dn1', 'dn2'] } }
 const hearing = (...heardNames: string[]) => ({

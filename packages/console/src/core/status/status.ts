@@ -2,12 +2,12 @@
 import type { ServiceState } from '@baton/hadoop'
 import { durationText, maxOf } from '@baton/runtime'
 import { fencesNothing } from '@baton/zkfc'
-import type { ControllerReport, FencingProof, Obstacle, SafeModeRisk } from '@baton/zkfc'
+import type { ControllerReport, FencingProof, Obstacle, SafeModeRisk, Takeover } from '@baton/zkfc'
 import type { Answer, JournalFault, LastActive, NameNodeFacts, NameserviceFacts } from './facts.ts'
 import { pickBestProof, collectProofs, isLate, valueOf, whyNot } from './answers.ts'
 import { collectFindings, type Finding } from './findings.ts'
 import { predictLostMajority, type HostLoss } from './host-loss.ts'
-import { countMissingEdits, findRiskOfTakeover, whyNotReady } from './readiness.ts'
+import { countMissingEdits, findRiskOfTakeover, takeoverBy, whyNotReady } from './readiness.ts'
 import { explainSilentHosts } from './silent-hosts.ts'
 import { decideVerdict, type Verdict } from './verdict.ts'
 import { buildView, type View } from './view.ts'
@@ -42,6 +42,8 @@ export interface NameNodeStatus {
   readonly isReady: boolean | null
   /** Why the NameNode cannot serve clients at once. Null if no reason is known. */
   readonly obstacle: Obstacle | null
+  /** Whether this standby can take over. Null if the NameNode is not a standby. */
+  readonly takeover: Takeover | null
   /** The protection of safe mode that would end if this standby took over. Null if none would. */
   readonly safeModeRisk: SafeModeRisk | null
   /** The number of DataNodes that have sent this NameNode a heartbeat recently. */
@@ -144,7 +146,7 @@ const NO_JOURNAL = { lastTxid: null, epoch: null, isBehind: null, faults: [] }
 function nameNodeStatus(view: View, node: NameNodeFacts): NameNodeStatus {
   const { id, address, status, health, safeMode, lastTxid, controller } = node
   const [active, second] = view.active
-  const obstacle = whyNotReady(node, view.nameNodes) ?? null
+  const obstacle = whyNotReady(node, view) ?? null
   const isUnfit = valueOf(status)?.state === 'standby' && obstacle !== null
   const lock = view.electionState?.lock
   const isOwner = lock?.namenodeId === id
@@ -154,6 +156,7 @@ function nameNodeStatus(view: View, node: NameNodeFacts): NameNodeStatus {
     state: valueOf(status)?.state ?? null,
     isReady: isUnfit ? false : (valueOf(status)?.readyToBecomeActive ?? null),
     obstacle,
+    takeover: takeoverBy(node, view) ?? null,
     safeModeRisk: findRiskOfTakeover(node, view.nameNodes) ?? null,
     dataNodeCount: node.dataNodes?.heardCount ?? null,
     isHealthy: isNone(health),

@@ -3,6 +3,7 @@ import { ageText, durationText } from '@baton/runtime'
 import { timeOfDay } from '@baton/zkfc'
 import { joinIds, reportOf, valueOf } from './answers.ts'
 import { NOT_BLOCKING_FAILOVER, preventsFailover, type Finding } from './findings.ts'
+import { describeLostDataNodes, takeoverBy } from './readiness.ts'
 import type { Severity } from './rules/index.ts'
 import { isJournalUnsure, type View } from './view.ts'
 
@@ -81,7 +82,8 @@ export function decideVerdict(
   if (mostSevere?.severity === 'unclear') {
     return judged('cannotTell', serving, unknownSurvival(candidate.id, mostSevere))
   }
-  const how = view.election === undefined ? ', by hand' : ''
+  const caveat = takeoverBy(candidate, view)?.isConfirmed ? '' : ' (unconfirmed by its controller)'
+  const how = view.election === undefined ? ', by hand' : caveat
   // An error that is left means that the active NameNode cannot serve, though a failover would work.
   const outcome = severity === 'error' ? 'notReady' : 'ready'
   return judged(outcome, serving, {
@@ -125,13 +127,15 @@ function lastActiveText({ lastActive, atMs }: View): string {
  * Returns a clause that says why clients cannot write to the active NameNode. Returns an empty
  * string if they can write.
  */
-function describeWriteProblem({ active, isJournalLost, dueHandover }: View): string {
+function describeWriteProblem(view: View): string {
+  const { active, isJournalLost } = view
   if (isJournalLost) return ', but cannot write'
   const isStuck = active.some(one => reportOf(one.controller)?.silence?.isProven === true)
   if (isStuck) return ', but hangs'
   const isReadOnly = active.some(({ safeMode }) => (valueOf(safeMode) ?? '') !== '')
   if (isReadOnly) return ' and in safe mode, so clients cannot write'
-  return dueHandover === undefined ? '' : ', but no DataNode reaches it'
+  const [lost] = active.flatMap(one => describeLostDataNodes(one, view) ?? [])
+  return lost === undefined ? '' : `, but ${lost}`
 }
 
 const NOBODY = 'No standby can take over: '

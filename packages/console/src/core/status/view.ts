@@ -1,17 +1,16 @@
-import { preventsServing } from '@baton/zkfc'
 import type { Pause, AddressReport } from '@baton/zkfc'
 import { causeOf, isLate, reportOf, valueOf } from './answers.ts'
 import type { Answer, ElectionFacts, NameNodeFacts, NameserviceFacts } from './facts.ts'
 import { predictHostLoss, type HostLoss } from './host-loss.ts'
 import { lacksMajority, refusesEdits, refusesNewWriter } from './journal-faults.ts'
-import { findDueHandover, whyNotReady, type DueHandover } from './readiness.ts'
+import { findDueHandover, takeoverBy, type DueHandover } from './readiness.ts'
 
 /** The collected answers of a nameservice, plus derived values that several status rules need. */
 export interface View extends NameserviceFacts {
   readonly active: readonly NameNodeFacts[]
   /** The NameNodes that are neither active nor observers, including those that do not answer. */
   readonly others: readonly NameNodeFacts[]
-  /** The standbys that could take over now, as far as the facts show. Those that lag are last. */
+  /** The standbys that can take over now. Those that lag are last. */
   readonly candidates: readonly NameNodeFacts[]
   /** Set if the active NameNode cannot serve blocks, and a standby can. */
   readonly dueHandover: DueHandover | undefined
@@ -56,11 +55,12 @@ export function buildView(facts: NameserviceFacts): View {
     pauses.some(({ namenodeId = id }) => namenodeId === id)
   const isIn = (state: string) => (node: NameNodeFacts) => valueOf(node.status)?.state === state
   const active = nameNodes.filter(isIn('active'))
-  const isFree = (node: NameNodeFacts): boolean => !active.some(isPaused) && !isPaused(node)
-  const isLagging = (node: NameNodeFacts): boolean => whyNotReady(node, nameNodes) !== undefined
+  const cluster = { ...facts, nameNodes }
+  const obstacleCount = (node: NameNodeFacts) => takeoverBy(node, cluster)?.obstacles.length ?? 0
+  // A pause counts even if only another controller knows it, because that one keeps the role.
   const candidates = nameNodes
-    .filter(node => isIn('standby')(node) && canTakeOver(node, nameNodes) && isFree(node))
-    .sort((a, b) => Number(isLagging(a)) - Number(isLagging(b)))
+    .filter(node => takeoverBy(node, cluster)?.isPossible && ![node, ...active].some(isPaused))
+    .sort((a, b) => obstacleCount(a) - obstacleCount(b))
   const isNewWriterRefused = lacksMajority(journalNodes, refusesNewWriter)
   const isJournalLost =
     active.length === 0 ? isNewWriterRefused : lacksMajority(journalNodes, refusesEdits)
@@ -72,7 +72,7 @@ export function buildView(facts: NameserviceFacts): View {
     candidates,
     wrongAddresses,
     others: nameNodes.filter(node => !isIn('active')(node) && !isIn('observer')(node)),
-    dueHandover: findDueHandover(nameNodes),
+    dueHandover: findDueHandover(cluster),
     electionState: election,
     isJournalLost,
     isNewWriterRefused,
@@ -80,7 +80,7 @@ export function buildView(facts: NameserviceFacts): View {
     hostLoss:
       isJournalLost || isNewWriterRefused || election === undefined
         ? undefined
-        : predictHostLoss({ ...facts, nameNodes }, active, candidates),
+        : predictHostLoss(cluster, active, candidates),
   }
 }
 
@@ -145,13 +145,6 @@ function pausesIn(
     reports.flatMap(({ pauses }) => pauses.map(pause => [pause.namenodeId, pause] as const)),
   )
   return [...byScope.values()]
-}
-
-function canTakeOver(node: NameNodeFacts, all: readonly NameNodeFacts[]): boolean {
-  const { health, controller } = node
-  const isReady = !preventsServing(whyNotReady(node, all))
-  const isHealthy = (valueOf(health) ?? '') === ''
-  return isReady && isHealthy && (controller === undefined || controller.answer.kind === 'answered')
 }
 
 /** Returns the remedy for a component that answers but refuses a query. */

@@ -180,9 +180,7 @@ export class Shutdown {
     if (this.state.phase !== 'findingSuccessor' || id !== this.state.id) return
     if (pauses.ours !== undefined) return this.#keepRole()
     if (isReady || !election.isSettled) return this.#handOver()
-    const text =
-      'no other NameNode is ready to take over (it must be healthy and have a running ' +
-      'controller), so this NameNode stays active'
+    const text = 'no other NameNode is ready to take over, so this NameNode stays active'
     context.event({ kind: 'decision', text })
     this.#keepRole()
   }

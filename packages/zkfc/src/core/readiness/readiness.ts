@@ -1,6 +1,6 @@
 /*
- * The definition of "ready", which the controller, `baton status`, `baton switchover` and the web
- * page share. A NameNode is ready if none of these obstacles applies to it:
+ * The obstacles that keep a NameNode from serving clients at once. They apply to the active NameNode,
+ * and are a part of the definition of "can take over" in `takeover.ts`.
  *
  * | obstacle        | the NameNode                                                           |
  * | safeMode        | is in a safe mode that it never leaves by itself, such as a manual one |
@@ -27,6 +27,13 @@ export interface ServingFacts {
   readonly pendingReportCount?: number | undefined
 }
 
+export const NO_FACTS = {
+  status: undefined,
+  safeMode: undefined,
+  dataNodes: undefined,
+  lastTxid: undefined,
+}
+
 export interface DataNodeContact {
   /** The DataNodes that the NameNode has not declared dead. By default that takes 10.5 minutes. */
   readonly liveCount: number
@@ -39,15 +46,24 @@ export interface DataNodeContact {
 }
 
 export interface Obstacle {
-  readonly kind: 'safeMode' | 'noDataNodes' | 'startupSafeMode' | 'fewDataNodes' | 'lag'
+  readonly kind:
+    | 'safeMode'
+    | 'noDataNodes'
+    | 'startupSafeMode'
+    | 'fewDataNodes'
+    | 'lag'
+    | 'journalNodes'
+    | 'journalNodeName'
+    | 'unknownNameNode'
+    | 'election'
+    | 'paused'
   /** A short sentence, such as "no DataNode reaches nn2". */
   readonly text: string
 }
 
 /**
- * A standby that lacks more edits than this needs about a minute or more to become active. The
- * limit is far above the normal lag: unless it tails in-progress edits, every standby lacks the
- * edits since the last roll of the edit log.
+ * A standby that lacks more edits than this needs about a minute or more to become active. Unless it
+ * tails in-progress edits, every standby lacks the edits since the last roll of the edit log.
  */
 export const LAG_TXNS_MAX = 1_000_000
 
@@ -110,14 +126,6 @@ export function safeModeMessage({ status, safeMode = '' }: ServingFacts): string
 }
 
 /**
- * True if clients could not use the NameNode after its activation. A lag only delays the
- * activation, because the NameNode first loads the edits that it lacks.
- */
-export function preventsServing(obstacle: Obstacle | undefined): boolean {
-  return obstacle !== undefined && obstacle.kind !== 'lag'
-}
-
-/**
  * Returns why the active NameNode cannot serve blocks, if a failover may cure that. Safe mode that
  * an administrator has entered is never such a reason.
  */
@@ -140,11 +148,10 @@ export function mayLackDataNodesOf(active: ServingFacts, standby: ServingFacts):
 }
 
 /**
- * True if `node` is a ready standby that is known to get heartbeats. Taking the role from a running
- * NameNode needs this evidence: after a cold start, a standby whose image has no blocks leaves safe
- * mode before any DataNode has registered.
+ * True if a NameNode is known to get heartbeats. Taking the role from a running NameNode needs this
+ * evidence: after a cold start, a standby whose image has no blocks leaves safe mode before any
+ * DataNode has registered.
  */
-export function isProvenToServe(node: ServingFacts, all: readonly ServingFacts[]): boolean {
-  const isHeard = (node.dataNodes?.heardCount ?? 0) > 0
-  return node.status?.state === 'standby' && isHeard && findObstacle(node, all) === undefined
+export function hearsDataNodes({ dataNodes }: Pick<ServingFacts, 'dataNodes'>): boolean {
+  return (dataNodes?.heardCount ?? 0) > 0
 }

@@ -1,12 +1,6 @@
 import { expect, test } from 'vitest'
 import type { ServingFacts } from './readiness.ts'
-import {
-  HandoverPolicy,
-  isColdStart,
-  isOutranked,
-  lacksDataNodes,
-  type HandoverInput,
-} from './succession.ts'
+import { HandoverPolicy, isColdStart, isOutranked, type HandoverInput } from './succession.ts'
 
 const STARTING = { safeMode: 'Safe mode is ON. The reported blocks 0 needs additional 7 blocks' }
 const MANUAL = { safeMode: 'Safe mode is ON. It was turned on manually.' }
@@ -33,7 +27,7 @@ function survey(ofActive: object, ofStandby: object = {}, more: object = {}): Ha
   return {
     own: node('nn1', 'active', ofActive),
     others,
-    waitingIds: ['nn2'],
+    betterIds: ['nn2'],
     mayHandOver: true,
     ...more,
   }
@@ -78,12 +72,9 @@ test.each([
   ['its safe mode protects blocks that are newer than its image', () => survey(OLD_IMAGE)],
   ['some DataNodes still reach it', () => survey({ dataNodes: { liveCount: 3, heardCount: 1 } })],
   ['no DataNode reaches the standby either', () => survey(BLIND, BLIND)],
-  ['the standby is in startup safe mode', () => survey(BLIND, STARTING)],
-  ['the standby is in manual safe mode', () => survey(BLIND, MANUAL)],
-  ['the standby lacks two million edits', () => survey(BLIND, { lastTxid: 0 })],
   ['its web port does not answer', () => survey(UNKNOWN)],
   ['the web port of the standby does not answer', () => survey(BLIND, UNKNOWN)],
-  ['the standby has no waiting controller', () => survey(BLIND, {}, { waitingIds: [] })],
+  ['the standby cannot take over', () => survey(BLIND, {}, { betterIds: [] })],
   ['it is busy, or failover is paused', () => survey(BLIND, {}, { mayHandOver: false })],
   ['the DataNodes reach it now and then', (second: number) => survey(second % 50 ? BLIND : {})],
   [
@@ -100,34 +91,17 @@ test('there is no handover if the key is 0', () => {
 
 const active = node('nn1', 'active')
 test.each([
-  ['is not ready, and another standby is', BLIND, [active, node('nn3', 'standby')], true],
-  ['lags far behind another standby', { lastTxid: 0 }, [active, node('nn3', 'standby')], true],
-  ['is ready', {}, [active, node('nn3', 'standby')], false],
-  [
-    'is not ready, like the other standby',
-    BLIND,
-    [active, node('nn3', 'standby', STARTING)],
-    false,
-  ],
-  [
-    'is not ready, and the third NameNode is an observer',
-    BLIND,
-    [active, node('nn3', 'observer')],
-    false,
-  ],
-  [
-    'is not ready, and the ready standby has no controller',
-    BLIND,
-    [active, node('nn4', 'standby')],
-    false,
-  ],
-  ['is not ready, and there are only two NameNodes', BLIND, [node('nn3', 'standby')], false],
-])('whether a standby lets another one try the lock first if it %s', (_, own, others, expected) => {
-  const waitingIds = ['nn3']
-  expect(isOutranked({ own: node('nn2', 'standby', own), others, waitingIds }, false)).toBe(
-    expected,
-  )
-})
+  ['another standby is better', ['nn3'], [active, node('nn3', 'standby')], true],
+  ['no standby is better', [], [active, node('nn3', 'standby')], false],
+  ['there are only two NameNodes', ['nn3'], [node('nn3', 'standby')], false],
+])(
+  'whether a standby lets another one try the lock first if %s',
+  (_, betterIds, others, expected) => {
+    expect(isOutranked({ own: node('nn2', 'standby', BLIND), others, betterIds }, false)).toBe(
+      expected,
+    )
+  },
+)
 
 test('a standby in startup safe mode yields after a failure of the active NameNode, but not at a cold start', () => {
   const down = (id: string): ServingFacts => ({ id, status: undefined, ...UNKNOWN })
@@ -142,14 +116,10 @@ test('a standby in startup safe mode yields after a failure of the active NameNo
   ] as const
   let isCold = true
   const yields = surveys.map(([own, nn1]) => {
-    const found = { own, others: [nn1, node('nn3', 'standby')], waitingIds: ['nn3'] }
+    const betterIds = own === starting ? ['nn3'] : []
+    const found = { own, others: [nn1, node('nn3', 'standby')], betterIds }
     isCold = isColdStart(found, isCold)
     return isOutranked(found, isCold)
   })
   expect(yields).toEqual([false, false, true, true, false, false])
-})
-
-test('a survey rules out a successor without DataNodes, but not one that was in safe mode', () => {
-  expect(lacksDataNodes(survey({}, BLIND), 'nn2')).toBe(true)
-  expect(lacksDataNodes(survey({}, STARTING), 'nn2')).toBe(false)
 })

@@ -3,9 +3,8 @@
  * which is the result of querying all NameNodes once.
  */
 import {
-  findObstacle,
   findReasonToHandOver,
-  isProvenToServe,
+  hearsDataNodes,
   mayLackDataNodesOf,
   safeModeMessage,
 } from './readiness.ts'
@@ -15,15 +14,21 @@ import { findSafeModeRisk } from './safe-mode-guard.ts'
 export interface Survey {
   readonly own: ServingFacts
   readonly others: readonly ServingFacts[]
-  /** The ids of the other NameNodes whose controllers wait for the election lock. */
-  readonly waitingIds: readonly string[]
+  /**
+   * The ids of the other NameNodes that can take over without any obstacle. They are asked only if
+   * our own NameNode has one, so the list is empty otherwise.
+   */
+  readonly betterIds: readonly string[]
 }
 
 /**
  * True if the cluster has not had an active NameNode outside safe mode since our NameNode started.
  * `before` is the result for the previous survey, or true for the first one.
  */
-export function isColdStart({ own, others }: Survey, before: boolean): boolean {
+export function isColdStart(
+  { own, others }: Pick<Survey, 'own' | 'others'>,
+  before: boolean,
+): boolean {
   const active = [own, ...others].find(({ status }) => status?.state === 'active')
   if (active !== undefined) return safeModeMessage(active) !== ''
   return before || own.status === undefined
@@ -35,24 +40,9 @@ export function isColdStart({ own, others }: Survey, before: boolean): boolean {
  * Nor is it at a cold start while our standby is in safe mode: only a NameNode that is active when
  * the block reports arrive can notice that it was started from an old image.
  */
-export function isOutranked({ own, others, waitingIds }: Survey, isCold: boolean): boolean {
+export function isOutranked({ own, others, betterIds }: Survey, isCold: boolean): boolean {
   if (isCold && safeModeMessage(own) !== '') return false
-  const all = [own, ...others]
-  const isBetter = (other: ServingFacts): boolean =>
-    other.status?.state === 'standby' &&
-    waitingIds.includes(other.id) &&
-    findObstacle(other, all) === undefined
-  return others.length > 1 && findObstacle(own, all) !== undefined && others.some(isBetter)
-}
-
-/**
- * True if the survey showed that too few DataNodes reach another NameNode. Its safe mode is left
- * out: a survey may be 10 s old, and the NameNode reports the current safe mode with its HA state.
- */
-export function lacksDataNodes({ own, others }: Survey, id: string): boolean {
-  const node = others.find(other => other.id === id)
-  const kind = node && findObstacle(node, [own, ...others])?.kind
-  return kind === 'noDataNodes' || kind === 'fewDataNodes'
+  return others.length > 1 && betterIds.length > 0
 }
 
 /** The shortest time between two handovers that one controller starts, whatever their result. */
@@ -107,16 +97,15 @@ export class HandoverPolicy {
 function findOrder({
   own,
   others,
-  waitingIds,
+  betterIds,
   mayHandOver,
 }: HandoverInput): HandoverOrder | undefined {
   if (!mayHandOver || own.status?.state !== 'active' || own.safeMode !== '') return undefined
-  const all = [own, ...others]
-  const reason = findReasonToHandOver(own, all)
+  const reason = findReasonToHandOver(own, [own, ...others])
   const successor = others.find(
     node =>
-      waitingIds.includes(node.id) &&
-      isProvenToServe(node, all) &&
+      betterIds.includes(node.id) &&
+      hearsDataNodes(node) &&
       !mayLackDataNodesOf(own, node) &&
       findSafeModeRisk(own, node) === undefined,
   )

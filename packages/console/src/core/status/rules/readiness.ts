@@ -1,13 +1,15 @@
 /** The rules for NameNodes that run, but cannot serve clients or would be slow to take over. */
-import {
-  classifySafeMode,
-  hasUnreachableThreshold,
-  LAG_TXNS_MAX,
-  preventsServing,
-} from '@baton/zkfc'
+import { classifySafeMode, hasUnreachableThreshold, LAG_TXNS_MAX } from '@baton/zkfc'
+import type { Obstacle } from '@baton/zkfc'
 import { reportOf, valueOf } from '../answers.ts'
+import { commandForLog, commandTo } from '../commands.ts'
 import { startCommandFor, type NameNodeFacts } from '../facts.ts'
-import { findRiskOfTakeover, whyNotReady, type DueHandover } from '../readiness.ts'
+import {
+  describeLostDataNodes,
+  findRiskOfTakeover,
+  takeoverBy,
+  type DueHandover,
+} from '../readiness.ts'
 import { estimateCatchUp, secondsText, type CatchUp } from '../takeover-time.ts'
 import type { View } from '../view.ts'
 import { adviseOnSafeModePause } from './pauses.ts'
@@ -33,6 +35,8 @@ const ADVICE_ON_MANUAL_SAFE_MODE = {
     'this safe mode does not end by itself, because somebody turned it on by hand.' +
     ' When it is no longer needed: hdfs dfsadmin -safemode leave',
 }
+const CATCH_UP_NOW =
+  'before a switchover: hdfs dfsadmin -rollEdits, then wait for one dfs.ha.tail-edits.period. For a lasting remedy, '
 
 export const READINESS_RULES: readonly Rule[] = [
   {
@@ -57,7 +61,7 @@ export const READINESS_RULES: readonly Rule[] = [
   {
     name: 'not-ready',
     severity: errorIfNoCandidate,
-    find: view => view.others.flatMap(node => explainUnready(view, node) ?? []),
+    find: view => view.others.flatMap(node => explainObstacles(view, node)),
   },
   {
     name: 'standby-lags',
@@ -68,6 +72,7 @@ export const READINESS_RULES: readonly Rule[] = [
         about: node.id,
         why: `it lacks ${behindTxns} edits. Loading them would add about ${secondsText(durationMs)} to a failover`,
         remedy:
+          (behindTxns > LAG_TXNS_MAX ? CATCH_UP_NOW : '') +
           'set dfs.ha.tail-edits.in-progress to true and dfs.ha.tail-edits.period to 0ms for the' +
           ' NameNodes and JournalNodes, and restart the JournalNodes one at a time.' +
           ' After each one, wait until baton journal ls exits with 0, or the active NameNode shuts down.' +
@@ -98,39 +103,105 @@ export const ACTIVE_SERVICE_RULES: readonly Rule[] = [
   },
   {
     name: 'active-without-datanodes',
-    severity: 'warning',
+    severity: 'error',
     find: view =>
       view.active.flatMap(node => {
-        const { dueHandover, nameNodes } = view
-        const { liveCount = 0, heardCount } = node.dataNodes ?? {}
-        const isExpected = liveCount > 0 || whyNotReady(node, nameNodes)?.kind === 'noDataNodes'
-        if (heardCount !== 0 || !isExpected || dueHandover !== undefined) return []
-        const why = 'no DataNode has sent it a heartbeat recently, so it cannot serve blocks'
+        const lost = describeLostDataNodes(node, view)
+        if (lost === undefined || view.dueHandover !== undefined) return []
+        const counts = view.nameNodes.flatMap(({ id, dataNodes }) =>
+          dataNodes === undefined ? [] : [`${dataNodes.heardCount} to ${id}`],
+        )
+        const why = `${lost}, so clients miss blocks. DataNodes that send heartbeats: ${counts.join(', ')}`
         const remedy = `start the DataNodes if they are down. Otherwise ${adviseConnection(node)}`
         return [{ about: node.id, why, remedy, ...warnOfFailover(view) }]
       }),
   },
 ]
 
-function explainUnready({ nameNodes }: View, node: NameNodeFacts): Found | undefined {
-  const { id, status, safeMode } = node
-  const answer = valueOf(status)
-  const obstacle = whyNotReady(node, nameNodes)
-  if (obstacle?.kind === 'noDataNodes' || obstacle?.kind === 'fewDataNodes') {
-    const why = `${obstacle.text}, so it could not serve blocks after a failover`
-    const remedy = `if it has just started, wait. Otherwise ${adviseConnection(node)}`
-    return { about: id, why, remedy, gist: obstacle.text }
+type Explanation = Omit<Found, 'about'> | undefined
+type Explain = (view: View, node: NameNodeFacts, obstacle: Obstacle) => Explanation
+
+/** An obstacle has no explanation here if another rule reports its cause, as for a pause or a lag. */
+const EXPLANATIONS: Readonly<Partial<Record<Obstacle['kind'], Explain>>> = {
+  safeMode: explainSafeMode,
+  startupSafeMode: explainSafeMode,
+  noDataNodes: explainDataNodes,
+  fewDataNodes: explainDataNodes,
+  election: explainElection,
+  journalNodes: ({ isNewWriterRefused }, { id, host }, { text }) =>
+    isNewWriterRefused
+      ? undefined
+      : {
+          why: `it would exit in a failover, because ${text}`,
+          remedy: `let ${host} connect to these JournalNodes: check the firewall, and dfs.namenode.shared.edits.dir there`,
+          never: `fail over before that: ${id} would exit`,
+          gist: `the host of ${id} reaches no majority of the JournalNodes`,
+        },
+  journalNodeName: (_, { id, host }, { text }) => ({
+    why: `it would exit in a failover, because ${text}. A NameNode needs all these names, even those of JournalNodes that are down`,
+    remedy: `make that name resolve on ${host}. In Kubernetes, its pod must be scheduled. If the JournalNode was removed, restart ${id} and its controller with the new dfs.namenode.shared.edits.dir`,
+    never: 'fail over or restart a NameNode while its files name that JournalNode: it would exit',
+  }),
+  unknownNameNode: (view, { host }, { text }) =>
+    view.active.length === 0
+      ? undefined
+      : {
+          why: `${text}, which the breadcrumb names, so it would refuse to take over`,
+          remedy: `on ${host}: make sure that dfs.ha.namenodes.${view.nameservice} lists that NameNode, then ${commandTo(view, 'restart', 'zkfc')}`,
+        },
+}
+
+function explainObstacles(view: View, node: NameNodeFacts): readonly Found[] {
+  const state = valueOf(node.status)?.state
+  if (state === undefined) return []
+  // A NameNode that is starting or stopping is no standby, and gets the advice to wait.
+  const { obstacles } = takeoverBy(node, view) ?? {
+    obstacles: [{ kind: 'safeMode', text: `it is ${state}` } as const],
   }
-  if (answer === undefined || (answer.readyToBecomeActive && !preventsServing(obstacle))) return
+  return obstacles.flatMap(obstacle => {
+    const found = EXPLANATIONS[obstacle.kind]?.(view, node, obstacle)
+    return found === undefined ? [] : [{ about: node.id, gist: obstacle.text, ...found }]
+  })
+}
+
+function explainDataNodes(_: View, node: NameNodeFacts, { text }: Obstacle): Explanation {
+  const why = `${text}, so it could not serve blocks after a failover`
+  return { why, remedy: `if it has just started, wait. Otherwise ${adviseConnection(node)}` }
+}
+
+function explainSafeMode(
+  _: View,
+  { id, status, safeMode }: NameNodeFacts,
+  { text }: Obstacle,
+): Explanation {
   const message = valueOf(safeMode) ?? ''
-  const reason = answer.notReadyReason ?? (message || `it is ${answer.state}`)
+  const reason = valueOf(status)?.notReadyReason ?? (message || text)
   const remedy =
     message === ''
       ? 'wait until it is ready. If that does not happen, check its log'
       : `wait: it leaves safe mode once enough DataNodes have reported their blocks. ${LEAVE_BY_HAND}`
   const advice = adviseOnLastingSafeMode(message) ?? { remedy }
-  const why = `it is not ready to become active: ${reason}`
-  return { about: id, why, ...advice, gist: `${id} is not ready` }
+  return {
+    why: `it is not ready to become active: ${reason}`,
+    ...advice,
+    gist: `${id} is not ready`,
+  }
+}
+
+function explainElection(view: View, node: NameNodeFacts, { text }: Obstacle): Explanation {
+  const { active, election, electionState, pauses } = view
+  const report = reportOf(node.controller)
+  const holder = electionState?.lock?.namenodeId ?? active[0]?.id
+  const isExplained =
+    active.length !== 1 ||
+    holder !== active[0]?.id ||
+    election?.kind === 'silent' ||
+    electionState?.isFormatted === false ||
+    pauses.length > 0 ||
+    (valueOf(node.health) ?? '') !== ''
+  if (report === undefined || isExplained) return undefined
+  const remedy = `check again in a few seconds. If nothing has changed: ${commandForLog(view, 'zkfc')} on ${node.host}`
+  return { why: `${text}, so it would not take over`, remedy }
 }
 
 function adviseOnLastingSafeMode(message: string): Pick<Found, 'remedy' | 'never'> | undefined {

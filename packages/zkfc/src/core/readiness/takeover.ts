@@ -1,0 +1,117 @@
+/*
+ * The definition of "can take over". A standby's own controller computes it, because only that
+ * controller knows what its host reaches and which configuration it runs with. The kill decision,
+ * the handover, the stop of a controller, the commands, the page and the HTTP port read its answer.
+ * If it gives none, as Hadoop's controller does, the reader passes in the facts that it can observe.
+ *
+ * | obstacle        | the takeover would fail or serve no data, because                         |
+ * | journalNodes    | the host reaches no majority of the JournalNodes, so the NameNode exits   |
+ * | journalNodeName | the name of a JournalNode does not resolve, so the NameNode exits as well |
+ * |                 | (Hadoop 3.4.3 `Util.getAddressesList`)                                    |
+ * | unknownNameNode | the controller cannot fence a NameNode that it was started without        |
+ * | election        | the NameNode is no healthy standby whose controller waits for the lock    |
+ * | paused          | automatic failover is paused for this NameNode or for the active one      |
+ *
+ * `readiness.ts` adds the obstacles in the NameNode itself: safe mode, DataNodes and lag. An
+ * unknown fact is never an obstacle. No obstacle keeps a controller out of the election, so every
+ * failover that Hadoop's controller would attempt is still attempted.
+ */
+import type { Result } from '@baton/runtime'
+import type { ControllerReport } from '../controller/report.ts'
+import { findObstacle } from './readiness.ts'
+import type { Obstacle, ServingFacts } from './readiness.ts'
+
+export interface TakeoverFacts {
+  readonly nameNode: ServingFacts
+  /** The other NameNodes, with which its DataNodes and its txid are compared. */
+  readonly others: readonly ServingFacts[]
+  /** Undefined if the controller gives no report, or if automatic failover is off. */
+  readonly controller: ControllerReport | 'silent' | undefined
+  /** The ids of the NameNodes that the breadcrumb names, or why it could not be read. */
+  readonly breadcrumb: Result<readonly string[]>
+  /** The names of JournalNodes that do not resolve. */
+  readonly unresolved: readonly string[]
+  /** Whether a majority of the JournalNodes has answered the standby's host. */
+  readonly journal?: Result<unknown> | undefined
+  /** False if the NameNode has failed a health check that was not its controller's. */
+  readonly isHealthy?: boolean
+}
+
+export interface Takeover {
+  /** True if there is no obstacle but a lag. The NameNode loads the missing edits first. */
+  readonly isPossible: boolean
+  readonly obstacles: readonly Obstacle[]
+  /** True if this is the answer of the NameNode's own controller. */
+  readonly isConfirmed: boolean
+}
+
+/** How long a controller waits for the facts, and how long a reader should wait for its answer. */
+export const TAKEOVER_CHECK_MS = 2000
+export const TAKEOVER_ANSWER_MS = TAKEOVER_CHECK_MS + 1000
+
+export function judgeTakeover(facts: TakeoverFacts, isConfirmed: boolean): Takeover {
+  const { nameNode, others } = facts
+  const obstacles = [
+    ...CHECKS.flatMap(([kind, check]) => {
+      const text = check(facts, nameNode.id)
+      return text === undefined ? [] : [{ kind, text }]
+    }),
+    findObstacle(nameNode, [nameNode, ...others]) ?? [],
+  ].flat()
+  return { isPossible: obstacles.every(({ kind }) => kind === 'lag'), obstacles, isConfirmed }
+}
+
+type Check = (facts: TakeoverFacts, id: string) => string | undefined
+
+const CHECKS: readonly (readonly [Obstacle['kind'], Check])[] = [
+  ['journalNodes', checkJournalNodes],
+  ['journalNodeName', checkNames],
+  ['unknownNameNode', checkBreadcrumb],
+  ['election', checkElection],
+  ['paused', checkPauses],
+]
+
+function checkJournalNodes({ journal }: TakeoverFacts, id: string): string | undefined {
+  return journal?.ok === false ? `the host of ${id} reaches ${journal.reason}` : undefined
+}
+
+function checkNames({ unresolved }: TakeoverFacts): string | undefined {
+  if (unresolved.length === 0) return undefined
+  return `the name of the JournalNode ${unresolved.join(' and of ')} does not resolve`
+}
+
+function checkBreadcrumb(
+  { controller, breadcrumb }: TakeoverFacts,
+  id: string,
+): string | undefined {
+  if (typeof controller !== 'object' || !breadcrumb.ok) return undefined
+  const known = controller.places?.map(({ namenodeId }) => namenodeId)
+  const unknown = breadcrumb.value.find(named => known?.includes(named) === false)
+  return unknown && `the controller of ${id} does not know ${unknown}`
+}
+
+function checkElection(facts: TakeoverFacts, id: string): string | undefined {
+  const { nameNode, controller, breadcrumb, isHealthy } = facts
+  const subject = `the controller of ${id}`
+  if (controller === 'silent') return `${subject} does not answer in time`
+  if (nameNode.status === undefined) return `${id} does not answer`
+  if (nameNode.status.state !== 'standby') return `${id} is not a standby`
+  if (isHealthy === false) return `${id} is not healthy`
+  if (controller === undefined) return undefined
+  if (controller.health.state !== 'healthy') return `${subject} does not see it as healthy`
+  if (controller.role !== 'standby') return `${subject} does not wait for the lock`
+  if (controller.session.state !== 'connected') return `${subject} has no session`
+  return breadcrumb.ok ? undefined : `${subject} cannot read the breadcrumb: ${breadcrumb.reason}`
+}
+
+function checkPauses({ controller, breadcrumb }: TakeoverFacts, id: string): string | undefined {
+  if (typeof controller !== 'object') return undefined
+  const involved = [id, ...(breadcrumb.ok ? breadcrumb.value : [])]
+  const isPaused = controller.pauses.some(({ namenodeId = id }) => involved.includes(namenodeId))
+  return isPaused ? 'failovers are paused' : undefined
+}
+
+/** True for an obstacle in the NameNode or on its host. The others concern only the election. */
+export function isFault({ kind }: Obstacle): boolean {
+  return kind !== 'election' && kind !== 'paused'
+}

@@ -1,0 +1,53 @@
+/** Finds out what only a standby's own host can know about a takeover. */
+import { ZooKeeperError } from '@baton/client'
+import type { ZooKeeper } from '@baton/client'
+import type { IpcClient } from '@baton/hadoop'
+import { fail, NetworkError, succeed } from '@baton/runtime'
+import type { Address, Network, Result } from '@baton/runtime'
+import { namedIn } from '../core/election/active-breadcrumb.ts'
+import { CRUMB_NAME } from '../zookeeper/zk-session-io.ts'
+
+export interface JournalAccess {
+  readonly journalNodes: readonly Address[]
+  /** Succeeds as soon as a majority of the JournalNodes has answered. It is no lease probe. */
+  reach(ipc: IpcClient, limits: { readonly limitMs: number }): Promise<Result<unknown>>
+}
+
+/**
+ * Returns the host names that do not resolve. They are looked up one after the other, because a
+ * slow lookup occupies one of the few threads that a failover needs for its own lookups.
+ */
+export async function findUnresolved(
+  network: Pick<Network, 'resolve'>,
+  addresses: readonly Address[],
+): Promise<readonly string[]> {
+  const unresolved: string[] = []
+  for (const host of new Set(addresses.map(address => address.host))) {
+    try {
+      await network.resolve(host)
+    } catch (error) {
+      if (!(error instanceof NetworkError)) throw error
+      unresolved.push(host)
+    }
+  }
+  return unresolved
+}
+
+/** Returns the ids of the NameNodes that the controller would have to fence in a takeover. */
+export async function readBreadcrumb(
+  client: ZooKeeper | undefined,
+  parentPath: string,
+  nameserviceId: string,
+): Promise<Result<readonly string[]>> {
+  if (client === undefined) return fail('it has no session')
+  try {
+    const { data } = await client.getData(`${parentPath}/${CRUMB_NAME}`)
+    const ids = namedIn(data ?? new Uint8Array()).map(({ nameserviceId: of, namenodeId }) =>
+      of === nameserviceId ? namenodeId : `${of}/${namenodeId}`,
+    )
+    return ids.length > 0 ? succeed(ids) : fail('it is not an ActiveNodeInfo')
+  } catch (error) {
+    if (!(error instanceof ZooKeeperError)) throw error
+    return error.codeName === 'noNode' ? succeed([]) : fail(error.message)
+  }
+}
