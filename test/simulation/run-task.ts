@@ -1,5 +1,6 @@
 import { SimRandom } from '@baton/simulation'
 import { runModel } from '../modelcheck/models.ts'
+import { takeover } from './controllers/takeover-world.ts'
 import { controllers } from './controllers/world.ts'
 import { ensemble } from './ensemble/world.ts'
 import { injectFaults } from './inject-faults.ts'
@@ -16,7 +17,7 @@ import { journal } from './journal/world.ts'
  * - `settle` waits for recovery after the faults, checks the run, and rejects if a check fails.
  * - `story` is a fixed sequence of events, in which any step can be made to fail.
  */
-export const WORLDS = { controllers, ensemble, journal }
+export const WORLDS = { controllers, takeover, ensemble, journal }
 
 /**
  * Runs one task. A task is a simulation with random faults from a seed, a fixed sequence of events

@@ -2,7 +2,7 @@ import { InvalidArgumentError, Option } from 'commander'
 import { program, wholeNumber } from '../harness/program.ts'
 import { report, runMany, seedsFrom } from './run-many.ts'
 
-const WORLDS = ['controllers', 'ensemble', 'journal']
+const WORLDS = ['controllers', 'takeover', 'ensemble', 'journal']
 const REPORTS_MAX = 5
 
 function json(text) {
