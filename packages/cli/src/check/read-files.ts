@@ -120,9 +120,9 @@ async function readServers(draft: Draft, locations: readonly NamedPath[]): Promi
     } catch (error) {
       const isKnown = error instanceof ConfigError || error instanceof DiskError
       if (!isKnown) throw error
-      const whys = error instanceof ConfigError ? error.problems : [`cannot be read: ${error.code}`]
-      for (const why of whys) {
-        const [, key = ''] = /^(?:line \d+: )?([\w.]+)=/.exec(why) ?? []
+      const details: ConfigError['details'] =
+        error instanceof ConfigError ? error.details : [{ text: `cannot be read: ${error.code}` }]
+      for (const { key = '', text: why } of details) {
         draft.problems.push({
           severity: 'error',
           key,

@@ -64,7 +64,11 @@ export function buildAuthConfig({
   try {
     new AuthToLocal({ rules: values.authToLocal, defaultRealm: '', isStrict: true })
   } catch (error) {
-    report(0, `security.auth_to_local=${values.authToLocal}: ${(error as Error).message}`)
+    report(
+      0,
+      `security.auth_to_local=${values.authToLocal}: ${(error as Error).message}`,
+      'security.auth_to_local',
+    )
   }
   const enforcedSchemes = enforced(values)
   for (const scheme of enforcedSchemes) {
@@ -79,13 +83,22 @@ export function buildAuthConfig({
     report(
       0,
       'enforce.auth.enabled=true: enforce.auth.schemes must name at least one scheme, such as sasl',
+      'enforce.auth.enabled',
     )
   }
   if (values.learnerRequireSasl && !values.quorumSasl) {
-    report(0, 'quorum.auth.learnerRequireSasl=true needs quorum.auth.enableSasl=true')
+    report(
+      0,
+      'quorum.auth.learnerRequireSasl=true needs quorum.auth.enableSasl=true',
+      'quorum.auth.learnerRequireSasl',
+    )
   }
   if (values.serverRequireSasl && !values.learnerRequireSasl) {
-    report(0, 'quorum.auth.serverRequireSasl=true needs quorum.auth.learnerRequireSasl=true')
+    report(
+      0,
+      'quorum.auth.serverRequireSasl=true needs quorum.auth.learnerRequireSasl=true',
+      'quorum.auth.serverRequireSasl',
+    )
   }
   const superUsers = listed.filter(({ key }) => key.startsWith('superUser'))
   return {

@@ -1,9 +1,20 @@
-/** An invalid configuration file. `problems` lists all its errors, ordered by line. */
+/** One error in a configuration file, with the key that it concerns, if there is a single one. */
+export interface ConfigProblem {
+  readonly text: string
+  readonly key?: string | undefined
+}
+
+/** An invalid configuration file. `details` lists all its errors, ordered by line. */
 export class ConfigError extends Error {
   override readonly name = 'ConfigError'
-  readonly problems: readonly string[]
-  constructor(file: string, problems: readonly string[]) {
-    super(`${file} cannot be used:\n${problems.map(problem => `  ${problem}`).join('\n')}`)
-    this.problems = problems
+  readonly details: readonly ConfigProblem[]
+  constructor(file: string, problems: readonly (string | ConfigProblem)[]) {
+    const details = problems.map(one => (typeof one === 'string' ? { text: one } : one))
+    super(`${file} cannot be used:\n${details.map(({ text }) => `  ${text}`).join('\n')}`)
+    this.details = details
+  }
+
+  get problems(): readonly string[] {
+    return this.details.map(({ text }) => text)
   }
 }

@@ -23,7 +23,12 @@ import { ConfigError } from './config-error.ts'
 import { standaloneHosts, type Hosts } from './default-hosts.ts'
 import { isTolerant } from './java-values.ts'
 import { buildQuorumConfig, type QuorumConfig } from './quorum-config.ts'
-import { isServerKey, readServerLines, type ServerLines } from '../core/membership/server-lines.ts'
+import {
+  isServerKey,
+  readServerLines,
+  type Report,
+  type ServerLines,
+} from '../core/membership/server-lines.ts'
 import {
   AUTH_KEYS,
   QUORUM_KEYS,
@@ -89,6 +94,14 @@ export interface ServerConfig extends Readonly<Omit<ValuesOf<typeof SERVER_KEYS>
   readonly quorum: QuorumConfig | undefined
   /** Messages about settings that are ignored, or that are valid but probably a mistake. */
   readonly warnings: readonly string[]
+  /** The parts of each of the `warnings` that concerns a single key, by the text of the warning. */
+  readonly warningDetails: ReadonlyMap<string, KeyWarning>
+}
+
+interface KeyWarning {
+  readonly key: string
+  /** The message without the key and its value. */
+  readonly why: string
 }
 
 /** The settings that come from outside zoo.cfg. */
@@ -137,9 +150,11 @@ type AllGiven = Map<string, Given>
 
 class Problem extends Error {
   readonly line: number
-  constructor(line: number, text: string) {
+  readonly key: string | undefined
+  constructor(line: number, text: string, key: string | undefined) {
     super(text)
     this.line = line
+    this.key = key
   }
 }
 
@@ -154,7 +169,10 @@ interface Draft {
   readonly authLists: Property[]
   /** The TLS options, such as key stores and protocols. */
   readonly tlsSettings: Property[]
+  /** The key in each line of zoo.cfg, by line number. */
+  readonly keys: Map<number, string>
   readonly warnings: string[]
+  readonly warningDetails: Map<string, KeyWarning>
   /** The unsupported ZooKeeper keys that are set, grouped by their warning. */
   readonly unsupported: Map<UnsupportedGroup, string[]>
   readonly unknown: Given[]
@@ -170,7 +188,9 @@ export function parseZooCfg(text: string, file: string, others: OtherSettings = 
     servers: [],
     authLists: [],
     tlsSettings: [],
+    keys: new Map(),
     warnings: [],
+    warningDetails: new Map(),
     unsupported: new Map(),
     unknown: [],
     problems: [],
@@ -182,11 +202,15 @@ export function parseZooCfg(text: string, file: string, others: OtherSettings = 
   }
   const config = finish(draft, others)
   if (draft.problems.length === 0) return config
-  for (const one of draft.unknown) draft.problems.push(new Problem(one.line, unknownText(one)))
+  for (const one of draft.unknown)
+    draft.problems.push(new Problem(one.line, `${nameOf(one)}: ${whyUnknown(one)}`, one.key))
   draft.problems.sort((a, b) => a.line - b.line)
   throw new ConfigError(
     file,
-    draft.problems.map(({ line, message }) => (line === 0 ? message : `line ${line}: ${message}`)),
+    draft.problems.map(({ line, message, key }) => ({
+      key,
+      text: line === 0 ? message : `line ${line}: ${message}`,
+    })),
   )
 }
 
@@ -223,6 +247,7 @@ const FLAGS_WITHOUT_PREFIX = /^(baton|fsync|java|jute|readonlymode|znode)\./
 function take(draft: Draft, { key: written, value, line, from }: Given): void {
   const key = plainKey(written)
   const given = { key, value, line, ...(from && { from }) }
+  if (line > 0) draft.keys.set(line, key)
   if (isServerKey(key)) draft.servers.push(given)
   else if (isAuthListKey(key)) draft.authLists.push(given)
   else if (isTlsSetting(key)) draft.tlsSettings.push(given)
@@ -236,14 +261,14 @@ function take(draft: Draft, { key: written, value, line, from }: Given): void {
  * value.
  */
 function read<Rows extends Settings>(
-  { problems, warnings }: Draft,
+  draft: Draft,
   settings: Rows,
   given: AllGiven,
 ): ValuesOf<Rows> {
   const texts = new Map<string, string | undefined>()
   for (const setting of Object.values(settings)) {
     const found = given.get(setting.key)
-    if (found !== undefined) texts.set(setting.key, usableText(setting, found, warnings))
+    if (found !== undefined) texts.set(setting.key, usableText(draft, setting, found))
   }
   const source = {
     getTrimmed: (key: string) => texts.get(key),
@@ -252,7 +277,7 @@ function read<Rows extends Settings>(
   }
   return readSettings(settings, source, error => {
     if (!(error instanceof Problem)) throw error
-    problems.push(error)
+    draft.problems.push(error)
   })
 }
 
@@ -261,9 +286,9 @@ function read<Rows extends Settings>(
  * invalid but ZooKeeper tolerates it, returns a fallback text, or undefined for the default.
  */
 function usableText(
+  draft: Draft,
   { key, type, default: usual }: Setting,
   given: Given,
-  warnings: string[],
 ): string | undefined {
   try {
     type.read(given.value)
@@ -273,20 +298,38 @@ function usableText(
     if (fallback === 'refuse') return given.value
     const text = fallback === 'default' ? usual : fallback.text
     const effect = text === undefined ? 'the line is ignored' : `the server uses ${text}`
-    warnings.push(invalidValue(given, `${error.message}, so ${effect}`).message)
+    warn(
+      draft,
+      key,
+      withHint(given, `${error.message}, so ${effect}`),
+      `${nameOf(given)}=${given.value}`,
+    )
     return text
   }
   const hint = quotingHint(given.value)
-  if (hint !== undefined) warnings.push(`${key}: ${hint}`)
+  if (hint !== undefined) warn(draft, key, hint)
   return given.value
 }
 
-function invalidValue({ key, value, line, from = '' }: Given, text: string): Problem {
+/** Records a warning about one key. Its text begins with `subject`. */
+function warn(draft: Draft, key: string, why: string, subject = key): void {
+  const text = `${subject}: ${why}`
+  draft.warnings.push(text)
+  draft.warningDetails.set(text, { key, why })
+}
+
+function nameOf({ key, from = '' }: Given): string {
+  return from + key
+}
+
+function invalidValue(given: Given, text: string): Problem {
+  const { key, value, line } = given
+  return new Problem(line, `${nameOf(given)}=${value}: ${withHint(given, text)}`, key)
+}
+
+function withHint({ value }: Given, text: string): string {
   const hint = quotingHint(value)
-  return new Problem(
-    line,
-    `${from}${key}=${value}: ${text}${hint === undefined ? '' : `; ${hint}`}`,
-  )
+  return hint === undefined ? text : `${text}; ${hint}`
 }
 
 /**
@@ -310,10 +353,10 @@ function takeOther(draft: Draft, given: Given): void {
   else draft.unsupported.set(found.group, [...(draft.unsupported.get(found.group) ?? []), key])
 }
 
-function unknownText({ key, from = '' }: Given): string {
+function whyUnknown({ key }: Given): string {
   const near = nearest(key, KNOWN_KEYS)
   const question = near === undefined ? '' : `; did you mean ${near}?`
-  return `${from}${key}: unknown key, which is ignored${question}`
+  return `unknown key, which is ignored${question}`
 }
 
 /** Reads all tables of settings. An invalid value is reported and replaced by its default. */
@@ -350,15 +393,18 @@ function finish(unchecked: Draft, { serverList, mayLackFlags }: OtherSettings): 
     values: values.tls,
     listed: draft.tlsSettings,
     report,
-    warn: text => void warnings.push(text),
+    warn: (key, why, subject) => warn(draft, key, why, subject),
   })
   const quorum = readQuorum(draft, lines, version)
   const clients = clientAddress(draft, lines, quorum)
   if (quorum === undefined) warnAboutOpenMetrics(draft)
   warnAboutMaxBuffer(draft)
   warnAboutIneffectiveKeys(draft)
-  for (const text of draft.unknown.map(unknownText)) warnings.push(text)
-  for (const [{ text }, keys] of draft.unsupported) warnings.push(`${keys.join(', ')}: ${text}`)
+  for (const one of draft.unknown) warn(draft, one.key, whyUnknown(one), nameOf(one))
+  for (const [{ text }, keys] of draft.unsupported) {
+    if (keys.length === 1) warn(draft, keys.join(), text)
+    else warnings.push(`${keys.join(', ')}: ${text}`)
+  }
   const adminNeedsTls = [...draft.unsupported.keys()].some(
     ({ effect }) => effect === 'disableAdminServer',
   )
@@ -386,6 +432,7 @@ function finish(unchecked: Draft, { serverList, mayLackFlags }: OtherSettings): 
     tls: { ...tls, isSecureOnly },
     quorum,
     warnings,
+    warningDetails: draft.warningDetails,
   }
 }
 
@@ -393,22 +440,25 @@ function finish(unchecked: Draft, { serverList, mayLackFlags }: OtherSettings): 
  * Returns the allowed four-letter words. `srvr` is always allowed, because `zkServer.sh status`
  * uses it. In read-only mode `isro` is too, because clients use it to find a writable server.
  */
-function fourLetterWords({ values: { server, quorum }, warnings }: Checked): ReadonlySet<string> {
+function fourLetterWords(draft: Checked): ReadonlySet<string> {
+  const { server, quorum } = draft.values
   const listed = server.fourLetterWords.split(',').map(word => word.trim())
   for (const word of listed.filter(one => !['', '*', ...FOUR_LETTER_WORDS].includes(one))) {
-    warnings.push(
-      `4lw.commands.whitelist: "${word}" is not a four-letter word; separate the words with commas`,
+    warn(
+      draft,
+      '4lw.commands.whitelist',
+      `"${word}" is not a four-letter word; separate the words with commas`,
     )
   }
   return new Set([...listed, 'srvr', ...(quorum.readOnlyModeEnabled ? ['isro'] : [])])
 }
 
-function metricsAddress({ values, warnings }: Checked, defaultHost: string): Address | undefined {
-  const { metricsProvider = '', metricsHost = defaultHost, metricsPort } = values.server
+function metricsAddress(draft: Checked, defaultHost: string): Address | undefined {
+  const { metricsProvider = '', metricsHost = defaultHost, metricsPort } = draft.values.server
   const name = metricsProvider.split('.').at(-1)
   if (name === 'PrometheusMetricsProvider') return { host: metricsHost, port: metricsPort }
   if (!['', 'DefaultMetricsProvider', 'NullMetricsProvider'].includes(name ?? '')) {
-    warnings.push(`metricsProvider.className: only PrometheusMetricsProvider is supported`)
+    warn(draft, 'metricsProvider.className', 'only PrometheusMetricsProvider is supported')
   }
   return undefined
 }
@@ -428,32 +478,41 @@ function warnAboutOpenMetrics({ values: { server }, warnings }: Checked): void {
 }
 
 /** Warns about settings that cannot have the intended effect. */
-function warnAboutIneffectiveKeys({ values: { server }, warnings }: Checked): void {
+function warnAboutIneffectiveKeys(draft: Checked): void {
+  const { server } = draft.values
   if (server.auditLogFile !== '' && !server.auditEnabled) {
-    warnings.push(
-      'baton.server.auditLogFile: this file is not written unless you set audit.enable=true',
+    warn(
+      draft,
+      'baton.server.auditLogFile',
+      'this file is not written unless you set audit.enable=true',
     )
   }
   if (server.superDigest && !server.superDigest.includes(':')) {
-    warnings.push(
-      'DigestAuthenticationProvider.superDigest: nobody can log in with this value; expected user:hash,' +
+    warn(
+      draft,
+      'DigestAuthenticationProvider.superDigest',
+      'nobody can log in with this value; expected user:hash,' +
         ' with the hash of user:password in Base64',
     )
   }
 }
 
-function warnAboutMaxBuffer({ values: { server, peers }, warnings }: Checked): void {
+function warnAboutMaxBuffer(draft: Checked): void {
+  const { server, peers } = draft.values
   const inZooCfg = peers.frameBytesMax ?? server.frameBytesMax
   if (inZooCfg === server.frameBytesMax) return
-  warnings.push(
-    `${FRAMES.key}=${inZooCfg}: this key has no effect in zoo.cfg, as in ZooKeeper, so requests` +
+  warn(
+    draft,
+    FRAMES.key,
+    `this key has no effect in zoo.cfg, as in ZooKeeper, so requests` +
       ` of more than ${server.frameBytesMax} bytes are refused. Give every server the flag` +
       ` -D${FRAMES.key}=${inZooCfg}, in SERVER_JVMFLAGS or java.env`,
+    `${FRAMES.key}=${inZooCfg}`,
   )
 }
 
-function reporter({ problems }: Draft): (line: number, text: string) => void {
-  return (line, text) => void problems.push(new Problem(line, text))
+function reporter({ problems, keys }: Draft): Report {
+  return (line, text, key = keys.get(line)) => void problems.push(new Problem(line, text, key))
 }
 
 function problem(draft: Draft, key: string, text: string): void {
@@ -488,7 +547,12 @@ function serverLines(
   // If the dynamic file is empty and zoo.cfg has a client port, ZooKeeper runs standalone.
   const isEmpty = list !== undefined && servers.length === 0
   if (isEmpty && (draft.given.has('clientPort') || draft.given.has('secureClientPort'))) {
-    draft.warnings.push(`${name}: this file contains no server.N line, so the server is standalone`)
+    warn(
+      draft,
+      'dynamicConfigFile',
+      'this file contains no server.N line, so the server is standalone',
+      name,
+    )
   } else if (isEmpty) {
     const remedy = 'restore it from another server of the ensemble, or write the lines again'
     reportProblem(`${name}: this file contains no server.N line; ${remedy}`)
@@ -521,6 +585,7 @@ function readQuorum(draft: Checked, lines: ServerLines, version: number): Quorum
     clientHost: values.server.clientPortAddress,
     clientPort: values.server.clientPort,
     warnings,
+    warn: (key, why) => warn(draft, key, why),
     report: reporter(draft),
   })
   if (quorum === undefined) return undefined

@@ -70,6 +70,7 @@ interface QuorumDraft {
   readonly clientPort: number | undefined
   readonly clientHost: string | undefined
   readonly warnings: string[]
+  readonly warn: (key: string, why: string) => void
   readonly report: Report
 }
 
@@ -101,7 +102,8 @@ export function buildQuorumConfig(draft: QuorumDraft): QuorumConfig | undefined 
   }
   const verifier = membershipOf(lines, version, text => report(0, text))
   if (verifier === undefined) return undefined
-  for (const warning of surplusWeights(lines, verifier)) draft.warnings.push(warning)
+  for (const sid of surplusWeights(lines, verifier))
+    draft.warn(`weight.${sid}`, `server ${sid} does not vote`)
   return {
     ...values,
     initLimit,
@@ -119,7 +121,7 @@ function isEnsemble({ lines, values, report }: QuorumDraft, voters: number, all:
   if (voters === 0 && all > 0)
     report(0, 'every server.N is an observer: at least one server must vote')
   else if (voters === 0 && !values.standaloneEnabled) {
-    report(0, 'standaloneEnabled=false needs an ensemble: add server.N lines')
+    report(0, 'standaloneEnabled=false needs an ensemble: add server.N lines', 'standaloneEnabled')
   } else if (voters === 0 && lines.groups !== undefined) {
     report(0, 'group.N and weight.N need server.N lines')
   } else if (voters === 1 && all > 1 && values.standaloneEnabled) {

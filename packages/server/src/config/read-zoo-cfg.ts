@@ -110,7 +110,8 @@ async function readServerList(
     const list = await readText(disk, path)
     if (list !== undefined) return { file: path, text: list }
   }
-  throw new ConfigError(file, [`line ${line.line}: dynamicConfigFile=${line.value}: no such file`])
+  const { key, value } = line
+  throw new ConfigError(file, [{ key, text: `line ${line.line}: ${key}=${value}: no such file` }])
 }
 
 /** Returns the text of a file, or undefined if the file does not exist. */

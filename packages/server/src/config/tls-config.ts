@@ -43,7 +43,7 @@ interface TlsDraft {
   /** The settings whose keys match `isTlsSetting`. */
   readonly listed: readonly Property[]
   readonly report: (line: number, text: string) => void
-  readonly warn: (text: string) => void
+  readonly warn: (key: string, why: string, subject: string) => void
 }
 
 export function buildTlsConfig({
@@ -56,7 +56,7 @@ export function buildTlsConfig({
   const given = new Map(listed.map(({ key, value }) => [key, value]))
   const readOptions = (peers: TlsPeers, cause: string): TlsSettings => {
     const { settings, problems, warnings } = readZooKeeperTls(peers, given)
-    for (const [key, text] of warnings) warn(`${key}=${given.get(key)}: ${text}`)
+    for (const [key, text] of warnings) warn(key, text, `${key}=${given.get(key)}`)
     for (const [key, problem] of problems) {
       const line = listed.findLast(found => found.key === key)?.line ?? 0
       report(line, `${key}=${given.get(key)}: ${problem}`)

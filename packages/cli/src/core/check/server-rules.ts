@@ -126,7 +126,7 @@ export const SERVER_RULES: readonly Rule<Files>[] = [
     find: ({ servers }) =>
       servers.flatMap(({ config }) =>
         config.warnings.map(text => {
-          const [, key = '', why = text] = /^([\w.]+)(?:=\S*)?: ([^]*)$/.exec(text) ?? []
+          const { key = '', why = text } = config.warningDetails.get(text) ?? {}
           return { key, files: [config.file], why, remedy: 'see deploy/settings.md' }
         }),
       ),

@@ -14,7 +14,8 @@ import { readServerLine } from './server-line.ts'
 const WEIGHT_MAX = 1_000_000
 
 /** Reports a problem in the file. `line` is 0 if the problem belongs to no single line. */
-export type Report = (line: number, text: string) => void
+/** Reports an error. `key` is needed only if `line` is 0, which means that the line is unknown. */
+export type Report = (line: number, text: string, key?: string) => void
 
 export interface ServerLines {
   /** The servers, by id. */
@@ -144,13 +145,12 @@ function groupProblems(
   return problems
 }
 
+/** Returns the ids of the servers that have a `weight.N` line, but do not vote. */
 export function surplusWeights(
   { groups }: Pick<ServerLines, 'groups'>,
   { voters }: QuorumVerifier,
-): readonly string[] {
-  return [...(groups?.weights.keys() ?? [])]
-    .filter(sid => !voters.has(sid))
-    .map(sid => `weight.${sid}: server ${sid} does not vote`)
+): readonly number[] {
+  return [...(groups?.weights.keys() ?? [])].filter(sid => !voters.has(sid))
 }
 
 /** Reports servers that share an address, since one of them would answer for both. */
