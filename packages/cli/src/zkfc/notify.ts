@@ -6,6 +6,7 @@ import {
   getIndirect,
   getNameNodeIds,
   getNameServiceIds,
+  isKerberosOn,
   type Configuration,
 } from '@baton/hadoop'
 import type { Runtime } from '@baton/runtime'
@@ -61,11 +62,20 @@ async function buildNotifier(
     const command = [...io.program, ...files, ...overrides, 'status', '--json']
     const { stdout } = await runtime.exec.run([...command, '-ns', nameservice], {
       timeoutMs: STATUS_TIMEOUT_MS,
-      env: environment,
+      env: { ...keytabLogin(conf), ...environment },
     })
     return parseStatus(stdout)
   }
   return new Notifier({ runtime, nodes, poll, send })
+}
+
+/**
+ * Returns the variables with which a command logs in from the NameNode's keytab. The controller's
+ * unit has a private `/tmp`, so it cannot see a ticket that `kinit` has stored there.
+ */
+function keytabLogin(conf: Configuration): Readonly<Record<string, string>> {
+  const keytab = isKerberosOn(conf) ? conf.getTrimmed('dfs.namenode.keytab.file') : undefined
+  return keytab === undefined ? {} : { KRB5_CLIENT_KTNAME: keytab, KRB5CCNAME: 'MEMORY:' }
 }
 
 function isUrl(text: string): boolean {
