@@ -21,6 +21,8 @@ export interface HttpAccess {
    * undefined, a request has credentials only if its URL contains `user:password@`.
    */
   readonly ticketFor?: GetWebTicket | undefined
+  /** Is called with the URL and the status code of every response. */
+  readonly onStatus?: (url: string, status: number) => void
 }
 
 /** The credentials of a request. */
@@ -128,6 +130,7 @@ export async function requestHttp<T>(
   connection.send(requestBytes(address, target, question, ticket))
   try {
     const head = parseHead(await incoming.textUntil('\r\n\r\n', HEAD_BYTES_MAX), ticket.problem)
+    access.onStatus?.(url, head.status)
     return await read({ ...head, body: readBody(incoming, head, question) })
   } finally {
     cancelLimit?.()

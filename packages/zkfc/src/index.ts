@@ -10,6 +10,7 @@ export * from './core/events.ts'
 export * from './fencing/index.ts'
 export * from './history/index.ts'
 export type {
+  ControllerProblem,
   ControllerReport,
   FailureReport,
   FencingReport,
@@ -18,6 +19,7 @@ export type {
   LeaseReport,
   AddressReport,
 } from './core/controller/report.ts'
+export * from './core/name-node/web-refusal.ts'
 export { znodeData } from './core/election/active-breadcrumb.ts'
 export { createOtherTargets, createTarget } from './config/ha-service-target.ts'
 export type { HaServiceTarget } from './config/ha-service-target.ts'

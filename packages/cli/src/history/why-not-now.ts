@@ -27,7 +27,12 @@ export async function explainWhyNot(
     queryStatusOnce(io, conf, ns),
     stoppedControllers(own, runtime),
   ])
-  const findings = whyNot(events, nodes, stopped)
+  const silent = nameservices.flatMap(({ nameservice, nameNodes }) =>
+    nameNodes.flatMap(({ id, controller }) =>
+      controller?.isAlive === false ? `${nameservice} ${id}` : [],
+    ),
+  )
+  const findings = whyNot(events, nodes, stopped, new Set(silent))
   if (findings.length === 0 && nameservices.length === 0) return false
   if (json) {
     printJson(io, { findings, nameservices })

@@ -191,6 +191,8 @@ export interface EventDetails {
     readonly text: string
     /** Present if the controller has won the lock again, and its NameNode is still active. */
     readonly isAlreadyActive?: true
+    /** Present if the NameNode is an observer, so that its controller stays out of the election. */
+    readonly isObserver?: true
     /** Present if the message says why an activation has failed. */
     readonly failure?: FailureKind
   }
@@ -211,11 +213,21 @@ export interface FailoverStep {
 
 export type EventKind = keyof EventDetails
 
-/**
- * Why an activation has failed: the controller has no Kerberos tickets, the old active NameNode could
- * not be fenced, our NameNode did not become active, or a pause forbids the fencing.
- */
-export type FailureKind = 'noTickets' | 'unfenced' | 'notActivated' | 'paused' | 'other'
+/** Why an activation has failed. */
+export type FailureKind =
+  /** The controller has no Kerberos tickets. */
+  | 'noTickets'
+  /** The old active NameNode could not be fenced at its configured address. */
+  | 'unfenced'
+  /** The breadcrumb has an address that its NameNode no longer has, and fencing failed there. */
+  | 'oldAddress'
+  /** The breadcrumb names a NameNode that the controller does not know, or cannot be decoded. */
+  | 'unusableBreadcrumb'
+  /** Our NameNode did not become active. */
+  | 'notActivated'
+  /** A pause forbids the fencing. */
+  | 'paused'
+  | 'other'
 
 /** The event for a controller that has won the lock again, and whose NameNode is still active. */
 export function alreadyActive(localName: string) {

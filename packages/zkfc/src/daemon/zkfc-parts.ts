@@ -31,6 +31,7 @@ import { TakeoverCheck } from '../name-node/takeover-check.ts'
 import type { SessionKey, SessionStore } from '../storage/session-store.ts'
 import type { Targets } from '../config/ha-service-target.ts'
 import { nameNodeWeb } from '../name-node/thread-dump.ts'
+import { WebRefusals } from '../name-node/web-refusals.ts'
 import { WebPort } from '../web/web-port.ts'
 import { ZkSessionIo } from '../zookeeper/zk-session-io.ts'
 import { ZkfcRpcServer } from '../control/zkfc-rpc-server.ts'
@@ -134,7 +135,11 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
   const nameNode = new HaServiceClient(ipc, targets.local, step)
   const { fenceConnectTimeoutMs } = config
   const remoteNodes = new RemoteNodes(ipc, targets.others, fenceConnectTimeoutMs, step)
-  const nameNodePort = nameNodeWeb(runtime, targets.local, config.webTls, kerberos?.webTicket)
+  const webRefusals = new WebRefusals(runtime.logger)
+  const nameNodePort = nameNodeWeb(runtime, targets.local, config.webTls, {
+    ticketFor: kerberos?.webTicket,
+    onStatus: (url, status) => webRefusals.onStatus(url, status),
+  })
   const surveyed = {
     clock,
     ipc,
@@ -214,9 +219,11 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     wallTime: () => clock.wallTime(),
     now: () => clock.now(),
     problems: () =>
-      [{ kind: 'other', text: pauses.problem } as const, ...fencers.problems].filter(
-        ({ text }) => text !== '',
-      ),
+      [
+        { kind: 'other', text: pauses.problem } as const,
+        ...fencers.problems,
+        ...webRefusals.problems,
+      ].filter(({ text }) => text !== ''),
     fencingProofs: () => fence.proofs(),
     lease: () => (lease ? { ...lease.own.offer, ...owner.core.lease.report } : null),
     freezeProblem: () => process.freezeProblem,

@@ -2,7 +2,7 @@
  * Reads from the web port of our NameNode, which works even when its RPC server does not answer.
  */
 import { HttpError, requestHttp } from '@baton/runtime'
-import type { GetWebTicket, HttpAccess, Runtime } from '@baton/runtime'
+import type { HttpAccess, Runtime } from '@baton/runtime'
 import type { ZkfcConfig } from '../config/config.ts'
 import type { ProgressSample } from '../core/inputs-and-effects.ts'
 import type { HaServiceTarget } from '../config/ha-service-target.ts'
@@ -18,10 +18,10 @@ export function nameNodeWeb(
   { clock, network }: Pick<Runtime, 'clock' | 'network'>,
   { web: url }: HaServiceTarget,
   tls: ZkfcConfig['webTls'],
-  ticketFor: GetWebTicket | undefined,
+  more: Pick<HttpAccess, 'ticketFor' | 'onStatus'>,
 ): NameNodeWeb {
   const httpsNetwork = tls && network.secured(tls)
-  return { access: { clock, network, httpsNetwork, ticketFor }, url }
+  return { access: { clock, network, httpsNetwork, ...more }, url }
 }
 
 interface Limits {

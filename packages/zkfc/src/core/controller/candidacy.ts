@@ -138,10 +138,12 @@ export class Candidacy {
   }
 
   #compareWithExpected(state: ServiceState): void {
-    const { session, nameNode, process, pauses, election } = this.#parts
+    const { context, session, nameNode, process, pauses, election } = this.#parts
     const { expected } = nameNode
     if (state === 'observer') {
       if (expected === 'observer') return
+      const text = 'its NameNode is an observer, so the controller stays out of the election'
+      context.event({ kind: 'decision', text, isObserver: true })
       if (session.isWanted) return this.quit({ reason: 'observer' })
       return nameNode.expect('observer')
     }

@@ -3,6 +3,7 @@ import { formatAddress, type Address } from '@baton/runtime'
 import type { Pause } from '../pause-requests.ts'
 import { toPause } from '../election/pauses.ts'
 import type { TransitionProgress } from '../name-node/progress-watch.ts'
+import type { WebRefusal } from '../name-node/web-refusal.ts'
 import type { ZkFailoverController } from './zk-failover-controller.ts'
 import { describeSilence, HANG_PROOFS } from '../events.ts'
 import type {
@@ -91,9 +92,12 @@ export interface ControllerReport {
   readonly lease?: LeaseReport | null
 }
 
-/** `needsRestart` is a changed key that the controller reads only when it starts. */
+/**
+ * `needsRestart` is a changed key that the controller reads only when it starts. A `WebRefusal`
+ * means that a NameNode does not let the controller read `/jmx`.
+ */
 export interface ControllerProblem {
-  readonly kind: 'needsRestart' | 'other'
+  readonly kind: 'needsRestart' | WebRefusal | 'other'
   readonly text: string
 }
 

@@ -329,7 +329,7 @@ export class Activation implements SessionUser {
     const isMissed = isAbsent(result) && facts.mayHaveLostBreadcrumb && !this.#nameNode.isActive
     if (isMissed || !facts.isBreadcrumbUpToDate) return this.#updateBreadcrumbFirst()
     const verdict = this.#breadcrumb.onRead(result)
-    if (verdict.kind === 'refuse') return this.#fail({ text: verdict.reason })
+    if (verdict.kind === 'refuse') return this.#fail(verdict.reason)
     if (verdict.kind !== 'own' && this.#lease.hasRunOut)
       return this.#fail({ text: MAY_BE_REPLACED })
     if (verdict.kind !== 'fence') {

@@ -74,7 +74,7 @@ export function configuredAs(stored: NodeRef, nodes: readonly NodeRef[]): NodeRe
 function whyUnknown(stored: NodeRef, local: NodeRef): string {
   const said = `${stored.nameserviceId}/${stored.namenodeId} at ${stored.host}:${stored.port}`
   return stored.nameserviceId === local.nameserviceId
-    ? `it names ${said}, which dfs.ha.namenodes.${local.nameserviceId} does not list`
+    ? `it names ${said}, which dfs.ha.namenodes.${local.nameserviceId} does not list. If it was added after this controller started, just restart the controller`
     : `it names ${said}, a NameNode of another nameservice (ours is ${local.nameserviceId})`
 }
 

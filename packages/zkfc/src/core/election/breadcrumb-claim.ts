@@ -3,6 +3,7 @@ import type { OfferedLease } from '../lease/offered-lease.ts'
 import type { FailoverSettings } from '../settings.ts'
 import { judgeBreadcrumb } from './active-breadcrumb.ts'
 import type { BreadcrumbVerdict } from './active-breadcrumb.ts'
+import type { Failure } from './retry-backoff.ts'
 import { codeOf, dataIn, isAbsent } from './zk-results.ts'
 import { NO_BREADCRUMB } from './zk-session.ts'
 import type { ZkSession } from './zk-session.ts'
@@ -11,6 +12,11 @@ import type { ZkSession } from './zk-session.ts'
 export const MAY_BE_REPLACED =
   'the lease of its NameNode has run out, and the breadcrumb does not show that it was the last ' +
   'active one, so it may lack edits. If it stays frozen, restart that NameNode'
+
+type ReadVerdict =
+  | Exclude<BreadcrumbVerdict, { readonly kind: 'refuse' }>
+  | { readonly kind: 'none' }
+  | { readonly kind: 'refuse'; readonly reason: Failure }
 
 export type WriteVerdict =
   | { readonly kind: 'written' }
@@ -52,20 +58,23 @@ export class BreadcrumbClaim {
   }
 
   /** Says which NameNodes must be fenced before the breadcrumb may be overwritten. */
-  onRead(result: ZkResult): BreadcrumbVerdict | { readonly kind: 'none' } {
+  onRead(result: ZkResult): ReadVerdict {
     if (isAbsent(result)) return { kind: 'none' }
     if (!result.ok) {
-      return { kind: 'refuse', reason: `could not read the breadcrumb: ${codeOf(result)}` }
+      return {
+        kind: 'refuse',
+        reason: { text: `could not read the breadcrumb: ${codeOf(result)}` },
+      }
     }
     const { local, others, parentPath } = this.#settings
     const verdict = judgeBreadcrumb(dataIn(result), this.#session.ownData, local, others)
     this.#version = result.version ?? NO_BREADCRUMB
     if (verdict.kind !== 'refuse') return verdict
-    const reason =
+    const text =
       `refusing to become active, and not fencing any NameNode: ${parentPath}/ActiveBreadCrumb ` +
       `cannot be used: ${verdict.reason}. If you are sure that the NameNode it names is stopped, ` +
       'delete that znode or run zkfc -formatZK'
-    return { kind: 'refuse', reason }
+    return { kind: 'refuse', reason: { text, failure: 'unusableBreadcrumb' } }
   }
 
   write(): void {

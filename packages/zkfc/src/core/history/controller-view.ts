@@ -8,6 +8,8 @@ export interface ControllerView {
   /** The newest event. */
   last: ControllerEvent
   stoppedAt: number | undefined
+  /** True if the controller does not answer now, so that its events may be out of date. */
+  isSilent: boolean
   health: { readonly state: HealthState; readonly at: number; readonly cause: string } | undefined
   /**
    * The controller's last judgment on whether its active NameNode is hung or only busy. Set only
@@ -25,6 +27,10 @@ export interface ControllerView {
   missing: { readonly path: string; readonly at: number } | undefined
   role: 'out' | 'contending' | 'active' | 'standby'
   roleAt: number
+  /** The time at which the controller last got the lock. */
+  lockedAt: number | undefined
+  /** The time since which the controller has stayed out of the election for an observer. */
+  observerAt: number | undefined
   /** The NameNode whose controller holds the lock, while this controller is standby. */
   holder: string | undefined
   /** The time until which the controller stays out of the election after a cedeActive request. */
@@ -59,6 +65,7 @@ export function createView(first: ControllerEvent): ControllerView {
     namenodeId: first.namenodeId,
     last: first,
     stoppedAt: undefined,
+    isSilent: false,
     health: undefined,
     silence: undefined,
     frozenAt: undefined,
@@ -66,6 +73,8 @@ export function createView(first: ControllerEvent): ControllerView {
     missing: undefined,
     role: 'out',
     roleAt: first.at,
+    lockedAt: undefined,
+    observerAt: undefined,
     holder: undefined,
     cededUntil: undefined,
     failure: undefined,
@@ -110,8 +119,10 @@ export function updateView(view: ControllerView, event: ControllerEvent): void {
       return
     case 'electionJoined':
       view.cededUntil = undefined
+      view.observerAt = undefined
       return
     case 'lockAcquired':
+      view.lockedAt = at
       view.unfenced = undefined
       view.fencingOutput = ''
       return enter(view, 'contending', at)
@@ -140,6 +151,7 @@ export function updateView(view: ControllerView, event: ControllerEvent): void {
       return
     case 'decision':
       if (event.isAlreadyActive === true) becomeActive(view, at)
+      if (event.isObserver === true) view.observerAt = at
       return
     case 'retryScheduled': {
       const decided = before.kind === 'decision' ? before : undefined

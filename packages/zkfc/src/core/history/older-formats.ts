@@ -13,6 +13,7 @@ import type { Pause } from '../pause-requests.ts'
 const FAILURES: readonly (readonly [RegExp, FailureKind])[] = [
   [/Kerberos tickets of|contact any KDC/, 'noTickets'],
   [/^Unable to fence/, 'unfenced'],
+  [/ActiveBreadCrumb cannot be used/, 'unusableBreadcrumb'],
   [/^Couldn't make/, 'notActivated'],
   [/^Held back by a pause/, 'paused'],
 ]

@@ -493,6 +493,19 @@ test.each(CASES)('%s', (_name, rows, changes, now) => {
   )
 })
 
+test('a controller that has died and one beside an observer are not described by their last role', () => {
+  const events = buildEvents([
+    ...NN1_ACTIVE,
+    [30, 'nn2', 'decision', { text: 'an observer', isObserver: true }],
+    [30, 'nn2', 'electionLeft', { needFence: false }],
+    [31, 'nn2', 'sessionChanged', { state: 'closed' }],
+  ])
+  const reasons = (silent: string[]) =>
+    whyNot(events, NODES, new Set(), new Set(silent)).map(({ reason }) => reason)
+  expect(reasons([])).toEqual(['it is active', expect.stringMatching(/^it is an observer/)])
+  expect(reasons(['ns nn1'])[0]).toMatch(/does not answer now$/)
+})
+
 /** The events of nn2's controller alone, which gets the lock at 100 s and is active 1 s later. */
 const SURVIVOR = (before, crumb = { names: NN1 }, lock = { sessionTimeoutMs: 10_000 }) => [
   [20, 'nn2', 'lockHeldByOther'],

@@ -31,6 +31,14 @@ const ROWS: readonly Row[] = [
           reason: 'its controller does not run',
           advice: '`systemctl start baton-zkfc` on its host',
         },
+  ({ isSilent, last }) =>
+    isSilent
+      ? {
+          since: last.at,
+          reason: 'its controller has recorded nothing more, and does not answer now',
+          advice: 'check its host, and `systemctl status baton-zkfc` there',
+        }
+      : undefined,
   ({ pauses, last, namenodeId, failure }) => {
     // Skip this reason if an activation has failed. The controller keeps trying in that case, and a
     // later entry of this list reports the failure.
@@ -80,6 +88,14 @@ const ROWS: readonly Row[] = [
           reason: `the NameNode is not healthy, so it cannot be active: ${health.cause}`,
           advice: `read its log, or run \`baton haadmin -checkHealth ${namenodeId}\``,
         },
+  ({ observerAt, namenodeId }) =>
+    observerAt === undefined
+      ? undefined
+      : {
+          since: observerAt,
+          reason: 'it is an observer, and an observer never takes over',
+          advice: `if it should, run \`baton haadmin -transitionToStandby --forcemanual ${namenodeId}\``,
+        },
   ({ failure }) =>
     failure === undefined
       ? undefined
@@ -90,7 +106,7 @@ const ROWS: readonly Row[] = [
         },
   // A killed controller logs no stop event, so its last known role may be out of date.
   ({ role, roleAt, last }, others) => {
-    const next = others.find(other => other.role !== 'standby' && other.roleAt > roleAt)
+    const next = others.find(({ lockedAt = -Infinity }) => lockedAt > roleAt)
     return role !== 'active' || next === undefined
       ? undefined
       : {
@@ -131,21 +147,27 @@ export const FAILURE_ADVICE: Readonly<Record<FailureKind, string>> = {
   unfenced:
     'if the host of the old active is up, start its NameNode again: it steps down, and the ' +
     'failover continues by itself. Otherwise see "When every method fails" in deploy/fencing.md',
+  oldAddress:
+    'the breadcrumb has an old address of that NameNode. Make sure that it no longer runs there, ' +
+    'and delete the breadcrumb: `baton status` prints the command',
+  unusableBreadcrumb: 'run `baton status`, which compares the breadcrumb with the configuration',
   notActivated:
     'read the log of that NameNode, and run `baton journal ls` to check that enough JournalNodes are running',
   paused: '`baton resume` ends the pause, and the failover continues with fencing',
-  other: 'look the message up in deploy/trouble.md',
+  other: 'read the log of that controller. After you have corrected the cause, run `baton retry`',
 }
 
 /**
  * Explains for each controller that has events why its NameNode is or is not active. `events` must
  * be ordered by time. `nodes` lists the NameNode ids of each nameservice. `stopped` lists the
- * controllers that are known not to be running, each as `nameservice namenode`.
+ * controllers that are known not to be running, and `silent` those that do not answer, each as
+ * `nameservice namenode`.
  */
 export function whyNot(
   events: readonly ControllerEvent[],
   nodes: NameNodeIds = {},
   stopped: ReadonlySet<string> = new Set(),
+  silent: ReadonlySet<string> = new Set(),
 ): readonly Finding[] {
   const views = new Map<string, ControllerView>()
   for (const event of events) {
@@ -155,9 +177,9 @@ export function whyNot(
     updateView(view, event)
     if (event.kind === 'lockHeldByOther') view.holder = holderOf(event, nodes)
   }
-  for (const name of stopped) {
-    const view = views.get(name)
-    if (view !== undefined) view.stoppedAt ??= view.last.at
+  for (const [name, view] of views) {
+    if (stopped.has(name)) view.stoppedAt ??= view.last.at
+    view.isSilent = silent.has(name)
   }
   const all = [...views.values()]
   return all.flatMap(view => {
