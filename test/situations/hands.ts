@@ -47,6 +47,10 @@ const COMMANDS: readonly (readonly [RegExp, Run])[] = [
   [/hdfs dfsadmin -safemode leave/, host => host.hosts.leaveSafeMode()],
   [/baton (resume|retry|switchover|zkfc -formatZK)/, (host, [args = '']) => host.baton(args, 'Y')],
   [
+    /delete the breadcrumb: baton (zkcli -server \S+ delete \S+|zkfc -formatZK -force)/,
+    (host, [args = '']) => host.baton(args),
+  ],
+  [
     /baton (haadmin -\w+(?: --forcemanual)?(?: nn\d)+)/,
     (host, [args = '']) => host.baton(args, 'Y'),
   ],
@@ -56,9 +60,10 @@ const KEY = /\b(?:dfs|ha|baton)(?:\.[\w-]+)+/g
 const HOST = /127\.0\.0\.\d/g
 /**
  * Matches the parts of Baton's advice that the simulated operator skips. They apply only to
- * Hadoop's own daemons, or to a setting that was changed on purpose.
+ * Hadoop's own daemons, to a setting that was changed on purpose, or to a host that is lost.
  */
-const FOR_OTHERS = / \(Hadoop's own: [^)]*\)| If it is intended: .*/g
+const FOR_OTHERS =
+  / \(Hadoop's own: [^)]*\)| If it is intended: .*| If that host is gone for good.*/g
 
 /**
  * Returns the actions that a piece of advice asks for. `operatorHost` is the default host for

@@ -14,8 +14,8 @@ import { startDataNodes } from './data-nodes.ts'
 
 /*
  * A small cluster of three hosts. Each host is a loopback address with its own files and processes.
- * All run a coordination server and a JournalNode, and the first two also a NameNode and its
- * controller. The methods of `Host` are the things that an operator can do there.
+ * All run a coordination server and a JournalNode, and normally the first two also a NameNode and
+ * its controller. The methods of `Host` are the things that an operator can do there.
  */
 
 export const DAEMONS = ['baton-server', 'baton-journalnode', 'namenode', 'baton-zkfc'] as const
@@ -64,6 +64,8 @@ export class Hosts {
   readonly all: readonly Host[]
   /** The client that measures the outage, if the current test case has one. */
   client: Client | undefined
+  /** The number of hosts that the files list as NameNodes. */
+  #nameNodeCount = 2
   readonly #teardown: Teardown
   #hasDataNodes = false
 
@@ -155,7 +157,13 @@ export class Hosts {
   }
 
   get nameNodes(): readonly Host[] {
-    return this.all.slice(0, 2)
+    return this.all.slice(0, this.#nameNodeCount)
+  }
+
+  /** Adds the third NameNode to the files of every host, or removes it. */
+  listNameNodes(count: 2 | 3): void {
+    this.#nameNodeCount = count
+    for (const host of this.all) host.writeFiles()
   }
 
   /** Replaces names such as `host1:2181` in `text` with the real addresses. */
@@ -185,7 +193,7 @@ export class Host {
   readonly namenodeId: string
   readonly hosts: Hosts
   readonly #number: number
-  readonly #ports: ReadonlyMap<UsualPort, number>
+  readonly #ports: Map<UsualPort, number>
   readonly #daemons = new Map<Daemon, Child>()
   /**
    * Additional configuration keys that the current test case sets on purpose. Unlike the wrong
@@ -203,7 +211,7 @@ export class Host {
    */
   readonly #wrong = new Map<string, string>()
 
-  constructor(hosts: Hosts, number: number, ports: ReadonlyMap<UsualPort, number>) {
+  constructor(hosts: Hosts, number: number, ports: Map<UsualPort, number>) {
     this.hosts = hosts
     this.#number = number
     this.#ports = ports
@@ -314,11 +322,14 @@ export class Host {
   }
 
   /**
-   * Starts a daemon's process. On the third host it does nothing for the NameNode and the
-   * controller, because that host has neither.
+   * Starts a daemon's process. It does nothing for the NameNode and the controller of a host that
+   * the files do not list as a NameNode.
    */
   #run(daemon: Daemon): void {
-    const isHere = this.#number < 3 || daemon === 'baton-server' || daemon === 'baton-journalnode'
+    const isHere =
+      this.hosts.nameNodes.includes(this) ||
+      daemon === 'baton-server' ||
+      daemon === 'baton-journalnode'
     const running = this.#daemons.get(daemon)
     if (!isHere || (running !== undefined && running.exitCode === undefined)) return
     const args = {
@@ -420,6 +431,13 @@ export class Host {
     await current.start('baton-server')
   }
 
+  /** Gives the NameNode another RPC address in the files of every host. */
+  async moveNameNode(): Promise<void> {
+    const [port = 0] = await freePorts(1)
+    this.#ports.set(8020, port)
+    for (const host of this.hosts.all) host.writeFiles()
+  }
+
   /** Deletes the data of the coordination server, which must not be running. */
   loseCoordinationData(): void {
     rmSync(join(this.directory, 'server/version-2'), { recursive: true })
@@ -464,6 +482,7 @@ export class Host {
     const hdfs: Record<string, string | undefined> = {
       ...EVERY_HOST.hdfs,
       'dfs.ha.namenode.id': this.namenodeId,
+      [`dfs.ha.namenodes.${NAMESERVICE}`]: hosts.nameNodes.map(host => host.namenodeId).join(),
       'dfs.ha.fencing.methods': `shell(${hosts.directory}/fence.sh ${hosts.directory}/$target_namenodeid)`,
       'dfs.journalnode.edits.dir': join(this.directory, 'edits'),
       'dfs.journalnode.rpc-address': `${this.address}:${this.port(8485)}`,

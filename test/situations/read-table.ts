@@ -16,6 +16,8 @@ export interface Situation {
   readonly do: readonly string[]
   /** If true, a client measures the outage, and the reported times are compared with its own. */
   readonly isMeasured: boolean
+  /** If true, the first piece of advice alone has to make a NameNode active. */
+  readonly endsAtOnce: boolean
   readonly says: Says
 }
 
@@ -43,6 +45,7 @@ export function readTable(): readonly Situation[] {
       given: of('given'),
       do: of('do'),
       isMeasured: of('outage').length > 0,
+      endsAtOnce: of('ends').length > 0,
       says: {
         status: of('status'),
         estimate: of('estimate'),

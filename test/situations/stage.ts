@@ -6,6 +6,7 @@ import { Client, type Gap } from './client.ts'
 import { actionsFor } from './hands.ts'
 import { DAEMONS, Hosts } from './hosts.ts'
 import type { Host } from './hosts.ts'
+import { followManual } from './manual.ts'
 import { isAsExpected, type Says, type Situation } from './read-table.ts'
 import { fillDisk, giveJournalToOtherCluster, loseMyId, overload } from './troubles.ts'
 
@@ -80,7 +81,8 @@ export class Stage {
     return this.hosts.host('host2')
   }
 
-  async play({ given, do: steps, isMeasured, says: expected }: Situation): Promise<Played> {
+  async play(situation: Situation): Promise<Played> {
+    const { given, do: steps, isMeasured, endsAtOnce, says: expected } = situation
     await this.#makeReady(given)
     const oldCount = await this.#countChanges()
     const client = isMeasured ? await this.#startClient() : undefined
@@ -88,10 +90,19 @@ export class Stage {
     const shown = await this.#untilShown(expected)
     await this.#options.onShown?.(shown)
     const ofStatus = client === undefined ? null : (await this.#readJson()).lastActive
+    if (endsAtOnce) await this.#endOutage(shown)
     const { actions, last } = await this.#follow()
     const history = await this.#newChanges(oldCount, expected)
     const outage = client && { ofStatus, ...(await this.#endMeasuring(client, oldCount)) }
     return { says: { ...this.#summarize(shown, expected), history }, actions, last, outage }
+  }
+
+  /** Follows only the first piece of advice, and waits until a NameNode is active. */
+  async #endOutage({ advice: [first = ''] }: Shown): Promise<void> {
+    for (const { run } of actionsFor(first, this.hosts, this.operatorHost)) await run()
+    const isOver = async (): Promise<boolean> => (await this.readStatus()).exitCode < 2
+    const options = { withinMs: this.#options.patienceMs, everyMs: POLL_EVERY_MS }
+    await until(`the outage ends after "${first}"`, isOver, options)
   }
 
   async #startClient(): Promise<Client> {
@@ -127,12 +138,14 @@ export class Stage {
     const status = `${exitCode}  ${hosts.named(first.replace(/^mycluster: /, ''))}`
     const [, prediction = 'none'] = /loses power or network: (.*)$/m.exec(text) ?? []
     const estimate = expected.estimate.map(() => prediction)
-    return { status: [status], estimate, advice: advice.map(line => hosts.named(line)) }
+    const shown = expected.advice.at(-1) === '…' ? advice.slice(0, expected.advice.length) : advice
+    return { status: [status], estimate, advice: shown.map(line => hosts.named(line)) }
   }
 
   /** Brings the cluster into a healthy state in which nn1 is active. */
   async #makeReady(given: readonly string[]): Promise<void> {
     for (const host of this.hosts.all) host.restoreConfiguration()
+    if (this.hosts.nameNodes.length > 2) await followManual(this.hosts, 'Remove a NameNode')
     if (this.#given.join() !== given.join()) {
       this.#given = given
       for (const host of this.hosts.all) {
@@ -239,6 +252,19 @@ export class Stage {
   async #do(step: string): Promise<void> {
     if (step === 'the network fails') return this.hosts.setNetworkDown(true)
     if (step === 'roll the edit log') return this.#rollEverywhere()
+    const [, heading] = /^follow "(.*)" in the manual$/.exec(step) ?? []
+    if (heading !== undefined) {
+      await followManual(this.hosts, heading)
+      return this.#untilHealthy()
+    }
+    if (step === 'add nn3 without restarting the controllers') {
+      this.hosts.listNameNodes(3)
+      await this.hosts.host('host3').startAndWait('namenode')
+      await this.hosts.host('host3').startAndWait('baton-zkfc')
+      const watches = async (): Promise<boolean> =>
+        (await this.#readJson()).nameNodes[2]?.controller?.report?.role === 'standby'
+      return void (await until(step, watches, { everyMs: POLL_EVERY_MS }))
+    }
     if (step === 'the lock expires') {
       const isFree = async (): Promise<boolean> =>
         (await this.#readJson()).nameNodes.every(({ controller }) => controller?.lock === null)
@@ -252,6 +278,12 @@ export class Stage {
     }
     const hosts = where === 'each host' ? this.hosts.all : [this.hosts.host(where)]
     await Promise.all(hosts.map(host => doAt(host, this.hosts.real(what))))
+  }
+
+  /** Waits until `baton status` has no advice, and follows none. */
+  async #untilHealthy(): Promise<void> {
+    const isHealthy = async (): Promise<boolean> => (await this.readStatus()).isHealthy
+    await until('baton status has no advice', isHealthy, { everyMs: POLL_EVERY_MS })
   }
 
   /** Rolls the edit log, and waits until every JournalNode has the new segment. */
@@ -277,6 +309,7 @@ async function doAt(host: Host, what: string): Promise<void> {
   if (what === 'lead the ensemble') return host.leadEnsemble()
   const [, editCount] = /^write (\d+) edits$/.exec(what) ?? []
   if (editCount !== undefined) return host.writeEdits(Number(editCount))
+  if (what === 'move the NameNode') return host.moveNameNode()
   if (what === 'lose myid') return loseMyId(host)
   if (what === 'overload') return overload(host)
   if (what === 'give the journal to another cluster') return giveJournalToOtherCluster(host)

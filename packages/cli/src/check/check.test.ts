@@ -194,6 +194,16 @@ const MISTAKES: readonly (readonly [string, string | RegExp, string, number, str
     /keeps its clients for 15000 ms/,
   ],
   ['zk3/zoo.cfg', 'tickTime=2000', 'tickTime=2 s', 2, 'tickTime', /expected a whole number/],
+  ['zk3/zoo.cfg', 'tickTime=2000', 'tickTime=2000\nsnapCuont=5', 0, 'snapCuont', /^unknown key/],
+  [
+    'nn1/core-site.xml',
+    '</configuration>',
+    '<property><name>hadoop.security.authorization</name><value>true</value></property>' +
+      '<property><name>hadoop.security.instrumentation.requires.admin</name><value>true</value></property></configuration>',
+    1,
+    'hadoop.security.instrumentation.requires.admin',
+    /may read the NameNodes' \/jmx/,
+  ],
   [
     'zk3/zoo.cfg',
     'tickTime=2000',

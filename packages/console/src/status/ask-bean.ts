@@ -1,4 +1,5 @@
 import { askHttp, type HttpAccess } from '@baton/runtime'
+import { webRefusalOf } from '@baton/zkfc'
 import { ANSWER_WITHIN_MS } from '../core/status/facts.ts'
 import { NotInAnswer } from './answer-of.ts'
 
@@ -14,11 +15,16 @@ export async function askBean(
   query: string,
 ): Promise<Readonly<Record<string, unknown>>> {
   const { status, text } = await askHttp(access, `${web}/jmx?${query}`, LIMITS)
-  if (status !== 200) throw new NotInAnswer(`its web port answers with HTTP status ${status}`)
+  if (status !== 200) {
+    throw new NotInAnswer(`its web port answers with HTTP status ${status}`, webRefusalOf(status))
+  }
   const [bean] = beansIn(text)
   if (bean === undefined) {
     // A NameNode opens its web port before it has registered its beans.
-    throw new NotInAnswer('it is still starting, or another program answers at its web port')
+    throw new NotInAnswer(
+      'it is still starting, or another program answers at its web port',
+      'starting',
+    )
   }
   return bean
 }

@@ -19,7 +19,10 @@ export class ElectionWatch {
   readonly #isSecured: boolean
   #zookeeper: ZooKeeper
 
-  constructor(runtime: Runtime, config: ZooKeeperAccess & Pick<ZkfcConfig, 'parentPath'>) {
+  constructor(
+    runtime: Runtime,
+    config: ZooKeeperAccess & Pick<ZkfcConfig, 'parentPath' | 'sessionTimeoutMs'>,
+  ) {
     this.#clock = runtime.clock
     this.#parentPath = config.parentPath
     this.#isSecured = config.tls !== undefined
@@ -27,6 +30,7 @@ export class ElectionWatch {
       new ZooKeeper({
         runtime,
         ...zooKeeperAccess(config),
+        sessionTimeoutMs: config.sessionTimeoutMs,
         renewSession: true,
         connectTimeoutMs: ANSWER_WITHIN_MS / 2,
         closeTimeoutMs: CLOSE_WITHIN_MS,
@@ -54,6 +58,7 @@ export class ElectionWatch {
       breadcrumb: breadcrumb === undefined ? undefined : namenodeIn(breadcrumb),
       pauses: pauses === undefined ? [] : pausesHolding(pauses.data, this.#clock.wallTime()),
       servers,
+      sessionTimeoutMs: this.#zookeeper.negotiatedTimeoutMs,
     }
   }
 

@@ -161,7 +161,7 @@ export class NameserviceWatch {
   }
 
   async poll(): Promise<NameserviceStatus> {
-    const { runtime, nameservice } = this.#options
+    const { runtime, nameservice, conf } = this.#options
     const { clock } = runtime
     const { lastAnswers } = this.#tools
     const askedNameNodes = this.#askNameNodes()
@@ -202,7 +202,11 @@ export class NameserviceWatch {
       journalNodes: journalNodes?.map(locate),
       hosts,
       misconfigured: this.#coordination?.misconfigured ?? '',
-      sessionTimeoutMs: this.#options.conf.read(CONTROLLER_KEYS.sessionTimeoutMs),
+      sessionTimeoutMs:
+        (coordination.election && valueOf(coordination.election)?.sessionTimeoutMs) ||
+        conf.read(CONTROLLER_KEYS.sessionTimeoutMs),
+      healthTimeoutMs: conf.read(CONTROLLER_KEYS.healthTimeoutMs),
+      deleteBreadcrumbCommand: this.#coordination?.deleteBreadcrumbCommand,
     }
     const status = buildStatus(facts)
     if (status.findings.every(({ severity }) => severity === 'notice')) return status
@@ -376,6 +380,7 @@ interface Coordination {
   readonly chroot: string
   readonly tls?: TlsSource | undefined
   readonly misconfigured?: string
+  readonly deleteBreadcrumbCommand?: string
   readonly askElection: () => Promise<Answer<ElectionFacts>>
   close(): Promise<void>
 }
@@ -416,8 +421,13 @@ async function openCoordination(
       runtime,
       logIn === undefined ? config : withTicketLogin(config),
     )
+    // `zkcli` does not take its credentials from the site files, but `-formatZK` does.
+    const isSecured = Boolean(config.tls ?? config.sasl ?? own.getTrimmed('ha.zookeeper.auth'))
     return {
       ...parseConnectString(config.quorum),
+      deleteBreadcrumbCommand: isSecured
+        ? 'baton zkfc -formatZK -force'
+        : `baton zkcli -server ${config.quorum.replaceAll(/\s/g, '')} delete ${config.parentPath}/ActiveBreadCrumb`,
       tls: config.tls,
       askElection: () => election.ask(),
       close: () => election.close(),

@@ -69,20 +69,20 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
         'host-loss',
       ]),
   },
-  {
-    name: 'cannot-freeze',
+  ...['cannot-freeze', 'jmx-locked'].map((name): Rule<Compared> => ({
+    name,
     severity: 'warning',
     find: ({ statuses }) =>
       statuses
         .flatMap(({ findings }) => findings)
-        .filter(({ rule }) => rule === 'cannot-freeze')
-        .map(({ about: id, why, remedy }) => ({
+        .filter(({ rule }) => rule === name)
+        .map(({ about: part, why, remedy }) => ({
           key: '',
           files: [],
-          why: `${id}: ${why}`,
+          why: `${part}: ${why}`,
           remedy,
         })),
-  },
+  })),
   {
     name: 'host-loss',
     severity: 'notice',

@@ -10,6 +10,7 @@ import {
   isAutomaticFailoverEnabled,
   automaticFailoverKey,
   CONTROLLER_KEYS,
+  isKerberosOn,
   isLoopbackOrAny,
   misspeltNameService,
   ProblemCollector,
@@ -20,7 +21,12 @@ import {
 } from '@baton/hadoop'
 import { parseQuorumUri } from '@baton/journal'
 import { formatAddress, nearest, type Address } from '@baton/runtime'
-import { BadFencingConfigurationError, FENCING_METHODS_KEY, parseFencingMethods } from '@baton/zkfc'
+import {
+  BadFencingConfigurationError,
+  FENCING_METHODS_KEY,
+  parseFencingMethods,
+  WEB_REFUSAL_ADVICE,
+} from '@baton/zkfc'
 import type { Setting } from '@baton/runtime/settings'
 import { ZKFC_KEYS } from '@baton/zkfc/settings'
 import { SITE_SETTINGS } from '../known-keys.ts'
@@ -37,6 +43,7 @@ import {
 
 const RPC_ADDRESS = 'dfs.namenode.rpc-address'
 const QUORUM = 'ha.zookeeper.quorum'
+const REQUIRES_ADMIN = 'hadoop.security.instrumentation.requires.admin'
 const SHARED_EDITS = 'dfs.namenode.shared.edits.dir'
 
 export const SITE_RULES: readonly Rule<Site>[] = [
@@ -240,6 +247,16 @@ export const SITE_RULES: readonly Rule<Site>[] = [
       }),
   },
   {
+    name: 'jmx-locked',
+    severity: 'warning',
+    find: ({ conf }) => {
+      if (nameNodesOf(conf).length === 0 || !isJmxLocked(conf)) return []
+      const why =
+        "only dfs.cluster.administrators may read the NameNodes' /jmx, and the controllers are not among them: they give up a long activation, and hand no role over"
+      return [about(conf, REQUIRES_ADMIN, why, WEB_REFUSAL_ADVICE.webForbidden)]
+    },
+  },
+  {
     name: 'quorum-size',
     severity: 'warning',
     find: ({ conf }) =>
@@ -264,6 +281,19 @@ export const SITE_RULES: readonly Rule<Site>[] = [
     },
   },
 ]
+
+/**
+ * Follows Hadoop 3.5 `HttpServer2.isInstrumentationAccessAllowed`. With Kerberos, the files do not
+ * show whether a list of administrators includes the controllers, so only an empty one counts.
+ */
+function isJmxLocked(conf: Configuration): boolean {
+  const isOn = (key: string): boolean => conf.getTrimmed(key)?.toLowerCase() === 'true'
+  if (!isOn(REQUIRES_ADMIN) || !isOn('hadoop.security.authorization')) return false
+  const admins = conf.getTrimmed('dfs.cluster.administrators')?.match(/[^\s,]+/g) ?? []
+  if (isKerberosOn(conf)) return admins.length === 0
+  const reader = conf.getTrimmed('hadoop.http.staticuser.user') ?? 'dr.who'
+  return !admins.some(name => name === '*' || name === reader)
+}
 
 const FENCES_NOTHING =
   /^(?:shell|[\w.]*ShellCommandFencer)\(\s*(?:(?:\/usr)?\/bin\/true|true|:|exit 0)\s*\)$/

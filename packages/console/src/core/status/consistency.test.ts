@@ -21,6 +21,7 @@ const LEASE = { leaseMs: 4_000, quorum: 'jn', problem: '', isFrozen: false }
 const report = (more = {}) =>
   told({
     ...{ atMs: 0, pauses: [], problems: [], fencingProofs: [], lease: LEASE },
+    nameNode: { reported: 'standby' },
     ...{ health: { state: 'healthy' }, role: 'standby', session: { state: 'connected' } },
     ...more,
   })
@@ -32,13 +33,23 @@ const nameNode = (id, usual) =>
       id: fc.constant(id),
       address: fc.constant(`${id}:8020`),
       host: fc.constant(id),
-      status: mostly(state(usual), state('active'), state('standby', false), refused, late),
+      status: mostly(
+        state(usual),
+        state('active'),
+        state('standby', false),
+        state('observer', false),
+        refused,
+        late,
+      ),
       health: mostly(told(''), told('no disk space'), late),
       lastTxid: fc.constant(told(9)),
       safeMode: mostly(told(''), told('Safe mode is ON. The reported blocks 0 needs additional 7')),
       controller: mostly(
         report(),
         ...[refused, late, told(null)],
+        report({ nameNode: { reported: 'active' } }),
+        report({ health: { state: 'healthy', leftMs: 9_000 } }),
+        report({ health: { state: 'notResponding' } }),
         ...[report({ pauses: [PAUSE] }), report({ silence: { text: 'stuck', isProven: true } })],
         ...[report({ role: 'init' }), report({ places: [{ namenodeId: id }] })],
       ).map(answer => ({ address: `${id}:8019`, answer })),
@@ -92,7 +103,7 @@ const clusters = fc
       names: [`nn${id}`, `zk${id}`, `jn${id}`],
       isLocal: id === 1,
     }))
-    return { ...fixed, sessionTimeoutMs: 10_000, hosts, ...parts }
+    return { ...fixed, sessionTimeoutMs: 10_000, healthTimeoutMs: 45_000, hosts, ...parts }
   })
 
 const has = ({ findings }: NameserviceStatus, ...severities: string[]): boolean =>
@@ -159,6 +170,17 @@ const RULES: Record<string, (status: NameserviceStatus, facts) => boolean> = {
       ({ address, answer }) =>
         answer.kind !== 'answered' ||
         !new RegExp(`systemctl start [^;\\n]*${address}`).test(adviceOf(status)),
+    ),
+  'no advice kills a NameNode that its controller has not given up': ({ findings }, facts) =>
+    facts.nameNodes.every(({ id, controller: { answer } }) => {
+      const mayBeHealthy = answer.value?.health.state === 'healthy' && !answer.value.silence
+      return !mayBeHealthy || !findings.some(one => one.about === id && one.remedy.includes('kill'))
+    }),
+  'advice refers to the problems below only if there are some': ({ findings }) =>
+    findings.every(
+      ({ remedy }, at) =>
+        !remedy.includes('problems below') ||
+        findings.slice(at + 1).some(({ severity }) => severity !== 'notice'),
     ),
   'no advice rolls the edit log while the active NameNode cannot write': status =>
     !/unable to write|cannot write/.test(status.verdict.serving) ||

@@ -1,7 +1,7 @@
 /** The answers of all components of one nameservice. The status is computed from them alone. */
 import type { ServiceStatus } from '@baton/hadoop'
 import type { Address } from '@baton/runtime'
-import type { ControllerReport, DataNodeContact, Pause, Takeover } from '@baton/zkfc'
+import type { ControllerReport, DataNodeContact, Pause, Takeover, WebRefusal } from '@baton/zkfc'
 
 export type Answer<T> =
   | { readonly kind: 'answered'; readonly value: T }
@@ -9,11 +9,12 @@ export type Answer<T> =
   /**
    * The component answered but did not give the information. `denied`: this user may not have it.
    * `needsKerberos`: this host is configured without Kerberos, and the component requires it.
-   * `wrongHost`: only another host can find it out.
+   * `wrongHost`: only another host can find it out. `noWeb`: its web port is closed.
+   * `starting`: its web port answers, but has no values yet.
    */
   | {
       readonly kind: 'withheld'
-      readonly cause?: 'denied' | 'needsKerberos' | 'wrongHost'
+      readonly cause?: 'denied' | 'needsKerberos' | 'wrongHost' | 'noWeb' | 'starting' | WebRefusal
       readonly why: string
     }
 
@@ -67,10 +68,14 @@ export interface NameserviceFacts {
   /** Undefined if the shared edits are not on JournalNodes. */
   readonly journalNodes: readonly JournalNodeFacts[] | undefined
   /**
-   * The ZooKeeper session timeout. If the active NameNode's host is lost, its election lock remains
-   * in ZooKeeper for this long.
+   * The session timeout that ZooKeeper grants, or else the configured one. If the active NameNode's
+   * host is lost, its election lock remains in ZooKeeper for this long.
    */
   readonly sessionTimeoutMs: number
+  /** The value of `ha.health-monitor.rpc-timeout.ms` in this host's configuration. */
+  readonly healthTimeoutMs: number
+  /** The command that deletes the breadcrumb. Undefined if ZooKeeper is not used. */
+  readonly deleteBreadcrumbCommand?: string | undefined
   /** The last active NameNode, from the controllers' events. Set only while none is active. */
   readonly lastActive?: LastActive | undefined
   /** How this host runs the daemons. It is looked up only if there is advice to give. */
@@ -183,6 +188,8 @@ export interface ElectionFacts {
   readonly pauses: readonly Pause[]
   /** The members of the ensemble after a dynamic reconfiguration. Empty if there was none. */
   readonly servers?: readonly Address[]
+  /** The session timeout that ZooKeeper grants if it is asked for the controllers' timeout. */
+  readonly sessionTimeoutMs?: number
 }
 
 export interface LockFacts {

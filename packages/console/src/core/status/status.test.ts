@@ -80,6 +80,8 @@ const well: NameserviceFacts = {
   coordinationServers: serving,
   journalNodes,
   sessionTimeoutMs: 10_000,
+  healthTimeoutMs: 45_000,
+  deleteBreadcrumbCommand: 'DELETE',
 }
 
 test('a healthy cluster is ready for a failover and has no findings', () => {
@@ -324,7 +326,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     outcome: 'noneActive',
     says: 'NO NameNode says that it is active: nn1 does not answer',
     finding: 'critical active-hangs nn1',
-    advice: /On nn1\.example\.com: kill -9 4711, then hdfs --daemon start namenode$/,
+    advice: /on nn1\.example\.com: kill -9 4711, then hdfs --daemon start namenode$/,
     never: FORCE,
   },
   'the active NameNode reports healthy while its requests are stuck': {
@@ -818,6 +820,159 @@ test.each(Object.entries(SITUATIONS))(
     else expect(first?.never).toMatch(never)
   },
 )
+
+const silentWith = (id: string, report: object, status = NO_ANSWER) => ({
+  ...down(id, status),
+  ...told(id, report),
+})
+const HEALTHY = { health: { state: 'healthy', leftMs: null }, nameNode: { reported: 'standby' } }
+const BUSY = { ...HEALTHY, health: { state: 'healthy', leftMs: 31_000 } }
+const controlledBy = (answer: Answer<null>) => ({ controller: { address: 'nn1:8019', answer } })
+const observer = { ...nn2, status: tell({ state: 'observer', readyToBecomeActive: false }) }
+const refusing = (ids: string[]) =>
+  nameNode(
+    'nn2',
+    'standby',
+    told('nn2', {
+      failure: { ...FAILURE, kind: 'unusableBreadcrumb', unfenced: null },
+      places: ids.map(namenodeId => ({ namenodeId, address: `${namenodeId}.example.com:8020` })),
+    }),
+  )
+const unlocked = (breadcrumb: string) => ({
+  election: tell({ ...election, lock: undefined, breadcrumb }),
+})
+const withoutWeb = (cause: string) => ({
+  ...nn2,
+  lastTxid: { kind: 'withheld', cause, why: cause },
+})
+
+test.each([
+  // A NameNode that does not answer this host.
+  [
+    'a standby answers only its controller',
+    [nn1, silentWith('nn2', HEALTHY)],
+    {},
+    /^do not restart it.* connect to nn2\S+:8020/,
+  ],
+  [
+    'the active NameNode answers only its controller',
+    [silentWith('nn1', { ...HEALTHY, nameNode: { reported: 'active' } }, REFUSED), nn2],
+    {},
+    /^do not restart it.* connect to nn1\S+:8020/,
+  ],
+  ['a standby is busy', [nn1, silentWith('nn2', BUSY)], {}, /^wait.* gives up in 31 s/],
+  [
+    'the only NameNode is busy',
+    [silentWith('nn1', BUSY), down('nn2')],
+    {},
+    /, so wait.* gives up in 31 s/,
+  ],
+  [
+    "a standby with Hadoop's controller is silent",
+    [nn1, { ...down('nn2', NO_ANSWER), ...controlledBy(tell(null)) }],
+    { healthTimeoutMs: 20_000 },
+    /^run baton status on nn2\S+ If nn2 answers there, check the firewall. If it stays silent there for 20 s/,
+  ],
+  [
+    'a standby loads its image',
+    [nn1, { ...withoutWeb('starting'), status: REFUSED }],
+    {},
+    /^wait: its web port answers/,
+  ],
+  // The limits are those that apply.
+  [
+    'the active NameNode is busy',
+    [silentWith('nn1', BUSY), nn2],
+    {},
+    /^wait: nn2 .* another 31 s$/,
+  ],
+  [
+    "the active NameNode with Hadoop's controller is silent",
+    [{ ...down('nn1', NO_ANSWER), ...controlledBy(tell(null)) }, nn2],
+    { healthTimeoutMs: 20_000 },
+    /^wait: nn2 .* silent for 20 s$/,
+  ],
+  [
+    'the host of the active NameNode is silent',
+    [{ ...down('nn1', NO_ANSWER), ...controlledBy(NO_ANSWER) }, nn2],
+    { sessionTimeoutMs: 40_000 },
+    /^wait: nn2 .* expires, 40 s after/,
+  ],
+  // Only an observer is left.
+  [
+    'the active NameNode hangs beside an observer',
+    [down('nn1', NO_ANSWER), observer],
+    {},
+    /-transitionToStandby --forcemanual nn2$/,
+  ],
+  [
+    'an observer without a controller is left',
+    [down('nn1'), { ...observer, ...noController }],
+    unlocked('nn1'),
+    /--forcemanual nn2. Then on nn2\S+ systemctl start baton-zkfc$/,
+  ],
+  // A controller cannot activate its NameNode.
+  [
+    'the NameNode that has moved may be active at its new address',
+    [down('nn1', NO_ANSWER), failing({ ...FAILURE, kind: 'oldAddress' })],
+    {},
+    /at the old address and nn1 is off, and then delete the breadcrumb: DELETE$/,
+  ],
+  [
+    'only the waiting controller misses the old active NameNode',
+    [nameNode('nn1', 'standby'), failing(FAILURE)],
+    {},
+    /let nn2\S+ connect to nn1\S+:8020/,
+  ],
+  [
+    'the waiting controller has no tickets',
+    [nameNode('nn1', 'standby'), failing({ ...FAILURE, kind: 'noTickets' })],
+    {},
+    /^start a KDC/,
+  ],
+  [
+    'the NameNode to fence is not in the files of this host',
+    [nn2, failing({ ...FAILURE, unfenced: 'nn9' })],
+    {},
+    /When every method fails/,
+  ],
+  [
+    'the breadcrumb names an added NameNode',
+    [down('nn1'), refusing(['nn2'])],
+    unlocked('nn1'),
+    /does not know nn1.* restart baton-zkfc$/,
+  ],
+  [
+    'the breadcrumb names a removed NameNode',
+    [refusing(['nn2'])],
+    unlocked('nn9'),
+    /names nn9.* If it was removed, .*DELETE$/,
+  ],
+  [
+    'the breadcrumb is of another nameservice',
+    [refusing(['nn2'])],
+    unlocked('nn2'),
+    /If no other cluster uses.*DELETE$/,
+  ],
+  // The web port gives no values.
+  ['/jmx is locked', [nn1, withoutWeb('webForbidden')], {}, /instrumentation.requires.admin/],
+  [
+    'the web port is elsewhere',
+    [nn1, withoutWeb('noWeb')],
+    {},
+    /dfs.namenode.http-address.mycluster.nn2/,
+  ],
+  [
+    'two JournalNodes do not answer this host',
+    [nn1, nn2],
+    {
+      journalNodes: journalNodes.map((one, at) => (at === 0 ? one : { ...one, answer: NO_ANSWER })),
+    },
+    /^run baton status on nn1\S+ Only if they are silent there too/,
+  ],
+])('the first advice fits the cause if %s', (_name, nameNodes, more, advice) => {
+  expect(buildStatus({ ...well, nameNodes, ...more }).findings[0]?.remedy).toMatch(advice)
+})
 
 test('baton status gives no advice about the old active NameNode while another NameNode is taking over', () => {
   const { findings } = buildStatus({

@@ -1,3 +1,4 @@
+import { isWebRefusal, WEB_REFUSAL_ADVICE, type ControllerProblem } from '@baton/zkfc'
 import { isRefused, controllerName, isLate, reportOf, whyNot } from '../answers.ts'
 import { adviseOnUnit, commandTo } from '../commands.ts'
 import type { Answer, NameNodeFacts } from '../facts.ts'
@@ -32,17 +33,51 @@ export const CONTROLLER_RULES: readonly Rule[] = [
     severity: 'warning',
     find: view =>
       view.nameNodes.flatMap(({ id, host, controller }) =>
-        (reportOf(controller)?.problems ?? []).map((why, at) => ({
-          about: controllerName(id),
-          why,
-          remedy:
-            reportOf(controller)?.problemKinds?.[at] === 'needsRestart'
-              ? `undo the change in the configuration of ${host}. If it is intended: ${commandTo(view, 'restart', 'zkfc')} there`
-              : `correct this on ${host}`,
-        })),
+        listProblems(controller)
+          .filter(({ kind }) => !isWebRefusal(kind))
+          .map(({ kind, text }) => ({
+            about: controllerName(id),
+            why: text,
+            remedy:
+              kind === 'needsRestart'
+                ? adviseOnChangedKeys(view, host, controller)
+                : `correct this on ${host}`,
+          })),
+      ),
+  },
+  {
+    name: 'jmx-locked',
+    severity: 'warning',
+    find: ({ nameNodes }) =>
+      nameNodes.flatMap(({ id, controller }) =>
+        listProblems(controller)
+          .flatMap(({ kind, text: why }) =>
+            isWebRefusal(kind)
+              ? { about: controllerName(id), why, remedy: WEB_REFUSAL_ADVICE[kind] }
+              : [],
+          )
+          .slice(0, 1),
       ),
   },
 ]
+
+/** If NameNodes were added or removed, the change is intended, and only a restart is missing. */
+function adviseOnChangedKeys(
+  view: View,
+  host: string,
+  controller: NameNodeFacts['controller'],
+): string {
+  const restart = commandTo(view, 'restart', 'zkfc')
+  const knownCount = reportOf(controller)?.places?.length ?? view.nameNodes.length
+  return knownCount === view.nameNodes.length
+    ? `undo the change in the configuration of ${host}. If it is intended: ${restart} there`
+    : `the list of NameNodes has changed. On ${host}: ${restart}`
+}
+
+function listProblems(controller: NameNodeFacts['controller']): readonly ControllerProblem[] {
+  const { problems = [], problemKinds = [] } = reportOf(controller) ?? {}
+  return problems.map((text, at) => ({ kind: problemKinds[at] ?? 'other', text }))
+}
 
 function isNoControllerRunning({ nameNodes }: View): boolean {
   return nameNodes.every(({ controller }) => controller?.answer.kind !== 'answered')

@@ -131,7 +131,7 @@ function fencing(view: View, node: NameNodeFacts): FencingFaults {
   const { id, fencing: asked } = node
   const about = aboutFencing(id)
   const remedy =
-    'correct dfs.ha.fencing.methods or the file that it names (no restart is needed). Otherwise no standby' +
+    'correct this cause, or dfs.ha.fencing.methods (no restart is needed). Otherwise no standby' +
     ` takes over from ${id} if it hangs`
   const proofs = collectProofs(nameNodes, id)
   // A controller that cannot renew its lease stops its own NameNode with SIGSTOP. So if the lease

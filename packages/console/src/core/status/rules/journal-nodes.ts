@@ -175,7 +175,13 @@ function lostMajority(view: View): Found {
 function adviseOnMajority(view: View): string {
   const { journalNodes = [] } = view
   const silent = journalNodes.filter(({ answer }) => answer.kind === 'silent')
-  if (silent.length > 0) return adviseStarts(view, 'journalnode', silent, 'start them')
+  // A restart of JournalNodes that only this host cannot reach would end the active NameNode.
+  const writer = silent.some(({ answer }) => isLate(answer)) ? view.active[0] : undefined
+  const lead =
+    writer === undefined
+      ? 'start them'
+      : `run baton status on ${writer.host}. Only if they are silent there too, start them`
+  if (silent.length > 0) return adviseStarts(view, 'journalnode', silent, lead)
   if (!lacksMajority(journalNodes, isMissing))
     return 'correct the JournalNodes that are named below'
   return (

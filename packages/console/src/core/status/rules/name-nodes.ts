@@ -1,9 +1,9 @@
-import { isRefused, isLate, valueOf, whyNot } from '../answers.ts'
+import { isRefused, valueOf, whyNot } from '../answers.ts'
 import { startCommandFor, type NameNodeFacts } from '../facts.ts'
-import { adviseOnUnit } from '../commands.ts'
 import { findAddresses, adviseOnRefusal, type View } from '../view.ts'
 import { isExplained } from './outage.ts'
 import { errorIfNoCandidate, type Rule } from './rule.ts'
+import { adviseOnSilence, answersItsController } from './silent-name-node.ts'
 
 export const NAMENODE_RULES: readonly Rule[] = [
   {
@@ -16,7 +16,7 @@ export const NAMENODE_RULES: readonly Rule[] = [
           about: node.id,
           why: `the NameNode at ${node.address} does not report its state: ${whyNot(node.status)}`,
           remedy: adviseRecovery(view, node),
-          gist: `${node.id} ${isRefused(node.status) ? 'is down' : 'does not answer'}`,
+          gist: `${node.id} ${isRefused(node.status) && !answersItsController(node) ? 'is down' : 'does not answer'}`,
         })),
   },
   {
@@ -45,18 +45,8 @@ export const NAMENODE_RULES: readonly Rule[] = [
 
 function adviseRecovery(view: View, node: NameNodeFacts): string {
   const { id, host, address, status } = node
-  const start = startCommandFor(node)
   if (status.kind === 'withheld') return adviseOnRefusal(view, status)
   const elsewhere = findAddresses(view.nameNodes, id)?.address ?? address
-  if (elsewhere !== address) {
-    return `the controllers expect it at ${elsewhere}. If that is right, correct hdfs-site.xml of this host. Otherwise, on ${host}: ${start}`
-  }
-  if (isRefused(status)) {
-    const onUnit = adviseOnUnit(view, 'namenode', host, status)
-    return onUnit ?? `on ${host}: ${start}. If it exits again, check its log`
-  }
-  if (isLate(status)) {
-    return `if its host is up, the NameNode hangs. On ${host}: kill its process (kill -9), then ${start}`
-  }
-  return `first check ${host}, its name and its network; then ${start} there`
+  if (elsewhere === address) return adviseOnSilence(view, node)
+  return `the controllers expect it at ${elsewhere}. If that is right, correct hdfs-site.xml of this host. Otherwise, on ${host}: ${startCommandFor(node)}, and restart all controllers`
 }

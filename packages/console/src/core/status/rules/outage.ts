@@ -1,13 +1,25 @@
 /** Rules that explain why no NameNode is serving clients. */
 import { ageText, maxOf } from '@baton/runtime'
-import { FAILURE_ADVICE } from '@baton/zkfc'
-import type { FailureReport, FencingReport, TransitionReport } from '@baton/zkfc'
-import { aboutFencing, isRefused, isLate, hostOf, joinIds, reportOf, valueOf } from '../answers.ts'
+import { isFault, type FencingReport, type TransitionReport } from '@baton/zkfc'
+import {
+  aboutFencing,
+  isRefused,
+  isLate,
+  hostOf,
+  joinIds,
+  reportOf,
+  valueOf,
+  whyNot,
+} from '../answers.ts'
 import { adviseOnUnit, commandForLog, commandTo } from '../commands.ts'
-import { REFUSED, startCommandFor, type NameNodeFacts } from '../facts.ts'
+import { REFUSED, type NameNodeFacts } from '../facts.ts'
+import { takeoverBy } from '../readiness.ts'
 import { listAnswers, type View } from '../view.ts'
+import { adviseOnFailure, failuresIn, type Failing } from './failed-activation.ts'
+import { adviseOnObserver } from './observers.ts'
 import { adviseOnSafeModePause } from './pauses.ts'
 import type { Found, Rule } from './rule.ts'
+import { adviseOnSilence, answersItsController } from './silent-name-node.ts'
 
 export const FORCED =
   'use haadmin -transitionToActive with --forcemanual or --forceactive, or -failover with --forceactive:' +
@@ -28,7 +40,11 @@ export const OUTAGE_RULES: readonly Rule[] = [
   {
     name: 'fencing-failed',
     severity: 'critical',
-    find: view => failuresIn(view).flatMap(failure => unfenced(view, failure)),
+    // Several controllers take turns at the same NameNode. One finding about it is enough.
+    find: view =>
+      failuresIn(view)
+        .flatMap(failure => unfenced(view, failure))
+        .filter(({ about }, at, all) => all.findIndex(one => one.about === about) === at),
   },
   {
     name: 'fencing-runs',
@@ -44,6 +60,18 @@ export const OUTAGE_RULES: readonly Rule[] = [
     name: 'active-hangs',
     severity: 'critical',
     find: view => hanging(view).map(node => hangs(view, node)),
+  },
+  {
+    name: 'active-unreachable',
+    severity: 'critical',
+    find: view =>
+      unreachable(view).map(node => ({
+        about: node.id,
+        why: `its controller says that it is active, but this host cannot reach it at ${node.address} (${whyNot(node.status)}). Clients may have the same problem`,
+        remedy: adviseOnSilence(view, node),
+        never: FORCED,
+        gist: `${node.id} does not answer this host`,
+      })),
   },
   {
     name: 'frozen',
@@ -67,6 +95,7 @@ export const OUTAGE_RULES: readonly Rule[] = [
         isEverythingDown(view) ||
         frozen(view).length > 0 ||
         hanging(view).length > 0 ||
+        unreachable(view).length > 0 ||
         fencesIn(view).length > 0 ||
         transitionsIn(view).length > 0 ||
         failuresIn(view).some(({ failure }) => failure.unfenced !== null)
@@ -84,11 +113,15 @@ export const OUTAGE_RULES: readonly Rule[] = [
  * should then give none, because conflicting advice could do harm.
  */
 export function isExplained(view: View, id: string): boolean {
-  const isUnfenced = failuresIn(view).some(({ failure }) => failure.unfenced === id)
+  const isUnfenced = failuresIn(view).some(
+    ({ failure }) => failure.unfenced === id && failure.kind === 'unfenced',
+  )
   const isFenced = fencesIn(view).some(({ fencing }) => fencing.namenodeId === id)
   if (isUnfenced || isFenced || isBeingReplaced(view, id)) return true
   const moving = transitionsIn(view).map(({ node }) => node)
-  return [...hanging(view), ...frozen(view), ...moving].some(node => node.id === id)
+  return [...hanging(view), ...unreachable(view), ...frozen(view), ...moving].some(
+    node => node.id === id,
+  )
 }
 
 /** True if another NameNode holds the lock and is about to replace the NameNode `id`. */
@@ -125,25 +158,10 @@ function adviseStartOrder(view: View): string {
   return `start the components in this order: ${list.join('; ')}`
 }
 
-interface Failing {
-  readonly node: NameNodeFacts
-  readonly failure: FailureReport
-  readonly retryInMs: number | undefined
-}
-
-function failuresIn({ nameNodes }: View): readonly Failing[] {
-  return nameNodes.flatMap(node => {
-    const report = reportOf(node.controller)
-    if (!report?.failure) return []
-    const { failure, retryAtMs, atMs } = report
-    return [{ node, failure, retryInMs: retryAtMs === null ? undefined : retryAtMs - atMs }]
-  })
-}
-
-function unfenced(view: View, { node, failure, retryInMs }: Failing): readonly Found[] {
+function unfenced(view: View, failing: Failing): readonly Found[] {
+  const { node, failure, retryInMs } = failing
   const { unfenced: id, triedCount, sinceMs, reason, output } = failure
-  const old = view.nameNodes.find(one => one.id === id)
-  if (id === null || old === undefined) return []
+  if (id === null) return []
   const times = triedCount === 1 ? 'once' : `${triedCount} times`
   const since = `in ${ageText(view.atMs - sinceMs)}`
   const next = retryInMs === undefined ? '' : `. Next try in ${ageText(Math.max(0, retryInMs))}`
@@ -156,7 +174,7 @@ function unfenced(view: View, { node, failure, retryInMs }: Failing): readonly F
     {
       ...aboutFencing(id),
       why,
-      remedy: adviseOnFailedFence(old),
+      remedy: adviseOnFailure(view, failing),
       never: FORCED,
       gist: `${id} cannot be fenced`,
     },
@@ -200,7 +218,7 @@ function beingFenced(view: View, { by, fencing, forMs }: Fence): Found {
       ? `wait: ${by.id} takes over as soon as one of them has fenced ${id}`
       : old.status.kind === 'answered'
         ? `${id} answers again, as ${old.status.value.state}. So, ${again}`
-        : `on ${old.host}: ${adviseRestart(old)}. When it answers again, ${again}`
+        : `${adviseOnSilence(view, old)}. When it answers again, ${again}`
   return { ...aboutFencing(id), why, remedy, never: FORCED, gist: `${id} is being fenced` }
 }
 
@@ -250,23 +268,11 @@ function progressText(
   return `It has finished the segments up to txid ${txid}${total}, has ${fileCount} files and directories, and ${worked}`
 }
 
-function adviseRestart(node: NameNodeFacts): string {
-  const start = startCommandFor(node)
-  return isRefused(node.status) ? start : `kill its process (kill -9), then ${start}`
-}
-
-/**
- * Returns advice for a NameNode that could not be fenced. A restart helps, because a restarted
- * NameNode confirms that it is a standby and then needs no fencing.
- */
-function adviseOnFailedFence(node: NameNodeFacts): string {
-  const { id, host, status } = node
-  if (status.kind === 'answered')
-    return 'it answers again, so the next try will work. To try at once: baton retry'
-  return (
-    `on ${host}: ${adviseRestart(node)}. It starts as standby, and the failover continues by itself, or at once with baton retry.` +
-    ` If that host is gone for good, make sure that ${id} is off, and follow` +
-    ` "When every method fails" in deploy/fencing.md`
+/** Returns the NameNodes that are active according to their controllers, and silent to this host. */
+function unreachable({ active, nameNodes }: View): readonly NameNodeFacts[] {
+  if (active.length > 0) return []
+  return nameNodes.filter(
+    node => answersItsController(node) && reportOf(node.controller)?.nameNode.reported === 'active',
   )
 }
 
@@ -283,7 +289,8 @@ function hanging(view: View): readonly NameNodeFacts[] {
   const stuck = active.filter(({ controller }) => reportOf(controller)?.silence?.isProven === true)
   if (active.length > 0 || pauses.length > 0) return stuck
   return nameNodes.filter(node => {
-    const isSilent = isLate(node.status) && !frozen(view).includes(node)
+    const isSilent =
+      isLate(node.status) && !frozen(view).includes(node) && !answersItsController(node)
     return (
       node.id === electionState?.lock?.namenodeId &&
       isSilent &&
@@ -292,57 +299,63 @@ function hanging(view: View): readonly NameNodeFacts[] {
   })
 }
 
-function hangs({ candidates, isNewWriterRefused }: View, node: NameNodeFacts): Found {
-  const [candidate] = candidates
-  const report = reportOf(node.controller)
-  const seen = report?.silence?.text ?? 'its process hangs, or its host is gone'
+function hangs(view: View, node: NameNodeFacts): Found {
+  const [candidate] = view.candidates
+  const seen = reportOf(node.controller)?.silence?.text ?? 'its process hangs, or its host is gone'
   const why = `it has the active role but does not answer, so clients cannot write: ${seen}`
-  const leftMs = report?.health.leftMs ?? null
-  const tooLong =
-    leftMs === null
-      ? 'has not answered for too long (ha.health-monitor.rpc-timeout.ms, or baton.zkfc.busy-namenode.limit.ms if it is busy)'
-      : `has neither answered nor written an edit for another ${ageText(leftMs)}`
-  const until =
-    node.controller?.answer.kind === 'silent'
-      ? `the lock of ${node.id} expires (ha.zookeeper.session-timeout.ms, 10 s unless set)`
-      : `${node.id} is proven to hang, or ${tooLong}`
-  const pid = report?.silence?.pid
-  const end = pid === undefined ? 'kill its process (kill -9)' : `kill -9 ${pid}`
   const remedy =
-    candidate === undefined || isNewWriterRefused
-      ? `no other NameNode can take over. On ${node.host}: ${end}, then ${startCommandFor(node)}`
-      : `wait: ${candidate.id} takes over by itself, as soon as ${until}`
+    candidate === undefined || view.isNewWriterRefused
+      ? (adviseOnObserver(view) ??
+        `no other NameNode can take over, so ${adviseOnSilence(view, node)}`)
+      : `wait: ${candidate.id} takes over by itself, as soon as ${describeEndOfWait(view, node)}`
   return { about: node.id, why, remedy, never: FORCED, gist: `${node.id} does not answer` }
+}
+
+function describeEndOfWait(view: View, node: NameNodeFacts): string {
+  const { id, controller } = node
+  if (controller?.answer.kind === 'silent') return describeExpiry(view, node)
+  const report = reportOf(controller)
+  if (report === undefined) return `${id} has been silent for ${ageText(view.healthTimeoutMs)}`
+  const leftMs = report.health.leftMs ?? null
+  if (leftMs === null) return `the controller of ${id} has given it up`
+  return `${id} is proven to hang, or has neither answered nor written an edit for another ${ageText(leftMs)}`
 }
 
 /** Returns the advice on how to end an outage. It uses the first case below that applies. */
 function adviseOnOutage(view: View): string {
   const { pauses, election, electionState: asked, candidates, nameNodes, isJournalLost } = view
-  const [candidate] = candidates
+  const candidate = candidates[0] ?? nameNodes.find(node => isAboutToJoin(view, node))
   const [failing] = failuresIn(view)
   const log = `check again in a few seconds. If nothing has changed: ${commandForLog(view, 'zkfc')} on `
+  const then = election === undefined ? ', then check again' : '; a controller then acts by itself'
+  const next = `correct the problems below${then}`
   if (pauses.length > 0) {
     const isThere = nameNodes.some(({ status }) => status.kind === 'answered')
     const first = isThere ? '' : 'start a NameNode as described below. Then '
     const end = 'end the pause, so that a NameNode becomes active: baton resume'
     return first + (adviseOnSafeModePause(view)?.remedy ?? end)
   }
-  if (election?.kind === 'silent' || isJournalLost || asked?.isFormatted === false) return NEXT
-  if (failing !== undefined) {
-    return `${failing.node.id} cannot become active: ${failing.failure.reason}. ${FAILURE_ADVICE[failing.failure.kind]}`
-  }
+  if (election?.kind === 'silent' || isJournalLost || asked?.isFormatted === false) return next
+  if (failing !== undefined) return adviseOnFailure(view, failing)
   const owner = nameNodes.find(({ id }) => id === asked?.lock?.namenodeId)
   if (owner?.status.kind === 'answered') {
     return `${owner.id} holds the lock and takes over: ${log}${owner.host}`
   }
-  if (candidate === undefined) return NEXT
+  if (candidate === undefined) return adviseOnObserver(view) ?? next
   if (election === undefined) return adviseManualFailover(view, candidate)
   if (owner === undefined) return log + candidate.host
-  const limit = 'ha.zookeeper.session-timeout.ms, 10 s unless set'
-  return `${candidate.id} takes over once the lock of ${owner.id} expires (${limit}). Check again then`
+  return `${candidate.id} takes over once ${describeExpiry(view, owner)}. Check again then`
 }
 
-const NEXT = 'correct the problems below; a controller then acts by itself'
+/** True if a healthy standby only waits for its running controller to join the election. */
+function isAboutToJoin(view: View, node: NameNodeFacts): boolean {
+  const isWell = valueOf(node.health) === '' && reportOf(node.controller) !== undefined
+  return isWell && takeoverBy(node, view)?.obstacles.some(isFault) === false
+}
+
+function describeExpiry({ sessionTimeoutMs }: View, { id }: NameNodeFacts): string {
+  return `the lock of ${id} expires, ${ageText(sessionTimeoutMs)} after its controller fell silent`
+}
 
 /**
  * Returns the haadmin command that activates a NameNode. If another NameNode does not answer, it

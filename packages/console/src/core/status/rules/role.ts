@@ -2,6 +2,7 @@
 import { maxOf } from '@baton/runtime'
 import { joinIds, reportOf, valueOf } from '../answers.ts'
 import { commandForLog } from '../commands.ts'
+import { adviseOnObserver } from './observers.ts'
 import type { Rule } from './rule.ts'
 
 export const DANGER_RULES: readonly Rule[] = [
@@ -35,17 +36,14 @@ export const ROLE_RULES: readonly Rule[] = [
   {
     name: 'no-standby',
     severity: 'error',
-    find: ({ others, active, nameNodes, election }) => {
+    find: view => {
+      const { others, active } = view
       if (others.length > 0 || active.length !== 1) return []
-      const observer = nameNodes.find(({ status }) => valueOf(status)?.state === 'observer')
-      // With automatic failover, haadmin needs --forcemanual. That is safe for an observer.
-      const byForce = election === undefined ? '' : ' --forcemanual'
       return [
         {
           about: joinIds(active),
           why: 'all other NameNodes are observers, which never take over',
-          remedy:
-            `make one of them a standby: baton haadmin -transitionToStandby${byForce} ${observer?.id ?? ''}`.trim(),
+          remedy: adviseOnObserver(view) ?? 'correct the other problems first',
           gist: 'all other NameNodes are observers',
         },
       ]

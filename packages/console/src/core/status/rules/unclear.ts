@@ -1,6 +1,8 @@
 /** Status rules that report which information could not be obtained, and rules that only inform. */
+import { isWebRefusal, WEB_REFUSAL_ADVICE } from '@baton/zkfc'
 import { aboutFencing, causeOf, collectProofs, valueOf, whyNot } from '../answers.ts'
-import type { NameNodeFacts } from '../facts.ts'
+import type { Answer, NameNodeFacts } from '../facts.ts'
+import type { View } from '../view.ts'
 import type { Rule } from './rule.ts'
 
 /** True if the command already runs as the NameNodes' user, who alone may check their health. */
@@ -49,25 +51,34 @@ const QUESTIONS = [
   ['safeMode', 'safe mode'],
 ] as const satisfies readonly (readonly [keyof NameNodeFacts, string])[]
 
+function adviseOnMissingAnswer(view: View, { id }: NameNodeFacts, answer: Answer<unknown>): string {
+  const cause = causeOf(answer)
+  if (cause === 'denied') return view.adviceOnRights
+  if (isWebRefusal(cause)) {
+    return `this command cannot see its DataNodes and its lag. If the NameNodes' user may not read /jmx either, ${WEB_REFUSAL_ADVICE[cause]}`
+  }
+  if (cause !== 'noWeb')
+    return `check again. If this lasts, check the firewall, and the log of ${id}`
+  const key = `dfs.namenode.http-address.${view.nameservice}.${id}`
+  return `this command cannot see its DataNodes and its lag. Set ${key} (or https-address) to its web port, because the default is that of Hadoop 3`
+}
+
 export const NOTICE_RULES: readonly Rule[] = [
   {
     name: 'not-told',
     severity: 'notice',
-    find: ({ nameNodes, adviceOnRights, wrongAddresses }) =>
-      nameNodes
+    find: view =>
+      view.nameNodes
         .filter(
           ({ id, status }) =>
-            status.kind === 'answered' && !wrongAddresses.some(one => one.id === id),
+            status.kind === 'answered' && !view.wrongAddresses.some(one => one.id === id),
         )
         .flatMap(node => {
           const missing = QUESTIONS.filter(([key]) => node[key].kind !== 'answered')
           const [first] = missing
           if (first === undefined) return []
           const why = whyNot(node[first[0]])
-          const remedy =
-            causeOf(node[first[0]]) === 'denied'
-              ? adviceOnRights
-              : 'nothing: the verdict does not depend on it'
+          const remedy = adviseOnMissingAnswer(view, node, node[first[0]])
           const names = missing.map(([, name]) => name).join(', ')
           return [{ about: node.id, why: `could not get its ${names} (${why})`, remedy }]
         }),

@@ -1,0 +1,92 @@
+/** Advice for a controller that has won the lock, but cannot make its NameNode active. */
+import { FAILURE_ADVICE } from '@baton/zkfc'
+import type { FailureKind, FailureReport } from '@baton/zkfc'
+import { joinIds, reportOf, valueOf } from '../answers.ts'
+import { commandTo } from '../commands.ts'
+import type { NameNodeFacts } from '../facts.ts'
+import type { View } from '../view.ts'
+import { adviseOnSilence, answersItsController } from './silent-name-node.ts'
+
+export interface Failing {
+  readonly node: NameNodeFacts
+  readonly failure: FailureReport
+  readonly retryInMs: number | undefined
+}
+
+export function failuresIn({ nameNodes }: View): readonly Failing[] {
+  return nameNodes.flatMap(node => {
+    const report = reportOf(node.controller)
+    if (!report?.failure) return []
+    const { failure, retryAtMs, atMs } = report
+    return [{ node, failure, retryInMs: retryAtMs === null ? undefined : retryAtMs - atMs }]
+  })
+}
+
+type Advise = (view: View, failing: Failing) => string
+
+/** The failures for which the state of the cluster gives better advice than `FAILURE_ADVICE`. */
+const ADVISERS: Readonly<Partial<Record<FailureKind, Advise>>> = {
+  unfenced: adviseOnFailedFence,
+  oldAddress: adviseOnOldAddress,
+  unusableBreadcrumb: adviseOnUnusableBreadcrumb,
+}
+
+export function adviseOnFailure(view: View, failing: Failing): string {
+  const { node, failure } = failing
+  const advise = ADVISERS[failure.kind]
+  if (advise !== undefined) return advise(view, failing)
+  // The finding about a failed fence gives the reason already.
+  const reason =
+    failure.unfenced === null ? `${node.id} cannot become active: ${failure.reason}. ` : ''
+  return reason + FAILURE_ADVICE[failure.kind]
+}
+
+/** A NameNode that answers the waiting controller steps down, and then needs no fencing. */
+function adviseOnFailedFence(view: View, { node, failure }: Failing): string {
+  const old = view.nameNodes.find(({ id }) => id === failure.unfenced)
+  if (old === undefined) return FAILURE_ADVICE.unfenced
+  const { id, address, status } = old
+  if (status.kind !== 'silent') {
+    return `${id} answers this host, so try again: baton retry. If that fails too, let ${node.host} connect to ${address}: check the firewall`
+  }
+  const recover = `${adviseOnSilence(view, old)}. When ${id} answers, the failover continues by itself, or at once with baton retry`
+  if (answersItsController(old)) return recover
+  return `${recover}. If that host is gone for good, ${adviseDeletion(view, node, [])}`
+}
+
+function adviseOnOldAddress(view: View, { node, failure }: Failing): string {
+  const { unfenced: id } = failure
+  const deletion = adviseDeletion(view, node, ['no NameNode runs at the old address'])
+  return `the breadcrumb has an old address of ${id}, so another try cannot help. If ${id} has moved, ${deletion}`
+}
+
+/** A controller knows only the NameNodes that its files listed when it started. */
+function adviseOnUnusableBreadcrumb(view: View, { node }: Failing): string {
+  const { nameNodes, electionState, nameservice } = view
+  const { id, host, controller } = node
+  const known = reportOf(controller)?.places?.map(({ namenodeId }) => namenodeId) ?? []
+  const added = nameNodes.filter(one => !known.includes(one.id))
+  const restart = `on ${host}: ${commandTo(view, 'restart', 'zkfc')}`
+  const key = `dfs.ha.namenodes.${nameservice}`
+  if (added.length > 0) {
+    return `the controller of ${id} does not know ${joinIds(added)}, so it cannot take over. Check that ${key} lists all NameNodes in its files, then ${restart}`
+  }
+  const named = electionState?.breadcrumb
+  if (named === undefined || known.includes(named)) {
+    return `the breadcrumb is damaged, or names a NameNode that is not of this nameservice. If no other cluster uses the same znode, ${adviseDeletion(view, node, ['the NameNode that it names is off'])}`
+  }
+  return (
+    `the breadcrumb names ${named}, which the controller of ${id} does not know. If that NameNode was added, add it to ${key} on all hosts, then ${restart}.` +
+    ` If it was removed, ${adviseDeletion(view, node, ['it no longer runs'])}`
+  )
+}
+
+/** Without the breadcrumb no NameNode is fenced, so the operator has to rule out a second active one. */
+function adviseDeletion(view: View, next: NameNodeFacts, conditions: readonly string[]): string {
+  const mayBeActive = view.nameNodes.filter(
+    ({ id, status }) => id !== next.id && (valueOf(status)?.state ?? 'active') === 'active',
+  )
+  const all = [...conditions, ...mayBeActive.map(({ id }) => `${id} is off`)]
+  const command = view.deleteBreadcrumbCommand ?? '"When every method fails" in deploy/fencing.md'
+  return `make sure that ${all.join(' and ')}, and then delete the breadcrumb: ${command}`
+}

@@ -1,0 +1,27 @@
+/** Advice for a nameservice in which only an observer is left to take over. */
+import { valueOf } from '../answers.ts'
+import { commandTo, verbFor } from '../commands.ts'
+import type { NameNodeFacts } from '../facts.ts'
+import type { View } from '../view.ts'
+
+function isHealthyIn(state: 'standby' | 'observer', { status, health }: NameNodeFacts): boolean {
+  return valueOf(status)?.state === state && (valueOf(health) ?? '') === ''
+}
+
+/** Returns how to make an observer a standby, or undefined if there is none or none is needed. */
+export function adviseOnObserver(view: View): string | undefined {
+  const { nameNodes, election, isNewWriterRefused } = view
+  if (isNewWriterRefused || nameNodes.some(node => isHealthyIn('standby', node))) return undefined
+  const observers = nameNodes.filter(node => isHealthyIn('observer', node))
+  const observer =
+    observers.find(({ controller }) => controller?.answer.kind === 'answered') ?? observers[0]
+  if (observer === undefined) return undefined
+  const { id, host, controller } = observer
+  // With automatic failover, haadmin needs --forcemanual. That is safe for an observer.
+  const byForce = election === undefined ? '' : ' --forcemanual'
+  const start =
+    controller === undefined || controller.answer.kind === 'answered'
+      ? ''
+      : `. Then on ${host}: ${commandTo(view, verbFor(controller.answer), 'zkfc')}`
+  return `make the observer ${id} a standby, so that it can take over: baton haadmin -transitionToStandby${byForce} ${id}${start}`
+}
