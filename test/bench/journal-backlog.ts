@@ -33,12 +33,16 @@ function quorumOf(rigs: readonly JournalRig[]): Record<string, string> {
   return { 'dfs.namenode.shared.edits.dir': `qjournal://${hosts}/${JOURNAL_ID}` }
 }
 
-/** Returns a stopped JournalNode with `count` segments, or with an empty disk if `count` is 0. */
-async function stoppedWith(kind: JournalNodeKind, count: number, teardown: Teardown) {
-  const rig = await JournalRig.start(kind)
+/** Returns a stopped JournalNode with an empty disk. */
+async function stopped(kind: JournalNodeKind, teardown: Teardown): Promise<JournalRig> {
+  const rig = await JournalRig.create(kind)
   teardown.add(() => rig.stop())
-  await rig.kill()
-  if (count === 0) return rig
+  return rig
+}
+
+/** Returns a stopped JournalNode with `count` segments. */
+async function stoppedWith(kind: JournalNodeKind, count: number, teardown: Teardown) {
+  const rig = await stopped(kind, teardown)
   if (backlog === undefined) {
     const { path, remove } = temporaryDirectory('bench-journal-backlog')
     process.once('exit', remove)
@@ -94,16 +98,8 @@ export async function measureBacklog(
     )
     const jmxMs = await timed(() => fetch(`${rig.httpUrl}/jmx`).then(answer => answer.text()))
     let writer = new TimedWriter(journal, 2 * count + 3, rig.pid)
-    const [[key, uri]] = Object.entries(quorumOf([rig]))
-    const ls = [
-      'env',
-      `HADOOP_CONF_DIR=${rig.configuration}`,
-      ...BATON,
-      'journal',
-      'ls',
-      '-D',
-      `${key}=${uri}`,
-    ]
+    rig.configure(quorumOf([rig]))
+    const ls = ['env', `HADOOP_CONF_DIR=${rig.configuration}`, ...BATON, 'journal', 'ls']
     const listing = await writer.during(() => mustRun(ls))
     const { memoryMB } = rig
 
@@ -149,7 +145,7 @@ export async function measureRestore(
       await stoppedWith(kind, count, teardown),
       await stoppedWith(kind, count, teardown),
     ]
-    const blank = await stoppedWith(kind, 0, teardown)
+    const blank = await stopped(kind, teardown)
     const calls =
       'start-segment write-txns select-input-streams prepare-recovery accept-recovery finalize-segment get-journal-state new-epoch'
     const noWait = calls.split(' ').map(call => [`dfs.qjournal.${call}.timeout.ms`, '1'])

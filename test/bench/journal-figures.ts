@@ -84,6 +84,7 @@ export const ROWS: Readonly<Record<JournalFigure, readonly JournalRow[]>> = {
   getjournal: [
     { name: '/getJournal of the segment: megabytes', unit: '/s', goal: '1.3' },
     { name: 'the same: memory it grew by', unit: 'MB', goal: 'flat' },
+    { name: 'the same: processor time for a gigabyte', unit: 'ms', goal: '' },
   ],
   backlog: [
     { name: 'many segments: process start to the first answer', unit: 'ms', goal: '' },
@@ -128,8 +129,8 @@ export const GROUPS: readonly JournalGroup[] = [
   {
     figures: ['getjournal'],
     async measure(kind, { segmentMb }) {
-      const { mbPerSecond, grownMB } = await measureTransfer(kind, segmentMb * MB_BYTES)
-      return { getjournal: [mbPerSecond, grownMB] }
+      const { mbPerSecond, grownMB, cpuMs } = await measureTransfer(kind, segmentMb * MB_BYTES)
+      return { getjournal: [mbPerSecond, grownMB, cpuMs] }
     },
   },
   {

@@ -68,8 +68,13 @@ export class JournalRig {
     writeSite(this.configuration, { ...this.#site, hdfs: { ...this.#site.hdfs, ...more } })
   }
 
+  /** Configures a JournalNode, but does not start it. */
+  static async create(kind: JournalNodeKind, site: Site = {}): Promise<JournalRig> {
+    return new JournalRig(kind, await freePorts(2), site, await nameNodeLogIn(site))
+  }
+
   static async start(kind: JournalNodeKind, site: Site = {}): Promise<JournalRig> {
-    const rig = new JournalRig(kind, await freePorts(2), site, await nameNodeLogIn(site))
+    const rig = await JournalRig.create(kind, site)
     try {
       await rig.restart()
       return rig

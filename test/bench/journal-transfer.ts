@@ -12,6 +12,8 @@ export interface Transfer {
   readonly mbPerSecond: number
   /** The JournalNode's peak memory during two transfers, minus its memory before them. */
   readonly grownMB: number
+  /** The JournalNode's processor time for a gigabyte of the second transfer. */
+  readonly cpuMs: number
 }
 
 /**
@@ -32,11 +34,13 @@ export async function measureTransfer(
     const timer = setInterval(look, SAMPLE_EVERY_MS)
     try {
       await fetchSegment(rig.httpUrl, segmentBytes)
+      const cpuBefore = rig.cpuSeconds
       const begunMs = performance.now()
       const bytes = await fetchSegment(rig.httpUrl, segmentBytes)
       const tookMs = performance.now() - begunMs
       look()
-      return { mbPerSecond: bytes / 1_000 / tookMs, grownMB: peak - before }
+      const cpuMs = ((rig.cpuSeconds - cpuBefore) * 1e12) / bytes
+      return { mbPerSecond: bytes / 1_000 / tookMs, grownMB: peak - before, cpuMs }
     } finally {
       clearInterval(timer)
     }

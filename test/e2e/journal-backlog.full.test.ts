@@ -33,7 +33,8 @@ beforeAll(async () => {
   writeBacklog(current, COUNT)
   writeEpochs(current)
   writeVersion(current)
-  const { pid } = await node.start()
+  const uri = `qjournal://127.0.0.1:${node.rpc.port}/ns`
+  const { pid } = await node.start({ hdfs: { 'dfs.namenode.shared.edits.dir': uri } })
   journal = journalWriter([node.rpc], 'ns')
   teardown.add(() => journal.close())
   await journal.recoverUnfinalizedSegments()
@@ -49,12 +50,8 @@ test.each([
   ['recover --dry-run', `It would finalize segment ${LAST_TXID + 1}-`],
 ])('baton journal %s works, and does not hold up the writer', async (words, wanted) => {
   const env = { HADOOP_CONF_DIR: join(node.edits, '../conf') }
-  const uri = `dfs.namenode.shared.edits.dir=qjournal://127.0.0.1:${node.rpc.port}/ns`
   const { longestCpuMs } = await writer.during(async () => {
-    const ended = await run([...BATON, 'journal', ...words.split(' '), '-D', uri], {
-      env,
-      limitMs: 500_000,
-    })
+    const ended = await run([...BATON, 'journal', ...words.split(' ')], { env, limitMs: 500_000 })
     expect(ended.exitCode, ended.stderr).toBe(0)
     expect(ended.stdout.includes(wanted), ended.stdout.slice(-500)).toBe(true)
   })
