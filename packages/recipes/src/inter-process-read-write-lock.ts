@@ -11,8 +11,7 @@ import { CreateMode } from '@baton/client'
 import type { Lease } from './lease.ts'
 import { dataOf, QueueLock } from './lock.ts'
 import type { LockOptions } from './lock.ts'
-import { nameOf } from './own-znode.ts'
-import { sortByNumber } from './wait-queue.ts'
+import { samePlaceAs } from './sequence-order.ts'
 import type { WaitQueue } from './wait-queue.ts'
 
 const READ = '__READ__'
@@ -24,8 +23,7 @@ export class InterProcessReadWriteLock {
 
   constructor(zk: ZooKeeper, path: string, options?: LockOptions) {
     const data = dataOf(`InterProcessReadWriteLock ${path}`, options)
-    const sorted = (children: readonly string[]): string[] => sortByNumber([READ, WRITE], children)
-    const common = { directory: path, data, sorted }
+    const common = { directory: path, data, markers: [READ, WRITE] }
     this.writeLock = new QueueLock(zk, {
       ...common,
       name: WRITE,
@@ -40,10 +38,12 @@ export class InterProcessReadWriteLock {
 }
 
 class ReadLock extends QueueLock {
+  readonly #zk: ZooKeeper
   readonly #writeLock: QueueLock
 
   constructor(writeLock: QueueLock, zk: ZooKeeper, queue: WaitQueue) {
     super(zk, queue)
+    this.#zk = zk
     this.#writeLock = writeLock
   }
 
@@ -55,8 +55,7 @@ class ReadLock extends QueueLock {
     const writer = this.#writeLock.outer
     if (writer === undefined || this.outer !== undefined) return super.acquire(options)
     writer.assertHeld()
-    const name = nameOf(writer.path)
-    const number = name.slice(name.lastIndexOf(WRITE) + WRITE.length)
+    const number = await samePlaceAs(this.#zk, writer.path, WRITE, options)
     const queue = { ...this.queue, name: READ + number, mode: CreateMode.ephemeral }
     const lease = await this.enqueue({ ...queue, predecessor: () => undefined }, options)
     try {

@@ -10,7 +10,8 @@
  */
 import { checkOptions } from '@baton/client'
 import type { CallOptions, ZooKeeper } from '@baton/client'
-import { childrenOf, ifThere } from './keep-trying.ts'
+import { ifThere } from './keep-trying.ts'
+import { listInOrder } from './sequence-order.ts'
 import type { Lease } from './lease.ts'
 import { join } from './own-znode.ts'
 import { untilAnyAborts, orAbort, withCallOptions } from './call-options.ts'
@@ -102,7 +103,7 @@ export async function fetchParticipants(
   queue: WaitQueue,
   options: CallOptions,
 ): Promise<readonly Participant[]> {
-  const names = queue.sorted(await childrenOf(zk, queue.directory, options))
+  const names = await listInOrder(zk, queue, options)
   const asked = names.map(name =>
     ifThere(zk, () => zk.getData(join(queue.directory, name), options)),
   )

@@ -10,9 +10,10 @@
 import { CreateMode, orAbsent } from '@baton/client'
 import type { CallOptions, Data, ReadOptions, ZooKeeper } from '@baton/client'
 import { waitForChange } from './changes.ts'
-import { childrenOf, ifThere, isOutage } from './keep-trying.ts'
-import { createWithParents, join } from './own-znode.ts'
+import { ifThere, isOutage, keepTrying } from './keep-trying.ts'
+import { createWithParents, join, uuid } from './own-znode.ts'
 import { withCallOptions } from './call-options.ts'
+import { listInOrder, mayRepeatNumbers } from './sequence-order.ts'
 
 const PREFIX = 'qn-'
 
@@ -26,10 +27,10 @@ export class SimpleDistributedQueue {
   }
 
   offer(data: Data, options: CallOptions = {}): Promise<void> {
-    const path = join(this.#path, PREFIX)
     return this.#withOptions('offer', options, async signal => {
       for (;;) {
         try {
+          const path = join(this.#path, await this.#nextPrefix(signal))
           const mode = CreateMode.persistentSequential
           await createWithParents(this.#zk, path, data, mode, { signal })
           return
@@ -38,6 +39,16 @@ export class SimpleDistributedQueue {
         }
       }
     })
+  }
+
+  /**
+   * Returns the name of a new item without its number. No name may be used twice, because a slow
+   * consumer would delete the new item in place of the one that it has read.
+   */
+  async #nextPrefix(signal: AbortSignal): Promise<string> {
+    const zk = this.#zk
+    const stat = await keepTrying(zk, () => zk.exists(this.#path, { signal }))
+    return stat !== undefined && mayRepeatNumbers(stat) ? `${PREFIX}${uuid(zk)}-${PREFIX}` : PREFIX
   }
 
   /** Removes and returns the oldest item, waiting until there is an item. */
@@ -111,9 +122,9 @@ export class SimpleDistributedQueue {
   }
 
   async #items(signal: AbortSignal): Promise<readonly string[]> {
-    const children = await childrenOf(this.#zk, this.#path, { signal })
-    const names = children.filter(name => name.startsWith(PREFIX))
-    return names.toSorted().map(name => join(this.#path, name))
+    const sequence = { directory: this.#path, markers: [PREFIX] }
+    const names = await listInOrder(this.#zk, sequence, { signal })
+    return names.filter(name => name.startsWith(PREFIX)).map(name => join(this.#path, name))
   }
 
   async #watchForItems(options: ReadOptions): Promise<boolean> {

@@ -6,21 +6,19 @@
 import { orAbsent } from '@baton/client'
 import type { CreateMode, Data, ZooKeeper } from '@baton/client'
 import { waitForChange } from './changes.ts'
-import { childrenOf } from './keep-trying.ts'
 import { Hold, Lease, removeOwn } from './lease.ts'
 import { createOwn, join } from './own-znode.ts'
 import type { OwnZnode } from './own-znode.ts'
 import { orAbort } from './call-options.ts'
 import { report } from './report.ts'
+import { listInOrder } from './sequence-order.ts'
+import type { Sequence } from './sequence-order.ts'
 
-export interface WaitQueue {
-  readonly directory: string
+export interface WaitQueue extends Sequence {
   /** The part of a znode's name before the sequence number, such as `lock-`. */
   readonly name: string
   readonly data: Data
   readonly mode?: typeof CreateMode.ephemeral
-  /** Sorts the znode names into queue order. */
-  sorted(children: readonly string[]): readonly string[]
   /**
    * Returns the name of the znode that the waiter at index `at` must wait for. Returns undefined if
    * that waiter has the lock.
@@ -30,26 +28,7 @@ export interface WaitQueue {
 
 /** Creates a queue in which each waiter waits for the znode with the next lower sequence number. */
 export function fifoQueue(directory: string, name: string, data: Data): WaitQueue {
-  const sorted = (children: readonly string[]): string[] => sortByNumber([name], children)
-  return { directory, name, data, sorted, predecessor: (names, at) => names[at - 1] }
-}
-
-/**
- * Sorts znode names by their sequence number, which is the text after one of the markers in
- * `names`, such as `lock-`. A znode name without such a marker is compared as a whole.
- */
-export function sortByNumber(names: readonly string[], children: readonly string[]): string[] {
-  const key = (child: string): string => {
-    for (const name of names) {
-      const at = child.lastIndexOf(name)
-      if (at >= 0) return child.slice(at + name.length)
-    }
-    return child
-  }
-  return children
-    .map(child => [key(child), child] as const)
-    .toSorted(([a], [b]) => (a < b ? -1 : a > b ? 1 : 0))
-    .map(([, child]) => child)
+  return { directory, name, data, markers: [name], predecessor: (names, at) => names[at - 1] }
 }
 
 /**
@@ -92,10 +71,9 @@ async function waitForPredecessors(
 ): Promise<boolean> {
   const { directory } = queue
   const isIn = (found: readonly string[]): boolean => found.includes(own.name)
-  const list = (): Promise<readonly string[]> => childrenOf(zk, directory, { signal })
-  for (let found = isIn(first) ? first : await list(); isIn(found); found = await list()) {
+  const list = (listed?: readonly string[]) => listInOrder(zk, queue, { signal }, listed)
+  for (let names = await list(isIn(first) ? first : undefined); isIn(names); names = await list()) {
     if (!isOfThisSession(zk, own)) return false
-    const names = queue.sorted(found)
     const at = names.indexOf(own.name)
     const predecessor = queue.predecessor(names, at)
     if (predecessor === undefined) return true

@@ -26,8 +26,11 @@ export class World {
   /** The process and the server object of each server host. */
   #servers = new Map()
   #running = 0
+  #snapshot
 
-  constructor(seed = 1, hosts = ['zk']) {
+  /** `snapshot` is the content of a snapshot file from which the servers start. */
+  constructor(seed = 1, hosts = ['zk'], snapshot = undefined) {
+    this.#snapshot = snapshot
     this.sim = new Simulation({ seed, failOnCrash: true })
     this.connectString = hosts.join()
     for (const host of hosts) this.#startServer(host)
@@ -41,6 +44,12 @@ export class World {
       const file = await disk.open('/data/myid', 'write')
       await file.write(0, Buffer.from(`${host.slice(2) || 1}\n`))
       await file.close()
+      if (this.#snapshot !== undefined) {
+        await disk.makeDirectory('/data/version-2')
+        const snapshot = await disk.open('/data/version-2/snapshot.5', 'write')
+        await snapshot.write(0, this.#snapshot)
+        await snapshot.close()
+      }
       const config = await resolveQuorum(disk, parseZooCfg(CONFIG + lines, 'zoo.cfg'))
       this.#servers.get(host).server = await startServer({ runtime, config })
     })

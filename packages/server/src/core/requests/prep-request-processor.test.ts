@@ -51,7 +51,7 @@ describe('create', () => {
     expect(world.create(a, '/p/', sequential)).toBe('/p/0000000002')
   })
 
-  test('sequential znodes get negative numbers after the counter overflows', () => {
+  test('the sequence counter stays at its limit, as in ZooKeeper 3.9', () => {
     const world = new PipelineWorld()
     const a = world.cnxn()
     world.create(a, '/p')
@@ -66,7 +66,8 @@ describe('create', () => {
     world.tree.processTxn({ ...header, zxid: world.tree.lastProcessedZxid }, { type: 1, body })
     const sequential = CreateMode.persistentSequential
     expect(world.create(a, '/p/s', sequential)).toBe('/p/s2147483647')
-    expect(world.create(a, '/p/s', sequential)).toBe('/p/s-2147483648')
+    expect(world.create(a, '/p/s', sequential)).toBe(ErrorCode.nodeExists)
+    expect(world.create(a, '/p/t', sequential)).toBe('/p/t2147483647')
   })
 
   test('a create under an ephemeral znode is refused', () => {

@@ -302,8 +302,8 @@ export class DataTree {
   #moveParentOn(parent: Znode, parentCVersion: number, zxid: number): void {
     const { cversion } = parent
     const next = parentCVersion === -1 ? (cversion + 1) | 0 : parentCVersion
-    // Compare modulo 2^32, so that the counter keeps working after it overflows.
-    if (((next - cversion) | 0) <= 0) return
+    // As in ZooKeeper 3.9 (`DataTree.createNode`), the counter therefore stays at 2147483647.
+    if (next <= cversion) return
     parent.setChildrenChanged(next, zxid)
     this.#changed(parent)
   }
