@@ -69,6 +69,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'NameNode {{ $labels.namenode }} of {{ $labels.nameservice }} has taken over automatically'
+      - alert: BatonCheckpointOverdue
+        expr: baton_zkfc_checkpoint_age_seconds and baton_zkfc_checkpoint_overdue == 1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The last checkpoint of {{ $labels.nameservice }} is {{ $value | humanizeDuration }} old: search the log of the standby NameNode for "Exception in doCheckpoint"'
       - alert: BatonCoordinationServerDown
         expr: up{job="baton-server"} == 0 or baton_server_state{state="none"} == 1
         for: 2m
@@ -86,7 +92,7 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: 'The JournalNode at {{ $labels.instance }} cannot use the disk of journal {{ $labels.journalid }}'
+          summary: 'The JournalNode at {{ $labels.instance }} cannot use journal {{ $labels.journalid }}'
       - alert: BatonJournalNodeBehind
         expr: journal_node_current_lag_txns > 0
         for: 10m

@@ -478,7 +478,12 @@ export class HadoopCluster {
     // Do not pass the cluster's `dfs.http.policy` on to the JournalNodes, because they have no
     // HTTPS address in this test cluster.
     const plain = { 'dfs.http.policy': undefined }
-    const hdfs = { ...SHORT_WRITE_TIMEOUTS, ...this.#options.hdfs, ...plain, ...this.#sharedEdits }
+    const nameNodes = Object.entries(this.ports).map(([id, { host, rpc }]) => [
+      `dfs.namenode.rpc-address.${NAMESERVICE}.${id}`,
+      `${host}:${rpc}`,
+    ])
+    const own = { ...Object.fromEntries(nameNodes), ...plain, ...this.#sharedEdits }
+    const hdfs = { ...SHORT_WRITE_TIMEOUTS, ...this.#options.hdfs, ...own }
     return this.#journalNode(index).start({ kind, hdfs, core: this.#options.core ?? {} })
   }
 

@@ -16,6 +16,10 @@ import { writeSite } from './site.ts'
 const MAIN = 'org.apache.hadoop.hdfs.qjournal.server.JournalNode'
 export const LAYOUT_VERSION = -67
 const PADDING = 0xff
+const NO_NAMENODES = {
+  'dfs.namenode.rpc-address.mycluster.nn1': undefined,
+  'dfs.namenode.rpc-address.mycluster.nn2': undefined,
+}
 
 export const NAMESPACE = {
   buildVersion: 'b',
@@ -86,6 +90,8 @@ export class JournalNodeProcess {
       core,
       hdfs: {
         'dfs.namenode.shared.edits.dir': undefined,
+        // Baton's JournalNode would ask the sample's NameNodes whether one is active.
+        ...(kind === 'baton' && NO_NAMENODES),
         'dfs.journalnode.edits.dir': this.edits,
         'dfs.journalnode.rpc-address': `${this.rpc.host}:${this.rpc.port}`,
         'dfs.journalnode.http-address': `${this.http.host}:${this.http.port}`,

@@ -66,9 +66,12 @@ spec:
             httpGet: { path: /health/live, port: http }
             periodSeconds: 5
             failureThreshold: 120
+          # Ready only once the active NameNode writes to this pod again, if there is one. A rollout
+          # or a drain that did not wait for that would end the NameNode.
           readinessProbe:
             httpGet: { path: /health/ready, port: http }
             periodSeconds: 5
+            timeoutSeconds: 4
           livenessProbe:
             httpGet: { path: /health/live, port: http }
             timeoutSeconds: 5

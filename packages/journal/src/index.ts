@@ -24,7 +24,7 @@ export { secureJournalNode } from './journal-node/secured-journal-node.ts'
 export { chooseSegment, type RecoveryChoice } from './core/writer/segment-recovery-comparator.ts'
 export { opcodeName } from './core/edit-log/edit-log-opcodes.ts'
 export { readOp } from './core/edit-log/edit-log-ops.ts'
-export { segmentUrl } from './core/edit-log/segment-url.ts'
+export { segmentUrl, webUrlOf } from './core/edit-log/segment-url.ts'
 export { askPeer, wholeManifest } from './journal-node/sync/journal-peers.ts'
 export type { PeerJournal, PeerTools, SilentPeer } from './journal-node/sync/journal-peers.ts'
 export {

@@ -115,6 +115,16 @@ export class EditLogWriter {
     return this.#nextTxid - 1
   }
 
+  /** Says which JournalNodes are skipped, in the words of Hadoop's `QuorumOutputStream`. */
+  get report(): string {
+    const { words, skipped, committedTxid = 0 } = this.#journal
+    const nodes = words.map(({ node }, at) => {
+      const state = skipped[at] === true ? '0 (will try to re-sync on next segment)' : committedTxid
+      return `${node} (Written txid ${state})`
+    })
+    return `Writing segment beginning at txid ${this.#segmentTxid}. \n${nodes.join(', ')}`
+  }
+
   /** Throws a retriable `ServiceException` if the queue has no room for another edit. */
   admit(): void {
     const { batchBytesMax } = this.#options

@@ -8,6 +8,8 @@ export interface NameNodeBeans {
     readonly Safemode: string
     /** A JSON text with the field `LastAppliedOrWrittenTxId`. */
     readonly JournalTransactionInfo: string
+    /** A JSON text whose field `stream` says which JournalNodes are out of sync. */
+    readonly NameJournalStatus: string
     /** A JSON text with the field `lastContact` for each DataNode. */
     readonly LiveNodes: string
     readonly DeadNodes: string

@@ -234,12 +234,13 @@ export class ReferenceNameNode {
       transitionToStandby: this.#transition('standby'),
       transitionToObserver: this.#transition('observer'),
     })
-    const { versionRequest } = NamenodeProtocol
+    const { versionRequest, rollEditLog } = NamenodeProtocol
     server.register(NamenodeProtocol.name, {
       versionRequest: implement(versionRequest, (_, context) => {
         this.#requireSuperuser(context, versionRequest.name)
         return { info: this.#shared.namespace }
       }),
+      rollEditLog: implement(rollEditLog, (_, context) => this.#roll(context, rollEditLog.name)),
     })
     server.register(NamespaceProtocol.name, {
       mkdir: implement(NamespaceProtocol.mkdir, request => this.#mkdir(request)),
@@ -255,14 +256,18 @@ export class ReferenceNameNode {
         this.setSafeMode(on)
         return {}
       }),
-      rollEdits: implement(NamespaceProtocol.rollEdits, (_, context) => {
-        this.#requireSuperuser(context, 'rollEdits')
-        throwIf(refuseNamespaceCall(this.#facts, 'WRITE'))
-        this.#writer?.roll()
-        return {}
-      }),
+      rollEdits: implement(NamespaceProtocol.rollEdits, (_, context) =>
+        this.#roll(context, 'rollEdits'),
+      ),
     })
     return server
+  }
+
+  #roll(context: CallContext, operation: string): object {
+    this.#requireSuperuser(context, operation)
+    throwIf(refuseNamespaceCall(this.#facts, 'WRITE'))
+    this.#writer?.roll()
+    return {}
   }
 
   #transition(target: RoleState) {
@@ -428,6 +433,7 @@ export class ReferenceNameNode {
       NameNodeInfo: {
         Safemode: safeModeTip === undefined ? '' : `Safe mode is ON. ${safeModeTip}`,
         JournalTransactionInfo: JSON.stringify({ LastAppliedOrWrittenTxId: txid }),
+        NameJournalStatus: JSON.stringify([{ stream: this.#writer?.report ?? 'open for read' }]),
         LiveNodes: this.#dataNodes.listLive(this.#options.runtime.clock.now()),
         // The reference NameNode declares no DataNode dead, and gets no block reports.
         DeadNodes: '{}',

@@ -44,3 +44,5 @@ export {
   revealBlocksFromFuture,
 } from './name-node/safe-mode-facts.ts'
 export { fetchDataNodeContact, readStaleIntervalMs } from './name-node/data-node-contact.ts'
+export { isCheckpointOverdue, type Checkpoint } from './core/edit-log/checkpoint.ts'
+export { fetchCheckpoint } from './name-node/checkpoint-watch.ts'

@@ -8,6 +8,7 @@ import {
   journalWriter,
   writeSegment,
 } from '../../harness/journal-node-process.ts'
+import { HadoopCluster } from '../../harness/hadoop-cluster.ts'
 import { editOps } from '../../harness/edit-ops.ts'
 import { BATON, ROOT, temporaryDirectory } from '../../harness/paths.ts'
 import { Prometheus } from '../../harness/prometheus.ts'
@@ -174,6 +175,27 @@ test('each Prometheus alert about JournalNodes fires when the fault that it desc
   await expectAlert(prometheus, 'BatonJournalNodeBehind')
   rmSync(last.directoryOf('ns1'), { recursive: true })
   await expectAlert(prometheus, 'BatonJournalOutOfUse')
+})
+
+test('an alert and baton status report an overdue checkpoint, and the advice ends the warning', async () => {
+  const cluster = await HadoopCluster.start({
+    teardown,
+    journalNodes: ['baton', 'baton', 'baton'],
+    hdfs: { 'dfs.ha.standby.checkpoints': 'false', 'dfs.namenode.checkpoint.period': '10' },
+  })
+  const [port] = await freePorts(1)
+  await cluster.formatZooKeeper('baton')
+  cluster.startController('baton', 'nn1', ['-D', `baton.zkfc.http-address=127.0.0.1:${port}`])
+  await cluster.untilActive('nn1')
+  for (const path of ['/a', '/b', '/c']) await cluster.probe.makeDirectory('nn1', path)
+  const prometheus = await Prometheus.start(directory, teardown, { 'baton-zkfc': [port] })
+  await expectAlert(prometheus, 'BatonCheckpointOverdue')
+  const status = async () => (await cluster.baton('status', [])).stdout
+  expect(await status()).toMatch(/its last checkpoint is [\d.]+ (s|min)[^]*-saveNamespace/)
+  await cluster.probe.setSafeMode('nn1', 'enter')
+  await cluster.probe.saveNamespace('nn1')
+  await cluster.probe.setSafeMode('nn1', 'leave')
+  await until('the warning ends', async () => !(await status()).includes('last checkpoint'))
 })
 
 test('the tests in this file cover every Prometheus alert and every query of the dashboard', () => {

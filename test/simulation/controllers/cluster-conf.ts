@@ -65,6 +65,8 @@ export function clusterConf(nodes, id, entries = []) {
     ['baton.zkfc.activation-backoff.base.ms', '500'],
     ['baton.zkfc.activation-backoff.max.ms', '3000'],
     ['dfs.ha.zkfc.nn.http.timeout.ms', '0'],
+    // A roll needs the NameNode's web port, which only returning-journal-node.test.ts opens.
+    ['baton.zkfc.roll-edits', 'false'],
     ['dfs.ha.namenode.id', id],
     ...entries,
   ])

@@ -20,7 +20,7 @@ export const SHARED_EDITS = [
 const GROWTH_BYTES = 4 * 1024
 
 /** Resolves once the JournalNode is serving. Rejects like `JournalNode.start`. */
-export async function startJournalNode(name, runtime) {
+export async function startJournalNode(name, runtime, entries = []) {
   const conf = Configuration.fromEntries([
     ['dfs.journalnode.edits.dir', EDITS_DIRECTORY],
     ['dfs.journalnode.rpc-address', `${name}:${RPC_PORT}`],
@@ -28,6 +28,7 @@ export async function startJournalNode(name, runtime) {
     ['dfs.journalnode.enable.sync', 'false'],
     ['dfs.ha.tail-edits.in-progress', 'true'],
     ['dfs.journalnode.edit-cache-size.bytes', String(1024 * 1024)],
+    ...entries,
   ])
   const node = new JournalNode({
     runtime,

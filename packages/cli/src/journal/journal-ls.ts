@@ -6,6 +6,7 @@ import { findUnusableJournalNodes } from '../core/unusable-members.ts'
 import { queryStatusOnce } from '../status/watches.ts'
 import { askJournal } from './journal-run.ts'
 import type { JournalRun } from './journal-run.ts'
+import { findUnready } from './unready-nodes.ts'
 
 /**
  * `baton journal ls`: lists the epochs and segments of each JournalNode. The command fails if any
@@ -15,7 +16,8 @@ export async function ls(run: JournalRun): Promise<number> {
   const { io, options } = run
   const { peers, answers, answered } = await askJournal(run)
   const statuses = await queryStatusOnce(io, run.conf, peers.nameServiceId)
-  const problems = statuses.flatMap(findUnusableJournalNodes)
+  const unusable = statuses.flatMap(findUnusableJournalNodes)
+  const problems = unusable.length > 0 ? unusable : await findUnready(run, answered)
   if (options.json) {
     printJson(io, { journal: peers.journalId, journalNodes: answers.map(asData), problems })
   } else {

@@ -82,7 +82,7 @@ describe('baton journal', () => {
     const [{ rpcAddress } = { rpcAddress: { host: '', port: 0 } }] = nodes
     const uri = `qjournal://${formatAddress(rpcAddress)}/left`
     const { stdout } = await run(['-D', `dfs.namenode.shared.edits.dir=${uri}`, 'journal', 'ls'])
-    expect(stdout).toMatch(/ 3 +from 8\n$/)
+    expect(stdout).toMatch(/ 3 +from 8$/m)
   })
 
   test('ls warns the operator not to format an empty JournalNode that is waiting to copy its edits from the others', async () => {

@@ -12,7 +12,7 @@ test.each([
   ['needsKerberos', refusal('SIMPLE authentication is not enabled.  Available:[TOKEN, KERBEROS]')],
   ['denied', refusal('Access denied for user alice. Superuser privilege is required')],
   ['diskFull', new NotWorking('java.io.IOException: No space left on device')],
-  ['other', new NotWorking('java.io.IOException: Input/output error')],
+  ['outOfService', new NotWorking('java.io.IOException: Input/output error')],
 ])("a server's own message becomes the cause %s", async (cause, error) => {
   expect(await toAnswer(Promise.reject(error))).toMatchObject({ cause })
 })

@@ -46,7 +46,7 @@ export async function toAnswer<T>(asked: Promise<T>): Promise<Answer<T>> {
     if (error instanceof NotWorking) {
       return silent(
         error.message,
-        /ENOSPC|EDQUOT|No space left/.test(error.message) ? 'diskFull' : 'other',
+        /ENOSPC|EDQUOT|No space left/.test(error.message) ? 'diskFull' : 'outOfService',
       )
     }
     if (error instanceof RemoteException) return withheld(error.shortMessage)

@@ -1,14 +1,15 @@
 /** Queries a NameNode through HAServiceProtocol and its web port. */
-import { HAServiceProtocol, RemoteException, type IpcClient } from '@baton/hadoop'
+import { COMMON_KEYS, HAServiceProtocol, RemoteException, type IpcClient } from '@baton/hadoop'
 import type { Clock, HttpAccess } from '@baton/runtime'
 import {
+  fetchCheckpoint,
   fetchDataNodeContact,
   fetchPendingReportCount,
   fetchSafeModeByRpc,
   readStaleIntervalMs,
   revealBlocksFromFuture,
 } from '@baton/zkfc'
-import type { DataNodeContact, HaServiceTarget } from '@baton/zkfc'
+import type { Checkpoint, DataNodeContact, HaServiceTarget } from '@baton/zkfc'
 import { toAnswer, CALL_LIMITS, NotInAnswer } from './answer-of.ts'
 import { askBean } from './ask-bean.ts'
 import { atMostEvery } from './at-most-every.ts'
@@ -65,6 +66,16 @@ export function askPendingReportCount(
 ): Promise<number | undefined> {
   const asked = fetchPendingReportCount({ access: web, url })
   return lastAnswers.orLast(`pending reports at ${url}`, asked, count => count === undefined)
+}
+
+export function askCheckpoint(
+  { web, lastAnswers }: NameNodeTools,
+  { conf, web: url }: HaServiceTarget,
+  clock: Clock,
+): Promise<Checkpoint | undefined> {
+  const periodMs = conf.read(COMMON_KEYS.checkpointPeriodMs)
+  const asked = fetchCheckpoint({ clock, periodMs, web: { access: web, url } })
+  return lastAnswers.orLast(`checkpoint at ${url}`, asked, () => true)
 }
 
 /** The list of DataNodes can be large, so a status that is polled every second reuses it. */

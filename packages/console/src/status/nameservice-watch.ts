@@ -29,6 +29,7 @@ import { askCoordinationServer } from './ask-coordination-server.ts'
 import { askJournalNodes, askNamespace } from './ask-journal-nodes.ts'
 import {
   askIsSaving,
+  askCheckpoint,
   askNameNode,
   askPendingReportCount,
   askState,
@@ -306,11 +307,14 @@ export class NameserviceWatch {
         )
         const { lastAnswers } = this.#tools
         const isCounted = mustCount && valueOf(node.status)?.state === 'standby'
-        const [rehearsal, pendingReportCount] = await Promise.all([
+        const [rehearsal, pendingReportCount, checkpoint] = await Promise.all([
           lastAnswers.orLast(`fencing of ${node.id}`, asked, () => true),
           isCounted ? askPendingReportCount(this.#tools, target) : undefined,
+          isActive(node) && node.lastTxid.kind === 'answered'
+            ? askCheckpoint(this.#tools, target, this.#options.runtime.clock)
+            : undefined,
         ])
-        return { ...node, pendingReportCount, fencing: rehearsal }
+        return { ...node, pendingReportCount, checkpoint, fencing: rehearsal }
       }),
     )
   }

@@ -1,6 +1,4 @@
-/**
- * NamenodeProtocol, version 1, which NameNodes use among themselves. Baton needs only one method.
- */
+/** NamenodeProtocol, version 1, which NameNodes use among themselves. */
 import * as pb from './gen/qjournal_pb.ts'
 import { javaShape } from './java-values.ts'
 import { defineMethod, emptyShape } from './method.ts'
@@ -20,5 +18,15 @@ export const NamenodeProtocol = {
     'versionRequest',
     emptyShape(pb.VersionRequestSchema),
     javaShape<{ readonly info: NamespaceInfo }>(pb.VersionResponseSchema),
+  ),
+  /**
+   * Ends the segment of the edit log and begins a new one, as a standby requests regularly. The
+   * caller must be the HDFS superuser. A standby, and a NameNode in safe mode, refuse.
+   */
+  rollEditLog: defineMethod(
+    NAME,
+    'rollEditLog',
+    emptyShape(pb.RollEditLogRequestSchema),
+    emptyShape(pb.RollEditLogResponseSchema),
   ),
 } as const

@@ -1,5 +1,7 @@
 /** Reads a JournalNode's settings from `hdfs-site.xml`, using Hadoop's keys. */
 import { COMMON_KEYS, FRAME_KEYS, httpPolicy, JOURNALNODE_KEYS, QJOURNAL_KEYS } from '@baton/hadoop'
+import { ConfigurationError, getNameNodeIds, internalNameServiceId } from '@baton/hadoop'
+import { serviceRpcAddress } from '@baton/hadoop'
 import type { Configuration } from '@baton/hadoop'
 import { parentDirectory } from '@baton/runtime'
 import type { Address, Disk } from '@baton/runtime'
@@ -44,6 +46,8 @@ export interface JournalNodeConfig {
    * not necessarily among them.
    */
   readonly peers: readonly JournalPeers[]
+  /** The NameNodes that may write each of these journals, by journal id. Empty if unknown. */
+  readonly nameNodes: ReadonlyMap<string, readonly Address[]>
   /**
    * How often this JournalNode checks the other JournalNodes for segments that it has missed, or
    * undefined if that synchronization is disabled.
@@ -89,6 +93,7 @@ export function readJournalNodeConfig(
       ),
     )
   }
+  const peers = peersOf(conf, warn)
   return {
     rpcAddress: bound(rpc, values.rpcBindHost),
     rpcHost: rpc.host,
@@ -101,7 +106,8 @@ export function readJournalNodeConfig(
     cacheBytesMax: isTailed ? cacheBytes : 0,
     idleTimeoutMs: values.idleTimeoutMs,
     requestBytesMax: conf.read(FRAME_KEYS.requestBytesMax),
-    peers: peersOf(conf, warn),
+    peers,
+    nameNodes: new Map(peers.map(one => [one.journalId, readNameNodes(conf, one)])),
     syncIntervalMs: values.isSynced ? conf.read(COMMON_KEYS.syncIntervalMs) : undefined,
     isRestored: values.isRestored,
     majorityWaitMsMax: majorityWaitMsMax(conf),
@@ -160,4 +166,16 @@ function readEditsDirectory(conf: Configuration, key: string): string {
   const directory = (conf.getPath(key) ?? '').replace(/\/+$/, '')
   if (directory.startsWith('/')) return directory
   throw conf.problem(key, 'expected an absolute path')
+}
+
+/** A JournalNode works without these addresses, so a missing or invalid one is no error. */
+function readNameNodes(conf: Configuration, peers: JournalPeers): readonly Address[] {
+  const { nameServiceId = internalNameServiceId(conf) } = peers
+  if (nameServiceId === undefined) return []
+  try {
+    return getNameNodeIds(conf, nameServiceId).map(id => serviceRpcAddress(conf, nameServiceId, id))
+  } catch (error) {
+    if (error instanceof ConfigurationError) return []
+    throw error
+  }
 }

@@ -15,6 +15,7 @@ import type {
   StorageOperation,
 } from '../core/journal-node/inputs-and-effects.ts'
 import type { Journal } from '../core/journal-node/journal.ts'
+import { showsSkipping } from '../core/journal-node/awaited-writer.ts'
 import type { JournalState } from '../core/journal-node/journal-state.ts'
 import type { JNStorage } from './storage/jn-storage.ts'
 import type { JournalMetrics } from './journal-metrics.ts'
@@ -62,6 +63,8 @@ export class JournalDriver {
   #run: CoreRunner<JournalInput, JournalEffect>
   #openedMs: number
   #leaseProbedMs = -Infinity
+  #isWritten = false
+  #skippedMs = -Infinity
   readonly #waiting = new Map<number, Waiting>()
   #ticket = 0
   #idle: (() => void) | undefined
@@ -122,6 +125,14 @@ export class JournalDriver {
   noteLeaseProbe(): void {
     this.#leaseProbedMs = this.#parts.clock.now()
   }
+  /** True if the writer's edits are stored here, so that this journal counts for its majority. */
+  get isWritten(): boolean {
+    return this.#isWritten && this.outOfUse === undefined
+  }
+  /** The time of the last call that showed a writer whose edits are not stored here. */
+  get skippedMs(): number {
+    return this.#skippedMs
+  }
   get cache(): JournaledEditsCache | undefined {
     return this.#parts.cache
   }
@@ -150,6 +161,10 @@ export class JournalDriver {
 
   /** Runs a call. Rejects with a `JournalError` if the journal refuses it. */
   call(call: JournalCall, client: string): Promise<object> {
+    if (showsSkipping(call, this.state)) {
+      this.#isWritten = false
+      this.#skippedMs = this.#parts.clock.now()
+    }
     const ticket = this.#ticket++
     return new Promise((resolve, reject) => {
       this.#waiting.set(ticket, { resolve, reject })
@@ -221,6 +236,7 @@ export class JournalDriver {
         this.#opened = opened
         this.#run = this.#createRunner(opened)
         this.#openedMs = clock.now()
+        this.#isWritten = false
         this.#isReopening = false
         logger.info({ directory: opened.storage.directory }, 'opened the journal again')
         return
@@ -250,6 +266,7 @@ export class JournalDriver {
       case 'abortFetch':
         return this.#opened.storage.abortFetch(effect.why)
       case 'cache':
+        this.#isWritten = true
         metrics.lastJournalMs = clock.wallTime()
         return cache?.store(effect)
       case 'emptyCache':

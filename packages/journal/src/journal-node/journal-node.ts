@@ -8,6 +8,7 @@ import { assert, formatAddress } from '@baton/runtime'
 import type { Address, HttpCaller, HttpServer, Runtime, StartHttp } from '@baton/runtime'
 import type { JournalNodeConfig } from './journal-config.ts'
 import type { JournalDriver } from './journal-driver.ts'
+import { JournalReadiness } from './journal-readiness.ts'
 import { registerJournalProtocols } from './journal-rpc.ts'
 import { Journals } from './journals.ts'
 import type { JournalsOptions } from './journals.ts'
@@ -47,6 +48,7 @@ export class JournalNode {
   readonly #journals: Journals
   readonly #client: IpcClient
   readonly #syncers: JournalSyncers
+  readonly readiness: JournalReadiness
   #httpServer: HttpServer | undefined
   #rpcAddress: Address | undefined
   /** The wall-clock time at which the JournalNode started. */
@@ -66,7 +68,7 @@ export class JournalNode {
     registerJournalProtocols(this.rpc, this)
     this.#journals = new Journals(options)
     this.#client = new IpcClient(runtime, { user, ...(kerberos && { logIn: kerberos.logIn }) })
-    this.#syncers = new JournalSyncers({
+    const parts = {
       runtime,
       config,
       fetch,
@@ -77,7 +79,9 @@ export class JournalNode {
         advertisedHost: config.rpcHost,
         local: options.localAddresses,
       }),
-    })
+    }
+    this.#syncers = new JournalSyncers(parts)
+    this.readiness = new JournalReadiness(parts)
   }
 
   /** True once the RPC port is open. The web port opens earlier. */
@@ -100,6 +104,9 @@ export class JournalNode {
   /** The open journals by id. */
   get journals(): ReadonlyMap<string, JournalDriver> {
     return this.#journals.opened
+  }
+  get unopened(): ReadonlyMap<string, string> {
+    return this.#journals.unopened
   }
   get storedIds(): readonly string[] {
     return this.#journals.storedIds

@@ -36,6 +36,7 @@ export class Journals {
    */
   readonly #journals = new Map<string, Promise<JournalDriver>>()
   readonly #opened = new Map<string, JournalDriver>()
+  readonly #unopened = new Map<string, string>()
   #storedIds: readonly string[] = []
 
   constructor(options: JournalsOptions) {
@@ -54,6 +55,11 @@ export class Journals {
       if (state.info !== undefined || !isKnown) found.set(id, journal)
     }
     return found
+  }
+
+  /** The journals that could not be opened at the last attempt, by id, with the reason. */
+  get unopened(): ReadonlyMap<string, string> {
+    return this.#unopened
   }
 
   /**
@@ -186,7 +192,12 @@ export class Journals {
     if (parent !== config.editsDirectories.common) await makeDurableDirectory(disk, parent)
     const { cacheBytesMax } = config
     const logger = runtime.logger.child({ journal: id })
-    const driver = new JournalDriver(await this.#read(id, { directory, logger, isRollback }), {
+    const read = await this.#read(id, { directory, logger, isRollback }).catch((error: Error) => {
+      if (this.#unopened.size < BLANK_MAX) this.#unopened.set(id, error.message)
+      throw error
+    })
+    this.#unopened.delete(id)
+    const driver = new JournalDriver(read, {
       open: () => this.#read(id, { directory, logger }),
       clock,
       logger,

@@ -15,7 +15,8 @@ import type { Address, HttpAccess, Network, Result } from '@baton/runtime'
 import { webUrlOf } from '../core/edit-log/segment-url.ts'
 import { resolveJournalNodes, peersOf } from '../journal-node/sync/quorum-members.ts'
 import type { JournalPeers } from '../journal-node/sync/quorum-members.ts'
-import { wasRestarted } from './restarted-journal.ts'
+import { fetchJournalBean } from './journal-bean.ts'
+import type { JournalBean } from './journal-bean.ts'
 import { majorityOf } from '../core/writer/quorum-call.ts'
 
 interface CallLimits {
@@ -102,25 +103,44 @@ export class JournalEpochs {
     return awaitMajority(calls.map(count))
   }
 
-  /** Counts the JournalNodes that answer, and those of them that have not lost their open segment. */
+  /**
+   * Counts the JournalNodes that answer, and those of them that have not lost their open segment.
+   * A JournalNode whose `/jmx` cannot be read counts as not restarted.
+   */
   async countWritable(
     ipc: IpcClient,
     web: HttpAccess,
     limits: CallLimits,
   ): Promise<{ readonly answeredCount: number; readonly writableCount: number }> {
+    const answered = (await this.#askAll(ipc, web, limits)).filter(one => one !== undefined)
+    return {
+      answeredCount: answered.length,
+      writableCount: answered.filter(({ bean }) => bean?.wasRestarted !== true).length,
+    }
+  }
+
+  /** Returns the state of each JournalNode, or undefined unless both of its ports answer. */
+  async survey(
+    ipc: IpcClient,
+    web: HttpAccess,
+    limits: CallLimits,
+  ): Promise<readonly ((JournalBean & { readonly promisedEpoch: number }) | undefined)[]> {
+    const answers = await this.#askAll(ipc, web, limits)
+    return answers.map(one => one?.bean && { ...one.bean, promisedEpoch: one.promisedEpoch })
+  }
+
+  #askAll(ipc: IpcClient, web: HttpAccess, limits: CallLimits) {
     const { all, journalId } = this.#peers
     const calls = this.#callAll(ipc, QJournalProtocol.getJournalState, this.#journal, limits)
-    const restarted = await Promise.all(
+    return Promise.all(
       all.map(async (address, at) => {
         const state = await calls[at]
         if (state?.ok !== true) return undefined
-        return wasRestarted(web, webUrlOf(address, state.value), journalId, limits.limitMs)
+        const url = webUrlOf(address, state.value)
+        const bean = await fetchJournalBean(web, url, journalId, limits.limitMs)
+        return { promisedEpoch: state.value.lastPromisedEpoch, bean }
       }),
     )
-    return {
-      answeredCount: restarted.filter(each => each !== undefined).length,
-      writableCount: restarted.filter(each => each === false).length,
-    }
   }
 
   /**

@@ -119,6 +119,11 @@ export class QuorumJournal {
     return this.#core.words
   }
 
+  /** For each JournalNode, whether it is out of sync until the next segment. */
+  get skipped(): readonly boolean[] {
+    return this.#core.skipped
+  }
+
   /** Returns true if any JournalNode is formatted. Rejects unless every JournalNode answers. */
   async hasSomeData(): Promise<boolean> {
     return (await this.#ask({ kind: 'everyNode', call: { method: 'isFormatted' } })) === true

@@ -2,6 +2,7 @@ import { parseConnectString, Perms } from '@baton/client'
 import type { ACL, BeginSaslLogin, ZooKeeperOptions } from '@baton/client'
 import {
   ConfigurationError,
+  COMMON_KEYS,
   CONTROLLER_KEYS,
   FRAME_KEYS,
   getIndirect,
@@ -24,6 +25,7 @@ import { openZooKeeperTls } from './zookeeper-tls.ts'
 const KEYS = {
   ...CONTROLLER_KEYS,
   ...ZKFC_KEYS,
+  checkpointPeriodMs: COMMON_KEYS.checkpointPeriodMs,
   // The controller raises the writer epoch on the JournalNodes with the same calls as a NameNode,
   // so it uses the NameNode's timeouts for those calls.
   getJournalStateMs: QJOURNAL_MAJORITY_KEYS.getJournalStateMs,

@@ -60,6 +60,8 @@ export const ZKFC_KEYS = {
        * its role over. 0 disables that.
        */
       handoverAfterMs: row('baton.zkfc.handover.after.ms', ms(), 60_000),
+      /** Whether the controller has the edit log rolled when a JournalNode returns. */
+      rollsEdits: row('baton.zkfc.roll-edits', flag, true),
       /** The interval between dry runs of the fencing methods. With 0, they run only at startup. */
       rehearsalIntervalMs: row('baton.zkfc.fencing-rehearsal.interval.ms', ms(), 300_000),
     },

@@ -110,6 +110,8 @@ export class RunningController implements CoreOwner {
     await lease?.own.close()
     fence.stop()
     fencers.stop()
+    this.parts.roller?.stop()
+    this.parts.checkpoints.stop()
     if (isSessionOver) await zk.closeNow()
     else zk.drop()
     nameNode.closeHealth()

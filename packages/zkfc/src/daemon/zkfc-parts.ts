@@ -17,6 +17,8 @@ import { answerWeb } from '../web/answer-web.ts'
 import { ControllerCounts } from '../web/controller-counts.ts'
 import { AdminAccess } from '../control/admin-access.ts'
 import { EventSender } from '../history/event-sender.ts'
+import { CheckpointWatch } from '../name-node/checkpoint-watch.ts'
+import { EditLogRoller } from '../name-node/edit-log-roller.ts'
 import { HaServiceClient } from '../name-node/ha-service-client.ts'
 import { createLease } from '../lease/lease.ts'
 import type { JournalQuorum } from '../lease/journal-quorum.ts'
@@ -175,6 +177,21 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     web: nameNodePort,
   })
 
+  const roller =
+    journal && config.rollsEdits
+      ? new EditLogRoller({
+          ...surveyed,
+          nameNode: targets.local.address,
+          web: nameNodePort,
+          quorum: journal,
+          events,
+        })
+      : undefined
+  const checkpoints = new CheckpointWatch(
+    { clock, periodMs: config.checkpointPeriodMs, web: nameNodePort },
+    () => owner.core.election.role === 'active',
+  )
+
   // Fencing. The controller's lease is used only if JournalNodes hold the shared edits.
   const lease =
     journal && config.leaseMs > 0
@@ -259,6 +276,7 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
           report: reporter.report(),
           takeover,
           counts,
+          checkpoint: checkpoints.last,
           droppedEvents: { file: eventFile.droppedTotal, ...droppedEvents?.() },
         }),
     })
@@ -278,6 +296,8 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     process,
     readiness,
     takeover,
+    roller,
+    checkpoints,
     stopGuard,
     lease,
     leaseZnode,

@@ -170,6 +170,8 @@ export class Zkfc {
     parts.rpc.start()
     parts.readiness.start()
     parts.web?.open()
+    parts.roller?.start()
+    if (parts.web) parts.checkpoints.start()
     void this.#rememberLastFailover(parts)
   }
 
@@ -210,6 +212,7 @@ export class Zkfc {
       await this.#finish(0)
       return this.whenEnded
     }
+    controller.parts.roller?.stop()
     await controller.parts.stopGuard.beforeStop()
     if (this.#isOver) return this.whenEnded
     const limitMs = config.gracefulFenceTimeoutMs + config.sessionTimeoutMs + STOP_EXTRA_MS

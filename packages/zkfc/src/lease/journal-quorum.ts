@@ -2,6 +2,7 @@ import type { IpcClient, NamespaceInfo } from '@baton/hadoop'
 import type { HttpAccess, Result } from '@baton/runtime'
 import type { WritableJournals } from '../core/lease/unsynced-edits.ts'
 import type { JournalAccess } from '../name-node/takeover-facts.ts'
+import type { SurveyedQuorum } from '../name-node/edit-log-roller.ts'
 
 export interface ProbeAges {
   /**
@@ -22,7 +23,7 @@ interface Limits {
 }
 
 /** Access to the epochs of the JournalNodes that hold the shared edits. */
-export interface JournalQuorum extends JournalAccess {
+export interface JournalQuorum extends JournalAccess, SurveyedQuorum {
   /** Identifies the set of JournalNodes. It is equal on all hosts that configure the same ones. */
   readonly name: string
   /** Sends a lease probe, which asks each JournalNode for its promised epoch. */

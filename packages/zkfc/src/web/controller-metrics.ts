@@ -2,6 +2,8 @@ import { BUILD, prometheusText } from '@baton/runtime'
 import type { Metric, Sample } from '@baton/runtime'
 import type { ControllerReport } from '../core/controller/report.ts'
 import type { ControllerCounts } from './controller-counts.ts'
+import { isCheckpointOverdue } from '../core/edit-log/checkpoint.ts'
+import type { Checkpoint } from '../core/edit-log/checkpoint.ts'
 import { fencesNothing } from '../core/fencing/method-names.ts'
 import type { Takeover } from '../core/readiness/takeover.ts'
 import { isActive } from './health.ts'
@@ -12,6 +14,8 @@ const ROLES = ['init', 'neutral', 'waiting', 'standby', 'active']
 export interface MetricSources {
   readonly report: ControllerReport
   readonly counts: ControllerCounts
+  /** Undefined unless the NameNode is active. */
+  readonly checkpoint?: Checkpoint | undefined
   /** The number of events that were dropped from a full queue, by sink. */
   readonly droppedEvents: Readonly<Record<string, number>>
 }
@@ -21,7 +25,7 @@ export interface MetricSources {
  * the NameNode, so that alert rules work without labels from the scrape configuration.
  */
 export function controllerMetrics(
-  { report, counts, droppedEvents }: MetricSources,
+  { report, counts, checkpoint, droppedEvents }: MetricSources,
   takeover: Takeover | undefined,
 ): string {
   const { nameserviceId: nameservice, namenodeId: namenode } = report
@@ -92,6 +96,18 @@ export function controllerMetrics(
       help: 'Whether failovers are paused.',
       type: 'gauge',
       samples: one(report.pauses.length > 0),
+    },
+    {
+      name: 'baton_zkfc_checkpoint_age_seconds',
+      help: 'The age of the newest image of the active NameNode.',
+      type: 'gauge',
+      samples: checkpoint === undefined ? [] : one(Math.round(checkpoint.ageMs / 1000)),
+    },
+    {
+      name: 'baton_zkfc_checkpoint_overdue',
+      help: 'Whether that image is older than three times dfs.namenode.checkpoint.period.',
+      type: 'gauge',
+      samples: checkpoint === undefined ? [] : one(isCheckpointOverdue(checkpoint)),
     },
     {
       name: 'baton_zkfc_failovers_total',

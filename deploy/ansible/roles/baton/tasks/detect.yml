@@ -33,8 +33,9 @@
   ansible.builtin.include_tasks: check.yml
   when: baton_to == 'baton' and not baton_is_done and baton_is_installed
 
-- name: Find the leader, the active NameNode or the newest edit log segment
+- name: Find the leader or the active NameNode
   ansible.builtin.include_tasks: leads/{{ baton_part }}.yml
+  when: baton_part != 'journalnode'
 
 # Hosts where the part is down come first, because nothing can be lost there. The leader is last.
 - name: Decide the position of this host in the order of replacement

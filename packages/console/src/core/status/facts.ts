@@ -1,7 +1,7 @@
 /** The answers of all components of one nameservice. The status is computed from them alone. */
 import type { ServiceStatus } from '@baton/hadoop'
 import type { Address } from '@baton/runtime'
-import type { ControllerReport, DataNodeContact, Pause, Takeover, WebRefusal } from '@baton/zkfc'
+import type { Checkpoint, ControllerReport, DataNodeContact, Pause, Takeover, WebRefusal } from '@baton/zkfc'
 
 export type Answer<T> =
   | { readonly kind: 'answered'; readonly value: T }
@@ -24,8 +24,9 @@ export interface Silent {
   /**
    * `refused`: the host is up, but the program is not running. `late`: the process hangs, or its
    * host is lost. `unreachable`: there is no route to the host, or its name does not resolve.
+   * `outOfService`: a JournalNode runs, but cannot use its journal.
    */
-  readonly cause: 'refused' | 'late' | 'unreachable' | 'diskFull' | 'other'
+  readonly cause: 'refused' | 'late' | 'unreachable' | 'diskFull' | 'outOfService' | 'other'
   /** True if the name of the host does not resolve. */
   readonly isUnknownHost?: boolean
   readonly why: string
@@ -140,6 +141,8 @@ export interface NameNodeFacts {
   readonly dataNodes?: DataNodeContact | undefined
   /** The block reports that a standby has queued. Undefined if unknown or not needed. */
   readonly pendingReportCount?: number | undefined
+  /** Undefined unless the NameNode is active and its web port reports it. */
+  readonly checkpoint?: Checkpoint | undefined
   /** Undefined if automatic failover is off. */
   readonly controller: ControllerFacts | undefined
   readonly fencing: FencingFacts

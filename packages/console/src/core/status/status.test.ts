@@ -1454,3 +1454,24 @@ test('the status asks about an old image before it advises to end such a pause w
   expect(first?.rule).toBe('no-active')
   expect(first?.remedy).toMatch(/old image.* Otherwise.*: baton resume --force$/)
 })
+
+test('a journal that cannot be opened is moved away only if the other JournalNodes are a majority', () => {
+  const damaged = journalNode(1, { kind: 'silent', cause: 'outOfService', why: 'VERSION is empty' })
+  const remedyWith = second =>
+    buildStatus({ ...well, journalNodes: [damaged, second, journalNodes[2]] }).findings[0].remedy
+  expect(remedyWith(journalNodes[1])).toMatch(
+    /damaged, move the directory .* Then systemctl restart/,
+  )
+  expect(remedyWith(journalNode(2, silent))).toMatch(/VERSION is empty.* damaged, move nothing/)
+})
+
+test.each([
+  ['two periods old', 2, 500, []],
+  ['four periods old', 4, 500, ['its last checkpoint is 4 h 0 min old']],
+  ['old, but no edit has followed', 4, 1, []],
+])('the warning about a checkpoint that is %s', (_, hours, txnCount, expected) => {
+  const checkpoint = { ageMs: hours * 3_600_000, periodMs: 3_600_000, txnCount }
+  const { findings, verdict } = buildStatus({ ...well, nameNodes: [{ ...nn1, checkpoint }, nn2] })
+  expect(findings.map(({ why }) => why.split(',')[0])).toEqual(expected)
+  expect(verdict.outcome).toBe('ready')
+})

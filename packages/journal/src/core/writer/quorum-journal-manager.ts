@@ -69,6 +69,11 @@ export class QuorumJournalManager implements Core<QuorumInput, QuorumEffect> {
     }))
   }
 
+  /** For each JournalNode, whether it is out of sync until the next segment. */
+  get skipped(): readonly boolean[] {
+    return this.#loggers.channels.map(({ sync }) => sync === 'lost')
+  }
+
   /** The time of the next `tick`, or Infinity if no timer is needed. */
   get wakeAt(): number {
     let dueMs = Math.min(this.#loggers.dueMs, this.#segment?.dueMs ?? Infinity)

@@ -336,7 +336,11 @@ async function fetchEpochs(
   throw new PeerAnswerError(`its metrics (${url}/jmx) do not include LastWriterEpoch`)
 }
 
-async function fetchBean({ fetch, signal }: PeerTools, url: string, name: string): Promise<string> {
+export async function fetchBean(
+  { fetch, signal }: PeerTools,
+  url: string,
+  name: string,
+): Promise<string> {
   const parts: string[] = []
   const decoder = new TextDecoder()
   const limits = { timeoutMs: RPC_TIMEOUT_MS, bytesMax: JMX_BYTES_MAX, signal }

@@ -14,12 +14,13 @@ const SERVICE = 'Hadoop:service=JournalNode'
  * `query` is undefined.
  */
 export function journalBeans(node: JournalNodeView, query: string | undefined): readonly Bean[] {
-  const journals = [...node.journals.values()]
+  const journals = [...node.journals.values()].filter(({ id }) => !node.unopened.has(id))
   const beans = [
     infoBean(node),
     ...processBean(node, SERVICE),
     rpcBean(node, SERVICE),
     ...journals.map(one => journalBean(node, one)),
+    ...[...node.unopened].map(([id, why]) => unopenedBean(node, id, why)),
     ...journals.flatMap(one => restorationBean(node, one)),
   ]
   return beans.filter(({ name }) => query === undefined || matches(String(name), query))
@@ -102,6 +103,20 @@ function storageInWords(info: StorageInfo | undefined): string {
   return `{${ids}, LayoutVersion=${layoutVersion}}`
 }
 
+function beanHead(node: JournalNodeView, type: 'Journal' | 'Restoration', id: string): Bean {
+  return {
+    name: `${SERVICE},name=${type}-${id}`,
+    modelerType: `${type}-${id}`,
+    'tag.Context': 'dfs',
+    'tag.JournalId': id,
+    'tag.Hostname': node.options.hostName,
+  }
+}
+
+function unopenedBean(node: JournalNodeView, id: string, why: string): Bean {
+  return { ...beanHead(node, 'Journal', id), WhyOutOfUse: why, OutOfUse: 1 }
+}
+
 function journalBean(node: JournalNodeView, journal: JournalDriver): Bean {
   const { id, state, metrics, outOfUse } = journal
   const { counts } = state
@@ -114,11 +129,7 @@ function journalBean(node: JournalNodeView, journal: JournalDriver): Bean {
   }
   const { cacheMissCount, cacheMissTxns } = metrics
   return {
-    name: `${SERVICE},name=Journal-${id}`,
-    modelerType: `Journal-${id}`,
-    'tag.Context': 'dfs',
-    'tag.JournalId': id,
-    'tag.Hostname': node.options.hostName,
+    ...beanHead(node, 'Journal', id),
     ...syncs,
     RpcRequestCacheMissAmountNumMisses: cacheMissCount,
     RpcRequestCacheMissAmountAvgTxns: cacheMissCount === 0 ? 0 : cacheMissTxns / cacheMissCount,
@@ -153,11 +164,7 @@ function restorationBean(node: JournalNodeView, journal: JournalDriver): readonl
   const where = segment === undefined ? '' : `${segment.firstTxid}-${segment.lastTxid}`
   return [
     {
-      name: `${SERVICE},name=Restoration-${id}`,
-      modelerType: `Restoration-${id}`,
-      'tag.Context': 'dfs',
-      'tag.JournalId': id,
-      'tag.Hostname': node.options.hostName,
+      ...beanHead(node, 'Restoration', id),
       RestorationState: view.state,
       RestorationWaitsFor: view.waitsFor ?? '',
       RestorationWaitLeftMillis: Math.round(view.waitLeftMs),

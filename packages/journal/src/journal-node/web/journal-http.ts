@@ -51,15 +51,10 @@ export class JournalHttp {
     }
   }
 
-  /**
-   * Answers the readiness check. The JournalNode is not ready if any of its journals refuses all
-   * calls, for example after a disk error.
-   */
-  #readiness(): HttpAnswer {
-    const bad = [...this.#node.journals.values()].filter(({ outOfUse }) => outOfUse !== undefined)
-    if (bad.length === 0) return textAnswer(200, 'ready\n')
-    const why = bad.map(({ id, outOfUse }) => `journal ${id} is out of use: ${outOfUse}\n`)
-    return textAnswer(503, why.join(''))
+  async #readiness(): Promise<HttpAnswer> {
+    const problems = await this.#node.readiness.findProblems()
+    if (problems.length === 0) return textAnswer(200, 'ready\n')
+    return textAnswer(503, `${problems.join('\n')}\n`)
   }
 
   /** Serves `/jmx` (Java `JMXJsonServlet`). `get=BEAN::ATTRIBUTE` selects a single attribute. */

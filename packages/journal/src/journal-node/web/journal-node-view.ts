@@ -2,6 +2,7 @@
 import type { IpcServer } from '@baton/hadoop'
 import type { Address, Clock, HttpCaller } from '@baton/runtime'
 import type { JournalDriver } from '../journal-driver.ts'
+import type { JournalReadiness } from '../journal-readiness.ts'
 
 export interface JournalNodeView {
   /**
@@ -14,6 +15,9 @@ export interface JournalNodeView {
   readonly rpc: Pick<IpcServer, 'metrics' | 'callCount' | 'connectionCount'>
   /** The journals that have been opened, by id. */
   readonly journals: ReadonlyMap<string, JournalDriver>
+  /** The journals that could not be opened, by id, with the reason. */
+  readonly unopened: ReadonlyMap<string, string>
+  readonly readiness: Pick<JournalReadiness, 'findProblems'>
   /** The ids of the formatted journals that were found on disk at startup. */
   readonly storedIds: readonly string[]
   journal(id: string, nameServiceId: string | undefined): Promise<JournalDriver>

@@ -51,6 +51,11 @@ export function journalPage(node: JournalNodeView): string {
     const cells = COLUMNS.map(([, value]) => `<td>${escaped(String(value(journal)))}</td>`)
     return `<tr>${cells.join('')}</tr>`
   })
+  for (const [id, why] of node.unopened) {
+    rows.push(
+      `<tr><td>${escaped(id)}</td><td colspan="${COLUMNS.length - 1}">${escaped(why)}</td></tr>`,
+    )
+  }
   const address = escaped(formatAddress(node.rpcAddress))
   return [
     '<!doctype html>',

@@ -1,4 +1,5 @@
 /** All status rules. Findings of the same severity are shown in the order of this list. */
+import { CHECKPOINT_RULES } from './checkpoints.ts'
 import { CONTROLLER_RULES } from './controllers.ts'
 import { COORDINATION_SERVER_RULES, LOST_COORDINATION_RULES } from './coordination.ts'
 import { FENCING_RULES } from './fencing.ts'
@@ -26,6 +27,7 @@ export const RULES: readonly Rule[] = [
   ...ACTIVE_SERVICE_RULES,
   ...COORDINATION_SERVER_RULES,
   ...JOURNAL_NODE_RULES,
+  ...CHECKPOINT_RULES,
   ...NOTICE_RULES,
 ]
 

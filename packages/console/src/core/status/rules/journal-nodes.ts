@@ -1,5 +1,5 @@
 /** Rules for the JournalNodes. `journal-faults.ts` decides which of them count for a majority. */
-import { hostOf, isLate, valueOf, whyNot } from '../answers.ts'
+import { causeOf, hostOf, isLate, valueOf, whyNot } from '../answers.ts'
 import { commandTo } from '../commands.ts'
 import { startCommandFor } from '../facts.ts'
 import type { JournalFault, JournalNodeFacts, NameNodeFacts } from '../facts.ts'
@@ -58,7 +58,7 @@ export const JOURNAL_NODE_RULES: readonly Rule[] = [
           about: address,
           why: isBlank
             ? 'this JournalNode answers, but has no data yet, so it does not count for a majority'
-            : `this JournalNode is missing: ${whyNot(answer)}`,
+            : `this JournalNode ${causeOf(answer) === 'outOfService' ? 'cannot use its journal' : 'is missing'}: ${whyNot(answer)}`,
           remedy: isBlank
             ? 'do not format it: it copies everything from the others. baton journal ls says what it waits for'
             : adviseRecovery(view, 'journalnode', member),

@@ -2,6 +2,7 @@
 import { causeOf, hostOf, whyNot } from '../answers.ts'
 import { adviseOnUnit, commandTo, verbFor } from '../commands.ts'
 import type { Answer, Daemon } from '../facts.ts'
+import { lacksMajority, refusesNewWriter } from '../journal-faults.ts'
 import type { View } from '../view.ts'
 
 interface Member {
@@ -12,9 +13,22 @@ interface Member {
 /** Returns the advice for a member that needs something other than a start or a restart. */
 function adviseOtherwise(view: View, daemon: Daemon, member: Member): string | undefined {
   const host = hostOf(member.address)
-  return causeOf(member.answer) === 'diskFull'
-    ? `on ${host}: free some space on its disk`
-    : adviseOnUnit(view, daemon, host, member.answer)
+  const cause = causeOf(member.answer)
+  if (cause === 'diskFull') return `on ${host}: free some space on its disk`
+  if (cause === 'outOfService') return adviseOnUnusableJournal(view, member)
+  return adviseOnUnit(view, daemon, host, member.answer)
+}
+
+/** A journal may be replaced only if the other JournalNodes are a majority, and so have all edits. */
+function adviseOnUnusableJournal(view: View, { address, answer }: Member): string {
+  const { journalNodes = [] } = view
+  const hasCopies = !lacksMajority(journalNodes, refusesNewWriter)
+  const restart = commandTo(view, 'restart', 'journalnode')
+  const onDamage = hasCopies
+    ? `move the directory of the journal out of dfs.journalnode.edits.dir, and Baton's JournalNode copies everything from the others`
+    : `move nothing, because it may hold the only copy of an edit: first bring back the other JournalNodes`
+  const error = hasCopies ? 'the cause' : `the cause (${whyNot(answer)})`
+  return `on ${hostOf(address)}: correct ${error}, such as a mount or a permission. If a file is damaged, ${onDamage}. Then ${restart}`
 }
 
 export function adviseRecovery(view: View, daemon: Daemon, member: Member): string {

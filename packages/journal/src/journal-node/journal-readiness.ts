@@ -1,0 +1,111 @@
+/**
+ * Answers `/health/ready`. A JournalNode is ready if each of its journals can be used, and either
+ * takes the edits of the active NameNode or has no writer. Another JournalNode may then be stopped.
+ */
+import type { IpcClient } from '@baton/hadoop'
+import { DiskError, within } from '@baton/runtime'
+import type { Runtime } from '@baton/runtime'
+import { hasWriter } from '../core/journal-node/awaited-writer.ts'
+import type { Known } from '../core/journal-node/awaited-writer.ts'
+import { JournalError } from '../core/journal-node/journal-error.ts'
+import type { SegmentFetch } from '../edit-log/http-get.ts'
+import type { JournalNodeConfig } from './journal-config.ts'
+import type { JournalDriver } from './journal-driver.ts'
+import type { Journals } from './journals.ts'
+import { findQuorum } from './sync/quorum-members.ts'
+import type { OwnAddresses, Quorum } from './sync/quorum-members.ts'
+import { askIsActive, askIsWritten } from './sync/writer-search.ts'
+
+export interface JournalReadinessOptions {
+  readonly runtime: Pick<Runtime, 'clock' | 'network'>
+  readonly config: Pick<JournalNodeConfig, 'peers' | 'nameNodes'>
+  readonly journals: Journals
+  readonly client: IpcClient
+  readonly fetch: SegmentFetch
+  readonly own: () => OwnAddresses
+}
+
+const QUERY_LIMIT_MS = 2_000
+const ANSWER_LIMIT_MS = 3_000
+const LATE = 'this JournalNode is still opening its journals, or looking up the other JournalNodes'
+const ROLL = 'It does so from the next segment on: hdfs dfsadmin -rollEdits begins one'
+const WAITS: Readonly<Record<Known, string | undefined>> = {
+  yes: `the active NameNode does not write to this JournalNode yet. ${ROLL}`,
+  unknown: `a NameNode that cannot be asked may be active, and does not write to this JournalNode yet. ${ROLL}`,
+  no: undefined,
+}
+
+export class JournalReadiness {
+  readonly #options: JournalReadinessOptions
+  /** Requests share the running check, so that many of them cause no more calls than one. */
+  #running: Promise<readonly string[]> | undefined
+
+  constructor(options: JournalReadinessOptions) {
+    this.#options = options
+  }
+
+  /** Returns the reasons why the JournalNode is not ready. */
+  async findProblems(): Promise<readonly string[]> {
+    this.#running ??= this.#checkAll().finally(() => (this.#running = undefined))
+    return (await within(this.#options.runtime.clock, ANSWER_LIMIT_MS, this.#running)) ?? [LATE]
+  }
+
+  async #checkAll(): Promise<readonly string[]> {
+    const { config, journals } = this.#options
+    const ids = new Set([
+      ...config.peers.map(({ journalId }) => journalId),
+      ...journals.storedIds,
+      ...journals.opened.keys(),
+      ...journals.unopened.keys(),
+    ])
+    const problems = await Promise.all([...ids].map(id => this.#check(id)))
+    return problems.filter(problem => problem !== undefined)
+  }
+
+  async #check(id: string): Promise<string | undefined> {
+    const { runtime, config, journals, own } = this.#options
+    const opened = journals.opened.get(id)
+    if (opened?.isWritten === true) return undefined
+    const peers = config.peers.find(({ journalId }) => journalId === id)
+    const found = peers && (await findQuorum(runtime.network, peers, own()))
+    const quorum = found?.ok === true ? found.value : undefined
+    const isHere = opened !== undefined || journals.unopened.has(id)
+    // The configuration may also name the journals of other JournalNodes.
+    if (quorum === undefined && !isHere && !journals.storedIds.includes(id)) return undefined
+    try {
+      const journal = opened ?? (await journals.journal(id, peers?.nameServiceId))
+      if (journal.outOfUse !== undefined) return `journal ${id} is out of use: ${journal.outOfUse}`
+      const isOurs = quorum !== undefined || journal.state.info !== undefined
+      const waits = WAITS[await this.#askForWriter(journal, quorum, isOurs)]
+      if (waits === undefined || journal.isWritten) return undefined
+      return `journal ${id}: ${journal.state.waitsFor ?? waits}`
+    } catch (error) {
+      if (!(error instanceof JournalError || error instanceof DiskError)) throw error
+      return `journal ${id} is out of use: ${error.message}`
+    }
+  }
+
+  async #askForWriter(
+    journal: JournalDriver,
+    quorum: Quorum | undefined,
+    isOurs: boolean,
+  ): Promise<Known> {
+    const { runtime, config, client, fetch } = this.#options
+    const { clock } = runtime
+    const abort = new AbortController()
+    const cancel = clock.after(QUERY_LIMIT_MS, () => abort.abort('no answer in time'))
+    const tools = { client, fetch, signal: abort.signal }
+    const nameNodes = isOurs ? (config.nameNodes.get(journal.id) ?? []) : []
+    const [activeNameNodes, writtenPeers] = await Promise.all([
+      Promise.all(nameNodes.map(address => askIsActive(tools, address))),
+      Promise.all(quorum?.others.map(address => askIsWritten(tools, address, quorum.peers)) ?? []),
+    ]).finally(cancel)
+    return hasWriter({
+      activeNameNodes,
+      writtenPeers,
+      hasOpenSegment: journal.state.segments.at(-1)?.isInProgress === true,
+      calledAgoMs: clock.now() - journal.skippedMs,
+      openedAgoMs: clock.now() - journal.openedMs,
+    })
+  }
+}

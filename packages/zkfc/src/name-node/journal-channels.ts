@@ -1,0 +1,25 @@
+/** Reads what an active NameNode says about its JournalNodes. */
+import type { Channel } from '../core/edit-log/roll-decision.ts'
+import { fetchAttribute } from './data-node-contact.ts'
+import type { NameNodeWeb } from './thread-dump.ts'
+
+/** One JournalNode in `NameJournalStatus` (Hadoop 3.4 `IPCLoggerChannel.appendReport`). */
+const CHANNEL =
+  /\(Written txid -?\d+(?: \(\d+ txns\/(\d+)ms behind\)|( \(never written))?( \(will try to re-sync)?/g
+const LAG_MS_MAX = 1_000
+
+/**
+ * Returns one entry for each JournalNode, in the order of `dfs.namenode.shared.edits.dir`. The list
+ * is empty if the NameNode has no open segment, or its web port does not answer. The addresses in
+ * the report are of no use: they are the IP addresses of the time when the NameNode became active.
+ */
+export async function fetchChannels(web: NameNodeWeb): Promise<readonly Channel[]> {
+  return parseChannels(String(await fetchAttribute(web, 'NameNodeInfo', 'NameJournalStatus')))
+}
+
+export function parseChannels(status: string): readonly Channel[] {
+  return [...status.matchAll(CHANNEL)].map(([, lagMs = 0, neverWritten, skipped]) => {
+    if (skipped !== undefined) return 'skipped'
+    return neverWritten !== undefined || Number(lagMs) > LAG_MS_MAX ? 'slow' : 'inSync'
+  })
+}
