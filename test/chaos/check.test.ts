@@ -38,7 +38,7 @@ const STALE = application({ marks: [1_000, 15_000], reads: [[20_000, 1]] })
 const UNFENCED = [strike(0, 25, 'kill zkfc1'), strike(1, 50, 'cut host1 all')]
 
 test.for([
-  ['a lost change', ['lost'], application({ lost: ['marks 7'] })],
+  ['a lost change', ['lost'], application({ lost: ['marks 0'], marks: [0], reads: [[9, 0]] })],
   ['a read that misses an acknowledged change', ['stale'], STALE],
   ['a read during a change', [], application({ marks: [20_100], reads: [[20_000, 0]] })],
   ['two active NameNodes', ['twoActive'], { active: BOTH }],

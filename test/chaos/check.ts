@@ -41,6 +41,8 @@ const RULES = {
       .map(({ name, lost }) => `the ${name} application lost ${lost.length}: ${lost[0]}`),
 
   stale(history, setup) {
+    // A lost change is missing from all later reads.
+    if (history.applications.some(({ lost }) => lost.length > 0)) return []
     const marks = history.applications.flatMap(each => each.marks)
     return history.applications.flatMap(({ name, reads }) => {
       const stale = reads.filter(
