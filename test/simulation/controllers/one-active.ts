@@ -139,7 +139,9 @@ export class OneActiveChecker {
   #onPolled() {
     const cluster = this.#cluster
     for (const process of this.#active.values()) {
-      if (!cluster.isInContact(process.node)) process.outOfContactMs = cluster.sim.now
+      // As with Hadoop, a controller that wins the lock does not send its own NameNode to standby.
+      const canLearn = cluster.isInContact(process.node) && this.#attempt.by !== process.node
+      if (!canLearn) process.outOfContactMs = cluster.sim.now
     }
     const newest = [...this.#active.values()].findLast(({ pid }) => !this.#frozen.has(pid))
     if (newest !== undefined) this.#judge(newest.node, 'stays active')
