@@ -58,6 +58,16 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'NameNode {{ $labels.namenode }} of {{ $labels.nameservice }} does not answer or is not healthy: it cannot take over'
+      - alert: BatonNoStandby
+        # The count leaves out a nameservice whose standby has Hadoop's controller.
+        expr: >-
+          max by (nameservice) (baton_zkfc_can_take_over) == 0
+          and count by (nameservice) (baton_zkfc_can_take_over) > 1
+          unless max by (nameservice) (baton_zkfc_paused) == 1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'No standby of {{ $labels.nameservice }} can take over: baton status says why'
       - alert: BatonPaused
         expr: max by (nameservice) (baton_zkfc_paused) == 1
         for: 120m

@@ -1,5 +1,5 @@
 import { IpcClient } from '@baton/hadoop'
-import { NetworkError } from '@baton/runtime'
+import { NetworkError, sleep } from '@baton/runtime'
 import { ControlClient } from '@baton/zkfc'
 import { NAMESERVICE, ZKFC_PORT } from './cluster-conf.ts'
 import { Cluster } from './cluster.ts'
@@ -13,6 +13,8 @@ const LIMITS = { rpcTimeoutMs: 3000, connectTimeoutMs: 1000 }
 export class TakeoverCluster extends Cluster {
   /** The JournalNode whose name does not resolve, by the host on which it does not. */
   lostNames = new Map()
+  /** The time after which the lookup of such a name fails. */
+  lookupMs = 0
   /** The NameNode that is missing from the configuration, by the host on which it is missing. */
   unknownIds = new Map()
 
@@ -29,10 +31,11 @@ export class TakeoverCluster extends Cluster {
 
   wrap(runtime, label) {
     const { network } = runtime
-    const resolve = host =>
-      this.lostNames.get(label.split('/')[0]) === host
-        ? Promise.reject(new NetworkError('ENOTFOUND', { host, port: 0 }, `${host} is unknown`))
-        : network.resolve(host)
+    const resolve = async host => {
+      if (this.lostNames.get(label.split('/')[0]) !== host) return network.resolve(host)
+      await sleep(runtime.clock, this.lookupMs)
+      throw new NetworkError('ENOTFOUND', { host, port: 0 }, `${host} is unknown`)
+    }
     const get = (_, name) => (name === 'resolve' ? resolve : network[name].bind(network))
     return { ...runtime, network: new Proxy(network, { get }) }
   }

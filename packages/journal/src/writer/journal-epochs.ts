@@ -29,10 +29,6 @@ interface ProbeAges {
   readonly probeAgesMs: readonly (number | undefined)[]
 }
 
-type CallResult<T> = Result<T> & { readonly isDenied?: boolean }
-
-const DENIED = /AccessControlException|AuthorizationException/
-
 /**
  * The upper limit of the timeout for connecting to a JournalNode. Waiting longer would not help,
  * because even a busy JournalNode accepts a connection quickly.
@@ -41,9 +37,12 @@ const CONNECT_MS_MAX = 10_000
 
 export class JournalEpochs {
   readonly #peers: JournalPeers
+  /** The addresses as they are configured. One of these names may stand for several JournalNodes. */
+  readonly configured: readonly Address[]
 
-  constructor(peers: JournalPeers) {
+  constructor(peers: JournalPeers, configured = peers.all) {
     this.#peers = peers
+    this.configured = configured
   }
 
   /**
@@ -58,7 +57,7 @@ export class JournalEpochs {
   ): Promise<JournalEpochs | undefined> {
     const all = peersOf(conf, () => {})
     const peers = all.find(({ nameServiceId = nameserviceId }) => nameServiceId === nameserviceId)
-    return peers && new JournalEpochs(await resolveJournalNodes(network, peers))
+    return peers && new JournalEpochs(await resolveJournalNodes(network, peers), peers.all)
   }
 
   get journalNodes(): readonly Address[] {
@@ -88,19 +87,6 @@ export class JournalEpochs {
     const states = await this.#readStates(ipc, limits)
     if (!states.ok) return states
     return succeed({ probeAgesMs: states.value.map(({ leaseProbeAgeMs }) => leaseProbeAgeMs) })
-  }
-
-  /**
-   * Succeeds as soon as a majority of the JournalNodes has answered. One that only denies access to
-   * this user counts, because it may still admit the NameNode.
-   */
-  reach(ipc: IpcClient, limits: CallLimits): Promise<Result<unknown>> {
-    const calls = this.#callAll(ipc, QJournalProtocol.getJournalState, this.#journal, limits)
-    const count = async (call: (typeof calls)[number]): Promise<Result<unknown>> => {
-      const answer = await call
-      return !answer.ok && answer.isDenied ? succeed(undefined) : answer
-    }
-    return awaitMajority(calls.map(count))
   }
 
   /**
@@ -183,18 +169,16 @@ export class JournalEpochs {
     method: Method<Request, Response>,
     request: Request,
     { limitMs, signal }: CallLimits,
-  ): readonly Promise<CallResult<Response>>[] {
+  ): readonly Promise<Result<Response>>[] {
     const connectTimeoutMs = Math.min(limitMs, CONNECT_MS_MAX)
     const options = { rpcTimeoutMs: limitMs, connectTimeoutMs, signal }
-    return this.#peers.all.map(async (address): Promise<CallResult<Response>> => {
+    return this.#peers.all.map(async (address): Promise<Result<Response>> => {
       try {
         return succeed(await ipc.call(address, method, request, options))
       } catch (error) {
         if (!(error instanceof RemoteException || error instanceof IpcError)) throw error
         const text = error instanceof RemoteException ? error.shortMessage : error.message
-        const isDenied =
-          error instanceof IpcError ? error.code === 'login' : DENIED.test(error.className)
-        return { ...fail(`${formatAddress(address)}: ${text}`), isDenied }
+        return fail(`${formatAddress(address)}: ${text}`)
       }
     })
   }

@@ -53,6 +53,14 @@ test.each([
   },
 )
 
+test('a name whose lookup does not end is an obstacle at the first question', async () => {
+  await start()
+  cluster.lostNames.set('nn2', 'j3')
+  cluster.lookupMs = 60_000
+  await cluster.sim.runFor(17_000)
+  expect(await kindsOf()).toEqual(['journalNodeName'])
+})
+
 test('a pause of a third NameNode is no obstacle', async () => {
   await start(['nn1', 'nn2', 'nn3'])
   await HINDRANCES.standbyPaused(cluster, 'nn3')

@@ -14,7 +14,7 @@ import { readStaleIntervalMs } from './data-node-contact.ts'
 import { fetchServiceStatus } from './ha-service-client.ts'
 import { fetchServingFacts } from './serving-facts.ts'
 import type { FactSource } from './serving-facts.ts'
-import { findUnresolved, readBreadcrumb } from './takeover-facts.ts'
+import { readBreadcrumb, updateUnresolved } from './takeover-facts.ts'
 import type { JournalAccess } from './takeover-facts.ts'
 
 export interface TakeoverCheckOptions {
@@ -49,7 +49,7 @@ export class TakeoverCheck {
   #own: ServingFacts | undefined
   /** The last facts that the web port of each other NameNode has given. */
   readonly #seen = new Map<string, ServingFacts & { readonly atMs: number }>()
-  #unresolved: readonly string[] = []
+  readonly #unresolved = new Set<string>()
   #logged = { text: '', atMs: -Infinity }
 
   constructor(options: TakeoverCheckOptions) {
@@ -63,7 +63,7 @@ export class TakeoverCheck {
     return [...this.#seen.values()].filter(({ atMs }) => now - atMs < REMEMBERED_MS)
   }
 
-  /** Queries the state and the web port of every NameNode. */
+  /** Queries the state and the web port of every NameNode, and starts the lookups, which may be slow. */
   readonly survey = shared(async (): Promise<Pick<Survey, 'own' | 'others'>> => {
     const { runtime, ipc, webAccess, local, others } = this.#options
     const sourceOf = ({ ref, web, address }: HaServiceTarget): FactSource => ({
@@ -71,6 +71,7 @@ export class TakeoverCheck {
       web: { access: webAccess, url: web },
       fetchStatus: () => fetchServiceStatus(ipc, address, TAKEOVER_CHECK_MS),
     })
+    void this.#lookUp()
     const found = await fetchServingFacts(
       sourceOf(local),
       others.map(sourceOf),
@@ -100,19 +101,21 @@ export class TakeoverCheck {
     ] = await Promise.all([
       limited(fetchServiceStatus(ipc, local.address, TAKEOVER_CHECK_MS)),
       limited(readBreadcrumb(client(), parentPath, nameserviceId)),
-      journal ? limited(journal.reach(ipc, { limitMs: TAKEOVER_CHECK_MS })) : succeed(undefined),
+      journal
+        ? limited(journal.readProbeAges(ipc, { limitMs: TAKEOVER_CHECK_MS }))
+        : succeed(undefined),
       within(runtime.clock, SLOW_MS, this.#lookUp()),
       isFine || within(runtime.clock, SLOW_MS, this.survey()),
     ])
     // A standby reports its safe mode with its state.
     const nameNode = { ...NO_FACTS, ...this.#own, id, status, safeMode: undefined }
     const facts = { nameNode, others: this.others, controller: report(), breadcrumb }
-    return judgeTakeover({ ...facts, journal: reached, unresolved: this.#unresolved }, true)
+    return judgeTakeover({ ...facts, journal: reached, unresolved: [...this.#unresolved] }, true)
   })
 
   readonly #lookUp = shared(async (): Promise<void> => {
     const { runtime, journal } = this.#options
-    this.#unresolved = await findUnresolved(runtime.network, journal?.journalNodes ?? [])
+    await updateUnresolved(runtime, journal?.configured ?? [], this.#unresolved)
   })
 
   /** Asks another NameNode's controller. If it has no answer, this host's observations count. */
@@ -140,7 +143,7 @@ export class TakeoverCheck {
       controller: isSilent ? ('silent' as const) : report,
       breadcrumb: succeed([local.ref.namenodeId]),
     }
-    return judgeTakeover({ ...facts, unresolved: this.#unresolved }, false)
+    return judgeTakeover({ ...facts, unresolved: [...this.#unresolved] }, false)
   }
 
   /** True if another NameNode can take over from ours now. The reason is logged. */

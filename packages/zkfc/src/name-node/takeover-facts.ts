@@ -2,35 +2,41 @@
 import { ZooKeeperError } from '@baton/client'
 import type { ZooKeeper } from '@baton/client'
 import type { IpcClient } from '@baton/hadoop'
-import { fail, NetworkError, succeed } from '@baton/runtime'
-import type { Address, Network, Result } from '@baton/runtime'
+import { fail, NetworkError, succeed, within } from '@baton/runtime'
+import type { Address, Result, Runtime } from '@baton/runtime'
 import { namedIn } from '../core/election/active-breadcrumb.ts'
 import { CRUMB_NAME } from '../zookeeper/zk-session-io.ts'
 
 export interface JournalAccess {
-  readonly journalNodes: readonly Address[]
+  /** The addresses that a NameNode looks up again when it becomes active. */
+  readonly configured: readonly Address[]
   /** Succeeds as soon as a majority of the JournalNodes has answered. It is no lease probe. */
-  reach(ipc: IpcClient, limits: { readonly limitMs: number }): Promise<Result<unknown>>
+  readProbeAges(ipc: IpcClient, limits: { readonly limitMs: number }): Promise<Result<unknown>>
 }
 
+/** A lookup that takes longer counts as failed. The resolver tries its second server after 5 s. */
+const LOOKUP_MS_MAX = 6000
+
 /**
- * Returns the host names that do not resolve. They are looked up one after the other, because a
- * slow lookup occupies one of the few threads that a failover needs for its own lookups.
+ * Updates the set of host names that do not resolve. They are looked up one after the other, because
+ * a slow lookup occupies one of the few threads that a failover needs for its own lookups.
  */
-export async function findUnresolved(
-  network: Pick<Network, 'resolve'>,
+export async function updateUnresolved(
+  { clock, network }: Pick<Runtime, 'clock' | 'network'>,
   addresses: readonly Address[],
-): Promise<readonly string[]> {
-  const unresolved: string[] = []
+  unresolved: Set<string>,
+): Promise<void> {
   for (const host of new Set(addresses.map(address => address.host))) {
-    try {
-      await network.resolve(host)
-    } catch (error) {
-      if (!(error instanceof NetworkError)) throw error
-      unresolved.push(host)
-    }
+    const isFound = network.resolve(host).then(
+      () => true,
+      (error: unknown) => {
+        if (!(error instanceof NetworkError)) throw error
+        return false
+      },
+    )
+    if ((await within(clock, LOOKUP_MS_MAX, isFound)) !== true) unresolved.add(host)
+    if (await isFound) unresolved.delete(host)
   }
-  return unresolved
 }
 
 /** Returns the ids of the NameNodes that the controller would have to fence in a takeover. */

@@ -112,6 +112,8 @@ test.each([
   [{}, true, 'active'],
   [{ session: { state: 'disconnected' } }, false, 'no session'],
   [{ role: 'init' }, false, 'it waits'],
+  [{ role: 'neutral', transition: { to: 'active' } }, false, 'becoming active'],
+  [{ nameNode: { reported: 'observer' }, session: { state: 'none' } }, false, 'an observer'],
 ])('a controller is ready only if it takes part in the election: %o', (difference, ok, text) => {
   expect(readiness({ ...well, ...difference }, undefined, [])).toEqual({
     ok,

@@ -26,11 +26,15 @@ export function isActive({ health, nameNode, role, session }: ControllerReport):
  * the update would never end: a pause, and a safe mode in which the active NameNode is too.
  */
 export function readiness(
-  { health, role, session, why }: ControllerReport,
+  { health, nameNode, role, session, transition, why }: ControllerReport,
   takeover: Takeover | undefined,
   others: readonly ServingFacts[],
 ): HealthAnswer {
+  if (transition?.to === 'active') return { ok: false, text: 'its NameNode is becoming active' }
   if (health.state !== 'healthy') return { ok: false, text: `its NameNode is ${health.state}` }
+  if (nameNode.reported === 'observer') {
+    return { ok: false, text: 'its NameNode is an observer, which never takes over' }
+  }
   if (session.state !== 'connected') {
     return { ok: false, text: 'it has no session with the coordination service' }
   }

@@ -133,7 +133,7 @@ const EXPLANATIONS: Readonly<Partial<Record<Obstacle['kind'], Explain>>> = {
       ? undefined
       : {
           why: `it would exit in a failover, because ${text}`,
-          remedy: `let ${host} connect to these JournalNodes: check the firewall, and dfs.namenode.shared.edits.dir there`,
+          remedy: `let ${host} connect to these JournalNodes: check the firewall, dfs.namenode.shared.edits.dir there, and that they admit the user of its controller`,
           never: `fail over before that: ${id} would exit`,
           gist: `the host of ${id} reaches no majority of the JournalNodes`,
         },
