@@ -95,6 +95,7 @@ test('each Prometheus alert about controllers fires when the fault that it descr
   rig.controller('nn1').signal('SIGCONT')
   await rig.untilActive('nn2')
   await expectAlert(prometheus, 'BatonNameNodeNotWell')
+  await expectAlert(prometheus, 'BatonNoStandby')
   await expectAlert(prometheus, 'BatonFailover')
   await askAll(prometheus, /baton_zkfc/)
 
