@@ -176,6 +176,12 @@ const RULES: Record<string, (status: NameserviceStatus, facts) => boolean> = {
       const mayBeHealthy = answer.value?.health.state === 'healthy' && !answer.value.silence
       return !mayBeHealthy || !findings.some(one => one.about === id && one.remedy.includes('kill'))
     }),
+  'a kill needs a proof, or a look at the log': ({ findings }, facts) =>
+    facts.nameNodes.every(
+      ({ id, controller }) =>
+        controller.answer.value?.silence?.isProven ||
+        findings.every(one => one.about !== id || !/(?<!none of these): kill/.test(one.remedy)),
+    ),
   'advice refers to the problems below only if there are some': ({ findings }) =>
     findings.every(
       ({ remedy }, at) =>

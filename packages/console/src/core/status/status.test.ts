@@ -236,7 +236,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     says: 'NO NameNode says that it is active: nn1 cannot be fenced',
     finding: 'critical fencing-failed fencing of nn1',
     advice:
-      /^on nn1\.example\.com: kill its process \(kill -9\), then hdfs --daemon start namenode/,
+      /^read the log of nn1 .* none of these: kill its process \(kill -9\), then hdfs --daemon start namenode/,
     never: FORCE,
   },
   'the old active NameNode is being fenced': {
@@ -269,7 +269,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     says: 'NO NameNode says that it is active: nn1 is being fenced',
     finding: 'critical fencing-runs fencing of nn1',
     advice:
-      /^on nn1\.example\.com: kill its process .* When it answers again, on nn2\.example\.com: systemctl restart baton-zkfc/,
+      /^read the log of nn1 .* kill its process .* When it answers again, on nn2\.example\.com: systemctl restart baton-zkfc/,
     never: FORCE,
   },
   'fencing fails for a NameNode that has exited': {
@@ -318,7 +318,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
       nameNodes: [
         {
           ...down('nn1', NO_ANSWER),
-          ...told('nn1', { silence: { text: 'it was stopped', pid: 4711 } }),
+          ...told('nn1', { silence: { text: 'it was stopped', pid: 4711, isProven: true } }),
         },
         down('nn2'),
       ],
@@ -870,8 +870,8 @@ test.each([
   [
     "a standby with Hadoop's controller is silent",
     [nn1, { ...down('nn2', NO_ANSWER), ...controlledBy(tell(null)) }],
-    { healthTimeoutMs: 20_000 },
-    /^run baton status on nn2\S+ If nn2 answers there, check the firewall. If it stays silent there for 20 s/,
+    {},
+    /^run baton status on nn2\S+ If nn2 answers there, check the firewall. Otherwise read the log .* Only if it does none of these: kill/,
   ],
   [
     'a standby loads its image',

@@ -1,6 +1,7 @@
 /**
  * Advice for a NameNode that does not answer this host. That alone is no reason to kill it: a
- * firewall may be in the way, or it may be collecting garbage. Only its own controller can tell.
+ * firewall may be in the way, or it may be collecting garbage. Only its own controller can prove
+ * that it hangs.
  */
 import { ageText } from '@baton/runtime'
 import { causeOf, isLate, isRefused, reportOf } from '../answers.ts'
@@ -37,12 +38,13 @@ export function adviseOnSilence(view: View, node: NameNodeFacts): string {
   const report = reportOf(controller)
   const pid = report?.silence?.pid
   const kill = `${pid === undefined ? 'kill its process (kill -9)' : `kill -9 ${pid}`}, then ${start}`
-  if (report?.silence?.isProven === true || report?.health.state === 'notResponding') {
-    return `on ${host}: ${kill}`
-  }
+  if (report?.silence?.isProven === true) return `on ${host}: ${kill}`
   const leftMs = report?.health.leftMs ?? null
   if (leftMs !== null) {
     return `wait, because it may only be busy, and a restart takes longer. Its controller gives up in ${ageText(leftMs)} at the latest. Check again then`
   }
-  return `run baton status on ${host}. If ${id} answers there, check the firewall. If it stays silent there for ${ageText(view.healthTimeoutMs)}, it hangs: ${kill}`
+  // A NameNode answers nothing during a transition (Hadoop 3.4.3 `NameNode.getServiceStatus`).
+  const look = `read the log of ${id} on ${host}, and wait while it loads edits, saves its namespace or collects garbage. Only if it does none of these: ${kill}`
+  if (report?.health.state === 'notResponding') return look
+  return `run baton status on ${host}. If ${id} answers there, check the firewall. Otherwise ${look}`
 }
