@@ -96,8 +96,8 @@ export const JOURNAL_NODE_RULES: readonly Rule[] = [
         about: address,
         why: `this JournalNode ${JOURNAL_FAULTS.restarted.text}, so it accepts no edits until the next segment begins`,
         remedy: mayRoll(view)
-          ? `begin a new segment with ${ROLL}, or wait up to two minutes for the standby to do so`
-          : 'wait: a new segment begins within two minutes, once a NameNode is active and out of safe mode',
+          ? `begin a new segment with ${ROLL}, or wait up to dfs.ha.log-roll.period for the standby to do so`
+          : 'wait: a new segment begins within dfs.ha.log-roll.period, once a NameNode is active and out of safe mode',
         never: 'restart another JournalNode before that: the active NameNode would shut down',
       })),
   },
@@ -112,7 +112,7 @@ export const JOURNAL_NODE_RULES: readonly Rule[] = [
         return {
           about: node.address,
           why: `this JournalNode ${JOURNAL_FAULTS[fault].text}`,
-          remedy: `the NameNode writes to it again from the next segment on, within two minutes${now}. If it stays behind, check its log and whether its disk is full`,
+          remedy: `the NameNode writes to it again from the next segment on, within dfs.ha.log-roll.period${now}. If it stays behind, check its log and whether its disk is full`,
         }
       }),
   },

@@ -231,7 +231,7 @@ function adviseHandover(view: View, { from, to, isPartial }: DueHandover): strin
     return `${end}, then run ${command}`
   }
   if (reportOf(from.controller) === undefined || valueOf(from.safeMode) !== '') return command
-  return `${command}. The controller does this by itself after a minute, unless baton.zkfc.handover.after.ms is set`
+  return `${command}. The controller does this by itself after baton.zkfc.handover.after.ms, unless that is 0`
 }
 
 function findLagging({ active, others }: View): readonly (CatchUp & { node: NameNodeFacts })[] {
