@@ -909,7 +909,7 @@ test.each([
     'an observer without a controller is left',
     [down('nn1'), { ...observer, ...noController }],
     unlocked('nn1'),
-    /--forcemanual nn2. Then on nn2\S+ systemctl start baton-zkfc$/,
+    /--forcemanual nn2.* Then on nn2\S+ systemctl start baton-zkfc$/,
   ],
   // A controller cannot activate its NameNode.
   [
@@ -953,6 +953,16 @@ test.each([
     [refusing(['nn2'])],
     unlocked('nn2'),
     /If no other cluster uses.*DELETE$/,
+  ],
+  [
+    'a NameNode was added, and its controller has not started yet',
+    [
+      nn1,
+      { ...nn2, ...told('nn2', { places: ['nn1', 'nn2'].map(namenodeId => ({ namenodeId })) }) },
+      { ...nameNode('nn3', 'standby'), ...noController },
+    ],
+    {},
+    /^on nn2\S+ make sure that .* restart baton-zkfc$/,
   ],
   // The web port gives no values.
   ['/jmx is locked', [nn1, withoutWeb('webForbidden')], {}, /instrumentation.requires.admin/],

@@ -1,13 +1,34 @@
 import { isWebRefusal, WEB_REFUSAL_ADVICE, type ControllerProblem } from '@baton/zkfc'
-import { isRefused, controllerName, isLate, reportOf, whyNot } from '../answers.ts'
+import { isRefused, controllerName, isLate, joinIds, reportOf, whyNot } from '../answers.ts'
 import { adviseOnUnit, commandTo } from '../commands.ts'
 import type { Answer, NameNodeFacts } from '../facts.ts'
 import { findAddresses, type View } from '../view.ts'
+import { listUnknownTo } from './failed-activation.ts'
 import { errorIfNoCandidate, type Found, type Rule } from './rule.ts'
 
 export const CONTROLLER_RULES: readonly Rule[] = [
   {
-    // This rule is listed first, so that the operator starts the active NameNode's controller
+    // This rule comes before the advice to start the controller of the new NameNode.
+    name: 'namenode-unknown',
+    severity: 'warning',
+    find: view =>
+      [...view.nameNodes.filter(node => !view.active.includes(node)), ...view.active].flatMap(
+        node => {
+          const unknown = listUnknownTo(view, node)
+          // Other rules report a controller that does not know the NameNode in the breadcrumb.
+          if (
+            unknown.length === 0 ||
+            unknown.some(({ id }) => id === view.electionState?.breadcrumb)
+          )
+            return []
+          const why = `it does not know ${joinIds(unknown)}, so ${node.id} could not take over from there`
+          const remedy = `on ${node.host}: make sure that dfs.ha.namenodes.${view.nameservice} lists all NameNodes, then ${commandTo(view, 'restart', 'zkfc')}`
+          return [{ about: controllerName(node.id), why, remedy }]
+        },
+      ),
+  },
+  {
+    // This rule precedes the next one, so that the operator starts the active NameNode's controller
     // first. If no controller runs, the first one to start makes its own NameNode active.
     name: 'active-without-controller',
     severity: view => (isNoControllerRunning(view) ? 'error' : 'warning'),

@@ -61,18 +61,25 @@ function adviseOnOldAddress(view: View, { node, failure }: Failing): string {
 }
 
 /** A controller knows only the NameNodes that its files listed when it started. */
+export function listUnknownTo(
+  { nameNodes }: View,
+  { controller }: NameNodeFacts,
+): readonly NameNodeFacts[] {
+  const places = reportOf(controller)?.places
+  return nameNodes.filter(({ id }) => places?.every(({ namenodeId }) => namenodeId !== id))
+}
+
 function adviseOnUnusableBreadcrumb(view: View, { node }: Failing): string {
   const { nameNodes, electionState, nameservice } = view
-  const { id, host, controller } = node
-  const known = reportOf(controller)?.places?.map(({ namenodeId }) => namenodeId) ?? []
-  const added = nameNodes.filter(one => !known.includes(one.id))
+  const { id, host } = node
+  const added = listUnknownTo(view, node)
   const restart = `on ${host}: ${commandTo(view, 'restart', 'zkfc')}`
   const key = `dfs.ha.namenodes.${nameservice}`
   if (added.length > 0) {
     return `the controller of ${id} does not know ${joinIds(added)}, so it cannot take over. Check that ${key} lists all NameNodes in its files, then ${restart}`
   }
   const named = electionState?.breadcrumb
-  if (named === undefined || known.includes(named)) {
+  if (named === undefined || nameNodes.some(one => one.id === named)) {
     return `the breadcrumb is damaged, or names a NameNode that is not of this nameservice. If no other cluster uses the same znode, ${adviseDeletion(view, node, ['the NameNode that it names is off'])}`
   }
   return (

@@ -200,7 +200,7 @@ function adviseNewWriter(view: View, active: NameNodeFacts): string {
   const how =
     election === undefined
       ? `baton haadmin -failover ${active.id} ${next.id}`
-      : `on ${active.host}, kill its process (kill -9), then ${startCommandFor(active)}`
+      : `end ${active.id} on ${active.host}: kill its process (kill -9), then ${startCommandFor(active)}`
   return `let ${next.id} take over from ${active.id} and begin a new segment: ${how}`
 }
 

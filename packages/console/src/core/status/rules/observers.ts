@@ -19,9 +19,10 @@ export function adviseOnObserver(view: View): string | undefined {
   const { id, host, controller } = observer
   // With automatic failover, haadmin needs --forcemanual. That is safe for an observer.
   const byForce = election === undefined ? '' : ' --forcemanual'
+  const answer = byForce && '. Answer Y: this is safe for an observer'
   const start =
     controller === undefined || controller.answer.kind === 'answered'
       ? ''
       : `. Then on ${host}: ${commandTo(view, verbFor(controller.answer), 'zkfc')}`
-  return `make the observer ${id} a standby, so that it can take over: baton haadmin -transitionToStandby${byForce} ${id}${start}`
+  return `make the observer ${id} a standby, so that it can take over: baton haadmin -transitionToStandby${byForce} ${id}${answer}${start}`
 }

@@ -79,7 +79,7 @@ export const NOTICE_RULES: readonly Rule[] = [
           if (first === undefined) return []
           const why = whyNot(node[first[0]])
           const remedy = adviseOnMissingAnswer(view, node, node[first[0]])
-          const names = missing.map(([, name]) => name).join(', ')
+          const names = missing.map(([, name]) => name).join(' and ')
           return [{ about: node.id, why: `could not get its ${names} (${why})`, remedy }]
         }),
   },
@@ -123,7 +123,8 @@ export const NOTICE_RULES: readonly Rule[] = [
         const reason = valueOf(answer)?.unchecked
         if (reason === undefined) return []
         const why = `it counts as working, but a restart, a full disk or the files of another cluster would go unnoticed: ${reason}`
-        const remedy = 'let this host and user read /jmx at dfs.journalnode.http-address'
+        const remedy =
+          'check again. If this lasts, let this host and user read /jmx at dfs.journalnode.http-address'
         return [{ about: address, why, remedy }]
       }),
   },
