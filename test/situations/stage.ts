@@ -138,7 +138,7 @@ export class Stage {
     const status = `${exitCode}  ${hosts.named(first.replace(/^mycluster: /, ''))}`
     const [, prediction = 'none'] = /loses power or network: (.*)$/m.exec(text) ?? []
     const estimate = expected.estimate.map(() => prediction)
-    const shown = expected.advice.at(-1) === '…' ? advice.slice(0, expected.advice.length) : advice
+    const shown = withoutRest(advice, expected.advice)
     return { status: [status], estimate, advice: shown.map(line => hosts.named(line)) }
   }
 
@@ -231,7 +231,7 @@ export class Stage {
     const endAt = Date.now() + this.#options.patienceMs
     for (;;) {
       const { stdout } = await this.operatorHost.baton(WHOLE_HISTORY)
-      const history = stdout
+      const all = stdout
         .split('\n')
         .slice(1, -1)
         .reverse()
@@ -240,6 +240,7 @@ export class Stage {
         .map(([, , moved, noneFor, why]) =>
           this.hosts.named(`${moved}, none for ${noneFor}: ${why}`),
         )
+      const history = withoutRest(all, expected.history)
       if (isAsExpected({ ...expected, history }, expected) || Date.now() > endAt) return history
       await sleep(POLL_EVERY_MS)
     }
@@ -295,6 +296,11 @@ export class Stage {
       )
     await until('every JournalNode has the new segment', isInSync, { everyMs: POLL_EVERY_MS })
   }
+}
+
+/** Drops the lines that an expected last line `…` stands for, except the first of them. */
+function withoutRest(found: readonly string[], expected: readonly string[]): readonly string[] {
+  return expected.at(-1) === '…' ? found.slice(0, expected.length) : found
 }
 
 const SIGNALS = { kill: 'SIGKILL', hang: 'SIGSTOP' } as const

@@ -432,7 +432,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     outcome: 'notReady',
     says: nobody('all other NameNodes are observers'),
     finding: 'error no-standby nn1',
-    advice: /baton haadmin -transitionToStandby --forcemanual nn2$/,
+    advice: /baton haadmin -transitionToStandby --forcemanual nn2. Answer Y/,
   },
   'the coordination service is down': {
     differs: { election: silent, coordinationServers: [1, 2, 3].map(id => server(id, silent)) },
@@ -903,7 +903,7 @@ test.each([
     'the active NameNode hangs beside an observer',
     [down('nn1', NO_ANSWER), observer],
     {},
-    /-transitionToStandby --forcemanual nn2$/,
+    /-transitionToStandby --forcemanual nn2. Answer Y/,
   ],
   [
     'an observer without a controller is left',
