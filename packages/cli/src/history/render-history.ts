@@ -57,7 +57,8 @@ function noneForText(change: RoleChange, now: number, outage: string | undefined
 }
 
 function moveText({ from, to, withoutActive }: RoleChange): string {
-  if (from === to) return `${to} ${withoutActive === undefined ? 'stays' : 'again'}`
+  if (to !== undefined && from === to)
+    return `${to} ${withoutActive === undefined ? 'stays' : 'again'}`
   return `${from ?? 'none'} -> ${to ?? 'none known'}`
 }
 

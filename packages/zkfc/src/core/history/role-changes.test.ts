@@ -506,6 +506,13 @@ test('a controller that has died and one beside an observer are not described by
   expect(reasons(['ns nn1'])[0]).toMatch(/does not answer now$/)
 })
 
+test('an outage stays one change while the controllers of three NameNodes take turns and fail', () => {
+  const again = FENCING_FAILS.map(([at, ...rest]) => [at + 1000, ...rest])
+  const rows = [...NN1_ACTIVE, ...FENCING_FAILS, [9500, 'nn2', 'lockHeldByOther'], ...again]
+  const changes = roleChanges(buildEvents(rows), { ns: ['nn1', 'nn2', 'nn3'] })
+  expect(changes.slice(1)).toMatchObject([{ from: 'nn1', failedCount: 2 }])
+})
+
 /** The events of nn2's controller alone, which gets the lock at 100 s and is active 1 s later. */
 const SURVIVOR = (before, crumb = { names: NN1 }, lock = { sessionTimeoutMs: 10_000 }) => [
   [20, 'nn2', 'lockHeldByOther'],

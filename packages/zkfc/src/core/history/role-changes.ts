@@ -314,7 +314,9 @@ class ChangeFinder {
         // The time of the takeover is unknown, because this controller was out of the election.
         if (this.#contender === undefined || this.#contender === namenodeId) {
           const holder = holderOf(event, this.#nodes)
-          if (!this.#isSilent(holder)) this.#close(holder, undefined)
+          // After a failed try, an unknown holder may be another controller that fails in turn.
+          const isOpen = holder === undefined && this.#draft?.events.some(isFailedTry) === true
+          if (!isOpen && !this.#isSilent(holder)) this.#close(holder, undefined)
         }
         return
       default:
