@@ -36,7 +36,8 @@ function bench(): Bench {
   const fencer = NodeFencer.create(conf, fencingRuntime(exec))
   const io = new FenceIo({
     runtime: { clock: nodeClock, network: { resolve: () => Promise.resolve([]) } as never },
-    ipc: {} as IpcClient,
+    // On a slow machine, fencing lasts long enough to ask the old NameNode, which never answers.
+    ipc: { call: () => new Promise(() => {}) } as IpcClient,
     connectTimeoutMs: 1,
     whyLockedOut: () => undefined,
     targets: [],
