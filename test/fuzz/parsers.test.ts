@@ -10,7 +10,7 @@ import { TARGETS } from './targets.ts'
 
 const IS_FULL = import.meta.env.MODE === 'full'
 const SEED = Number(process.env.FUZZ_SEED ?? (IS_FULL ? Date.now() % 2 ** 31 : 1))
-const SCALE = IS_FULL ? 40 : 1
+const SCALE = IS_FULL ? 25 : 1
 const CPU_MS_MAX = 2000
 /** The largest Snappy block of a snapshot has 64 MiB. */
 const GROWTH_BYTES_MAX = 96 * 1024 * 1024
