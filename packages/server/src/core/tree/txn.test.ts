@@ -54,6 +54,14 @@ test('txns in old formats are decoded: a create without parentCVersion, and a cl
   expect(decodeTxn(encoded(bare)).txn).toEqual(bare)
 })
 
+test.each([
+  { type: OpCode.create, body: { ...create, path: '/' } },
+  { type: OpCode.closeSession, body: { paths2Delete: ['/a', 'xa'] } },
+  { type: OpCode.multi, body: [{ type: OpCode.delete, body: { path: 'xa' } }] },
+])('a txn of type $type is refused if its path has no parent', txn => {
+  expect(() => decodeTxn(encoded(txn))).toThrow(/^txn: the path ".*" has no parent$/)
+})
+
 test('decoding random bytes returns a txn or throws JuteError', () => {
   const whole = everyKind.map(txn => encoded(txn, new DigestSum()))
   const outcome = { read: 0, refused: 0 }

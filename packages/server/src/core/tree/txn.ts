@@ -100,6 +100,7 @@ export function decodeTxn(bytes: Uint8Array): {
   const reader = new Reader(bytes)
   const header = TxnHeader.read(reader)
   const txn = readBody(reader, header.type)
+  checkPaths(txn)
   const digest = reader.remaining >= TXN_DIGEST_BYTES ? TxnDigest.read(reader) : undefined
   if (reader.remaining > 0) {
     throw new JuteError(
@@ -107,6 +108,29 @@ export function decodeTxn(bytes: Uint8Array): {
     )
   }
   return { header, txn, digest }
+}
+
+/** The tree looks up the parent of each znode that a txn creates or deletes. */
+function checkPaths(txn: Txn): void {
+  switch (txn.type) {
+    case OpCode.multi:
+      return txn.body.forEach(checkPaths)
+    case OpCode.closeSession:
+      return txn.body?.paths2Delete.forEach(checkHasParent)
+    case OpCode.create:
+    case OpCode.create2:
+    case OpCode.createContainer:
+    case OpCode.createTTL:
+    case OpCode.delete:
+    case OpCode.deleteContainer:
+      return checkHasParent(txn.body.path)
+    default:
+  }
+}
+
+function checkHasParent(path: string): void {
+  if (path.length > 1 && path.includes('/')) return
+  throw new JuteError(`txn: the path ${JSON.stringify(path)} has no parent`)
 }
 
 function readBody(reader: Reader, type: number): Txn {
