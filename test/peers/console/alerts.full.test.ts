@@ -193,9 +193,11 @@ test('an alert and baton status report an overdue checkpoint, and the advice end
   await expectAlert(prometheus, 'BatonCheckpointOverdue')
   const status = async () => (await cluster.baton('status', [])).stdout
   expect(await status()).toMatch(/its last checkpoint is [\d.]+ (s|min)[^]*-saveNamespace/)
-  await cluster.probe.setSafeMode('nn1', 'enter')
-  await cluster.probe.saveNamespace('nn1')
-  await cluster.probe.setSafeMode('nn1', 'leave')
+  const [, address] = /dfsadmin -fs (\S+)/.exec(await status())
+  await cluster.nameNodes.get('nn2').kill()
+  for (const step of ['-safemode enter', '-saveNamespace', '-safemode leave']) {
+    await cluster.java('dfsadmin', 'nn1', ['-fs', address, ...step.split(' ')])
+  }
   await until('the warning ends', async () => !(await status()).includes('last checkpoint'))
 })
 

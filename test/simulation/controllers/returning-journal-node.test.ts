@@ -2,7 +2,7 @@
  * A JournalNode returns to a simulated cluster: when it calls itself ready, and when the controller
  * has the edit log rolled for it. The NameNode is idle, so it does not notice the restart itself.
  */
-import { IpcClient } from '@baton/hadoop'
+import { IpcClient, NamenodeProtocol, QJournalProtocol } from '@baton/hadoop'
 import { JournalEpochs } from '@baton/journal'
 import { NamespaceProtocol, ReferenceNameNode } from '@baton/reference-namenode'
 import { askHttp } from '@baton/runtime'
@@ -178,15 +178,28 @@ test('a refused roll is reported, and is repeated only after a wait', async () =
   expect(await cluster.get('j1')).toBe(READY)
 })
 
+test('a JournalNode that has promised a newer epoch to an abandoned takeover is unready', async () => {
+  const cluster = await new Cluster().startAll()
+  await cluster.call(async ipc => {
+    const nameNode = { host: 'nn1', port: RPC_PORT }
+    const { info } = await ipc.call(nameNode, NamenodeProtocol.versionRequest, {}, LIMITS)
+    const request = { jid: { identifier: NAMESERVICE }, nsInfo: info, epoch: 9 }
+    await ipc.call({ host: 'j1', port: 8485 }, QJournalProtocol.newEpoch, request, LIMITS)
+  })
+  expect(await cluster.get('j1')).toMatch(/^503 .*baton switchover/)
+})
+
 test('JournalNodes are ready at their first start', async () => {
   const cluster = await new Cluster().startJournalNodes()
   for (const name of JOURNAL_HOSTS) expect(await cluster.get(name)).toBe(READY)
 })
 
-test('a JournalNode is ready at once if the writer has died with an open segment', async () => {
+test('a JournalNode is ready after 15 s if the writer has died with an open segment', async () => {
   const cluster = await new Cluster().startAll()
   cluster.processes.get('namenode').kill()
   await cluster.start('j1')
+  expect(await cluster.get('j1')).toMatch(/^503 /)
+  await cluster.sim.runFor(15_000)
   expect(await cluster.get('j1')).toBe(READY)
 })
 

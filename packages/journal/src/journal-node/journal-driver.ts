@@ -63,7 +63,8 @@ export class JournalDriver {
   #run: CoreRunner<JournalInput, JournalEffect>
   #openedMs: number
   #leaseProbedMs = -Infinity
-  #isWritten = false
+  /** The epoch of the last stored edit, unless the writer has skipped this journal since. */
+  #writtenEpoch: number | undefined
   #skippedMs = -Infinity
   readonly #waiting = new Map<number, Waiting>()
   #ticket = 0
@@ -127,7 +128,7 @@ export class JournalDriver {
   }
   /** True if the writer's edits are stored here, so that this journal counts for its majority. */
   get isWritten(): boolean {
-    return this.#isWritten && this.outOfUse === undefined
+    return this.#writtenEpoch === this.state.promisedEpoch && this.outOfUse === undefined
   }
   /** The time of the last call that showed a writer whose edits are not stored here. */
   get skippedMs(): number {
@@ -162,7 +163,7 @@ export class JournalDriver {
   /** Runs a call. Rejects with a `JournalError` if the journal refuses it. */
   call(call: JournalCall, client: string): Promise<object> {
     if (showsSkipping(call, this.state)) {
-      this.#isWritten = false
+      this.#writtenEpoch = undefined
       this.#skippedMs = this.#parts.clock.now()
     }
     const ticket = this.#ticket++
@@ -236,7 +237,7 @@ export class JournalDriver {
         this.#opened = opened
         this.#run = this.#createRunner(opened)
         this.#openedMs = clock.now()
-        this.#isWritten = false
+        this.#writtenEpoch = undefined
         this.#isReopening = false
         logger.info({ directory: opened.storage.directory }, 'opened the journal again')
         return
@@ -266,7 +267,7 @@ export class JournalDriver {
       case 'abortFetch':
         return this.#opened.storage.abortFetch(effect.why)
       case 'cache':
-        this.#isWritten = true
+        this.#writtenEpoch = this.state.writerEpoch
         metrics.lastJournalMs = clock.wallTime()
         return cache?.store(effect)
       case 'emptyCache':

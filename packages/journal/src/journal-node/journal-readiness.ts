@@ -28,7 +28,10 @@ export interface JournalReadinessOptions {
 const QUERY_LIMIT_MS = 2_000
 const ANSWER_LIMIT_MS = 3_000
 const LATE = 'this JournalNode is still opening its journals, or looking up the other JournalNodes'
-const ROLL = 'It does so from the next segment on: hdfs dfsadmin -rollEdits begins one'
+const ROLL =
+  'It does so from the next segment on: hdfs dfsadmin -rollEdits begins one, except in safe mode'
+const NEWER_EPOCH =
+  '. If that does not help, it has promised a newer epoch to an abandoned takeover, and needs a new writer: baton switchover'
 const WAITS: Readonly<Record<Known, string | undefined>> = {
   yes: `the active NameNode does not write to this JournalNode yet. ${ROLL}`,
   unknown: `a NameNode that cannot be asked may be active, and does not write to this JournalNode yet. ${ROLL}`,
@@ -78,7 +81,8 @@ export class JournalReadiness {
       const isOurs = quorum !== undefined || journal.state.info !== undefined
       const waits = WAITS[await this.#askForWriter(journal, quorum, isOurs)]
       if (waits === undefined || journal.isWritten) return undefined
-      return `journal ${id}: ${journal.state.waitsFor ?? waits}`
+      const { waitsFor, promisedEpoch, writerEpoch } = journal.state
+      return `journal ${id}: ${waitsFor ?? waits + (promisedEpoch > writerEpoch ? NEWER_EPOCH : '')}`
     } catch (error) {
       if (!(error instanceof JournalError || error instanceof DiskError)) throw error
       return `journal ${id} is out of use: ${error.message}`

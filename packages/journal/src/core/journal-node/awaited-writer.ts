@@ -27,6 +27,11 @@ export interface WriterFacts {
 
 /** A busy writer sends a heartbeat every second to a JournalNode that it skips. */
 const JUST_CALLED_MS = 5_000
+/**
+ * A firewall's refusal looks like a stopped NameNode. So if the other JournalNodes have a writer,
+ * "none is active" is believed only after the time in which a controller has the log rolled.
+ */
+const DOUBT_MS = 15_000
 /** By default, a standby makes even an idle NameNode write at least every three minutes. */
 const SILENCE_MS_MAX = 240_000
 
@@ -44,9 +49,13 @@ export function showsSkipping({ method, request }: JournalCall, state: JournalSt
 export function hasWriter(facts: WriterFacts): Known {
   const { activeNameNodes, writtenPeers, calledAgoMs } = facts
   if (calledAgoMs < JUST_CALLED_MS || activeNameNodes.includes('yes')) return 'yes'
-  if (activeNameNodes.length > 0 && !activeNameNodes.includes('unknown')) return 'no'
+  const majority = majorityOf(writtenPeers.length + 1)
+  if (activeNameNodes.length > 0 && !activeNameNodes.includes('unknown')) {
+    const writtenCount = writtenPeers.filter(isWritten => isWritten === 'yes').length
+    return writtenCount >= majority && facts.openedAgoMs < DOUBT_MS ? 'unknown' : 'no'
+  }
   const possibleCount = writtenPeers.filter(isWritten => isWritten !== 'no').length
-  if (writtenPeers.length > 0 && possibleCount < majorityOf(writtenPeers.length + 1)) return 'no'
+  if (writtenPeers.length > 0 && possibleCount < majority) return 'no'
   const hasTrace = facts.hasOpenSegment || writtenPeers.includes('yes') || calledAgoMs < Infinity
   return hasTrace && Math.min(calledAgoMs, facts.openedAgoMs) < SILENCE_MS_MAX ? 'unknown' : 'no'
 }

@@ -1,15 +1,26 @@
 import { durationText } from '@baton/runtime'
 import { isCheckpointOverdue } from '@baton/zkfc'
+import { valueOf } from '../answers.ts'
+import type { NameNodeFacts } from '../facts.ts'
 import type { Rule } from './rule.ts'
 
-const SAVE = 'hdfs dfsadmin -safemode enter, then -saveNamespace, then -safemode leave'
+/**
+ * Without `-fs`, the commands go to every NameNode: they fail if one is down, and end the safe mode
+ * of a standby that has just started. A safe mode that is already on must not be ended either.
+ */
+function adviseSave({ address, safeMode }: NameNodeFacts): string {
+  if (valueOf(safeMode) !== '') return ''
+  const steps = '-safemode enter, then with -saveNamespace, then with -safemode leave'
+  return `. To make one now, while clients cannot write, run hdfs dfsadmin -fs hdfs://${address} with ${steps}`
+}
 
 export const CHECKPOINT_RULES: readonly Rule[] = [
   {
     name: 'checkpoint-overdue',
     severity: 'warning',
     find: ({ active }) =>
-      active.flatMap(({ id, checkpoint }) => {
+      active.flatMap(node => {
+        const { id, checkpoint } = node
         if (checkpoint === undefined || !isCheckpointOverdue(checkpoint)) return []
         const { ageMs, txnCount, periodMs } = checkpoint
         return {
@@ -19,7 +30,7 @@ export const CHECKPOINT_RULES: readonly Rule[] = [
             ` ${txnCount} edits have gathered since, which fill the JournalNodes and slow down the start of a NameNode`,
           remedy:
             'a standby makes checkpoints and uploads them, the first one a period after its start. Check that one runs, and search' +
-            ` its log for "Exception in doCheckpoint". To make one now, while clients cannot write: ${SAVE}`,
+            ` its log for "Exception in doCheckpoint"${adviseSave(node)}`,
           never: 'delete edits by hand: the NameNodes need all of them to start',
         }
       }),
