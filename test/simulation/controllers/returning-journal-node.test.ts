@@ -106,6 +106,9 @@ class Cluster {
   }
 }
 
+/** Simulating minutes takes seconds. */
+const slow = test.runIf(import.meta.env.MODE === 'full')
+
 const READY = '200 ready\n'
 const WAITS = /^503 journal mycluster: the active NameNode does not write to this JournalNode yet/
 
@@ -149,20 +152,23 @@ test.each([
   expect([cluster.rollCount, cluster.ended]).toEqual([0, undefined])
 })
 
-test('the rolls for a JournalNode that keeps restarting become rare, and delay no other', async () => {
-  const cluster = await new Cluster().startAll()
-  for (let count = 0; count < 60; count++) {
-    await cluster.start('j1')
-    await cluster.sim.runFor(5_000)
-  }
-  // At the start, and after waits of 12, 24, 48 and 96 s.
-  expect(cluster.rollCount).toBe(5)
-  await cluster.sim.runUntil(() => cluster.rollCount === 6)
-  await cluster.sim.runFor(1_000)
-  await cluster.start('j2')
-  await cluster.sim.runFor(10_000)
-  expect(await cluster.get('j2')).toBe(READY)
-})
+slow(
+  'the rolls for a JournalNode that keeps restarting become rare, and delay no other',
+  async () => {
+    const cluster = await new Cluster().startAll()
+    for (let count = 0; count < 60; count++) {
+      await cluster.start('j1')
+      await cluster.sim.runFor(5_000)
+    }
+    // At the start, and after waits of 12, 24, 48 and 96 s.
+    expect(cluster.rollCount).toBe(5)
+    await cluster.sim.runUntil(() => cluster.rollCount === 6)
+    await cluster.sim.runFor(1_000)
+    await cluster.start('j2')
+    await cluster.sim.runFor(10_000)
+    expect(await cluster.get('j2')).toBe(READY)
+  },
+)
 
 test('a refused roll is reported, and is repeated only after a wait', async () => {
   const cluster = await new Cluster().startAll()
@@ -203,16 +209,19 @@ test('a JournalNode is ready after 15 s if the writer has died with an open segm
   expect(await cluster.get('j1')).toBe(READY)
 })
 
-test('if a NameNode is silent, one JournalNode waits four minutes, and a cold start does not wait', async () => {
-  const cluster = await new Cluster().startAll()
-  cluster.processes.get('namenode').stall(3_600_000)
-  await cluster.start('j1')
-  expect(await cluster.get('j1')).toMatch(/^503 .* a NameNode that cannot be asked may be active/)
-  await cluster.sim.runFor(240_000)
-  expect(await cluster.get('j1')).toBe(READY)
-  for (const name of JOURNAL_HOSTS) await cluster.start(name)
-  for (const name of JOURNAL_HOSTS) expect(await cluster.get(name)).toBe(READY)
-})
+slow(
+  'if a NameNode is silent, one JournalNode waits four minutes, and a cold start does not wait',
+  async () => {
+    const cluster = await new Cluster().startAll()
+    cluster.processes.get('namenode').stall(3_600_000)
+    await cluster.start('j1')
+    expect(await cluster.get('j1')).toMatch(/^503 .* a NameNode that cannot be asked may be active/)
+    await cluster.sim.runFor(240_000)
+    expect(await cluster.get('j1')).toBe(READY)
+    for (const name of JOURNAL_HOSTS) await cluster.start(name)
+    for (const name of JOURNAL_HOSTS) expect(await cluster.get(name)).toBe(READY)
+  },
+)
 
 test.each(['VERSION', 'last-promised-epoch'])(
   'a JournalNode with an empty file %s is unready and out of use, until the file is repaired',
