@@ -29,7 +29,7 @@ const QUERY_LIMIT_MS = 2_000
 const ANSWER_LIMIT_MS = 3_000
 const LATE = 'this JournalNode is still opening its journals, or looking up the other JournalNodes'
 const ROLL =
-  'It does so from the next segment on: hdfs dfsadmin -rollEdits begins one, except in safe mode'
+  'It does so from the next segment on. None begins in safe mode; otherwise baton status says how to begin one'
 const NEWER_EPOCH =
   '. If that does not help, it has promised a newer epoch to an abandoned takeover, and needs a new writer: baton switchover'
 const WAITS: Readonly<Record<Known, string | undefined>> = {
@@ -42,6 +42,8 @@ export class JournalReadiness {
   readonly #options: JournalReadinessOptions
   /** Requests share the running check, so that many of them cause no more calls than one. */
   #running: Promise<readonly string[]> | undefined
+  /** When a NameNode last said that it is active, by journal id. */
+  readonly #activeMs = new Map<string, number>()
 
   constructor(options: JournalReadinessOptions) {
     this.#options = options
@@ -104,11 +106,14 @@ export class JournalReadiness {
       Promise.all(nameNodes.map(address => askIsActive(tools, address))),
       Promise.all(quorum?.others.map(address => askIsWritten(tools, address, quorum.peers)) ?? []),
     ]).finally(cancel)
+    if (activeNameNodes.includes('yes')) this.#activeMs.set(journal.id, clock.now())
+    const seenMs = Math.max(journal.skippedMs, this.#activeMs.get(journal.id) ?? -Infinity)
     return hasWriter({
+      isBlank: journal.state.info === undefined,
       activeNameNodes,
       writtenPeers,
       hasOpenSegment: journal.state.segments.at(-1)?.isInProgress === true,
-      calledAgoMs: clock.now() - journal.skippedMs,
+      calledAgoMs: clock.now() - seenMs,
       openedAgoMs: clock.now() - journal.openedMs,
     })
   }

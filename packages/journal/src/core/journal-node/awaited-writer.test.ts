@@ -19,6 +19,7 @@ test.each([
   ['the writer has died with an open segment', { activeNameNodes: ['no', 'no'] }, 'no'],
   ['a NameNode calls that is not configured', { activeNameNodes: ['no'], calledAgoMs: 900 }, 'yes'],
   ['a firewall may refuse', { activeNameNodes: ['no'], writtenPeers: ['yes', 'yes'] }, 'unknown'],
+  ['it is blank during a failover', { activeNameNodes: ['no'], isBlank: true }, 'unknown'],
   ['a NameNode cannot be asked', {}, 'unknown'],
   ['no NameNode is configured', { activeNameNodes: [] }, 'unknown'],
   ['nobody can be asked', SILENT_PEERS, 'unknown'],

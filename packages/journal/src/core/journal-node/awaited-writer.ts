@@ -20,7 +20,8 @@ export interface WriterFacts {
   readonly writtenPeers: readonly Known[]
   /** True if the newest segment of this journal is in progress. */
   readonly hasOpenSegment: boolean
-  /** The time since a writer last called this journal. Infinity if none has. */
+  readonly isBlank: boolean
+  /** The time since a writer last called, or a NameNode last said active. Infinity if never. */
   readonly calledAgoMs: number
   readonly openedAgoMs: number
 }
@@ -50,7 +51,9 @@ export function hasWriter(facts: WriterFacts): Known {
   const { activeNameNodes, writtenPeers, calledAgoMs } = facts
   if (calledAgoMs < JUST_CALLED_MS || activeNameNodes.includes('yes')) return 'yes'
   const majority = majorityOf(writtenPeers.length + 1)
-  if (activeNameNodes.length > 0 && !activeNameNodes.includes('unknown')) {
+  // A journal that is not restored yet must not become ready during the gap of a failover.
+  const isLost = facts.isBlank && writtenPeers.includes('yes')
+  if (!isLost && activeNameNodes.length > 0 && !activeNameNodes.includes('unknown')) {
     const writtenCount = writtenPeers.filter(isWritten => isWritten === 'yes').length
     return writtenCount >= majority && facts.openedAgoMs < DOUBT_MS ? 'unknown' : 'no'
   }
