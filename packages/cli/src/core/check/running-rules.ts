@@ -69,20 +69,16 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
         'host-loss',
       ]),
   },
-  ...['cannot-freeze', 'jmx-locked'].map((name): Rule<Compared> => ({
-    name,
+  {
+    name: 'cannot-freeze',
     severity: 'warning',
-    find: ({ statuses }) =>
-      statuses
-        .flatMap(({ findings }) => findings)
-        .filter(({ rule }) => rule === name)
-        .map(({ about: part, why, remedy }) => ({
-          key: '',
-          files: [],
-          why: `${part}: ${why}`,
-          remedy,
-        })),
-  })),
+    find: running => repeatStatusFindings(running, 'cannot-freeze'),
+  },
+  {
+    name: 'jmx-locked',
+    severity: 'warning',
+    find: running => repeatStatusFindings(running, 'jmx-locked'),
+  },
   {
     name: 'host-loss',
     severity: 'notice',
@@ -262,6 +258,13 @@ function findUnusableMembers(
       ...status.findings.filter(({ rule }) => rule === 'coordination-disk-full'),
     ])
     .filter(({ severity }) => severities.includes(severity))
+    .map(({ about: part, why, remedy }) => ({ key: '', files: [], why: `${part}: ${why}`, remedy }))
+}
+
+function repeatStatusFindings({ statuses }: Running, name: string): readonly Found[] {
+  return statuses
+    .flatMap(({ findings }) => findings)
+    .filter(({ rule }) => rule === name)
     .map(({ about: part, why, remedy }) => ({ key: '', files: [], why: `${part}: ${why}`, remedy }))
 }
 
