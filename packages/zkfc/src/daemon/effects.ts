@@ -37,7 +37,7 @@ const CARRY_OUT: Carriers = {
   askController: (p, e) => p.remoteNodes.askController(e),
   findSuccessor: (p, { id }) =>
     void p.takeover
-      .hasSuccessor()
+      .hasSuccessor('stop')
       .then(isReady => p.owner.step({ kind: 'successorFound', id, isReady })),
   runFencing: (p, e) => p.fence.methods(e.id, e.node),
   abortFencing: (p, e) => p.fence.abort(e.id),

@@ -170,7 +170,7 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     config,
     localProcesses,
     nameNode,
-    hasSuccessor: limitMs => takeover.hasSuccessor(limitMs),
+    hasSuccessor: limitMs => takeover.hasSuccessor('kill', limitMs),
     events,
     step,
     ports: rpcPorts(targets.local),

@@ -85,24 +85,37 @@ test('a standby with an obstacle still takes over if no other does, as with Hado
   expect(cluster.activeNameNodes()).toEqual(['nn2'])
 })
 
+/** Starts a cluster in which nn2 has a stand-in for Hadoop's controller. */
+async function startBesideHadoop() {
+  const seen = await start()
+  HINDRANCES.controllerDown(cluster, 'nn2')
+  // The checker of kills asks only whether some controller runs there.
+  cluster.runningControllers.set('nn2', { status: () => ({ role: 'standby' }) })
+  cluster.sim.host('nn2').spawn('java', async runtime => {
+    const server = new IpcServer(runtime, { address: { host: '0.0.0.0', port: 8019 } })
+    server.register(ZKFCProtocol.name, {})
+    await server.listen()
+  })
+  return seen
+}
+
+test("a hung NameNode is not killed if the other controller is Hadoop's, which confirms nothing", async () => {
+  expect(await isKilledWhenHung(await startBesideHadoop())).toBe(false)
+})
+
 test.each([
-  ['nothing is seen to be wrong', () => {}, true],
-  ['its NameNode is in safe mode', () => HINDRANCES.safeMode(cluster, 'nn2'), false],
-  ['the name of a JournalNode is lost', () => HINDRANCES.journalNameLost(cluster, 'nn1'), false],
+  ['nothing is seen to be wrong', () => {}, []],
+  ['its NameNode is in safe mode', () => HINDRANCES.safeMode(cluster, 'nn2'), ['nn1']],
+  ['the name of a JournalNode is lost', () => HINDRANCES.journalNameLost(cluster, 'nn1'), ['nn1']],
 ])(
-  "whether a hung NameNode is killed if the other controller is Hadoop's and %s",
-  async (_, hinder, expected) => {
-    const seen = await start()
-    HINDRANCES.controllerDown(cluster, 'nn2')
-    // The checker of kills asks only whether some controller runs there.
-    cluster.runningControllers.set('nn2', { status: () => ({ role: 'standby' }) })
-    cluster.sim.host('nn2').spawn('java', async runtime => {
-      const server = new IpcServer(runtime, { address: { host: '0.0.0.0', port: 8019 } })
-      server.register(ZKFCProtocol.name, {})
-      await server.listen()
-    })
+  "whether a stopped controller hands over if the other controller is Hadoop's and %s",
+  async (_, hinder, stillActive) => {
+    await startBesideHadoop()
     await hinder()
-    expect(await isKilledWhenHung(seen)).toBe(expected)
+    const { process } = cluster.controllers.get('nn1')
+    cluster.stopController('nn1', 'handOver')
+    await cluster.sim.runUntil(() => !process.alive)
+    expect(cluster.activeNameNodes()).toEqual(stillActive)
   },
 )
 

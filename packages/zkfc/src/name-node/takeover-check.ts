@@ -146,8 +146,11 @@ export class TakeoverCheck {
     return judgeTakeover({ ...facts, unresolved: [...this.#unresolved] }, false)
   }
 
-  /** True if another NameNode can take over from ours now. The reason is logged. */
-  async hasSuccessor(limitMs?: number): Promise<boolean> {
+  /**
+   * True if another NameNode can take over from ours now. The reason is logged. A kill cannot be
+   * undone, and would leave no NameNode if the takeover failed, so it needs a confirmed answer.
+   */
+  async hasSuccessor(purpose: 'kill' | 'stop', limitMs?: number): Promise<boolean> {
     const { runtime, others } = this.#options
     const reasons: string[] = []
     const successor = await new Promise<string | undefined>((resolve, reject) => {
@@ -155,7 +158,10 @@ export class TakeoverCheck {
       const asked = others.map(async target => {
         const { isPossible, isConfirmed, obstacles } = await this.ask(target, limitMs)
         const caveat = isConfirmed ? '' : ' (unconfirmed by its controller)'
-        if (isPossible) resolve(`${target.ref.namenodeId} can take over${caveat}`)
+        const id = target.ref.namenodeId
+        if (isPossible && (isConfirmed || purpose !== 'kill'))
+          resolve(`${id} can take over${caveat}`)
+        else if (isPossible) reasons.push(`the controller of ${id} does not confirm it`)
         for (const { text } of obstacles) reasons.push(text)
       })
       Promise.all(asked).then(() => resolve(undefined), reject)
