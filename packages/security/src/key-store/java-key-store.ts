@@ -64,7 +64,8 @@ export function readJavaKeyStore(bytes: Buffer, passwords: Passwords): KeyStore 
     at += 8
     if (kind === 1) {
       const encrypted = take(number(4))
-      const chain = Array.from({ length: number(4) }, certificate)
+      const chain: string[] = []
+      for (let count = number(4); count > 0; count--) chain.push(certificate())
       keys.push({ key: toPem('PRIVATE KEY', decryptPrivateKey(encrypted, keyPassword)), chain })
     } else if (kind === 2) trusted.push(certificate())
     else {
