@@ -27,6 +27,8 @@ export async function ls(run: JournalRun): Promise<number> {
     const waiting = isNew ? [] : answers.filter(isToBeRestored)
     const rows = answers.map(answer => formatRow(answer, !isNew && isToBeRestored(answer)))
     io.stdout(table([HEAD, ...rows]) + waiting.map(describeWait).join(''))
+    const failed = answers.filter(answer => 'why' in answer).filter(hasLongReason)
+    io.stdout(failed.map(({ why }) => `${why}\n`).join(''))
     for (const { about, why, remedy } of problems) io.stdout(`${about}: ${why}\n  -> ${remedy}\n`)
     if (options.segments) io.stdout(`\n${table(segmentRows(answers, answered))}`)
   }
@@ -43,11 +45,18 @@ const HEAD = [
   'BEING WRITTEN',
 ]
 
+/** A longer reason would make the table too wide, and is printed below it. */
+const REASON_LENGTH_MAX = 100
+
+function hasLongReason({ why }: SilentPeer): boolean {
+  return why.length > REASON_LENGTH_MAX
+}
+
 function formatRow(answer: PeerJournal | SilentPeer, isWaiting: boolean): readonly string[] {
   const address = formatAddress(answer.address)
   if ('why' in answer) {
     const why = isWaiting ? 'blank, to be restored' : answer.why.replace(`${address}: `, '')
-    return [address, why, '', '', '', '', '']
+    return [address, hasLongReason(answer) ? 'error, see below' : why, '', '', '', '', '']
   }
   const { logs, committedTxid, promisedEpoch, writerEpoch } = answer
   // Show only the newest in-progress segment. Older ones were left behind by writers that died.

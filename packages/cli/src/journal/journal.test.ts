@@ -250,6 +250,11 @@ describe('damage', () => {
     const { rc, stdout } = await baton('verify', '--dir', copy)
     expect(rc).toBe(1)
     expect(stdout).toContain('last-promised-epoch is 1, last-writer-epoch is 9: a writer was never')
+    writeFileSync(join(copy, 'current', 'last-promised-epoch'), '')
+    const damaged = await baton('verify', '--dir', copy)
+    expect(damaged.stdout.match(/last-promised-epoch is \w+/g)).toEqual([
+      'last-promised-epoch is damaged',
+    ])
   })
 
   test('verify reports missing edits if the edit log of a JournalNode ends before its committed txid', async () => {

@@ -29,6 +29,7 @@ export { ZKFCProtocol, type CedeActiveRequest } from './zkfc-protocol.ts'
 export {
   decodePaxosData,
   encodePaxosData,
+  encodeManifestPart,
   InterQJournalProtocol,
   INVALID_TXID,
   QJournalProtocol,

@@ -165,6 +165,8 @@ export interface GetEditLogManifestRequest extends JournalRequestBase {
   readonly inProgressOk?: boolean
   /** Baton's JournalNode then considers only this many of its newest segments. Hadoop's lists all. */
   readonly newestCount?: number | undefined
+  /** Baton's JournalNode then lists at most this many segments from `sinceTxId` on. */
+  readonly oldestCount?: number
 }
 export interface GetEditLogManifestResponse {
   readonly manifest: RemoteEditLogManifest
@@ -265,6 +267,14 @@ export const QJournalProtocol = {
   ),
   acceptRecovery: methodWithoutResponse<AcceptRecoveryRequest>('acceptRecovery'),
 } as const
+
+/**
+ * Encodes a part of a manifest. The joined parts may stand in a response for the manifest itself, so
+ * that a long one need not be encoded at once.
+ */
+export const { encode: encodeManifestPart } = javaShape<RemoteEditLogManifest>(
+  pb.RemoteEditLogManifestSchema,
+)
 
 const getStorageInfo = defineMethod(
   INTER_NAME,

@@ -131,7 +131,11 @@ function messageKind(plan: Plan): Kind {
       const bytes = reader.varint()
       return readFields(plan, reader, reader.at + bytes)
     },
-    write: (writer, value: Fields) => writer.nested(() => writeFields(plan, writer, value)),
+    // A `Uint8Array` is a message that is encoded already.
+    write: (writer, value: Fields | Uint8Array) =>
+      value instanceof Uint8Array
+        ? writer.bytes(value)
+        : writer.nested(() => writeFields(plan, writer, value)),
   }
 }
 

@@ -134,6 +134,9 @@ export class JournalDriver {
   get skippedMs(): number {
     return this.#skippedMs
   }
+  get clock(): Clock {
+    return this.#parts.clock
+  }
   get cache(): JournaledEditsCache | undefined {
     return this.#parts.cache
   }

@@ -1,5 +1,10 @@
 /** Dispatches RPC calls from NameNodes and other JournalNodes to the right journal. */
-import { implement, InterQJournalProtocol, QJournalProtocol } from '@baton/hadoop'
+import {
+  encodeManifestPart,
+  implement,
+  InterQJournalProtocol,
+  QJournalProtocol,
+} from '@baton/hadoop'
 import type {
   CallContext,
   GetEditLogManifestRequest,
@@ -11,9 +16,11 @@ import type {
   LeaseProbeAge,
   LeaseProbeAgeRequest,
   Method,
+  RemoteEditLogManifest,
   RequestInfo,
   StorageInfo,
 } from '@baton/hadoop'
+import { joinBytes } from '@baton/runtime'
 import type { Address } from '@baton/runtime'
 import { JournalError, notFormatted } from '../core/journal-node/journal-error.ts'
 import type { JournalCall } from '../core/journal-node/inputs-and-effects.ts'
@@ -124,7 +131,7 @@ function inUse(journal: JournalDriver): JournalDriver {
 function ask<Request extends OfJournal, Response>(
   node: CalledNode,
   method: Method<Request, Response>,
-  answer: (journal: JournalDriver, request: Request) => Response,
+  answer: (journal: JournalDriver, request: Request) => Response | Promise<Response>,
 ): Handler {
   return implement(method, async request => {
     const journal = await journalInUse(node, request.jid.identifier, request.nameServiceId)
@@ -187,13 +194,35 @@ function endPoint(node: CalledNode): { readonly httpPort: number; readonly fromU
   return { httpPort: node.httpAddress.port, fromURL: node.httpUrl }
 }
 
-function manifest(
+/** A manifest is built and encoded in parts of this many segments, and the writer goes on between. */
+const PART_LENGTH = 2_000
+
+async function manifest(
   node: CalledNode,
   journal: JournalDriver,
   request: GetEditLogManifestRequest,
-): GetEditLogManifestResponse {
+): Promise<GetEditLogManifestResponse> {
   formatted(journal)
-  return { manifest: manifestOf(journal.state, request), ...endPoint(node) }
+  const { segments, current, committedTxid } = journal.state
+  if (Math.min(segments.length, request.oldestCount ?? Infinity) <= PART_LENGTH) {
+    return { manifest: manifestOf(journal.state, request), ...endPoint(node) }
+  }
+  // All parts describe the journal as it is now.
+  const state = { segments: segments.slice(), current: current && { ...current }, committedTxid }
+  const parts: Uint8Array[] = []
+  let { sinceTxId, oldestCount: leftCount = Infinity } = request
+  for (;;) {
+    const oldestCount = Math.min(PART_LENGTH, leftCount)
+    const { logs } = manifestOf(state, { ...request, sinceTxId, oldestCount })
+    parts.push(encodeManifestPart({ logs }))
+    leftCount -= logs.length
+    const last = logs[PART_LENGTH - 1]
+    if (last === undefined) break
+    sinceTxId = Math.max(last.startTxId, last.endTxId) + 1
+    await new Promise<void>(resolve => journal.clock.afterTurn(resolve))
+  }
+  parts.push(encodeManifestPart({ logs: [], committedTxnId: committedTxid }))
+  return { manifest: joinBytes(parts) as unknown as RemoteEditLogManifest, ...endPoint(node) }
 }
 
 /** Serves `getJournaledEdits` from the cache, which holds only edits that were written to disk. */

@@ -95,20 +95,28 @@ export function hasTxns({ firstTxid, lastTxid = -1 }: Segment): boolean {
  * would reject it. Hadoop's own JournalNode fails the call in this situation.
  */
 export function manifestOf(
-  state: JournalState,
-  request: Pick<GetEditLogManifestRequest, 'sinceTxId' | 'inProgressOk' | 'newestCount'>,
+  state: Pick<JournalState, 'segments' | 'current' | 'committedTxid'>,
+  request: Omit<GetEditLogManifestRequest, 'jid'>,
 ): RemoteEditLogManifest {
-  const { sinceTxId, inProgressOk = false, newestCount = Infinity } = request
+  const {
+    sinceTxId,
+    inProgressOk = false,
+    newestCount = Infinity,
+    oldestCount = Infinity,
+  } = request
   const { segments, current } = state
   const logs: RemoteEditLog[] = []
   const from = Math.max(0, indexFrom(segments, sinceTxId) - 1, segments.length - newestCount)
-  segments.slice(from).forEach(({ firstTxid, isInProgress, lastTxid = firstTxid - 1 }, at) => {
+  for (let at = from; logs.length < oldestCount; at += 1) {
+    const segment = segments[at]
+    if (segment === undefined) break
+    const { firstTxid, isInProgress, lastTxid = firstTxid - 1 } = segment
     const writtenTxid = current?.firstTxid === firstTxid ? current.nextTxid - 1 : lastTxid
-    const nextTxid = segments[from + at + 1]?.firstTxid
+    const nextTxid = segments[at + 1]?.firstTxid
     const endTxId = nextTxid === undefined ? writtenTxid : Math.min(writtenTxid, nextTxid - 1)
     const isWanted = (inProgressOk || !isInProgress) && Math.max(firstTxid, endTxId) >= sinceTxId
     if (isWanted) logs.push({ startTxId: firstTxid, endTxId, isInProgress })
-  })
+  }
   return { logs, committedTxnId: state.committedTxid }
 }
 

@@ -65,7 +65,10 @@ class Verifier {
     const info = await this.#readInfo()
     const promisedEpoch = await this.#readEpoch(PROMISED_FILE)
     const writerEpoch = await this.#readEpoch(WRITER_FILE)
-    if (writerEpoch !== undefined && writerEpoch > (promisedEpoch ?? 0)) {
+    const isDamaged =
+      promisedEpoch === undefined &&
+      (await this.#directory.exists(this.#directory.path(PROMISED_FILE)))
+    if (!isDamaged && writerEpoch !== undefined && writerEpoch > (promisedEpoch ?? 0)) {
       const text = `${PROMISED_FILE} is ${promisedEpoch ?? 'missing'}, ${WRITER_FILE} is`
       this.#problems.push(`${text} ${writerEpoch}: a writer was never promised its epoch`)
     }

@@ -4,7 +4,7 @@
  * a disk loss, it runs `journal-restorer.ts` to copy the whole journal.
  */
 import { IpcError, RemoteException } from '@baton/hadoop'
-import type { RemoteEditLog } from '@baton/hadoop'
+import type { GetEditLogManifestResponse, RemoteEditLog } from '@baton/hadoop'
 import { DiskError, formatAddress, inSlices, sleep } from '@baton/runtime'
 import type { Address, Clock, Logger } from '@baton/runtime'
 import { JournalError } from '../../core/journal-node/journal-error.ts'
@@ -35,6 +35,8 @@ export interface SyncerOptions extends Quorum, Omit<PeerTools, 'signal'> {
  */
 const RESTORE_INTERVAL_MS = 3_000
 const RPC_TIMEOUT_MS = 10_000
+/** The writer waits while an answer is decoded, so a peer lists this many segments at a time. */
+const PAGE_LENGTH = 2_000
 const STAYS_BLANK =
   'it is blank, and is not restored from the others because dfs.journalnode.enable.sync.format is' +
   ' false: set it to true, or remove it, and restart this JournalNode'
@@ -113,18 +115,21 @@ export class JournalNodeSyncer {
     if (address === undefined) return
     const { nameServiceId } = peers
     const jid = { identifier: journal.id }
-    const request = {
-      jid,
-      nameServiceId,
-      sinceTxId: journal.state.minTxidToKeep,
-      inProgressOk: false,
-    }
+    const request = { jid, nameServiceId, inProgressOk: false, oldestCount: PAGE_LENGTH }
     const options = { rpcTimeoutMs: RPC_TIMEOUT_MS, signal: this.#abort.signal }
-    const answer = await manifestOf(client, address, request, options)
     const missing: RemoteEditLog[] = []
-    await inSlices(clock, answer.manifest.logs, log => {
-      if (this.#isMissing(log)) missing.push(log)
-    })
+    let answer: GetEditLogManifestResponse
+    for (let sinceTxId = journal.state.minTxidToKeep; ;) {
+      answer = await manifestOf(client, address, { ...request, sinceTxId }, options)
+      const { logs } = answer.manifest
+      await inSlices(clock, logs, log => {
+        if (this.#isMissing(log)) missing.push(log)
+      })
+      // Hadoop's JournalNode sends all segments at once.
+      const last = logs.at(-1)
+      if (last === undefined || logs.length !== PAGE_LENGTH || last.endTxId < sinceTxId) break
+      sinceTxId = last.endTxId + 1
+    }
     // A copy that this peer cannot deliver must not keep the later segments from being fetched.
     let firstProblem: object | undefined
     let failedCount = 0
