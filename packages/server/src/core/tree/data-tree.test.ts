@@ -59,13 +59,13 @@ test('the cversion that clients see counts creates and deletes of children, but 
   expect(node?.cversion).toBe(2)
 })
 
-test("a parent's cversion wraps around like a 32-bit integer", () => {
+test("a parent's cversion stays at the largest 32-bit integer, as in ZooKeeper 3.9", () => {
   const maker = new TxnMaker()
   maker.create('/p')
   maker.create('/p/a', null, { parentCVersion: 2_147_483_647 })
   expect(maker.tree.get('/p')?.cversion).toBe(2_147_483_647)
   maker.create('/p/b', null, { parentCVersion: -2_147_483_648 })
-  expect(maker.tree.get('/p')?.cversion).toBe(-2_147_483_648)
+  expect(maker.tree.get('/p')?.cversion).toBe(2_147_483_647)
 })
 
 test('replaying the log repairs a fuzzy Java snapshot that has a new child under a parent that was deleted earlier', () => {
