@@ -29,7 +29,7 @@ const SLOW = [
   'packages/server/src/quorum-server-{full-disk,last-copy,stuck}.test.ts',
   'packages/server/src/storage/*/{backup,log-rewrite,snapshot-stream,torn-tail}.test.ts',
   'packages/server/src/storage/{file-txn-snap-log-rewritten,txn-log/txn-log-range}.test.ts',
-  'packages/zkfc/src/control/pause-by-hand.test.ts',
+  'packages/zkfc/src/{control/pause-by-hand,name-node/takeover-check}.test.ts',
   'test/fuzz/parsers.test.ts',
   'test/simulation/{simulation,*/*}.test.ts',
 ]

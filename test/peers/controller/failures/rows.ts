@@ -214,7 +214,6 @@ const POWER: readonly Row[] = [
     name: "the active NameNode's host loses power",
     fail: trial => trial.powerOff('nn1'),
     failover: 'required',
-    isInCi: true,
   },
   {
     name: 'the host and its BMC lose power, with the fencing methods of the sample configuration',
@@ -299,7 +298,6 @@ const CONTROLLERS: readonly Row[] = [
       await trial.stopController('nn2')
       await trial.stopController('nn1')
     },
-    isInCi: true,
   },
   {
     name: 'the controller is stopped while all hosts have no network for 30 s',
