@@ -5,7 +5,6 @@ import {
   link,
   mkdir,
   open,
-  readdir,
   realpath,
   rename,
   rmdir,
@@ -16,6 +15,7 @@ import { promisify } from 'node:util'
 import { DiskError, parentDirectory } from '../disk.ts'
 import type { Disk, DiskFile, DiskLock, OpenMode } from '../disk.ts'
 import { NodeDiskFile, toDiskError } from './node-disk-file.ts'
+import { sortedNames } from './sorted-names.ts'
 
 export interface NodeDiskOptions {
   /** Permission bits of new files. The default is 0600, as some files hold session passwords. */
@@ -96,7 +96,7 @@ export class NodeDisk implements Disk {
   }
 
   list(path: string): Promise<readonly string[]> {
-    return guard(path, async () => (await readdir(path)).sort())
+    return guard(path, () => sortedNames(path))
   }
 
   makeDirectory(path: string): Promise<void> {
