@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { check } from './check.ts'
 import type { History } from './history.ts'
-import { formatTable, formatViolations } from './results.ts'
+import { formatPrices, formatTable, formatViolations } from './results.ts'
 import { parseSchedule } from './schedule.ts'
 
 const { setup } = parseSchedule('setup fencing=sshfence')
@@ -110,6 +110,17 @@ test('a violation counts only if a repetition shows it too', () => {
     'zk1: jn1 exited with 1 at 5.0 s (seen once)',
     'zk2: jn1 exited with 1 at 5.0 s (confirmed)',
   ])
+})
+
+test('a NameNode that Baton replaces is reported if it stays active under Hadoop', () => {
+  const replaced = { endings: [ended('nn1', 11)], active: FAILOVER, ...waits([0, 12]) }
+  const prices = formatPrices([
+    result('zk1', 'baton', replaced),
+    result('zk1', 'java', waits([0, 30])),
+    result('zk2', 'baton', replaced),
+    result('zk2', 'java', { active: FAILOVER }),
+  ])
+  expect(prices).toEqual([expect.stringMatching(/^zk1: .* ended nn1, .* 12\.0 s.* 30\.0 s$/)])
 })
 
 test('the table adds up the first runs of the schedules that ran under both controllers', () => {

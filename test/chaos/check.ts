@@ -83,8 +83,7 @@ const RULES = {
 
 const COMPARISONS = {
   needlessEnd: (baton, hadoop) =>
-    endedNameNodes(baton)
-      .filter(({ part }) => !endedNameNodes(hadoop).some(ending => ending.part === part))
+    endedOnlyIn(baton, hadoop)
       .filter(ending => !wasReplaced(ending, baton))
       .map(({ part, at }) => `${part} ended at ${seconds(at)} without a failover, unlike Hadoop's`),
 
@@ -122,6 +121,20 @@ export function twoActive({ active }: History): Interval[] {
 
 export function endedNameNodes({ endings }: History): Ending[] {
   return endings.filter(({ part }) => part.startsWith('nn'))
+}
+
+function endedOnlyIn(history: History, other: History): Ending[] {
+  const alsoEnded = new Set(endedNameNodes(other).map(({ part }) => part))
+  return endedNameNodes(history).filter(({ part }) => !alsoEnded.has(part))
+}
+
+/**
+ * Returns the NameNodes that Baton replaced and ended, whereas Hadoop's controllers made no failover
+ * and waited for them. This is the price of a shorter outage, so it is reported but is no violation.
+ */
+export function endedForFailover(baton: History, hadoop: History): Ending[] {
+  if (hadoop.active.some(({ nameNode }) => nameNode !== 'nn1')) return []
+  return endedOnlyIn(baton, hadoop).filter(ending => wasReplaced(ending, baton))
 }
 
 /** Returns for how long an application had a step that waited, as the mean of the applications. */

@@ -1,5 +1,6 @@
 import type { ControllerKind } from '../harness/hadoop-cluster.ts'
-import { check, coveredMs, endedNameNodes, seconds, sum, twoActive, waitMs } from './check.ts'
+import { check, coveredMs, endedForFailover, endedNameNodes } from './check.ts'
+import { seconds, sum, twoActive, waitMs } from './check.ts'
 import type { Violation } from './check.ts'
 import type { History } from './history.ts'
 import { parseSchedule } from './schedule.ts'
@@ -69,14 +70,31 @@ export function formatViolations(results: readonly Result[]): string[] {
   })
 }
 
-/** Adds up the first runs of the schedules that have run under both kinds of controller. */
-export function formatTable(results: readonly Result[]): string {
-  const pairs = [...new Set(results.map(({ schedule }) => schedule))]
+/** Returns the first runs of the schedules that have run under both kinds of controller. */
+function pairsOf(results: readonly Result[]): Record<ControllerKind, Result>[] {
+  return [...new Set(results.map(({ schedule }) => schedule))]
     .map(each => ({
       java: runsOf(results, each, 'java')[0],
       baton: runsOf(results, each, 'baton')[0],
     }))
     .filter(({ java, baton }) => java !== undefined && baton !== undefined)
+}
+
+/** Lists the schedules in which a NameNode that Baton replaced lives on under Hadoop's controllers. */
+export function formatPrices(results: readonly Result[]): string[] {
+  return pairsOf(results).flatMap(({ baton, java }) =>
+    endedForFailover(baton.history, java.history).map(
+      ({ part }) =>
+        `${baton.name}: Baton replaced and ended ${part}, and an application waited ` +
+        `${seconds(waitMs(baton.history))}. Under Hadoop's controllers it stayed active, and the ` +
+        `wait was ${seconds(waitMs(java.history))}`,
+    ),
+  )
+}
+
+/** Adds up the first runs of the schedules. */
+export function formatTable(results: readonly Result[]): string {
+  const pairs = pairsOf(results)
   if (pairs.length === 0) return 'No schedule has run under both kinds of controller.'
   const rows = Object.entries(NAMES).map(([kind, name]) => {
     const total = (figure: (history: History) => number): number =>

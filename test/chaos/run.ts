@@ -7,7 +7,7 @@ import { ROOT } from '../harness/paths.ts'
 import { program, someOf, wholeNumber } from '../harness/program.ts'
 import { Campaign } from './campaign.ts'
 import { generate } from './generate.ts'
-import { formatTable, formatViolations, verdictOf } from './results.ts'
+import { formatPrices, formatTable, formatViolations, verdictOf } from './results.ts'
 import { formatSchedule, parseSchedule, shorten } from './schedule.ts'
 
 const KINDS = ['baton', 'java']
@@ -60,7 +60,7 @@ if (options.print) {
     await campaign.close()
   }
   const { results } = campaign
-  tell([formatTable(results), '', ...formatViolations(results)].join('\n'))
+  tell([formatTable(results), '', ...formatPrices(results), ...formatViolations(results)].join('\n'))
   if (results.some(({ schedule }) => verdictOf(results, schedule).confirmed.length > 0)) {
     process.exitCode = 1
   }
