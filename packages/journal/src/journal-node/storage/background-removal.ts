@@ -12,6 +12,8 @@ import { describeDiskError } from './disk-doubt.ts'
 
 /** A call waits this long for its removal, so that a few files are gone when it is answered. */
 const WAIT_MS_MAX = 25
+/** In a directory with more files, no removal ends in that time, so the call does not wait. */
+const FEW_FILES = 20_000
 
 export class BackgroundRemoval {
   readonly #clock: Clock
@@ -25,7 +27,7 @@ export class BackgroundRemoval {
   }
 
   /** Runs `remove` after all earlier removals. It must return soon after `signal` has aborted. */
-  async start(remove: (signal: AbortSignal) => Promise<void>): Promise<void> {
+  async start(fileCount: number, remove: (signal: AbortSignal) => Promise<void>): Promise<void> {
     const { signal } = this.#abort
     const removing = this.#inTurn(async () => {
       try {
@@ -35,7 +37,7 @@ export class BackgroundRemoval {
         this.#logger.warn({ error: describeDiskError(error) }, 'could not remove old files')
       }
     })
-    await within(this.#clock, WAIT_MS_MAX, removing)
+    await within(this.#clock, fileCount > FEW_FILES ? 0 : WAIT_MS_MAX, removing)
   }
 
   /** Interrupts the removals, and resolves when they no longer touch the disk. */

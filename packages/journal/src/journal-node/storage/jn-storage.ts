@@ -431,8 +431,9 @@ export class JNStorage {
 
   async #purge(minTxidToKeep: number): Promise<StorageOutcome> {
     const options = { minTxidToKeep, writingTxid: this.#writing?.firstTxid }
+    const fileCount = this.#segments.known.length
     const purged = await purgeSegments(this.#directory, this.#segments, options)
-    await this.#removal.start(signal =>
+    await this.#removal.start(fileCount, signal =>
       removePurged(this.#directory, this.#segments, { minTxidToKeep, signal }),
     )
     return { kind: 'purged', ...purged }
@@ -440,7 +441,8 @@ export class JNStorage {
 
   async #finalizeUpgrade(): Promise<void> {
     await this.#upgrade.finalize()
-    await this.#removal.start(signal => this.#upgrade.removeFinalized(signal))
+    const fileCount = this.#segments.known.length
+    await this.#removal.start(fileCount, signal => this.#upgrade.removeFinalized(signal))
   }
 
   async #addFinalized(firstTxid: number, lastTxid: number): Promise<StorageOutcome> {
