@@ -60,7 +60,9 @@ if (options.print) {
     await campaign.close()
   }
   const { results } = campaign
-  tell([formatTable(results), '', ...formatPrices(results), ...formatViolations(results)].join('\n'))
+  tell(
+    [formatTable(results), '', ...formatPrices(results), ...formatViolations(results)].join('\n'),
+  )
   if (results.some(({ schedule }) => verdictOf(results, schedule).confirmed.length > 0)) {
     process.exitCode = 1
   }

@@ -229,5 +229,6 @@ test("Baton's JournalNode gives the same answers and writes the same files as Ja
     ours.push(`${name}: ${await answer(baton, name, request)}`)
   }
   expect(ours).toEqual(theirs)
-  expect(readJournalFiles(baton)).toEqual(readJournalFiles(java))
+  // Baton's JournalNode removes purged files in the background.
+  await expect.poll(() => readJournalFiles(baton)).toEqual(readJournalFiles(java))
 })

@@ -6,6 +6,7 @@ import { silentLogger } from '@baton/runtime'
 import { nodeClock, NodeDisk } from '@baton/runtime/node'
 import { expect, onTestFinished, test } from 'vitest'
 import type { StorageOperation } from '../../core/journal-node/inputs-and-effects.ts'
+import { finalizedName } from './jn-files.ts'
 import { JNStorage } from './jn-storage.ts'
 import { ops } from '../../../test/journal-world.ts'
 import { INFO } from '../../../test/storage-world.ts'
@@ -54,6 +55,10 @@ test('JNStorage stores and reloads a journal on a real disk', async () => {
   }
   storage.saveCommitted(60_004)
   await expect(open()).rejects.toThrow('already locked by 7@here')
+  // The purge removes its files in the background.
+  await expect
+    .poll(() => readdir(join(directory, 'current')))
+    .not.toContain(finalizedName(1, 60_001))
   await storage.close()
   const again = await open()
   const segments = [{ firstTxid: 60_002, lastTxid: 60_004, isInProgress: true }]
