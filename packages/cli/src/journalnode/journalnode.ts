@@ -47,7 +47,10 @@ export async function runJournalNode(io: CliIo, generic: GenericOptions): Promis
     if (!isExpected) throw error
     io.stderr(`The JournalNode could not start: ${(error as Error).message}\n`)
     if (error instanceof NetworkError) {
-      io.stderr('Check dfs.journalnode.rpc-address and dfs.journalnode.http-address\n')
+      io.stderr(
+        'Check dfs.journalnode.rpc-address and dfs.journalnode.http-address. If a port is in use, ' +
+          "Hadoop's JournalNode may still be running: hdfs --daemon stop journalnode\n",
+      )
     }
     return EXIT.problem
   }

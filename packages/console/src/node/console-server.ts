@@ -124,7 +124,8 @@ function refuseForeignHost(request: HttpRequest, { host, port }: Address): HttpA
   if (!isLocalWebHost(host) || isLocalWebHost(asked) || asked === host.toLowerCase())
     return undefined
   const known = formatAddress({ host: 'localhost', port })
-  return textAnswer(421, `This server does not accept that host name. Use http://${known}/\n`)
+  const advice = `Use http://${known}/\nA proxy in front of it must send "Host: localhost"`
+  return textAnswer(421, `This server does not accept that host name. ${advice}\n`)
 }
 
 /** Whether a browser takes this host of a URL for its own machine, as it does `*.localhost`. */

@@ -310,6 +310,8 @@ export class JournalDriver {
     this.#parts.metrics.addSync(tookMs)
     if (tookMs <= SLOW_SYNC_MS) return
     const fields = { journal: this.id, tookMs: Math.round(tookMs) }
-    this.#parts.logger.warn(fields, 'a batch of edits took long to write')
+    const advice =
+      'Writes wait for a majority of the JournalNodes, so check whether its disk is busy or failing'
+    this.#parts.logger.warn(fields, `a batch of edits took long to write. ${advice}`)
   }
 }

@@ -27,7 +27,11 @@ export class ConnectionLimit {
     this.#connectionsMax = connectionsMax
     this.#refusals = new Refusals(refusedCount => {
       const fields = { refusedCount, connectionsMax }
-      logger.warn(fields, 'web connections were refused: the connection limit is reached')
+      const advice = 'Close some of the pages or programs that wait for answers from this port'
+      logger.warn(
+        fields,
+        `web connections were refused: the connection limit is reached. ${advice}`,
+      )
     })
   }
 

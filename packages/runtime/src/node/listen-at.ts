@@ -67,7 +67,10 @@ function acceptor(address: Address, { logger, onConnection }: Options): (socket:
   const refusals = new Refusals(refusedCount => {
     const fields = { address: formatAddress(address), refusedCount, openFilesMax: openFilesMax() }
     const text = 'connections were refused: this process is close to its limit of open files'
-    logger.error(fields, `${text} (ulimit -n, LimitNOFILE of its unit)`)
+    logger.error(
+      fields,
+      `${text}. If you need that many, raise the limit (ulimit -n, LimitNOFILE of its unit)`,
+    )
   })
   return socket => {
     if (leavesFiles(socket)) return onConnection(socket)

@@ -139,10 +139,10 @@ test('a refused connection is logged with its reason, once per host', () =>
     const remote = '{"remote":"10.0.0.1:'
     expect(said).toEqual(
       [
-        `HTTP was sent to the client port: it serves ZooKeeper clients only ${remote}`,
-        `TLS was sent to the client port: it serves ZooKeeper clients only ${remote}`,
+        `HTTP was sent to the client port: it serves ZooKeeper clients only. Let a monitor only connect, or send ruok ${remote}`,
+        `TLS was sent to the client port: it serves ZooKeeper clients only. Let a monitor only connect, or send ruok ${remote}`,
         'the client has seen a newer zxid than this server has. ',
-        `the client sent an invalid frame, or one larger than jute.maxbuffer=1048575 ${remote}`,
+        `the client sent an invalid frame, or one larger than jute.maxbuffer=1048575. For larger requests, raise that limit on every server and client ${remote}`,
         `the client sent a malformed connect request ${remote}`,
       ].map(text => expect.stringContaining(`a connection was refused: ${text}`)),
     )

@@ -248,7 +248,9 @@ export class JNStorage {
   #lose(): string {
     this.#isGone = true
     this.#failure = GONE
-    this.#options.logger.error({ directory: this.directory }, GONE)
+    const advice =
+      'If its disk is only unmounted, mount it first. A lost directory is copied from the other JournalNodes'
+    this.#options.logger.error({ directory: this.directory }, `${GONE}. ${advice}`)
     return GONE
   }
 

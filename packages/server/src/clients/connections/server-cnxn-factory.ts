@@ -152,7 +152,7 @@ export class ServerCnxnFactory {
       return `too many connections in total: maxCnxns is ${maxCnxns}`
     }
     if (maxClientCnxns > 0 && (this.#countByHost.get(host) ?? 0) >= maxClientCnxns) {
-      return `too many connections from this address: maxClientCnxns is ${maxClientCnxns}`
+      return `too many connections from this address: maxClientCnxns is ${maxClientCnxns}. The four-letter word cons lists them`
     }
     return undefined
   }

@@ -204,7 +204,7 @@ export class ServerCnxn implements ClientCnxn {
       const protocol = detectForeignProtocol(all)
       if (protocol !== undefined) {
         return this.reject(
-          `${protocol} was sent to the client port: it serves ZooKeeper clients only`,
+          `${protocol} was sent to the client port: it serves ZooKeeper clients only. Let a monitor only connect, or send ruok`,
         )
       }
       this.#phase = 'handshake'
@@ -240,7 +240,7 @@ export class ServerCnxn implements ClientCnxn {
     } catch (error) {
       if (!(error instanceof JuteError)) throw error
       const { frameBytesMax } = this.#host
-      const reason = `the client sent an invalid frame, or one larger than jute.maxbuffer=${frameBytesMax}`
+      const reason = `the client sent an invalid frame, or one larger than jute.maxbuffer=${frameBytesMax}. For larger requests, raise that limit on every server and client`
       this.reject(reason, { error: error.message })
     }
     this.#decoding = false
