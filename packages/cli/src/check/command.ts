@@ -33,7 +33,11 @@ To copy them here: mkdir conf; for h in nn1 nn2 jn1; do rsync -r $h:/etc/hadoop/
 
 Each finding says how serious it is, which key and files it is about, why, and what to do. The
 command changes nothing. Run it as the controllers' user (sudo -u hdfs baton check) to check also who
-may read their keys.`)
+may read their keys.
+
+It compares addresses, lists of JournalNodes and coordination servers, myid, fencing, timeouts and ports.
+On this host it checks whether systemd restarts the NameNode. Without --offline it also compares the
+clocks. Its advice on how long clients would wait is not a finding, and does not change the exit code.`)
     .exitCodes(`
 0 no problem, or only notices; 1 warnings; 2 errors; 3 wrong arguments, or nothing to
 check.`)

@@ -23,7 +23,12 @@ export function consoleCommand(): BatonCommand {
     .notes(`
 The certificate comes from ssl-server.xml, or from the PEM files in --cert and --key. In a cluster with
 Kerberos, everybody who has a ticket may log in if there is no password file. On an address that other
-hosts reach, the console starts only with one of the two, or with --without-login.
+hosts reach, the console starts only with one of the two, or with --without-login. Kerberos logins use
+hadoop.http.authentication.kerberos.*. Behind a proxy that provides HTTPS, use --http. A renewed
+certificate needs no restart, but a changed password file does.
+
+With baton.events.redis.url, the page also shows the failovers of other clusters that use the same Redis.
+A pale bar stands for time in which no controller ran, so that outage may have been shorter.
 
 The console changes nothing. It asks the cluster once a second while somebody watches. Run it on the host
 of a NameNode as the NameNode's user (sudo -u hdfs baton console). /health/live is for monitors.`)

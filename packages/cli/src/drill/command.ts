@@ -33,7 +33,9 @@ possible and why, unnecessary failovers, and acknowledged writes that were lost.
 
 -ns: run it on the host of the active NameNode, as the NameNode's user. It begins only if a failover
 would work, and only one drill can run at a time. It writes with WebHDFS below /tmp. Processes that it
-freezes are always resumed.`)
+freezes are always resumed, even if the drill is killed. The next drill then waits for 15 s, or for the
+session timeout if that is longer. isolate stops the NameNode and its controller, which looks like a host
+without a network. power-off is not available with -ns.`)
       .exitCodes(
         '0 all guarantees held; 1 one was violated; 2 for wrong arguments; 130 interrupted.',
       )

@@ -20,7 +20,13 @@ export function pauseCommand(): BatonCommand {
     .notes(`
 During a pause, the controllers never change which NameNode is active. If the active one dies, no
 NameNode is active until you run baton resume. Requests for a failover are refused. You may restart the
-controllers and the coordination service.`)
+controllers and the coordination service.
+
+You can pause and resume while the coordination service is down. A controller that is down learns of the
+pause from that service. Everybody who may request a failover may also pause.
+
+When the pause ends, the active NameNode stays active. If you have changed roles by hand, an old active
+NameNode that has not answered since is fenced, and a NameNode without a controller loses the role.`)
     .exitCodes('0; 1 if a controller could not be reached; 2 for wrong arguments.')
     .runsLazily(async () => (await import('./pause.ts')).runPause)
 }

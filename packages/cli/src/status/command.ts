@@ -19,6 +19,14 @@ export function statusCommand(): BatonCommand {
 The command changes nothing, and takes some seconds at most. Run it on the host of a NameNode as the
 NameNode's user (sudo -u hdfs baton status). It can then also test whether fencing would work.
 
+The last line estimates how long a failover would take if the active NameNode's host were lost. It counts
+the session timeout, the lease, an election if that host leads the ensemble (10 s for ZooKeeper's), the
+time limits of fencing scripts, and the edits that the standby lacks, at 20,000 a second.
+
+A JournalNode counts only if it would accept the next edit and a new writer, and a coordination server
+only if its disk has room. The advice names the systemd units of this host, and assumes that the other
+hosts have the same. Members of the group systemd-journal also see why a unit keeps restarting.
+
 Colours are used only on a terminal, and not with NO_COLOR.`)
     .exitCodes(`
 0 a failover would work; 1 a NameNode is active, but there is a problem; 2 no NameNode is
