@@ -1,5 +1,5 @@
 # critical: clients are affected, or the next failure would affect them for long. warning: correct it
-# soon. deploy/trouble.md says what to do about each alert.
+# soon. The description of each alert says what to do.
 groups:
   - name: baton
     rules:
@@ -9,24 +9,28 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.nameservice }} does not serve clients, or its data is in danger: {{ $labels.about }} ({{ $labels.rule }})'
+          description: 'Run baton status, and follow its CRITICAL lines.'
       - alert: BatonStatusError
         expr: max by (nameservice, rule, about) (baton_status_findings{severity="error",rule!="paused"})
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.nameservice }} would not survive the next failure: {{ $labels.about }} ({{ $labels.rule }})'
+          description: 'Run baton status, and follow its ERROR lines.'
       - alert: BatonNoActiveNameNode
         expr: max by (nameservice) (baton_zkfc_namenode_active) == 0
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: 'No NameNode of {{ $labels.nameservice }} is active: clients cannot write'
+          description: 'Run baton status, and follow "HDFS is down" in deploy/runbook.md.'
       - alert: BatonTwoActiveNameNodes
         expr: sum by (nameservice) (baton_zkfc_namenode_active) > 1
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: 'Two NameNodes of {{ $labels.nameservice }} say that they are active'
+          description: 'Run baton status, and stop the NameNode that it names.'
       - alert: BatonFencingFails
         expr: >-
           increase(baton_zkfc_fences_total{result="failure"}[5m]) > 0
@@ -34,30 +38,35 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'NameNode {{ $labels.target }} of {{ $labels.nameservice }} cannot be fenced, so {{ $labels.namenode }} does not take over'
+          description: 'Restart the old active NameNode. If its host is down, see "When every method fails" in deploy/fencing.md.'
       - alert: BatonCoordinationServiceAway
         expr: max by (nameservice) (baton_zkfc_session_connected) == 0
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: 'No failover is possible in {{ $labels.nameservice }}: no controller can reach the coordination service'
+          description: 'Start the coordination servers. baton status names those that are missing.'
       - alert: BatonFencingWouldFail
         expr: baton_zkfc_fencing_would_work == 0
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.method }} would not fence {{ $labels.target }}, says the controller of {{ $labels.namenode }}'
+          description: 'Repair or replace that method. baton status says why it would fail.'
       - alert: BatonControllerDown
         expr: up{job="baton-zkfc"} == 0
         for: 2m
         labels: { severity: warning }
         annotations:
           summary: 'The controller at {{ $labels.instance }} does not answer: its NameNode takes no part in failovers'
+          description: 'On that host, run systemctl status baton-zkfc. If the controller runs, look for baton.zkfc.http-address in its log.'
       - alert: BatonNameNodeNotWell
         expr: baton_zkfc_namenode_health{state="healthy"} == 0
         for: 2m
         labels: { severity: warning }
         annotations:
           summary: 'NameNode {{ $labels.namenode }} of {{ $labels.nameservice }} does not answer or is not healthy: it cannot take over'
+          description: 'Start that NameNode, or read its log.'
       - alert: BatonNoStandby
         # The count leaves out a nameservice whose standby has Hadoop's controller.
         expr: >-
@@ -68,44 +77,52 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'No standby of {{ $labels.nameservice }} can take over: baton status says why'
+          description: 'Run baton status, and follow its advice.'
       - alert: BatonPaused
         expr: max by (nameservice) (baton_zkfc_paused) == 1
         for: 120m
         labels: { severity: warning }
         annotations:
           summary: 'Failovers of {{ $labels.nameservice }} have been paused for more than two hours'
+          description: 'When the work is done, run baton resume. If a stopped controller has set the pause, start that controller instead.'
       - alert: BatonFailover
         expr: increase(baton_zkfc_failovers_total{result="success",cause="automatic"}[10m]) > 0
         labels: { severity: warning }
         annotations:
           summary: 'NameNode {{ $labels.namenode }} of {{ $labels.nameservice }} has taken over automatically'
+          description: 'baton explain says why. Then check the NameNode that was active before.'
       - alert: BatonCheckpointOverdue
         expr: baton_zkfc_checkpoint_age_seconds and baton_zkfc_checkpoint_overdue == 1
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: 'The last checkpoint of {{ $labels.nameservice }} is {{ $value | humanizeDuration }} old: search the log of the standby NameNode for "Exception in doCheckpoint"'
+          description: 'Edits pile up on the JournalNodes until there is a new image. Run baton status, and follow its advice.'
       - alert: BatonCoordinationServerDown
         expr: up{job="baton-server"} == 0 or baton_server_state{state="none"} == 1
         for: 2m
         labels: { severity: warning }
         annotations:
           summary: 'The coordination server at {{ $labels.instance }} does not accept clients'
+          description: 'On that host, run systemctl status baton-server. If the server runs, its log says which other servers it cannot reach.'
       - alert: BatonJournalNodeDown
         expr: up{job="baton-journalnode"} == 0
         for: 2m
         labels: { severity: warning }
         annotations:
           summary: 'The JournalNode at {{ $labels.instance }} does not answer'
+          description: 'On that host, run systemctl status baton-journalnode.'
       - alert: BatonJournalOutOfUse
         expr: journal_node_out_of_use == 1
         for: 1m
         labels: { severity: warning }
         annotations:
           summary: 'The JournalNode at {{ $labels.instance }} cannot use journal {{ $labels.journalid }}'
+          description: 'Its log and its /health/ready say why. Check its disk.'
       - alert: BatonJournalNodeBehind
         expr: journal_node_current_lag_txns > 0
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: 'The JournalNode at {{ $labels.instance }} lacks {{ $value }} edits of journal {{ $labels.journalid }}'
+          description: 'This is normal for some minutes after a restart. If it lasts, the log of that JournalNode says why.'

@@ -17,7 +17,7 @@ export const NOTICE_SECONDS = 12
 
 /** This leaves time to start a NameNode on a busy machine. */
 const SERVES_WITHIN_MS = 90_000
-/** `deploy/limits.md` allows this after a SIGCONT, and for a host that wakes up. */
+/** `packages/zkfc/README.md` allows this after a SIGCONT, and for a host that wakes up. */
 const TWO_ACTIVE_MS_MAX = 1_000
 /** The time for a controller to start, and to freeze or kill its NameNode. */
 const CONTROLLER_BACK_MS = 10_000
@@ -153,8 +153,8 @@ export function coveredMs(intervals: readonly Interval[]): number {
 }
 
 /**
- * True if `deploy/limits.md` allows two active NameNodes in this interval: the controller of the old
- * one does not run, and no method can fence that NameNode.
+ * True if `packages/zkfc/README.md` allows two active NameNodes in this interval: the controller of
+ * the old one does not run, and no method can fence that NameNode.
  */
 function isDocumented({ from, to }: Interval, { strikes, active }: History, setup: Setup): boolean {
   const begun = strikes.filter(strike => strike.from <= from)

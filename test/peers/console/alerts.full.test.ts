@@ -204,6 +204,6 @@ test('an alert and baton status report an overdue checkpoint, and the advice end
 test('the tests in this file cover every Prometheus alert and every query of the dashboard', () => {
   expect([...fired].sort()).toEqual([...ALERTS].sort())
   expect(QUERIES.filter(query => !answered.has(query))).toEqual([])
-  const trouble = readFileSync(join(ROOT, 'deploy/trouble.md'), 'utf8')
-  expect(ALERTS.filter(name => !trouble.includes(`| \`${name}\` |`))).toEqual([])
+  const rules = read('baton-alerts.yml').split('- alert: ').slice(1)
+  expect(rules.filter(rule => !rule.includes('description: '))).toEqual([])
 })

@@ -1,6 +1,7 @@
 import { ZooKeeper } from '@baton/client'
 import { ZKFCProtocol } from '@baton/hadoop'
 import { describeEvent, znodeData } from '@baton/zkfc'
+import { readFileSync } from 'node:fs'
 import { PARENT, RPC_PORT, ZKFC_PORT } from '../../simulation/controllers/cluster-conf.ts'
 import { Cluster } from '../../simulation/controllers/cluster.ts'
 import { formatZkMain } from '../../simulation/controllers/programs.ts'
@@ -13,16 +14,21 @@ const QUIET = new Set(['standbyStarted', 'activationStarted', 'electionJoined'])
  * scenario begins with nn1 active and nn2 standby. Fencing works, and a dead NameNode is not
  * restarted. A command's output is the controllers' events, without durations. The controllers
  * offer leases if the scenario has the line "The controllers offer leases.". With the line "There
- * are three NameNodes.", nn3 is a second standby.
+ * are three NameNodes.", nn3 is a second standby. With the line "The controllers have the cautious
+ * settings.", they get the keys that deploy/failover.md recommends for the first weeks.
  */
 export async function openControllers(text) {
   const told = []
+  const isCautious = text.includes('\nThe controllers have the cautious settings.\n')
   const cluster = new Cluster({
     seed: 'scenario',
     nodes: text.includes('\nThere are three NameNodes.\n') ? ['nn1', 'nn2', 'nn3'] : ['nn1', 'nn2'],
-    entries: [['dfs.ha.nn.not-become-active-in-safemode', 'false']],
+    entries: [
+      ['dfs.ha.nn.not-become-active-in-safemode', 'false'],
+      ...(isCautious ? readCautiousSettings() : []),
+    ],
     first: 'nn1',
-    lease: text.includes('\nThe controllers offer leases.\n'),
+    lease: isCautious || text.includes('\nThe controllers offer leases.\n'),
     fenceMode: () => 'really',
     onEvent: event => {
       if (!QUIET.has(event.kind)) told.push(inWords(event))
@@ -96,6 +102,12 @@ export async function openControllers(text) {
     },
   }
   return { told, commands, end: () => cluster.end(), dispose: () => cluster.dispose() }
+}
+
+/** The path is relative to the working directory, because this file also runs from a bundle. */
+function readCautiousSettings() {
+  const page = readFileSync('deploy/failover.md', 'utf8')
+  return [...page.matchAll(/<name>(.+)<\/name><value>(.+)<\/value>/g)].map(found => found.slice(1))
 }
 
 const ASK_OPTIONS = { rpcTimeoutMs: 60_000 }

@@ -1,9 +1,10 @@
 import { BACK_MS, SESSION_TIMEOUT_MS } from './cluster-conf.ts'
 
 /**
- * The cases of `deploy/limits.md` in which two NameNodes may be active, as far as the simulation
- * can produce them. `situation` quotes the page. `applies` gets the facts about the old NameNode
- * (see `#factsOf`), and `untilMs` returns the time by which it must be frozen, a standby or dead.
+ * The cases of `packages/zkfc/README.md` in which two NameNodes may be active, as far as the
+ * simulation can produce them. `situation` quotes the page. `applies` gets the facts about the old
+ * NameNode (see `#factsOf`), and `untilMs` returns the time by which it must be frozen, a standby
+ * or dead.
  */
 export const LIMITS = [
   {

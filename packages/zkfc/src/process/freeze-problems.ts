@@ -6,10 +6,7 @@ const SAME_CONTAINER =
   'run the controller in the same container as the NameNode, or let both share their namespaces ' +
   '(shareProcessNamespace: true in a Kubernetes pod, --pid and --network in Docker)'
 
-/**
- * The reasons why a controller may be unable to freeze its NameNode with SIGSTOP. They are also
- * listed in `deploy/trouble.md`.
- */
+/** The reasons why a controller may be unable to freeze its NameNode with SIGSTOP. */
 export const FREEZE_PROBLEMS = {
   otherHost: {
     cause: 'the NameNode runs on another host',

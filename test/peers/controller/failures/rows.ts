@@ -47,7 +47,7 @@ export interface Row {
   readonly extraPauseMs?: number
   /**
    * How long both NameNodes may report at the same time that they are active. The default is 0. Set
-   * it only for a case that `deploy/limits.md` documents.
+   * it only for a case that `packages/zkfc/README.md` documents.
    */
   readonly bothActiveLimitMs?: number
   /**
@@ -307,7 +307,7 @@ const CONTROLLERS: readonly Row[] = [
     },
     failover: 'allowed',
     // No controller is left to thaw the NameNode. The failover begins only when the ensemble has a
-    // leader again and the old session has expired, as `deploy/limits.md` says.
+    // leader again and the old session has expired, as `packages/zkfc/README.md` says.
     extraPauseMs: 35_000,
   },
   {

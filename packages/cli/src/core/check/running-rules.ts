@@ -90,7 +90,7 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
         if (hostLoss?.outcome !== 'perhaps') return []
         const active = nameNodes.find(({ state }) => state === 'active')?.id
         const why = `if the host of ${active} loses its power or its network, ${hostLoss.text}`
-        const remedy = 'deploy/fencing.md, "The host is gone, or cut off", explains what is needed'
+        const remedy = '"The lease" in deploy/failover.md explains what is needed'
         return [about(site.conf, FENCING, why, remedy)]
       }),
   },

@@ -36,7 +36,8 @@ import type { OfferedLease } from './offered-lease.ts'
  *
  * A controller that did not run cannot have been in time. Its NameNode may have stepped down
  * meanwhile, and could not say so once it is frozen. So after a restart or a long stall, the
- * NameNode gets half a lease time to answer (`answerDueMs`). `deploy/limits.md` lists this case.
+ * NameNode gets half a lease time to answer (`answerDueMs`). `packages/zkfc/README.md` lists this
+ * case.
  */
 interface LeaseKeeperState {
   /** The lease file must name the NameNode's process before a lease is offered. */
