@@ -4,7 +4,7 @@ import { InvalidArgumentError } from 'commander'
 import { cleanUpAfterUs } from '../harness/clean-up.ts'
 import { program, someOf, wholeNumber } from '../harness/program.ts'
 import { benchApplications } from './applications/applications.ts'
-import { ROW_NAMES } from './applications/rows.ts'
+import { MAIN_ROWS, ROW_NAMES } from './applications/rows.ts'
 import { benchClient, CLIENT_FIGURES } from './client.ts'
 import { benchEnsemble, ENSEMBLE_FIGURES } from './ensemble.ts'
 import { benchFailover, FAILOVER_FIGURES } from './failover.ts'
@@ -36,7 +36,8 @@ function bench(name, figures, measure, runs = 5, parseRuns = positiveNumber) {
 const CONTROLLERS = ['java', 'baton']
 // With `--runs 0`, this benchmark prints the results that it already has.
 bench('applications', ROW_NAMES, benchApplications, 3, wholeNumber)
-  .description('what HDFS applications wait when a NameNode or its host fails; needs root')
+  .summary('what HDFS applications wait when a NameNode or its host fails; needs root')
+  .description(`Needs root. Without --only, it measures these failures: ${MAIN_ROWS.join(' ')}`)
   .option(
     '--controllers <kind,...>',
     'the controllers to measure',
@@ -47,7 +48,7 @@ bench('applications', ROW_NAMES, benchApplications, 3, wholeNumber)
     '--clusters <count>',
     'how many clusters run at once; each needs 1.3 GB',
     text => Math.max(1, wholeNumber(text)),
-    3,
+    6,
   )
   .option(
     '--results <file>',

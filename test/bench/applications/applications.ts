@@ -2,9 +2,9 @@ import { appendFileSync, existsSync, readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Teardown, until } from '../../harness/child.ts'
 import type { ControllerKind } from '../../harness/hadoop-cluster.ts'
-import { formatResult, formatTable, nameOf, problemsOf } from './results.ts'
+import { formatLoad, formatResult, formatTable, nameOf, problemsOf } from './results.ts'
 import type { Outcome, Result, Run } from './results.ts'
-import { ROW_NAMES, ROWS } from './rows.ts'
+import { MAIN_ROWS, ROWS } from './rows.ts'
 import type { Row, RowName } from './rows.ts'
 import { createTemplate, Trial } from './trial.ts'
 
@@ -44,7 +44,7 @@ export async function benchApplications(options: ApplicationsBenchOptions): Prom
   const problems = results.flatMap(problemsOf)
   if (problems.length > 0) process.exitCode = 1
   const verdict = problems.join('\n') || 'No call failed, and no acknowledged write was lost.'
-  return `${formatTable(results)}\n\n${verdict}`
+  return [formatTable(results), formatLoad(results), verdict].join('\n\n')
 }
 
 function readResults(file: string): Result[] {
@@ -53,23 +53,27 @@ function readResults(file: string): Result[] {
 }
 
 /**
- * Lists the runs that are still to do. The runs in which Hadoop's controllers take a minute
- * come first, so that they spend this minute in the same wave.
+ * Lists the runs that are still to do. Runs that wait for the same timeouts are neighbors, so that
+ * they wait in the same wave. In the quick rows, the two kinds of controller take turns.
  */
 function missingRuns(options: ApplicationsBenchOptions, done: readonly Run[]): Run[] {
-  const slow: Run[] = []
-  const others: Run[] = []
-  for (const row of options.only.length === 0 ? ROW_NAMES : options.only) {
-    const { isHostLost, isSlowWithHadoop }: Row = ROWS[row]
-    for (const controllers of options.controllers) {
-      const isHadoop = controllers === 'java'
-      const wanted = isHadoop && isHostLost ? Math.min(1, options.runs) : options.runs
-      const had = done.filter(each => each.row === row && each.controllers === controllers).length
-      const list = isHadoop && (isHostLost || isSlowWithHadoop) ? slow : others
-      for (let count = had; count < wanted; count++) list.push({ row, controllers })
+  const slow: Record<ControllerKind, Run[]> = { java: [], baton: [] }
+  const quick: Run[] = []
+  for (const row of options.only.length === 0 ? MAIN_ROWS : options.only) {
+    for (let count = 0; count < options.runs; count++) {
+      for (const controllers of options.controllers) {
+        const had = done.filter(each => each.row === row && each.controllers === controllers)
+        const list = isQuick(row) ? quick : slow[controllers]
+        if (count >= had.length) list.push({ row, controllers })
+      }
     }
   }
-  return [...slow, ...others]
+  return [...slow.java, ...slow.baton, ...quick]
+}
+
+function isQuick(name: RowName): boolean {
+  const row: Row = ROWS[name]
+  return row.isQuick ?? false
 }
 
 /**
@@ -100,6 +104,7 @@ class Waves {
       const wave = await this.#startWave(waiting)
       const takeovers: Promise<void>[] = []
       for (const started of wave) {
+        if (isQuick(started.run.row)) await Promise.all(takeovers)
         await sleep(STAGGER_MS)
         takeovers.push(new Promise(resolve => measurements.push(this.#measure(started, resolve))))
       }

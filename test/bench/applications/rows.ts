@@ -8,19 +8,28 @@ export interface Row {
   /** Causes the failure. */
   readonly harm: (cluster: HdfsCluster, active: NameNodeId, kind: ControllerKind) => unknown
   readonly options?: HdfsClusterOptions
-  /**
-   * Set if the host stops answering. `sshfence` cannot succeed then, so Hadoop's controllers get
-   * only one short run. A client with default settings waits two minutes.
-   */
+  /** Set if the host stops answering. A client with default settings then waits two minutes. */
   readonly isHostLost?: true
-  /** Set if Hadoop's controllers need more than a minute to fail over. */
-  readonly isSlowWithHadoop?: true
+  /**
+   * Set if no timeout delays the failover. Its time then depends on the processors, so no other
+   * cluster gets its failure meanwhile.
+   */
+  readonly isQuick?: true
   /** Set if the active NameNode serves until it is asked to step down. */
   readonly isPlanned?: true
   readonly hasMillionFiles?: true
 }
 
 const powerOff: Row['harm'] = ({ hosts }, active) => hosts.powerOff(active)
+
+/** Only the benchmark can still reach the host, like a client on the same side of the partition. */
+const cutOff: Row['harm'] = ({ hosts, dataNodeHost, applicationHost }, active) => {
+  for (const other of [dataNodeHost, applicationHost]) {
+    hosts.fabric.cut(other, hosts.hostOf(active))
+    hosts.fabric.cut(hosts.hostOf(active), other)
+  }
+  return hosts.cutOff(active)
+}
 
 function signal(name: NodeJS.Signals): Row['harm'] {
   return ({ hadoop }, active) => hadoop.nameNodes.get(active)?.signal(name)
@@ -30,7 +39,7 @@ export const ROWS = {
   off: { title: "The active NameNode's host loses power", harm: powerOff, isHostLost: true },
   cut: {
     title: 'That host is cut off from the network',
-    harm: ({ hosts }, active) => hosts.fabric.isolate(hosts.hostOf(active)),
+    harm: cutOff,
     isHostLost: true,
   },
   leader: {
@@ -48,11 +57,12 @@ export const ROWS = {
     },
     isHostLost: true,
   },
-  hang: { title: 'The active NameNode hangs', harm: signal('SIGSTOP'), isSlowWithHadoop: true },
-  kill: { title: 'The active NameNode is killed', harm: signal('SIGKILL') },
+  hang: { title: 'The active NameNode hangs', harm: signal('SIGSTOP') },
+  kill: { title: 'The active NameNode is killed', harm: signal('SIGKILL'), isQuick: true },
   million: {
     title: 'It is killed, and HDFS has a million files',
     harm: signal('SIGKILL'),
+    isQuick: true,
     hasMillionFiles: true,
   },
   switchover: {
@@ -63,9 +73,12 @@ export const ROWS = {
         : hadoop.haadmin('java', ['-failover', active, otherThan(active)]))
       if (exitCode !== 0) throw new Error(`the switchover exited with ${exitCode}: ${text}`)
     },
+    isQuick: true,
     isPlanned: true,
   },
 } satisfies Record<string, Row>
 
 export type RowName = keyof typeof ROWS
 export const ROW_NAMES = Object.keys(ROWS) as readonly RowName[]
+/** The rows that are measured unless `--only` selects others. */
+export const MAIN_ROWS: readonly RowName[] = ['off', 'cut', 'hang', 'kill', 'switchover']

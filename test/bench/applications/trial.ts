@@ -8,19 +8,21 @@ import type { ControllerKind, NameNodeId } from '../../harness/hadoop-cluster.ts
 import { HdfsCluster } from '../../harness/hdfs-cluster.ts'
 import { classesOf, QUICK_JAVA } from '../../harness/java.ts'
 import { nameNodeBean } from '../../harness/name-node-beans.ts'
-import type { Outage, Outcome } from './results.ts'
+import type { Outage, Outcome, TwoActive } from './results.ts'
 import type { Row } from './rows.ts'
 
 const POLL_EVERY_MS = 50
-/** How long a trial waits for a failover that it expects, and for one that it does not expect. */
-const EXPECTED_WITHIN_MS = 180_000
-const UNEXPECTED_WITHIN_MS = 60_000
+const WATCH_EVERY_MS = 500
+/** How long a trial waits for the failover. */
+const FAILOVER_MS_MAX = 180_000
 /** After a failover, the next clusters wait at most this long for the applications to recover. */
 const RECOVERY_MS_MAX = 20_000
 const LARGE_HEAP = [...QUICK_JAVA, '-Xms600m', '-Xmx600m']
 
 /** The key that `baton client-config --fast` asks for with the default session timeout. */
 const WRITE_TIMEOUT = { 'dfs.qjournal.write-txns.timeout.ms': '12000' }
+/** Hadoop's guide to the Quorum Journal Manager advises a last method that always succeeds. */
+const USUAL_FENCING = { 'dfs.ha.fencing.methods': 'sshfence\nshell(/bin/true)' }
 
 type Applications = readonly [standard: Application, configured: Application, fast: Application]
 
@@ -60,7 +62,7 @@ export class Trial {
     template: string,
   ): Promise<Trial> {
     const javaFlags = row.hasMillionFiles ? LARGE_HEAP : QUICK_JAVA
-    const hdfs = { ...WRITE_TIMEOUT, ...row.options?.hdfs }
+    const hdfs = { ...USUAL_FENCING, ...WRITE_TIMEOUT, ...row.options?.hdfs }
     const cluster = await HdfsCluster.start(teardown, kind, {
       ...row.options,
       hdfs,
@@ -110,14 +112,12 @@ export class Trial {
   async measure(onTakenOver: () => void): Promise<Outcome> {
     await Promise.all(this.#applications.map(application => application.resume()))
     await this.#checkRoles()
-    const isExpected = this.#kind === 'baton' || !this.#row.isHostLost
-    const withinMs = isExpected ? EXPECTED_WITHIN_MS : UNEXPECTED_WITHIN_MS
     const faultAt = Date.now()
     const [servesAt] = await Promise.all([
-      this.#untilStandbyServes(faultAt + withinMs),
+      this.#untilStandbyServes(faultAt + FAILOVER_MS_MAX),
       this.#row.harm(this.#cluster, this.#active, this.#kind),
     ])
-    if (servesAt === undefined) return { kind: 'noFailover', waitedMs: withinMs }
+    if (servesAt === undefined) return { kind: 'noFailover', waitedMs: FAILOVER_MS_MAX }
     const load = loadavg()[0] ?? 0
     const [standard, configured, fast] = this.#applications
     const reports = [
@@ -127,9 +127,31 @@ export class Trial {
     ] as const
     const recovered = Promise.allSettled(this.#row.isHostLost ? reports.slice(2) : reports)
     void Promise.race([recovered, sleep(RECOVERY_MS_MAX, null, { ref: false })]).then(onTakenOver)
-    const [withDefaults, withClientConfig, withFast] = await Promise.all(reports)
+    const allReports = Promise.all(reports)
+    const [[withDefaults, withClientConfig, withFast], twoActive] = await Promise.all([
+      allReports,
+      this.#watchOldNameNode(servesAt, allReports),
+    ])
     const outage = this.#outage(faultAt, servesAt)
-    return { kind: 'failover', faultAt, load, outage, withDefaults, withClientConfig, withFast }
+    const applications = { withDefaults, withClientConfig, withFast }
+    return { kind: 'failover', faultAt, load, outage, twoActive, ...applications }
+  }
+
+  /**
+   * Reads from the old NameNode until `end` has settled, and returns how long after `servesAt` it
+   * still answered. Returns undefined if it never did.
+   */
+  async #watchOldNameNode(servesAt: number, end: Promise<unknown>): Promise<TwoActive | undefined> {
+    const { probe } = this.#cluster.hadoop
+    const ended = Promise.allSettled([end]).then(() => true)
+    let found: TwoActive | undefined
+    do {
+      // The read fails if the NameNode is a standby, frozen or gone.
+      const answers = await probe.exists(this.#active, '/', 1_000).catch(() => false)
+      if (answers) found = { forMs: Date.now() - servesAt, hasEnded: false }
+      else found &&= { ...found, hasEnded: true }
+    } while (!(await Promise.race([ended, sleep(WATCH_EVERY_MS, false)])))
+    return found
   }
 
   /** Fails if a role has moved since the start, because the run would then measure another row. */
