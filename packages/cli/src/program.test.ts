@@ -6,12 +6,13 @@ import { visibleOptions } from './shared/command-line/help-format.ts'
 const baton = line => run(line.split(' '))
 const withSubcommands = command => [command, ...command.commands.flatMap(withSubcommands)]
 
-test('every command runs under its declared name, and its help shows its options and examples', async () => {
+test('every command runs under its declared name, and its help shows its options, examples and exit codes', async () => {
   const { commands } = await declareProgram()
   for (const command of commands.flatMap(withSubcommands).filter(one => one.hasOwnHelp)) {
     const { fullName, documentation } = command
     const { rc, stdout } = await baton(`${fullName.replace('baton ', '')} --help`)
     expect([rc, stdout]).toEqual([0, expect.stringContaining(`Usage: ${fullName}`)])
+    expect(stdout).toContain('\nExit code: 0')
     expect(documentation.examples, fullName).not.toEqual([])
     for (const [line] of documentation.examples) expect(stdout).toContain(line)
     for (const option of visibleOptions(command)) {

@@ -46,6 +46,9 @@ Start scripts for hdfs keep working: --config <dir> means --conf <dir>, and --lo
 The manual, systemd units, sample configuration and fencing scripts:
   ${DEPLOY_DIRECTORY}`,
     )
+    .exitCodes(`
+0 for the help or the version; 1 for an unknown command or option. The help of each command lists
+its own codes. Every command exits with 1 if its output cannot be written, as on a full disk.`)
     .usageExitCode(EXIT_FAILED)
     .formatsUsageErrors(message => `error: ${message}\n`)
   const wanted = Object.entries(commands).filter(([name]) => names.includes(name))

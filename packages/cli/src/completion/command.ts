@@ -25,6 +25,7 @@ export function completionCommand(loadProgram: () => Promise<BatonCommand>): Bat
       ['source <(baton completion bash)', 'only for this shell'],
       ['baton completion man | man -l -', 'the page that `man baton` shows'],
     )
+    .exitCodes('0; 1 for wrong arguments.')
     .usageExitCode(1)
     .runs(async ({ io, args: [kind] }) => {
       io.stdout(await findGenerator(kind)(await loadProgram()))

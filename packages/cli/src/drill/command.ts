@@ -36,9 +36,9 @@ would work, and only one drill can run at a time. It writes with WebHDFS below /
 freezes are always resumed, even if the drill is killed. The next drill then waits for 15 s, or for the
 session timeout if that is longer. isolate stops the NameNode and its controller, which looks like a host
 without a network. power-off is not available with -ns.`)
-      .exitCodes(
-        '0 all guarantees held; 1 one was violated; 2 for wrong arguments; 130 interrupted.',
-      )
+      .exitCodes(`
+0 all guarantees held; 1 one was violated, or the drill did not begin; 2 for wrong arguments
+or configuration; 130 interrupted.`)
       .runsLazily(async () => (await import('./drill.ts')).runDrill)
   )
 }

@@ -17,7 +17,7 @@ export function journalnodeCommand(): BatonCommand {
 It reads dfs.journalnode.{edits.dir,rpc-address,rpc-bind-host,http-address,http-bind-host}.
 Web port: /getJournal for NameNodes, /jmx and /prom for dashboards, / for people.
 SIGTERM and SIGINT stop it.`)
-    .exitCodes('0 after a stop; 1 if it could not start.')
+    .exitCodes('0 after a stop; 1 if it could not start, or for wrong arguments.')
     .runsWithJavaSyntax(async () => {
       const { runJournalNode } = await import('./journalnode.ts')
       return (io, generic) => runJournalNode(io, withLogLevelKey(generic))

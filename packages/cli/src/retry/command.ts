@@ -14,6 +14,8 @@ export function retryCommand(): BatonCommand {
     .notes(`
 A controller that could not fence the old NameNode, or could not make its own one active, waits longer
 after each failure. This command ends the wait, and reports the result.`)
-    .exitCodes('0 a NameNode is active, or nothing had failed; 1 none is; 2 for wrong arguments.')
+    .exitCodes(`
+0 a NameNode is active, or nothing had failed; 1 none is active, or a controller refused the
+request; 2 for wrong arguments or configuration.`)
     .runsLazily(async () => (await import('../pause/pause.ts')).runRetry)
 }

@@ -37,7 +37,8 @@ While the active NameNode is in safe mode, the checks take 11 s longer, because 
 of queued block reports only every 10 s. After a restart, such reports block a switchover until the
 standby has loaded the last edits, which takes about a minute.`)
     .exitCodes(`
-0 the other NameNode is active (with --dry-run: it could become active); 1 it is not; 2 for
-wrong arguments or configuration; 130 interrupted; the controllers may continue.`)
+0 the other NameNode is active (with --dry-run: it could become active); 1 it is not, or the
+old one had to be fenced (with --dry-run: it could not, or the controller would refuse the request);
+2 for wrong arguments or configuration; 130 interrupted, but the controllers may continue.`)
     .runsLazily(async () => (await import('./switchover.ts')).runSwitchover)
 }

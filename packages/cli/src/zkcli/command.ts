@@ -19,8 +19,8 @@ if that is less), the command says what is wrong with each of them. With -r, it 
 is read-only because it has no quorum. -waitforconnection and -client-configuration <file> work as in
 zkCli.sh.`)
     .exitCodes(`
-0; 1 if the command failed; 2 for wrong arguments; 3 if no server granted a session. A shell
-ends with the exit code of the last command that failed.`)
+0; 1 if the command failed; 2 for wrong arguments; 3 if no server granted a session or
+answered in time. A shell ends with the exit code of the last command that failed.`)
     .runsWithJavaSyntax(
       async () => (await import('./zkcli.ts')).runZkCli,
       async () => (await import('./zkcli.ts')).completionWords(),

@@ -16,8 +16,10 @@ Signals: after SIGTERM, SIGINT and SIGHUP, the active NameNode stays active for 
 takes over, as baton.zkfc.on-stop says. After SIGUSR2, a ready standby takes over. Without a terminal
 (nohup), SIGHUP has no effect.`)
     .exitCodes(`
-0; 1 for an error; 2 format denied; 3 no parent znode; 4 fencing missing or wrong;
-5 automatic failover not enabled; 6 ZooKeeper unreachable.`)
+0 after a stop or a format; 1 for a wrong configuration, a port in use, a second instance or
+another error; 2 -formatZK was not confirmed; 3 -formatZK was never run; 4 fencing is missing or wrong
+for its own NameNode; 5 automatic failover is not enabled; 6 ZooKeeper is unreachable. The systemd unit
+restarts the controller, for some minutes at most, except after 3, 4 and 5, which need a correction.`)
     .runsWithJavaSyntax(
       async () => {
         const { runZkfcCommand } = await import('./zkfc.ts')
