@@ -1,70 +1,58 @@
+/*
+ * Generates the parts of deploy/settings.md that stand between `<!--generated:NAME-->` and
+ * `<!--end-->`. To write them again, run `npm test -- settings-page --update`.
+ */
 import { HADOOP_SETTINGS } from '@baton/hadoop'
 import type { Setting } from '@baton/runtime/settings'
 import { SERVER_SETTINGS } from '@baton/server'
 import { readFileSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
 import { SITE_SETTINGS } from './core/known-keys.ts'
 
-const PAGE = readFileSync(new URL('../../../deploy/settings.md', import.meta.url), 'utf8')
-const CHANGES = readFileSync(new URL('../../../deploy/changes.md', import.meta.url), 'utf8')
-
+const PAGE = fileURLToPath(new URL('../../../deploy/settings.md', import.meta.url))
 const isOwn = ({ key }: Setting): boolean => key.startsWith('baton.')
-const TABLES: readonly (readonly [string, readonly Setting[]])[] = [
-  ["Baton's keys in the site files", SITE_SETTINGS],
-  ["Baton's keys in zoo.cfg", SERVER_SETTINGS.filter(isOwn)],
-  ["Hadoop's keys that are read", HADOOP_SETTINGS],
-  ["ZooKeeper's keys that are read", SERVER_SETTINGS.filter(one => !isOwn(one))],
-]
 
-/** Returns the cells of each table row below a heading. */
-function tableBelow(heading: string): readonly (readonly string[])[] {
-  const [, section = ''] = PAGE.split(`\n## ${heading}\n`)
-  const lines = (section.split(/\n##+ /)[0] ?? '')
-    .split('\n')
-    .filter(line => line.startsWith('| `'))
-  return lines.map(line => line.split(/ *\| */).slice(1, -1))
+function table(settings: readonly Setting[]): string {
+  const head = ['key', 'unit', 'default', 'since', 'reason']
+  const rows = settings.map(one => {
+    const usual = one.default ? `\`${one.default}\`` : 'unset'
+    return [`\`${one.key}\``, one.unit, usual, one.since, one.reason]
+  })
+  return [head, head.map(() => '---'), ...rows].map(cells => `| ${cells.join(' | ')} |`).join('\n')
 }
 
-/**
- * Parses the keys in a cell. `.end` shares the prefix of the previous key, `*` matches any part,
- * and `.NS` stands for a nameservice suffix.
- */
-function settingsIn(cell = '', settings: readonly Setting[]): readonly Setting[] {
-  let start = ''
-  const patterns = [...cell.matchAll(/`([^`=]+)[^`]*`/g)].map(([, name = '']) => {
-    if (!name.startsWith('.')) start = name.replace(/\..*$/, '')
-    const whole = name.startsWith('.') ? `${start}*${name}` : name.replace(/(\.NS|\.NN)+$/, '')
-    return new RegExp(`^${whole.replaceAll('.', '\\.').replaceAll('*', '.*')}$`)
+/** Lists the keys by the release that first read them. */
+function names(settings: readonly Setting[]): string {
+  const releases = [...new Set(settings.map(({ since }) => since))].sort()
+  const lines = releases.map(release => {
+    const keys = settings.filter(({ since }) => since === release).map(({ key }) => `\`${key}\``)
+    return `- **Since ${release}:** ${[...new Set(keys)].sort().join(', ')}`
   })
-  return settings.filter(({ key }) => patterns.some(pattern => pattern.test(key)))
+  return lines.join('\n')
 }
 
-test.each(TABLES)(
-  "the manual's table of settings under %s has a row for every key that the code defines",
-  (heading, settings) => {
-    const named = tableBelow(heading).flatMap(cells => settingsIn(cells[0], settings))
-    expect(settings.filter(one => !named.includes(one)).map(({ key }) => key)).toEqual([])
-  },
-)
+const PARTS = {
+  site: table(SITE_SETTINGS),
+  server: table(SERVER_SETTINGS.filter(isOwn)),
+  hadoop: names(HADOOP_SETTINGS),
+  zookeeper: names(SERVER_SETTINGS.filter(one => !isOwn(one))),
+}
 
-test("the manual's upgrade steps list every configuration key that was added after the first release", () => {
-  const added = TABLES.flatMap(([, settings]) => settings).filter(({ since }) => since !== '0.1')
-  const lines = CHANGES.split('\n')
-  const missing = added.filter(one => {
-    const list = lines.find(line => line.startsWith(`- These keys are new in ${one.since},`))
-    return settingsIn(list, [one]).length === 0
-  })
-  expect(missing.map(({ key }) => key)).toEqual([])
+test("each of Baton's own keys has a unit and a reason", () => {
+  const own = [...SITE_SETTINGS, ...SERVER_SETTINGS.filter(isOwn)]
+  expect(own.filter(({ unit, reason }) => !unit || !reason).map(({ key }) => key)).toEqual([])
 })
 
-test.each(TABLES.slice(0, 2))(
-  'the units and defaults in the table "%s" of the manual match the code',
-  (heading, settings) => {
-    for (const cells of tableBelow(heading)) {
-      const [key, unit, usual] = cells.map(cell => cell.replaceAll('`', ''))
-      const one = settings.find(known => known.key === key)
-      // For a key without a default, the page may describe what happens when it is unset.
-      expect([key, unit, usual]).toEqual([one?.key, one?.unit, one?.default || usual])
-    }
-  },
-)
+test('deploy/settings.md shows the keys that the code defines', async () => {
+  let page = readFileSync(PAGE, 'utf8')
+  for (const [name, text] of Object.entries(PARTS)) {
+    const start = `<!--generated:${name}-->`
+    expect(page).toContain(start)
+    page = page.replace(
+      new RegExp(`${start}.*?(?=<!--end-->)`, 's'),
+      () => `${start}\n\n${text}\n\n`,
+    )
+  }
+  await expect(page).toMatchFileSnapshot(PAGE)
+})

@@ -3,4 +3,5 @@ import { lenientFlag, row } from '@baton/runtime/settings'
 
 export const TRUSTS_USER_NAME = row('baton.journalnode.http.trust-user-name', lenientFlag, false, {
   since: '0.2',
+  reason: 'The web port accepts `?user.name=` without a Kerberos ticket, as Hadoop does',
 })

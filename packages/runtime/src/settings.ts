@@ -1,7 +1,7 @@
 /**
  * Describes configuration keys as tables with one row per key. The rows define the types of the
- * values, their parsing and validation, and the set of known keys. A test compares them with the
- * tables in deploy/settings.md.
+ * values, their parsing and validation, and the set of known keys. The tables in deploy/settings.md
+ * are generated from them.
  */
 
 /** Parses and validates the text of a value. */
@@ -29,11 +29,13 @@ export interface Setting<T = unknown> {
   readonly unit: string
   /** The first release of Baton that reads this key. */
   readonly since: string
+  /** What the key does and why an operator would change it, in Markdown. Baton's keys have one. */
+  readonly reason: string | undefined
   /** True for a ZooKeeper key that can be set only in zoo.cfg, not as a Java system property. */
   readonly fileOnly: boolean
 }
 
-type More = Partial<Pick<Setting, 'unit' | 'since' | 'fileOnly'>>
+type More = Partial<Pick<Setting, 'unit' | 'since' | 'reason' | 'fileOnly'>>
 
 export function row<T>(
   key: string,
@@ -53,9 +55,9 @@ export function row(
   usual?: string | number | boolean,
   more: More = {},
 ): Setting {
-  const { unit = type.unit, since = '0.1', fileOnly = false } = more
+  const { unit = type.unit, since = '0.1', reason, fileOnly = false } = more
   const text = usual === undefined ? undefined : String(usual)
-  return { key, type, default: text, unit, since, fileOnly }
+  return { key, type, default: text, unit, since, reason, fileOnly }
 }
 
 /** A table of settings, indexed by the name that the code uses for each value. */

@@ -11,23 +11,25 @@ import { nearest } from '@baton/runtime'
 import { row, text, word, type Setting } from '@baton/runtime/settings'
 import { ZKFC_SETTINGS } from '@baton/zkfc/settings'
 
-/** The log level of the controller and the JournalNode. */
 export const LOG_LEVEL = row(
   'baton.log.level',
   word('debug', 'info', 'warn', 'error', 'silent'),
   'info',
+  {
+    reason: 'For the controller and the JournalNode. `baton server` has `--log-level`',
+  },
 )
 
-/** The command or URL to which a controller sends notifications. */
 export const NOTIFY = row('baton.zkfc.notify', text, undefined, {
-  unit: 'a command for the shell, http://… or https://…, or @ and a file that has it',
+  unit: 'text',
   since: '0.2',
+  reason: 'Where notifications go: a shell command, an HTTP(S) URL, or `@FILE` that holds either',
 })
 
 export const SITE_SETTINGS: readonly Setting[] = [
-  LOG_LEVEL,
-  NOTIFY,
   ...ZKFC_SETTINGS,
+  NOTIFY,
+  LOG_LEVEL,
   TRUSTS_USER_NAME,
   REDIS_URL,
   ...Object.values(REDIS_KEYS),

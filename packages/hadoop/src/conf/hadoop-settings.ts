@@ -102,7 +102,7 @@ export const STAND_IN_KEYS = {
 }
 
 export const COMMON_KEYS = {
-  checkpointPeriodMs: hadoop('dfs.namenode.checkpoint.period', seconds, '0.2'),
+  checkpointPeriodMs: hadoop('dfs.namenode.checkpoint.period', seconds, '0.3'),
   /**
    * The controller's RPC port. The key can end in `.<nameservice>` or `.<nameservice>.<namenode>`.
    */

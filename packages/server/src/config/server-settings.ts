@@ -119,7 +119,11 @@ export const SERVER_KEYS = {
   containerDeletesPerMinuteMax: row('znode.container.maxPerMinute', intProperty(1), 10_000),
   /** The time after which a container znode that never had a child is deleted. 0 means never. */
   containerNeverUsedMs: row('znode.container.maxNeverUsedIntervalMs', msProperty(), 0),
-  outputQueueBytesMax: row('baton.server.outputQueueBytesMax', bytes(MIB), 64 * MIB),
+  outputQueueBytesMax: row('baton.server.outputQueueBytesMax', bytes(MIB), 64 * MIB, {
+    reason:
+      'A client with more unread output is disconnected. All clients together get eight times' +
+      ' this, then the largest are disconnected',
+  }),
   fsync: row('forceSync', forceSync, 'yes'),
   extendedTypesEnabled: row('extendedTypesEnabled', booleanProperty, false),
   skipAcl: row('skipACL', yesOrNo('no'), 'no'),
@@ -128,8 +132,11 @@ export const SERVER_KEYS = {
   /** Whether snapshots contain a digest. ZooKeeper needs the same setting to read them. */
   treeDigestEnabled: row('digest.enabled', booleanProperty, true, { since: '0.2' }),
   auditEnabled: row('audit.enable', booleanProperty, false, { since: '0.2' }),
-  /** The file for audit events. If the path is empty, they go to the server's own log. */
-  auditLogFile: row('baton.server.auditLogFile', text, '', { since: '0.2', unit: 'path' }),
+  auditLogFile: row('baton.server.auditLogFile', text, '', {
+    unit: 'file',
+    since: '0.2',
+    reason: "The audit log, in ZooKeeper's format. Unset: the server's own log",
+  }),
   /** Whether writes that exceed a hard quota are refused. */
   enforceQuota: row('enforceQuota', booleanProperty, false, { since: '0.2' }),
   /** The credentials of the super user, as `user:base64(hash)`. */
@@ -150,7 +157,9 @@ export const SERVER_KEYS = {
       adminRestoreEnabled: row('admin.restore.enabled', booleanProperty, true),
     },
   ),
-  serverId: row('baton.server.serverId', whole(0, 254), 1),
+  serverId: row('baton.server.serverId', whole(0, 254), 1, {
+    reason: "The first byte of a single server's session ids",
+  }),
 }
 
 /** The settings of the token bucket that limits the rate of new connections. */
@@ -228,13 +237,33 @@ export const QUORUM_KEYS = {
   minNotificationIntervalMs: row('fastleader.minNotificationInterval', msProperty(1), 200),
   maxNotificationIntervalMs: row('fastleader.maxNotificationInterval', msProperty(1), 60_000),
   leaderConnectRetryMs: row('leaderConnectDelayDuringRetryMs', msProperty(1), 10),
-  finalizeWaitMs: row('baton.server.finalizeWaitMs', ms(), 200),
-  syncLimitMs: row('baton.server.syncLimitMs', ms(), 0),
-  hostTimeoutMs: row('baton.server.hostTimeoutMs', hostTimeout, 2000, { since: '0.2' }),
-  holdThroughElection: row('baton.server.holdThroughElection', flag, true),
-  holdMs: row('baton.server.holdMs', ms(), 1000),
-  holdRequestsMax: row('baton.server.holdRequestsMax', whole(), 10_000, { unit: 'requests' }),
-  holdBytesMax: row('baton.server.holdBytesMax', bytes(), 32 * MIB),
+  finalizeWaitMs: row('baton.server.finalizeWaitMs', ms(), 200, {
+    reason: "How long an election waits for a silent server's better vote",
+  }),
+  syncLimitMs: row('baton.server.syncLimitMs', ms(), 0, {
+    reason: 'How long a leader or follower may be silent. 0: `syncLimit` ticks',
+  }),
+  hostTimeoutMs: row('baton.server.hostTimeoutMs', hostTimeout, 2000, {
+    since: '0.2',
+    reason:
+      "How long the leader's host may be unreachable. The voters' longest value applies. 0 on" +
+      ' any voter: `syncLimit` applies',
+  }),
+  holdThroughElection: row('baton.server.holdThroughElection', flag, true, {
+    reason: 'Clients stay connected during an election. ZooKeeper disconnects them',
+  }),
+  holdMs: row('baton.server.holdMs', ms(), 1000, {
+    reason:
+      'How long requests wait for a leader before their connection closes; at most a third of' +
+      ' the session timeout',
+  }),
+  holdRequestsMax: row('baton.server.holdRequestsMax', whole(), 10_000, {
+    unit: 'requests',
+    reason: 'How many requests may wait for a leader',
+  }),
+  holdBytesMax: row('baton.server.holdBytesMax', bytes(), 32 * MIB, {
+    reason: 'How many bytes may wait for a leader',
+  }),
 }
 
 export const AUTH_KEYS = {
@@ -301,9 +330,7 @@ export type QuorumValues = ValuesOf<typeof QUORUM_KEYS>
 export type AuthValues = ValuesOf<typeof AUTH_KEYS>
 export type TlsValues = ValuesOf<typeof TLS_KEYS>
 
-/**
- * All settings of the server. `baton check` uses this list, and deploy/settings.md must match it.
- */
+/** All settings of the server, for `baton check` and deploy/settings.md. */
 export const SERVER_SETTINGS: readonly Setting[] = [
   SERVER_KEYS,
   CONNECTION_THROTTLE_KEYS,

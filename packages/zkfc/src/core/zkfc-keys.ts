@@ -1,8 +1,5 @@
-/**
- * The controller's own configuration keys. `deploy/settings.md` explains them. Hadoop's keys are in
- * `@baton/hadoop`.
- */
-import { bytes, each, flag, lenientFlag, ms, row, text, word } from '@baton/runtime/settings'
+/** The controller's own configuration keys. Hadoop's keys are in `@baton/hadoop`. */
+import { bytes, flag, lenientFlag, ms, row, text, word } from '@baton/runtime/settings'
 import type { ValueType } from '@baton/runtime/settings'
 
 const onStop: ValueType<'keep' | 'handOver'> = {
@@ -11,7 +8,7 @@ const onStop: ValueType<'keep' | 'handOver'> = {
 }
 
 const lease: ValueType<number> = {
-  ...ms(1000),
+  unit: 'ms, at least 1000, or 0',
   read(text) {
     const value = ms().read(text)
     if (value === 0 || value >= 1000) return value
@@ -20,59 +17,99 @@ const lease: ValueType<number> = {
 }
 
 export const ZKFC_KEYS = {
-  onStop: row('baton.zkfc.on-stop', onStop, 'keep'),
-  backoffBaseMs: row('baton.zkfc.activation-backoff.base.ms', ms(1), 1000),
-  backoffMaxMs: row('baton.zkfc.activation-backoff.max.ms', ms(1), 30_000),
-  /** The time limit for deleting the breadcrumb after the NameNode has confirmed standby. */
-  crumbDeleteMs: row('baton.zkfc.breadcrumb-delete.limit.ms', ms(1), 2000),
-  /**
-   * Whether to skip fencing the address in the breadcrumb if its host name no longer resolves and
-   * the NameNode has a new configured address.
-   */
-  trustConfiguredAddress: row('baton.zkfc.breadcrumb.trust-configured-address', lenientFlag, false),
-  fenceConnectTimeoutMs: row('baton.zkfc.graceful-fence.connect-timeout.ms', ms(1), 2000),
-  /**
-   * How long the controller tries to prove that its failed NameNode's process has exited, before it
-   * leaves the election. With that proof, the NameNode needs no fencing.
-   */
-  processEvidenceMs: row('baton.zkfc.process-evidence.limit.ms', ms(), 1000),
-  threadDumpBytesMax: row('baton.zkfc.thread-dump.bytes.max', bytes(), 65_536),
-  ...each(
-    { since: '0.2' },
+  leaseMs: row('baton.zkfc.lease.ms', lease, 4000, {
+    since: '0.2',
+    reason:
+      'The controller freezes an active NameNode that is cut off within this time, so another' +
+      ' can take over without fencing. 0: never',
+  }),
+  hungLimitMs: row('baton.zkfc.hung-namenode.limit.ms', ms(), 12_000, {
+    since: '0.2',
+    reason:
+      'The controller kills an active NameNode that provably hangs this long. 0: the health' +
+      ' timeout applies',
+  }),
+  busyLimitMs: row('baton.zkfc.busy-namenode.limit.ms', ms(), 300_000, {
+    since: '0.2',
+    reason:
+      'How long a silent NameNode that writes edits stays active. With 0, or a lowered health' +
+      ' timeout, a busy NameNode gets only that timeout',
+  }),
+  handoverAfterMs: row('baton.zkfc.handover.after.ms', ms(), 60_000, {
+    since: '0.2',
+    reason:
+      'An active NameNode that no DataNode reaches this long hands over to a standby that' +
+      ' hears them all. Not in safe mode, and at most every ten minutes. 0: never',
+  }),
+  rollsEdits: row('baton.zkfc.roll-edits', flag, true, {
+    since: '0.3',
+    reason:
+      'Rolls the edit log so that a returned JournalNode counts again. Needs a healthy' +
+      ' majority without it, no safe mode and no pause. Repeats wait 12 s, doubling to ten' +
+      ' minutes',
+  }),
+  rehearsalIntervalMs: row('baton.zkfc.fencing-rehearsal.interval.ms', ms(), 300_000, {
+    since: '0.2',
+    reason:
+      'How often the controller rehearses fencing, give or take a tenth. 0: only at its start',
+  }),
+  onStop: row('baton.zkfc.on-stop', onStop, 'keep', {
+    reason: 'On SIGTERM, the NameNode stays active for a restart, or hands over to a ready standby',
+  }),
+  fencesDeadProcess: row('baton.zkfc.fence-dead-process', lenientFlag, false, {
+    since: '0.2',
+    reason: 'Fences a NameNode even if its process is gone, as Hadoop does',
+  }),
+  processEvidenceMs: row('baton.zkfc.process-evidence.limit.ms', ms(), 1000, {
+    reason:
+      'How long a failover waits for proof that the process is gone, which replaces fencing.' +
+      ' 0: no attempt',
+  }),
+  fenceConnectTimeoutMs: row('baton.zkfc.graceful-fence.connect-timeout.ms', ms(1), 2000, {
+    reason: 'How long a failover waits for a host that accepts no connection. Hadoop waits 40 s',
+  }),
+  backoffBaseMs: row('baton.zkfc.activation-backoff.base.ms', ms(1), 1000, {
+    reason: 'The wait after a failed activation. It doubles with each failure',
+  }),
+  backoffMaxMs: row('baton.zkfc.activation-backoff.max.ms', ms(1), 30_000, {
+    reason: 'The longest wait after a failed activation',
+  }),
+  crumbDeleteMs: row('baton.zkfc.breadcrumb-delete.limit.ms', ms(1), 2000, {
+    reason: 'How long the controller tries to delete the breadcrumb after stepping down',
+  }),
+  trustConfiguredAddress: row(
+    'baton.zkfc.breadcrumb.trust-configured-address',
+    lenientFlag,
+    false,
     {
-      /** True if the controller waits for ZooKeeper and creates the parent znode itself. */
-      isUnattended: row('baton.zkfc.unattended', flag, false),
-      fencesDeadProcess: row('baton.zkfc.fence-dead-process', lenientFlag, false),
-      /** An active NameNode that is proven to hang for this long is killed. 0 disables that. */
-      hungLimitMs: row('baton.zkfc.hung-namenode.limit.ms', ms(), 12_000),
-      /**
-       * How long a NameNode that writes edits may leave a health call unanswered. With 0, only the
-       * health timeout applies.
-       */
-      busyLimitMs: row('baton.zkfc.busy-namenode.limit.ms', ms(), 300_000),
-      /**
-       * The lease time. If the controller cannot confirm for this long that no other NameNode is
-       * taking over, it freezes its active NameNode with SIGSTOP. 0 disables the lease.
-       */
-      leaseMs: row('baton.zkfc.lease.ms', lease, 4000),
-      /**
-       * An active NameNode that no DataNode reaches for this long, while a standby can serve, hands
-       * its role over. 0 disables that.
-       */
-      handoverAfterMs: row('baton.zkfc.handover.after.ms', ms(), 60_000),
-      /** Whether the controller has the edit log rolled when a JournalNode returns. */
-      rollsEdits: row('baton.zkfc.roll-edits', flag, true),
-      /** The interval between dry runs of the fencing methods. With 0, they run only at startup. */
-      rehearsalIntervalMs: row('baton.zkfc.fencing-rehearsal.interval.ms', ms(), 300_000),
+      reason:
+        "If the breadcrumb's host name no longer resolves, fencing the configured address" +
+        ' suffices. Only for names that vanish with their process, as in Kubernetes',
     },
   ),
+  isUnattended: row('baton.zkfc.unattended', flag, false, {
+    since: '0.2',
+    reason:
+      'For containers: the controller waits for the coordination service, and runs `-formatZK`' +
+      ' if nobody has',
+  }),
+  threadDumpBytesMax: row('baton.zkfc.thread-dump.bytes.max', bytes(), 65_536, {
+    reason: "How much of a hung NameNode's thread dump is kept. 0: no dump",
+  }),
 }
 
 /**
  * `STATE_DIRECTORY` and `HTTP_ADDRESS` are declared as text here, and are parsed in `config.ts`.
  */
-export const STATE_DIRECTORY = row('baton.zkfc.state-dir', text, undefined, { unit: 'directory' })
+export const STATE_DIRECTORY = row('baton.zkfc.state-dir', text, undefined, {
+  unit: 'directory',
+  reason:
+    "Holds the controller's events and session secret, so keep other users out. Unset:" +
+    ' `${hadoop.tmp.dir}/baton`',
+})
 export const HTTP_ADDRESS = row('baton.zkfc.http-address', text, undefined, {
-  unit: 'port, or host:port',
+  unit: '[host:]port',
   since: '0.2',
+  reason:
+    'Where the controller serves metrics and health. The default host is that of its RPC' + ' port',
 })

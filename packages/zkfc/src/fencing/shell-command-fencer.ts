@@ -35,9 +35,15 @@ import { shownCommand, splitShellArgument } from './shell-argument.ts'
  */
 
 export const SHELL_KEYS = {
-  timeoutMs: row('baton.fencing.shell.timeout.ms', ms(1), 300_000),
-  warnAfterMs: row('baton.fencing.shell.warn-after.ms', ms(1), 30_000),
-  passesSecrets: row('baton.fencing.shell.pass-secrets', flag, false),
+  timeoutMs: row('baton.fencing.shell.timeout.ms', ms(1), 300_000, {
+    reason: 'How long a `shell` method may take. Hadoop has no limit',
+  }),
+  warnAfterMs: row('baton.fencing.shell.warn-after.ms', ms(1), 30_000, {
+    reason: 'When the log warns that a `shell` method still delays the failover',
+  }),
+  passesSecrets: row('baton.fencing.shell.pass-secrets', flag, false, {
+    reason: "Passes secret keys in the script's environment, as Hadoop does",
+  }),
 }
 
 const ABBREVIATED_LENGTH = 20

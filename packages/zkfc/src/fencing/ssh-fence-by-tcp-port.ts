@@ -58,11 +58,21 @@ import { FALLBACK_ENVIRONMENT } from './shell-environment.ts'
 export const SSH_FENCE_KEYS = {
   // The minimum of 10 s gives the remote script enough time to run a slow `fuser`, and then to wait
   // up to 5 s for the killed process to exit.
-  commandTimeoutMs: row('baton.fencing.ssh.command-timeout.ms', ms(10_000), 30_000),
-  knownHosts: row('baton.fencing.ssh.known-hosts', word('strict', 'accept-new', 'off')),
-  knownHostsFile: row('baton.fencing.ssh.known-hosts-file', text, undefined, { unit: 'file' }),
+  commandTimeoutMs: row('baton.fencing.ssh.command-timeout.ms', ms(10_000), 30_000, {
+    reason: 'How long `sshfence` may take after the login',
+  }),
+  knownHosts: row('baton.fencing.ssh.known-hosts', word('strict', 'accept-new', 'off'), undefined, {
+    reason:
+      '`sshfence` accepts known hosts, also new ones, or any host, as Hadoop does. Unset:' +
+      ' `off`, or `accept-new` with the next key',
+  }),
+  knownHostsFile: row('baton.fencing.ssh.known-hosts-file', text, undefined, {
+    unit: 'file',
+    reason: "Replaces ssh's own file, for an account without a home directory",
+  }),
   rehearsal: row('baton.fencing.ssh.rehearsal', word('login', 'commands'), 'login', {
     since: '0.2',
+    reason: 'How far a rehearsal of `sshfence` goes',
   }),
 }
 
