@@ -7,7 +7,7 @@
  * The bundle is built in a temporary directory, so the previous build stays usable during the build
  * and after a Ctrl-C.
  */
-import { chmod, rename, rm, writeFile } from 'node:fs/promises'
+import { chmod, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
 import { build } from 'esbuild'
 import { execa } from 'execa'
@@ -19,6 +19,7 @@ import { licensesOf } from './bundle/licenses.mjs'
 const here = path => fileURLToPath(new URL(path, import.meta.url))
 const program = here('./dist/program')
 const outdir = `${program}.part`
+const { version } = JSON.parse(await readFile(here('../../package.json'), 'utf8'))
 
 await rm(outdir, { recursive: true, force: true })
 const { metafile } = await build({
@@ -31,7 +32,7 @@ const { metafile } = await build({
   format: 'esm',
   target: 'node20',
   conditions: ['source'],
-  define: { BATON_COMMIT: JSON.stringify(findCommit()) },
+  define: { BATON_BUILD: JSON.stringify({ version, ...findCommit() }) },
   // This package looks for its native binaries next to its own files, so it cannot be bundled.
   external: ['fs-native-extensions'],
   plugins: [koffi],

@@ -1,7 +1,7 @@
 /** One host with systemd, on which the tests install Baton's packages and run a small cluster. */
 import { readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { onTestFinished } from 'vitest'
+import { expect, onTestFinished } from 'vitest'
 import { Teardown, until } from '../harness/child.ts'
 import { debianWith } from '../harness/debian.ts'
 import { ROOT, temporaryDirectory } from '../harness/paths.ts'
@@ -95,9 +95,26 @@ export async function startCluster(host: SystemdHost, nameNodeSettings = ''): Pr
 }
 
 /** Returns the zxid that created the election lock. It changes whenever the lock is released. */
-export async function lockZxid(host: SystemdHost): Promise<string> {
+async function lockZxid(host: SystemdHost): Promise<string> {
   const stat = 'stat /hadoop-ha/mycluster/ActiveStandbyElectorLock'
   return host.mustRun(`baton zkcli -server zk1.example.com:2181 ${stat} | grep cZxid`)
+}
+
+/** With this timeout, a restart keeps the session of a controller even on a very busy machine. */
+export const LONG_SESSION = { 'ha.zookeeper.session-timeout.ms': '40000' }
+
+/** Runs `change`, and checks that it restarts all units without a failover. */
+export async function expectRestart(
+  host: SystemdHost,
+  change: () => Promise<unknown>,
+): Promise<void> {
+  const pids = () => Promise.all(UNITS.map(unit => host.property(unit, 'MainPID')))
+  const [lock, before] = [await lockZxid(host), await pids()]
+  await change()
+  const areNew = async () => (await pids()).every(pid => pid !== '0' && !before.includes(pid))
+  await until('all units run again', areNew, { everyMs: 500 })
+  expect(await untilLease(host)).toBe('nn1')
+  expect(await lockZxid(host)).toBe(lock)
 }
 
 /** Returns the names of Baton's units that are running or starting, in alphabetical order. */

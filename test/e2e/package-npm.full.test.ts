@@ -15,7 +15,7 @@ afterAll(() => remove())
 
 test('the npm package contains only the program, the manual, licenses and native bindings', () => {
   const kinds = [
-    /^(package\.json|LICENSE)$/,
+    /^(package\.json|LICENSE|packages\/NOTICE)$/,
     /^((packages|packages\/[\w-]+|test\/bench)\/)?README\.md$/,
     /^deploy\//,
     /^packages\/(cli\/bin\.mjs|console\/failover\.webp)$/,
@@ -27,12 +27,15 @@ test('the npm package contains only the program, the manual, licenses and native
   ]
   expect(packed.files.filter(file => !kinds.some(kind => kind.test(file)))).toEqual([])
   expect(packed.files).toContain('deploy/systemd/baton-zkfc.service')
+  expect(packed.files).toContain('packages/NOTICE')
   expect(packed.bytes).toBeLessThan(3_500_000)
 })
 
 test('`baton --version` of an installed package prints the version and the commit', async () => {
   const { stdout } = await run([join(folder, 'node_modules/.bin/baton'), '--version'])
   expect(stdout).toMatch(/^\d+\.\d+\.\d+ \((commit [0-9a-f]{40}.*, .* UTC|unknown commit)\)\n$/)
+  const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
+  expect(stdout.split(' ')[0]).toBe(version)
 })
 
 const FOREIGN_PART = join(ROOT, 'node_modules/@koromix/koffi-linux-arm64')

@@ -12,7 +12,8 @@ import {
   bootHost,
   configureHadoop,
   EDITS,
-  lockZxid,
+  expectRestart,
+  LONG_SESSION,
   runningUnits,
   startCluster,
   UNITS,
@@ -23,9 +24,6 @@ import {
  * Runs the .deb under the real systemd, with the shipped units and accounts. Needs root, and
  * Debian's `debootstrap` and `systemd-container`.
  */
-
-/** With this timeout, a restart keeps the session of a controller even on a very busy machine. */
-const LONG_SESSION = { 'ha.zookeeper.session-timeout.ms': '40000' }
 
 const { path: folder, remove } = temporaryDirectory('package-systemd')
 afterAll(() => remove())
@@ -57,17 +55,6 @@ async function journal(host: SystemdHost, unit: string): Promise<JournalLine[]> 
 function untilLogged(host: SystemdHost, unit: string, text: string): Promise<JournalLine> {
   const find = async () => (await journal(host, unit)).find(({ MESSAGE }) => MESSAGE.includes(text))
   return until(`${unit} logs "${text}"`, find, { everyMs: 500 })
-}
-
-/** Runs `change`, and checks that it restarts all units without a failover. */
-async function expectRestart(host: SystemdHost, change: () => Promise<unknown>): Promise<void> {
-  const pids = () => Promise.all(UNITS.map(unit => host.property(unit, 'MainPID')))
-  const [lock, before] = [await lockZxid(host), await pids()]
-  await change()
-  const areNew = async () => (await pids()).every(pid => pid !== '0' && !before.includes(pid))
-  await until('all units run again', areNew, { everyMs: 500 })
-  expect(await untilLease(host)).toBe('nn1')
-  expect(await lockZxid(host)).toBe(lock)
 }
 
 describe.runIf(canBoot)('the .deb under systemd', () => {

@@ -37,6 +37,7 @@ These files in lib/baton-ha, below /usr or wherever the package is unpacked,
 have the copyright notices and license texts of everything in this package:
 
   LICENSE                                  Baton
+  packages/NOTICE                          material of the Apache Software Foundation
   packages/cli/dist/program/LICENSES.txt   the libraries in the program
   node_modules/*/LICENSE                   the library for file locks
   node/LICENSE                             Node and the libraries in it`
@@ -58,6 +59,7 @@ export async function makeTree(tree, { packed, processor, fetched }) {
     symlinkSync(to, join(tree, path))
   }
   link('bin/baton', '../lib/baton-ha/bin/baton')
+  link('share/doc/baton-ha/NOTICE', '../../../lib/baton-ha/packages/NOTICE')
   link('share/doc/baton-ha/manual', '../../../lib/baton-ha/deploy')
 
   const shown = async (...args) =>

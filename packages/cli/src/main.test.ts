@@ -1,4 +1,4 @@
-import { mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
+import { mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createNodeRuntime } from '@baton/runtime/node'
@@ -70,10 +70,9 @@ describe('options of the hdfs script before the command', () => {
   )
 })
 
-test('--version prints the version of the package, commit and date', async () => {
-  const file = new URL('../../../package.json', import.meta.url)
-  const { version } = JSON.parse(await readFile(file, 'utf8')) as { version: string }
-  // Only the bundled program knows its commit.
+test('--version prints the version, commit and date', async () => {
+  // Only the bundled program knows its version and commit.
+  const version = '0.0.0'
   const stdout = `${version} (unknown commit)\n`
   expect(await run(['--version'])).toEqual({ rc: 0, stdout, stderr: '' })
   const build = { version, commit: '4b87280', commitDate: '2025-12-21 03:49 UTC' }

@@ -8,14 +8,8 @@ export interface Build {
   readonly commitDate?: string
 }
 
-/**
- * The hash and date of the commit from which Baton was built. The bundler
- * (`packages/cli/bundle.mjs`) defines this constant, so it is undefined when Baton runs directly
- * from its sources.
- */
-declare const BATON_COMMIT: Omit<Build, 'version'> | undefined
+/** The bundler (`packages/cli/bundle.mjs`) defines this constant. */
+declare const BATON_BUILD: Build | undefined
 
-export const BUILD: Build = {
-  version: '0.2.0',
-  ...(typeof BATON_COMMIT === 'undefined' ? {} : BATON_COMMIT),
-}
+/** Code that runs directly from its sources, as in the tests, is no release and has version 0.0.0. */
+export const BUILD: Build = typeof BATON_BUILD === 'undefined' ? { version: '0.0.0' } : BATON_BUILD
