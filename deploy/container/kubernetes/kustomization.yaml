@@ -17,4 +17,4 @@ configMapGenerator:
 images:
   - name: baton-ha
     newName: registry.example.com/baton-ha
-    newTag: 0.2.0
+    newTag: 0.3.0
