@@ -61,7 +61,8 @@ export async function loadLibrary(): Promise<Functions> {
   const { default: ffi } = await import('koffi').catch((cause: unknown) => {
     const why = cause instanceof Error ? cause.message : String(cause)
     throw new GssError(
-      `Kerberos cannot be used, because the native module koffi does not load: ${why}`,
+      `Kerberos cannot be used, because the native module koffi does not load: ${why}. ` +
+        'On a processor other than x64 and arm64, build the package on a host that has it',
       false,
     )
   })

@@ -45,7 +45,10 @@ function addCommand(): BatonCommand {
     .summary('add a server')
     .description(`Adds a server to a running ensemble. Start the new server first, with a zoo.cfg that lists the current
 servers and itself. The command waits until the new server has all data, and then adds it.
-If the server is already a member, the line changes its addresses or its role.`)
+Its own line may call it an observer.
+
+If the server is already a member, the line changes its addresses or its role, without a restart. An
+observer cannot get a vote while the new majority would depend on it: remove it, and add it again.`)
     .argument('<server line>')
     .examples(
       [`baton ensemble add '${SERVER_LINE}'`],

@@ -65,7 +65,9 @@ export function serverCommand(): BatonCommand {
       ],
     )
     .notes(`
-With --ensemble, a server that ends is not started again. The next start uses the data in --dir.
+With --ensemble, a server that ends is not started again; baton server <dir>/server1/zoo.cfg starts the
+first one. The next start uses the data in --dir. --json prints one object per line. Its event is serving
+(with connectString and servers), ended (with id, exitCode and signal) or stopped.
 
 Like zkServer.sh, it reads -Dzookeeper.* and -Djute.* in SERVER_JVMFLAGS and JVMFLAGS, from the
 environment and from java.env beside zoo.cfg. Keys in zoo.cfg take precedence.

@@ -108,7 +108,7 @@ test('with acceptsPlain, one port accepts both TLS and plaintext', async () => {
   expect((await meet(own, { trusted }, both)).heard).toBe('hello')
   expect((await meet(own, undefined, both)).heard).toBe('hello')
   expect(await meet(own, undefined)).toMatchObject({
-    said: ['TLS handshake with a client failed: it does not speak TLS'],
+    said: [expect.stringContaining('TLS handshake with a client failed: it does not speak TLS')],
   })
 })
 

@@ -138,7 +138,7 @@ export class TlsAcceptor {
     if (clientAuth === 'none') return undefined
     const certificate = socket.getPeerCertificate()
     if (certificate?.raw === undefined) {
-      return clientAuth === 'need' ? 'it presented no certificate' : undefined
+      return clientAuth === 'need' ? NO_CERTIFICATE : undefined
     }
     if (!socket.authorized) return tlsFault({ code: String(socket.authorizationError) })
     if (checksClientName !== true) return undefined
@@ -151,8 +151,12 @@ export class TlsAcceptor {
   }
 }
 
-const UNTRUSTED = 'its certificate is not signed by a trusted authority'
+const UNTRUSTED =
+  'its certificate is not signed by a trusted authority (add that authority to the trust store)'
+const NO_CERTIFICATE = 'it presented no certificate (give the client a key store)'
+const NO_TLS = 'it does not speak TLS (enable TLS on both sides, or use the other port)'
 const REFUSED = 'the peer rejected our certificate'
+const NOT_TRUSTED = `${REFUSED} (check that its trust store has our authority)`
 
 /** Readable messages for the error codes of OpenSSL and Node, including the peer's TLS alerts. */
 const FAULTS: Readonly<Record<string, string>> = {
@@ -163,16 +167,16 @@ const FAULTS: Readonly<Record<string, string>> = {
   UNABLE_TO_GET_ISSUER_CERT: UNTRUSTED,
   UNABLE_TO_GET_ISSUER_CERT_LOCALLY: UNTRUSTED,
   UNABLE_TO_VERIFY_LEAF_SIGNATURE: UNTRUSTED,
-  ERR_SSL_WRONG_VERSION_NUMBER: 'it does not speak TLS',
-  ERR_SSL_HTTP_REQUEST: 'it does not speak TLS',
-  ERR_SSL_PACKET_LENGTH_TOO_LONG: 'it does not speak TLS',
+  ERR_SSL_WRONG_VERSION_NUMBER: NO_TLS,
+  ERR_SSL_HTTP_REQUEST: NO_TLS,
+  ERR_SSL_PACKET_LENGTH_TOO_LONG: NO_TLS,
   ERR_SSL_NO_SHARED_CIPHER: 'the two sides have no cipher suite in common',
   ERR_SSL_UNSUPPORTED_PROTOCOL: 'the two sides have no version of TLS in common',
   ERR_SSL_TLSV1_ALERT_PROTOCOL_VERSION: 'the two sides have no version of TLS in common',
   ERR_SSL_SSLV3_ALERT_HANDSHAKE_FAILURE: 'the peer rejected the offered TLS parameters',
   ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED: 'the peer requires a client certificate',
-  ERR_SSL_SSLV3_ALERT_CERTIFICATE_UNKNOWN: REFUSED,
-  ERR_SSL_SSLV3_ALERT_BAD_CERTIFICATE: REFUSED,
+  ERR_SSL_SSLV3_ALERT_CERTIFICATE_UNKNOWN: NOT_TRUSTED,
+  ERR_SSL_SSLV3_ALERT_BAD_CERTIFICATE: NOT_TRUSTED,
   ERR_SSL_SSLV3_ALERT_CERTIFICATE_EXPIRED: `${REFUSED}: it has expired`,
   ERR_SSL_TLSV1_ALERT_UNKNOWN_CA: `${REFUSED}: it does not trust the issuer`,
   ERR_SSL_NO_CIPHER_MATCH: 'none of its cipher suites is known',

@@ -77,12 +77,13 @@ In an ensemble, stop all servers, restore on ONE of them, and start that one fir
 data. A server with an empty disk cannot vote: if half of the servers or more are empty, restore the same
 backup on more than half of them.
 
-A running service: missing znodes are created, and nothing is deleted. With --replace, existing znodes
-get the data of the backup, too.
+A running service: missing znodes are created, except for ephemeral ones, and nothing is deleted. With
+--replace, existing znodes get the data of the backup, too.
 
 A parent of sequential znodes gets its sequence counter back, which takes two writes for every child
 that it ever had. If that is far more work than the backup itself, the command asks first.
---counters advance does the work without asking. --counters skip restores only the znodes.`)
+--counters advance does the work without asking. --counters skip restores only the znodes, so new
+sequential znodes may sort before the restored ones, or collide with them.`)
     .exitCodes('0; 1 if nothing was restored; 2 for wrong arguments or a wrong zoo.cfg.')
     .runsLazily(async () => (await import('./server-data.ts')).runRestore)
 }

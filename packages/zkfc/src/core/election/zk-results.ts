@@ -16,7 +16,8 @@ export function dataIn(result: ZkResult): Uint8Array {
 
 /** Explains ZooKeeper's ACL errors in terms of the configuration. */
 export const ACL_REFUSALS: Readonly<Record<string, string>> = {
-  invalidACL: 'the server refuses the ACL in ha.zookeeper.acl',
+  invalidACL:
+    'the server refuses the ACL in ha.zookeeper.acl; for the scheme sasl, its zoo.cfg needs authProvider.sasl',
   noAuth:
     'the ACL of the znode does not grant access to this controller; check ha.zookeeper.auth or its login',
 }
