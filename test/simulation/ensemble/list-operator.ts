@@ -11,7 +11,7 @@
  *
  * The operator may also undo a change halfway, which is handled like any other change.
  *
- * The manual (deploy/changes.md) requires that the new servers alone are not a majority. So a
+ * The manual (deploy/maintenance.md) requires that the new servers alone are not a majority. So a
  * change begins only when every server has the history.
  */
 import { ZooKeeper } from '@baton/client'

@@ -25,7 +25,7 @@
       - baton_is_installed or ansible_check_mode
     fail_msg: >-
       systemd has no unit {{ baton_unit if baton_has_java else baton_java_unit }} on this host.
-      {{ 'Install the systemd units of Baton as described in deploy/README.md.' if baton_has_java else 'Set the unit name or the commands of the Java service as described in deploy/ansible/README.md.' }}
+      {{ 'Install the systemd units of Baton as described in deploy/install.md.' if baton_has_java else 'Set the unit name or the commands of the Java service as described in deploy/ansible/README.md.' }}
     quiet: true
   when: not baton_is_done
 

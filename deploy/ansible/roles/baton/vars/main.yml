@@ -16,7 +16,7 @@ baton_java_unit: "{{ '' if baton_java_command else baton_java_units[baton_part] 
 baton_old_unit: "{{ baton_java_unit if baton_to == 'baton' else baton_unit }}"
 baton_new_unit: "{{ baton_unit if baton_to == 'baton' else baton_java_unit }}"
 
-# The installation commands of deploy/README.md, by file extension.
+# The installation commands of deploy/install.md, by file extension.
 baton_install_commands:
   .deb: apt-get install --yes {{ baton_file }}
   .rpm: dnf install --assumeyes {{ baton_file }}

@@ -130,7 +130,7 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
       })
       if (new Set(memberships.map(({ value }) => value)).size < 2) return []
       const why = `the coordination servers run with different server.N lines: ${formatValuesByHost(memberships)}`
-      const remedy = 'finish the membership change, or correct zoo.cfg: see deploy/changes.md'
+      const remedy = 'finish the membership change, or correct zoo.cfg: see deploy/maintenance.md'
       return [{ key: 'server.N', files: [], why, remedy }]
     },
   },

@@ -84,7 +84,7 @@ export const SERVER_RULES: readonly Rule<Files>[] = [
       })
       const why = `${descriptions.join('; ')}: servers with different server.N lines can form separate majorities`
       const remedy =
-        'write the same lines on all servers. If you are changing the membership, see deploy/changes.md'
+        'write the same lines on all servers. If you are changing the membership, see deploy/maintenance.md'
       return [{ key: 'server.N', files: lists.map(({ file }) => file), why, remedy }]
     },
   },
