@@ -561,3 +561,14 @@ test('a pause is named if the same NameNode becomes active again after it', () =
   ])
   expect(text).toContain('; nn1 was not made active before the end of a pause. No NameNode')
 })
+
+test('a restarted controller that finds its own breadcrumb does not claim a takeover from another NameNode', () => {
+  const events = buildEvents([
+    [0, 'nn2', 'controllerStarted'],
+    [20, 'nn2', 'lockHeldByOther'],
+    ...NN2_TAKES_OVER.with(1, [5022, 'nn2', 'breadcrumbRead', { own: true }]),
+  ])
+  expect(roleChanges(events, NODES).map(describeChange)).toEqual([
+    expect.stringMatching(/^nn2 is active again: the controller of nn2 was away, and nn2 had to/),
+  ])
+})

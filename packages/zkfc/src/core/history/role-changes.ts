@@ -348,8 +348,11 @@ class ChangeFinder {
     if (draft === undefined || first === undefined) return
     const { events } = draft
     // Take the old active NameNode from the breadcrumb if possible. The breadcrumb is more reliable
-    // than the list of events, which may have gaps.
-    const from = finderIn(events)('breadcrumbRead')?.names?.namenodeId ?? draft.from
+    // than the list of events, which may have gaps. And a restarted controller that waits for the
+    // lock of its own old session seems to wait for another controller.
+    const crumb = finderIn(events)('breadcrumbRead')
+    const isOwn = crumb?.own === true && draft.from !== undefined
+    const from = isOwn ? crumb.namenodeId : (crumb?.names?.namenodeId ?? draft.from)
     const fencedBy = findFencingMethod(events)
     const start = draft.unseen ?? this.#nextStart(first, from)
     const seenAt = start?.earlier?.activeAtMs
