@@ -187,13 +187,19 @@ export interface QuorumState {
  * one more failure. `present` holds the ids of the servers that are leading or following.
  */
 export function assessQuorum(list: QuorumVerifier, present: ReadonlySet<number>): QuorumState {
+  return { hasQuorum: survives(list, present, 0), toleratesAnother: survives(list, present, 1) }
+}
+
+/** True if a quorum is left after any `count` failures. With weights or groups, it matters which. */
+function survives(list: QuorumVerifier, present: ReadonlySet<number>, count: number): boolean {
+  if (!list.containsQuorum(present)) return false
   const without = (sid: number): ReadonlySet<number> =>
     new Set([...present].filter(other => other !== sid))
-  const hasQuorum = list.containsQuorum(present)
-  const toleratesAnother =
-    hasQuorum && [...list.voters].every(sid => list.containsQuorum(without(sid)))
-  return { hasQuorum, toleratesAnother }
+  return count === 0 || [...list.voters].every(sid => survives(list, without(sid), count - 1))
 }
+
+/** More than three failures are not tried, because the number of combinations grows fast. */
+const FAILURE_COUNTS = ['one', 'two', 'three']
 
 export function servingIds(members: readonly Member[]): ReadonlySet<number> {
   return new Set(members.filter(({ mode }) => mode !== undefined).map(({ sid }) => sid))
@@ -207,5 +213,6 @@ export function describeQuorum(list: QuorumVerifier, present: ReadonlySet<number
   const are = `${here} of ${voters} voting servers ${here === 1 ? 'is' : 'are'} up`
   if (!hasQuorum) return `${are}: that is not a majority, so nothing can be written.`
   if (!toleratesAnother) return `${are}. If another one fails, nothing can be written.`
-  return `${are}. The ensemble survives the failure of any one of them.`
+  const count = FAILURE_COUNTS.findLast((_, at) => survives(list, present, at + 1))
+  return `${are}. The ensemble survives the failure of any ${count} of them.`
 }
