@@ -10,6 +10,7 @@ import { listenAt } from './listen-at.ts'
 import { nodeClock } from './node-clock.ts'
 import { NodeConnection } from './node-connection.ts'
 import { checkTls, connectSecurely, plainAddress, TlsAcceptor, tlsFault } from './node-tls.ts'
+import { nameToLookUp } from './own-pod-name.ts'
 import { resolveHost } from './resolve-host.ts'
 
 export interface NodeNetworkOptions {
@@ -138,7 +139,7 @@ export class NodeNetwork implements Network {
 
 function open(address: Address, timeoutMs: number): Socket {
   return connect({
-    host: address.host,
+    host: nameToLookUp(address.host),
     port: address.port,
     noDelay: true,
     allowHalfOpen: true,
