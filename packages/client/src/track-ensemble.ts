@@ -59,6 +59,11 @@ export function changedServers(config: string): readonly Address[] {
   // An ensemble that was never reconfigured reports the configuration version 0 or 0x100000000,
   // which is the zxid at which epoch 1 begins.
   if (!/^version=(?!100000000$)[0-9a-f]*[1-9a-f]/m.test(config)) return []
+  return listedServers(config)
+}
+
+/** Returns the client addresses of the `server.N` lines that have one. */
+export function listedServers(config: string): readonly Address[] {
   return config.split('\n').flatMap(line => {
     const [, peer = '', host = '', port] = LINE.exec(line) ?? []
     if (port === undefined) return []

@@ -56,3 +56,22 @@ test.each([
     expect(found.join(' ')).toBe(expected)
   },
 )
+
+test.each([
+  ['has grown by restarts', THREE, [1, 2, 3, 4, 5].map(id => line(id)), ['zk4:2181', 'zk5:2181']],
+  [
+    'has a further observer',
+    THREE,
+    [line(1), line(2), line(3), 'server.4=zk4:2888:3888:observer'],
+    [],
+  ],
+  ['is behind a load balancer', 'balancer:2181', [line(1), line(2), line(3)], []],
+])(
+  'the status names the voters that the quorum lacks if an ensemble without reconfig %s',
+  async (_, quorum, lines, lacking) => {
+    const configured = quorum.split(',').map(one => parseAddress(one, 2181))
+    const members = membersIn([...lines, 'version=0'].join('\n'), false)
+    const { removed, added } = await changedEnsemble(network, configured, members)
+    expect([removed, added.map(formatAddress)]).toEqual([[], lacking])
+  },
+)

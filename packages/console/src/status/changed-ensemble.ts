@@ -1,5 +1,6 @@
-/** Compares `ha.zookeeper.quorum` with the ensemble's members after a dynamic reconfiguration. */
+/** Compares `ha.zookeeper.quorum` with the ensemble's members. */
 import { formatAddress, NetworkError, type Address, type Network } from '@baton/runtime'
+import type { EnsembleMembers } from '../core/status/facts.ts'
 
 /**
  * A placeholder that matches any port. It is used as the client port of an ensemble member whose
@@ -22,27 +23,31 @@ interface ResolvedAddress extends Address {
 }
 
 /**
- * Compares the configured ZooKeeper servers with the current `members` of the ensemble. `members`
- * is empty if the ensemble was never reconfigured.
+ * Compares the configured ZooKeeper servers with the current members of the ensemble. The lines of
+ * a zoo.cfg may use other names than clients do, such as those of a private network. So without a
+ * dynamic reconfiguration, a difference counts only if every configured server is among the members.
  */
 export async function changedEnsemble(
   network: Pick<Network, 'resolve'>,
   configured: readonly Address[],
-  members: readonly Address[],
+  { servers: members, isReconfigured }: EnsembleMembers,
 ): Promise<ChangedEnsemble> {
   const [first] = configured
-  if (first === undefined || members.length === 0) return { removed: [], added: [] }
+  const isComparable = isReconfigured || members.length > configured.length
+  if (first === undefined || !isComparable) return { removed: [], added: [] }
   const resolveAddresses = (all: readonly Address[]): Promise<readonly ResolvedAddress[]> =>
     Promise.all(all.map(async one => ({ ...one, names: await resolveAliases(network, one.host) })))
   const [ours, theirs] = await Promise.all([
     resolveAddresses(configured),
     resolveAddresses(members),
   ])
+  const removed = ours.filter(one => !theirs.some(member => isSame(one, member)))
+  if (removed.length > 0 && !isReconfigured) return { removed: [], added: [] }
   const added = theirs
     .filter(member => !ours.some(one => isSame(one, member)))
     .map(({ host, port }) => ({ host, port: port === ANY_PORT ? first.port : port }))
   return {
-    removed: ours.filter(one => !theirs.some(member => isSame(one, member))),
+    removed,
     added: [...new Map(added.map(one => [formatAddress(one), one])).values()],
   }
 }

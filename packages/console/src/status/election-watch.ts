@@ -1,10 +1,10 @@
-import { changedServers, orAbsent, ZooKeeper, type Stat } from '@baton/client'
+import { changedServers, listedServers, orAbsent, ZooKeeper, type Stat } from '@baton/client'
 import { decodeActiveNodeInfo } from '@baton/hadoop'
-import { formatAddress, type Address, type Runtime } from '@baton/runtime'
+import { formatAddress, type Runtime } from '@baton/runtime'
 import { PAUSES_ZNODE, pausesHolding, zooKeeperAccess } from '@baton/zkfc'
 import type { ZkfcConfig, ZooKeeperAccess } from '@baton/zkfc'
 import { ANSWER_WITHIN_MS } from '../core/status/facts.ts'
-import type { Answer, ElectionFacts, LockFacts } from '../core/status/facts.ts'
+import type { Answer, ElectionFacts, EnsembleMembers, LockFacts } from '../core/status/facts.ts'
 import { toAnswer } from './answer-of.ts'
 import { ANY_PORT } from './changed-ensemble.ts'
 
@@ -45,25 +45,25 @@ export class ElectionWatch {
   }
 
   async #ask(): Promise<ElectionFacts> {
-    const [parent, lock, breadcrumb, pauses, servers] = await Promise.all([
+    const [parent, lock, breadcrumb, pauses, members] = await Promise.all([
       this.#zookeeper.exists(this.#parentPath, LIMITS),
       this.#read('ActiveStandbyElectorLock'),
       this.#read('ActiveBreadCrumb'),
       this.#read(PAUSES_ZNODE),
-      this.#servers(),
+      this.#members(),
     ])
     return {
       isFormatted: parent !== undefined,
       lock: lock === undefined ? undefined : lockFacts(lock),
       breadcrumb: breadcrumb === undefined ? undefined : namenodeIn(breadcrumb),
       pauses: pauses === undefined ? [] : pausesHolding(pauses.data, this.#clock.wallTime()),
-      servers,
+      members,
       sessionTimeoutMs: this.#zookeeper.negotiatedTimeoutMs,
     }
   }
 
   /** Reads the members from `/zookeeper/config`, which does not exist before ZooKeeper 3.5. */
-  async #servers(): Promise<readonly Address[]> {
+  async #members(): Promise<EnsembleMembers> {
     const found = await orAbsent(this.#zookeeper.getConfig(LIMITS))
     return membersIn(String(found?.data ?? ''), this.#isSecured)
   }
@@ -82,9 +82,15 @@ export class ElectionWatch {
  * Parses the members' client addresses. A port is unknown if the server sets it in `clientPort`,
  * or if clients use TLS, because `server.N` lines never contain the secure port.
  */
-export function membersIn(config: string, isSecured: boolean): readonly Address[] {
-  const members = changedServers(config.replace(/^server\.\d+=[^;\n]*$/gm, `$&;${ANY_PORT}`))
-  return isSecured ? members.map(({ host }) => ({ host, port: ANY_PORT })) : members
+export function membersIn(config: string, isSecured: boolean): EnsembleMembers {
+  const withPorts = config.replace(/^server\.\d+=[^;\n]*$/gm, `$&;${ANY_PORT}`)
+  const changed = changedServers(withPorts)
+  const isReconfigured = changed.length > 0
+  const listed = isReconfigured
+    ? changed
+    : listedServers(withPorts.replace(/^.*:observer;.*$/gm, ''))
+  const servers = isSecured ? listed.map(({ host }) => ({ host, port: ANY_PORT })) : listed
+  return { servers, isReconfigured }
 }
 
 interface Znode {

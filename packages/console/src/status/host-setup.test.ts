@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { adviseOnUnit, commandTo } from '../core/status/commands.ts'
+import { adviseInsteadOfStart, commandTo } from '../core/status/commands.ts'
 import { REFUSED } from '../core/status/facts.ts'
 import { readHostSetup } from './host-setup.ts'
 
@@ -58,8 +58,8 @@ test.each([
   const run = async ([program]) => ({ stdout: program === 'systemctl' ? units.join('\n\n') : LOG })
   const view = { setup: await readHostSetup({ run }, {}, { [daemon]: 'here' }) }
   const refused = REFUSED
-  expect(adviseOnUnit(view, daemon, 'here', refused) ?? commandTo(view, 'start', daemon)).toMatch(
-    advice,
-  )
-  expect(adviseOnUnit(view, daemon, 'elsewhere', refused)).toBeUndefined()
+  expect(
+    adviseInsteadOfStart(view, daemon, 'here', refused) ?? commandTo(view, 'start', daemon),
+  ).toMatch(advice)
+  expect(adviseInsteadOfStart(view, daemon, 'elsewhere', refused)).toBeUndefined()
 })

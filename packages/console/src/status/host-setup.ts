@@ -50,6 +50,14 @@ export function hostSetupReader(
   )
 }
 
+/** The kubelet gives every container the address of the API server. The namespace is optional. */
+export function findKubernetes(
+  environment: HostSetupOptions['environment'],
+): NameserviceFacts['kubernetes'] {
+  if (!environment['KUBERNETES_SERVICE_HOST']) return undefined
+  return { namespace: environment['POD_NAMESPACE'] || undefined }
+}
+
 export async function isThisHost(options: HostSetupOptions, host: string): Promise<boolean> {
   const ips = await options.runtime.network.resolve(host).catch(() => []) // treated as remote
   return ips.some(ip => options.localAddresses.includes(ip) || isLoopbackOrAny(ip))

@@ -47,8 +47,7 @@ import type {
   NameserviceFacts,
 } from '../core/status/facts.ts'
 import { FencingRehearsal } from './fencing-rehearsal.ts'
-import { hostSetupReader, isThisHost } from './host-setup.ts'
-import { commandTo } from '../core/status/commands.ts'
+import { findKubernetes, hostSetupReader, isThisHost } from './host-setup.ts'
 import { adviceOnRights } from './advice-on-rights.ts'
 import { lastActiveReader } from './last-active.ts'
 import { hostFinder } from './shared-hosts.ts'
@@ -202,6 +201,7 @@ export class NameserviceWatch {
       coordinationServers: coordination.coordinationServers.map(locate),
       journalNodes: journalNodes?.map(locate),
       hosts,
+      kubernetes: findKubernetes(this.#options.environment),
       misconfigured: this.#coordination?.misconfigured ?? '',
       sessionTimeoutMs:
         (coordination.election && valueOf(coordination.election)?.sessionTimeoutMs) ||
@@ -212,10 +212,7 @@ export class NameserviceWatch {
     const status = buildStatus(facts)
     if (status.findings.every(({ severity }) => severity === 'notice')) return status
     this.#setup ??= hostSetupReader(this.#options, facts)
-    const setup = await this.#setup()
-    const start = commandTo({ setup }, 'start', 'namenode')
-    const startable = nameNodes.map(node => ({ ...node, startCommand: node.startCommand ?? start }))
-    return buildStatus({ ...facts, setup, nameNodes: startable })
+    return buildStatus({ ...facts, setup: await this.#setup() })
   }
 
   get nameNodeIds(): readonly string[] {
@@ -263,17 +260,19 @@ export class NameserviceWatch {
       first.kind === 'silent' && isServed
         ? await lastAnswers.orLastSilence('election again', askElection())
         : first
-    const changed = await changedEnsemble(
-      runtime.network,
-      servers,
-      valueOf(election)?.servers ?? [],
-    )
+    const members = valueOf(election)?.members ?? { servers: [], isReconfigured: false }
+    const changed = await changedEnsemble(runtime.network, servers, members)
     const removed = changed.removed.map(formatAddress)
     const kept = configured.filter(({ address }) => !removed.includes(address))
     return {
       election,
       coordinationServers: [...kept, ...(await Promise.all(changed.added.map(ask)))],
-      staleQuorum: { removed, added: changed.added.map(formatAddress), chroot },
+      staleQuorum: {
+        removed,
+        added: changed.added.map(formatAddress),
+        chroot,
+        isFollowed: members.isReconfigured,
+      },
     }
   }
 

@@ -43,13 +43,13 @@ export const FREEZE_PROBLEMS = {
   },
   otherUser: (own: string, nameNode: string) => ({
     cause: `the NameNode runs as user ${nameNode}, but the controller runs as user ${own}`,
-    remedy: `run the controller as the same user (systemctl edit baton-zkfc: User=${nameNode})`,
+    remedy: `run the controller as the same user (systemctl edit baton-zkfc: User=${nameNode}; in a pod: runAsUser)`,
   }),
   otherGroup: (own: string, nameNode: string) => ({
     cause:
       `the NameNode runs with group ${nameNode}, but the controller runs with group ${own}, so ` +
       "Linux hides the NameNode's open files from it",
-    remedy: `run the controller with the same group (systemctl edit baton-zkfc: Group=${nameNode})`,
+    remedy: `run the controller with the same group (systemctl edit baton-zkfc: Group=${nameNode}; in a pod: runAsGroup)`,
   }),
   protectedProcess: (pid: number) => ({
     cause: `Linux hides the open files of the NameNode's process ${pid}, although user and group match`,

@@ -204,3 +204,27 @@ test('the verdict, the findings, the estimate and the exit code of one report ar
   })
   fc.assert(isConsistent, IS_FULL ? { numRuns: 100_000 } : { seed: 1, numRuns: 1_500 })
 })
+
+/** Moves a generated cluster into pods. Unlike hosts, pods have one kind of daemon each. */
+function inPods(facts: NameserviceFacts): NameserviceFacts {
+  const renamed = JSON.stringify(facts)
+    .replaceAll(/"(nn|zk|jn)(\d):/g, '"$1-$2:')
+    .replaceAll(/"host":"nn(\d)"/g, '"host":"nn-$1"')
+  const pods = ['nn-1', 'nn-2', 'zk-1', 'zk-2', 'zk-3', 'jn-1', 'jn-2', 'jn-3']
+  const hosts = pods.map(name => ({ names: [name], isLocal: name === 'nn-1' }))
+  return { ...JSON.parse(renamed), hosts, adviceOnRights: '', kubernetes: { namespace: 'hdfs' } }
+}
+
+test('in a pod, no advice is meant for hosts, and none deletes a pod only because a daemon is silent', () => {
+  const fitsPods = fc.property(clusters.map(inPods), facts => {
+    for (const { rule, remedy } of buildStatus(facts).findings) {
+      expect(remedy).not.toMatch(/systemctl|journalctl|--daemon|ZOO_CFG|power|firewall|its process/)
+      expect(remedy).not.toMatch(
+        /baton status on|: kubectl[^;]* on (?:nn|zk|jn)-\d|pod \S+ --force/,
+      )
+      if (/^(?:controller|journalnode|coordination-server)-down|without-controller/.test(rule))
+        expect(remedy).not.toContain('delete pod')
+    }
+  })
+  fc.assert(fitsPods, IS_FULL ? { numRuns: 50_000 } : { seed: 1, numRuns: 700 })
+})

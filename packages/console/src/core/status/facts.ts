@@ -72,6 +72,8 @@ export interface NameserviceFacts {
     readonly added: readonly string[]
     /** The chroot suffix of the connect string, which a corrected value must keep. May be empty. */
     readonly chroot: string
+    /** True if the controllers use the new list by themselves, as after a dynamic reconfiguration. */
+    readonly isFollowed: boolean
   }
   /** Undefined if the shared edits are not on JournalNodes. */
   readonly journalNodes: readonly JournalNodeFacts[] | undefined
@@ -88,6 +90,8 @@ export interface NameserviceFacts {
   readonly lastActive?: LastActive | undefined
   /** How this host runs the daemons. It is looked up only if there is advice to give. */
   readonly setup?: HostSetup | undefined
+  /** Set if this command runs in a pod of Kubernetes. */
+  readonly kubernetes?: { readonly namespace: string | undefined } | undefined
   /** The hosts on which the components run. */
   readonly hosts?: readonly HostFacts[]
 }
@@ -136,7 +140,7 @@ export interface NameNodeFacts {
   /** `host:port`, like all addresses in this file. */
   readonly address: string
   readonly host: string
-  /** The command that starts the NameNode on its host. The default is Hadoop's own script. */
+  /** The command that starts the NameNode on its host. `commands.ts` has the default. */
   readonly startCommand?: string | undefined
   readonly status: Answer<ServiceStatus>
   /** The message of the NameNode's failed health check, or an empty text if it is healthy. */
@@ -153,10 +157,6 @@ export interface NameNodeFacts {
   /** Undefined if automatic failover is off. */
   readonly controller: ControllerFacts | undefined
   readonly fencing: FencingFacts
-}
-
-export function startCommandFor({ startCommand }: Pick<NameNodeFacts, 'startCommand'>): string {
-  return startCommand ?? 'hdfs --daemon start namenode'
 }
 
 export interface ControllerFacts {
@@ -196,10 +196,15 @@ export interface ElectionFacts {
    * a pause began may not know about that pause.
    */
   readonly pauses: readonly Pause[]
-  /** The members of the ensemble after a dynamic reconfiguration. Empty if there was none. */
-  readonly servers?: readonly Address[]
+  readonly members?: EnsembleMembers
   /** The session timeout that ZooKeeper grants if it is asked for the controllers' timeout. */
   readonly sessionTimeoutMs?: number
+}
+
+export interface EnsembleMembers {
+  /** The client addresses. Without a dynamic reconfiguration, only those of the voters. */
+  readonly servers: readonly Address[]
+  readonly isReconfigured: boolean
 }
 
 export interface LockFacts {

@@ -1,5 +1,6 @@
 /** Applies the status rules to a nameservice. Returns the problems found, the most severe first. */
 import { whyNot } from './answers.ts'
+import { ADVICE_ON_SILENT_PODS, runsInPods } from './pods.ts'
 import { RULES, SEVERITIES, type Found, type Severity } from './rules/index.ts'
 import { isEverythingDown } from './rules/outage.ts'
 import { listAnswers, adviseOnRefusal, type View } from './view.ts'
@@ -13,7 +14,9 @@ export interface Finding extends Found {
 export function collectFindings(view: View): readonly Finding[] {
   // If all components are down, report that as one problem, and not once for each component.
   if (isEverythingDown(view)) return judge(view).filter(({ rule }) => rule === 'everything-down')
-  if (isCutOff(view)) return [CUT_OFF]
+  if (isCutOff(view)) {
+    return [runsInPods(view) ? { ...CUT_OFF, remedy: ADVICE_ON_SILENT_PODS } : CUT_OFF]
+  }
   return findAllRefusing(view) ?? judge(view)
 }
 

@@ -5,6 +5,7 @@
 import { causeOf, controllerName, hostOf, isLate } from './answers.ts'
 import type { Answer, HostFacts } from './facts.ts'
 import { CUT_OFF, type Finding } from './findings.ts'
+import { ADVICE_ON_SILENT_PODS, adviseOnUnreachedPod, podOf, runsInPods } from './pods.ts'
 import type { View } from './view.ts'
 
 interface Component {
@@ -48,13 +49,15 @@ function explainCutOff(
     severity: worst.severity,
     about: 'this host',
     why: `it is probably cut off from the network${silent.length === 1 ? ', or the other host is down' : ''}: nothing answers on ${names}. The findings below show only what this host sees`,
-    remedy: `run baton status on another host, and check the network of this one. If you cannot log in to ${names} from elsewhere either, check the power and the network there`,
+    remedy: runsInPods(view)
+      ? ADVICE_ON_SILENT_PODS
+      : `run baton status on another host, and check the network of this one. If you cannot log in to ${names} from elsewhere either, check the power and the network there`,
     never:
       'kill or restart anything on another host because of this report: it may be serving clients',
   }
   const isSafe = (finding: Finding): boolean =>
     finding.rule === 'frozen' || advisesRestart(finding, local)
-  const remedy = 'first run baton status on another host'
+  const remedy = `first run baton status ${runsInPods(view) ? 'in another pod' : 'on another host'}`
   return [cutOff, ...findings.map(one => (isSafe(one) ? one : { ...one, remedy }))]
 }
 
@@ -68,12 +71,15 @@ function explainSilentHost(
   // A single silent daemon says nothing about its host, because it may just hang.
   if (first === undefined || components.length < 2) return findings
   const [name = ''] = host.names
+  const pod = podOf(view, name)
   const silent: Finding = {
     rule: 'host-silent',
     severity: first.severity,
     about: name,
-    why: `that host is down or cut off: none of its ${components.length} daemons answers`,
-    remedy: `check the power and the network of ${name}. If both work, check that its name resolves here, and run baton status there`,
+    why: `that ${pod ? 'pod' : 'host'} is down or cut off: none of its ${components.length} daemons answers`,
+    remedy: pod
+      ? adviseOnUnreachedPod(pod)
+      : `check the power and the network of ${name}. If both work, check that its name resolves here, and run baton status there`,
   }
   const remedy = `first bring ${name} back`
   return findings.flatMap(one => {

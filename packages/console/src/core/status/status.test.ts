@@ -732,6 +732,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     differs: {
       coordinationServers: serving.slice(1),
       staleQuorum: {
+        isFollowed: true,
         removed: ['zk1.example.com:2181'],
         added: ['zk3.example.com:2181'],
         chroot: '/hdfs',

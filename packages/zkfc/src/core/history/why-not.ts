@@ -29,14 +29,14 @@ const ROWS: readonly Row[] = [
       : {
           since: stoppedAt,
           reason: 'its controller does not run',
-          advice: '`systemctl start baton-zkfc` on its host',
+          advice: 'start that controller. If it exits again, read its log',
         },
   ({ isSilent, last }) =>
     isSilent
       ? {
           since: last.at,
           reason: 'its controller has recorded nothing more, and does not answer now',
-          advice: 'check its host, and `systemctl status baton-zkfc` there',
+          advice: 'check that its host or pod is up, and that the controller runs there',
         }
       : undefined,
   ({ pauses, last, namenodeId, failure }) => {
@@ -112,7 +112,7 @@ const ROWS: readonly Row[] = [
       : {
           since: last.at,
           reason: `its controller has stopped reporting events, and the controller of ${next.namenodeId} got the lock`,
-          advice: '`systemctl status baton-zkfc` on its host',
+          advice: 'check that this controller runs, and read its log',
         }
   },
   ({ silence }) => {

@@ -1,6 +1,12 @@
 import { isWebRefusal, WEB_REFUSAL_ADVICE, type ControllerProblem } from '@baton/zkfc'
 import { isRefused, controllerName, isLate, joinIds, reportOf, whyNot } from '../answers.ts'
-import { adviseOnUnit, commandTo } from '../commands.ts'
+import {
+  adviseInsteadOfStart,
+  commandOn,
+  commandTo,
+  commandToRestart,
+  restartThere,
+} from '../commands.ts'
 import type { Answer, NameNodeFacts } from '../facts.ts'
 import { findAddresses, type View } from '../view.ts'
 import { listUnknownTo } from './failed-activation.ts'
@@ -22,7 +28,7 @@ export const CONTROLLER_RULES: readonly Rule[] = [
           )
             return []
           const why = `it does not know ${joinIds(unknown)}, so ${node.id} could not take over from there`
-          const remedy = `on ${node.host}: make sure that dfs.ha.namenodes.${view.nameservice} lists all NameNodes, then ${commandTo(view, 'restart', 'zkfc')}`
+          const remedy = `on ${node.host}: make sure that dfs.ha.namenodes.${view.nameservice} lists all NameNodes, then ${commandToRestart(view, 'zkfc', node.host)}`
           return [{ about: controllerName(node.id), why, remedy }]
         },
       ),
@@ -88,10 +94,10 @@ function adviseOnChangedKeys(
   host: string,
   controller: NameNodeFacts['controller'],
 ): string {
-  const restart = commandTo(view, 'restart', 'zkfc')
+  const restart = commandToRestart(view, 'zkfc', host)
   const knownCount = reportOf(controller)?.places?.length ?? view.nameNodes.length
   return knownCount === view.nameNodes.length
-    ? `undo the change in the configuration of ${host}. If it is intended: ${restart} there`
+    ? `undo the change in the configuration of ${host}. If it is intended: ${restartThere(view, 'zkfc', [host])}`
     : `the list of NameNodes has changed. On ${host}: ${restart}`
 }
 
@@ -125,7 +131,7 @@ function withoutController(
     const remedy =
       `compare ${key} in hdfs-site.xml of this host and of ${host}, and correct the wrong one` +
       (lock === undefined
-        ? `. If the value on this host is right, run on ${host}: ${commandTo(view, 'start', 'zkfc')}`
+        ? `. If the value on this host is right, run ${commandOn(view, 'start', 'zkfc', host)}`
         : '')
     return [
       { about, why, remedy, gist: `the controller of ${id} is not at the configured address` },
@@ -135,7 +141,8 @@ function withoutController(
   const verb = isLate(answer) ? 'restart' : 'start'
   const command = commandTo(view, verb, 'zkfc')
   const ofHadoop = command.endsWith('baton-zkfc') ? ` (Hadoop's own: ${OF_HADOOP[verb]})` : ''
-  const remedy = adviseOnUnit(view, 'zkfc', host, answer) ?? `on ${host}: ${command}${ofHadoop}`
+  const remedy =
+    adviseInsteadOfStart(view, 'zkfc', host, answer) ?? `on ${host}: ${command}${ofHadoop}`
   return [{ about, why: `${asked}: ${so}`, remedy, gist: describeAbsence(view, id, answer) }]
 }
 

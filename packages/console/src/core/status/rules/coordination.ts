@@ -1,9 +1,10 @@
 /** Rules for the coordination service. */
 import { majorityOf } from '@baton/journal'
 import { isRefused, hostOf, isLate, isServing, reportOf, valueOf, whyNot } from '../answers.ts'
-import { commandForLog, commandTo } from '../commands.ts'
+import { commandForLog, commandOn } from '../commands.ts'
 import { NO_ANSWER, type CoordinationServerFacts, type NameNodeFacts } from '../facts.ts'
 import { lacksMajority } from '../journal-faults.ts'
+import { runsInPods } from '../pods.ts'
 import type { View } from '../view.ts'
 import { adviseRecovery, adviseStarts } from './members.ts'
 import type { Found, Rule } from './rule.ts'
@@ -71,6 +72,11 @@ function lostService(view: View): Found {
   }
 }
 
+function logsOfServers(view: View): string {
+  const hosts = view.coordinationServers.map(({ address }) => hostOf(address))
+  return commandForLog(view, 'server', hosts)
+}
+
 function adviseOnLostService(view: View): string {
   const { coordinationServers: servers } = view
   const missing = servers.filter(({ answer }) => answer.kind === 'silent')
@@ -79,14 +85,18 @@ function adviseOnLostService(view: View): string {
   const keptCount = servers.length - blank.length
   const neededCount = majorityOf(servers.length) - keptCount
   if (keptCount === 0 || neededCount <= 0) {
-    return `their logs say why they find no leader: ${commandForLog(view, 'server')}`
+    return `their logs say why they find no leader: ${logsOfServers(view)}`
   }
   const hostsOf = (list: readonly CoordinationServerFacts[]): string =>
     list.map(({ address }) => hostOf(address)).join(', ')
+  const chosen = blank.slice(0, neededCount)
+  const restarts = chosen.map(({ address }) =>
+    commandOn(view, 'restart', 'server', hostOf(address)),
+  )
   return (
     `the servers on ${hostsOf(blank)} have lost their data. If their disks are only not mounted, mount them.` +
-    ` Otherwise give up the writes that only they had: create the file initialize in dataDir on ${hostsOf(blank.slice(0, neededCount))},` +
-    ` as the server's user, then ${commandTo(view, 'restart', 'server')} there ("Lost majority" in deploy/backup.md)`
+    ` Otherwise give up the writes that only they had: create the file initialize in dataDir on ${hostsOf(chosen)},` +
+    ` as the server's user, then ${restarts.join('; ')} ("Lost majority" in deploy/backup.md)`
   )
 }
 
@@ -121,7 +131,7 @@ export const LOST_COORDINATION_RULES: readonly Rule[] = [
     find: view => {
       if (!isOnlySlow(view)) return []
       const why = `it seems to work, but the lock could not be read: ${NO_ANSWER.why}`
-      const remedy = `check again. If nothing has changed, the servers or this host are overloaded, or a firewall is in the way: ${commandForLog(view, 'server')} on the servers`
+      const remedy = `check again. If nothing has changed, the servers or this host are overloaded, or ${runsInPods(view) ? 'a NetworkPolicy' : 'a firewall'} is in the way: ${logsOfServers(view)}`
       const gist = 'no answer from the coordination service'
       return [{ about: 'coordination service', why, remedy, gist }]
     },
@@ -182,7 +192,7 @@ export const COORDINATION_SERVER_RULES: readonly Rule[] = [
         }
         if (valueOf(answer) !== null || isDiskFull === true) return []
         const why = `this coordination server is running, but has ${isBlank ? 'no data and ' : ''}no leader`
-        const remedy = `if that lasts, its log says why: ${commandForLog(view, 'server')} on ${hostOf(address)}`
+        const remedy = `if that lasts, its log says why: ${commandForLog(view, 'server', [hostOf(address)])}`
         return [{ about: address, why, remedy }]
       })
     },
@@ -192,16 +202,26 @@ export const COORDINATION_SERVER_RULES: readonly Rule[] = [
     // A member that `ha.zookeeper.quorum` omits is only a notice, because operators may leave out
     // observers on purpose. A listed server that is no longer a member is a warning.
     severity: ({ staleQuorum }) => (staleQuorum?.removed.length ? 'warning' : 'notice'),
-    find: ({ staleQuorum, coordinationServers }) => {
-      const { removed = [], added = [], chroot = '' } = staleQuorum ?? {}
+    find: view => {
+      const { staleQuorum, coordinationServers } = view
+      const { removed = [], added = [], chroot = '', isFollowed } = staleQuorum ?? {}
       const faults = [
         ...(removed.length === 0 ? [] : [`still names ${removed.join(', ')}`]),
         ...(added.length === 0 ? [] : [`lacks ${added.join(', ')}`]),
       ]
       if (faults.length === 0) return []
-      const why = `the list of servers was changed, and the configuration of this host ${faults.join(' and ')}`
+      const change = isFollowed
+        ? 'the list of servers was changed'
+        : `the ensemble has ${coordinationServers.length} servers`
+      const why = `${change}, and the configuration of this host ${faults.join(' and ')}`
       const members = coordinationServers.map(({ address }) => address).join(',')
-      const remedy = `set ha.zookeeper.quorum to ${members}${chroot} in core-site.xml of all hosts, then restart the controllers one after the other. This is not urgent: Baton's controllers already use the new list`
+      const how = runsInPods(view)
+        ? 'core-site.xml, then run kubectl apply -k'
+        : 'core-site.xml of all hosts, then restart the controllers one after the other'
+      const meanwhile = isFollowed
+        ? "This is not urgent: Baton's controllers already use the new list"
+        : 'Until then, the controllers connect only to the servers that it names'
+      const remedy = `set ha.zookeeper.quorum to ${members}${chroot} in ${how}. ${meanwhile}`
       return [{ about: 'coordination service', why, remedy }]
     },
   },

@@ -2,8 +2,9 @@
 import { FAILURE_ADVICE } from '@baton/zkfc'
 import type { FailureKind, FailureReport } from '@baton/zkfc'
 import { joinIds, reportOf, valueOf } from '../answers.ts'
-import { commandTo } from '../commands.ts'
+import { commandOn, firewallOf } from '../commands.ts'
 import type { NameNodeFacts } from '../facts.ts'
+import { runsInPods } from '../pods.ts'
 import type { View } from '../view.ts'
 import { adviseOnSilence, answersItsController } from './silent-name-node.ts'
 
@@ -47,7 +48,7 @@ function adviseOnFailedFence(view: View, { node, failure }: Failing): string {
   if (old === undefined) return FAILURE_ADVICE.unfenced
   const { id, address, status } = old
   if (status.kind !== 'silent') {
-    return `${id} answers this host, so try again: baton retry. If that fails too, let ${node.host} connect to ${address}: check the firewall`
+    return `${id} answers this host, so try again: baton retry. If that fails too, let ${node.host} connect to ${address}: check ${firewallOf(view, old.host)}`
   }
   const recover = `${adviseOnSilence(view, old)}. When ${id} answers, the failover continues by itself, or at once with baton retry`
   if (answersItsController(old)) return recover
@@ -73,7 +74,7 @@ function adviseOnUnusableBreadcrumb(view: View, { node }: Failing): string {
   const { nameNodes, electionState, nameservice } = view
   const { id, host } = node
   const added = listUnknownTo(view, node)
-  const restart = `on ${host}: ${commandTo(view, 'restart', 'zkfc')}`
+  const restart = commandOn(view, 'restart', 'zkfc', host)
   const key = `dfs.ha.namenodes.${nameservice}`
   if (added.length > 0) {
     return `the controller of ${id} does not know ${joinIds(added)}, so it cannot take over. Check that ${key} lists all NameNodes in its files, then ${restart}`
@@ -95,5 +96,8 @@ function adviseDeletion(view: View, next: NameNodeFacts, conditions: readonly st
   )
   const all = [...conditions, ...mayBeActive.map(({ id }) => `${id} is off`)]
   const command = view.deleteBreadcrumbCommand ?? '"When every method fails" in deploy/fencing.md'
-  return `make sure that ${all.join(' and ')}, and then delete the breadcrumb: ${command}`
+  const caution = runsInPods(view)
+    ? ' (a pod on a node that does not answer may still run, even if kubectl no longer lists it: that node must be off)'
+    : ''
+  return `make sure that ${all.join(' and ')}${caution}, and then delete the breadcrumb: ${command}`
 }

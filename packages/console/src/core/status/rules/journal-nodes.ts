@@ -1,7 +1,6 @@
 /** Rules for the JournalNodes. `journal-faults.ts` decides which of them count for a majority. */
 import { causeOf, hostOf, isLate, valueOf, whyNot } from '../answers.ts'
-import { commandTo } from '../commands.ts'
-import { startCommandFor } from '../facts.ts'
+import { adviseKill, adviseStatusOn, commandToRestart } from '../commands.ts'
 import type { JournalFault, JournalNodeFacts, NameNodeFacts } from '../facts.ts'
 import { faultsOf, isMissing, JOURNAL_FAULTS, lacksMajority } from '../journal-faults.ts'
 import { refusesEdits, refusesNewWriter } from '../journal-faults.ts'
@@ -180,7 +179,7 @@ function adviseOnMajority(view: View): string {
   const lead =
     writer === undefined
       ? 'start them'
-      : `run baton status on ${writer.host}. Only if they are silent there too, start them`
+      : `${adviseStatusOn(view, writer.host)}. Only if they are silent there too, start them`
   if (silent.length > 0) return adviseStarts(view, 'journalnode', silent, lead)
   if (!lacksMajority(journalNodes, isMissing))
     return 'correct the JournalNodes that are named below'
@@ -200,7 +199,7 @@ function adviseNewWriter(view: View, active: NameNodeFacts): string {
   const how =
     election === undefined
       ? `baton haadmin -failover ${active.id} ${next.id}`
-      : `end ${active.id} on ${active.host}: kill its process (kill -9), then ${startCommandFor(active)}`
+      : `end ${active.id} on ${active.host}: ${adviseKill(view, active)}`
   return `let ${next.id} take over from ${active.id} and begin a new segment: ${how}`
 }
 
@@ -215,6 +214,6 @@ function adviseOnOtherCluster(view: View, node: JournalNodeFacts): string {
   }
   return (
     `if it serves that other cluster, correct ${key}. Otherwise, on ${hostOf(node.address)}: move the directory of the journal out of` +
-    ` dfs.journalnode.edits.dir, then ${commandTo(view, 'restart', 'journalnode')}. Baton's JournalNode then copies everything from the others`
+    ` dfs.journalnode.edits.dir, then ${commandToRestart(view, 'journalnode', hostOf(node.address))}. Baton's JournalNode then copies everything from the others`
   )
 }

@@ -1,6 +1,12 @@
 /** Advice for JournalNodes and coordination servers that do not answer. */
 import { causeOf, hostOf, whyNot } from '../answers.ts'
-import { adviseOnUnit, commandTo, verbFor } from '../commands.ts'
+import {
+  adviseInsteadOfStart,
+  commandOn,
+  commandTo,
+  commandToRestart,
+  verbFor,
+} from '../commands.ts'
 import type { Answer, Daemon } from '../facts.ts'
 import { lacksMajority, refusesNewWriter } from '../journal-faults.ts'
 import type { View } from '../view.ts'
@@ -16,14 +22,14 @@ function adviseOtherwise(view: View, daemon: Daemon, member: Member): string | u
   const cause = causeOf(member.answer)
   if (cause === 'diskFull') return `on ${host}: free some space on its disk`
   if (cause === 'outOfService') return adviseOnUnusableJournal(view, member)
-  return adviseOnUnit(view, daemon, host, member.answer)
+  return adviseInsteadOfStart(view, daemon, host, member.answer)
 }
 
 /** A journal may be replaced only if the other JournalNodes are a majority, and so have all edits. */
 function adviseOnUnusableJournal(view: View, { address, answer }: Member): string {
   const { journalNodes = [] } = view
   const hasCopies = !lacksMajority(journalNodes, refusesNewWriter)
-  const restart = commandTo(view, 'restart', 'journalnode')
+  const restart = commandToRestart(view, 'journalnode', hostOf(address))
   const onDamage = hasCopies
     ? `move the directory of the journal out of dfs.journalnode.edits.dir, and Baton's JournalNode copies everything from the others`
     : `move nothing, because it may hold the only copy of an edit: first bring back the other JournalNodes`
@@ -34,7 +40,7 @@ function adviseOnUnusableJournal(view: View, { address, answer }: Member): strin
 export function adviseRecovery(view: View, daemon: Daemon, member: Member): string {
   const verb = verbFor(member.answer)
   const more = verb === 'start' ? 'if it exits again' : 'if it still does not answer'
-  const command = `on ${hostOf(member.address)}: ${commandTo(view, verb, daemon)}`
+  const command = commandOn(view, verb, daemon, hostOf(member.address))
   return adviseOtherwise(view, daemon, member) ?? `${command}; ${more}, see its log`
 }
 

@@ -1,5 +1,7 @@
 import { isRefused, valueOf, whyNot } from '../answers.ts'
-import { startCommandFor, type NameNodeFacts } from '../facts.ts'
+import { startCommandFor } from '../commands.ts'
+import type { NameNodeFacts } from '../facts.ts'
+import { podOf } from '../pods.ts'
 import { findAddresses, adviseOnRefusal, type View } from '../view.ts'
 import { isExplained } from './outage.ts'
 import { errorIfNoCandidate, type Rule } from './rule.ts'
@@ -48,5 +50,8 @@ function adviseRecovery(view: View, node: NameNodeFacts): string {
   if (status.kind === 'withheld') return adviseOnRefusal(view, status)
   const elsewhere = findAddresses(view.nameNodes, id)?.address ?? address
   if (elsewhere === address) return adviseOnSilence(view, node)
-  return `the controllers expect it at ${elsewhere}. If that is right, correct hdfs-site.xml of this host. Otherwise, on ${host}: ${startCommandFor(node)}, and restart all controllers`
+  const otherwise = podOf(view, host)
+    ? 'Otherwise the other pods still have older site files: kubectl apply -k replaces them'
+    : `Otherwise, on ${host}: ${startCommandFor(view, node)}, and restart all controllers`
+  return `the controllers expect it at ${elsewhere}. If that is right, correct hdfs-site.xml of this host. ${otherwise}`
 }

@@ -1,6 +1,6 @@
 /** Advice for a nameservice in which only an observer is left to take over. */
 import { valueOf } from '../answers.ts'
-import { commandTo, verbFor } from '../commands.ts'
+import { adviseStart } from '../commands.ts'
 import type { NameNodeFacts } from '../facts.ts'
 import type { View } from '../view.ts'
 
@@ -23,6 +23,6 @@ export function adviseOnObserver(view: View): string | undefined {
   const start =
     controller === undefined || controller.answer.kind === 'answered'
       ? ''
-      : `. Then on ${host}: ${commandTo(view, verbFor(controller.answer), 'zkfc')}`
+      : `. Then ${adviseStart(view, 'zkfc', host, controller.answer)}`
   return `make the observer ${id} a standby, so that it can take over: baton haadmin -transitionToStandby${byForce} ${id}${answer}${start}`
 }

@@ -11,8 +11,9 @@ import {
   valueOf,
   whyNot,
 } from '../answers.ts'
-import { adviseOnUnit, commandForLog, commandTo } from '../commands.ts'
+import { adviseInsteadOfStart, commandForLog, commandOn, commandTo } from '../commands.ts'
 import { REFUSED, type NameNodeFacts } from '../facts.ts'
+import { runsInPods } from '../pods.ts'
 import { takeoverBy } from '../readiness.ts'
 import { listAnswers, type View } from '../view.ts'
 import { adviseOnFailure, failuresIn, type Failing } from './failed-activation.ts'
@@ -141,6 +142,9 @@ export function isEverythingDown(view: View): boolean {
  * after the components that it depends on.
  */
 function adviseStartOrder(view: View): string {
+  if (runsInPods(view)) {
+    return 'wait: Kubernetes starts the containers by itself. If this lasts, kubectl get pods shows which of them fail'
+  }
   const { nameNodes, coordinationServers, journalNodes = [] } = view
   const steps = [
     ['server', coordinationServers],
@@ -149,7 +153,8 @@ function adviseStartOrder(view: View): string {
     ['zkfc', nameNodes.filter(({ controller }) => controller !== undefined)],
   ] as const
   const list = steps.flatMap(([daemon, parts]) => {
-    const onUnit = (host: string): string | undefined => adviseOnUnit(view, daemon, host, REFUSED)
+    const onUnit = (host: string): string | undefined =>
+      adviseInsteadOfStart(view, daemon, host, REFUSED)
     const hosts = [...new Set(parts.map(({ address }) => hostOf(address)))]
     const stopped = hosts.filter(host => onUnit(host) === undefined)
     const start = `${commandTo(view, 'start', daemon)} (on ${stopped.join(', ')})`
@@ -212,7 +217,7 @@ function beingFenced(view: View, { by, fencing, forMs }: Fence): Found {
   const why =
     `${by.id} has to fence ${id} before it takes over. The fencing methods have run for` +
     ` ${ageText(forMs)}, and none has succeeded yet`
-  const again = `on ${by.host}: ${commandTo(view, 'restart', 'zkfc')}, which cancels the method that hangs and asks ${id} again`
+  const again = `${commandOn(view, 'restart', 'zkfc', by.host)}, which cancels the method that hangs and asks ${id} again`
   const remedy =
     forMs < FENCE_MS || old === undefined
       ? `wait: ${by.id} takes over as soon as one of them has fenced ${id}`
@@ -326,7 +331,8 @@ function adviseOnOutage(view: View): string {
   const { pauses, election, electionState: asked, candidates, nameNodes, isJournalLost } = view
   const candidate = candidates[0] ?? nameNodes.find(node => isAboutToJoin(view, node))
   const [failing] = failuresIn(view)
-  const log = `check again in a few seconds. If nothing has changed: ${commandForLog(view, 'zkfc')} on `
+  const log = ({ host }: NameNodeFacts): string =>
+    `check again in a few seconds. If nothing has changed: ${commandForLog(view, 'zkfc', [host])}`
   const then = election === undefined ? ', then check again' : '; a controller then acts by itself'
   const next = `correct the problems below${then}`
   if (pauses.length > 0) {
@@ -339,11 +345,11 @@ function adviseOnOutage(view: View): string {
   if (failing !== undefined) return adviseOnFailure(view, failing)
   const owner = nameNodes.find(({ id }) => id === asked?.lock?.namenodeId)
   if (owner?.status.kind === 'answered') {
-    return `${owner.id} holds the lock and takes over: ${log}${owner.host}`
+    return `${owner.id} holds the lock and takes over: ${log(owner)}`
   }
   if (candidate === undefined) return adviseOnObserver(view) ?? next
   if (election === undefined) return adviseManualFailover(view, candidate)
-  if (owner === undefined) return log + candidate.host
+  if (owner === undefined) return log(candidate)
   return `${candidate.id} takes over once ${describeExpiry(view, owner)}. Check again then`
 }
 

@@ -1,6 +1,6 @@
 import { causeOfPause, pausedUntil, type Pause } from '@baton/zkfc'
 import { controllerName, reportOf } from '../answers.ts'
-import { commandTo, verbFor } from '../commands.ts'
+import { adviseStart } from '../commands.ts'
 import type { View } from '../view.ts'
 import { errorIfNoCandidate, type Found, type Rule } from './rule.ts'
 
@@ -55,7 +55,7 @@ export function adviseOnSafeModePause(
   const start =
     controller === undefined || controller.answer.kind === 'answered'
       ? `wait: the controller of ${id} ends the pause by itself, about 11 s after its start`
-      : `on ${host}: ${commandTo(view, verbFor(controller.answer), 'zkfc')}. That controller ends the pause by itself, about 11 s later`
+      : `${adviseStart(view, 'zkfc', host, controller.answer)}. That controller ends the pause by itself, about 11 s later`
   return {
     remedy: start,
     never: `end this pause with baton resume --force: another NameNode would take over, and the safe mode of ${id} would no longer protect the blocks`,

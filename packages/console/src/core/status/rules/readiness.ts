@@ -2,8 +2,9 @@
 import { classifySafeMode, hasUnreachableThreshold, LAG_TXNS_MAX } from '@baton/zkfc'
 import type { Obstacle } from '@baton/zkfc'
 import { reportOf, valueOf } from '../answers.ts'
-import { commandForLog, commandTo } from '../commands.ts'
-import { startCommandFor, type NameNodeFacts } from '../facts.ts'
+import { commandForLog, firewallOf, commandToRestart, startCommandFor } from '../commands.ts'
+import type { NameNodeFacts } from '../facts.ts'
+import { podOf, runsInPods } from '../pods.ts'
 import {
   describeLostDataNodes,
   findRiskOfTakeover,
@@ -35,6 +36,8 @@ const ADVICE_ON_MANUAL_SAFE_MODE = {
     'this safe mode does not end by itself, because somebody turned it on by hand.' +
     ' When it is no longer needed: hdfs dfsadmin -safemode leave',
 }
+const NEEDS_SERVICE =
+  ': without a Service of its own, a JournalNode has a name only while its pod runs (kubectl get services,pods)'
 const CATCH_UP_NOW =
   'before a switchover: hdfs dfsadmin -rollEdits, then wait for one dfs.ha.tail-edits.period. For a lasting remedy, '
 
@@ -48,7 +51,7 @@ export const READINESS_RULES: readonly Rule[] = [
       const why = `${reason.text}, so it cannot serve blocks`
       if (findRiskOfTakeover(to, view.nameNodes) !== undefined) {
         const wait = 'wait until the DataNodes have reported their blocks to it'
-        const remedy = reason.kind === 'noDataNodes' ? adviseConnection(from) : wait
+        const remedy = reason.kind === 'noDataNodes' ? adviseConnection(view, from) : wait
         return [{ about: from.id, why, remedy, ...warnOfFailover(view) }]
       }
       const share = view.dueHandover.isPartial ? 'only some of them' : 'them'
@@ -74,9 +77,7 @@ export const READINESS_RULES: readonly Rule[] = [
         remedy:
           (behindTxns > LAG_TXNS_MAX ? CATCH_UP_NOW : '') +
           'set dfs.ha.tail-edits.in-progress to true and dfs.ha.tail-edits.period to 0ms for the' +
-          ' NameNodes and JournalNodes, and restart the JournalNodes one at a time.' +
-          ' After each one, wait until baton journal ls exits with 0, or the active NameNode shuts down.' +
-          ` Then on ${node.host}: stop the NameNode process of ${node.id}, and run ${startCommandFor(node)}.` +
+          ` NameNodes and JournalNodes, and ${adviseRestartForTailing(view, node)}.` +
           ` If these keys are set already, check the log of ${node.id} instead`,
       })),
   },
@@ -112,7 +113,7 @@ export const ACTIVE_SERVICE_RULES: readonly Rule[] = [
           dataNodes === undefined ? [] : [`${dataNodes.heardCount} to ${id}`],
         )
         const why = `${lost}, so clients miss blocks. DataNodes that send heartbeats: ${counts.join(', ')}`
-        const remedy = `start the DataNodes if they are down. Otherwise ${adviseConnection(node)}`
+        const remedy = `start the DataNodes if they are down. Otherwise ${adviseConnection(view, node)}`
         return [{ about: node.id, why, remedy, ...warnOfFailover(view) }]
       }),
   },
@@ -128,18 +129,18 @@ const EXPLANATIONS: Readonly<Partial<Record<Obstacle['kind'], Explain>>> = {
   noDataNodes: explainDataNodes,
   fewDataNodes: explainDataNodes,
   election: explainElection,
-  journalNodes: ({ isNewWriterRefused }, { id, host }, { text }) =>
-    isNewWriterRefused
+  journalNodes: (view, { id, host }, { text }) =>
+    view.isNewWriterRefused
       ? undefined
       : {
           why: `it would exit in a failover, because ${text}`,
-          remedy: `let ${host} connect to these JournalNodes: check the firewall, dfs.namenode.shared.edits.dir there, and that they admit the user of its controller`,
+          remedy: `let ${host} connect to these JournalNodes: check ${firewallOf(view, host)}, dfs.namenode.shared.edits.dir there, and that they admit the user of its controller`,
           never: `fail over before that: ${id} would exit`,
           gist: `the host of ${id} reaches no majority of the JournalNodes`,
         },
-  journalNodeName: (_, { id, host }, { text }) => ({
+  journalNodeName: (view, { id, host }, { text }) => ({
     why: `it would exit in a failover, because ${text}. A NameNode needs all these names, even those of JournalNodes that are down`,
-    remedy: `make that name resolve on ${host}. In Kubernetes, its pod must be scheduled. If the JournalNode was removed, restart ${id} and its controller with the new dfs.namenode.shared.edits.dir`,
+    remedy: `make that name resolve on ${host}${podOf(view, host) ? NEEDS_SERVICE : ''}. If the JournalNode was removed, restart ${id} and its controller with the new dfs.namenode.shared.edits.dir`,
     never: 'fail over or restart a NameNode while its files name that JournalNode: it would exit',
   }),
   unknownNameNode: (view, { host }, { text }) =>
@@ -147,7 +148,7 @@ const EXPLANATIONS: Readonly<Partial<Record<Obstacle['kind'], Explain>>> = {
       ? undefined
       : {
           why: `${text}, which the breadcrumb names, so it would refuse to take over`,
-          remedy: `on ${host}: make sure that dfs.ha.namenodes.${view.nameservice} lists that NameNode, then ${commandTo(view, 'restart', 'zkfc')}`,
+          remedy: `on ${host}: make sure that dfs.ha.namenodes.${view.nameservice} lists that NameNode, then ${commandToRestart(view, 'zkfc', host)}`,
         },
 }
 
@@ -164,9 +165,9 @@ function explainObstacles(view: View, node: NameNodeFacts): readonly Found[] {
   })
 }
 
-function explainDataNodes(_: View, node: NameNodeFacts, { text }: Obstacle): Explanation {
+function explainDataNodes(view: View, node: NameNodeFacts, { text }: Obstacle): Explanation {
   const why = `${text}, so it could not serve blocks after a failover`
-  return { why, remedy: `if it has just started, wait. Otherwise ${adviseConnection(node)}` }
+  return { why, remedy: `if it has just started, wait. Otherwise ${adviseConnection(view, node)}` }
 }
 
 function explainSafeMode(
@@ -200,7 +201,7 @@ function explainElection(view: View, node: NameNodeFacts, { text }: Obstacle): E
     pauses.length > 0 ||
     (valueOf(node.health) ?? '') !== ''
   if (report === undefined || isExplained) return undefined
-  const remedy = `check again in a few seconds. If nothing has changed: ${commandForLog(view, 'zkfc')} on ${node.host}`
+  const remedy = `check again in a few seconds. If nothing has changed: ${commandForLog(view, 'zkfc', [node.host])}`
   return { why: `${text}, so it would not take over`, remedy }
 }
 
@@ -216,13 +217,13 @@ function warnOfFailover({ nameNodes }: View): Pick<Found, 'never'> {
   return risk === undefined ? {} : { never: `fail over, or stop the active NameNode: ${risk.text}` }
 }
 
-function adviseConnection({ address }: NameNodeFacts): string {
-  return `let the DataNodes connect to ${address}: check the firewall, and the NameNode addresses in their hdfs-site.xml`
+function adviseConnection(view: View, { address, host }: NameNodeFacts): string {
+  return `let the DataNodes connect to ${address}: check ${firewallOf(view, host)}, and the NameNode addresses in their hdfs-site.xml`
 }
 
 function adviseHandover(view: View, { from, to, isPartial }: DueHandover): string {
   if (isPartial) {
-    return `${adviseConnection(from)}. The role stays, because ${to.id} lacks DataNodes that ${from.id} had`
+    return `${adviseConnection(view, from)}. The role stays, because ${to.id} lacks DataNodes that ${from.id} had`
   }
   if (view.election === undefined) return `baton haadmin -failover ${from.id} ${to.id}`
   const command = `baton switchover --to ${to.id}`
@@ -232,6 +233,15 @@ function adviseHandover(view: View, { from, to, isPartial }: DueHandover): strin
   }
   if (reportOf(from.controller) === undefined || valueOf(from.safeMode) !== '') return command
   return `${command}. The controller does this by itself after baton.zkfc.handover.after.ms, unless that is 0`
+}
+
+function adviseRestartForTailing(view: View, node: NameNodeFacts): string {
+  if (runsInPods(view)) return 'run kubectl apply -k, which restarts the pods'
+  return (
+    'restart the JournalNodes one at a time.' +
+    ' After each one, wait until baton journal ls exits with 0, or the active NameNode shuts down.' +
+    ` Then on ${node.host}: stop the NameNode process of ${node.id}, and run ${startCommandFor(view, node)}`
+  )
 }
 
 function findLagging({ active, others }: View): readonly (CatchUp & { node: NameNodeFacts })[] {

@@ -1,7 +1,7 @@
 /** Rules that compare the NameNodes' reported states with the lock and the breadcrumb. */
 import { maxOf } from '@baton/runtime'
 import { joinIds, reportOf, valueOf } from '../answers.ts'
-import { commandForLog } from '../commands.ts'
+import { commandForLog, stopCommands } from '../commands.ts'
 import { adviseOnObserver } from './observers.ts'
 import type { Rule } from './rule.ts'
 
@@ -9,7 +9,8 @@ export const DANGER_RULES: readonly Rule[] = [
   {
     name: 'two-active',
     severity: 'critical',
-    find: ({ active, electionState: election, journalNodes }) => {
+    find: view => {
+      const { active, electionState: election, journalNodes } = view
       if (active.length < 2) return []
       // Of several active NameNodes, the one that became active last has the highest txid, because
       // it began a new edit log segment. The election lock does not identify that NameNode, because
@@ -22,7 +23,7 @@ export const DANGER_RULES: readonly Rule[] = [
       const isKnown = stopped.length < active.length
       const which = isKnown ? joinIds(stopped) : 'all but the one whose log shows new edits'
       const where = isKnown ? `on ${stopped.map(({ host }) => host).join(', ')}: ` : ''
-      const remedy = `${where}stop the NameNode process of ${which}; when started again, it is a standby`
+      const remedy = `${where}stop the NameNode process of ${which}${isKnown ? stopCommands(view, stopped) : ''}; when started again, it is a standby`
       const writes =
         journalNodes === undefined
           ? 'both may write, which damages the file system'
@@ -59,9 +60,12 @@ export const ROLE_RULES: readonly Rule[] = [
       if (active === undefined || second !== undefined) return []
       if (owner === undefined || owner === active.id) return []
       const host = nameNodes.find(({ id }) => id === owner)?.host
-      const where = host === undefined ? 'no NameNode of this configuration' : `on ${host}`
+      const look =
+        host === undefined
+          ? `read the log of the controller of ${owner}, which is no NameNode of this configuration`
+          : commandForLog(view, 'zkfc', [host])
       const why = `the lock belongs to ${owner}, and ${active.id} is active: a failover is under way, or somebody forced the role by hand`
-      const remedy = `check again in a few seconds. If nothing has changed: ${commandForLog(view, 'zkfc')} (${where})`
+      const remedy = `check again in a few seconds. If nothing has changed: ${look}`
       return [{ about: active.id, why, remedy, gist: `the lock belongs to ${owner}` }]
     },
   },
@@ -74,8 +78,8 @@ export const ROLE_RULES: readonly Rule[] = [
       // Report nothing if a controller is down, because another status rule reports that cause.
       if (active.length !== 1 || candidates.length === 0) return []
       const why = 'a controller is running, but none holds the lock or takes part in the election'
-      const hosts = view.nameNodes.map(({ host }) => host).join(', ')
-      const remedy = `check the controllers' logs: ${commandForLog(view, 'zkfc')} on ${hosts}`
+      const hosts = view.nameNodes.map(({ host }) => host)
+      const remedy = `check the controllers' logs: ${commandForLog(view, 'zkfc', hosts)}`
       return [{ about: 'controllers', why, remedy, gist: 'no controller holds the lock' }]
     },
   },

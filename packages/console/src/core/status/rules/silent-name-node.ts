@@ -5,8 +5,10 @@
  */
 import { ageText } from '@baton/runtime'
 import { causeOf, isLate, isRefused, reportOf } from '../answers.ts'
-import { adviseOnUnit } from '../commands.ts'
-import { startCommandFor, type NameNodeFacts } from '../facts.ts'
+import { adviseInsteadOfStart, adviseKill, adviseStatusOn, commandForLog } from '../commands.ts'
+import { firewallOf, startCommandFor } from '../commands.ts'
+import type { NameNodeFacts } from '../facts.ts'
+import { describePod, podOf } from '../pods.ts'
 import type { View } from '../view.ts'
 
 /** True if the NameNode answers its own controller in time, and only not this host. */
@@ -22,29 +24,35 @@ export function answersItsController({ status, controller }: NameNodeFacts): boo
 /** Returns the advice that makes a silent NameNode answer again. */
 export function adviseOnSilence(view: View, node: NameNodeFacts): string {
   const { id, host, address, status, lastTxid, controller } = node
-  const start = startCommandFor(node)
+  const start = startCommandFor(view, node)
+  const instead = adviseInsteadOfStart(view, 'namenode', host, status)
+  const firewall = firewallOf(view, host)
+  const pod = podOf(view, host)
   if (answersItsController(node)) {
-    return `do not restart it, because it answers its own controller. If this lasts, let the other hosts connect to ${address}: check the firewall, and the address on which ${id} listens`
+    return `do not restart it, because it answers its own controller. If this lasts, let the other hosts connect to ${address}: check ${firewall}, and the address on which ${id} listens`
   }
   if (isRefused(status)) {
-    const onUnit = adviseOnUnit(view, 'namenode', host, status)
-    if (onUnit !== undefined) return onUnit
+    if (instead !== undefined && pod === undefined) return instead
     // A NameNode opens its web port first, and its RPC port when it has loaded the namespace.
-    return causeOf(lastTxid) === 'starting'
-      ? `wait: its web port answers, so it is probably loading its namespace. Its log on ${host} shows the progress`
-      : `on ${host}: ${start}. If it exits again, check its log`
+    if (causeOf(lastTxid) !== 'starting') {
+      return instead ?? `on ${host}: ${start}. If it exits again, check its log`
+    }
+    const log = pod ? commandForLog(view, 'namenode', [host]) : `Its log on ${host}`
+    return `wait: its web port answers, so it is probably loading its namespace. ${log} shows the progress`
   }
-  if (!isLate(status)) return `first check ${host}, its name and its network; then ${start} there`
+  if (!isLate(status))
+    return instead ?? `first check ${host}, its name and its network; then ${start} there`
   const report = reportOf(controller)
-  const pid = report?.silence?.pid
-  const kill = `${pid === undefined ? 'kill its process (kill -9)' : `kill -9 ${pid}`}, then ${start}`
-  if (report?.silence?.isProven === true) return `on ${host}: ${kill}`
+  const kill = adviseKill(view, node, report?.silence?.pid)
+  if (report?.silence?.isProven === true) return pod ? kill : `on ${host}: ${kill}`
   const leftMs = report?.health.leftMs ?? null
   if (leftMs !== null) {
     return `wait, because it may only be busy, and a restart takes longer. Its controller gives up in ${ageText(leftMs)} at the latest. Check again then`
   }
   // A NameNode answers nothing during a transition (Hadoop 3.4.3 `NameNode.getServiceStatus`).
-  const look = `read the log of ${id} on ${host}, and wait while it loads edits, saves its namespace or collects garbage. Only if it does none of these: ${kill}`
+  const log = pod ? `with ${commandForLog(view, 'namenode', [host])}` : `on ${host}`
+  const look = `read the log of ${id} ${log}, and wait while it loads edits, saves its namespace or collects garbage. Only if it does none of these: ${kill}`
   if (report?.health.state === 'notResponding') return look
-  return `run baton status on ${host}. If ${id} answers there, check the firewall. Otherwise ${look}`
+  const first = pod ? `if ${describePod(pod)} shows that the pod and its node are up, ` : ''
+  return `${first}${adviseStatusOn(view, host)}. If ${id} answers there, check ${firewall}. Otherwise ${look}`
 }

@@ -1,6 +1,7 @@
 /** Status rules that report which information could not be obtained, and rules that only inform. */
 import { isWebRefusal, WEB_REFUSAL_ADVICE } from '@baton/zkfc'
 import { aboutFencing, causeOf, collectProofs, valueOf, whyNot } from '../answers.ts'
+import { firewallOf } from '../commands.ts'
 import type { Answer, NameNodeFacts } from '../facts.ts'
 import type { View } from '../view.ts'
 import type { Rule } from './rule.ts'
@@ -51,14 +52,18 @@ const QUESTIONS = [
   ['safeMode', 'safe mode'],
 ] as const satisfies readonly (readonly [keyof NameNodeFacts, string])[]
 
-function adviseOnMissingAnswer(view: View, { id }: NameNodeFacts, answer: Answer<unknown>): string {
+function adviseOnMissingAnswer(
+  view: View,
+  { id, host }: NameNodeFacts,
+  answer: Answer<unknown>,
+): string {
   const cause = causeOf(answer)
   if (cause === 'denied') return view.adviceOnRights
   if (isWebRefusal(cause)) {
     return `this command cannot see its DataNodes and its lag. If the NameNodes' user may not read /jmx either, ${WEB_REFUSAL_ADVICE[cause]}`
   }
   if (cause !== 'noWeb')
-    return `check again. If this lasts, check the firewall, and the log of ${id}`
+    return `check again. If this lasts, check ${firewallOf(view, host)}, and the log of ${id}`
   const key = `dfs.namenode.http-address.${view.nameservice}.${id}`
   return `this command cannot see its DataNodes and its lag. Set ${key} (or https-address) to its web port, because the default is that of Hadoop 3`
 }

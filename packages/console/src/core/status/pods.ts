@@ -1,0 +1,99 @@
+/**
+ * The advice for daemons that run in pods of Kubernetes. `commands.ts` chooses it.
+ *
+ * Nobody starts a daemon in a pod by hand: the kubelet restarts a container that has exited, and the
+ * liveness probes restart Baton's daemons if they hang. A controller cannot be restarted without
+ * its NameNode, so no advice deletes a pod because a controller is silent.
+ */
+import { isRefused } from './answers.ts'
+import type { Answer, Daemon, NameserviceFacts } from './facts.ts'
+
+export interface Pod {
+  readonly name: string
+  /** Undefined if it is unknown. kubectl then uses the operator's current namespace. */
+  readonly namespace: string | undefined
+}
+
+/** The names of the containers in the manifests of `deploy/container`. */
+const CONTAINERS: Readonly<Record<Daemon, string>> = {
+  server: 'server',
+  journalnode: 'journalnode',
+  zkfc: 'controller',
+  namenode: 'namenode',
+}
+
+/**
+ * The names that a pod of a StatefulSet has in the DNS, directly or through a Service of its own.
+ * A command in a pod may also ask daemons on ordinary hosts, such as `nn-1.example.com`.
+ */
+const POD_NAMES: readonly RegExp[] = [
+  /^(?<name>[^.]+-\d+)(?:\.[^.]+)?\.(?<namespace>[^.]+)\.svc(?:\.|$)/,
+  /^(?<name>(?<set>[^.]+)-\d+)\.\k<set>\.(?<namespace>[^.]+)$/,
+  /^(?<name>[^.]+-\d+)(?:\.[^.]+)?$/,
+]
+
+/** Returns the pod with the host name `host`, or undefined for an ordinary host. */
+export function podOf(
+  { kubernetes }: Pick<NameserviceFacts, 'kubernetes'>,
+  host: string,
+): Pod | undefined {
+  if (kubernetes === undefined) return undefined
+  const found = POD_NAMES.map(pattern => pattern.exec(host)?.groups).find(Boolean)
+  const { name, namespace = kubernetes.namespace } = found ?? {}
+  return name === undefined ? undefined : { name, namespace }
+}
+
+/** True if the NameNodes run in pods. */
+export function runsInPods(view: Pick<NameserviceFacts, 'kubernetes' | 'nameNodes'>): boolean {
+  return view.nameNodes.some(({ host }) => podOf(view, host) !== undefined)
+}
+
+export const ADVICE_ON_SILENT_PODS =
+  'kubectl get pods -o wide shows whether the other pods run, and on which nodes. If they run, check' +
+  ' the NetworkPolicies and the DNS, and run baton status in the controller of another pod'
+
+function kubectl({ namespace }: Pod, args: string): string {
+  return `kubectl ${namespace === undefined ? '' : `-n ${namespace} `}${args}`
+}
+
+export function runInPod(pod: Pod, command: string): string {
+  return kubectl(pod, `exec ${pod.name} -c ${CONTAINERS.zkfc} -- ${command}`)
+}
+
+export function logOfPod(pod: Pod, daemon: Daemon, option = '--tail=50'): string {
+  return kubectl(pod, `logs ${pod.name} -c ${CONTAINERS[daemon]} ${option}`)
+}
+
+export function describePod(pod: Pod): string {
+  return kubectl(pod, `describe pod ${pod.name}`)
+}
+
+/** `baton switchover` refuses if no standby can take over, which a deletion would not do. */
+export function restartPod(pod: Pod, daemon: Daemon): string {
+  const command = kubectl(pod, `delete pod ${pod.name}`)
+  return daemon === 'zkfc' || daemon === 'namenode'
+    ? `${command} (this restarts the NameNode and its controller: if that NameNode is active, baton switchover must succeed first)`
+    : command
+}
+
+/**
+ * The controller shares its process ids with the NameNode. `--now` still waits until the processes
+ * are gone. `--force` would not, and could start a second copy of the NameNode.
+ */
+export function killInPod(pod: Pod, pid?: number): string {
+  return pid === undefined
+    ? kubectl(pod, `delete pod ${pod.name} --now`)
+    : runInPod(pod, `sh -c 'kill -9 ${pid}'`)
+}
+
+export function adviseOnSilentPod(pod: Pod, daemon: Daemon, answer: Answer<unknown>): string {
+  const container = `the container ${CONTAINERS[daemon]} of the pod ${pod.name}`
+  const previous = logOfPod(pod, daemon, '--previous')
+  return isRefused(answer)
+    ? `wait: Kubernetes starts ${container} by itself. If this lasts: ${describePod(pod)}, and ${previous}`
+    : adviseOnUnreachedPod(pod)
+}
+
+export function adviseOnUnreachedPod(pod: Pod): string {
+  return `if the pod ${pod.name} has just been replaced, wait until its name leads to its new address. Otherwise ${describePod(pod)} shows whether it waits for a node or a volume, or its node is lost`
+}
