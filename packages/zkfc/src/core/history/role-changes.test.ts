@@ -572,3 +572,16 @@ test('a restarted controller that finds its own breadcrumb does not claim a take
     expect.stringMatching(/^nn2 is active again: the controller of nn2 was away, and nn2 had to/),
   ])
 })
+
+test('a controller that has just written a missing breadcrumb reports a takeover, with the right reason', () => {
+  const events = buildEvents([
+    [20, 'nn2', 'lockHeldByOther'],
+    NN2_TAKES_OVER[0],
+    [5021, 'nn2', 'breadcrumbWritten'],
+    [5022, 'nn2', 'breadcrumbRead', { own: true }],
+    ...NN2_TAKES_OVER.slice(2),
+  ])
+  expect(roleChanges(events, NODES).map(describeChange)).toEqual([
+    expect.stringMatching(/^nn2 took over from nn1: .* after nn1 had exited or stepped down/),
+  ])
+})

@@ -351,7 +351,7 @@ class ChangeFinder {
     // than the list of events, which may have gaps. And a restarted controller that waits for the
     // lock of its own old session seems to wait for another controller.
     const crumb = finderIn(events)('breadcrumbRead')
-    const isOwn = crumb?.own === true && draft.from !== undefined
+    const isOwn = crumb?.own === true && draft.from !== undefined && !isJustWritten(events, crumb)
     const from = isOwn ? crumb.namenodeId : (crumb?.names?.namenodeId ?? draft.from)
     const fencedBy = findFencingMethod(events)
     const start = draft.unseen ?? this.#nextStart(first, from)
@@ -415,6 +415,14 @@ export function holderOf(
 ): string | undefined {
   const others = (nodes[nameserviceId] ?? []).filter(id => id !== namenodeId)
   return holder?.namenodeId ?? (others.length === 1 ? others[0] : undefined)
+}
+
+/**
+ * A controller that finds no breadcrumb after it has lost a session, or on a new election znode,
+ * writes its own before the activation reads it. That one says nothing about the old active NameNode.
+ */
+function isJustWritten(events: readonly ControllerEvent[], read: ControllerEvent): boolean {
+  return events.slice(0, events.indexOf(read)).some(({ kind }) => kind === 'breadcrumbWritten')
 }
 
 function isFailedTry(event: ControllerEvent): boolean {
@@ -516,7 +524,8 @@ function lockFree(
       ? away
       : `${away}, and the controller of ${other} took the lock but did not make ${other} active`
   }
-  if (crumb.own) return `the controller of ${from} was away, and ${from} had to become active again`
+  if (crumb.own && crumb.namenodeId === from)
+    return `the controller of ${from} was away, and ${from} had to become active again`
   const freed = `the controller of ${from} released the lock`
   if (crumb.names === undefined) return `${freed} after ${from} had exited or stepped down`
   const asked = find('gracefulFenceEnded')
