@@ -238,7 +238,7 @@ async function prepareFault(
     settleMs: SETTLE_MS,
     afterwards: () => {
       if (watch.stateOf(from) !== 'down') return
-      say(`\n${from} is down. If nothing restarts it, baton status says how to start it`)
+      say(`\n${from} is down. Start it again, unless that happens by itself: baton status says how`)
     },
   }
 }

@@ -23,7 +23,7 @@ const probe = await execa(POD[0], [...POD.slice(1), 'true'], { reject: false })
 test.runIf(probe.exitCode === 0)(
   'a program in a pod reaches its own pod without the DNS, and takes no other pod for its own',
   async () => {
-    const node = [process.execPath, '--input-type=module', '-e', PROGRAM]
+    const node = [process.execPath, '--import', 'tsx', '--input-type=module', '-e', PROGRAM]
     const { stdout } = await execa(POD[0], [...POD.slice(1), 'sh', '-ec', SET_UP, 'sh', ...node], {
       env: { KUBERNETES_SERVICE_HOST: '127.0.0.1' },
     })

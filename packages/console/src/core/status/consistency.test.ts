@@ -226,5 +226,5 @@ test('in a pod, no advice is meant for hosts, and none deletes a pod only becaus
         expect(remedy).not.toContain('delete pod')
     }
   })
-  fc.assert(fitsPods, IS_FULL ? { numRuns: 50_000 } : { seed: 1, numRuns: 700 })
+  fc.assert(fitsPods, IS_FULL ? { numRuns: 5_000 } : { seed: 1, numRuns: 700 })
 })

@@ -95,5 +95,5 @@ export function adviseOnSilentPod(pod: Pod, daemon: Daemon, answer: Answer<unkno
 }
 
 export function adviseOnUnreachedPod(pod: Pod): string {
-  return `if the pod ${pod.name} has just been replaced, wait until its name leads to its new address. Otherwise ${describePod(pod)} shows whether it waits for a node or a volume, or its node is lost`
+  return `run ${describePod(pod)}, which shows whether the pod has just been replaced, waits for a node or a volume, fails its probes, or has lost its node`
 }

@@ -1,7 +1,7 @@
 /** Rules for the coordination service. */
 import { majorityOf } from '@baton/journal'
 import { isRefused, hostOf, isLate, isServing, reportOf, valueOf, whyNot } from '../answers.ts'
-import { commandForLog, commandOn } from '../commands.ts'
+import { commandForLog, restartThere } from '../commands.ts'
 import { NO_ANSWER, type CoordinationServerFacts, type NameNodeFacts } from '../facts.ts'
 import { lacksMajority } from '../journal-faults.ts'
 import { runsInPods } from '../pods.ts'
@@ -90,13 +90,15 @@ function adviseOnLostService(view: View): string {
   const hostsOf = (list: readonly CoordinationServerFacts[]): string =>
     list.map(({ address }) => hostOf(address)).join(', ')
   const chosen = blank.slice(0, neededCount)
-  const restarts = chosen.map(({ address }) =>
-    commandOn(view, 'restart', 'server', hostOf(address)),
+  const restart = restartThere(
+    view,
+    'server',
+    chosen.map(({ address }) => hostOf(address)),
   )
   return (
     `the servers on ${hostsOf(blank)} have lost their data. If their disks are only not mounted, mount them.` +
     ` Otherwise give up the writes that only they had: create the file initialize in dataDir on ${hostsOf(chosen)},` +
-    ` as the server's user, then ${restarts.join('; ')} ("Lost majority" in deploy/backup.md)`
+    ` as the server's user, then ${restart} ("Lost majority" in deploy/backup.md)`
   )
 }
 
