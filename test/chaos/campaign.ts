@@ -58,10 +58,14 @@ export class Campaign {
         if (isMissing && this.hasTime) await this.#run(name, schedule, kind)
       }
     }
-    await complete(controllers, 1)
-    const { suspected } = verdictOf(this.results, text)
-    if (suspected.length > 0)
-      await complete(suspected.some(needsHadoop) ? controllers : ['baton'], 2)
+    // The first run on a new cluster is slow, so neither kind always goes first.
+    await complete(schedule.steps.length % 2 === 0 ? controllers.toReversed() : controllers, 1)
+    // A schedule is repeated, at most twice, while it has a violation that was seen only once.
+    for (const count of [2, 3]) {
+      const { suspected, confirmed } = verdictOf(this.results, text)
+      const open = suspected.filter(each => !confirmed.includes(each))
+      if (open.length > 0) await complete(open.some(needsHadoop) ? controllers : ['baton'], count)
+    }
     return verdictOf(this.results, text).confirmed
   }
 

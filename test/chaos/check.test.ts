@@ -39,6 +39,11 @@ const UNFENCED = [strike(0, 25, 'kill zkfc1'), strike(1, 50, 'cut host1 all')]
 
 test.for([
   ['a lost change', ['lost'], application({ lost: ['marks 0'], marks: [0], reads: [[9, 0]] })],
+  [
+    'a rename whose source is lost',
+    ['lostSource'],
+    application({ failed: ['renames 1 2 java.io.IOException: rename failed'] }),
+  ],
   ['a read that misses an acknowledged change', ['stale'], STALE],
   ['a read during a change', [], application({ marks: [20_100], reads: [[20_000, 0]] })],
   ['two active NameNodes', ['twoActive'], { active: BOTH }],
@@ -80,6 +85,11 @@ test.for([
     [],
     { endings: [ended('zk1', 5)], strikes: [strike(0, 9, 'fill server1')] },
   ],
+  [
+    'a controller that exits for good on a full disk',
+    ['crash'],
+    { endings: [{ ...ended('zkfc1', 5), exitCode: 4 }], strikes: [strike(0, 9, 'fill host1')] },
+  ],
   ['a NameNode that ends for nothing', ['needlessEnd'], { endings: [ended('nn1', 12)] }],
   ['a standby that ends', ['needlessEnd'], { endings: [ended('nn2', 12)] }],
   ['a NameNode that ends and is replaced', [], { endings: [ended('nn1', 11)], active: FAILOVER }],
@@ -102,13 +112,15 @@ function result(name, controllers, more) {
   return { name, schedule, controllers, ...cost, history: history(more) }
 }
 
-test('a violation counts only if a repetition shows it too', () => {
+test('a violation counts if two runs show it, and a lost change at once', () => {
   const crash = { endings: [ended('jn1', 5)] }
-  const results = [crash, {}].map(more => result('zk1', 'baton', more))
+  const results = [{}, crash].map(more => result('zk1', 'baton', more))
   results.push(result('zk2', 'baton', crash), result('zk2', 'baton', crash))
+  results.push(result('zk3', 'baton', application({ lost: ['marks 0'] })))
   expect(formatViolations(results)).toEqual([
     'zk1: jn1 exited with 1 at 5.0 s (seen once)',
     'zk2: jn1 exited with 1 at 5.0 s (confirmed)',
+    'zk3: the default application lost 1: marks 0 (confirmed)',
   ])
 })
 

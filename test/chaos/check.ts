@@ -27,6 +27,8 @@ const LONGER_WAIT_MS = 15_000
 
 const NETWORK: readonly Action[] = ['cut', 'drop', 'block', 'lose']
 const DISK: readonly Action[] = ['fill', 'freeze']
+/** `RestartPreventExitStatus` of `baton-zkfc.service`. */
+const FINAL_EXIT_CODES = [3, 4, 5]
 
 export interface Violation {
   readonly kind: keyof typeof RULES | keyof typeof COMPARISONS
@@ -39,6 +41,18 @@ const RULES = {
     applications
       .filter(({ lost }) => lost.length > 0)
       .map(({ name, lost }) => `the ${name} application lost ${lost.length}: ${lost[0]}`),
+
+  /**
+   * A rename or a delete returns false if the directory that the step before made for it is missing.
+   * Only the first failure of a work proves that this directory was acknowledged.
+   */
+  lostSource: ({ applications }) =>
+    applications.flatMap(({ name, failed }) =>
+      ['renames', 'deletes']
+        .map(work => failed.find(line => line.startsWith(`${work} `)) ?? '')
+        .filter(line => /: (rename|delete) failed$/.test(line))
+        .map(line => `the ${name} application missed a directory that it had made: ${line}`),
+    ),
 
   stale(history, setup) {
     // A lost change is missing from all later reads.
@@ -71,13 +85,10 @@ const RULES = {
       .filter(strike => wasPromised(strike, history) && !hasSuccessor('nn1', strike, history))
       .map(({ step, status }) => `no takeover followed "${failureOf(step)}": ${status?.text}`),
 
-  /** A daemon may exit if its disk fails, because systemd then starts it again. */
   crash: ({ endings, strikes }) =>
     endings
       .filter(({ part }) => /^(zk|jn)/.test(part))
-      .filter(
-        ({ at }) => !strikes.some(({ step, from }) => DISK.includes(step.action) && from < at),
-      )
+      .filter(ending => !strikes.some(strike => excusesExit(strike, ending)))
       .map(({ part, at, exitCode }) => `${part} exited with ${exitCode} at ${seconds(at)}`),
 } satisfies Record<string, (history: History, setup: Setup) => string[]>
 
@@ -158,16 +169,26 @@ export function coveredMs(intervals: readonly Interval[]): number {
  */
 function isDocumented({ from, to }: Interval, { strikes, active }: History, setup: Setup): boolean {
   const begun = strikes.filter(strike => strike.from <= from)
-  const cannotFence =
-    setup.fencing.includes('true') ||
-    begun.some(({ step }) => NETWORK.includes(step.action) || /^kill sshd/.test(failureOf(step)))
   const hosts = setup.servers === 'shared' ? 'host|server' : 'host'
+  // `sshfence` alone waits for a slow login. With a second method, it may give up instead.
+  const sshFailure = new RegExp(
+    setup.fencing === 'sshfence' ? '^kill sshd' : `^(?:kill|stop|slow) (?:sshd|${hosts})`,
+  )
+  const cannotFence =
+    setup.fencing === 'true' ||
+    begun.some(({ step }) => NETWORK.includes(step.action) || sshFailure.test(failureOf(step)))
   const controller = new RegExp(`^(?:kill|stop|slow|restart|freeze) (?:zkfc|${hosts})(\\d)`)
   const wasActive = (number = ''): boolean =>
     active.some(period => period.nameNode === `nn${number}` && period.from < from)
   const isDown = (strike: Strike): boolean =>
     to <= strike.to + CONTROLLER_BACK_MS && wasActive(controller.exec(failureOf(strike.step))?.[1])
   return cannotFence && begun.some(isDown)
+}
+
+/** A daemon may exit while a disk fails, if systemd then starts it again. */
+function excusesExit({ step, from, to }: Strike, { part, at, exitCode }: Ending): boolean {
+  const staysDown = part.startsWith('zkfc') && FINAL_EXIT_CODES.includes(exitCode)
+  return DISK.includes(step.action) && from < at && at < to + CONTROLLER_BACK_MS && !staysDown
 }
 
 /** True if the step is a loss of nn1 that is long enough for a takeover, and comes alone. */

@@ -126,12 +126,7 @@ export class Cluster {
    */
   async reset(setup: Setup, controllers: ControllerKind): Promise<void> {
     const [first, ...others] = this.partsOf('zkfc')
-    for (const part of [first, ...others]) {
-      const release = part.holdDown('SIGKILL')
-      await part.child?.exited
-      release()
-    }
-    for (const id of await this.probe.active(60_000)) await this.probe.forceStandby(id)
+    await this.#deactivate()
     this.#setup = setup
     this.controllers = controllers
     this.#runCount += 1
@@ -146,6 +141,28 @@ export class Cluster {
       const watches = (): boolean => /should become standby|lockHeldByOther/.test(child.log)
       await until(`${name} watches the lock`, watches, { everyMs: 250, watch: [child] })
     }
+  }
+
+  /**
+   * Ends the controllers and makes a standby active. The active NameNode would answer from memory,
+   * and so hide an edit that the JournalNodes have lost.
+   */
+  async activateAnother(): Promise<void> {
+    const wereActive = await this.#deactivate()
+    const [{ name }] = this.partsOf('nn').filter(part => !wereActive.includes(part.name))
+    await this.probe.forceActive(name)
+  }
+
+  /** Ends the controllers, sends the active NameNodes to standby, and returns their names. */
+  async #deactivate(): Promise<readonly string[]> {
+    for (const part of this.partsOf('zkfc')) {
+      const release = part.holdDown('SIGKILL')
+      await part.child?.exited
+      release()
+    }
+    const active = await this.probe.active(60_000)
+    for (const id of active) await this.probe.forceStandby(id)
+    return active
   }
 
   /** Returns what does not work yet, or undefined if the cluster is whole. */

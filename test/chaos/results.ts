@@ -27,18 +27,24 @@ export function runsOf(results: readonly Result[], schedule: string, kind: Contr
   return results.filter(each => each.schedule === schedule && each.controllers === kind)
 }
 
-/** Returns the violations in the first run of a schedule, and those that a repetition had too. */
+/**
+ * Returns the first violation of each kind in the runs of a schedule, and those that count. A busy
+ * machine can cause the others, so they must occur in two runs. Nothing excuses a lost change.
+ */
 export function verdictOf(
   results: readonly Result[],
   schedule: string,
 ): { readonly suspected: readonly Violation[]; readonly confirmed: readonly Violation[] } {
   const { setup } = parseSchedule(schedule)
   const hadoop = runsOf(results, schedule, 'java')
-  const [suspected = [], ...later] = runsOf(results, schedule, 'baton').map(({ history }, index) =>
+  const runs = runsOf(results, schedule, 'baton').map(({ history }, index) =>
     check(setup, history, hadoop[index]?.history),
   )
-  const kinds = new Set(later.flat().map(({ kind }) => kind))
-  return { suspected, confirmed: suspected.filter(({ kind }) => kinds.has(kind)) }
+  const all = runs.flat()
+  const suspected = all.filter(each => all.find(({ kind }) => kind === each.kind) === each)
+  const counts = ({ kind }: Violation): boolean =>
+    kind === 'lost' || runs.filter(run => run.some(each => each.kind === kind)).length > 1
+  return { suspected, confirmed: suspected.filter(counts) }
 }
 
 const lostCount = ({ applications }: History): number =>
@@ -109,11 +115,15 @@ export function formatTable(results: readonly Result[]): string {
   const loads = runs.map(({ load }) => Math.round(load))
   const mean = (key: 'cpuMs' | 'wallMs'): string =>
     seconds(sum(runs.map(run => run[key])) / runs.length)
+  const unsettled = (kind: ControllerKind): number =>
+    pairs.filter(pair => pair[kind].history.unsettled !== undefined).length
   return [
     ...[...table, ...rows].map(cells => `| ${cells.join(' | ')} |`),
     '',
     `Commit ${[...new Set(runs.map(({ commit }) => commit))].join(', ')}, at a load of ` +
       `${Math.min(...loads)} to ${Math.max(...loads)}. ` +
       `The mean run took ${mean('wallMs')}, and ${mean('cpuMs')} of CPU.`,
+    `The cluster did not recover in ${unsettled('java')} runs with Hadoop's controllers and in ` +
+      `${unsettled('baton')} with Baton's. Their changes were not read back.`,
   ].join('\n')
 }

@@ -15,7 +15,7 @@ const KINDS = ['baton', 'java']
 const options = program('chaos')
   .description(
     "Causes random failures in a real HDFS, under Baton's controllers and under Hadoop's. Needs " +
-      'root and nftables. Exits with 1 if a schedule shows the same violation in two runs.',
+      'root and nftables. Exits with 1 if a change is lost, or if two runs show the same violation.',
   )
   .option('--seed <number>', 'the first seed (default: a random one)', wholeNumber)
   .option('--seeds <count>', 'the number of seeds', wholeNumber, 100)

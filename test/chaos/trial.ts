@@ -49,6 +49,11 @@ export class Trial {
       const repairedAt = this.#now
       const recovery = await this.#recover(root)
       const isWhole = recovery.unsettled === undefined
+      if (isWhole) await Promise.all([...applications.values()].map(each => each.untilRests()))
+      clearInterval(supervisor)
+      this.#isOver = true
+      await Promise.all(watches)
+      if (isWhole) await this.#cluster.activateAnother()
       const read = [...applications].map(([name, each]) => this.#historyOf(name, each, isWhole))
       const histories = await Promise.all(read)
       const endings = parts
@@ -149,7 +154,6 @@ export class Trial {
   }
 
   async #historyOf(name: string, each: Application, isWhole: boolean): Promise<ApplicationHistory> {
-    if (isWhole) await each.untilRests()
     const { lost, verifiedCount } = isWhole ? await each.verify() : { lost: [], verifiedCount: 0 }
     const since = (time: number): number => time - this.#startedAt
     const waits = [...each.steps('done'), ...each.steps('failed')]
