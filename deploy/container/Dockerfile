@@ -1,10 +1,11 @@
 # An image with all parts of Baton; the arguments say which of them runs. In a checkout:
 #
-#   npm ci && npm run packages
-#   docker build -t baton-ha:0.3.0 -f deploy/container/Dockerfile packages/cli/dist/packages
+#   npm ci && npm run packages -- --format deb
+#   docker build -t baton-ha -f deploy/container/Dockerfile packages/cli/dist/packages
 FROM debian:bookworm-slim
 
-ARG VERSION=0.3.0
+# Set this if the folder has the packages of several releases.
+ARG VERSION=*
 # Set by docker and podman: amd64 or arm64.
 ARG TARGETARCH
 

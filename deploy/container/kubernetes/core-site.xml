@@ -6,6 +6,6 @@
   </property>
   <property>
     <name>ha.zookeeper.quorum</name>
-    <value>baton-server-1.baton-server:2181,baton-server-2.baton-server:2181,baton-server-3.baton-server:2181</value>
+    <value>baton-server-1:2181,baton-server-2:2181,baton-server-3:2181</value>
   </property>
 </configuration>

@@ -1,5 +1,5 @@
 <?xml version="1.0"?>
-<!-- For NameNodes, controllers and JournalNodes. Each NameNode has the name of its pod. -->
+<!-- For NameNodes, controllers, JournalNodes and DataNodes. Each NameNode has the name of its pod. -->
 <configuration>
   <property>
     <name>dfs.nameservices</name>
@@ -15,19 +15,19 @@
   </property>
   <property>
     <name>dfs.namenode.rpc-address.mycluster.namenode-0</name>
-    <value>namenode-0.namenode:8020</value>
+    <value>namenode-0:8020</value>
   </property>
   <property>
     <name>dfs.namenode.rpc-address.mycluster.namenode-1</name>
-    <value>namenode-1.namenode:8020</value>
+    <value>namenode-1:8020</value>
   </property>
   <property>
     <name>dfs.namenode.http-address.mycluster.namenode-0</name>
-    <value>namenode-0.namenode:9870</value>
+    <value>namenode-0:9870</value>
   </property>
   <property>
     <name>dfs.namenode.http-address.mycluster.namenode-1</name>
-    <value>namenode-1.namenode:9870</value>
+    <value>namenode-1:9870</value>
   </property>
   <!-- The pod's address changes with every start: NameNodes and controllers listen on all addresses. -->
   <property>
@@ -49,11 +49,15 @@
   </property>
   <property>
     <name>dfs.namenode.shared.edits.dir</name>
-    <value>qjournal://baton-journalnode-0.baton-journalnode:8485;baton-journalnode-1.baton-journalnode:8485;baton-journalnode-2.baton-journalnode:8485/mycluster</value>
+    <value>qjournal://baton-journalnode-0:8485;baton-journalnode-1:8485;baton-journalnode-2:8485/mycluster</value>
   </property>
   <property>
     <name>dfs.journalnode.edits.dir</name>
     <value>/var/lib/hadoop/journal</value>
+  </property>
+  <property>
+    <name>dfs.datanode.data.dir</name>
+    <value>file:///var/lib/hadoop/data</value>
   </property>
   <property>
     <name>dfs.client.failover.proxy.provider.mycluster</name>
@@ -76,7 +80,7 @@
     <name>baton.zkfc.unattended</name>
     <value>true</value>
   </property>
-  <!-- When the pod is deleted, the controller hands the active role over. -->
+  <!-- The controller stops only with its pod, so it does not keep the active role for a restart. -->
   <property>
     <name>baton.zkfc.on-stop</name>
     <value>hand-over</value>

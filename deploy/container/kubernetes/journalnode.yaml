@@ -1,11 +1,12 @@
 # Three JournalNodes: baton-journalnode-0 to baton-journalnode-2.
+#
+# A StatefulSet needs a headless Service. The pods find each other through addresses.yaml.
 apiVersion: v1
 kind: Service
 metadata:
   name: baton-journalnode
 spec:
   clusterIP: None
-  # A NameNode does not start if one of these names is missing.
   publishNotReadyAddresses: true
   selector: { app: baton-journalnode }
   ports:
@@ -42,6 +43,8 @@ spec:
               labelSelector:
                 matchLabels: { app: baton-journalnode }
       terminationGracePeriodSeconds: 30
+      automountServiceAccountToken: false
+      enableServiceLinks: false
       securityContext:
         runAsNonRoot: true
         runAsUser: 1000
@@ -54,6 +57,8 @@ spec:
           image: baton-ha
           args: [journalnode]
           env:
+            - name: POD_NAMESPACE
+              valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
             # Several journals can wait for the disk in parallel.
             - { name: UV_THREADPOOL_SIZE, value: '12' }
             # All threads share one malloc arena, which saves memory.

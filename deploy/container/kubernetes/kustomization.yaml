@@ -2,19 +2,28 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
+  - addresses.yaml
   - server.yaml
   - journalnode.yaml
   - namenode.yaml
 
-# A change of these files restarts the pods that read them, one after the other.
+# Remove the # before the components that you want.
+components:
+  # - components/datanodes
+  # - components/network-policy
+  # - components/monitoring
+
+# A change of these files restarts the pods that read them.
 configMapGenerator:
   - name: baton-server
     files: [zoo.cfg]
   - name: hadoop
     files: [core-site.xml, hdfs-site.xml]
 
-# Where you pushed the image that ../Dockerfile makes.
 images:
+  # Where you pushed the image that ../Dockerfile makes.
   - name: baton-ha
     newName: registry.example.com/baton-ha
     newTag: 0.3.0
+  - name: apache/hadoop
+    newTag: 3.4.1

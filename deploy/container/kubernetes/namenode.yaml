@@ -1,13 +1,12 @@
-# Two NameNodes, namenode-0 and namenode-1, each with its controller in the same pod. The pods of
-# existing NameNodes need `shareProcessNamespace`, the same user and group for both containers, and
-# the container `controller`.
+# Two NameNodes, namenode-0 and namenode-1, each with its controller in the same pod.
+#
+# A StatefulSet needs a headless Service. The pods find each other through addresses.yaml.
 apiVersion: v1
 kind: Service
 metadata:
   name: namenode
 spec:
   clusterIP: None
-  # A standby becomes ready only after the DataNodes have reached it.
   publishNotReadyAddresses: true
   selector: { app: namenode }
   ports:
@@ -46,10 +45,12 @@ spec:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
                 matchLabels: { app: namenode }
-      terminationGracePeriodSeconds: 60
+      terminationGracePeriodSeconds: 90
       # The controller must see its NameNode's process, to prove that it has exited and to freeze it
       # if the pod is cut off. Otherwise every such failover would wait for a person.
       shareProcessNamespace: true
+      automountServiceAccountToken: false
+      enableServiceLinks: false
       securityContext:
         runAsNonRoot: true
         runAsUser: 1000
@@ -66,6 +67,23 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            - name: POD_NAMESPACE
+              valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
+          # When the pod is deleted, Kubernetes runs this preStop hook and that of the NameNode at
+          # the same time. If the switchover is refused, the NameNode's exit causes a failover.
+          lifecycle:
+            postStart:
+              exec: { command: [rm, -f, /var/lib/hadoop/may-stop] }
+            preStop:
+              exec:
+                command:
+                  - sh
+                  - -c
+                  - |
+                    if curl -fsm 3 localhost:9872/health/active; then
+                      timeout 40 baton switchover --reason "planned stop of the pod $POD_NAME"
+                    fi >/var/lib/hadoop/last-stop.log 2>&1
+                    touch /var/lib/hadoop/may-stop
           ports:
             - { name: controller, containerPort: 8019 }
             - { name: metrics, containerPort: 9872 }
@@ -88,20 +106,26 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /var/lib/hadoop }
             - { name: configuration, mountPath: /etc/hadoop/conf }
-        # Copies the other NameNode's data. If that fails, namenode-0 formats a new file system,
-        # which Hadoop refuses if the JournalNodes have edits.
+        # Copies the other NameNode's image. If that fails, namenode-0 formats a new file system,
+        # which Hadoop refuses if the JournalNodes have one. Only an image shows that this is done,
+        # because a failed copy leaves the file VERSION behind.
         - name: format
-          image: apache/hadoop:3.4.1
+          image: apache/hadoop
           command: [sh, -c]
           args:
-            - >-
-              [ -e /var/lib/hadoop/name/current/VERSION ] ||
-              hdfs namenode -bootstrapStandby -nonInteractive ||
-              { [ "$POD_NAME" = namenode-0 ] && hdfs namenode -format -nonInteractive; }
+            - |
+              until ls /var/lib/hadoop/name/*/fsimage_??????????????????? 2>/dev/null; do
+                hdfs namenode -bootstrapStandby -force ||
+                  { [ "$POD_NAME" = namenode-0 ] && hdfs namenode -format -nonInteractive; } ||
+                  sleep 10
+              done
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - { name: HADOOP_CONF_DIR, value: /opt/hadoop/etc/hadoop }
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /var/lib/hadoop }
             - name: configuration
@@ -112,12 +136,22 @@ spec:
               subPath: hdfs-site.xml
       containers:
         - name: namenode
-          image: apache/hadoop:3.4.1
+          image: apache/hadoop
           command: [hdfs, namenode]
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - { name: HADOOP_CONF_DIR, value: /opt/hadoop/etc/hadoop }
+          # Delays the NameNode's SIGTERM until the switchover is over.
+          lifecycle:
+            preStop:
+              exec:
+                command:
+                  - timeout
+                  - '45'
+                  - sh
+                  - -c
+                  - until [ -e /var/lib/hadoop/may-stop ]; do sleep 0.1; done
           ports:
             - { name: rpc, containerPort: 8020 }
             - { name: http, containerPort: 9870 }
@@ -127,6 +161,9 @@ spec:
             tcpSocket: { port: rpc }
           resources:
             requests: { cpu: '1', memory: 2Gi }
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /var/lib/hadoop }
             - name: configuration

@@ -1,12 +1,12 @@
 # Three coordination servers: baton-server-1 to baton-server-3.
+#
+# A StatefulSet needs a headless Service. The pods find each other through addresses.yaml.
 apiVersion: v1
 kind: Service
 metadata:
   name: baton-server
 spec:
   clusterIP: None
-  # A server becomes ready only after it has found the others, so their names must resolve before
-  # that.
   publishNotReadyAddresses: true
   selector: { app: baton-server }
   ports:
@@ -48,6 +48,8 @@ spec:
               labelSelector:
                 matchLabels: { app: baton-server }
       terminationGracePeriodSeconds: 30
+      automountServiceAccountToken: false
+      enableServiceLinks: false
       securityContext:
         runAsNonRoot: true
         runAsUser: 1000
@@ -60,6 +62,8 @@ spec:
           image: baton-ha
           args: [server, /etc/baton/zoo.cfg]
           env:
+            - name: POD_NAMESPACE
+              valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
             # All threads share one malloc arena, which saves memory.
             - { name: MALLOC_ARENA_MAX, value: '1' }
           ports:
@@ -72,8 +76,10 @@ spec:
             httpGet: { path: /health/live, port: metrics }
             periodSeconds: 5
             failureThreshold: 120
+          # Ready once the server has all data and is part of a quorum.
           readinessProbe:
             httpGet: { path: /health/ready, port: metrics }
+            timeoutSeconds: 4
             periodSeconds: 5
           livenessProbe:
             httpGet: { path: /health/live, port: metrics }
