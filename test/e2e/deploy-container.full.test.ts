@@ -1,74 +1,86 @@
+/** Checks the Kubernetes manifests without a cluster. `test/peers/kubernetes` runs them. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Configuration } from '@baton/hadoop'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { parseZooCfg, withMyId } from '@baton/server'
 import { Ajv } from 'ajv'
+import { globSync } from 'tinyglobby'
 import { expect, test } from 'vitest'
+import { parse, parseAllDocuments } from 'yaml'
+import { clientSettings } from '../../packages/cli/src/client-config/client-settings.ts'
 import { unknownKeyWarnings } from '../../packages/cli/src/core/known-keys.ts'
 import { ROOT } from '../harness/paths.ts'
-import {
-  MANIFESTS,
-  podNames,
-  readKustomization,
-  readManifests,
-  readStatefulSets,
-} from './kubernetes.ts'
 
-/** Checks the Kubernetes manifests statically. `package-install.full.test.ts` runs them. */
-
+const MANIFESTS = join(ROOT, 'deploy/container/kubernetes')
 const SCHEMA = readFileSync(new URL('gen/kubernetes-schema.json', import.meta.url), 'utf8')
-const zooCfg = parseZooCfg(readFileSync(join(MANIFESTS, 'zoo.cfg'), 'utf8'), 'zoo.cfg')
-const servers = [...(zooCfg.quorum?.verifier.servers.values() ?? [])]
 
-async function readSite(warn: (text: string) => void): Promise<Configuration> {
-  const { disk } = createNodeRuntime()
-  const env = { POD_NAME: 'namenode-0' }
-  return Configuration.load({ directory: MANIFESTS, disk, env, warn })
+const textOf = (file: string): string => readFileSync(join(MANIFESTS, file), 'utf8')
+const objects = globSync('**/*.yaml', { cwd: MANIFESTS, ignore: ['**/kustomization.yaml'] })
+  .flatMap(file => parseAllDocuments(textOf(file)))
+  .map(document => document.toJS())
+const find = (kind: string, name: string) =>
+  objects.find(object => object.kind === kind && object.metadata.name === name)
+
+/** Returns the names of a StatefulSet's pods, and checks that a Service leads to each of them. */
+function hostsOf(name: string): readonly string[] {
+  const { replicas, ordinals, template } = find('StatefulSet', name).spec
+  const { containers, initContainers = [] } = template.spec
+  const ports = [...containers, ...initContainers].flatMap(container => container.ports ?? [])
+  return Array.from({ length: replicas }, (_, at) => {
+    const pod = `${name}-${(ordinals?.start ?? 0) + at}`
+    expect(find('Service', pod)?.spec).toEqual({
+      selector: { 'statefulset.kubernetes.io/pod-name': pod },
+      publishNotReadyAddresses: true,
+      ports: ports.map(port => ({ name: port.name, port: port.containerPort })),
+    })
+    return pod
+  })
 }
 
-/** Returns the DNS names of a StatefulSet's pods, in order. */
-function hostsOf(name: string): readonly string[] {
-  const found = readStatefulSets().find(({ metadata }) => metadata.name === name)
-  if (found === undefined) throw new Error(`there is no ${name}`)
-  return podNames(found).map(pod => `${pod}.${found.spec.serviceName}`)
+async function readSite(folder: string): Promise<Configuration> {
+  const warnings: string[] = []
+  const conf = await Configuration.load({
+    directory: join(MANIFESTS, folder),
+    disk: createNodeRuntime().disk,
+    env: { POD_NAME: 'namenode-0' },
+    warn: text => warnings.push(text),
+  })
+  expect([...warnings, ...unknownKeyWarnings(conf)]).toEqual([])
+  return conf
 }
 
 test('each object in the Kubernetes manifests is valid according to the Kubernetes schema', () => {
   const ajv = new Ajv({ strict: false, allErrors: true, validateFormats: false })
   const schema = JSON.parse(SCHEMA) as { $defs: Record<string, unknown> }
   ajv.addSchema(schema, 'kubernetes')
-  for (const object of readManifests()) {
+  for (const object of objects) {
     const name = Object.keys(schema.$defs).find(key => key.endsWith(`.${object.kind}`))
     ajv.validate(`kubernetes#/$defs/${name}`, object)
     expect(ajv.errors ?? [], `${object.kind} ${object.metadata.name}`).toEqual([])
   }
 })
 
-test('each Kubernetes service and disruption budget selects the pods of the StatefulSet that has the same name', () => {
-  const sets = new Map(readStatefulSets().map(set => [set.metadata.name, set.spec]))
-  for (const { kind, metadata, spec } of readManifests()) {
-    const set = sets.get(metadata.name)
-    const { labels } = set?.template.metadata ?? {}
-    expect(spec.selector, `${kind} ${metadata.name}`).toEqual(
-      kind === 'Service' ? labels : { matchLabels: labels },
-    )
+test('a Service and a disruption budget select the pods of each StatefulSet', () => {
+  for (const { metadata, spec } of objects.filter(({ kind }) => kind === 'StatefulSet')) {
+    const { labels } = spec.template.metadata
+    expect(find('Service', spec.serviceName).spec.selector).toEqual(labels)
+    expect(find('PodDisruptionBudget', metadata.name).spec.selector.matchLabels).toEqual(labels)
   }
 })
 
 test('each Kubernetes pod of a server finds its own server.N line in zoo.cfg by its pod number', () => {
-  const hosts = hostsOf('baton-server')
-  expect(servers.map(({ quorumAddress }) => quorumAddress.host)).toEqual(hosts)
+  const zooCfg = parseZooCfg(textOf('zoo.cfg'), 'zoo.cfg')
+  const servers = [...(zooCfg.quorum?.verifier.servers.values() ?? [])]
+  expect(servers.map(({ quorumAddress }) => quorumAddress.host)).toEqual(hostsOf('baton-server'))
   for (const { sid, quorumAddress } of servers) {
-    expect(quorumAddress.host).toContain(`-${sid}.`)
+    expect(quorumAddress.host).toBe(`baton-server-${sid}`)
     expect(withMyId(zooCfg, sid).warnings).toEqual([])
   }
 })
 
-test('the Hadoop site files in the Kubernetes manifests use the host names of the pods, and contain no unknown key', async () => {
-  const warnings: string[] = []
-  const conf = await readSite(text => warnings.push(text))
-  expect([...warnings, ...unknownKeyWarnings(conf)]).toEqual([])
+test('the Hadoop site files in the Kubernetes manifests name the Services of the pods', async () => {
+  const conf = await readSite('.')
   const list = (hosts: readonly string[], port: number, by: string): string =>
     hosts.map(host => `${host}:${port}`).join(by)
   expect(conf.get('ha.zookeeper.quorum')).toBe(list(hostsOf('baton-server'), 2181, ','))
@@ -80,9 +92,16 @@ test('the Hadoop site files in the Kubernetes manifests use the host names of th
   expect(addresses.join()).toBe(list(hostsOf('namenode'), 8020, ','))
 })
 
+test('the ConfigMap for clients has the settings of baton client-config', async () => {
+  const client = await readSite('client')
+  const groups = clientSettings(await readSite('.'), 'mycluster', undefined)
+  for (const { key, value } of groups.flatMap(({ settings }) => settings)) {
+    expect(client.get(key), key).toBe(value.replace(':8020', '.hdfs.svc:8020'))
+  }
+})
+
 test('the container image is tagged with the version of this release', () => {
   const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
-  expect(readKustomization().images).toMatchObject([{ name: 'baton-ha', newTag: version }])
-  const dockerfile = readFileSync(join(MANIFESTS, '../Dockerfile'), 'utf8')
-  expect(dockerfile).toContain(`\nARG VERSION=${version}\n`)
+  const [image] = parse(textOf('kustomization.yaml')).images
+  expect(image).toMatchObject({ name: 'baton-ha', newTag: version })
 })

@@ -8,11 +8,8 @@ import { Namespace, NETWORK } from '../harness/namespace.ts'
 import { ROOT, temporaryDirectory } from '../harness/paths.ts'
 import { canBoot } from '../harness/systemd/host.ts'
 import { BUILD_PACKAGES } from '../harness/systemd/packages.ts'
-import { readStatefulSets } from './kubernetes.ts'
-import type { Container } from './kubernetes.ts'
 import { bootHost, runningUnits, upload } from './package-host.ts'
 import { Image } from './package-image.ts'
-import { Pods } from './package-pods.ts'
 
 /*
  * Installs the packages as an operator would, on systems without Node and npm. Needs root, and
@@ -80,10 +77,6 @@ async function rpmOf(tree: string, other: string): Promise<string> {
     env,
   })
 }
-
-let image: Promise<Image> | undefined
-const makeImage = () =>
-  (image ??= Image.build(join(ROOT, 'deploy/container/Dockerfile'), made, join(folder, 'image')))
 
 testInstall('each architecture has its packages, and their checksums are signed', async () => {
   expect(readdirSync(made).sort()).toEqual([
@@ -187,7 +180,8 @@ testInstall(
 )
 
 testInstall('the image runs a coordination server by default', async () => {
-  const image = await makeImage()
+  const dockerfile = join(ROOT, 'deploy/container/Dockerfile')
+  const image = await Image.build(dockerfile, made, join(folder, 'image'))
   const node = await Namespace.create(NETWORK, 'ip link set lo up')
   undo.push(() => node.close())
   const inside = (command: readonly string[]) => {
@@ -204,38 +198,3 @@ testInstall('the image runs a coordination server by default', async () => {
   await until('the health check succeeds', isHealthy, { everyMs: 500, watch: [server] })
   expect(await server.stop(), server.log).toBe(0)
 })
-
-testInstall(
-  'the manifests run a cluster that survives a killed NameNode and replaced pods',
-  async () => {
-    const standIn = (pod: string, { name }: Container) => {
-      const conf = '/opt/hadoop/etc/hadoop'
-      const nameNode = ['baton', 'reference-namenode', '--conf', conf, '--id', pod]
-      if (name === 'namenode') return nameNode
-      return pod === 'namenode-0' ? [...nameNode, '--format'] : undefined
-    }
-    const pods = await Pods.create({
-      image: await makeImage(),
-      folder: join(folder, 'pods'),
-      standIn,
-    })
-    undo.push(() => pods.close())
-    await pods.start(readStatefulSets())
-    const status = async () =>
-      (await pods.pod('namenode-0').exec('controller', ['baton', 'status'])).text
-    const patience = { timeout: 300_000, interval: 1000 }
-    await expect.poll(() => pods.notReady(), patience).toEqual([])
-    // The controller's lease covers the failover, because there is no fencing method.
-    await expect.poll(status, patience).toMatch(/namenode-\d takes over in/)
-
-    // Either NameNode can win the first election.
-    const [first, second] = (await status()).includes('namenode-0 is active')
-      ? ['namenode-0', 'namenode-1']
-      : ['namenode-1', 'namenode-0']
-    pods.pod(first).signal('namenode', 'SIGKILL')
-    await expect.poll(status, patience).toContain(`${second} is active. ${first} can take over`)
-    for (const name of ['baton-server-3', 'baton-journalnode-0']) await pods.replace(name)
-    await expect.poll(() => pods.notReady(), patience).toEqual([])
-    await expect.poll(status, patience).toContain(`${first} takes over in`)
-  },
-)

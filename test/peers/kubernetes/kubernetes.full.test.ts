@@ -1,0 +1,337 @@
+/*
+ * Follows deploy/container/README.md on a real Kubernetes, while a client writes. It takes about
+ * half an hour. With BATON_KUBERNETES=FOLDER, it uses a cluster of `npm run kubernetes -- up FOLDER`,
+ * and leaves its last installation running.
+ */
+import { cpSync, mkdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
+import { mustRun, Teardown, until } from '../../harness/child.ts'
+import { ROOT, temporaryDirectory } from '../../harness/paths.ts'
+import { buildDeb, debOfCommit } from '../../harness/systemd/packages.ts'
+import { Client, CLIENT_NAMESPACE } from './client.ts'
+import { Cluster } from './cluster.ts'
+import { pushBaton, pushStandIns } from './images.ts'
+import { Installation, NAMENODES, NAMESPACE, PATIENCE } from './installation.ts'
+import { enforcePolicies } from './network-policies.ts'
+import { findObstacle } from './programs.ts'
+
+/** The last commit whose manifests address the pods through headless Services. */
+const OLDER_COMMIT = '9e73966f'
+const NODES = ['node1', 'node2', 'node3']
+const LIMIT_MS = 1_800_000
+/** The controllers' sessions expire if the coordination service has no quorum for this long. */
+const SESSION_TIMEOUT_MS = 10_000
+
+const obstacle = findObstacle()
+const teardown = new Teardown()
+/** Each run has its own tags, because a node does not pull a tag that it already has. */
+const tag = `run-${Date.now()}`
+let scratch: string
+let cluster: Cluster
+let hdfs: Installation
+let client: Client
+
+beforeEach(({ skip }) => skip(obstacle !== undefined, obstacle))
+afterAll(() => teardown.run())
+beforeAll(async () => {
+  if (obstacle !== undefined) return
+  const { path, remove } = temporaryDirectory('kubernetes')
+  teardown.add(remove)
+  scratch = path
+  const running = process.env['BATON_KUBERNETES']
+  cluster = await Cluster.in(running ?? join(scratch, 'cluster'))
+  if (running !== undefined) return
+  teardown.add(() => cluster.stop())
+  await cluster.start(() => pushStandIns(cluster))
+}, LIMIT_MS)
+
+async function emptyNamespace(): Promise<void> {
+  await cluster.kubectl(['delete', 'namespace', NAMESPACE, CLIENT_NAMESPACE, '--ignore-not-found'])
+  await cluster.kubectl(['create', 'namespace', NAMESPACE])
+}
+
+let isPushed = false
+
+/** Returns a new copy of this checkout's manifests, which names this checkout's image. */
+async function copyManifests(name: string): Promise<Installation> {
+  if (!isPushed) {
+    const packages = join(scratch, 'packages')
+    await buildDeb(packages)
+    await pushBaton(cluster, {
+      dockerfile: join(ROOT, 'deploy/container/Dockerfile'),
+      packages,
+      tag,
+    })
+    isPushed = true
+  }
+  cpSync(join(ROOT, 'deploy'), join(scratch, name), { recursive: true })
+  const copy = new Installation(cluster, join(scratch, name))
+  copy.useImage(tag)
+  return copy
+}
+
+async function inController(pod: string, ...command: string[]): Promise<string> {
+  const { exitCode, stdout, text } = await hdfs.exec(pod, ...command)
+  expect(exitCode, text).toBe(0)
+  return stdout
+}
+
+/** Checks what the client has seen since the last check, and prints it. */
+async function expectNothingLost(): Promise<{ coordinationPauseMs: number }> {
+  const report = await client.check()
+  process.stdout.write(`${JSON.stringify(report)}\n`)
+  expect(report, client.log).toMatchObject({ lost: 0, hdfs: { errors: 0 } })
+  return { coordinationPauseMs: report.coordination.pauseMs }
+}
+
+/** Performs an operation that must harm nothing, and waits until it is over. */
+async function expectRoutine(operation: () => Promise<unknown>): Promise<void> {
+  const crashes = await hdfs.crashesDuring(async () => {
+    await operation()
+    await hdfs.settle()
+  })
+  const { coordinationPauseMs } = await expectNothingLost()
+  expect(crashes).toEqual([])
+  expect(coordinationPauseMs).toBeLessThan(SESSION_TIMEOUT_MS)
+}
+
+const drain = (node: string) =>
+  hdfs.kubectl('drain', node, '--ignore-daemonsets', '--delete-emptydir-data')
+
+const untilActive = (pod: string) => until(`${pod} is active`, () => hdfs.isActive(pod), PATIENCE)
+
+test('no host of the cluster has a route to the outside', async () => {
+  for (const name of ['control', ...NODES]) {
+    const routes = await cluster.host(name).run('ip -4 route | cut -d" " -f1')
+    expect(routes).toMatch(/^((192\.0\.2|10\.244\.\d|10\.96\.0)\.0\/24\n)+$/)
+  }
+  const ports = await cluster.control.run('ls /sys/class/net/switch/brif')
+  expect(ports).toMatch(/^(node\d\n)+$/)
+})
+
+test(
+  'an installation from older manifests is updated in place',
+  { timeout: LIMIT_MS },
+  async () => {
+    const older = join(scratch, 'older')
+    mkdirSync(older)
+    await mustRun([
+      'sh',
+      '-ec',
+      `git -C "$0" archive ${OLDER_COMMIT} deploy | tar -xC "$1"`,
+      ROOT,
+      older,
+    ])
+    const packages = join(older, 'packages')
+    cpSync(await debOfCommit(OLDER_COMMIT), join(packages, 'baton-ha_0.2.0_amd64.deb'))
+    const dockerfile = join(older, 'deploy/container/Dockerfile')
+    await pushBaton(cluster, { dockerfile, packages, tag: '0.2.0' })
+    const newer = await copyManifests('updated')
+    await emptyNamespace()
+    hdfs = new Installation(cluster, join(older, 'deploy'))
+    await hdfs.apply()
+    await hdfs.settle()
+    // The clients of such an installation use the headless Services, and it has no DataNodes.
+    newer.edit('client/hdfs-site.xml', /\.hdfs\.svc/g, '.namenode.hdfs.svc')
+    const serverOf = (id: number) => `baton-server-${id}.baton-server`
+    client = await Client.start(cluster, join(newer.folder, 'client'), serverOf, 'directories')
+
+    if (!(await hdfs.isActive('namenode-0')))
+      await inController('namenode-0', 'baton', 'switchover')
+    hdfs = newer
+    const crashes = await hdfs.crashesDuring(async () => {
+      await hdfs.apply()
+      await hdfs.settle()
+    })
+    await expectNothingLost()
+    expect(crashes).toEqual([])
+    await inController('namenode-0', 'baton', 'switchover')
+    await expectNothingLost()
+  },
+)
+
+describe('a new installation with all components', { timeout: LIMIT_MS }, () => {
+  let firstFileMs: number
+
+  beforeAll(async () => {
+    if (obstacle !== undefined) return
+    hdfs = await copyManifests('new')
+    await emptyNamespace()
+    const beganMs = performance.now()
+    const levels = ['enforce', 'warn'].map(mode => `pod-security.kubernetes.io/${mode}=restricted`)
+    await hdfs.kubectl('label', 'namespace', NAMESPACE, ...levels)
+    hdfs.edit('kustomization.yaml', /# (- components)/g, '$1')
+    await hdfs.kubectl('apply', '--kustomize', hdfs.folder, '--warnings-as-errors')
+    await hdfs.kubectl('rollout', 'status', 'statefulset', '--timeout=15m')
+    const put = 'hdfs dfs -put /etc/hostname /first-file'
+    await hdfs.kubectl('exec', 'namenode-0', '--container=namenode', '--', ...put.split(' '))
+    firstFileMs = performance.now() - beganMs
+    await hdfs.settle()
+    const serverOf = (id: number) => `baton-server-${id}`
+    client = await Client.start(cluster, join(hdfs.folder, 'client'), serverOf, 'files')
+  }, LIMIT_MS)
+
+  test('stores a file within ten minutes, which another namespace can read', async () => {
+    process.stdout.write(`the first file took ${Math.round(firstFileMs / 1000)} s\n`)
+    expect(firstFileMs).toBeLessThan(600_000)
+    const cat = [
+      'exec',
+      'client',
+      '-n',
+      CLIENT_NAMESPACE,
+      '--',
+      'hdfs',
+      'dfs',
+      '-cat',
+      '/first-file',
+    ]
+    expect(await cluster.kubectl(cat)).toBe('namenode-0\n')
+  })
+
+  test('Prometheus reaches every part, and has the alert rules', async () => {
+    const ask = (path: string) =>
+      inController('namenode-0', 'curl', '-fsS', `baton-prometheus:9090/api/v1/${path}`)
+    const countUp = async () =>
+      JSON.parse(await ask('query?query=sum(up)')).data.result[0]?.value[1]
+    await expect.poll(countUp, { interval: 5000 }).toBe('9')
+    expect(await ask('rules')).toContain('BatonNoActiveNameNode')
+  })
+
+  test('the NetworkPolicies keep other pods out, and let HDFS work', async () => {
+    const ports = [
+      'baton-server-1:2181',
+      'baton-journalnode-0:8485',
+      'namenode-0:8019',
+      'namenode-0:8020',
+    ]
+    const script = `for to in ${ports.join(' ')}; do timeout 5 bash -c "</dev/tcp/$(echo $to | tr : /)" && echo $to; done; true`
+    const reached = () => hdfs.kubectl('exec', 'datanode-0', '--', 'bash', '-c', script)
+    expect(await reached()).toBe(`${ports.join('\n')}\n`)
+    const end = await enforcePolicies(cluster, hdfs, NODES)
+    try {
+      expect(await reached()).toBe('namenode-0:8020\n')
+      await inController('namenode-0', 'baton', 'switchover')
+      await client.untilWrites()
+      await hdfs.settle()
+    } finally {
+      await end()
+    }
+    // The policies have also kept this client from the coordination service.
+    await expectNothingLost()
+  })
+
+  test("deleting the active NameNode's pod is a planned switchover", async () => {
+    const { active, standby } = await hdfs.roles()
+    await expectRoutine(() => hdfs.kubectl('delete', 'pod', active))
+    const history = await inController(standby, 'baton', 'history')
+    expect(history).toContain(`a failover to ${standby} (planned stop of the pod ${active})`)
+  })
+
+  test('a new image', () =>
+    expectRoutine(async () => {
+      const image = 'registry.example.com/baton-ha'
+      await cluster.control.run(`podman push ${image}:${tag} ${image}:${tag}-next`)
+      hdfs.useImage(`${tag}-next`)
+      await hdfs.apply()
+    }))
+
+  test('a changed site file', async () => {
+    const property = '<property><name>fs.trash.interval</name><value>77</value></property>'
+    hdfs.edit('core-site.xml', '</configuration>', `${property}$&`)
+    await expectRoutine(() => hdfs.apply())
+    for (const pod of NAMENODES) {
+      const url = 'localhost:9870/conf?name=fs.trash.interval'
+      expect(await inController(pod, 'curl', '-fsS', url)).toContain('>77<')
+    }
+  })
+
+  test.for(['baton-server', 'baton-journalnode', 'namenode', 'datanode'])(
+    'a rolling restart of %s',
+    name => expectRoutine(() => hdfs.kubectl('rollout', 'restart', `statefulset/${name}`)),
+  )
+
+  test('a rolling restart of all StatefulSets at once', () =>
+    expectRoutine(() => hdfs.kubectl('rollout', 'restart', 'statefulset')))
+
+  test('draining each node in turn, as fast as the disruption budgets allow', () =>
+    expectRoutine(async () => {
+      for (const node of NODES) {
+        await drain(node)
+        await hdfs.kubectl('uncordon', node)
+      }
+    }))
+
+  test("NameNodes take over and start while a JournalNode's pod is pending", async () => {
+    const { active, standby } = await hdfs.roles()
+    const taken = await Promise.all(NAMENODES.map(pod => hdfs.nodeOf(pod)))
+    const node = NODES.find(name => !taken.includes(name)) ?? ''
+    await drain(node)
+    // This wait is for the caches of CoreDNS and the JVM, which must not hide a missing name.
+    await hdfs.exec(standby, 'sleep', '65')
+    const pending = await hdfs.kubectl('get', 'pods', '--field-selector=status.phase=Pending')
+    expect(pending).toContain('baton-journalnode')
+    const { text } = await hdfs.exec(standby, 'baton', 'status')
+    expect.soft(text).toContain('kubectl')
+    expect.soft(text).not.toMatch(/hdfs --daemon|systemctl/)
+
+    const crashes = await hdfs.crashesDuring(async () => {
+      await inController(active, 'sh', '-c', 'kill -9 $(pidof java)')
+      await untilActive(standby)
+      await client.untilWrites()
+      const canTakeOver = async () =>
+        (await hdfs.exec(active, 'curl', '-fs', 'localhost:9872/health/ready')).exitCode === 0
+      await until(`${active} can take over`, canTakeOver, PATIENCE)
+      await hdfs.kubectl('uncordon', node)
+      await hdfs.settle()
+    })
+    await expectNothingLost()
+    expect(crashes).toEqual([expect.stringContaining(`${active}/namenode exited with 137`)])
+  })
+
+  test('a copy of the image that has failed is repeated at the next start', async () => {
+    const { active, standby } = await hdfs.roles()
+    const host = cluster.host(await hdfs.nodeOf(active))
+    await host.run(`nft 'table ip test { chain forward {
+      type filter hook forward priority 0; tcp dport 9870 reject with tcp reset; }; }'`)
+    await hdfs.kubectl('delete', `persistentvolumeclaim/data-${standby}`, `pod/${standby}`)
+    const hasVersion = async () =>
+      (await hdfs.exec(standby, 'ls', '/var/lib/hadoop/name/current/VERSION')).exitCode === 0
+    await until('Hadoop has begun to copy', hasVersion, PATIENCE)
+    await hdfs.kubectl('delete', 'pod', standby)
+    await expectRoutine(() => host.run('nft delete table ip test'))
+  })
+
+  test('the standby takes over from a node that is cut off', async () => {
+    const { active, standby } = await hdfs.roles()
+    const node = await hdfs.nodeOf(active)
+    await cluster.cutOff(node)
+    await untilActive(standby)
+    const state = await cluster.host(node).run(`ps -o state= -p $(pgrep -f 'namenode[.]NameNode')`)
+    await client.untilWrites()
+    await cluster.reconnect(node)
+    await hdfs.settle()
+    await expectNothingLost()
+    expect(state, 'the old NameNode is frozen').toBe('T\n')
+  })
+
+  test('the standby takes over from a node that has lost its power', async () => {
+    const { active, standby } = await hdfs.roles()
+    const node = await hdfs.nodeOf(active)
+    await cluster.switchOff(node)
+    await untilActive(standby)
+    await client.untilWrites()
+    await cluster.switchOn(node)
+    await hdfs.settle()
+    await expectNothingLost()
+  })
+
+  test('the ensemble grows to five servers', async () => {
+    await Promise.all(['node4', 'node5'].map(node => cluster.switchOn(node)))
+    hdfs.edit('server.yaml', 'replicas: 3', 'replicas: 5')
+    hdfs.edit('zoo.cfg', /^#(server\.)/gm, '$1')
+    hdfs.edit('core-site.xml', 'baton-server-3:2181', '$&,baton-server-4:2181,baton-server-5:2181')
+    await expectRoutine(() => hdfs.apply())
+    expect(await inController('namenode-0', 'baton', 'status')).toContain('5 of 5')
+  })
+})
