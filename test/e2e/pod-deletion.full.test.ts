@@ -50,7 +50,7 @@ async function deletePod(id: NameNodeId): Promise<void> {
     const { lifecycle } = [...initContainers, ...containers].find(({ name }) => name === container)
     const command = lifecycle.preStop.exec.command.map(word =>
       word
-        .replaceAll(/\/run\/hooks|\/var\/lib\/hadoop/g, volume)
+        .replaceAll('/var/lib/hadoop', volume)
         .replace('localhost:9872', `127.0.0.1:${webPortOf(id)}`),
     )
     const PATH = `${rig.directory}:${process.env['PATH']}`
