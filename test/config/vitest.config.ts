@@ -14,22 +14,31 @@ const GOLDEN = 'packages/zkfc/src/core/controller/zk-failover-controller-golden.
 
 /**
  * The slow test files. Each takes a second or more, because it repeats a case for many seeds or
- * crash points, moves much data, derives keys, or waits for real processes. CI runs them all.
+ * crash points, simulates a cluster for a long time, moves much data, derives keys, or waits for
+ * real processes. CI runs them all.
  * `npm test` runs them only if its arguments select files, as in `npm test -- packages/server`.
  */
 const SLOW = [
   'packages/**/*-{crash,fuzz}.test.ts',
-  'packages/cli/src/{journal/journal,server/data/server-data}.test.ts',
+  'packages/cli/src/{check/check,journal/journal,server/data/server-data}.test.ts',
   'packages/client/src/zookeeper-node.test.ts',
+  'packages/console/src/core/status/consistency.test.ts',
   'packages/hadoop/src/conf/credentials.test.ts',
-  'packages/journal/src/writer/quorum-journal-upgrade.test.ts',
+  'packages/journal/src/{journal-node/sync/damaged-copies,writer/quorum-journal-upgrade}.test.ts',
+  'packages/recipes/src/{caches,locks,shared}.test.ts',
+  'packages/reference-namenode/src/shared-journal.test.ts',
   'packages/runtime/src/node/{log-file,node-exec-group}.test.ts',
   'packages/security/src/key-store/read-key-store.test.ts',
-  'packages/server/src/serving/zookeeper-server-connections.test.ts',
-  'packages/server/src/quorum-server-{full-disk,last-copy,stuck}.test.ts',
-  'packages/server/src/storage/*/{backup,log-rewrite,snapshot-stream,torn-tail}.test.ts',
+  'packages/server/src/serving/zookeeper-server-{connections,ensemble}.test.ts',
+  'packages/server/src/quorum-server.test.ts',
+  'packages/server/src/quorum-server-{full-disk,last-copy,port,stuck}.test.ts',
+  'packages/server/src/storage/*/{backup,file-snap,log-rewrite,snapshot-stream,torn-tail}.test.ts',
   'packages/server/src/storage/{file-txn-snap-log-rewritten,txn-log/txn-log-range}.test.ts',
-  'packages/zkfc/src/{control/pause-by-hand,name-node/takeover-check}.test.ts',
+  'packages/server/src/storage/txn-log/file-txn-log.test.ts',
+  'packages/zkfc/src/{control/pause,control/pause-by-hand,name-node/takeover-check}.test.ts',
+  'packages/zkfc/src/core/{controller/zk-failover-controller-fencing,lease/lease-keeper}.test.ts',
+  'packages/zkfc/src/daemon/{run-zkfc,zkfc}.test.ts',
+  'test/e2e/failover.test.ts',
   'test/fuzz/parsers.test.ts',
   'test/simulation/{simulation,*/*}.test.ts',
 ]
