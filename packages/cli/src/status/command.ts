@@ -29,9 +29,10 @@ hosts have the same. Members of the group systemd-journal also see why a unit ke
 
 Colours are used only on a terminal, and not with NO_COLOR.`)
     .exitCodes(`
-0 a failover would work; 1 a NameNode is active, but there is a problem; 2 no NameNode is
-active, or two are, or the whole cluster is down; 3 wrong arguments or configuration, or too few parts
-answered. With several nameservices, the worst one counts (in the order 2, 3, 1, 0).`)
+0 a failover would work, even if there are warnings; 1 a NameNode is active, but it cannot serve or a
+failover would not work; 2 no NameNode is active, or two are, or the whole cluster is down; 3 wrong
+arguments or configuration, or too few parts answered. With several nameservices, the worst one counts
+(in the order 2, 3, 1, 0).`)
     .usageExitCode(3)
     .runsLazily(async () => (await import('./status.ts')).runStatus)
 }
