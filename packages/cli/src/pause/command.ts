@@ -18,15 +18,15 @@ export function pauseCommand(): BatonCommand {
       ['baton resume', 'ends the pause early'],
     )
     .notes(`
-During a pause, the controllers never change which NameNode is active. If the active one dies, no
-NameNode is active until you run baton resume. Requests for a failover are refused. You may restart the
-controllers and the coordination service.
+During a pause, the controllers begin no failover, and refuse requests for one. If the active NameNode
+dies, none is active until the pause ends. You may restart the controllers and the coordination service.
+A pause does not stop the lease: an active NameNode that is cut off is still frozen, and may be killed.
 
 You can pause and resume while the coordination service is down. A controller that is down learns of the
 pause from that service. Everybody who may request a failover may also pause.
 
-When the pause ends, the active NameNode stays active. If you have changed roles by hand, an old active
-NameNode that has not answered since is fenced, and a NameNode without a controller loses the role.`)
+When the pause ends, the active NameNode stays active if its controller runs. If you have changed roles
+by hand, an old active NameNode that has not answered since is fenced.`)
     .exitCodes('0; 1 if a controller could not be reached; 2 for wrong arguments.')
     .runsLazily(async () => (await import('./pause.ts')).runPause)
 }
