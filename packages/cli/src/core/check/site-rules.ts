@@ -178,11 +178,11 @@ export const SITE_RULES: readonly Rule<Site>[] = [
         const idle = methods.find(method => FENCES_NOTHING.test(method))
         if (idle === undefined) return undefined
         const why = `${idle} always succeeds and fences nothing: the old active may keep answering reads with old data`
-        return {
-          why,
-          remedy:
-            'use sshfence, or a script that exits with 0 only if it has made sure that the NameNode is down',
-        }
+        // Without such a method, a lost host is replaced only if the lease works.
+        const remedy = methods.every(method => FENCES_NOTHING.test(method))
+          ? 'put sshfence on a line before it, and keep it as the last method'
+          : 'keep it as the last method until baton status says that you can remove it'
+        return { why, remedy }
       }),
   },
   {

@@ -190,7 +190,9 @@ export const COORDINATION_SERVER_RULES: readonly Rule[] = [
         const { address, answer, isDiskFull, isBlank } = member
         if (answer.kind === 'silent') {
           const why = `this coordination server is missing: ${answer.why}`
-          return [{ about: address, why, remedy: adviseRecovery(view, 'server', member) }]
+          // A service that is only slow could lose its majority by the restart.
+          const wait = isOnlySlow(view) ? 'check again first, and only if this lasts: ' : ''
+          return [{ about: address, why, remedy: wait + adviseRecovery(view, 'server', member) }]
         }
         if (valueOf(answer) !== null || isDiskFull === true) return []
         const why = `this coordination server is running, but has ${isBlank ? 'no data and ' : ''}no leader`
