@@ -108,14 +108,16 @@ spec:
             - { name: configuration, mountPath: /etc/hadoop/conf }
         # Copies the other NameNode's image. If that fails, namenode-0 formats a new file system,
         # which Hadoop refuses if the JournalNodes have one. Only an image shows that this is done,
-        # because a failed copy leaves the file VERSION behind.
+        # because a failed copy leaves the file VERSION behind. A folder with edits is never removed.
         - name: format
           image: apache/hadoop
           command: [sh, -c]
           args:
             - |
-              until ls /var/lib/hadoop/name/*/fsimage_??????????????????? 2>/dev/null; do
-                hdfs namenode -bootstrapStandby -force ||
+              name=/var/lib/hadoop/name # dfs.namenode.name.dir
+              until ls $name/*/fsimage_??????????????????? 2>/dev/null; do
+                ls $name/*/edits_* 2>/dev/null || rm -rf $name/current
+                hdfs namenode -bootstrapStandby -nonInteractive ||
                   { [ "$POD_NAME" = namenode-0 ] && hdfs namenode -format -nonInteractive; } ||
                   sleep 10
               done

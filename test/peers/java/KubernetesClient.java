@@ -7,6 +7,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.apache.hadoop.conf.Configuration;
+import org.apache.hadoop.fs.FSDataOutputStream;
 import org.apache.hadoop.fs.FileStatus;
 import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.fs.Path;
@@ -76,15 +77,24 @@ public class KubernetesClient {
   static FileSystem fs;
   static ZooKeeper zooKeeper;
   static boolean writesFiles;
+  /** This file stays open, like the log of a database. */
+  static FSDataOutputStream log;
   static final Path ROOT = new Path("/written-" + System.nanoTime());
 
   static boolean isFile(int number) {
     return writesFiles && number % 8 == 0;
   }
 
+  static boolean isInLog(int number) {
+    return writesFiles && number % 8 == 4;
+  }
+
   static void write(int number) throws IOException {
     Path path = new Path(ROOT, Integer.toString(number));
-    if (isFile(number)) {
+    if (isInLog(number)) {
+      log.writeBytes(number + "\n");
+      log.hflush();
+    } else if (isFile(number)) {
       try (OutputStream out = fs.create(path)) {
         out.write(path.toString().getBytes());
       }
@@ -100,6 +110,11 @@ public class KubernetesClient {
   static int countLost(List<Integer> acknowledged) throws IOException {
     Set<String> names = new HashSet<>();
     for (FileStatus status : fs.listStatus(ROOT)) names.add(status.getPath().getName());
+    if (writesFiles) {
+      try (var in = fs.open(new Path(ROOT, "log"))) {
+        new String(in.readAllBytes()).lines().forEach(names::add);
+      }
+    }
     int lost = 0;
     for (int number : acknowledged) {
       String name = Integer.toString(number);
@@ -126,6 +141,7 @@ public class KubernetesClient {
   public static void main(String[] args) throws Exception {
     fs = FileSystem.get(new Configuration());
     writesFiles = args[1].equals("files");
+    if (writesFiles) log = fs.create(new Path(ROOT, "log"));
     Loop hdfs = new Loop(KubernetesClient::write);
     Loop coordination = new Loop(number -> coordinate(args[0]));
     BufferedReader input = new BufferedReader(new InputStreamReader(System.in));

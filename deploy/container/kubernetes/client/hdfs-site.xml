@@ -58,4 +58,9 @@
     <name>dfs.client.block.write.locateFollowingBlock.retries</name>
     <value>8</value>
   </property>
+  <!-- With three DataNodes, none can replace one that restarts. An open file then goes on with two. -->
+  <property>
+    <name>dfs.client.block.write.replace-datanode-on-failure.min-replication</name>
+    <value>2</value>
+  </property>
 </configuration>

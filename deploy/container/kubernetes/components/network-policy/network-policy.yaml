@@ -18,6 +18,7 @@ spec:
                 values: [baton-server, baton-journalnode, namenode, baton-console, baton-prometheus]
 ---
 # Clients and DataNodes reach the NameNodes from anywhere. No policy restricts the DataNodes.
+# Keep port 8020 open to new JournalNode pods, which take a refusal for a stopped NameNode.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
