@@ -38,12 +38,12 @@ test.runIf(canBoot).each(FORMATS)(
     const [previous, current] = await Promise.all(files.map(file => upload(host, file)))
     const baton = (line: string) => host.mustRun(`runuser -u hdfs -- baton ${line}`)
     const zkcli = (line: string) => baton(`zkcli -server zk1.example.com:2181 ${line}`)
-    const switchOver = async (to: string, reason: string) => {
-      // A restarted JournalNode counts again only when the next segment of the edit log begins.
-      const dryRun = () => host.run(`runuser -u hdfs -- baton switchover ${to} --dry-run`)
-      await expect.poll(dryRun, { interval: 1_000 }).toMatchObject({ exitCode: 0 })
-      await baton(`switchover ${to} --reason "${reason}"`)
-      expect(await untilLease(host)).toBe(to)
+    // The only JournalNode has restarted, so nn1 cannot write again and a switchover is refused.
+    const failOver = async () => {
+      await host.mustRun('systemctl stop namenode@nn1')
+      await expect.poll(() => baton('haadmin -getServiceState nn2')).toBe('active')
+      await host.mustRun('systemctl start namenode@nn1')
+      expect(await untilLease(host)).toBe('nn2')
     }
 
     await host.mustRun(`${upgrade} ${previous}`)
@@ -56,14 +56,18 @@ test.runIf(canBoot).each(FORMATS)(
     await host.mustRun('grep Apache /usr/lib/baton-ha/packages/NOTICE')
     expect(await zkcli('get /previous')).toBe('old')
     await zkcli('create /current new')
-    // Each switchover makes a NameNode read the edit log, and adds to the history.
-    await switchOver('nn2', 'after the upgrade')
-    await switchOver('nn1', 'and back')
+    // Each change of roles makes a NameNode read the edit log, and adds to the history.
+    await failOver()
+    const switchBack = 'runuser -u hdfs -- baton switchover nn1 --reason "after the upgrade"'
+    await expect
+      .poll(() => host.run(switchBack), { interval: 1_000 })
+      .toMatchObject({ exitCode: 0 })
+    expect(await untilLease(host)).toBe('nn1')
 
     await expectRestart(host, () => host.mustRun(`${downgrade} ${previous}`))
     expect(await baton('--version')).not.toContain(`${version} (`)
     expect(await zkcli('get /current')).toBe('new')
     expect(await baton('history')).toContain('after the upgrade')
-    await switchOver('nn2', 'after the downgrade')
+    await failOver()
   },
 )
