@@ -204,9 +204,12 @@ export class Candidacy {
    *   transitionToActive can still take effect.
    * - `processGone`: the NameNode refused a connection or was killed, and its process no longer
    *   exists. The breadcrumb must be deleted within the time limit of that check.
+   *
+   * A stop does not cut that check short. The controller leaves the election when the check ends.
    */
   quit(quit: Quit): void {
     const { context, nameNode, process, election } = this.#parts
+    if (quit.reason === 'stop' && quit.proof === undefined && process.isProving) return
     const provenUntilMs = quit.proof === 'processGone' ? process.proofUntilMs : undefined
     const untilMs = provenUntilMs ?? context.now + this.#settings.crumbDeleteMs
     this.state.quits.push(quit)

@@ -26,6 +26,9 @@ import type { Candidacy } from './candidacy.ts'
  * during a pause, because the operator wants such maintenance to cause no failover. If a failover
  * would end the protection of safe mode, `name-node/stop-guard.ts` has begun a pause by now.
  *
+ * If the NameNode has just exited, the controller finishes its proof of that and deletes the
+ * breadcrumb before it ends. Kubernetes stops a controller at exactly that moment.
+ *
  * Only a running controller keeps its lease. So the controller withdraws the lease of a NameNode
  * that stays active. If a successor may already rely on the lease, it waits for that takeover.
  * `#end` is the only way out, and warns if the lease is still owed.
@@ -138,12 +141,13 @@ export class Shutdown {
   /** Takes the steps that have become possible. It is called after every input. */
   advance(): void {
     const s = this.state
-    const { context, nameNode, election, candidacy, lease } = this.#parts
+    const { context, nameNode, process, election, candidacy, lease } = this.#parts
     const isOver = (phase: Phase, mustWait: boolean): boolean =>
       s.phase === phase && (!mustWait || context.now >= s.untilMs)
     if (isOver('requested', this.#isActivationSent)) this.#begin()
     if (isOver('withdrawing', lease.isOwed)) this.#leaveRole()
-    if (isOver('leaving', candidacy.isLeaving || nameNode.isBusy || election.isActive)) {
+    const isLeaving = candidacy.isLeaving || process.isProving || election.isActive
+    if (isOver('leaving', isLeaving || nameNode.isBusy)) {
       this.#enter('outlasting', this.#takeoverMs)
     }
     // After a hand-over no controller may follow, so this one kills a NameNode that was replaced.
@@ -168,29 +172,34 @@ export class Shutdown {
     return isSent && election.activationStage !== undefined
   }
 
+  /** True if the NameNode has the active role, and nothing is about to change that. */
+  get #isSettled(): boolean {
+    return this.#parts.election.isSettled && !this.#parts.process.isProving
+  }
+
   #begin(): void {
-    const { context, pauses, election } = this.#parts
+    const { context, pauses } = this.#parts
     if (this.state.mode === 'keep' || pauses.ours !== undefined) return this.#keepRole()
-    if (!election.isSettled) return this.#handOver()
+    if (!this.#isSettled) return this.#handOver()
     context.emit({ kind: 'findSuccessor', id: this.#await('findingSuccessor') })
   }
 
   onSuccessorFound({ id, isReady }: Extract<InputBody, { kind: 'successorFound' }>): void {
-    const { context, pauses, election } = this.#parts
+    const { context, pauses } = this.#parts
     if (this.state.phase !== 'findingSuccessor' || id !== this.state.id) return
     if (pauses.ours !== undefined) return this.#keepRole()
-    if (isReady || !election.isSettled) return this.#handOver()
+    if (isReady || !this.#isSettled) return this.#handOver()
     const text = 'no other NameNode is ready to take over, so this NameNode stays active'
     context.event({ kind: 'decision', text })
     this.#keepRole()
   }
 
   #handOver(): void {
-    const { context, nameNode, election, candidacy } = this.#parts
+    const { context, nameNode, process, election, candidacy } = this.#parts
     this.#enter('leaving')
-    const hasRole = election.isActive || nameNode.isActive
+    const hasRole = (election.isActive || nameNode.isActive) && !process.isProving
     if (hasRole) context.event({ kind: 'controllerStopping', mode: 'handOver' })
-    if (election.isSettled) nameNode.call({ call: 'standby', purpose: 'handOver' })
+    if (this.#isSettled) nameNode.call({ call: 'standby', purpose: 'handOver' })
     else candidacy.quit({ reason: 'stop' })
   }
 
@@ -210,9 +219,9 @@ export class Shutdown {
    * controller certainly holds the active role and the NameNode is healthy.
    */
   #leaveRole(): void {
-    const { context, health, session, nameNode, process, election, candidacy } = this.#parts
-    const isHealthyActive = health.isHealthy && nameNode.expected === 'active' && !process.isProving
-    if (election.isSettled && isHealthyActive && !nameNode.isBusy) {
+    const { context, health, session, nameNode, candidacy } = this.#parts
+    const isHealthyActive = health.isHealthy && nameNode.expected === 'active'
+    if (this.#isSettled && isHealthyActive && !nameNode.isBusy) {
       const id = this.#await('keepingSession')
       return context.emit({ kind: 'keepSession', id, handle: session.handle })
     }
