@@ -76,7 +76,7 @@ type Phase =
   | Step
   /** The attempt has failed. It is revoked, and then the lock is released. */
   | 'givingUp'
-  /** The lock was lost. The attempt is revoked, and then the lock is read again. */
+  /** The lock is lost, or may be. The attempt is revoked, and then the lock is read again. */
   | 'surrender'
 
 const CANNOT_WRITE =
@@ -210,6 +210,8 @@ export class Activation implements SessionUser {
   /**
    * While ZooKeeper is disconnected, the attempt is given up at the earliest time at which the
    * session can expire, because another controller may take the lock from then on.
+   * The session is kept. If ZooKeeper itself was down, the session still holds the lock afterwards,
+   * and a new session would have to wait for it to expire.
    */
   get deadline(): number {
     const isCutOff = this.#session.link === 'disconnected' && this.#step !== undefined
@@ -217,7 +219,7 @@ export class Activation implements SessionUser {
   }
 
   onDeadline(): Outcome {
-    return { kind: 'silent' }
+    return this.#surrender('ZooKeeper was silent for longer than the session time-out')
   }
 
   // The steps
@@ -453,10 +455,14 @@ export class Activation implements SessionUser {
     const unread = isAbsent(result)
       ? 'the lock is gone'
       : `the lock cannot be read: ${codeOf(result)}`
-    const attempt = { isActive: false, text: result.ok ? 'another session holds the lock' : unread }
     this.#session.trust()
+    return this.#surrender(result.ok ? 'another session holds the lock' : unread)
+  }
+
+  #surrender(text: string): Outcome {
+    const attempt = { isActive: false, text }
     this.#end('surrender')
-    this.#context.event({ kind: 'lockLost', cause: attempt.text })
+    this.#context.event({ kind: 'lockLost', cause: text })
     this.#report(attempt)
     return { kind: 'lost', attempt }
   }

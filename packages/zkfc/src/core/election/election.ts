@@ -360,7 +360,6 @@ export class Election {
 
   #act(outcome: Outcome | undefined): ElectionNews | undefined {
     if (outcome === undefined) return undefined
-    if (outcome.kind === 'silent') return this.#onSilent()
     this.#carryOut(outcome)
     const attempt = 'attempt' in outcome ? outcome.attempt : undefined
     if (attempt === undefined) return undefined
@@ -371,7 +370,7 @@ export class Election {
     return { kind: 'attemptEnded', ...attempt }
   }
 
-  #carryOut(outcome: Exclude<Outcome, { kind: 'silent' }>): void {
+  #carryOut(outcome: Outcome): void {
     const { nameNode, pauses } = this.#parts
     switch (outcome.kind) {
       case 'vacant':
@@ -508,11 +507,6 @@ export class Election {
   #openAfter(failure: FailedAttempt | null): void {
     if (failure === null || failure.nextMs <= this.#parts.context.now) this.#openSession()
     else this.#enter('backoff', failure)
-  }
-
-  #onSilent(): ElectionNews | undefined {
-    this.#parts.session.giveUp()
-    return this.#onSessionGone('ZooKeeper was silent for longer than the session time-out')
   }
 
   /**

@@ -61,9 +61,7 @@ export type Outcome =
     }
   /** Pass the session and the lock to another user. */
   | { readonly kind: 'pass'; readonly to: 'activation' | 'pausedElection' }
-  /** A read has shown that this session no longer holds the lock. Revoke the activation. */
+  /** This session no longer holds the lock, or may have expired. Revoke the activation. */
   | { readonly kind: 'lost'; readonly attempt: AttemptResult }
   /** The activation that lost the lock is revoked. Find out who holds the lock now. */
   | { readonly kind: 'revoked' }
-  /** ZooKeeper has been silent for so long that the session may have expired. Give it up. */
-  | { readonly kind: 'silent' }

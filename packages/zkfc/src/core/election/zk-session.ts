@@ -150,12 +150,6 @@ export class ZkSession {
     this.state.sessionId = sessionId
   }
 
-  /** Gives the session up without waiting for an answer from ZooKeeper. */
-  giveUp(): void {
-    this.#context.emit({ kind: 'closeSession', handle: this.state.handle })
-    this.#onGone()
-  }
-
   /** Handles an input from ZooKeeper. Returns undefined if nothing follows from it. */
   step(input: ZooKeeperInput): SessionNews | undefined {
     const s = this.state
@@ -195,7 +189,8 @@ export class ZkSession {
         return undefined
       case 'expired':
       case 'closed': {
-        this.#onGone()
+        this.state.link = 'none'
+        this.forgetRequest()
         const cause = state === 'expired' ? 'the session expired' : 'the session was closed'
         return { kind: 'gone', cause, isDataLost: dataLoss !== undefined }
       }
@@ -216,11 +211,6 @@ export class ZkSession {
     if (link !== 'connecting') return { kind: 'reconnected' }
     s.suspect = false
     return { kind: 'opened' }
-  }
-
-  #onGone(): void {
-    this.state.link = 'none'
-    this.forgetRequest()
   }
 
   /** Records that the lock znode was just read or created, so that its owner is known again. */
