@@ -264,6 +264,11 @@ public class Application {
           LockSupport.parkNanos(1_000_000_000L);
         }
         expectRecord(reader, file, offset, number);
+      } catch (IOException error) {
+        // A new active NameNode may learn of the newest block only with the next heartbeat.
+        // Hadoop's client then waits for 12 s, but does not ask the NameNode again.
+        if (!"Could not obtain the last block locations.".equals(error.getMessage())) throw error;
+        expectRecord(reader, file, offset, number);
       }
     }
   }
