@@ -213,7 +213,7 @@ export class JournalDriver {
       const deleted = await this.storage.findDeleted(this.state.segments.slice())
       if (deleted.length === 0 || this.#isClosed) return
       this.#run.step({ kind: 'deleted', segments: new Set(deleted) })
-      const fields = { journal: this.id, count: deleted.length, firstTxid: deleted[0]?.firstTxid }
+      const fields = { count: deleted.length, firstTxid: deleted[0]?.firstTxid }
       logger.info(fields, 'finalized segments were deleted from the disk and are no longer offered')
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
@@ -309,7 +309,7 @@ export class JournalDriver {
   #onSynced(tookMs: number): void {
     this.#parts.metrics.addSync(tookMs)
     if (tookMs <= SLOW_SYNC_MS) return
-    const fields = { journal: this.id, tookMs: Math.round(tookMs) }
+    const fields = { tookMs: Math.round(tookMs) }
     const advice =
       'Writes wait for a majority of the JournalNodes, so check whether its disk is busy or failing'
     this.#parts.logger.warn(fields, `a batch of edits took long to write. ${advice}`)
