@@ -8,6 +8,7 @@ import { findObstacle } from './programs.ts'
 
 const ACTIONS: Readonly<Record<string, (cluster: Cluster, node: string) => Promise<void>>> = {
   async up(cluster) {
+    process.stdout.write('Building the images and starting the hosts. This takes a few minutes.\n')
     await cluster.start(() => pushStandIns(cluster))
     process.stdout.write(
       `Three nodes are ready, and the registry is ${REGISTRY}. For kubectl and podman, run:\n` +
