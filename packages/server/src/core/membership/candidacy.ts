@@ -6,8 +6,9 @@
  * majority yet, or the servers with the old membership do not know it. It may also be a poor
  * choice, because the new membership leaves it out. No server can tell these cases apart on its
  * own, so candidates take turns. In the first period, the candidates are the servers that vote in
- * all memberships. In the second period they are the other servers, and after that they are chosen
- * at random.
+ * all memberships. In the second period they are the other servers. After that, the first kind has
+ * every other period, because it usually can lead and was only slow. In the periods between, the
+ * candidates are chosen at random.
  */
 import type { Random } from '@baton/runtime'
 import type { QuorumVerifier } from './quorum-verifier.ts'
@@ -67,10 +68,10 @@ export class Candidacy {
     if (observesIn(own, this.#myId) && observesIn(current, this.#myId)) return false
     if (!isChanging(memberships)) return true
     const period = this.#periodAt(nowMs)
-    if (period > 1) return this.#random.int(2) === 0
+    if (period > 1 && period % 2 === 1) return this.#random.int(2) === 0
     const votesInAll = [...older, current].every(membership => membership.weightOf(this.#myId) > 0)
     const isFirst = votesInAll && successor === undefined
-    return isFirst === (period === 0)
+    return isFirst === (period !== 1)
   }
 
   /** Returns the next time at which the result of `mayLead` may change, or undefined for never. */
