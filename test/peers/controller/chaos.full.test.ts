@@ -30,3 +30,15 @@ test('a controller keeps its lock if all servers drop out during its failover', 
   expect(afterwards).toContain('nn2: holds the lock')
   expect(afterwards).not.toContain('the lock is held by')
 })
+
+test('baton status promises no takeover by a standby whose disk is frozen', async () => {
+  const schedule = parseSchedule(`
+    setup namenodes=2 servers=apart fencing=sshfence clients=write
+    at 0s for 37s: freeze host2
+    at 17s for 20s: kill nn1`)
+
+  expect(await campaign.judge('frozen', schedule)).toEqual([])
+
+  const { status } = campaign.results.at(-1).history.strikes[1]
+  expect(status.text).toMatch(/No standby can take over: a write to .* hangs on the host of nn2/)
+})

@@ -156,6 +156,7 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     runtime,
     journal,
     parentPath,
+    heartbeat,
     client: () => zk.client,
   })
   const readiness: ReadinessWatch = new ReadinessWatch({

@@ -10,6 +10,8 @@ import type { LastSeen } from '../core/events.ts'
  * the last half minute.
  */
 const EVERY_MS = 2_000
+/** A write that is not synced takes this long only if the disk hangs. */
+const HUNG_AFTER_MS = 8_000
 const ENDING = '.alive'
 const VERSION = 1
 const BYTES_MAX = 1_000
@@ -23,7 +25,7 @@ export class Heartbeat {
   readonly #path: string
   readonly #owner: Identity
   #activeAtMs: number | undefined
-  #isWriting = false
+  #writingSinceMs: number | undefined
   #cancel: Cancel = () => {}
 
   /** `name` is the path of the state file, without its extension. */
@@ -46,6 +48,12 @@ export class Heartbeat {
     return this.#activeAtMs
   }
 
+  /** The path of the file while a write to it hangs. Otherwise undefined. */
+  get hungPath(): string | undefined {
+    const now = this.#runtime.clock.now()
+    return now - (this.#writingSinceMs ?? now) > HUNG_AFTER_MS ? this.#path : undefined
+  }
+
   /** Records a state that the NameNode has reported. */
   heard(state: ServiceState): void {
     if (state === 'active') this.#activeAtMs = this.#runtime.clock.wallTime()
@@ -65,10 +73,10 @@ export class Heartbeat {
    * pending, so that writes do not pile up on a hung disk.
    */
   async #beat(): Promise<void> {
-    if (this.#isWriting) return
-    this.#isWriting = true
+    if (this.#writingSinceMs !== undefined) return
+    const { clock, disk } = this.#runtime
+    this.#writingSinceMs = clock.now()
     try {
-      const { clock, disk } = this.#runtime
       const activeAtMs = this.#activeAtMs
       const seen = {
         aliveAtMs: clock.wallTime(),
@@ -82,7 +90,7 @@ export class Heartbeat {
       // it.
       if (!(error instanceof DiskError)) throw error
     } finally {
-      this.#isWriting = false
+      this.#writingSinceMs = undefined
     }
   }
 }

@@ -61,6 +61,17 @@ test('a name whose lookup does not end is an obstacle at the first question', as
   expect(await kindsOf()).toEqual(['journalNodeName'])
 })
 
+test("a hung disk on the standby's host is an obstacle after 10 s, until it answers again", async () => {
+  await start()
+  const { disk } = cluster.sim.host('nn2')
+  disk.setLatency({ minMs: 15_000, maxMs: 15_000 })
+  await cluster.sim.runFor(10_100)
+  expect(await kindsOf()).toEqual(['disk'])
+  disk.setLatency({ minMs: 1, maxMs: 1 })
+  await cluster.sim.runFor(8000)
+  expect(await kindsOf()).toEqual([])
+})
+
 test('a pause of a third NameNode is no obstacle', async () => {
   await start(['nn1', 'nn2', 'nn3'])
   await HINDRANCES.standbyPaused(cluster, 'nn3')

@@ -10,6 +10,7 @@ import type { ServingFacts } from '../core/readiness/readiness.ts'
 import type { Survey } from '../core/readiness/succession.ts'
 import { judgeTakeover, TAKEOVER_ANSWER_MS, TAKEOVER_CHECK_MS } from '../core/readiness/takeover.ts'
 import type { Takeover } from '../core/readiness/takeover.ts'
+import type { Heartbeat } from '../history/heartbeat.ts'
 import { readStaleIntervalMs } from './data-node-contact.ts'
 import { fetchServiceStatus } from './ha-service-client.ts'
 import { fetchServingFacts } from './serving-facts.ts'
@@ -25,6 +26,7 @@ export interface TakeoverCheckOptions {
   readonly others: readonly HaServiceTarget[]
   readonly journal: JournalAccess | undefined
   readonly parentPath: string
+  readonly heartbeat: Pick<Heartbeat, 'hungPath'>
   readonly client: () => ZooKeeper | undefined
   /** Returns the current state of this controller. */
   readonly report: () => ControllerReport
@@ -87,7 +89,7 @@ export class TakeoverCheck {
 
   /** Answers whether our NameNode can take over, within `TAKEOVER_CHECK_MS`. */
   readonly judgeOwn = shared(async (): Promise<Takeover> => {
-    const { runtime, ipc, local, journal, client, parentPath, report } = this.#options
+    const { runtime, ipc, local, journal, client, parentPath, report, heartbeat } = this.#options
     const { nameserviceId, namenodeId: id } = local.ref
     const limited = <T>(work: Promise<T>) => within(runtime.clock, TAKEOVER_CHECK_MS, work)
     const late = `no answer within ${TAKEOVER_CHECK_MS} ms`
@@ -110,7 +112,8 @@ export class TakeoverCheck {
     // A standby reports its safe mode with its state.
     const nameNode = { ...NO_FACTS, ...this.#own, id, status, safeMode: undefined }
     const facts = { nameNode, others: this.others, controller: report(), breadcrumb }
-    return judgeTakeover({ ...facts, journal: reached, unresolved: [...this.#unresolved] }, true)
+    const ofHost = { journal: reached, unresolved: [...this.#unresolved] }
+    return judgeTakeover({ ...facts, ...ofHost, hungPath: heartbeat.hungPath }, true)
   })
 
   readonly #lookUp = shared(async (): Promise<void> => {

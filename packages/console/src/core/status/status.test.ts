@@ -1250,6 +1250,7 @@ test.each([
 test.each([
   ['journalNodes', /^let nn2.example.com connect to these JournalNodes/],
   ['journalNodeName', /^make that name resolve on nn2.example.com/],
+  ['disk', /^on nn2.example.com: read dmesg/],
   ['unknownNameNode', /lists that NameNode, then systemctl restart baton-zkfc$/],
   ['election', /^check again in a few seconds/],
 ])(

@@ -54,6 +54,7 @@ export interface Obstacle {
     | 'lag'
     | 'journalNodes'
     | 'journalNodeName'
+    | 'disk'
     | 'unknownNameNode'
     | 'election'
     | 'paused'

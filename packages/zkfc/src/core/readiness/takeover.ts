@@ -8,6 +8,7 @@
  * | journalNodes    | the host reaches no majority of the JournalNodes, so the NameNode exits   |
  * | journalNodeName | the name of a JournalNode does not resolve, so the NameNode exits as well |
  * |                 | (Hadoop 3.4.3 `Util.getAddressesList`)                                    |
+ * | disk            | the disk of the controller's state hangs. The NameNode usually shares it  |
  * | unknownNameNode | the controller cannot fence a NameNode that it was started without        |
  * | election        | the NameNode is no healthy standby whose controller waits for the lock    |
  * | paused          | automatic failover is paused for this NameNode or for the active one      |
@@ -33,6 +34,8 @@ export interface TakeoverFacts {
   readonly unresolved: readonly string[]
   /** Whether a majority of the JournalNodes has answered the standby's host. */
   readonly journal?: Result<unknown> | undefined
+  /** A file of the controller to which a write hangs. */
+  readonly hungPath?: string | undefined
   /** False if the NameNode has failed a health check that was not its controller's. */
   readonly isHealthy?: boolean
 }
@@ -66,6 +69,7 @@ type Check = (facts: TakeoverFacts, id: string) => string | undefined
 const CHECKS: readonly (readonly [Obstacle['kind'], Check])[] = [
   ['journalNodes', checkJournalNodes],
   ['journalNodeName', checkNames],
+  ['disk', checkDisk],
   ['unknownNameNode', checkBreadcrumb],
   ['election', checkElection],
   ['paused', checkPauses],
@@ -78,6 +82,10 @@ function checkJournalNodes({ journal }: TakeoverFacts, id: string): string | und
 function checkNames({ unresolved }: TakeoverFacts): string | undefined {
   if (unresolved.length === 0) return undefined
   return `the name of the JournalNode ${unresolved.join(' and of ')} does not resolve`
+}
+
+function checkDisk({ hungPath }: TakeoverFacts, id: string): string | undefined {
+  return hungPath && `a write to ${hungPath} hangs on the host of ${id}`
 }
 
 function checkBreadcrumb(

@@ -143,6 +143,10 @@ const EXPLANATIONS: Readonly<Partial<Record<Obstacle['kind'], Explain>>> = {
     remedy: `make that name resolve on ${host}${podOf(view, host) ? NEEDS_SERVICE : ''}. If the JournalNode was removed, restart ${id} and its controller with the new dfs.namenode.shared.edits.dir`,
     never: 'fail over or restart a NameNode while its files name that JournalNode: it would exit',
   }),
+  disk: (_, { host }, { text }) => ({
+    why: `${text}. If the NameNode uses that disk too, it cannot become active`,
+    remedy: `on ${host}: read dmesg, and check whether that file system is frozen or its storage is gone`,
+  }),
   unknownNameNode: (view, { host }, { text }) =>
     view.active.length === 0
       ? undefined
