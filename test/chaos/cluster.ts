@@ -180,11 +180,16 @@ export class Cluster {
       const state = await this.probe.state(name)
       if (state !== 'active' && state !== 'standby') return `${name} does not answer`
       // A NameNode that exits during the request is found by the next call.
-      const bean = await nameNodeBean(PORTS.http, 'FSNamesystemState', this.address(host)).catch(
-        (error: unknown) => ({ FSState: String(error) }),
-      )
-      if (bean['FSState'] !== 'Operational') return `the state of ${name} is ${bean['FSState']}`
-      if (bean['NumLiveDataNodes'] !== DATA_NODES.length) return `${name} lacks DataNodes`
+      const read = (bean: string) =>
+        nameNodeBean(PORTS.http, bean, this.address(host)).catch((error: unknown) => ({
+          FSState: String(error),
+        }))
+      const { FSState } = await read('FSNamesystemState')
+      if (FSState !== 'Operational') return `the state of ${name} is ${FSState}`
+      // After a cut, TCP may hold back the DataNodes' reports of new blocks for many seconds.
+      const { LiveNodes = '{}' } = await read('NameNodeInfo')
+      const heard = Object.values(JSON.parse(LiveNodes)).filter(one => one.lastContact <= 3)
+      if (heard.length !== DATA_NODES.length) return `${name} lacks DataNodes`
     }
     return undefined
   }
