@@ -4,7 +4,7 @@ import { loadavg } from 'node:os'
 import { dirname, join } from 'node:path'
 import { mustRun, Teardown, until } from '../harness/child.ts'
 import type { ControllerKind } from '../harness/hadoop-cluster.ts'
-import { needsHadoop, seconds } from './check.ts'
+import { needsHadoop } from './check.ts'
 import type { Violation } from './check.ts'
 import { Cluster } from './cluster.ts'
 import { logged } from './failures.ts'
@@ -79,6 +79,7 @@ export class Campaign {
     const text = formatSchedule(schedule)
     tell(`# ${name}\n${text}`)
     const cluster = await this.#clusterFor(schedule.setup)
+    tell('# The run has begun. It takes about a minute.')
     const [startedAt, cpuMs] = [Date.now(), cluster.cpuMs()]
     let [load] = loadavg()
     const meter = setInterval(() => (load = Math.max(load, loadavg()[0])), 5_000)
@@ -103,7 +104,7 @@ export class Campaign {
     const isBroken = this.results.at(-1)?.history.unsettled !== undefined
     if (this.#cluster?.fits(setup) && !isBroken) return this.#cluster
     await this.close()
-    const startedAt = Date.now()
+    this.#options.tell('# A new cluster is starting.')
     const program = [
       process.execPath,
       join(this.#options.baton, 'packages/cli/dist/program/bin.js'),
@@ -111,7 +112,6 @@ export class Campaign {
     const head = await mustRun(['git', '-C', this.#options.baton, 'rev-parse', '--short=8', 'HEAD'])
     this.#commit = head.trim()
     this.#cluster = await Cluster.start(this.#teardown, program, setup)
-    this.#options.tell(`# A new cluster has started in ${seconds(Date.now() - startedAt)}.`)
     return this.#cluster
   }
 }

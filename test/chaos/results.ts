@@ -53,8 +53,10 @@ const lostCount = ({ applications }: History): number =>
 export function formatResult({ controllers, history, load, cpuMs, wallMs }: Result): string {
   const verified = sum(history.applications.map(({ verifiedCount }) => verifiedCount))
   const ended = endedNameNodes(history).map(({ part }) => part)
+  const active = history.active.map(({ nameNode }) => nameNode)
+  const inTurn = active.filter((name, index) => name !== active[index - 1])
   return [
-    `${NAMES[controllers]}: active ${history.active.map(({ nameNode }) => nameNode).join(' ')}`,
+    `${NAMES[controllers]}: active ${inTurn.join(' -> ')}`,
     `ended ${ended.join(' ') || 'none'}`,
     `two active ${seconds(coveredMs(twoActive(history)))}`,
     `wait ${seconds(waitMs(history))}`,
@@ -98,10 +100,10 @@ export function formatPrices(results: readonly Result[]): string[] {
   )
 }
 
-/** Adds up the first runs of the schedules. */
+/** Adds up the first runs of the schedules. If none ran under both kinds, it lists the runs. */
 export function formatTable(results: readonly Result[]): string {
   const pairs = pairsOf(results)
-  if (pairs.length === 0) return 'No schedule has run under both kinds of controller.'
+  if (pairs.length === 0) return results.map(formatResult).join('\n')
   const rows = Object.entries(NAMES).map(([kind, name]) => {
     const total = (figure: (history: History) => number): number =>
       sum(pairs.map(pair => figure(pair[kind].history)))
@@ -110,20 +112,22 @@ export function formatTable(results: readonly Result[]): string {
     return [name, pairs.length, total(lostCount), both, ended, seconds(total(waitMs))]
   })
   const head = ['controllers', 'schedules', 'lost changes', 'two active NameNodes']
-  const table = [[...head, 'NameNodes ended', "an application's total wait"], Array(6).fill('---')]
+  const table = [[...head, 'NameNodes ended', "applications' total wait"], Array(6).fill('---')]
   const runs = pairs.flatMap(Object.values) as Result[]
   const loads = runs.map(({ load }) => Math.round(load))
   const mean = (key: 'cpuMs' | 'wallMs'): string =>
     seconds(sum(runs.map(run => run[key])) / runs.length)
   const unsettled = (kind: ControllerKind): number =>
     pairs.filter(pair => pair[kind].history.unsettled !== undefined).length
+  const unread =
+    `The cluster did not recover in ${unsettled('java')} runs with Hadoop's controllers and in ` +
+    `${unsettled('baton')} with Baton's. Their changes were not read back.`
   return [
     ...[...table, ...rows].map(cells => `| ${cells.join(' | ')} |`),
     '',
     `Commit ${[...new Set(runs.map(({ commit }) => commit))].join(', ')}, at a load of ` +
       `${Math.min(...loads)} to ${Math.max(...loads)}. ` +
       `The mean run took ${mean('wallMs')}, and ${mean('cpuMs')} of CPU.`,
-    `The cluster did not recover in ${unsettled('java')} runs with Hadoop's controllers and in ` +
-      `${unsettled('baton')} with Baton's. Their changes were not read back.`,
+    ...(unsettled('java') + unsettled('baton') === 0 ? [] : [unread]),
   ].join('\n')
 }

@@ -1,5 +1,5 @@
 import { randomInt } from 'node:crypto'
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join, resolve } from 'node:path'
 import { cleanUpAfterUs } from '../harness/clean-up.ts'
@@ -12,7 +12,7 @@ import { formatSchedule, parseSchedule, shorten } from './schedule.ts'
 
 const KINDS = ['baton', 'java']
 
-const options = program('chaos')
+const command = program('chaos')
   .description(
     "Causes random failures in a real HDFS, under Baton's controllers and under Hadoop's. Needs " +
       'root and nftables. Exits with 1 if a change is lost, or if two runs show the same violation.',
@@ -23,7 +23,12 @@ const options = program('chaos')
   .option('--print', 'only print the schedules')
   .option('--replay <file...>', 'run the schedules in these files instead')
   .option('--shorten', 'look for a shorter schedule with the same violation')
-  .option('--controllers <kind,...>', 'the controllers to run', someOf(KINDS), KINDS)
+  .option(
+    '--controllers <kind,...>',
+    "the controllers to run; java is Hadoop's",
+    someOf(KINDS),
+    KINDS,
+  )
   .option('--baton <folder>', 'the bundled checkout to test', folder => resolve(folder), ROOT)
   .option(
     '--results <file>',
@@ -31,12 +36,27 @@ const options = program('chaos')
     join(tmpdir(), `baton-chaos-${Date.now()}.jsonl`),
   )
   .parse()
-  .opts()
+const options = command.opts()
 
 const tell = line => void process.stdout.write(`${line}\n`)
 const { seed = randomInt(1e6), seeds, minutes, replay } = options
+if (!existsSync(join(options.baton, 'packages/cli/dist/program/bin.js'))) {
+  command.error(`--baton: ${options.baton} is no checkout in which npm run bundle has run`)
+}
+if (minutes === 0 && !existsSync(options.results)) {
+  command.error('--minutes 0 prints the table of earlier runs. Name their file with --results')
+}
+
+function readSchedule(file) {
+  try {
+    return parseSchedule(readFileSync(file, 'utf8'))
+  } catch (error) {
+    return command.error(`${file}: ${error.message}`)
+  }
+}
+
 const schedules =
-  replay?.map(file => [basename(file), parseSchedule(readFileSync(file, 'utf8'))]) ??
+  replay?.map(file => [basename(file), readSchedule(file)]) ??
   Array.from({ length: seeds }, (_, at) => [`seed ${seed + at}`, generate(seed + at)])
 
 if (options.print) {
@@ -60,9 +80,9 @@ if (options.print) {
     await campaign.close()
   }
   const { results } = campaign
-  tell(
-    [formatTable(results), '', ...formatPrices(results), ...formatViolations(results)].join('\n'),
-  )
+  const violations = formatViolations(results)
+  tell([formatTable(results), '', ...formatPrices(results), ...violations].join('\n'))
+  if (violations.length === 0) tell('The checker found no violation.')
   if (results.some(({ schedule }) => verdictOf(results, schedule).confirmed.length > 0)) {
     process.exitCode = 1
   }

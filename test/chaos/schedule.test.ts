@@ -35,7 +35,8 @@ test.for([
   ['setup namenodes=4', '4 is none of 2, 3'],
   ['setup\nkill nn1', 'a step must read like'],
   ['setup\nat 0s for 5s: burn nn1', 'burn is none of kill'],
-  ['setup\nat 0s for 5s: cut host1', 'cut takes 2 arguments'],
+  ['setup\nat 0s for 5s: cut host1', 'cut takes 2 arguments, as in cut host1 host2'],
+  ['setup\nat 0s for 5s: kill nn3', 'this step needs namenodes=3'],
   ['setup\nat 0s for 5s: fill nn1', 'nn1 is none of host1'],
 ])('the parser refuses %j', ([text, message]) => {
   expect(() => parseSchedule(text)).toThrow(message)

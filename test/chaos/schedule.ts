@@ -5,8 +5,7 @@
  *   at 0s for 25s: cut host1 all
  *   on failover for 12s: stop jn2
  *
- * At the start, nn1 on host1 is active. Each failure is repaired when its time is over. A step "on
- * failover" begins when another NameNode begins to become active, or else when the other steps end.
+ * "Random failures" in `test/bench/README.md` explains its words.
  */
 
 /** The choices of the setup line. The first value of each is the simplest. */
@@ -104,6 +103,9 @@ export function parseSchedule(text: string): Schedule {
     expectOneOf(first, value, SETUPS[key])
     setup[key] = value
   }
+  const third = setup['servers'] === 'apart' ? /(nn|zkfc|sshd|host)3/ : /(nn|zkfc|sshd)3/
+  const lacking = setup['namenodes'] === '2' && others.find(line => third.test(line))
+  if (lacking) throw new Error(`"${lacking}": this step needs namenodes=3`)
   return { setup: setup as Setup, steps: others.map(parseStep) }
 }
 
@@ -115,7 +117,8 @@ function parseStep(line: string): Step {
   expectOneOf(line, action, Object.keys(ACTIONS))
   const expected: readonly (readonly string[])[] = ACTIONS[action]
   if (args.length !== expected.length) {
-    throw new Error(`"${line}": ${action} takes ${expected.length} arguments`)
+    const example = [action, ...expected.map((words, index) => words[index])].join(' ')
+    throw new Error(`"${line}": ${action} takes ${expected.length} arguments, as in ${example}`)
   }
   for (const [index, words] of expected.entries()) expectOneOf(line, args[index] ?? '', words)
   const when = at === undefined ? 'failover' : Number(at)
