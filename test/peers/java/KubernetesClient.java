@@ -17,8 +17,9 @@ import org.apache.zookeeper.ZooKeeper;
 /**
  * KubernetesClient QUORUM files|directories: writes to HDFS and to the
  * coordination service, several times a second. It answers each line of input with a line of JSON.
- * "wait" waits for the next write. "check" also reports the errors and the longest pauses since the
- * previous check, and looks for every write that HDFS has ever acknowledged.
+ * "wait" waits for the next write, and "roll" begins a new log. "check" also reports the errors and
+ * the longest pauses since the previous check, and looks for every write that HDFS has ever
+ * acknowledged.
  */
 public class KubernetesClient {
   interface Step {
@@ -78,7 +79,8 @@ public class KubernetesClient {
   static ZooKeeper zooKeeper;
   static boolean writesFiles;
   /** This file stays open, like the log of a database. */
-  static FSDataOutputStream log;
+  static volatile FSDataOutputStream log;
+  static final List<Path> logs = new ArrayList<>();
   static final Path ROOT = new Path("/written-" + System.nanoTime());
 
   static boolean isFile(int number) {
@@ -101,6 +103,13 @@ public class KubernetesClient {
     } else if (!fs.mkdirs(path)) throw new IOException("mkdirs has refused " + path);
   }
 
+  /** The earlier log stays open, because the writer may be using it. */
+  static void beginLog() throws IOException {
+    Path path = new Path(ROOT, "log-" + logs.size());
+    log = fs.create(path);
+    logs.add(path);
+  }
+
   static boolean hasContent(Path path) throws IOException {
     try (var in = fs.open(path)) {
       return new String(in.readAllBytes()).equals(path.toString());
@@ -110,8 +119,8 @@ public class KubernetesClient {
   static int countLost(List<Integer> acknowledged) throws IOException {
     Set<String> names = new HashSet<>();
     for (FileStatus status : fs.listStatus(ROOT)) names.add(status.getPath().getName());
-    if (writesFiles) {
-      try (var in = fs.open(new Path(ROOT, "log"))) {
+    for (Path path : logs) {
+      try (var in = fs.open(path)) {
         new String(in.readAllBytes()).lines().forEach(names::add);
       }
     }
@@ -141,13 +150,14 @@ public class KubernetesClient {
   public static void main(String[] args) throws Exception {
     fs = FileSystem.get(new Configuration());
     writesFiles = args[1].equals("files");
-    if (writesFiles) log = fs.create(new Path(ROOT, "log"));
+    if (writesFiles) beginLog();
     Loop hdfs = new Loop(KubernetesClient::write);
     Loop coordination = new Loop(number -> coordinate(args[0]));
     BufferedReader input = new BufferedReader(new InputStreamReader(System.in));
     for (String line; (line = input.readLine()) != null; ) {
+      if (line.equals("roll")) beginLog();
       List<Integer> acknowledged = hdfs.awaitSuccess();
-      if (line.equals("wait")) {
+      if (!line.equals("check")) {
         System.out.println("{}");
         continue;
       }

@@ -98,6 +98,14 @@ export class Client {
     await this.#ask('wait')
   }
 
+  /**
+   * Makes the client continue in a new file. An open file never returns to the address of a DataNode
+   * that has failed it, so with three DataNodes it would not survive the next failure.
+   */
+  async rollLog(): Promise<void> {
+    await this.#ask('roll')
+  }
+
   async check(): Promise<Report> {
     return JSON.parse(await this.#ask('check')) as Report
   }

@@ -99,7 +99,8 @@ export class Installation {
 
   /** Returns the containers that were restarted, or did not exit cleanly, during `operation`. */
   async crashesDuring(operation: () => Promise<void>): Promise<readonly string[]> {
-    const beganMs = Date.now()
+    // Kubernetes gives times in whole seconds.
+    const beganMs = 1000 * Math.floor(Date.now() / 1000)
     const watch = ['kubectl', 'get', 'pods', '--namespace', NAMESPACE, '--watch']
     const format = '--output=jsonpath=["{.metadata.name}", {.status}]{"\\n"}'
     const watcher = new Child({

@@ -311,6 +311,7 @@ describe('a new installation with all components', { timeout: LIMIT_MS }, () => 
     await client.untilWrites()
     await cluster.reconnect(node)
     await hdfs.settle()
+    await client.rollLog()
     await expectNothingLost()
     expect(state, 'the old NameNode is frozen').toBe('T\n')
   })
