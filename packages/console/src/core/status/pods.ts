@@ -86,11 +86,11 @@ export function killInPod(pod: Pod, pid?: number): string {
     : runInPod(pod, `sh -c 'kill -9 ${pid}'`)
 }
 
+/** A refusal does not show that the pod runs, because a Service without a pod refuses too. */
 export function adviseOnSilentPod(pod: Pod, daemon: Daemon, answer: Answer<unknown>): string {
-  const container = `the container ${CONTAINERS[daemon]} of the pod ${pod.name}`
   const previous = logOfPod(pod, daemon, '--previous')
   return isRefused(answer)
-    ? `wait: Kubernetes starts ${container} by itself. If this lasts: ${describePod(pod)}, and ${previous}`
+    ? `run ${describePod(pod)}, which shows whether the pod has just been replaced, or waits for a node or a volume. If its container ${CONTAINERS[daemon]} has exited, Kubernetes starts it again, and ${previous} shows why`
     : adviseOnUnreachedPod(pod)
 }
 
