@@ -79,7 +79,7 @@ public class KubernetesClient {
   static ZooKeeper zooKeeper;
   static boolean writesFiles;
   /** This file stays open, like the log of a database. */
-  static volatile FSDataOutputStream log;
+  static FSDataOutputStream log;
   static final List<Path> logs = new ArrayList<>();
   static final Path ROOT = new Path("/written-" + System.nanoTime());
 
@@ -93,18 +93,21 @@ public class KubernetesClient {
 
   static void write(int number) throws IOException {
     Path path = new Path(ROOT, Integer.toString(number));
-    if (isInLog(number)) {
-      log.writeBytes(number + "\n");
-      log.hflush();
-    } else if (isFile(number)) {
+    if (isInLog(number)) addToLog(number);
+    else if (isFile(number)) {
       try (OutputStream out = fs.create(path)) {
         out.write(path.toString().getBytes());
       }
     } else if (!fs.mkdirs(path)) throw new IOException("mkdirs has refused " + path);
   }
 
-  /** The earlier log stays open, because the writer may be using it. */
-  static void beginLog() throws IOException {
+  static synchronized void addToLog(int number) throws IOException {
+    log.writeBytes(number + "\n");
+    log.hflush();
+  }
+
+  static synchronized void beginLog() throws IOException {
+    if (log != null) log.close();
     Path path = new Path(ROOT, "log-" + logs.size());
     log = fs.create(path);
     logs.add(path);
