@@ -1,4 +1,4 @@
-import { mkdirSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { CreateMode, ZooKeeper } from '@baton/client'
 import { encodeActiveNodeInfo } from '@baton/hadoop'
@@ -180,6 +180,11 @@ describe.concurrent('with a failing disk or a foreign znode', () => {
       await until('the role is its', () => rig.events('nn1').some(isActivationEnd), {
         watch: [first],
       })
+      // The activation is complete only then. An earlier crash may send the NameNode to standby.
+      const lease = join(directory, 'zkfc-mycluster-nn1.lease')
+      await until('the lease file has the new epoch', () =>
+        readFileSync(lease, 'utf8').includes('"epochs":[1]'),
+      )
       await first.kill()
       const from = rig.events('nn1').length
       const again = rig.startController('nn1', [], readOnlyFor(directory))
