@@ -31,6 +31,13 @@ test('the npm package contains only the program, the manual, licenses and native
   expect(packed.bytes).toBeLessThan(3_500_000)
 })
 
+test("the library's types import no workspace package, because none is published", () => {
+  const types = packed.files.filter(file => file.startsWith('packages/cli/dist/types/'))
+  const read = file => readFileSync(join(folder, 'node_modules/baton-ha', file), 'utf8')
+  expect(types).toContain('packages/cli/dist/types/client.d.ts')
+  expect(types.filter(file => /^(import|export) .*'@baton\//m.test(read(file)))).toEqual([])
+})
+
 test('`baton --version` of an installed package prints the version and the commit', async () => {
   const { stdout } = await run([join(folder, 'node_modules/.bin/baton'), '--version'])
   expect(stdout).toMatch(/^\d+\.\d+\.\d+ \((commit [0-9a-f]{40}.*, .* UTC|unknown commit)\)\n$/)

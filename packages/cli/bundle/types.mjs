@@ -2,7 +2,7 @@
  * Writes one self-contained `.d.ts` file for each library entry point. Declarations that several
  * entry points use go into a shared file, so that a class is the same type in all of them.
  */
-import { readdirSync, realpathSync, rmSync } from 'node:fs'
+import { realpathSync, rmSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { execa } from 'execa'
 import { rollup } from 'rollup'
@@ -27,10 +27,12 @@ const bundle = await rollup({
   input: Object.fromEntries(
     Object.entries(LIBRARIES).map(([name, at]) => [name, declarationOf(at)]),
   ),
+  external: /^node:/,
   plugins: [
     oneName,
     dts({
-      includeExternal: readdirSync(`${root}packages`).map(name => `@baton/${name}`),
+      // This includes the declarations of the other workspace packages, which are not published.
+      respectExternal: true,
       tsconfig: `${root}packages/tsconfig.base.json`,
       // Without the `source` condition, imports resolve to the compiled declarations.
       compilerOptions: { customConditions: [] },
