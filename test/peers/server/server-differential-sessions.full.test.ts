@@ -277,6 +277,9 @@ function shapeOf(text: string): string {
       // Only the keys of `envi` are compared, and only Baton has `node.version`.
       .replace(/^node\.version=.*\n/gm, '')
       .replace(/^(zookeeper|host|java|os|user)(\.[\w.]+)=.*/gm, '$1$2')
+      // ZooKeeper also lists a set that has become empty, if a tick has passed since it was used.
+      .replace(/^0 expire at .*\n/gm, '')
+      .replace(/ Sets \(\d+\)/g, ' Sets (…)')
       .replace(/expire at .*:$/gm, 'expire at …')
       .replace(/0x[0-9a-f]{6,}/g, '0x…')
       .replace(/\b(est|lresp|llat|minlat|avglat|maxlat|lzxid)=\w+/g, '$1')
