@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { startServer } from '../../packages/cli/test/running-server.ts'
@@ -31,10 +31,13 @@ test('the npm package contains only the program, the manual, licenses and native
   expect(packed.bytes).toBeLessThan(3_500_000)
 })
 
-test("the library's types import no workspace package, because none is published", () => {
-  const types = packed.files.filter(file => file.startsWith('packages/cli/dist/types/'))
-  const read = file => readFileSync(join(folder, 'node_modules/baton-ha', file), 'utf8')
-  expect(types).toContain('packages/cli/dist/types/client.d.ts')
+test("the library's types import no workspace package, because none is published", async () => {
+  // Only npm's scripts build the types, and `installPacked` skips those.
+  const build = [process.execPath, 'packages/cli/bundle/types.mjs', folder]
+  expect(await run(build, { cwd: ROOT, limitMs: 600_000 })).toMatchObject({ exitCode: 0 })
+  const types = readdirSync(join(folder, 'types'))
+  const read = file => readFileSync(join(folder, 'types', file), 'utf8')
+  expect(types).toContain('client.d.ts')
   expect(types.filter(file => /^(import|export) .*'@baton\//m.test(read(file)))).toEqual([])
 })
 

@@ -1,6 +1,7 @@
 /*
  * Writes one self-contained `.d.ts` file for each library entry point. Declarations that several
- * entry points use go into a shared file, so that a class is the same type in all of them.
+ * entry points use go into a shared file, so that a class is the same type in all of them. The files
+ * go into the folder `types`, below the given directory or else below `packages/cli/dist`.
  */
 import { realpathSync, rmSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
@@ -40,7 +41,7 @@ const bundle = await rollup({
   ],
 })
 const banner = '/// <reference types="node" />'
-const dir = `${root}packages/cli/dist/types`
+const dir = `${process.argv[2] ?? `${root}packages/cli/dist`}/types`
 // Delete the old output. The shared file's name contains a hash, so it would not be overwritten.
 rmSync(dir, { recursive: true, force: true })
 await bundle.write({
