@@ -87,8 +87,9 @@ const IS_OUTVOTED_IN_PROGRESS =
   'finalize this segment with hdfs dfsadmin -rollEdits, then compare again'
 const ON_NONE =
   'start any JournalNode that is down, since it may have the edits. Otherwise do not stop any ' +
-  'NameNode, because a running one has applied them. Save them in its image with hdfs dfsadmin ' +
-  '-safemode enter and -saveNamespace, then rebuild the other with hdfs namenode -bootstrapStandby'
+  'NameNode, because a running one has applied them. Save them in its image: run hdfs dfsadmin ' +
+  '-fs hdfs://ITS-HOST:PORT with -safemode enter, then with -saveNamespace, then with -safemode leave. ' +
+  'Then rebuild the other with hdfs namenode -bootstrapStandby'
 const NO_MAJORITY =
   'keep all copies: no majority of all JournalNodes agrees, so the correct copy is unknown; ' +
   'start the JournalNodes that are down, then compare again'
