@@ -2,8 +2,8 @@
  * One state of `lease-model.ts`: the real components of a controller, and the world `w` around
  * them. Every request that can be answered is answered at once, unless a fault makes it late.
  *
- * The clock always shows 0. When time passes, every field whose name ends in `Ms` moves into the
- * past instead, because a growing clock would give the model infinitely many states.
+ * The clock always shows 0. When time passes, every point in time moves into the past instead,
+ * because a growing clock would give the model infinitely many states.
  */
 import { Shutdown } from '../../../packages/zkfc/src/core/controller/shutdown.ts'
 import { LeaseCore } from '../../../packages/zkfc/test/support/lease-core.ts'
@@ -18,6 +18,8 @@ const SETTINGS = {
 const IDENTITY = { pid: 1, startTicks: '1', bootId: '1' }
 /** A request or a confirmation of this age has expired, however much older it gets. */
 const OLD_MS = -5 * TICK_MS
+/** The points in time. `leaseMs` of the lease file is a duration, which must not shrink. */
+const POINTS = /(?<!^lease)Ms$/
 /** The times that are only compared with other times. */
 const ORDERED = /^(asked|sent|since|activeSince|activated|resumed|frozen|heldBackSince)Ms$/
 
@@ -150,7 +152,7 @@ export class LeaseWorld {
     const { context } = this.#core
     if (w.successor === 'waiting') w.waited = Math.min(w.waited + 1, waitTicks)
     if (w.controller === 'suspended') return
-    for (const [of, name] of fieldsOf({ w, parts: this.#parts }, /Ms$/)) of[name] -= TICK_MS
+    for (const [of, name] of fieldsOf({ w, parts: this.#parts }, POINTS)) of[name] -= TICK_MS
     context.resumedMs = (context.resumedMs ?? -Infinity) - TICK_MS
     if (w.call === 'sent' && w.process === 'running') {
       w.epoch += 1
