@@ -3,7 +3,11 @@ import type { TlsSource } from './tls.ts'
 
 export interface Network {
   /** Listens on `address`; port 0 picks a free port. Rejects with a `NetworkError`. */
-  listen(address: Address, onConnection: (connection: Connection) => void): Promise<Listener>
+  listen(
+    address: Address,
+    onConnection: (connection: Connection) => void,
+    options?: SocketOptions,
+  ): Promise<Listener>
   /**
    * Opens a connection. Rejects with a `NetworkError`, whose code is `ETIMEDOUT` after `timeoutMs`.
    */
@@ -15,6 +19,8 @@ export interface Network {
   resolve(host: string): Promise<readonly string[]>
   /** Looks up the host name of an IP address. Returns the address if it has no name. */
   reverse(ip: string): Promise<string>
+  /** True if this host has the IP address, on any interface. That includes secondary addresses. */
+  isOwnAddress(ip: string): boolean
   /** Returns a network that uses TLS on every connection. Throws if the keys are unusable. */
   secured(tls: TlsSource, options?: SecuredOptions): Network
 }
@@ -27,8 +33,21 @@ export interface SecuredOptions {
   readonly acceptsPlain?: boolean
 }
 
-export interface ConnectOptions {
+export interface SocketOptions {
+  /**
+   * If true, the kernel probes an idle connection (SO_KEEPALIVE), so that firewalls do not forget
+   * it, and a dead peer is noticed.
+   */
+  readonly keepAlive?: boolean | undefined
+}
+
+export interface ConnectOptions extends SocketOptions {
   readonly timeoutMs: number
+  /**
+   * The IP address of this host from which the connection is made. By default the kernel picks it.
+   * It is not used for a peer that has only addresses of the other IP version.
+   */
+  readonly localAddress?: string | undefined
   readonly signal?: AbortSignal
 }
 

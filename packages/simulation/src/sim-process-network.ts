@@ -113,6 +113,10 @@ export class SimProcessNetwork implements Network {
     })
   }
 
+  isOwnAddress(ip: string): boolean {
+    return isLoopback(ip) || ip === this.process.host.ip
+  }
+
   /** TLS is not simulated, so this returns the plain network. */
   secured(): Network {
     return this

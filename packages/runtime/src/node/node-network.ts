@@ -1,9 +1,12 @@
 import { lookupService } from 'node:dns/promises'
-import { connect, isIP, type Socket } from 'node:net'
+import { connect, isIP, type ServerOpts, type Socket } from 'node:net'
+import { networkInterfaces } from 'node:os'
 import { formatAddress, type Address } from '../address.ts'
+import { ipv6Groups, isLoopback } from '../ip-literal.ts'
 import { silentLogger, type Logger } from '../logger.ts'
 import { NetworkError } from '../network.ts'
-import type { Connection, ConnectOptions, Listener, Network, SecuredOptions } from '../network.ts'
+import type { Connection, ConnectOptions, Listener, Network } from '../network.ts'
+import type { SecuredOptions, SocketOptions } from '../network.ts'
 import { RepeatedWarnings } from '../repeated-warnings.ts'
 import type { TlsSource } from '../tls.ts'
 import { listenAt } from './listen-at.ts'
@@ -28,6 +31,10 @@ interface Secured {
  * tried.
  */
 const ATTEMPT_MS_MIN = 250
+/**
+ * With 0, the host's `net.ipv4.tcp_keepalive_time` decides when the first probe is sent, as in Java.
+ */
+const KEEP_ALIVE_IDLE_MS = 0
 
 /** Implements `Network` with `node:net`. Every connection has TCP_NODELAY set. */
 export class NodeNetwork implements Network {
@@ -44,6 +51,7 @@ export class NodeNetwork implements Network {
   async listen(
     address: Address,
     onConnection: (connection: Connection) => void,
+    options: SocketOptions = {},
   ): Promise<Listener> {
     const onAccepted = (socket: Socket): void => {
       const remote = { host: plainAddress(socket.remoteAddress), port: socket.remotePort ?? 0 }
@@ -52,7 +60,7 @@ export class NodeNetwork implements Network {
     const { port, close } = await listenAt(address, {
       logger: this.#logger,
       resolve: host => this.resolve(host),
-      sockets: { allowHalfOpen: true, noDelay: true, pauseOnConnect: true },
+      sockets: { ...socketSettings(options), pauseOnConnect: true },
       onConnection: this.#acceptor(address, onAccepted),
     })
     return {
@@ -90,7 +98,7 @@ export class NodeNetwork implements Network {
   connect(address: Address, options: ConnectOptions): Promise<Connection> {
     if (options.signal?.aborted === true) return Promise.reject(aborted(address))
     return new Promise((resolve, reject) => {
-      let socket = open(address, options.timeoutMs)
+      let socket = open(address, options)
       const settle = (error: NetworkError | undefined): void => {
         clearTimeout(timer)
         options.signal?.removeEventListener('abort', onAbort)
@@ -135,14 +143,36 @@ export class NodeNetwork implements Network {
       () => ip, // An address without a name is returned unchanged.
     )
   }
+
+  isOwnAddress(ip: string): boolean {
+    const wanted = comparable(ip)
+    const own = Object.values(networkInterfaces()).flatMap(addresses => addresses ?? [])
+    return isLoopback(ip) || own.some(({ address }) => comparable(address) === wanted)
+  }
 }
 
-function open(address: Address, timeoutMs: number): Socket {
+/** Returns the same text for all spellings of an IP address. */
+function comparable(ip: string): string {
+  const [plain = ip] = plainAddress(ip).split('%')
+  return ipv6Groups(plain)?.join(':') ?? plain
+}
+
+function socketSettings({ keepAlive = false }: SocketOptions): ServerOpts {
+  return {
+    allowHalfOpen: true,
+    noDelay: true,
+    keepAlive,
+    keepAliveInitialDelay: KEEP_ALIVE_IDLE_MS,
+  }
+}
+
+function open(address: Address, options: ConnectOptions): Socket {
+  const { timeoutMs, localAddress } = options
   return connect({
+    ...socketSettings(options),
+    ...(localAddress !== undefined && { localAddress, family: isIP(localAddress) }),
     host: nameToLookUp(address.host),
     port: address.port,
-    noDelay: true,
-    allowHalfOpen: true,
     autoSelectFamily: true,
     autoSelectFamilyAttemptTimeout: Math.max(ATTEMPT_MS_MIN, Math.floor(timeoutMs / 2)),
   })

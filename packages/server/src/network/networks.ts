@@ -48,10 +48,11 @@ function peerNetwork(
   const secured = network.secured(peers, { acceptsPlain })
   if (sslQuorum) return secured
   return {
-    listen: (address, onConnection) => secured.listen(address, onConnection),
+    listen: (address, onConnection, options) => secured.listen(address, onConnection, options),
     connect: (address, options) => network.connect(address, options),
     resolve: host => network.resolve(host),
     reverse: ip => network.reverse(ip),
+    isOwnAddress: ip => network.isOwnAddress(ip),
     secured: (tls, options) => network.secured(tls, options),
   }
 }

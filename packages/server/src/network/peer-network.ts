@@ -197,6 +197,10 @@ export class PeerNetwork implements Network {
     return this.#options.network.reverse(ip)
   }
 
+  isOwnAddress(ip: string): boolean {
+    return this.#options.network.isOwnAddress(ip)
+  }
+
   secured(tls: TlsSource, options?: SecuredOptions): Network {
     return new PeerNetwork({
       ...this.#options,

@@ -113,6 +113,10 @@ export class AuthenticatedNetwork implements Network {
     return this.#options.network.reverse(ip)
   }
 
+  isOwnAddress(ip: string): boolean {
+    return this.#options.network.isOwnAddress(ip)
+  }
+
   secured(tls: TlsSource, options?: SecuredOptions): Network {
     const network = this.#options.network.secured(tls, options)
     return new AuthenticatedNetwork({ ...this.#options, network })
