@@ -5,7 +5,7 @@
  * log per disk, and `syncDirectory` makes the changes to one directory durable. After a power loss,
  * a random number of the oldest unsynced changes survive, as in a journaling file system.
  * `SimInode` simulates the content of files. A test can inject faults by setting this object's
- * fields, by calling `fail`, or with the `onOperation` hook.
+ * fields, by calling `fail` or `hang`, or with the `onOperation` hook.
  */
 import { DiskError, type OpenMode } from '@baton/runtime'
 import { applyTo, makeDurable, SimDirectory } from './sim-directory.ts'
@@ -94,6 +94,9 @@ export class SimDisk {
   #nameChanges: NameChange[] = []
   readonly #locks = new Map<SimInode, Owner>()
   #faults: (DiskFault & { left: number })[] = []
+  #hangCount = 0
+  /** The operations that became due while the disk hung, oldest first. */
+  readonly #held: (() => void)[] = []
   readonly random: SimRandom
 
   constructor(sim: World, name: string) {
@@ -111,6 +114,30 @@ export class SimDisk {
     return () => {
       this.#faults = this.#faults.filter(other => other !== entry)
     }
+  }
+
+  /**
+   * Makes the disk hang: no operation takes effect or fails. Returns a function that ends the hang,
+   * after which the waiting operations complete in order.
+   */
+  hang(): () => void {
+    let isOver = false
+    this.#hangCount++
+    this.sim.note(`disk ${this.name}`, 'hangs')
+    return () => {
+      if (isOver) return
+      isOver = true
+      this.#hangCount--
+      this.#completeHeld()
+    }
+  }
+
+  #completeHeld(): void {
+    this.sim.event(0, () => {
+      if (this.#hangCount > 0 || this.#held.length === 0) return
+      this.#completeHeld()
+      this.#held.shift()?.()
+    })
   }
 
   setLatency(latency: Partial<DiskLatency>): void {
@@ -164,6 +191,12 @@ export class SimDisk {
 
   // The methods below are internal to the simulation. Their parameter `shown` is the path as the
   // program passed it, which error messages use.
+
+  /** Completes an operation that is due: at once, or after the disk has stopped hanging. */
+  whenResponsive(complete: () => void): void {
+    if (this.#hangCount > 0 || this.#held.length > 0) this.#held.push(complete)
+    else complete()
+  }
 
   /** Throws a `DiskError` if an injected fault applies to this operation. */
   admit(kind: DiskOperationKind, path: string, shown: string, host: Machine): void {

@@ -180,12 +180,14 @@ export class SimProcessDisk implements Disk {
       }
       const dueMs = Math.max(options.notBeforeMs ?? 0, sim.now + sampleLatencyMs(disk, kind))
       this.lastDueMs = dueMs
-      const event = sim.event(Math.max(0, dueMs - sim.now), () => {
-        this.#inFlight.delete(operation)
+      const complete = (): void => {
+        // The process may have ended while the disk hung.
+        if (!this.#inFlight.delete(operation)) return
         sim.note(owner.label, kind, location.path)
         const settle = attempt(effect, resolve, reject)
         owner.turn('disk', settle)
-      })
+      }
+      const event = sim.event(Math.max(0, dueMs - sim.now), () => disk.whenResponsive(complete))
       const operation: InFlight = { event, effect, tear: options.tear }
       this.#inFlight.add(operation)
     })
