@@ -41,6 +41,7 @@ export class SimConnection implements Connection, LinkEnd {
   readonly out: SimFlow
   peer: SimConnection | undefined
   receivedBytes = 0
+  isForgotten = false
   readonly #network: SimNetwork
   #state: 'open' | 'closing' | 'dead' = 'open'
   #received: Uint8Array[] = []
@@ -378,6 +379,7 @@ class SimFlow {
   }
 
   #isBlocked(): boolean {
+    if (this.#from.isForgotten) return true
     return this.#network.blocked(this.#from.process.host, this.#to().process.host)
   }
 

@@ -94,6 +94,17 @@ test('if a link stays cut for longer than the TCP timeout, a connection is reset
   expect(atB.causes).toEqual([{ kind: 'reset', reason: 'ECONNRESET' }])
 })
 
+test('a forgotten connection carries nothing and stays open, while new connections succeed', async () => {
+  const { sim, atA, atB } = await link(6)
+  sim.network.forget('a', 'b')
+  sim.network.healAll()
+  atA.connection.send(Uint8Array.of(1))
+  atB.connection.send(Uint8Array.of(2))
+  await sim.runFor(60_000)
+  expect([atA.bytes, atB.bytes, atA.causes, atB.causes]).toEqual([[], [], [], []])
+  expect(await connect(sim, 500)).toBe('resolved')
+})
+
 test('an injected reset breaks both ends of a connection at once', async () => {
   const { sim, atA, atB } = await link(6)
   sim.network.reset('b', 'a')

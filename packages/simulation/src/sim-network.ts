@@ -39,8 +39,12 @@ interface Hosts extends World {
 export interface LinkEnd {
   readonly process: Owner
   readonly peer: LinkEnd | undefined
+  readonly local: Address
+  readonly remote: Address
   /** The queue of segments in flight from this end. */
   readonly out: { kick(): void }
+  /** True if a firewall drops all packets that this end sends. */
+  isForgotten: boolean
   breakLink(reason: string): void
   abandon(how: 'reset' | 'end' | 'silent'): void
 }
@@ -150,15 +154,27 @@ export class SimNetwork {
 
   /** Resets both ends of every connection between two hosts. */
   reset(a: Machine | string, b: Machine | string): void {
-    const one = this.#host(a)
-    const two = this.#host(b)
-    this.sim.note('network', 'reset', pair(one, two))
-    for (const connection of [...this.connections]) {
-      const from = connection.process.host
-      const to = connection.peer?.process.host
-      const between = (from === one && to === two) || (from === two && to === one)
-      if (between) connection.breakLink('ECONNRESET')
+    this.sim.note('network', 'reset', pair(this.#host(a), this.#host(b)))
+    for (const end of this.#endsBetween(a, b)) end.breakLink('ECONNRESET')
+  }
+
+  /**
+   * Makes a firewall forget the present connections between two hosts, or only those that have an
+   * end at `port`. It drops their packets for ever, and tells neither end. New connections work.
+   */
+  forget(a: Machine | string, b: Machine | string, { port }: { port?: number } = {}): void {
+    this.sim.note('network', 'forgot', pair(this.#host(a), this.#host(b)))
+    for (const end of this.#endsBetween(a, b)) {
+      end.isForgotten ||= port === undefined || end.local.port === port || end.remote.port === port
     }
+  }
+
+  #endsBetween(a: Machine | string, b: Machine | string): readonly LinkEnd[] {
+    const [one, two] = [this.#host(a), this.#host(b)]
+    return [...this.connections].filter(({ process: { host: from }, peer }) => {
+      const to = peer?.process.host
+      return (from === one && to === two) || (from === two && to === one)
+    })
   }
 
   /** Adds another host name for a host. */
