@@ -145,7 +145,7 @@ const PARSERS = [
   'packages/zkfc/src/core/history/older-formats.ts',
   'packages/zkfc/src/core/readiness/readiness.ts',
   'packages/zkfc/src/fencing/ssh-fence-by-tcp-port.ts',
-  'packages/zkfc/src/name-node/{ha-service-client,journal-channels,thread-dump}.ts',
+  'packages/zkfc/src/name-node/{ha-service-client,journal-channels,name-node-beans}.ts',
   'packages/zkfc/src/process/{java-deadlock,process-sampler}.ts',
 ]
 

@@ -21,8 +21,6 @@ export interface HttpAccess {
    * undefined, a request has credentials only if its URL contains `user:password@`.
    */
   readonly ticketFor?: GetWebTicket | undefined
-  /** Is called with the URL and the status code of every response. */
-  readonly onStatus?: (url: string, status: number) => void
 }
 
 /** The credentials of a request. */
@@ -130,7 +128,6 @@ export async function requestHttp<T>(
   connection.send(requestBytes(address, target, question, ticket))
   try {
     const head = parseHead(await incoming.textUntil('\r\n\r\n', HEAD_BYTES_MAX), ticket.problem)
-    access.onStatus?.(url, head.status)
     return await read({ ...head, body: readBody(incoming, head, question) })
   } finally {
     cancelLimit?.()
@@ -172,7 +169,8 @@ function parseTarget({ network, httpsNetwork }: HttpAccess, url: string): Endpoi
   if (parsed === undefined || defaultPort === undefined) throw new HttpError('not an http URL')
   const wanted = parsed.protocol === 'https:' ? httpsNetwork : network
   if (wanted === undefined) {
-    throw new HttpError('there are no key stores for HTTPS (ssl-client.xml)')
+    const fault = 'there are no key stores for HTTPS (ssl-client.xml)'
+    throw new HttpError(fault, { fault })
   }
   const host = parsed.hostname.replace(/^\[|\]$/g, '')
   const port = parsed.port === '' ? defaultPort : Number(parsed.port)

@@ -19,7 +19,6 @@ export type {
   LeaseReport,
   AddressReport,
 } from './core/controller/report.ts'
-export * from './core/name-node/web-refusal.ts'
 export { znodeData } from './core/election/active-breadcrumb.ts'
 export { createOtherTargets, createTarget } from './config/ha-service-target.ts'
 export type { HaServiceTarget } from './config/ha-service-target.ts'
@@ -45,4 +44,4 @@ export {
 } from './name-node/safe-mode-facts.ts'
 export { fetchDataNodeContact, readStaleIntervalMs } from './name-node/data-node-contact.ts'
 export { isCheckpointOverdue, type Checkpoint } from './core/edit-log/checkpoint.ts'
-export { fetchCheckpoint } from './name-node/checkpoint-watch.ts'
+export { fetchCheckpoint } from './name-node/name-node-beans.ts'

@@ -14,13 +14,15 @@ import {
   CONTROLLER_KEYS,
   IpcClient,
   JOURNALNODE_KEYS,
+  journalNodeBean,
   QJOURNAL_KEYS,
+  readBean,
 } from '@baton/hadoop'
 import { ControlClient, FENCING_METHODS_KEY, readEventFiles } from '@baton/zkfc'
 import type { ControllerEvent, ControllerReport } from '@baton/zkfc'
 import { createProcLocalProcesses } from '@baton/zkfc/node'
 import { STATE_DIRECTORY } from '@baton/zkfc/settings'
-import { askHttp, formatAddress, HttpError, type Address, type Runtime } from '@baton/runtime'
+import { formatAddress, type Address, type Runtime } from '@baton/runtime'
 import { writeMissing } from '../server/ensemble/ensemble-files.ts'
 import { logFields } from '../server/ensemble/log-line.ts'
 import { serverMode } from '../server/ensemble/server-mode.ts'
@@ -44,7 +46,7 @@ export const GRACEFUL_FENCE_MS = 1_000
 /** The number of log lines to show for a process that failed to start. */
 const LAST_LINES = 5
 const POLL_INTERVAL_MS = 10
-const BEAN_LIMITS = { withinMs: 2_000, bytesMax: 1024 * 1024 }
+const BEAN_MS = 2_000
 const ANSWER = { rpcTimeoutMs: 1_000, connectTimeoutMs: 1_000 }
 /**
  * How often the removal of the demo's directory is retried. The removal can fail because a process
@@ -269,15 +271,14 @@ export class DemoCluster {
    * Returns the number of edits written since the JournalNode started, or undefined if it is down.
    */
   async txnsWrittenBy(name: JournalNodeName): Promise<number | undefined> {
-    const web = `http://${this.#addressText(name, 1)}`
-    const url = `${web}/jmx?qry=Hadoop:service=JournalNode,name=Journal-${NAMESERVICE}`
-    try {
-      const { text } = await askHttp(this.#options.runtime, url, BEAN_LIMITS)
-      return Number(/"TxnsWritten" *: *(\d+)/.exec(text)?.[1] ?? 0)
-    } catch (error) {
-      if (error instanceof HttpError) return undefined
-      throw error
-    }
+    const web = { access: this.#options.runtime, url: `http://${this.#addressText(name, 1)}` }
+    const { bean, failure } = await readBean(
+      web,
+      journalNodeBean(`Journal-${NAMESERVICE}`),
+      BEAN_MS,
+    )
+    const isDown = failure?.kind === 'closed' || failure?.kind === 'silent'
+    return isDown ? undefined : Number(bean?.['TxnsWritten'] ?? 0)
   }
 
   /** Returns the status reports of the controllers that answer. */

@@ -1,7 +1,7 @@
 import { ZooKeeperError } from '@baton/client'
 import { IpcError, ProtocolError, RemoteException, type IpcErrorCode } from '@baton/hadoop'
-import { HttpError } from '@baton/runtime'
-import type { ControllerAnswer, WebRefusal } from '@baton/zkfc'
+import type { WebRefusal } from '@baton/hadoop'
+import type { ControllerAnswer } from '@baton/zkfc'
 import {
   ANSWER_WITHIN_MS,
   NO_ANSWER,
@@ -54,11 +54,6 @@ export async function toAnswer<T>(asked: Promise<T>): Promise<Answer<T>> {
       return { kind: 'withheld', ...(error.kind && { cause: error.kind }), why: error.message }
     }
     if (error instanceof ProtocolError) return { kind: 'withheld', why: error.message }
-    // A failed HTTP request does not mark the NameNode as down. Only the RPC query decides that.
-    if (error instanceof HttpError) {
-      const why = 'its web port does not answer'
-      return { kind: 'withheld', ...(error.code === 'ECONNREFUSED' && { cause: 'noWeb' }), why }
-    }
     if (error instanceof ZooKeeperError) return zooKeeperErrorToAnswer(error)
     throw error
   }
@@ -89,8 +84,8 @@ export class NotWorking extends Error {
 /** The error for a server that answers a status query without the requested information. */
 export class NotInAnswer extends Error {
   override readonly name = 'NotInAnswer'
-  readonly kind: 'starting' | WebRefusal | undefined
-  constructor(message: string, kind?: 'starting' | WebRefusal) {
+  readonly kind: 'starting' | 'noWeb' | WebRefusal | undefined
+  constructor(message: string, kind?: NotInAnswer['kind']) {
     super(message)
     this.kind = kind
   }

@@ -1,39 +1,39 @@
-import { askHttp, type HttpAccess } from '@baton/runtime'
-import { webRefusalOf } from '@baton/zkfc'
+import { readBean } from '@baton/hadoop'
+import type { Bean, BeanQuery, JmxFailure, WebEndpoint } from '@baton/hadoop'
 import { ANSWER_WITHIN_MS } from '../core/status/facts.ts'
 import { NotInAnswer } from './answer-of.ts'
 
-const LIMITS = { withinMs: ANSWER_WITHIN_MS, bytesMax: 1024 * 1024 }
-
 /**
- * Reads a JMX bean from `/jmx` of a Hadoop server. `web` is `scheme://host:port`. `query` is
- * `qry=<bean>`, or `get=<bean>::<attribute>` for one attribute of a large bean.
+ * Reads a JMX bean, or rejects with `NotInAnswer`. A failed request does not mark the server as
+ * down. Only the RPC query decides that.
  */
-export async function askBean(
-  access: HttpAccess,
-  web: string,
-  query: string,
-): Promise<Readonly<Record<string, unknown>>> {
-  const { status, text } = await askHttp(access, `${web}/jmx?${query}`, LIMITS)
-  if (status !== 200) {
-    throw new NotInAnswer(`its web port answers with HTTP status ${status}`, webRefusalOf(status))
-  }
-  const [bean] = beansIn(text)
-  if (bean === undefined) {
-    // A NameNode opens its web port before it has registered its beans.
-    throw new NotInAnswer(
-      'it is still starting, or another program answers at its web port',
-      'starting',
-    )
-  }
+export async function askBean(web: WebEndpoint, query: BeanQuery): Promise<Bean> {
+  const { bean, failure } = await readBean(web, query, ANSWER_WITHIN_MS)
+  if (failure !== undefined) throw toError(failure)
   return bean
 }
 
-function beansIn(text: string): readonly Readonly<Record<string, unknown>>[] {
-  try {
-    return (JSON.parse(text) as { readonly beans?: [] }).beans ?? []
-  } catch (error) {
-    if (!(error instanceof SyntaxError)) throw error
-    return []
+function toError({ kind, detail }: JmxFailure): NotInAnswer {
+  switch (kind) {
+    case 'closed':
+    case 'silent':
+      return new NotInAnswer(
+        'its web port does not answer',
+        kind === 'closed' ? 'noWeb' : undefined,
+      )
+    case 'noBean':
+      return new NotInAnswer(
+        'it is still starting, or another program answers at its web port',
+        'starting',
+      )
+    case 'webTls':
+      return new NotInAnswer(`TLS fails at its web port: ${detail}`, kind)
+    case 'webNeedsLogin':
+    case 'webForbidden':
+    case 'status':
+      return new NotInAnswer(
+        `its web port answers with ${detail}`,
+        kind === 'status' ? undefined : kind,
+      )
   }
 }

@@ -1,4 +1,5 @@
 /** Reads the values of a journal that only the JournalNode's `/jmx` has. */
+import { journalNodeBean } from '@baton/hadoop'
 import type { HttpAccess } from '@baton/runtime'
 import type { JournalBeans, Namespace } from '../core/status/journal-faults.ts'
 import { NotInAnswer } from './answer-of.ts'
@@ -10,7 +11,7 @@ export async function askJournalBeans(
   journalId: string,
 ): Promise<JournalBeans> {
   const ask = (name: string): ReturnType<typeof askBean> =>
-    askBean(access, web, `qry=${encodeURIComponent(`Hadoop:service=JournalNode,name=${name}`)}`)
+    askBean({ access, url: web }, journalNodeBean(name))
   const [info, journal] = await Promise.all([ask('JournalNodeInfo'), ask(`Journal-${journalId}`)])
   const numberOf = (name: string): number => {
     const value = journal[name]

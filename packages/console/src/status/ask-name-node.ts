@@ -1,5 +1,11 @@
 /** Queries a NameNode through HAServiceProtocol and its web port. */
-import { COMMON_KEYS, HAServiceProtocol, RemoteException, type IpcClient } from '@baton/hadoop'
+import {
+  COMMON_KEYS,
+  HAServiceProtocol,
+  nameNodeAttribute,
+  RemoteException,
+  type IpcClient,
+} from '@baton/hadoop'
 import type { Clock, HttpAccess } from '@baton/runtime'
 import {
   fetchCheckpoint,
@@ -24,11 +30,6 @@ export interface NameNodeTools {
 }
 
 const UNHEALTHY = 'org.apache.hadoop.ha.HealthCheckFailedException'
-/**
- * The start of a `/jmx` query for one attribute of the NameNodeInfo bean. The whole bean is not
- * read, because it lists every DataNode and can be very large.
- */
-const INFO = 'get=Hadoop:service=NameNode,name=NameNodeInfo::'
 
 export async function askNameNode(
   tools: NameNodeTools,
@@ -74,7 +75,7 @@ export function askCheckpoint(
   clock: Clock,
 ): Promise<Checkpoint | undefined> {
   const periodMs = conf.read(COMMON_KEYS.checkpointPeriodMs)
-  const asked = fetchCheckpoint({ clock, periodMs, web: { access: web, url } })
+  const asked = fetchCheckpoint({ access: web, url }, periodMs, clock)
   return lastAnswers.orLast(`checkpoint at ${url}`, asked, () => true)
 }
 
@@ -154,6 +155,9 @@ async function askInfo(
   target: HaServiceTarget,
   attribute: string,
 ): Promise<string> {
-  const bean = await askBean(web, target.web, INFO + attribute)
+  const bean = await askBean(
+    { access: web, url: target.web },
+    nameNodeAttribute('NameNodeInfo', attribute),
+  )
   return String(bean[attribute] ?? '')
 }

@@ -1,7 +1,5 @@
-import { askHttp, HttpError } from '@baton/runtime'
+import { journalNodeBean, readBean } from '@baton/hadoop'
 import type { HttpAccess } from '@baton/runtime'
-
-const ANSWER_BYTES_MAX = 64 * 1024
 
 /** The values of a journal that only `/jmx` has. Hadoop caches them for up to ten seconds. */
 export interface JournalBean {
@@ -22,23 +20,12 @@ export async function fetchJournalBean(
   journalId: string,
   withinMs: number,
 ): Promise<JournalBean | undefined> {
-  const query = encodeURIComponent(`Hadoop:service=JournalNode,name=Journal-${journalId}`)
-  try {
-    const limits = { withinMs, bytesMax: ANSWER_BYTES_MAX }
-    const { text } = await askHttp(web, `${url}/jmx?qry=${query}`, limits)
-    const [batchCount, writerEpoch, diskFull] = [
-      'BatchesWritten',
-      'LastWriterEpoch',
-      'DiskFull',
-    ].map(name => new RegExp(`"${name}"\\s*:\\s*(\\d+)`).exec(text)?.[1])
-    if (batchCount === undefined) return undefined
-    return {
-      wasRestarted: batchCount === '0',
-      writerEpoch: Number(writerEpoch),
-      isDiskFull: diskFull === '1',
-    }
-  } catch (error) {
-    if (error instanceof HttpError) return undefined
-    throw error
+  const query = journalNodeBean(`Journal-${journalId}`)
+  const { bean } = await readBean({ access: web, url }, query, withinMs)
+  if (typeof bean?.['BatchesWritten'] !== 'number') return undefined
+  return {
+    wasRestarted: bean['BatchesWritten'] === 0,
+    writerEpoch: Number(bean['LastWriterEpoch']),
+    isDiskFull: bean['DiskFull'] === 1,
   }
 }

@@ -1,6 +1,6 @@
 import type { SessionCredentials } from '@baton/client'
 import { IpcClient, serviceAuthorization, zkfcBindAddress } from '@baton/hadoop'
-import type { Configuration, Identity, KerberosService } from '@baton/hadoop'
+import type { Configuration, Identity, KerberosService, WebAccess } from '@baton/hadoop'
 import type { Runtime, StartHttp } from '@baton/runtime'
 import type { ZkfcConfig } from '../config/config.ts'
 import type { InputBody } from '../core/inputs-and-effects.ts'
@@ -32,7 +32,6 @@ import { StopGuard } from '../name-node/stop-guard.ts'
 import { TakeoverCheck } from '../name-node/takeover-check.ts'
 import type { SessionKey, SessionStore } from '../storage/session-store.ts'
 import type { Targets } from '../config/ha-service-target.ts'
-import { nameNodeWeb } from '../name-node/thread-dump.ts'
 import { WebRefusals } from '../name-node/web-refusals.ts'
 import { WebPort } from '../web/web-port.ts'
 import { ZkSessionIo } from '../zookeeper/zk-session-io.ts'
@@ -138,16 +137,20 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
   const { fenceConnectTimeoutMs } = config
   const remoteNodes = new RemoteNodes(ipc, targets.others, fenceConnectTimeoutMs, step)
   const webRefusals = new WebRefusals(runtime.logger)
-  const nameNodePort = nameNodeWeb(runtime, targets.local, config.webTls, {
+  const webAccess: WebAccess = {
+    clock,
+    network: runtime.network,
+    httpsNetwork: config.webTls && runtime.network.secured(config.webTls),
     ticketFor: kerberos?.webTicket,
-    onStatus: (url, status) => webRefusals.onStatus(url, status),
-  })
+    onRead: (url, failure) => webRefusals.onRead(url, failure),
+  }
+  const nameNodePort = { access: webAccess, url: targets.local.web }
   const surveyed = {
     clock,
     ipc,
     local: targets.local,
     others: targets.others,
-    webAccess: nameNodePort.access,
+    webAccess,
     report: () => reporter.report(),
   }
   const stopGuard: StopGuard = new StopGuard({ ...surveyed, logger: runtime.logger })

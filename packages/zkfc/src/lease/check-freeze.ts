@@ -1,7 +1,6 @@
-import type { IpcClient } from '@baton/hadoop'
+import type { IpcClient, WebEndpoint } from '@baton/hadoop'
 import type { ProcessIdentity } from '../core/inputs-and-effects.ts'
 import type { FreezeCheck } from '../core/lease/unsynced-edits.ts'
-import type { NameNodeWeb } from '../name-node/thread-dump.ts'
 import type { LocalProcesses } from '../process/local-processes.ts'
 import type { JournalQuorum } from './journal-quorum.ts'
 
@@ -9,7 +8,7 @@ interface Tools {
   readonly processes: LocalProcesses
   readonly quorum: JournalQuorum
   readonly ipc: IpcClient
-  readonly web: NameNodeWeb
+  readonly web: WebEndpoint
   readonly leaseMs: number
 }
 

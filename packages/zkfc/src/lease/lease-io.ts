@@ -1,11 +1,10 @@
-import type { IpcClient } from '@baton/hadoop'
+import type { IpcClient, WebEndpoint } from '@baton/hadoop'
 import { DiskError } from '@baton/runtime'
 import type { Address, Cancel, Runtime } from '@baton/runtime'
 import type { InputBody, ProcessIdentity } from '../core/inputs-and-effects.ts'
 import type { LeaseEffect, LeaseRecord, LeaseSignal } from '../core/lease/lease-messages.ts'
 import { fetchServiceStatus } from '../name-node/ha-service-client.ts'
-import { fetchHasUnsyncedEdits } from '../name-node/thread-dump.ts'
-import type { NameNodeWeb } from '../name-node/thread-dump.ts'
+import { fetchHasUnsyncedEdits } from '../name-node/name-node-beans.ts'
 import type { LocalProcesses } from '../process/local-processes.ts'
 import { checkFreeze } from './check-freeze.ts'
 import type { JournalQuorum } from './journal-quorum.ts'
@@ -15,7 +14,7 @@ import type { LeaseOffer } from './lease-znode.ts'
 export interface LeaseIoOptions {
   readonly runtime: Pick<Runtime, 'clock' | 'disk' | 'logger'>
   readonly leaseMs: number
-  readonly web: NameNodeWeb
+  readonly web: WebEndpoint
   /** The path of the lease file. */
   readonly path: string
   readonly quorum: JournalQuorum

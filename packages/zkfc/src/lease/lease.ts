@@ -1,6 +1,6 @@
 import type { ZooKeeper } from '@baton/client'
 import { HAServiceProtocol, IpcError, NamenodeProtocol, RemoteException } from '@baton/hadoop'
-import type { IpcClient, NamespaceInfo } from '@baton/hadoop'
+import type { IpcClient, NamespaceInfo, WebEndpoint } from '@baton/hadoop'
 import type { Result, Runtime } from '@baton/runtime'
 import { fail, succeed } from '@baton/runtime'
 import type { ZkfcConfig } from '../config/config.ts'
@@ -8,7 +8,6 @@ import type { InputBody } from '../core/inputs-and-effects.ts'
 import { LeaseFence } from './lease-fence.ts'
 import { addressOf } from '../config/ha-service-target.ts'
 import type { HaServiceTarget } from '../config/ha-service-target.ts'
-import type { NameNodeWeb } from '../name-node/thread-dump.ts'
 import { LeaseIo } from './lease-io.ts'
 import type { JournalQuorum } from './journal-quorum.ts'
 import { LeaseWatch } from './lease-watch.ts'
@@ -32,7 +31,7 @@ export interface LeaseSurroundings {
   readonly targets: Targets
   readonly quorum: JournalQuorum
   readonly processes: LocalProcesses
-  readonly web: NameNodeWeb
+  readonly web: WebEndpoint
   readonly ipc: IpcClient
   readonly znode: LeaseZnode
   /** The path of the state file, without its extension. */

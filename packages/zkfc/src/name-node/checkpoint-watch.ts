@@ -1,33 +1,16 @@
+import type { WebEndpoint } from '@baton/hadoop'
 import type { Cancel, Clock } from '@baton/runtime'
 import type { Checkpoint } from '../core/edit-log/checkpoint.ts'
-import { fetchAttribute } from './data-node-contact.ts'
-import type { NameNodeWeb } from './thread-dump.ts'
+import { fetchCheckpoint } from './name-node-beans.ts'
 
 export interface CheckpointSource {
   readonly clock: Clock
   /** The value of `dfs.namenode.checkpoint.period`. */
   readonly periodMs: number
-  readonly web: NameNodeWeb
+  readonly web: WebEndpoint
 }
 
 const ASK_EVERY_MS = 30_000
-
-/**
- * Resolves to undefined if the web port does not give the numbers. Only the active NameNode's
- * answer matters, because it purges the JournalNodes when a standby has uploaded an image.
- */
-export async function fetchCheckpoint({
-  clock,
-  periodMs,
-  web,
-}: CheckpointSource): Promise<Checkpoint | undefined> {
-  const [atMs, txnCount] = await Promise.all([
-    fetchAttribute(web, 'FSNamesystem', 'LastCheckpointTime'),
-    fetchAttribute(web, 'FSNamesystem', 'TransactionsSinceLastCheckpoint'),
-  ])
-  if (typeof atMs !== 'number' || typeof txnCount !== 'number' || atMs <= 0) return undefined
-  return { ageMs: Math.max(0, clock.wallTime() - atMs), txnCount, periodMs }
-}
 
 /** Keeps the last checkpoint of our NameNode for the metrics, while that NameNode is active. */
 export class CheckpointWatch {
@@ -59,7 +42,8 @@ export class CheckpointWatch {
   /** One failed query keeps the last answer, so that it does not interrupt an alert. */
   async #runOnce(): Promise<void> {
     this.#last = this.#isActive()
-      ? ((await fetchCheckpoint(this.#source)) ?? this.#last)
+      ? ((await fetchCheckpoint(this.#source.web, this.#source.periodMs, this.#source.clock)) ??
+        this.#last)
       : undefined
   }
 }

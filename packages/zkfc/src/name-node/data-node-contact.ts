@@ -1,9 +1,8 @@
 /** Finds out from a NameNode's JMX beans how many DataNodes send it heartbeats. */
-import { DATANODE_KEYS } from '@baton/hadoop'
-import type { Configuration } from '@baton/hadoop'
-import { askHttp, HttpError } from '@baton/runtime'
+import { DATANODE_KEYS, nameNodeAttribute } from '@baton/hadoop'
+import type { Configuration, WebEndpoint } from '@baton/hadoop'
 import type { DataNodeContact } from '../core/readiness/readiness.ts'
-import type { NameNodeWeb } from './thread-dump.ts'
+import { fetchNumber, fetchText, LIVE_COUNT } from './name-node-beans.ts'
 
 /**
  * The attribute `LiveNodes` has about 700 bytes for each DataNode. Above this number of DataNodes,
@@ -15,7 +14,7 @@ const LISTED_COUNT_MAX = 200
  * a DataNode that fell silent this long before the last one is not needed any more.
  */
 const DEAD_AFTER_MS = 630_000
-const LIMITS = { withinMs: 2000, bytesMax: 16 * 1024 * 1024 }
+const STALE_COUNT = nameNodeAttribute('FSNamesystemState', 'NumStaleDataNodes')
 
 /** Returns the time without a heartbeat after which a NameNode counts a DataNode as stale. */
 export function readStaleIntervalMs(conf: Configuration): number {
@@ -31,15 +30,15 @@ export function readStaleIntervalMs(conf: Configuration): number {
  * these attributes needs the namespace lock. With `mustList`, `LiveNodes` is always read.
  */
 export async function fetchDataNodeContact(
-  web: NameNodeWeb,
+  web: WebEndpoint,
   staleIntervalMs: number,
   mustList = false,
 ): Promise<DataNodeContact | undefined> {
-  const liveCount = await fetchAttribute(web, 'FSNamesystemState', 'NumLiveDataNodes')
-  if (typeof liveCount !== 'number') return undefined
+  const liveCount = await fetchNumber(web, LIVE_COUNT)
+  if (liveCount === undefined) return undefined
   if (liveCount > LISTED_COUNT_MAX && !mustList) {
-    const staleCount = await fetchAttribute(web, 'FSNamesystemState', 'NumStaleDataNodes')
-    if (typeof staleCount !== 'number') return undefined
+    const staleCount = await fetchNumber(web, STALE_COUNT)
+    if (staleCount === undefined) return undefined
     if (staleCount <= liveCount / 2) return { liveCount, heardCount: liveCount - staleCount }
   }
   const live = liveCount === 0 ? [] : await fetchList(web, 'LiveNodes')
@@ -60,10 +59,10 @@ interface ListedDataNode {
 }
 
 async function fetchList(
-  web: NameNodeWeb,
+  web: WebEndpoint,
   attribute: 'LiveNodes' | 'DeadNodes',
 ): Promise<readonly ListedDataNode[] | undefined> {
-  const text = await fetchAttribute(web, 'NameNodeInfo', attribute)
+  const text = await fetchText(web, nameNodeAttribute('NameNodeInfo', attribute))
   try {
     const nodes = JSON.parse(String(text)) as Record<
       string,
@@ -76,24 +75,6 @@ async function fetchList(
     }))
   } catch (error) {
     if (error instanceof SyntaxError) return undefined
-    throw error
-  }
-}
-
-/** Reads one attribute of one of the NameNode's beans. Resolves to undefined if that fails. */
-export async function fetchAttribute(
-  { access, url }: NameNodeWeb,
-  bean: 'FSNamesystem' | 'FSNamesystemState' | 'NameNodeInfo' | 'NameNodeStatus',
-  attribute: string,
-): Promise<unknown> {
-  const query = `get=Hadoop:service=NameNode,name=${bean}::${attribute}`
-  try {
-    const { status, text } = await askHttp(access, `${url}/jmx?${query}`, LIMITS)
-    if (status !== 200) return undefined
-    const answer = JSON.parse(text) as { readonly beans?: Record<string, unknown>[] } | null
-    return answer?.beans?.[0]?.[attribute]
-  } catch (error) {
-    if (error instanceof HttpError || error instanceof SyntaxError) return undefined
     throw error
   }
 }

@@ -1,14 +1,13 @@
 import { IpcError, NamenodeProtocol, RemoteException } from '@baton/hadoop'
-import type { IpcClient } from '@baton/hadoop'
+import type { IpcClient, WebEndpoint } from '@baton/hadoop'
 import { formatAddress } from '@baton/runtime'
 import type { Address, Cancel, Clock, HttpAccess } from '@baton/runtime'
 import type { ControllerReport } from '../core/controller/report.ts'
 import { countRoll, decideRoll } from '../core/edit-log/roll-decision.ts'
 import type { JournalNodeState, Rolls } from '../core/edit-log/roll-decision.ts'
 import type { EventSender } from '../history/event-sender.ts'
-import { fetchAttribute } from './data-node-contact.ts'
+import { fetchText, SAFE_MODE } from './name-node-beans.ts'
 import { fetchChannels } from './journal-channels.ts'
-import type { NameNodeWeb } from './thread-dump.ts'
 
 export interface SurveyedQuorum {
   readonly journalNodes: readonly Address[]
@@ -24,7 +23,7 @@ export interface EditLogRollerOptions {
   readonly clock: Clock
   readonly ipc: IpcClient
   readonly nameNode: Address
-  readonly web: NameNodeWeb
+  readonly web: WebEndpoint
   readonly quorum: SurveyedQuorum
   readonly report: () => ControllerReport
   readonly events: Pick<EventSender, 'send'>
@@ -71,10 +70,7 @@ export class EditLogRoller {
     const isRestarted = states.some(state => state?.wasRestarted)
     if (!isRestarted && askedMs < this.#nameNodeAskedMs + NAMENODE_EVERY_MS) return
     this.#nameNodeAskedMs = askedMs
-    const [channels, safeMode] = await Promise.all([
-      fetchChannels(web),
-      fetchAttribute(web, 'NameNodeInfo', 'Safemode'),
-    ])
+    const [channels, safeMode] = await Promise.all([fetchChannels(web), fetchText(web, SAFE_MODE)])
     if (this.#cancel === undefined || channels.length !== states.length) return
     const journalNodes = states.map((state, at) => ({
       state,

@@ -1,7 +1,7 @@
 /** Reads what an active NameNode says about its JournalNodes. */
+import type { WebEndpoint } from '@baton/hadoop'
 import type { Channel } from '../core/edit-log/roll-decision.ts'
-import { fetchAttribute } from './data-node-contact.ts'
-import type { NameNodeWeb } from './thread-dump.ts'
+import { fetchText, JOURNAL_STATUS } from './name-node-beans.ts'
 
 /** One JournalNode in `NameJournalStatus` (Hadoop 3.4 `IPCLoggerChannel.appendReport`). */
 const CHANNEL =
@@ -13,8 +13,8 @@ const LAG_MS_MAX = 1_000
  * is empty if the NameNode has no open segment, or its web port does not answer. The addresses in
  * the report are of no use: they are the IP addresses of the time when the NameNode became active.
  */
-export async function fetchChannels(web: NameNodeWeb): Promise<readonly Channel[]> {
-  return parseChannels(String(await fetchAttribute(web, 'NameNodeInfo', 'NameJournalStatus')))
+export async function fetchChannels(web: WebEndpoint): Promise<readonly Channel[]> {
+  return parseChannels((await fetchText(web, JOURNAL_STATUS)) ?? '')
 }
 
 export function parseChannels(status: string): readonly Channel[] {

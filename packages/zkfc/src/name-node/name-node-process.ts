@@ -1,3 +1,4 @@
+import type { WebEndpoint } from '@baton/hadoop'
 import type { Runtime } from '@baton/runtime'
 import type { ZkfcConfig } from '../config/config.ts'
 import type { Effect, InputBody, ProcessIdentity } from '../core/inputs-and-effects.ts'
@@ -7,8 +8,8 @@ import type { EventSender } from '../history/event-sender.ts'
 import { FREEZE_PROBLEMS } from '../process/freeze-problems.ts'
 import type { HaServiceClient } from './ha-service-client.ts'
 import type { Inspection, LocalProcesses } from '../process/local-processes.ts'
-import { fetchProgress, fetchThreadDump, fetchTxid } from './thread-dump.ts'
-import type { NameNodeWeb } from './thread-dump.ts'
+import { fetchProgress, fetchTxid } from './name-node-beans.ts'
+import { fetchThreadDump } from './thread-dump.ts'
 
 export interface NameNodeProcessOptions {
   readonly runtime: Pick<Runtime, 'clock' | 'network' | 'logger'>
@@ -16,7 +17,7 @@ export interface NameNodeProcessOptions {
   readonly nameNode: HaServiceClient
   /** All RPC ports of the NameNode. Its process has to own every one of them. */
   readonly ports: readonly number[]
-  readonly web: NameNodeWeb
+  readonly web: WebEndpoint
   /** Resolves to true if another NameNode can take over now. */
   readonly hasSuccessor: (limitMs: number) => Promise<boolean>
   readonly config: Pick<

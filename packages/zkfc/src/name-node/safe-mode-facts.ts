@@ -1,26 +1,30 @@
 /** Queries a NameNode for the facts that only the guard of safe mode needs. */
-import { ClientProtocol, IpcError, RemoteException, SAFEMODE_GET } from '@baton/hadoop'
-import type { IpcClient } from '@baton/hadoop'
+import {
+  ClientProtocol,
+  IpcError,
+  nameNodeAttribute,
+  RemoteException,
+  SAFEMODE_GET,
+} from '@baton/hadoop'
+import type { IpcClient, WebEndpoint } from '@baton/hadoop'
 import type { Address } from '@baton/runtime'
 import { classifySafeMode } from '../core/readiness/readiness.ts'
-import { fetchAttribute } from './data-node-contact.ts'
-import type { NameNodeWeb } from './thread-dump.ts'
+import { fetchNumber } from './name-node-beans.ts'
 
 /** Resolves to the number of block reports that a standby has queued, or undefined on a failure. */
-export async function fetchPendingReportCount(web: NameNodeWeb): Promise<number | undefined> {
-  const count = await fetchAttribute(web, 'FSNamesystem', 'PendingDataNodeMessageCount')
-  return typeof count === 'number' ? count : undefined
+export function fetchPendingReportCount(web: WebEndpoint): Promise<number | undefined> {
+  return fetchNumber(web, nameNodeAttribute('FSNamesystem', 'PendingDataNodeMessageCount'))
 }
 
 /**
  * Completes a safe mode message. Once an administrator or a full disk has turned safe mode on as
  * well, Hadoop's message no longer mentions blocks that are newer than the namespace.
  */
-export async function revealBlocksFromFuture(web: NameNodeWeb, message: string): Promise<string> {
+export async function revealBlocksFromFuture(web: WebEndpoint, message: string): Promise<string> {
   const cause = classifySafeMode(message)
   if (cause !== 'permanent' && cause !== 'other') return message
-  const bytes = await fetchAttribute(web, 'NameNodeStatus', 'BytesWithFutureGenerationStamps')
-  if (typeof bytes !== 'number' || bytes === 0) return message
+  const bytes = nameNodeAttribute('NameNodeStatus', 'BytesWithFutureGenerationStamps')
+  if (((await fetchNumber(web, bytes)) ?? 0) === 0) return message
   return `${message} The NameNode has also detected blocks with generation stamps in future.`
 }
 

@@ -1,16 +1,16 @@
 /** Queries the NameNodes for the facts from which their readiness follows. */
+import type { WebEndpoint } from '@baton/hadoop'
 import { NO_FACTS } from '../core/readiness/readiness.ts'
 import type { ServingFacts } from '../core/readiness/readiness.ts'
 import { mayProtectBlocks } from '../core/readiness/safe-mode-guard.ts'
 import type { Survey } from '../core/readiness/succession.ts'
-import { fetchAttribute, fetchDataNodeContact } from './data-node-contact.ts'
+import { fetchDataNodeContact } from './data-node-contact.ts'
 import { fetchPendingReportCount } from './safe-mode-facts.ts'
-import { fetchTxid } from './thread-dump.ts'
-import type { NameNodeWeb } from './thread-dump.ts'
+import { fetchText, fetchTxid, SAFE_MODE } from './name-node-beans.ts'
 
 export interface FactSource {
   readonly id: string
-  readonly web: NameNodeWeb
+  readonly web: WebEndpoint
   readonly fetchStatus: () => Promise<ServingFacts['status']>
 }
 
@@ -39,10 +39,7 @@ async function query(
   staleIntervalMs: number,
   mustList: boolean,
 ): Promise<ServingFacts> {
-  const [status, safeMode] = await Promise.all([
-    fetchStatus(),
-    fetchAttribute(web, 'NameNodeInfo', 'Safemode'),
-  ])
+  const [status, safeMode] = await Promise.all([fetchStatus(), fetchText(web, SAFE_MODE)])
   // Without the safe mode message, a safe mode that an administrator entered could be overlooked.
   if (typeof safeMode !== 'string') return { ...NO_FACTS, id, status }
   const [dataNodes, lastTxid] = await Promise.all([

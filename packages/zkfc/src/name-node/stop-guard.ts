@@ -20,7 +20,7 @@ import {
   PENDING_COUNT_AGE_MS_MAX,
 } from '../core/readiness/safe-mode-guard.ts'
 import type { SafeModeRisk } from '../core/readiness/safe-mode-guard.ts'
-import { fetchAttribute } from './data-node-contact.ts'
+import { fetchNumber, fetchText, LIVE_COUNT, SAFE_MODE } from './name-node-beans.ts'
 import { classifyCallError } from './ha-service-client.ts'
 import {
   fetchPendingReportCount,
@@ -147,8 +147,8 @@ export class StopGuard {
     const { ipc, webAccess } = this.#options
     const web = { access: webAccess, url }
     const [message, liveCount] = await Promise.all([
-      fetchAttribute(web, 'NameNodeInfo', 'Safemode'),
-      fetchAttribute(web, 'FSNamesystemState', 'NumLiveDataNodes'),
+      fetchText(web, SAFE_MODE),
+      fetchNumber(web, LIVE_COUNT),
     ])
     const safeMode =
       typeof message === 'string'

@@ -1,6 +1,7 @@
+import { isWebRefusal, WEB_REFUSAL_ADVICE } from '@baton/hadoop'
+import type { JmxFailure } from '@baton/hadoop'
 import type { Logger } from '@baton/runtime'
 import type { ControllerProblem } from '../core/controller/report.ts'
-import { WEB_REFUSAL_ADVICE, webRefusalOf } from '../core/name-node/web-refusal.ts'
 
 /**
  * Remembers which NameNodes refuse the controller's requests to their web ports, and logs each
@@ -18,15 +19,14 @@ export class WebRefusals {
     return [...this.#byOrigin.values()]
   }
 
-  onStatus(url: string, status: number): void {
-    const { origin } = new URL(url)
-    const kind = webRefusalOf(status)
-    if (status === 200 && this.#byOrigin.delete(origin)) {
+  onRead(origin: string, failure: JmxFailure | undefined): void {
+    const kind = failure?.kind
+    if (kind === undefined && this.#byOrigin.delete(origin)) {
       this.#logger.info({}, `the controller may read ${origin}/jmx again`)
     }
-    if (kind === undefined || this.#byOrigin.get(origin)?.kind === kind) return
+    if (!isWebRefusal(kind) || this.#byOrigin.get(origin)?.kind === kind) return
     const text =
-      `the controller may not read ${origin}/jmx (HTTP status ${status}), so it sees neither the` +
+      `the controller may not read ${origin}/jmx (${failure?.detail}), so it sees neither the` +
       ' DataNodes nor the progress of that NameNode. It gives up a long activation, and hands no role over'
     this.#byOrigin.set(origin, { kind, text })
     this.#logger.warn({}, `${text}. To fix this, ${WEB_REFUSAL_ADVICE[kind]}`)

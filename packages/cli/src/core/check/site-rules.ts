@@ -18,15 +18,11 @@ import {
   suffixed,
   zkfcAddress,
   type Configuration,
+  WEB_REFUSAL_ADVICE,
 } from '@baton/hadoop'
 import { parseQuorumUri } from '@baton/journal'
 import { formatAddress, nearest, type Address } from '@baton/runtime'
-import {
-  BadFencingConfigurationError,
-  FENCING_METHODS_KEY,
-  parseFencingMethods,
-  WEB_REFUSAL_ADVICE,
-} from '@baton/zkfc'
+import { BadFencingConfigurationError, FENCING_METHODS_KEY, parseFencingMethods } from '@baton/zkfc'
 import type { Setting } from '@baton/runtime/settings'
 import { ZKFC_KEYS } from '@baton/zkfc/settings'
 import { SITE_SETTINGS } from '../known-keys.ts'

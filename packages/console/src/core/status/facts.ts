@@ -1,14 +1,7 @@
 /** The answers of all components of one nameservice. The status is computed from them alone. */
-import type { ServiceStatus } from '@baton/hadoop'
+import type { ServiceStatus, WebRefusal } from '@baton/hadoop'
 import type { Address } from '@baton/runtime'
-import type {
-  Checkpoint,
-  ControllerReport,
-  DataNodeContact,
-  Pause,
-  Takeover,
-  WebRefusal,
-} from '@baton/zkfc'
+import type { Checkpoint, ControllerReport, DataNodeContact, Pause, Takeover } from '@baton/zkfc'
 
 export type Answer<T> =
   | { readonly kind: 'answered'; readonly value: T }

@@ -33,7 +33,7 @@ describe('reading the namespace of a peer', () => {
   }
 
   const fetch: SegmentFetch = async (url, { signal }, onBytes) => {
-    if (url.includes('/jmx')) return onBytes(Buffer.from('{"LastWriterEpoch" : 3}'))
+    if (url.includes('/jmx')) return onBytes(Buffer.from('{"beans":[{"LastWriterEpoch" : 3}]}'))
     if (url.includes('storageInfo=0')) {
       const words = "This node has namespaceId '7 and clusterId 'c1' but the requesting node"
       throw new FetchError(`403 ${words}`, 403)
@@ -86,8 +86,8 @@ describe('reading the namespace of a peer', () => {
     const names = ['getJournalState', 'getEditLogManifest', 'getJournalCTime']
     const client = clientOf({ ...told, ...Object.fromEntries(names.map(name => [name, refused])) })
     const metrics =
-      '{"LastWriterEpoch" : 3, "LastPromisedEpoch" : 4, "StorageInfos" : ' +
-      '[ "{ClusterId=c1, CreationTime=5, NamespaceId=7, LayoutVersion=-66}" ]}'
+      '{"beans":[{"LastWriterEpoch" : 3, "LastPromisedEpoch" : 4, "StorageInfos" : ' +
+      '[ "{ClusterId=c1, CreationTime=5, NamespaceId=7, LayoutVersion=-66}" ]}]}'
     const spoken: SegmentFetch = (url, limits, onBytes) =>
       url.includes('/jmx') ? onBytes(Buffer.from(metrics)) : fetch(url, limits, onBytes)
     const tools = { client, fetch: spoken, signal: new AbortController().signal }

@@ -1,6 +1,15 @@
 /** Queries another JournalNode for its state of a journal. */
-import { InterQJournalProtocol, IpcError, QJournalProtocol, RemoteException } from '@baton/hadoop'
+import {
+  beanUrl,
+  InterQJournalProtocol,
+  IpcError,
+  journalNodeBean,
+  parseBean,
+  QJournalProtocol,
+  RemoteException,
+} from '@baton/hadoop'
 import type {
+  Bean,
   CallOptions,
   GetEditLogManifestRequest,
   GetEditLogManifestResponse,
@@ -257,7 +266,7 @@ async function fetchCreationTime(
   url: string,
   namespaceId: string,
 ): Promise<number> {
-  const text = await fetchBean(tools, url, 'JournalNodeInfo')
+  const text = String((await fetchBean(tools, url, 'JournalNodeInfo'))['StorageInfos'])
   const found = new RegExp(`CreationTime=(\\d+), NamespaceId=${namespaceId}\\b`).exec(text)
   if (found !== null) return Number(found[1])
   throw new PeerAnswerError('its metrics do not include the creation time of the namespace')
@@ -327,27 +336,31 @@ async function fetchEpochs(
   url: string,
   journalId: string,
 ): Promise<{ readonly writerEpoch: number; readonly promisedEpoch: number | undefined }> {
-  const text = await fetchBean(tools, url, `Journal-${journalId}`)
+  const bean = await fetchBean(tools, url, `Journal-${journalId}`)
   const [writerEpoch, promisedEpoch] = ['LastWriterEpoch', 'LastPromisedEpoch'].map(name => {
-    const value = new RegExp(`"${name}" *: *(\\d+)`).exec(text)?.[1]
-    return value === undefined ? undefined : Number(value)
+    const value = bean[name]
+    return typeof value === 'number' ? value : undefined
   })
   if (writerEpoch !== undefined) return { writerEpoch, promisedEpoch }
   throw new PeerAnswerError(`its metrics (${url}/jmx) do not include LastWriterEpoch`)
 }
 
+/** Reads a bean through the connection that downloads segments. A missing bean is empty. */
 export async function fetchBean(
   { fetch, signal }: PeerTools,
   url: string,
   name: string,
-): Promise<string> {
+): Promise<Bean> {
   const parts: string[] = []
   const decoder = new TextDecoder()
   const limits = { timeoutMs: RPC_TIMEOUT_MS, bytesMax: JMX_BYTES_MAX, signal }
-  const query = encodeURIComponent(`Hadoop:service=JournalNode,name=${name}`)
-  await fetch(`${url}/jmx?qry=${query}`, { ...limits, mayEndWithConnection: true }, bytes => {
-    parts.push(decoder.decode(bytes, { stream: true }))
-    return Promise.resolve()
-  })
-  return parts.join('')
+  await fetch(
+    beanUrl(url, journalNodeBean(name)),
+    { ...limits, mayEndWithConnection: true },
+    bytes => {
+      parts.push(decoder.decode(bytes, { stream: true }))
+      return Promise.resolve()
+    },
+  )
+  return parseBean(parts.join('')) ?? {}
 }

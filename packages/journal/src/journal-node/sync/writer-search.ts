@@ -31,9 +31,9 @@ export async function askIsWritten(
   try {
     const web = await manifestOf(client, address, request, { ...LIMITS, signal })
     const bean = await fetchBean(tools, webUrlOf(address, web), `Journal-${journalId}`)
-    const count = /"BatchesWritten" *: *(\d+)/.exec(bean)?.[1]
+    const count = bean['BatchesWritten']
     if (count === undefined) return 'unknown'
-    return count === '0' ? 'no' : 'yes'
+    return count === 0 ? 'no' : 'yes'
   } catch (error) {
     return fromError(error)
   }

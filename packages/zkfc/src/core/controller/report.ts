@@ -1,9 +1,8 @@
-import type { Identity } from '@baton/hadoop'
+import type { Identity, WebRefusal } from '@baton/hadoop'
 import { formatAddress, type Address } from '@baton/runtime'
 import type { Pause } from '../pause-requests.ts'
 import { toPause } from '../election/pauses.ts'
 import type { TransitionProgress } from '../name-node/progress-watch.ts'
-import type { WebRefusal } from '../name-node/web-refusal.ts'
 import type { ZkFailoverController } from './zk-failover-controller.ts'
 import { describeSilence, HANG_PROOFS } from '../events.ts'
 import type {

@@ -1,4 +1,5 @@
-import { isWebRefusal, WEB_REFUSAL_ADVICE, type ControllerProblem } from '@baton/zkfc'
+import { isWebRefusal, WEB_REFUSAL_ADVICE } from '@baton/hadoop'
+import type { ControllerProblem } from '@baton/zkfc'
 import { isRefused, controllerName, isLate, joinIds, reportOf, whyNot } from '../answers.ts'
 import {
   adviseInsteadOfStart,

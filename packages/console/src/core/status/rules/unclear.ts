@@ -1,5 +1,5 @@
 /** Status rules that report which information could not be obtained, and rules that only inform. */
-import { isWebRefusal, WEB_REFUSAL_ADVICE } from '@baton/zkfc'
+import { isWebRefusal, WEB_REFUSAL_ADVICE } from '@baton/hadoop'
 import { aboutFencing, causeOf, collectProofs, valueOf, whyNot } from '../answers.ts'
 import { firewallOf } from '../commands.ts'
 import type { Answer, NameNodeFacts } from '../facts.ts'

@@ -1,0 +1,127 @@
+/** Reads JMX beans from `/jmx` on the web port of a Hadoop server (Java `JMXJsonServlet`). */
+import { askHttp, HttpError } from '@baton/runtime'
+import type { HttpAccess } from '@baton/runtime'
+
+/** The attributes of a bean, by name. */
+export type Bean = Readonly<Record<string, unknown>>
+
+export interface BeanQuery {
+  /** The bean's `ObjectName`, such as `Hadoop:service=NameNode,name=NameNodeInfo`. */
+  readonly name: string
+  /**
+   * Reads only this attribute. Most beans of a NameNode need that, because some of their attributes
+   * are very large, or wait for the namespace lock.
+   */
+  readonly attribute?: string
+}
+
+export interface WebAccess extends HttpAccess {
+  /** Is called after every request to `/jmx`, with the URL of the web port. */
+  readonly onRead?: (url: string, failure: JmxFailure | undefined) => void
+}
+
+export interface WebEndpoint {
+  readonly access: WebAccess
+  /** The URL of the web port, as `scheme://host:port`. */
+  readonly url: string
+}
+
+/** The reasons for which a running web port stays unreadable until an operator acts. */
+export type WebRefusal = 'webNeedsLogin' | 'webForbidden' | 'webTls'
+
+export interface JmxFailure {
+  /**
+   * - `closed`: the port refuses connections.
+   * - `silent`: no complete answer has arrived in time.
+   * - `noBean`: a server opens its web port before it has registered its beans.
+   * - `status`: the HTTP status is neither 200 nor a refusal.
+   */
+  readonly kind: WebRefusal | 'closed' | 'silent' | 'noBean' | 'status'
+  /** A few words, such as `HTTP status 403`. */
+  readonly detail: string
+}
+
+export type BeanAnswer =
+  | { readonly bean: Bean; readonly failure?: undefined }
+  | { readonly bean?: undefined; readonly failure: JmxFailure }
+
+/** The attribute `LiveNodes` has about 700 bytes for each DataNode. */
+const BYTES_MAX = 16 * 1024 * 1024
+const REFUSALS: Readonly<Record<number, WebRefusal>> = { 401: 'webNeedsLogin', 403: 'webForbidden' }
+
+/** Reads a bean, or finds out why it cannot be read. It does not reject if the server fails. */
+export async function readBean(
+  web: WebEndpoint,
+  query: BeanQuery,
+  withinMs: number,
+): Promise<BeanAnswer> {
+  const answer = await request(web, query, withinMs)
+  web.access.onRead?.(web.url, answer.failure)
+  return answer
+}
+
+async function request(
+  { access, url }: WebEndpoint,
+  query: BeanQuery,
+  withinMs: number,
+): Promise<BeanAnswer> {
+  const fail = (kind: JmxFailure['kind'], detail: string) => ({ failure: { kind, detail } })
+  try {
+    const limits = { withinMs, bytesMax: BYTES_MAX }
+    const { status, text } = await askHttp(access, beanUrl(url, query), limits)
+    if (status !== 200) return fail(REFUSALS[status] ?? 'status', `HTTP status ${status}`)
+    const bean = parseBean(text)
+    return bean === undefined ? fail('noBean', `no bean ${query.name}`) : { bean }
+  } catch (error) {
+    if (!(error instanceof HttpError)) throw error
+    if (error.fault !== undefined) return fail('webTls', error.fault)
+    return fail(error.code === 'ECONNREFUSED' ? 'closed' : 'silent', error.message)
+  }
+}
+
+/** Returns the URL of a bean. `url` is that of the web port. */
+export function beanUrl(url: string, { name, attribute }: BeanQuery): string {
+  const encoded = name.replaceAll(/[^:=,]+/g, encodeURIComponent)
+  return `${url}/jmx?${attribute === undefined ? `qry=${encoded}` : `get=${encoded}::${attribute}`}`
+}
+
+/** Returns the first bean in a response of `/jmx`, or undefined if the text contains none. */
+export function parseBean(text: string): Bean | undefined {
+  try {
+    const bean = (JSON.parse(text) as { readonly beans?: unknown[] } | null)?.beans?.[0]
+    return typeof bean === 'object' && bean !== null ? (bean as Bean) : undefined
+  } catch (error) {
+    if (error instanceof SyntaxError) return undefined
+    throw error
+  }
+}
+
+export function journalNodeBean(name: string): BeanQuery {
+  return { name: `Hadoop:service=JournalNode,name=${name}` }
+}
+
+export function nameNodeAttribute(
+  bean: 'FSNamesystem' | 'FSNamesystemState' | 'NameNodeInfo' | 'NameNodeStatus',
+  attribute: string,
+): Required<BeanQuery> {
+  return { name: `Hadoop:service=NameNode,name=${bean}`, attribute }
+}
+
+const RESTART = 'Then restart the NameNodes one at a time, the active one after baton switchover'
+
+/** Without Kerberos, every reader is the user `dr.who` (Hadoop 3.5 `StaticUserWebFilter`). */
+export const WEB_REFUSAL_ADVICE: Readonly<Record<WebRefusal, string>> = {
+  webForbidden:
+    'set hadoop.security.instrumentation.requires.admin to false. If the web ports require Kerberos,' +
+    ` you can instead add the NameNodes' user to dfs.cluster.administrators. ${RESTART}`,
+  webNeedsLogin:
+    'if the web ports require Kerberos, check that a KDC answers and has the principal HTTP/HOST.' +
+    ` Otherwise set hadoop.http.authentication.simple.anonymous.allowed to true. ${RESTART}`,
+  webTls:
+    'check that the certificate of that web port is valid for its host name and has not expired,' +
+    ' and that the trust store in ssl-client.xml contains its authority',
+}
+
+export function isWebRefusal(kind: string | undefined): kind is WebRefusal {
+  return kind !== undefined && Object.hasOwn(WEB_REFUSAL_ADVICE, kind)
+}

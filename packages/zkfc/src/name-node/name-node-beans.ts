@@ -1,0 +1,83 @@
+/** Reads from `/jmx` of a NameNode, which works even when its RPC server does not answer. */
+import { nameNodeAttribute, readBean } from '@baton/hadoop'
+import type { BeanQuery, WebEndpoint } from '@baton/hadoop'
+import type { Checkpoint } from '../core/edit-log/checkpoint.ts'
+import type { ProgressSample } from '../core/inputs-and-effects.ts'
+
+const READ_MS = 2000
+const TXID_MS = 500
+const PROGRESS_MS = 5000
+const TXID = nameNodeAttribute('NameNodeInfo', 'JournalTransactionInfo')
+const FILE_COUNT = nameNodeAttribute('FSNamesystemState', 'FilesTotal')
+const CPU_NANOS = { name: 'java.lang:type=OperatingSystem', attribute: 'ProcessCpuTime' }
+export const JOURNAL_STATUS = nameNodeAttribute('NameNodeInfo', 'NameJournalStatus')
+export const SAFE_MODE = nameNodeAttribute('NameNodeInfo', 'Safemode')
+export const LIVE_COUNT = nameNodeAttribute('FSNamesystemState', 'NumLiveDataNodes')
+
+/** Reads an attribute that is a text. Like all readers here, it resolves to undefined if it fails. */
+export async function fetchText(
+  web: WebEndpoint,
+  query: Required<BeanQuery>,
+  withinMs = READ_MS,
+): Promise<string | undefined> {
+  const value = (await readBean(web, query, withinMs)).bean?.[query.attribute]
+  return typeof value === 'string' ? value : undefined
+}
+
+export async function fetchNumber(
+  web: WebEndpoint,
+  query: Required<BeanQuery>,
+  withinMs = READ_MS,
+): Promise<number | undefined> {
+  const value = (await readBean(web, query, withinMs)).bean?.[query.attribute]
+  return typeof value === 'number' ? value : undefined
+}
+
+/** Fetches the txid of the last edit that the NameNode has written or applied. It needs no lock. */
+export async function fetchTxid(web: WebEndpoint, withinMs = TXID_MS): Promise<number | undefined> {
+  const text = await fetchText(web, TXID, withinMs)
+  const txid = /LastAppliedOrWrittenTxId\W+(\d+)/.exec(text ?? '')?.[1]
+  return txid === undefined ? undefined : Number(txid)
+}
+
+/**
+ * Finds out whether the active NameNode has edits that no majority of the JournalNodes has
+ * confirmed. Neither request waits for the edit log.
+ */
+export async function fetchHasUnsyncedEdits(web: WebEndpoint): Promise<boolean | undefined> {
+  // In this order, an edit that is confirmed between the two requests counts as synced.
+  const txid = await fetchTxid(web, READ_MS)
+  if (txid === undefined) return undefined
+  const status = (await fetchText(web, JOURNAL_STATUS)) ?? ''
+  // Hadoop's `IPCLoggerChannel.appendReport` writes these words for each JournalNode.
+  const confirmed = [...status.matchAll(/Written txid (\d+)/g)].map(([, digits]) => Number(digits))
+  if (confirmed.length === 0) return undefined
+  return confirmed.filter(each => each >= txid).length <= confirmed.length / 2
+}
+
+export async function fetchProgress(web: WebEndpoint): Promise<ProgressSample | undefined> {
+  const [txid, fileCount, cpuNanos] = await Promise.all([
+    fetchTxid(web, PROGRESS_MS),
+    fetchNumber(web, FILE_COUNT, PROGRESS_MS),
+    fetchNumber(web, CPU_NANOS, PROGRESS_MS),
+  ])
+  if (txid === undefined || fileCount === undefined || cpuNanos === undefined) return undefined
+  return { txid, fileCount, cpuMs: cpuNanos / 1e6 }
+}
+
+/**
+ * Only the active NameNode's answer matters, because it purges the JournalNodes when a standby has
+ * uploaded an image. `periodMs` is the value of `dfs.namenode.checkpoint.period`.
+ */
+export async function fetchCheckpoint(
+  web: WebEndpoint,
+  periodMs: number,
+  clock: { wallTime(): number },
+): Promise<Checkpoint | undefined> {
+  const [atMs, txnCount] = await Promise.all([
+    fetchNumber(web, nameNodeAttribute('FSNamesystem', 'LastCheckpointTime')),
+    fetchNumber(web, nameNodeAttribute('FSNamesystem', 'TransactionsSinceLastCheckpoint')),
+  ])
+  if (atMs === undefined || txnCount === undefined || atMs <= 0) return undefined
+  return { ageMs: Math.max(0, clock.wallTime() - atMs), txnCount, periodMs }
+}
