@@ -410,18 +410,6 @@ export class Cluster {
     running.stall(durationMs)
   }
 
-  /** True if a request from another host waits unread in a socket of this NameNode's RPC port. */
-  hasWaitingRequests(id) {
-    const { process } = this.nameNodes.get(id)
-    return [...this.sim.network.connections].some(
-      link =>
-        link.process === process &&
-        link.local.port === RPC_PORT &&
-        link.remote.host !== link.local.host &&
-        link.receivedBytes > 0,
-    )
-  }
-
   /** Cuts `hosts` off from all others except `except`. Returns a function that reconnects them. */
   cutOff(hosts, except = []) {
     const { network } = this.sim

@@ -1,6 +1,5 @@
 import { BACK_MS, HUNG_LIMIT_MS } from './cluster-conf.ts'
 
-const CLIENTS_WAITING_MS = 20_000
 /**
  * The longest time that an answer may be in transit to a controller. The checker therefore accepts
  * a kill that is based on information of up to this age.
@@ -92,7 +91,6 @@ export class JustifiedKillChecker {
     this.#noteSuccessors()
     const reasons = {
       replaced: this.#wasReplaced(id, process),
-      'clients stuck': !this.#isPaused && this.#areClientsStuck(id, process),
       hung: !this.#isPaused && this.#isHungWithSuccessor(id),
     }
     const reason = Object.keys(reasons).find(name => reasons[name])
@@ -137,16 +135,6 @@ export class JustifiedKillChecker {
     const hadNoTime = isSoonAfter(frozenMs) || isSoonAfter(stalledMs.get(id))
     if (!mayBeActive && !hadNoTime && !process.wasFrozenInDoubt) return false
     return this.#promisedEpoch > ownEpoch || this.#namesOnlyOthers(id)
-  }
-
-  #areClientsStuck(id, { frozenMs = Infinity }) {
-    const cluster = this.#cluster
-    const { sim } = cluster
-    return (
-      sim.now - frozenMs >= CLIENTS_WAITING_MS &&
-      cluster.hasWaitingRequests(id) &&
-      cluster.activeNameNodes().some(other => other !== id)
-    )
   }
 
   #isHungWithSuccessor(id) {

@@ -7,10 +7,7 @@ import { JOURNAL_HOSTS } from './journal-quorum.ts'
  * and its time are chosen at random.
  */
 
-/**
- * The duration of a long network outage. It exceeds every timeout of the cluster, and also the time
- * that clients may be kept waiting by a frozen NameNode.
- */
+/** The duration of a long network outage, which exceeds every timeout of the cluster. */
 export const LONG_OUTAGE_MS = 30_000
 
 /** Injects a long network outage, at most once per run, because it takes much time. */

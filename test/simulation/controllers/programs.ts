@@ -254,7 +254,6 @@ function localProcesses(cluster, id) {
     // The simulated network has no kernel that goes on sending for a frozen process.
     frozenSockets: () =>
       Promise.resolve({ busyCount: 0, stuckCount: 0, deliveredCount: 0, hasAbandonedCalls: false }),
-    hasWaitingRequests: () => Promise.resolve(cluster.hasWaitingRequests(id)),
     sample({ pid }) {
       const found = running()
       if (found?.pid !== pid || cluster.isBlind) return Promise.resolve(undefined)

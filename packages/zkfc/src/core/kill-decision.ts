@@ -10,13 +10,8 @@
  * |                          | NameNode's own, or the breadcrumb names only other NameNodes.    |
  * | frozen, and can never    | It would have exited by itself, or would at its next write, and  |
  * | continue safely          | might confirm a change before that (`lease/unsynced-edits.ts`).  |
- * | frozen, and clients are  | Requests from other hosts have waited in its sockets for 20 s,   |
- * | stuck on it              | and another NameNode says that it is active.                     |
  * | hung                     | Requests or edits are stuck (`hang-verdict.ts`), and another     |
  * |                          | NameNode and its controller can take over now.                   |
- *
- * A NameNode that does not answer is not taken for an active one. When two of three hosts are down,
- * the frozen NameNode is the only one left, and killing it would help nobody.
  *
  * During a pause only the first two rows apply. A NameNode that has reported that it is a standby is
  * never frozen, and one that was replaced but still runs can step down until its lease runs out.
@@ -42,20 +37,13 @@ export interface FrozenFacts {
   readonly successorId?: string | undefined
   /** True if the NameNode could confirm a change and then lose it, whenever it continued. */
   readonly cannotContinue?: boolean
-  /**
-   * How long client requests have waited in the frozen NameNode's sockets, and whether another
-   * NameNode is active. Present only if both were just checked.
-   */
-  readonly clients?: { readonly waitingMs: number; readonly isAnotherActive: boolean }
 }
-
-const CLIENTS_WAITING_MS_MAX = 20_000
 
 /**
  * Returns the reason to kill the NameNode as a log message, or undefined if it must not be killed.
  */
 export function reasonToKill({ isPaused, frozen = {}, hung }: KillFacts): string | undefined {
-  const { newerEpoch, successorId, cannotContinue, clients } = frozen
+  const { newerEpoch, successorId, cannotContinue } = frozen
   if (newerEpoch !== undefined) {
     return `it was replaced: a majority of the JournalNodes has promised the newer epoch ${newerEpoch}`
   }
@@ -63,10 +51,5 @@ export function reasonToKill({ isPaused, frozen = {}, hung }: KillFacts): string
   if (cannotContinue === true) {
     return 'it could not write to a majority of the JournalNodes within dfs.qjournal.write-txns.timeout.ms. If it continued, it could confirm a change and then lose it'
   }
-  if (isPaused) return undefined
-  if (clients?.isAnotherActive === true && clients.waitingMs >= CLIENTS_WAITING_MS_MAX) {
-    const seconds = Math.round(clients.waitingMs / 1000)
-    return `clients have waited for it for ${seconds} s while it was frozen, and another NameNode is active`
-  }
-  return hung?.hasSuccessor === true ? hung.proof : undefined
+  return !isPaused && hung?.hasSuccessor === true ? hung.proof : undefined
 }

@@ -47,7 +47,6 @@ const CARRY_OUT: Carriers = {
   askOthers: p => p.lease?.own.askOthers(),
   sampleEdits: p => void p.lease?.own.sampleEdits(),
   checkFreeze: (p, e) => void p.lease?.own.checkFreeze(e),
-  checkClients: (p, e) => void p.lease?.own.checkClients(e.identity),
   recordLease: (p, e) => p.lease?.own.record(e.record),
   signal: (p, e) => p.lease?.own.signal(e.identity, e.signal),
   writeLease: (p, { id, isOffered }) =>

@@ -123,14 +123,6 @@ export class LeaseIo {
     this.#options.step({ kind: 'freezeChecked', askedMs: effect.askedMs, check })
   }
 
-  async checkClients(identity: ProcessIdentity): Promise<void> {
-    const { processes, step } = this.#options
-    const areWaiting = await processes.hasWaitingRequests(identity)
-    const isAnotherActive =
-      areWaiting && (await Promise.all(this.#areOthersActive())).includes(true)
-    step({ kind: 'clientsChecked', areWaiting, isAnotherActive })
-  }
-
   #areOthersActive(): Promise<boolean>[] {
     const { others, ipc, leaseMs } = this.#options
     return others.map(async address => {

@@ -11,7 +11,6 @@ import type { DumpJavaThreads, ProcessSample } from './process-sampler.ts'
 import {
   countJournalConnections,
   hasAbandonedCalls,
-  hasUnreadBytes,
   LISTEN,
   parseTcpTable,
   unreadOrLeadingTo,
@@ -86,8 +85,6 @@ export interface LocalProcesses {
    * fix that. Returns undefined if the signals will work.
    */
   whyCannotFreeze(identity: ProcessIdentity): string | undefined
-  /** True if requests from other hosts wait unread in the sockets of the process. Never rejects. */
-  hasWaitingRequests(identity: ProcessIdentity): Promise<boolean>
   /** Inspects the connections of its clients, and those to the JournalNodes' `ports`. Never rejects. */
   frozenSockets(identity: ProcessIdentity, ports: readonly number[]): Promise<FrozenSockets>
   /**
@@ -126,7 +123,6 @@ export class ProcessScan implements LocalProcesses {
   readonly #sampler: ProcessSampler
   /** The process that was found last, and the inodes of its listening sockets. */
   #owner: { readonly identity: ProcessIdentity; readonly inodes: readonly string[] } | undefined
-  #waitingRequests: Promise<boolean> | undefined
 
   constructor(proc: ProcReader, dumpJavaThreads: DumpJavaThreads) {
     this.#proc = proc
@@ -299,19 +295,6 @@ export class ProcessScan implements LocalProcesses {
       if (codeOf(error) === undefined) throw error
       return isMissing(error) ? 'gone' : 'refused'
     }
-  }
-
-  /** Calls share a check that is still running, so that checks cannot pile up on a starved host. */
-  hasWaitingRequests({ ports }: ProcessIdentity): Promise<boolean> {
-    const check = async (): Promise<boolean> => {
-      for await (const sockets of this.#sockets(unreadOrLeadingTo([]))) {
-        if (hasUnreadBytes(sockets, ports)) return true
-      }
-      return false
-    }
-    return (this.#waitingRequests ??= ifReadable(check)
-      .then(areWaiting => areWaiting === true)
-      .finally(() => (this.#waitingRequests = undefined)))
   }
 
   async frozenSockets(

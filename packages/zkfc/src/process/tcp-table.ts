@@ -5,12 +5,9 @@ const ESTABLISHED = '01'
 const SYN_SENT = '02'
 const CLOSE_WAIT = '08'
 export const LISTEN = '0A'
-/** 127.0.0.0/8, also mapped into IPv6, in the little-endian words that the kernel prints. */
-const LOOPBACK = /^(0{16}FFFF0000)?[0-9A-F]{6}7F$/
 
-/** One line of a table. The IP addresses and the state are in the kernel's hexadecimal form. */
+/** One line of a table. The IP address and the state are in the kernel's hexadecimal form. */
 export interface TcpSocket {
-  readonly localIp: string
   readonly localPort: number
   readonly remoteIp: string
   readonly remotePort: number
@@ -37,11 +34,10 @@ export function parseTcpTable(table: string, wanted = ANY_SOCKET): readonly TcpS
   const hex = (digits = ''): number => Number.parseInt(digits, 16)
   return (table.match(wanted) ?? []).map(line => {
     const [, local = '', remote = '', state = '', queues = '', ...rest] = line.trim().split(/\s+/)
-    const [localIp = '', localPort] = local.split(':')
+    const [, localPort] = local.split(':')
     const [remoteIp = '', remotePort] = remote.split(':')
     const [unacknowledged, unread] = queues.split(':')
     return {
-      localIp,
       localPort: hex(localPort),
       remoteIp,
       remotePort: hex(remotePort),
@@ -51,17 +47,6 @@ export function parseTcpTable(table: string, wanted = ANY_SOCKET): readonly TcpS
       uid: Number(rest[2]),
       inode: rest[4] ?? '',
     }
-  })
-}
-
-/**
- * True if a connection from another host to one of `ports` has unread data. The tables also list
- * the connections that wait for `accept`.
- */
-export function hasUnreadBytes(sockets: readonly TcpSocket[], ports: readonly number[]): boolean {
-  return sockets.some(({ localIp, localPort, remoteIp, state, unreadBytes }) => {
-    const isRemote = remoteIp !== localIp && !LOOPBACK.test(remoteIp)
-    return state === ESTABLISHED && ports.includes(localPort) && isRemote && unreadBytes > 0
   })
 }
 

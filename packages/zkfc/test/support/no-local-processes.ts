@@ -12,7 +12,6 @@ export const noLocalProcesses: LocalProcesses = {
   bootId: () => Promise.resolve(undefined),
   signal: () => 'refused',
   isStopped: () => false,
-  hasWaitingRequests: () => Promise.resolve(false),
   frozenSockets: () =>
     Promise.resolve({ busyCount: 0, stuckCount: 0, deliveredCount: 0, hasAbandonedCalls: false }),
   whyCannotFreeze: () => 'this system has no /proc',

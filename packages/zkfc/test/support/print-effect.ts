@@ -34,7 +34,6 @@ export function printEffect(effect: Effect): string {
     case 'writeBreadcrumbAndLease':
       return `writeBreadcrumbAndLease ${effect.operation.op}`
     case 'checkFreeze':
-    case 'checkClients':
       return effect.kind
     case 'signal':
       return `signal ${effect.signal}`

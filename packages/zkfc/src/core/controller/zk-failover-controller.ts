@@ -160,7 +160,6 @@ export class ZkFailoverController implements Core<Input, Effect> {
       case 'anotherActive':
       case 'editsSampled':
       case 'freezeChecked':
-      case 'clientsChecked':
       case 'signalled':
         return this.lease.step(input, this.#roleFacts)
       case 'fenced':

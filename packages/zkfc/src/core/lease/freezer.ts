@@ -29,8 +29,6 @@ interface FreezerState {
   effect: 'unseen' | 'stopped' | 'failed'
   /** The time at which SIGSTOP or SIGKILL is sent again. */
   signalMs: number
-  /** Since when every check has found client requests in the sockets of the frozen NameNode. */
-  clientsWaitingSinceMs: number
   /** True if the NameNode was seen with edits that the JournalNodes had not confirmed. */
   hasUnsyncedEdits: boolean
   check: FreezeCheck | null
@@ -45,7 +43,6 @@ const initialState = (identity: ProcessIdentity | null): FreezerState => ({
   frozenMs: -Infinity,
   effect: 'unseen',
   signalMs: Infinity,
-  clientsWaitingSinceMs: Infinity,
   hasUnsyncedEdits: false,
   check: null,
   heldBackSinceMs: Infinity,
@@ -104,8 +101,6 @@ export class Freezer {
   /** Repeats the signal for as long as it must hold, because any program can send SIGCONT. */
   advance(): void {
     const s = this.state
-    // A controller that was stalled does not know whether the clients have waited all the time.
-    if (this.#context.stalledMs > this.#settings.leaseMs) s.clientsWaitingSinceMs = Infinity
     if (this.#context.now >= s.signalMs) this.#signal(s.phase === 'killing' ? 'kill' : 'stop')
   }
 
@@ -120,7 +115,6 @@ export class Freezer {
         hasUnsyncedEdits,
         askedMs: this.#context.now,
       })
-      this.#context.emit({ kind: 'checkClients', identity })
     }
   }
 
@@ -132,7 +126,6 @@ export class Freezer {
     s.hasUnsyncedEdits ||= frozenInWriteAt !== Infinity
     s.check = null
     s.heldBackSinceMs = Infinity
-    s.clientsWaitingSinceMs = Infinity
     this.#signal('stop')
   }
 
@@ -195,18 +188,6 @@ export class Freezer {
     enterPhase(PHASES, this.state, 'killing')
     this.state.killReason = reason
     this.#signal('kill')
-  }
-
-  onClientsChecked(
-    input: Extract<LeaseInput, { kind: 'clientsChecked' }>,
-    isPaused: boolean,
-  ): void {
-    const s = this.state
-    const { now } = this.#context
-    s.clientsWaitingSinceMs = input.areWaiting ? Math.min(s.clientsWaitingSinceMs, now) : Infinity
-    const waitingMs = Math.max(0, now - s.clientsWaitingSinceMs)
-    const clients = { waitingMs, isAnotherActive: input.isAnotherActive }
-    this.killIfJustified({ clients }, isPaused)
   }
 
   /** `confirmedMs` is the time from which the lease was counted, for the event. */

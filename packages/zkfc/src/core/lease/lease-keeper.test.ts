@@ -28,7 +28,6 @@ class World {
   state = 'active'
   /** The NameNode answers nothing before this time. */
   silentUntilMs = 0
-  areClientsWaiting = false
   isAnotherActive = false
   /** Undefined if the NameNode's web port does not say. */
   hasUnsyncedEdits = false
@@ -168,11 +167,6 @@ class World {
         const writableCount = Math.max(0, answeredCount - this.restartedCount)
         const check = { ...NO_SOCKETS, ...this.connections, answeredCount, writableCount }
         this.give({ kind: 'freezeChecked', askedMs, check })
-      }),
-    checkClients: () =>
-      this.at(5, () => {
-        const { areClientsWaiting: areWaiting, isAnotherActive } = this
-        this.give({ kind: 'clientsChecked', areWaiting, isAnotherActive })
       }),
     recordLease: ({ record }) => {
       this.records.push(record)
@@ -351,41 +345,6 @@ describe('the lease of a NameNode that another NameNode has replaced', () => {
     world.state = 'standby'
     world.run(60_000)
     expect([world.running, world.news, world.hasLease]).toEqual([true, ['kept'], false])
-  })
-})
-
-describe('a frozen NameNode whose controller reaches neither ZooKeeper nor the JournalNodes', () => {
-  test.each([
-    [
-      'the frozen NameNode is killed if clients wait for it and another NameNode is active',
-      { isAnotherActive: true },
-      true,
-    ],
-    [
-      'the frozen NameNode is not killed if no client waits for it',
-      { isAnotherActive: true, areClientsWaiting: false },
-      false,
-    ],
-    ['the frozen NameNode is not killed if no other NameNode reports active', {}, false],
-    [
-      'the frozen NameNode is not killed while automatic failover is paused',
-      { isAnotherActive: true, isPaused: true },
-      false,
-    ],
-  ])('%s', (_, options, isKilled) => {
-    const world = leased({ areClientsWaiting: true, ...options })
-    world.runWithout(EVERYBODY, 22_000)
-    expect(world.isKilled).toBe(false)
-    world.run(3000)
-    expect(world.isKilled).toBe(isKilled)
-  })
-
-  test('time in which the controller was stalled does not count when it measures how long clients have waited on its stopped NameNode', () => {
-    const world = leased({ areClientsWaiting: true, isAnotherActive: true })
-    world.runWithout(EVERYBODY, 10_000)
-    world.stall(60_000)
-    world.run(10_000)
-    expect(world.isKilled).toBe(false)
   })
 })
 

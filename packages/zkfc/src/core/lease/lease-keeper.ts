@@ -263,8 +263,6 @@ export class LeaseKeeper {
         return this.freezer.onEditsSampled(input.hasUnsyncedEdits)
       case 'freezeChecked':
         return this.freezer.onChecked(input, this.#parts.observed.isActivating)
-      case 'clientsChecked':
-        return this.freezer.onClientsChecked(input, role.isPaused)
       case 'signalled':
         return this.#onSignalled(input)
       default:

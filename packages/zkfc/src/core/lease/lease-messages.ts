@@ -58,11 +58,6 @@ export type LeaseInput =
       readonly askedMs: number
       readonly check: FreezeCheck
     }
-  | {
-      readonly kind: 'clientsChecked'
-      readonly areWaiting: boolean
-      readonly isAnotherActive: boolean
-    }
   | { readonly kind: 'signalled'; readonly signal: LeaseSignal; readonly outcome: SignalOutcome }
 
 export type LeaseEffect =
@@ -78,11 +73,6 @@ export type LeaseEffect =
       readonly identity: ProcessIdentity
       readonly askedMs: number
     }
-  /**
-   * Checks whether client requests wait in the sockets of the frozen NameNode, and whether another
-   * NameNode is active.
-   */
-  | { readonly kind: 'checkClients'; readonly identity: ProcessIdentity }
   /** Writes the lease file, or deletes it if `record` is undefined. */
   | { readonly kind: 'recordLease'; readonly record: LeaseRecord | undefined }
   /** Writes the lease znode, or deletes it if `isOffered` is false. */
