@@ -12,6 +12,7 @@
  *   start 3 as 2                starts server 3 with the id of server 2
  *   start 1 alone               starts a standalone server
  *   cut 1 2      cut 1->2       split 1 2 | 3 4             heal
+ *   forget 3888                 a firewall forgets all present connections to this port
  *   hold COMMIT 3->1            cuts the link just before leader 3 sends this packet (or `sync`)
  *   kill 1 before currentEpoch  kills the server just before it saves that file
  *   epoch 1 currentEpoch 7      writes 7 into the file; `missing` deletes the file
@@ -78,6 +79,12 @@ export function openEnsemble() {
     split: words => {
       const groups = words.join(' ').split(' | ')
       here().sim.network.partition(groups.map(group => group.split(' ').map(sid => `s${sid}`)))
+    },
+    forget: ([port]) => {
+      const { sids, sim } = here()
+      for (const a of sids)
+        for (const b of sids)
+          if (a < b) sim.network.forget(`s${a}`, `s${b}`, { port: Number(port) })
     },
     heal: () => here().sim.network.healAll(),
     hold: ([what, link]) => here().hold(what, ...link.split('->').map(Number)),

@@ -24,6 +24,8 @@ function sampleMs(random) {
  */
 const CHANGE_MS_MAX = 1e6
 
+const ELECTION_PORT = 3888
+
 const RANGES_MS = [
   [5, 100],
   [100, 1_000],
@@ -55,6 +57,22 @@ function partition(context) {
   return true
 }
 
+/**
+ * A firewall forgets either all connections between two hosts, or all election connections, which
+ * are the idle ones. The second fault shows only in an election, so a server is killed too.
+ */
+function forgetLinks(context) {
+  const { world, random } = context
+  const { network } = world.sim
+  if (random.chance(0.5)) {
+    network.forget(...anyPair(context))
+    return true
+  }
+  for (const a of world.sids)
+    for (const b of world.sids) if (a < b) network.forget(`s${a}`, `s${b}`, { port: ELECTION_PORT })
+  return killServer(context, sampleMs(random))
+}
+
 function killServer(context, downMs) {
   const slot = context.world.servers.get(anyServer(context))
   if (slot?.process === undefined) return false
@@ -71,6 +89,12 @@ function crashAll({ world, random }) {
       world.crashHost(world.host(sid), downMs)
     })
   }
+  return true
+}
+
+function hangDisks({ world, random, undoAfter }, sids) {
+  const ms = sampleMs(random)
+  for (const sid of sids) undoAfter(ms + random.between(0, 200), world.host(sid).disk.hang())
   return true
 }
 
@@ -128,6 +152,9 @@ export const ENSEMBLE_FAULTS = {
     return true
   },
   partition,
+  forgetLinks,
+  hangDisk: c => hangDisks(c, [anyServer(c)]),
+  hangAllDisks: c => hangDisks(c, c.world.sids),
   changeList: c => changeList(c, { byReconfig: false }),
   reconfigure: c => changeList(c, { byReconfig: true }),
   diskFails: c => {

@@ -144,7 +144,7 @@ describe('an unsupported setting', () => {
       'metricsProvider.maxQueueSize=1000',
       'metricsProvider.numWorkerThreads=1',
       'audit.enable=true',
-      'tcpKeepAlive=true',
+      'flushDelay=1',
       'baton.server.holdM=5',
     ]
     expect(parse(lines.join('\n')).warnings).toEqual([
@@ -153,7 +153,7 @@ describe('an unsupported setting', () => {
       expect.stringMatching(
         /^metricsProvider\.maxQueueSize, metricsProvider\.num\w+: ignored; Baton collects metrics/,
       ),
-      expect.stringMatching(/^tcpKeepAlive: ignored; these settings tune/),
+      expect.stringMatching(/^flushDelay: ignored; these settings tune/),
     ])
   })
 

@@ -99,6 +99,8 @@ export const SERVER_KEYS = {
   ),
   /** Whether the server creates missing data directories. */
   dataDirAutocreate: row('datadir.autocreate', booleanProperty, true, { since: '0.2' }),
+  /** Whether the kernel probes idle connections of clients (SO_KEEPALIVE). */
+  clientTcpKeepAlive: row('clientTcpKeepAlive', booleanProperty, false, { since: '0.4' }),
   /** The limit of connections from all clients together. 0 means no limit. */
   maxCnxns: row('maxCnxns', intProperty(), 0),
   /**
@@ -225,6 +227,8 @@ export const QUORUM_KEYS = {
     },
   ),
   multiAddressEnabled: row('multiAddress.enabled', booleanProperty, false, { since: '0.2' }),
+  /** Whether the kernel probes idle connections between servers (SO_KEEPALIVE). */
+  tcpKeepAlive: row('tcpKeepAlive', booleanProperty, false, { since: '0.4' }),
   readOnlyModeEnabled: row('readonlymode.enabled', booleanProperty, false),
   leaderServes: row('leaderServes', yesOrNo('yes'), 'yes'),
   dbAutocreate: row('db.autocreate', booleanProperty, true),

@@ -94,7 +94,7 @@ const UNSUPPORTED: readonly UnsupportedGroup[] = [
   ),
   warned(
     "ignored; these settings tune the threads, caches and timeouts of ZooKeeper's Java code",
-    all(`advancedFlowControlEnabled bitHashCacheSize clientTcpKeepAlive closeSessionTxn.enabled
+    all(`advancedFlowControlEnabled bitHashCacheSize closeSessionTxn.enabled
       commitProcessor. connectionMaxTokens connectionTokenFillCount connectionTokenFillTime connectToLearnerMasterLimit electionPortBindRetry
       enableEagerACLCheck flushDelay follower.nodelay follower.skipLearnerRequestToNextProcessor
       forward_learner_requests_to_commit_processor_disabled intBufferStartingSizeBytes quorum.cnxn.threads.size
@@ -104,7 +104,7 @@ const UNSUPPORTED: readonly UnsupportedGroup[] = [
       maxGetChildrenResponseCacheSize maxInProcessingDeadWatchers maxResponseCacheSize
       maxWriteQueuePollTime messageTracker. multiAddress. netty. nio. observer. observerMaster.
       pathStats. quorumCnxnTimeoutMs serializeLastProcessedZxid.enabled serverCnxnFactory
-      request_throttle_stall_time request_throttler.shutdownTimeout tcpKeepAlive watchManagerName watcherCleanIntervalInSeconds watcherCleanThreadsNum
+      request_throttle_stall_time request_throttler.shutdownTimeout watchManagerName watcherCleanIntervalInSeconds watcherCleanThreadsNum
       watcherCleanThreshold`),
   ),
 ]

@@ -29,7 +29,8 @@ class Port {
         this.events.push(`up ${peer}`)
         this.onConnected(peer)
       },
-      onDown: (peer, refused) => void this.events.push(`down ${peer}${refused ? ' refused' : ''}`),
+      onDown: (peer, fault) =>
+        void this.events.push(`down ${peer}${fault === 'ECONNREFUSED' ? ' refused' : ''}`),
     })
   }
 }

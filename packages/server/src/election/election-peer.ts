@@ -13,6 +13,11 @@
  * connections. Further attempts use exponential backoff, and are made only while a message is
  * queued.
  *
+ * A connection carries nothing between elections, so a firewall may have forgotten it, and after a
+ * network outage TCP retransmits only at long intervals. A connection is therefore replaced if the
+ * peer does not answer a vote (`awaitAnswer`). That does no harm if the peer had nothing to say,
+ * because both servers begin the new connection with their newest message.
+ *
  * Two servers with the same id keep replacing each other's connections. After a few replacements,
  * the later one is refused. The server that loses its connection is told the address of its rival,
  * so that the conflict appears in the logs of both.
@@ -37,7 +42,7 @@ export interface PeerHost {
   readonly header: Uint8Array | undefined
   onMessage(sid: number, message: Notification, remote: Address): void
   onConnected(sid: number): void
-  onDown(sid: number, refused: boolean): void
+  onDown(sid: number, fault?: string): void
   /**
    * The peer is connected to another server with our id. `rival` is its address, or '' if unknown.
    */
@@ -70,6 +75,14 @@ const DIAL_BACK_WAIT_MS_MAX = 5_000
  * connection is considered dead.
  */
 const DOUBT_MS = 500
+/** A connection is replaced if the peer has not answered a vote after this long. */
+const ANSWER_WAIT_MS = 500
+/**
+ * A silent connection is kept until it has this age, so that a slow network still carries votes.
+ * The age doubles with each replacement, until this server has a new vote to send.
+ */
+const REPLACE_AGE_MS_MIN = 3_000
+const REPLACE_AGE_MS_MAX = 60_000
 /**
  * If a peer's connection is replaced more often than this within `RATE_WINDOW_MS`, this server
  * concludes that two servers use the peer's id.
@@ -113,6 +126,11 @@ export class ElectionPeer {
   #stopped = false
   #endDialBackRequest: Cancel = () => {}
   #fault: string | undefined
+  #linkedAt = 0
+  #replaceAgeMs = REPLACE_AGE_MS_MIN
+  #answerWait: Cancel | undefined
+  /** True if the peer has sent a message on the present connection, in the present election. */
+  hasAnswered = false
 
   constructor(options: PeerOptions) {
     this.#options = options
@@ -132,6 +150,8 @@ export class ElectionPeer {
 
   send(bytes: Uint8Array): void {
     if (this.#stopped) return
+    const isNews = this.#newest === undefined || Buffer.compare(bytes, this.#newest) !== 0
+    if (isNews) this.#replaceAgeMs = REPLACE_AGE_MS_MIN
     this.#newest = bytes
     this.#hasUnsent = true
     if (this.#link !== undefined) this.#flush()
@@ -181,11 +201,22 @@ export class ElectionPeer {
     this.dial(address)
   }
 
-  /** Closes the connection, if there is one, and sends the newest message on a new one. */
-  reconnect(): void {
-    if (this.#link === undefined) return
-    this.#hasUnsent = this.#newest !== undefined
-    this.#drop(this.#link, 'the election connection has been silent')
+  /** Replaces the connection, if there is one, unless the peer soon sends a message on it. */
+  awaitAnswer(): void {
+    const link = this.#link
+    if (link === undefined || this.#answerWait !== undefined) return
+    this.#answerWait = this.#host.clock.after(ANSWER_WAIT_MS, () => {
+      this.#answerWait = undefined
+      if (this.#host.clock.now() - this.#linkedAt < this.#replaceAgeMs) return this.awaitAnswer()
+      this.#replaceAgeMs = Math.min(this.#replaceAgeMs * 2, REPLACE_AGE_MS_MAX)
+      this.#hasUnsent = true
+      this.#drop(link, 'the election connection has been silent')
+    })
+  }
+
+  endAnswerWait(): void {
+    this.#answerWait?.()
+    this.#answerWait = undefined
   }
 
   #abortDial(): void {
@@ -208,7 +239,7 @@ export class ElectionPeer {
     // so: the peer may have been exiting when it accepted this connection.
     this.#retryIn(this.#dialBackWaitMs)
     this.#dialBackWaitMs = Math.min(this.#dialBackWaitMs * 2, DIAL_BACK_WAIT_MS_MAX)
-    this.#host.onDown(this.sid, false)
+    this.#host.onDown(this.sid)
   }
 
   /**
@@ -253,7 +284,7 @@ export class ElectionPeer {
     this.#fault = error.code
     this.#mustProbe = false
     if (this.#hasUnsent) this.#retryIn(Math.max(this.#nextRetryMs(), RETRY_MS_MIN))
-    this.#host.onDown(this.sid, error.code === 'ECONNREFUSED')
+    this.#host.onDown(this.sid, error.code)
   }
 
   #nextRetryMs(): number {
@@ -333,6 +364,9 @@ export class ElectionPeer {
   adopt(connection: Connection): void {
     const before = this.#link
     this.#link = connection
+    this.#linkedAt = this.#host.clock.now()
+    this.hasAnswered = false
+    this.endAnswerWait()
     this.#decoder = new FrameDecoder(ELECTION_FRAME_BYTES_MAX)
     this.#full = false
     this.#dialBackRequestedAt = undefined
@@ -370,6 +404,8 @@ export class ElectionPeer {
   #onFrame(connection: Connection, payload: Uint8Array): boolean {
     if (this.#onRival(payload, connection.remote)) return true
     const message = decodeNotification(payload)
+    this.hasAnswered = true
+    this.endAnswerWait()
     this.#retryMs = 0
     this.#dialBackWaitMs = DIAL_BACK_WAIT_MS_MIN
     this.#dialBackRequestedAt = undefined
@@ -394,15 +430,18 @@ export class ElectionPeer {
 
   #onLinkLost(): void {
     this.#link = undefined
+    this.hasAnswered = false
+    this.endAnswerWait()
     this.#mustProbe = true
     const delayMs = this.#nextRetryMs()
     if (delayMs === 0) this.dial()
     else this.#retryIn(delayMs)
-    this.#host.onDown(this.sid, false)
+    this.#host.onDown(this.sid)
   }
 
   stop(): void {
     this.#stopped = true
+    this.endAnswerWait()
     this.#cancelRetry()
     this.#endDialBackRequest()
     this.#abortDial()

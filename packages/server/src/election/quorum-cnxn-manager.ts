@@ -66,10 +66,10 @@ export interface QuorumCnxnManagerOptions {
   readonly onConnected: (sid: number) => void
   /**
    * Is called when a connection to server `sid` ends or a connection attempt fails, possibly
-   * several times in a row. `refused` is true if the last attempt got "connection refused". It is
-   * false if the peer is silent or unreachable, or is expected to connect back.
+   * several times in a row. `fault` is the error code of the failed attempt. It is undefined if a
+   * connection has ended, or if the peer is expected to connect back.
    */
-  readonly onDown: (sid: number, refused: boolean) => void
+  readonly onDown: (sid: number, fault?: string) => void
 }
 
 export interface AbsentPeer {
@@ -175,9 +175,9 @@ export class QuorumCnxnManager {
         runtime.logger.debug({ server: peer }, `the election link to server ${peer} is up`)
         if (!this.#stopped) onConnected(peer)
       },
-      onDown: (peer, refused) => {
+      onDown: (peer, fault) => {
         if (this.#unlisted.has(peer)) this.#forgetUnlisted(peer)
-        if (!this.#stopped) onDown(peer, refused)
+        if (!this.#stopped) onDown(peer, fault)
       },
       onRival: (peer, rival, remote) => this.#warnOfRival(peer, rival, remote),
       warn: (remote, kind, fault) => this.#warnings.warn(remote, kind, fault),
@@ -202,10 +202,25 @@ export class QuorumCnxnManager {
     this.#peers.get(sid)?.send(encodeNotification(message))
   }
 
-  /** Returns the peers without a connection, each with the error of the last attempt. */
+  /** Replaces the connection to server `sid`, unless that server soon sends a notification. */
+  awaitAnswer(sid: number): void {
+    this.#peers.get(sid)?.awaitAnswer()
+  }
+
+  /** Forgets which peers have answered, and dials every peer that has no connection. */
+  onElectionBegins(): void {
+    for (const peer of this.#peers.values()) peer.hasAnswered = false
+    this.connectAll()
+  }
+
+  onElectionEnds(): void {
+    for (const peer of this.#peers.values()) peer.endAnswerWait()
+  }
+
+  /** Returns the peers that have not answered in this election, or have disconnected since. */
   absent(): readonly AbsentPeer[] {
     return [...this.#peers.values()]
-      .filter(({ isConnected, sid }) => !isConnected && !this.#unlisted.has(sid))
+      .filter(({ hasAnswered, sid }) => !hasAnswered && !this.#unlisted.has(sid))
       .map(({ sid, address, fault }) => ({ sid, address, fault }))
   }
 
@@ -220,11 +235,6 @@ export class QuorumCnxnManager {
    */
   probe(sid: number): void {
     this.#peers.get(sid)?.probe()
-  }
-
-  /** Replaces the connection to this peer, if there is one. */
-  reconnect(sid: number): void {
-    this.#peers.get(sid)?.reconnect()
   }
 
   isConnected(sid: number): boolean {

@@ -10,7 +10,7 @@ const HEAD_START_MS = 250
 export function connectToAny(
   { network, clock }: { readonly network: Network; readonly clock: Pick<Clock, 'after'> },
   addresses: readonly Address[],
-  { timeoutMs, signal }: ConnectOptions,
+  { signal, ...options }: ConnectOptions,
 ): Promise<Connection> {
   return new Promise((resolve, reject) => {
     const others = new AbortController()
@@ -36,7 +36,7 @@ export function connectToAny(
         isNextTried = true
       }
       const cancel = clock.after(HEAD_START_MS, tryNext)
-      network.connect(address, { timeoutMs, signal: others.signal }).then(
+      network.connect(address, { ...options, signal: others.signal }).then(
         connection => {
           cancel()
           take(connection)

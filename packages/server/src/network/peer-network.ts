@@ -147,12 +147,13 @@ export class PeerNetwork implements Network {
     bindAddresses: readonly Address[],
     onConnection: (connection: Connection) => void,
   ): Promise<readonly Listener[]> {
-    const { network, logger } = this.#options
+    const { network, logger, quorum } = this.#options
+    const socket = { keepAlive: quorum.tcpKeepAlive }
     const listeners: Listener[] = []
     const faults: NetworkError[] = []
     for (const bindAddress of bindAddresses) {
       try {
-        listeners.push(await network.listen(bindAddress, onConnection))
+        listeners.push(await network.listen(bindAddress, onConnection, socket))
       } catch (error) {
         if (!(error instanceof NetworkError)) throw error
         faults.push(error)
@@ -170,8 +171,9 @@ export class PeerNetwork implements Network {
     return listeners
   }
 
-  connect(address: Address, options: ConnectOptions): Promise<Connection> {
-    const { network, clock } = this.#options
+  connect(address: Address, given: ConnectOptions): Promise<Connection> {
+    const { network, clock, quorum } = this.#options
+    const options = { ...given, keepAlive: quorum.tcpKeepAlive }
     const endpoints = this.#addressesToTry(address)
     return endpoints.length < 2
       ? network.connect(address, options)

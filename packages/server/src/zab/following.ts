@@ -42,10 +42,26 @@ import { RoleDisk } from './role-disk.ts'
 import { SnapshotReceiver } from './snapshot-receiver.ts'
 
 const QUEUED_BYTES_MAX = 64 * 1024 * 1024
-const WARN_OF_CLOSED_PORT_MS = 1_500
+const WARN_OF_CONNECT_MS = 1_500
 const CONNECT_TIMEOUT_MS_MAX = 5_000
 /** The packets with which a leader continues this server's history, instead of replacing it. */
 const KEEPS_OWN_HISTORY: ReadonlySet<number> = new Set([PacketType.diff, PacketType.trunc])
+
+/** The warning for each error code of a failed connection attempt to the leader. */
+const CONNECT_WARNINGS: Readonly<Record<string, string>> = {
+  ECONNREFUSED:
+    "the elected leader does not accept connections at the quorum port in this server's " +
+    'server.N line; compare that line with those of the other servers',
+  ENOTFOUND:
+    "the host name in the elected leader's server.N line does not resolve; check the name and " +
+    'the name servers',
+  ETLS:
+    "the TLS handshake with the elected leader's quorum port failed; check the certificates, the " +
+    'trust stores and sslQuorum of both servers',
+}
+const NO_ANSWER =
+  "the elected leader's quorum port cannot be reached; check that its host is up, that no " +
+  'firewall blocks the port, and that its server.N line is the same on all servers'
 
 export interface ElectedLeader {
   readonly sid: number
@@ -70,7 +86,7 @@ export class Following implements PeerRole {
   readonly #watch: HostWatch
   /** The leader's quorum configuration, from NEWLEADER. */
   #leaderMembership = ''
-  #hasWarnedOfClosedPort = false
+  #hasWarnedOfConnect = false
   #connectedMs = 0
   #needsSnapshot = false
   #replacing = false
@@ -221,7 +237,7 @@ export class Following implements PeerRole {
         })
         if (error.code === 'ECONNREFUSED') this.#onRefused()
         // A failed authentication has already been logged.
-        if (error.code !== 'EACCES') this.#warnOfClosedPort(error.code)
+        if (error.code !== 'EACCES') this.#warnOfFailedConnect(error)
         return
       }
       const reason = `${formatAddress(this.#leader.address)} did not accept a connection (${error.code})`
@@ -229,21 +245,13 @@ export class Following implements PeerRole {
     }
   }
 
-  /**
-   * Warns if the leader's quorum port stays closed. An elected leader opens it at once, so the
-   * likely cause is a typo in a `server.N` line.
-   */
-  #warnOfClosedPort(code: string): void {
+  /** Warns once if connecting keeps failing. An elected leader opens its quorum port at once. */
+  #warnOfFailedConnect({ code, fault }: NetworkError): void {
     const { runtime, logger } = this.#context
-    if (this.#hasWarnedOfClosedPort || runtime.clock.now() < this.#begunMs + WARN_OF_CLOSED_PORT_MS)
-      return
-    this.#hasWarnedOfClosedPort = true
+    if (this.#hasWarnedOfConnect || runtime.clock.now() < this.#begunMs + WARN_OF_CONNECT_MS) return
+    this.#hasWarnedOfConnect = true
     const leader = formatAddress(this.#leader.address)
-    logger.warn(
-      { leader, code },
-      "the elected leader does not accept connections at the quorum port in this server's " +
-        'server.N line; compare that line with those of the other servers',
-    )
+    logger.warn({ leader, code, fault }, CONNECT_WARNINGS[code] ?? NO_ANSWER)
   }
 
   #onConnected(connection: Connection): void {

@@ -71,8 +71,6 @@ const MINORITY_MS_MIN = 2_000
 /** The backoff before reconnecting to a leader that keeps refusing this server. */
 const RECONNECT_MS_MIN = 10
 const RECONNECT_MS_MAX = 500
-/** After a host timeout, an election connection that stays silent for this long is replaced. */
-const STALE_LINK_MS = 500
 
 export class QuorumPeer {
   readonly #options: QuorumPeerOptions
@@ -84,9 +82,6 @@ export class QuorumPeer {
   readonly #earlyLearners = new Set<Connection>()
   readonly #abstaining = new Set<number>()
   readonly #hostTimeout: HostTimeoutOffer
-  /** The voters that have sent no notification since this server's last host timeout. */
-  #silentVoters = new Set<number>()
-  #cancelReconnect: Cancel = () => {}
   #hasHeardOfHistory = false
   #role: PeerRole | undefined
   #leader: number | undefined
@@ -157,7 +152,7 @@ export class QuorumPeer {
         this.#stepElection({ kind: 'notification', from, message })
       },
       onConnected: sid => this.#stepElection({ kind: 'present', sid }),
-      onDown: (sid, refused) => this.#onElectionLinkDown(sid, refused),
+      onDown: (sid, fault) => this.#onElectionLinkDown(sid, fault),
     })
   }
 
@@ -209,7 +204,7 @@ export class QuorumPeer {
     return this.#leader
   }
 
-  /** Returns the servers that have no connection to us on the election port. */
+  /** Returns the servers that have not answered in this election, or have disconnected since. */
   absent(): readonly AbsentPeer[] {
     return this.#manager.absent()
   }
@@ -253,7 +248,6 @@ export class QuorumPeer {
   async stop(): Promise<void> {
     this.#stopped = true
     this.#run.close()
-    this.#cancelReconnect()
     this.#cancelMinority()
     // End the leader or learner role first. If the server stops because its txn log has failed, it
     // must not receive any more txns.
@@ -289,7 +283,7 @@ export class QuorumPeer {
     const delayMs = Math.max(MINORITY_MS_MIN, config.tickTimeMs)
     this.#cancelMinority = runtime.clock.after(delayMs, () => this.#options.onMinority())
     this.#startElection()
-    this.#manager.connectAll()
+    this.#manager.onElectionBegins()
   }
 
   #ownVote(): { readonly zxid: number; readonly peerEpoch: number } {
@@ -326,42 +320,30 @@ export class QuorumPeer {
   }
 
   #onElectionEffect(effect: ElectionEffect): void {
-    if (effect.kind === 'notify') this.#manager.send(effect.to, effect.message)
+    if (effect.kind === 'notify') this.#notify(effect)
     else if (effect.kind === 'lookAgain') this.#startElection()
     else if (!this.#stopped) this.#begin(effect)
   }
 
-  #onElectionLinkDown(sid: number, refused: boolean): void {
+  #notify({ to, message }: ElectionEffect & { kind: 'notify' }): void {
+    this.#manager.send(to, message)
+    if (message.state === 'looking' && this.#lists.all.voters.has(to)) this.#manager.awaitAnswer(to)
+  }
+
+  #onElectionLinkDown(sid: number, fault: string | undefined): void {
     this.#abstaining.delete(sid)
-    this.#lists.onDisconnected(sid)
+    this.#lists.onDisconnected(sid, { mayHaveEnded: fault !== undefined })
     const role = this.#role instanceof Following && this.#leader === sid ? this.#role : undefined
     // Treat a peer as down only if its election port refuses connections. If the peer is our leader
     // and we are still connected to its quorum port, it is not down.
-    if (!refused || role?.isLinked === true) return
+    if (fault !== 'ECONNREFUSED' || role?.isLinked === true) return
     this.#stepElection({ kind: 'gone', sid })
     // If that server is our leader, it died before we could connect to it, so stop following it.
     if (role !== undefined) this.#endRole(`server ${sid} is gone`, role)
   }
 
-  /**
-   * Is called when this server gives up its role after a host timeout. The network may be down, and
-   * TCP would then retransmit the votes at ever longer intervals. A new connection is tried about
-   * once a second, so the election ends sooner after the network has returned.
-   */
-  #onUnreachable(sids: readonly number[]): void {
-    const { clock } = this.#context.runtime
-    this.#hostTimeout.onAlarm(sids, clock.now())
-    this.#silentVoters = new Set(this.#lists.all.voters)
-    this.#cancelReconnect()
-    this.#cancelReconnect = clock.after(STALE_LINK_MS, () => {
-      if (this.#role === undefined)
-        for (const sid of this.#silentVoters) this.#manager.reconnect(sid)
-    })
-  }
-
   #onHeard(sid: number): void {
     const { logger, runtime } = this.#context
-    this.#silentVoters.delete(sid)
     if (!this.#hostTimeout.onHeard(sid, runtime.clock.now())) return
     logger.warn(
       { server: sid },
@@ -375,6 +357,7 @@ export class QuorumPeer {
   #begin({ state, vote, founding }: ElectionEffect & { kind: 'elected' }): void {
     const { config, logger, epochs, log } = this.#context
     this.#cancelMinority()
+    this.#manager.onElectionEnds()
     this.#metrics.electionTime.add(this.#context.runtime.clock.now() - this.#lookingSinceMs)
     this.#options.onMinorityEnds()
     this.#leader = vote.leader
@@ -395,7 +378,7 @@ export class QuorumPeer {
       delayMs,
       snapshotRequestEpoch,
       hostTimeoutOffer: () => this.#hostTimeout.termsAt(this.#context.runtime.clock.now()),
-      onUnreachable: sids => this.#onUnreachable(sids),
+      onUnreachable: sids => this.#hostTimeout.onAlarm(sids, this.#context.runtime.clock.now()),
     }
     logger.info({ state, leader: vote.leader, founding }, 'elected')
     if (state === 'leading') {

@@ -11,7 +11,7 @@ export interface QuorumWatchOptions {
   readonly clock: Clock
   readonly logger: Logger
   readonly serverCount: () => number
-  /** Returns the servers that have no connection to us on the election port. */
+  /** Returns the servers that have not answered in this election, or have disconnected since. */
   readonly absent: () => readonly AbsentPeer[]
   /**
    * Returns the servers that are looking but do not vote. Either their data directory was empty, or
@@ -95,7 +95,8 @@ export class QuorumWatch {
     const missing = absent()
     const heard = serverCount - missing.length
     const faults = missing.map(({ sid, address, fault }) => {
-      const what = fault === undefined ? 'is silent' : (WORDS[fault] ?? fault)
+      const what =
+        fault === undefined ? 'has not answered in this election' : (WORDS[fault] ?? fault)
       return `server ${sid} at ${formatAddress(address)} ${what}`
     })
     const blank = this.#options.abstaining()

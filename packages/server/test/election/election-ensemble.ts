@@ -47,7 +47,8 @@ export class Elector {
         this.step({ kind: 'notification', from, message })
       },
       onConnected: peer => this.step({ kind: 'present', sid: peer }),
-      onDown: (peer, refused) => {
+      onDown: (peer, fault) => {
+        const refused = fault === 'ECONNREFUSED'
         this.downs.push({ sid: peer, refused })
         if (refused) this.step({ kind: 'gone', sid: peer })
       },

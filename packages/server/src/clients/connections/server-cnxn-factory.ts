@@ -113,7 +113,8 @@ export class ServerCnxnFactory {
     isSecure: boolean,
   ): Promise<readonly [Listener, ...Listener[]]> {
     const onConnection = (link: Connection): void => this.#onConnection(link, isSecure)
-    const listen = (at: Address): Promise<Listener> => network.listen(at, onConnection)
+    const socket = { keepAlive: this.#options.config.clientTcpKeepAlive }
+    const listen = (at: Address): Promise<Listener> => network.listen(at, onConnection, socket)
     const first = await listen(address)
     const runtime = { network, logger: this.#options.logger }
     return [first, ...(await listenOnMoreHosts(runtime, { bound: first.address, hosts, listen }))]

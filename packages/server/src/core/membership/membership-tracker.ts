@@ -193,8 +193,8 @@ export class MembershipTracker {
     this.#peers.onNotification(sid, message, this.all)
   }
 
-  onDisconnected(sid: number): void {
-    this.#peers.onDisconnected(sid)
+  onDisconnected(sid: number, how: { readonly mayHaveEnded: boolean }): void {
+    this.#peers.onDisconnected(sid, how)
   }
 
   onOtherEnsemble(leader: number | undefined, epoch: number): void {

@@ -42,9 +42,10 @@ export class PeerMemberships {
     this.#unknownLeader = known.servers.has(leader) ? undefined : { leader, reportedBy: sid }
   }
 
-  onDisconnected(sid: number): void {
+  /** `mayHaveEnded` is true if a new connection has failed too. The server may return with other data. */
+  onDisconnected(sid: number, { mayHaveEnded }: { readonly mayHaveEnded: boolean }): void {
     this.#connected.delete(sid)
-    this.#otherEnsembles.delete(sid)
+    if (mayHaveEnded) this.#otherEnsembles.delete(sid)
   }
 
   /** Records the membership in a leader's NEWLEADER, which may be newer than its notification. */
