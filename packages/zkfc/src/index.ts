@@ -19,6 +19,7 @@ export type {
   LeaseReport,
   AddressReport,
 } from './core/controller/report.ts'
+export { LEASE_ADVICE, type LeaseFault } from './core/lease-faults.ts'
 export { znodeData } from './core/election/active-breadcrumb.ts'
 export { createOtherTargets, createTarget } from './config/ha-service-target.ts'
 export type { HaServiceTarget } from './config/ha-service-target.ts'

@@ -20,7 +20,7 @@ export const SHARED_EDITS = [
 const GROWTH_BYTES = 4 * 1024
 
 /** Resolves once the JournalNode is serving. Rejects like `JournalNode.start`. */
-export async function startJournalNode(name, runtime, entries = []) {
+export async function startJournalNode(name, runtime, entries = [], options = {}) {
   const conf = Configuration.fromEntries([
     ['dfs.journalnode.edits.dir', EDITS_DIRECTORY],
     ['dfs.journalnode.rpc-address', `${name}:${RPC_PORT}`],
@@ -41,6 +41,7 @@ export async function startJournalNode(name, runtime, entries = []) {
     user: 'hdfs',
     localAddresses: [],
     growthBytes: GROWTH_BYTES,
+    ...options,
   })
   await node.start()
   return node

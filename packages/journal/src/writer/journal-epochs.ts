@@ -34,9 +34,19 @@ interface ProbeAges {
  * because even a busy JournalNode accepts a connection quickly.
  */
 const CONNECT_MS_MAX = 10_000
+/** The Java exceptions with which a JournalNode refuses a login or a caller. */
+const REFUSAL = /AccessControl|Authorization|Sasl/
+
+interface Failure {
+  /** True if the login has failed, or the caller is not authorized. */
+  readonly isRefusal: boolean
+  readonly text: string
+}
 
 export class JournalEpochs {
   readonly #peers: JournalPeers
+  /** For each JournalNode, why the last call to it has failed. */
+  readonly #failures: (Failure | undefined)[] = []
   /** The addresses as they are configured. One of these names may stand for several JournalNodes. */
   readonly configured: readonly Address[]
 
@@ -68,6 +78,15 @@ export class JournalEpochs {
   get name(): string {
     const { all, journalId } = this.#peers
     return `${all.map(formatAddress).sort().join(';')}/${journalId}`
+  }
+
+  /** Returns why the last calls have reached no majority, if that is so. It sends no request. */
+  whyNoMajority(): Failure | undefined {
+    const failures = this.#failures.filter(failure => failure !== undefined)
+    const { length } = this.#peers.all
+    if (length - failures.length >= majorityOf(length)) return undefined
+    const text = failures.map(failure => failure.text).join('; ')
+    return { isRefusal: failures.some(({ isRefusal }) => isRefusal), text }
   }
 
   /**
@@ -172,13 +191,20 @@ export class JournalEpochs {
   ): readonly Promise<Result<Response>>[] {
     const connectTimeoutMs = Math.min(limitMs, CONNECT_MS_MAX)
     const options = { rpcTimeoutMs: limitMs, connectTimeoutMs, signal }
-    return this.#peers.all.map(async (address): Promise<Result<Response>> => {
+    return this.#peers.all.map(async (address, at): Promise<Result<Response>> => {
       try {
-        return succeed(await ipc.call(address, method, request, options))
+        const response = await ipc.call(address, method, request, options)
+        this.#failures[at] = undefined
+        return succeed(response)
       } catch (error) {
         if (!(error instanceof RemoteException || error instanceof IpcError)) throw error
-        const text = error instanceof RemoteException ? error.shortMessage : error.message
-        return fail(`${formatAddress(address)}: ${text}`)
+        const [why, isRefusal] =
+          error instanceof RemoteException
+            ? [error.shortMessage, REFUSAL.test(error.className)]
+            : [error.message, error.code === 'login']
+        const text = `${formatAddress(address)}: ${why}`
+        if (signal?.aborted !== true) this.#failures[at] = { isRefusal, text }
+        return fail(text)
       }
     })
   }

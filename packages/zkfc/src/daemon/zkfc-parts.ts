@@ -32,10 +32,10 @@ import { StopGuard } from '../name-node/stop-guard.ts'
 import { TakeoverCheck } from '../name-node/takeover-check.ts'
 import type { SessionKey, SessionStore } from '../storage/session-store.ts'
 import type { Targets } from '../config/ha-service-target.ts'
-import { WebRefusals } from '../name-node/web-refusals.ts'
 import { WebPort } from '../web/web-port.ts'
 import { ZkSessionIo } from '../zookeeper/zk-session-io.ts'
 import { ZkfcRpcServer } from '../control/zkfc-rpc-server.ts'
+import { ProtectionWatch } from './protection-watch.ts'
 
 export interface ZkfcOptions {
   readonly runtime: Runtime
@@ -136,13 +136,19 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
   const nameNode = new HaServiceClient(ipc, targets.local, step)
   const { fenceConnectTimeoutMs } = config
   const remoteNodes = new RemoteNodes(ipc, targets.others, fenceConnectTimeoutMs, step)
-  const webRefusals = new WebRefusals(runtime.logger)
+  const protections: ProtectionWatch = new ProtectionWatch({
+    runtime,
+    journal,
+    core: owner.core,
+    expectsLease: () => lease !== undefined && process.freezeProblem === undefined,
+    hungPath: () => heartbeat.hungPath,
+  })
   const webAccess: WebAccess = {
     clock,
     network: runtime.network,
     httpsNetwork: config.webTls && runtime.network.secured(config.webTls),
     ticketFor: kerberos?.webTicket,
-    onRead: (url, failure) => webRefusals.onRead(url, failure),
+    onRead: (url, failure) => protections.onRead(url, failure),
   }
   const nameNodePort = { access: webAccess, url: targets.local.web }
   const surveyed = {
@@ -243,7 +249,7 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
       [
         { kind: 'other', text: pauses.problem } as const,
         ...fencers.problems,
-        ...webRefusals.problems,
+        ...protections.check(),
       ].filter(({ text }) => text !== ''),
     fencingProofs: () => fence.proofs(),
     lease: () => (lease ? { ...lease.own.offer, ...owner.core.lease.report } : null),
@@ -298,6 +304,7 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     nameNode,
     remoteNodes,
     process,
+    protections,
     readiness,
     takeover,
     roller,

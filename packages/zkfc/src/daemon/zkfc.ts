@@ -41,6 +41,7 @@ export class Zkfc {
   #kerberos: KerberosService | undefined
   #stopTickets: Cancel = () => {}
   #store: SessionStore | undefined
+  #lookupError: NetworkError | undefined
   #controller: RunningController | undefined
   /** True if the start is complete. */
   #hasBegun = false
@@ -114,15 +115,14 @@ export class Zkfc {
     return { config, targets, journal, kerberos, statePath, store, key, resume }
   }
 
-  /** Sets up access to the JournalNodes. A DNS failure is logged and does not prevent the start. */
+  /** Sets up access to the JournalNodes. A DNS failure is reported later, and does not prevent the start. */
   async #openJournal(conf: Configuration): Promise<JournalQuorum | undefined> {
-    const { openJournal, identity, runtime } = this.#options
+    const { openJournal, identity } = this.#options
     try {
       return await openJournal?.(conf, identity.nameserviceId)
     } catch (error) {
       if (!(error instanceof NetworkError)) throw error
-      const text = `the lease is disabled because the JournalNodes could not be looked up: ${error.message}`
-      runtime.logger.warn({}, text)
+      this.#lookupError = error
       return undefined
     }
   }
@@ -149,9 +149,15 @@ export class Zkfc {
     const warnings = [
       loopbackWarning(targets),
       sharedEditsWarning(config),
-      leaseWarning(config, journal !== undefined),
+      leaseWarning(config, (journal ?? this.#lookupError) !== undefined),
     ]
     for (const text of warnings) if (text !== undefined) runtime.logger.warn({}, text)
+    if (this.#lookupError !== undefined) {
+      const text = `the controller has no lease and rolls no edit log, because it could not look up the JournalNodes: ${this.#lookupError.message}`
+      parts.protections.set('the name of the JournalNodes', { kind: 'journalLookup', text })
+    }
+    // The controller of a standby would otherwise learn of a refusal only when it is needed.
+    void journal?.readProbeAges(parts.ipc, { limitMs: config.getJournalStateMs })
     const rpcAddress = await parts.rpc.listen()
     signal.throwIfAborted()
     this.#begin(controller, rpcAddress, earlier)

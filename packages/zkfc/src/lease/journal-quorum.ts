@@ -27,6 +27,8 @@ export interface JournalQuorum extends JournalAccess, SurveyedQuorum {
   readonly journalNodes: readonly Address[]
   /** Identifies the set of JournalNodes. It is equal on all hosts that configure the same ones. */
   readonly name: string
+  /** Returns why the last calls have reached no majority, if that is so. It sends no request. */
+  whyNoMajority(): { readonly isRefusal: boolean; readonly text: string } | undefined
   /** Sends a lease probe, which asks each JournalNode for its promised epoch. */
   probe(
     ipc: IpcClient,

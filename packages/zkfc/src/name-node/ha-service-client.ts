@@ -68,16 +68,15 @@ export class HaServiceClient {
     }
   }
 
-  /**
-   * True if both ends of the health connection are on this host, so that /proc shows the NameNode.
-   */
-  async sharesHost(network: Pick<Network, 'resolve'>): Promise<boolean> {
+  /** True if the health connection leads to an address of this host, so /proc shows the NameNode. */
+  async sharesHost(network: Pick<Network, 'resolve' | 'isOwnAddress'>): Promise<boolean> {
     const connection = this.#health
     if (connection === undefined) return false
     const { local, remote } = connection
     if (local.host === remote.host || isLoopbackOrAny(local.host)) return true
     const ips = await network.resolve(remote.host).catch(() => [] as readonly string[])
-    return ips.includes(local.host)
+    // For a secondary address, Linux connects from the primary address of that subnet.
+    return ips.some(ip => ip === local.host || network.isOwnAddress(ip))
   }
 
   /**

@@ -1,3 +1,4 @@
+import { WEB_REFUSAL_ADVICE } from '@baton/hadoop'
 import { BUILD, prometheusText } from '@baton/runtime'
 import type { Metric, Sample } from '@baton/runtime'
 import type { ControllerReport } from '../core/controller/report.ts'
@@ -5,11 +6,13 @@ import type { ControllerCounts } from './controller-counts.ts'
 import { isCheckpointOverdue } from '../core/edit-log/checkpoint.ts'
 import type { Checkpoint } from '../core/edit-log/checkpoint.ts'
 import { fencesNothing } from '../core/fencing/method-names.ts'
+import { LEASE_ADVICE } from '../core/lease-faults.ts'
 import type { Takeover } from '../core/readiness/takeover.ts'
 import { isActive } from './health.ts'
 
 const HEALTH = ['initializing', 'healthy', 'unhealthy', 'notResponding', 'monitorFailed']
 const ROLES = ['init', 'neutral', 'waiting', 'standby', 'active']
+const FAULTS = Object.keys({ ...LEASE_ADVICE, ...WEB_REFUSAL_ADVICE })
 
 export interface MetricSources {
   readonly report: ControllerReport
@@ -42,6 +45,12 @@ export function controllerMetrics(
     ...proof,
     labels: { ...own, target: namenodeId, method },
   }))
+  const { lease, problemKinds = [] } = report
+  const faults = {
+    ...Object.fromEntries(FAULTS.map(kind => [kind, problemKinds.some(one => one === kind)])),
+    cannotFreeze: lease?.freezeProblem !== undefined,
+    leaseFailed: Boolean(lease?.problem) && lease?.freezeProblem === undefined,
+  }
   const metrics: readonly Metric[] = [
     {
       name: 'baton_zkfc_info',
@@ -78,6 +87,15 @@ export function controllerMetrics(
       help: 'Whether the NameNode is a standby that can take over now. baton status gives the reason if not.',
       type: 'gauge',
       samples: one(takeover?.isPossible === true),
+    },
+    {
+      name: 'baton_zkfc_protection_off',
+      help: 'Whether the lease or another protection is off for this cause. baton status gives the remedy.',
+      type: 'gauge',
+      samples: Object.entries(faults).map(([cause, isOff]) => ({
+        labels: { ...own, cause: snakeCase(cause) },
+        value: Number(isOff),
+      })),
     },
     {
       name: 'baton_zkfc_lock_held',

@@ -75,6 +75,11 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
     find: running => repeatStatusFindings(running, 'cannot-freeze'),
   },
   {
+    name: 'no-lease',
+    severity: 'warning',
+    find: running => repeatStatusFindings(running, 'no-lease'),
+  },
+  {
     name: 'jmx-locked',
     severity: 'warning',
     find: running => repeatStatusFindings(running, 'jmx-locked'),
@@ -325,8 +330,16 @@ function answersAnything(running: Running): boolean {
 }
 
 function findSilentDaemons(running: Running): readonly Found[] {
+  const refusing = running.statuses
+    .flatMap(({ findings }) => findings)
+    .filter(({ rule }) => rule === 'service-not-told')
   return listDaemons(running).flatMap(({ key, address, what, silence }) => {
     if (silence === undefined) return []
+    if (refusing.some(finding => finding.about === address)) {
+      const why = `${what} runs at ${address}, but refuses this command: ${silence}`
+      const remedy = "run the check on the host of a NameNode, as the NameNode's user"
+      return [about(running.site.conf, key, why, `${remedy}. If you did, let it admit that user`)]
+    }
     const why = `${what} cannot be reached at ${address}: ${silence}`
     const remedy = 'start it, or correct the address; baton status has details'
     return [about(running.site.conf, key, why, remedy)]

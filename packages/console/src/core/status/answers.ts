@@ -1,10 +1,17 @@
 /** Helpers that read what a NameNode, a controller or another server answered to a status query. */
 import { requiresOperator } from '@baton/zkfc'
-import type { ControllerReport, FencingProof } from '@baton/zkfc'
+import type { ControllerProblem, ControllerReport, FencingProof } from '@baton/zkfc'
 import type { Answer, CoordinationServerFacts, NameNodeFacts } from './facts.ts'
 
 export function reportOf(controller: NameNodeFacts['controller']): ControllerReport | undefined {
   return (controller && valueOf(controller.answer)) ?? undefined
+}
+
+export function listProblems(
+  controller: NameNodeFacts['controller'],
+): readonly ControllerProblem[] {
+  const { problems = [], problemKinds = [] } = reportOf(controller) ?? {}
+  return problems.map((text, at) => ({ kind: problemKinds[at] ?? 'other', text }))
 }
 
 /** The result of a fencing rehearsal, together with the controller that ran it. */

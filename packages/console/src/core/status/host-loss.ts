@@ -12,11 +12,12 @@ import { majorityOf } from '@baton/journal'
 import { fail, succeed } from '@baton/runtime'
 import type { Result } from '@baton/runtime'
 import { fencesNothing, requiresOperator, needsHost } from '@baton/zkfc'
-import type { FencingProof, LeaseReport } from '@baton/zkfc'
+import type { FencingProof } from '@baton/zkfc'
 import { collectProofs, isServing, reportOf, valueOf } from './answers.ts'
 import type { CoordinationServerFacts, JournalNodeFacts } from './facts.ts'
 import type { NameNodeFacts, NameserviceFacts } from './facts.ts'
 import { refusesNewWriter } from './journal-faults.ts'
+import { findLeaseFault } from './lease-faults.ts'
 import { estimateTakeover, secondsText } from './takeover-time.ts'
 
 export interface HostLoss {
@@ -81,7 +82,7 @@ function predictTakeover(
   active: NameNodeFacts,
   standby: NameNodeFacts,
 ): HostLoss {
-  const { id, controller } = standby
+  const { id } = standby
   const rehearsed = collectProofs(facts.nameNodes, active.id).filter(({ by }) => by === id)
   const methods =
     rehearsed.length === 0 ? active.fencing.methods : rehearsed.map(({ method }) => method)
@@ -101,7 +102,7 @@ function predictTakeover(
     const text = `${id} takes over, but ${active.id} may keep running: ${methods[idle]} fences nothing`
     return { outcome: 'unfenced', text }
   }
-  const leaseMs = usableLeaseMs(facts, active, reportOf(controller)?.lease, id)
+  const leaseMs = usableLeaseMs(facts, active, standby)
   if (leaseMs.ok) {
     const { totalMs, delays } = estimateTakeover(facts, { active, standby }, leaseMs.value)
     const parts = delays.length === 0 ? '' : ` (including ${delays.join(' and ')})`
@@ -110,9 +111,10 @@ function predictTakeover(
     return { outcome: 'covered', text }
   }
   const why = leaseMs.reason
-  const able = methods.filter(method => !needsHost(method))
+  const able = methods.filter(method => !needsHost(method) && !FAILS_AT_ONCE.test(method))
   if (able.length === 0) {
-    const ssh = methods.length === 0 ? 'no fencing method is known' : 'sshfence needs that host'
+    const other = methods.length === 0 ? 'no fencing method is known' : `${methods[0]} always fails`
+    const ssh = methods.some(needsHost) ? 'sshfence needs that host' : other
     return { outcome: 'nobody', text: `no standby takes over: ${ssh}, and ${why}` }
   }
   const text = `${id} takes over only if ${able.join(' or ')} can fence a host that is down: ${why}`
@@ -139,9 +141,10 @@ function describeScriptDelay(methods: readonly string[], proofs: readonly Fencin
 function usableLeaseMs(
   { journalNodes }: NameserviceFacts,
   active: NameNodeFacts,
-  takers: LeaseReport | null | undefined,
-  taker: string,
+  standby: NameNodeFacts,
 ): Result<number> {
+  const taker = standby.id
+  const takers = reportOf(standby.controller)?.lease
   const own = reportOf(active.controller)?.lease
   const silent = own === undefined ? active.id : taker
   if (active.controller?.answer.kind === 'silent') {
@@ -154,13 +157,17 @@ function usableLeaseMs(
   }
   if (own === null || takers === null) {
     if (journalNodes === undefined) return fail('the shared edits are not on JournalNodes')
-    const without = own === null ? active.id : taker
-    return fail(`the controller of ${without} uses no lease (baton.zkfc.lease.ms)`)
+    const without = own === null ? active : standby
+    const why = findLeaseFault(without)?.why ?? 'baton.zkfc.lease.ms'
+    return fail(`the controller of ${without.id} uses no lease (${why})`)
   }
   if (own.freezeProblem !== undefined) {
     return fail(`the controller of ${active.id} cannot use a lease: ${own.freezeProblem.cause}`)
   }
-  if (own.problem === null) return fail(`the controller of ${active.id} has no lease yet`)
+  if (own.problem === null) {
+    const fault = findLeaseFault(active)
+    return fail(`the controller of ${active.id} has no lease${fault ? ` (${fault.why})` : ' yet'}`)
+  }
   if (own.problem !== '')
     return fail(`the controller of ${active.id} cannot use a lease: ${own.problem}`)
   if (own.quorum === takers.quorum) return succeed(own.leaseMs)

@@ -1025,6 +1025,48 @@ test.each(withHung)('the status advises a restart, not a start, for a hung %s', 
   expect(first?.remedy).toContain(`systemctl restart ${unit}`)
 })
 
+const withProblem = (kind: string, text: string, lease: object | null) => ({
+  lease,
+  problems: [text],
+  problemKinds: [kind],
+})
+const PENDING = { ...LEASE, problem: null }
+
+test.each([
+  [withProblem('journalRefusal', 'j1 refuses', PENDING), 'j1 refuses', 'hadoop-policy.xml'],
+  [withProblem('stateDisk', 'a write hangs', PENDING), 'a write hangs', 'baton.zkfc.state-dir'],
+  [withProblem('journalLookup', 'j is unknown', null), 'j is unknown', 'make that name resolve'],
+  [
+    { lease: { ...LEASE, problem: '/a.lease is full. Repair it' } },
+    '/a.lease is full',
+    'Repair it',
+  ],
+])(
+  'a lease that is off has a cause and a remedy, and no takeover is promised: %#',
+  (report, cause, advice) => {
+    const fencing = { ...nn1.fencing, methods: ['shell(/bin/false)'] }
+    const active = nameNode('nn1', 'active', { ...told('nn1', report), fencing })
+    const { findings, hostLoss } = buildStatus({ ...well, nameNodes: [active, nn2] })
+    const found = { why: expect.stringContaining(cause), remedy: expect.stringContaining(advice) }
+    expect(findings).toMatchObject([
+      { rule: 'no-lease', ...found },
+      { rule: 'host-loss', ...found },
+    ])
+    expect(hostLoss).toEqual({ outcome: 'nobody', text: expect.stringContaining(cause) })
+  },
+)
+
+test('a standby whose controller the JournalNodes refuse is not said to take over', () => {
+  const { controller } = told('nn2', withProblem('journalRefusal', 'j1 refuses', PENDING))
+  const obstacles = [{ kind: 'journalNodes', text: 'the host of nn2 reaches no majority' }]
+  const takeover = { isPossible: false, isConfirmed: true, obstacles }
+  const standby = nameNode('nn2', 'standby', { controller: { ...controller, takeover } })
+  const { verdict, findings, hostLoss } = buildStatus({ ...well, nameNodes: [nn1, standby] })
+  expect(verdict.survival).toContain('the JournalNodes refuse the controller of nn2')
+  expect(findings[0]?.remedy).toContain('hadoop-policy.xml')
+  expect(hostLoss).toBeNull()
+})
+
 test('baton status gives the cause and a remedy if a controller would be unable to stop its standby NameNode with SIGSTOP', () => {
   const freezeProblem = { cause: 'it runs as user hdfs', remedy: 'run the controller as hdfs' }
   const standby = told('nn2', { lease: { ...LEASE, problem: null, freezeProblem } })

@@ -1,5 +1,6 @@
 import type { Identity, WebRefusal } from '@baton/hadoop'
 import { formatAddress, type Address } from '@baton/runtime'
+import type { LeaseFault } from '../lease-faults.ts'
 import type { Pause } from '../pause-requests.ts'
 import { toPause } from '../election/pauses.ts'
 import type { TransitionProgress } from '../name-node/progress-watch.ts'
@@ -96,7 +97,7 @@ export interface ControllerReport {
  * means that a NameNode does not let the controller read `/jmx`.
  */
 export interface ControllerProblem {
-  readonly kind: 'needsRestart' | WebRefusal | 'other'
+  readonly kind: 'needsRestart' | WebRefusal | LeaseFault | 'other'
   readonly text: string
 }
 

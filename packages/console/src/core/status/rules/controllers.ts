@@ -1,6 +1,13 @@
 import { isWebRefusal, WEB_REFUSAL_ADVICE } from '@baton/hadoop'
-import type { ControllerProblem } from '@baton/zkfc'
-import { isRefused, controllerName, isLate, joinIds, reportOf, whyNot } from '../answers.ts'
+import {
+  isRefused,
+  controllerName,
+  isLate,
+  joinIds,
+  listProblems,
+  reportOf,
+  whyNot,
+} from '../answers.ts'
 import {
   adviseInsteadOfStart,
   commandOn,
@@ -9,6 +16,7 @@ import {
   restartThere,
 } from '../commands.ts'
 import type { Answer, NameNodeFacts } from '../facts.ts'
+import { findLeaseFault, isLeaseFault } from '../lease-faults.ts'
 import { findAddresses, type View } from '../view.ts'
 import { listUnknownTo } from './failed-activation.ts'
 import { errorIfNoCandidate, type Found, type Rule } from './rule.ts'
@@ -62,7 +70,7 @@ export const CONTROLLER_RULES: readonly Rule[] = [
     find: view =>
       view.nameNodes.flatMap(({ id, host, controller }) =>
         listProblems(controller)
-          .filter(({ kind }) => !isWebRefusal(kind))
+          .filter(({ kind }) => !isWebRefusal(kind) && !isLeaseFault(kind))
           .map(({ kind, text }) => ({
             about: controllerName(id),
             why: text,
@@ -72,6 +80,18 @@ export const CONTROLLER_RULES: readonly Rule[] = [
                 : `correct this on ${host}`,
           })),
       ),
+  },
+  {
+    name: 'no-lease',
+    severity: 'warning',
+    find: ({ nameNodes, isNewWriterRefused }) =>
+      nameNodes.flatMap(node => {
+        const fault = findLeaseFault(node)
+        // Other rules report JournalNodes that are down.
+        if (fault === undefined || (fault.kind === 'journalSilence' && isNewWriterRefused))
+          return []
+        return [{ about: controllerName(node.id), why: fault.why, remedy: fault.remedy }]
+      }),
   },
   {
     name: 'jmx-locked',
@@ -100,11 +120,6 @@ function adviseOnChangedKeys(
   return knownCount === view.nameNodes.length
     ? `undo the change in the configuration of ${host}. If it is intended: ${restartThere(view, 'zkfc', [host])}`
     : `the list of NameNodes has changed. On ${host}: ${restart}`
-}
-
-function listProblems(controller: NameNodeFacts['controller']): readonly ControllerProblem[] {
-  const { problems = [], problemKinds = [] } = reportOf(controller) ?? {}
-  return problems.map((text, at) => ({ kind: problemKinds[at] ?? 'other', text }))
 }
 
 function isNoControllerRunning({ nameNodes }: View): boolean {

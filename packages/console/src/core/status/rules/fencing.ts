@@ -10,6 +10,7 @@ import {
   type ReportedProof,
 } from '../answers.ts'
 import type { NameNodeFacts } from '../facts.ts'
+import { findLeaseFault } from '../lease-faults.ts'
 import type { View } from '../view.ts'
 import type { Found, Rule } from './rule.ts'
 
@@ -74,9 +75,11 @@ export const FENCING_RULES: readonly Rule[] = [
     find: ({ hostLoss, active }) =>
       hostLoss?.outcome !== 'nobody'
         ? []
-        : active.map(({ id, host, controller }) => {
+        : active.map(node => {
+            const { id, host, controller } = node
             const forLease =
               reportOf(controller)?.lease?.freezeProblem?.remedy ??
+              findLeaseFault(node)?.remedy ??
               "run Baton's controller with a lease beside each NameNode"
             return {
               about: id,

@@ -4,6 +4,7 @@ import type { Obstacle } from '@baton/zkfc'
 import { reportOf, valueOf } from '../answers.ts'
 import { commandForLog, firewallOf, commandToRestart, startCommandFor } from '../commands.ts'
 import type { NameNodeFacts } from '../facts.ts'
+import { findLeaseFault } from '../lease-faults.ts'
 import { podOf, runsInPods } from '../pods.ts'
 import {
   describeLostDataNodes,
@@ -129,15 +130,7 @@ const EXPLANATIONS: Readonly<Partial<Record<Obstacle['kind'], Explain>>> = {
   noDataNodes: explainDataNodes,
   fewDataNodes: explainDataNodes,
   election: explainElection,
-  journalNodes: (view, { id, host }, { text }) =>
-    view.isNewWriterRefused
-      ? undefined
-      : {
-          why: `it would exit in a failover, because ${text}`,
-          remedy: `let ${host} connect to these JournalNodes: check ${firewallOf(view, host)}, dfs.namenode.shared.edits.dir there, and that they admit the user of its controller`,
-          never: `fail over before that: ${id} would exit`,
-          gist: `the host of ${id} reaches no majority of the JournalNodes`,
-        },
+  journalNodes: explainJournalNodes,
   journalNodeName: (view, { id, host }, { text }) => ({
     why: `it would exit in a failover, because ${text}. A NameNode needs all these names, even those of JournalNodes that are down`,
     remedy: `make that name resolve on ${host}${podOf(view, host) ? NEEDS_SERVICE : ''}. If the JournalNode was removed, restart ${id} and its controller with the new dfs.namenode.shared.edits.dir`,
@@ -167,6 +160,26 @@ function explainObstacles(view: View, node: NameNodeFacts): readonly Found[] {
     const found = EXPLANATIONS[obstacle.kind]?.(view, node, obstacle)
     return found === undefined ? [] : [{ about: node.id, gist: obstacle.text, ...found }]
   })
+}
+
+function explainJournalNodes(view: View, node: NameNodeFacts, { text }: Obstacle): Explanation {
+  const { id, host } = node
+  const fault = findLeaseFault(node)
+  if (fault?.kind === 'journalRefusal') {
+    return {
+      why: 'the JournalNodes refuse its controller. If they refuse the NameNode too, which has the same user and host, it exits in a failover',
+      remedy: fault.remedy,
+      never: `fail over before that: ${id} may exit`,
+      gist: `the JournalNodes refuse the controller of ${id}`,
+    }
+  }
+  if (view.isNewWriterRefused) return undefined
+  return {
+    why: `it would exit in a failover, because ${text}`,
+    remedy: `let ${host} connect to these JournalNodes: check ${firewallOf(view, host)}, dfs.namenode.shared.edits.dir there, and that they admit the user of its controller`,
+    never: `fail over before that: ${id} would exit`,
+    gist: `the host of ${id} reaches no majority of the JournalNodes`,
+  }
 }
 
 function explainDataNodes(view: View, node: NameNodeFacts, { text }: Obstacle): Explanation {

@@ -59,6 +59,8 @@ function adviseOnMissingAnswer(
 ): string {
   const cause = causeOf(answer)
   if (cause === 'denied') return view.adviceOnRights
+  if (cause === 'webTls')
+    return `this command cannot see its DataNodes and its lag: ${WEB_REFUSAL_ADVICE[cause]}`
   if (isWebRefusal(cause)) {
     return `this command cannot see its DataNodes and its lag. If the NameNodes' user may not read /jmx either, ${WEB_REFUSAL_ADVICE[cause]}`
   }
@@ -129,7 +131,7 @@ export const NOTICE_RULES: readonly Rule[] = [
         if (reason === undefined) return []
         const why = `it counts as working, but a restart, a full disk or the files of another cluster would go unnoticed: ${reason}`
         const remedy =
-          'check again. If this lasts, let this host and user read /jmx at dfs.journalnode.http-address'
+          'check again. If this lasts, let this host and user read /jmx at dfs.journalnode.http-address (or https-address, with the stores in ssl-client.xml)'
         return [{ about: address, why, remedy }]
       }),
   },
