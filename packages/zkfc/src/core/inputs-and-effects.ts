@@ -49,6 +49,8 @@ export type ZkResult =
       readonly ok: true
       readonly data?: Uint8Array
       readonly version?: number
+      /** The znode's `mzxid`: the zxid of its last write. */
+      readonly zxid?: number | undefined
       readonly owner?: bigint
       /** The znode's `cversion`: how often a child was created or deleted. */
       readonly childVersion?: number

@@ -103,8 +103,10 @@ export class LeaseZnode {
             { type: OpCode.create, body: { ...crumb, acl, flags: CreateMode.persistent } },
             { ...this.#creation(write.data), ...crumb },
           ]
-    client.submit({ kind: 'multi', ops: [op, setLease] }, error => {
-      if (error === undefined) return reply({ ok: true, hasLease: true })
+    client.submit({ kind: 'multi', ops: [op, setLease] }, (error, results) => {
+      const written = results?.find(result => result.type === OpCode.setData)
+      if (error === undefined)
+        return reply({ ok: true, hasLease: true, zxid: written?.body.stat.mzxid })
       if (error instanceof MultiError) return submitTo(client, alone, reply)
       reply({ ok: false, error: error.codeName })
     })

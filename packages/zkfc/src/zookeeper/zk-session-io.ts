@@ -260,24 +260,30 @@ export class ZkSessionIo {
 type Request = OperationOf<ZkOperation['op']>
 type Reply = (result: ZkResult) => void
 
+/** Sends a request. The result includes the znode's `mzxid`, except for the creation of the lock. */
 export function submitTo(client: ZooKeeper, request: Request, reply: Reply): void {
+  if (request.kind === 'create' && request.mode === CreateMode.persistent) {
+    // `create` returns no stat, and ZooKeeper 3.4 lacks `create2`.
+    let created: ZkResult = { ok: true }
+    client.submit(request, error => (created = error ? failed(error) : created))
+    return client.submit({ kind: 'exists', path: request.path, watch: undefined }, (_error, stat) =>
+      reply(created.ok && stat !== undefined ? { ok: true, zxid: stat.czxid } : created),
+    )
+  }
   client.submit(request, (error, value) => {
-    if (error !== undefined) return reply({ ok: false, error: error.codeName })
-    if (request.kind === 'exists' && value === undefined) {
-      return reply({ ok: false, error: 'noNode' })
-    }
-    reply({ ok: true, ...found(value) })
+    if (error !== undefined) return reply(failed(error))
+    const isAbsent = request.kind === 'exists' && value === undefined
+    reply(isAbsent ? { ok: false, error: 'noNode' } : succeeded(value))
   })
 }
 
-function found(value: unknown): Omit<Extract<ZkResult, { ok: true }>, 'ok'> {
-  if (typeof value !== 'object' || value === null) return {}
-  const { data, stat } = value as { data?: Uint8Array | null; stat?: Stat }
-  const of = stat ?? ('ephemeralOwner' in value ? (value as Stat) : undefined)
-  return {
-    ...(data === undefined || data === null ? {} : { data }),
-    ...(of === undefined
-      ? {}
-      : { version: of.version, owner: of.ephemeralOwner, childVersion: of.cversion }),
-  }
+function failed({ codeName }: ZooKeeperError): ZkResult {
+  return { ok: false, error: codeName }
+}
+
+function succeeded(value: unknown): ZkResult {
+  if (typeof value !== 'object' || value === null) return { ok: true }
+  const { data, stat = value as Stat } = value as { data?: Uint8Array | null; stat?: Stat }
+  const { version, mzxid: zxid, ephemeralOwner: owner, cversion: childVersion } = stat
+  return { ok: true, ...(data && { data }), version, zxid, owner, childVersion }
 }

@@ -209,6 +209,7 @@ function zkResult(core: ZkFailoverController, args: Args): ZkResult {
   return {
     ok: true,
     ...(named === undefined ? {} : { data: named }),
+    zxid: Number(option(args, 'zxid') ?? 1),
     ...(args.includes('lease') && { hasLease: true }),
     ...(version === undefined ? {} : { version: Number(version) }),
     ...(owner === undefined

@@ -1,6 +1,6 @@
 import { unreachable } from '@baton/runtime'
 import type { Core } from '@baton/runtime'
-import { BreadcrumbGuard } from '../election/breadcrumb-guard.ts'
+import { Breadcrumb } from '../election/breadcrumb.ts'
 import { Election } from '../election/election.ts'
 import type { ElectionNews } from '../election/election.ts'
 import { Pauses } from '../election/pauses.ts'
@@ -29,7 +29,8 @@ import { Shutdown } from './shutdown.ts'
  *   Shutdown, CedeRequests, GracefulFailover    serve signals and requests
  *   Candidacy                                   decides whether to be in the election
  *   Election                                    wins the lock, fences and activates
- *   LeaseKeeper, BreadcrumbGuard                keep the lease and the breadcrumb of our NameNode
+ *   LeaseKeeper                                 keeps the lease of our NameNode
+ *   Breadcrumb                                  owns the breadcrumb
  *   OfferedLease                                owns the lease znode
  *   LocalNameNode, ZkSession, Pauses            send calls, and remember the answers
  *   HealthMonitor                               judges the NameNode's health
@@ -49,7 +50,7 @@ export class ZkFailoverController implements Core<Input, Effect> {
   readonly shutdown: Shutdown
   private readonly graceful: GracefulFailover
   private readonly leaseZnode: OfferedLease
-  private readonly breadcrumbGuard: BreadcrumbGuard
+  private readonly breadcrumb: Breadcrumb
   readonly #context = new StepContext()
   readonly #candidacy: Candidacy
   readonly #cedes: CedeRequests
@@ -63,12 +64,23 @@ export class ZkFailoverController implements Core<Input, Effect> {
     this.pauses = new Pauses(settings, context)
     const { process, health, nameNode, session, pauses } = this
     const leaseZnode = new OfferedLease(settings.leaseMs, context, session)
+    const breadcrumb = new Breadcrumb(settings, { context, session, leaseZnode })
     const { observed } = nameNode
     const lease = new LeaseKeeper(settings, { context, observed, process, znode: leaseZnode })
     this.leaseZnode = leaseZnode
     this.lease = lease
-    this.breadcrumbGuard = new BreadcrumbGuard(context, session)
-    const base = { context, process, health, nameNode, session, pauses, lease, leaseZnode }
+    this.breadcrumb = breadcrumb
+    const base = {
+      context,
+      process,
+      health,
+      nameNode,
+      session,
+      pauses,
+      lease,
+      leaseZnode,
+      breadcrumb,
+    }
     const election = new Election(settings, base)
     const candidacy = new Candidacy(settings, { ...base, election })
     this.election = election
@@ -87,7 +99,7 @@ export class ZkFailoverController implements Core<Input, Effect> {
       this.#candidacy.deadline,
       this.graceful.deadline,
       this.lease.deadline(this.#roleFacts),
-      this.breadcrumbGuard.deadline,
+      this.breadcrumb.deadline,
       this.shutdown.deadline,
     )
   }
@@ -124,7 +136,7 @@ export class ZkFailoverController implements Core<Input, Effect> {
     this.health.setFrozen(this.lease.isFrozen)
     if (this.lease.isFrozen) this.#whileFrozen()
     this.shutdown.advance()
-    this.breadcrumbGuard.advance(this.#needsBreadcrumb)
+    this.breadcrumb.guard(this.#needsBreadcrumb)
     this.lease.assertInvariant(this.#roleFacts)
     return effects
   }
@@ -144,7 +156,7 @@ export class ZkFailoverController implements Core<Input, Effect> {
       case 'zkReplied':
         this.graceful.onLockRead(input)
         this.leaseZnode.onZkReply(input.id, input.result)
-        this.breadcrumbGuard.onReply(input.id, input.result)
+        this.breadcrumb.onGuardReply(input.id, input.result)
         return this.#onElectionNews(this.election.step(input))
       case 'session':
       case 'watchFired':
@@ -152,7 +164,7 @@ export class ZkFailoverController implements Core<Input, Effect> {
       case 'breadcrumbChanged':
         // A lease is valid for only one version of the breadcrumb.
         this.leaseZnode.onOutdated()
-        return this.breadcrumbGuard.onChanged()
+        return this.breadcrumb.onChanged()
       case 'leaseRestored':
       case 'leaseRecorded':
       case 'leaseWritten':

@@ -3,12 +3,11 @@ import type { PhaseTable } from '@baton/runtime'
 import { alreadyActive } from '../events.ts'
 import type { CallOutcome, Fenced, ZkResult } from '../inputs-and-effects.ts'
 import type { LeaseKeeper } from '../lease/lease-keeper.ts'
-import type { OfferedLease } from '../lease/offered-lease.ts'
 import type { EndedCall, LocalNameNode } from '../name-node/local-name-node.ts'
 import type { FailoverSettings } from '../settings.ts'
 import type { StepContext } from '../step-context.ts'
-import { BreadcrumbClaim, MAY_BE_REPLACED } from './breadcrumb-claim.ts'
-import type { WriteVerdict } from './breadcrumb-claim.ts'
+import { includes, nodeName, nodesToFence } from './active-breadcrumb.ts'
+import type { Breadcrumb } from './breadcrumb.ts'
 import { FailoverRecord } from './failover-record.ts'
 import { LockCheck } from './lock-check.ts'
 import { OldActiveFencing } from './old-active-fencing.ts'
@@ -129,8 +128,6 @@ interface ActivationState {
    */
   attempt: number
   startedMs: number
-  /** True if the breadcrumb names our own NameNode together with others. */
-  namesOwn: boolean
   /** A message that says why the attempt failed, or that it worked. */
   result: Omit<AttemptResult, 'isActive'>
 }
@@ -139,8 +136,8 @@ interface Parts {
   readonly context: StepContext
   readonly session: ZkSession
   readonly nameNode: LocalNameNode
-  readonly lease: Pick<LeaseKeeper, 'hasRunOut' | 'isEpochLost'>
-  readonly leaseZnode: OfferedLease
+  readonly lease: Pick<LeaseKeeper, 'isEpochLost'>
+  readonly breadcrumb: Breadcrumb
   readonly backoff: RetryBackoff
 }
 
@@ -149,7 +146,6 @@ export class Activation implements SessionUser {
     phase: 'off',
     attempt: 0,
     startedMs: 0,
-    namesOwn: false,
     result: { text: '' },
   }
   private readonly fencing: OldActiveFencing
@@ -160,7 +156,7 @@ export class Activation implements SessionUser {
   readonly #lease: Parts['lease']
   readonly #backoff: RetryBackoff
   readonly #lockCheck: LockCheck
-  readonly #breadcrumb: BreadcrumbClaim
+  readonly #breadcrumb: Breadcrumb
   readonly #revocation: Revocation
   readonly #record: FailoverRecord
 
@@ -173,7 +169,7 @@ export class Activation implements SessionUser {
     this.#nameNode = nameNode
     this.#backoff = backoff
     this.#lockCheck = new LockCheck(session)
-    this.#breadcrumb = new BreadcrumbClaim(settings, session, parts.leaseZnode)
+    this.#breadcrumb = parts.breadcrumb
     this.#revocation = new Revocation(context, nameNode)
     this.#record = new FailoverRecord(context)
     this.fencing = new OldActiveFencing(settings, context, this.#record)
@@ -228,7 +224,6 @@ export class Activation implements SessionUser {
     const s = this.state
     s.attempt += 1
     s.startedMs = this.#context.now
-    s.namesOwn = false
     this.#proceed('readCrumb')
   }
 
@@ -270,7 +265,7 @@ export class Activation implements SessionUser {
       case 'fence':
         return this.fencing.run(step)
       case 'writeCrumb':
-        return this.#breadcrumb.write()
+        return this.#breadcrumb.write([this.#settings.local])
       case 'open':
         // The NameNode may be active already, if the lock was won again after the session expired.
         // It then gets no transitionToActive, so there is nothing to revoke if the lock is lost
@@ -298,7 +293,8 @@ export class Activation implements SessionUser {
     if (step === undefined) return undefined
     if (!this.#lockCheck.isPassed) return this.#onLockChecked(step, result)
     if (step === 'readCrumb') return this.#onCrumbRead(result, facts)
-    if (step === 'writeCrumb') return this.#onCrumbWritten(this.#breadcrumb.onWrite(result), facts)
+    if (step === 'writeCrumb')
+      return this.#onCrumbWritten(this.#breadcrumb.onWritten(result), facts)
     if (step === 'readBackCrumb') {
       return this.#onCrumbWritten(this.#breadcrumb.onReadBack(result), facts)
     }
@@ -331,24 +327,20 @@ export class Activation implements SessionUser {
     // The next steps are safe only if the breadcrumb names every NameNode that may be active.
     const isMissed = isAbsent(result) && facts.mayHaveLostBreadcrumb && !this.#nameNode.isActive
     if (isMissed || !facts.isBreadcrumbUpToDate) return this.#updateBreadcrumbFirst()
-    const verdict = this.#breadcrumb.onRead(result)
-    if (verdict.kind === 'refuse') return this.#fail(verdict.reason)
-    if (verdict.kind !== 'own' && this.#lease.hasRunOut)
-      return this.#fail({ text: MAY_BE_REPLACED })
-    if (verdict.kind !== 'fence') {
-      this.#context.event({ kind: 'breadcrumbRead', own: verdict.kind === 'own' })
-      return this.#proceed('writeCrumb')
-    }
-    this.#context.event({ kind: 'breadcrumbRead', own: false, names: verdict.names })
-    this.state.namesOwn = verdict.namesOwn
-    this.fencing.setTargets(verdict.nodes)
-    return this.#proceed('gracefulFence')
+    const failure = this.#breadcrumb.onRead(result, facts.hasLeaseRunOut)
+    if (failure !== undefined) return this.#fail(failure)
+    const { names } = this.#breadcrumb
+    const targets = nodesToFence(names, this.#settings)
+    const old = names.find(node => includes(targets, node))
+    const own = result.ok && old === undefined
+    this.#context.event({ kind: 'breadcrumbRead', own, ...(old && { names: nodeName(old) }) })
+    this.fencing.setTargets(targets)
+    return this.#proceed(old === undefined ? 'writeCrumb' : 'gracefulFence')
   }
 
-  #onCrumbWritten(verdict: WriteVerdict, facts: ElectionFacts): Outcome | undefined {
-    if (verdict.kind === 'failed') return this.#fail({ text: verdict.reason })
-    if (verdict.kind === 'notApplied') return this.#proceed('writeCrumb')
-    this.#context.event({ kind: 'breadcrumbWritten' })
+  #onCrumbWritten(failure: Failure | undefined, facts: ElectionFacts): Outcome | undefined {
+    if (failure !== undefined) return this.#fail(failure)
+    if (!this.#breadcrumb.isWritten) return this.#proceed('writeCrumb')
     return facts.isBreadcrumbUpToDate ? this.#proceed('open') : this.#updateBreadcrumbFirst()
   }
 
@@ -376,7 +368,8 @@ export class Activation implements SessionUser {
       return this.#proceed(this.fencing.isComplete ? 'writeCrumb' : 'gracefulFence')
     }
     if (this.state.phase === 'gracefulFence') return this.#proceed('fence')
-    return this.#fail(verdict.reason, this.state.namesOwn && this.#nameNode.isActive)
+    const namesOwn = includes(this.#breadcrumb.names, this.#settings.local)
+    return this.#fail(verdict.reason, namesOwn && this.#nameNode.isActive)
   }
 
   onCalled(ended: EndedCall, facts: ElectionFacts): Outcome | undefined {
@@ -499,7 +492,6 @@ export class Activation implements SessionUser {
   #end(phase: (typeof ENDS)[number]): void {
     enterPhase(PHASES, this.state, phase)
     this.#lockCheck.cancel()
-    this.#breadcrumb.forget()
     this.fencing.setTargets([])
   }
 

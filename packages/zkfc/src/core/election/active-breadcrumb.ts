@@ -1,9 +1,11 @@
 import { decodeActiveNodeInfo, encodeActiveNodeInfo, ProtocolError } from '@baton/hadoop'
 import type { ActiveNodeInfo } from '@baton/hadoop'
-import { fail, sameBytes, succeed } from '@baton/runtime'
+import { fail, succeed } from '@baton/runtime'
 import type { Result } from '@baton/runtime'
 import type { NodeRef } from '../inputs-and-effects.ts'
 import type { NodeName } from '../events.ts'
+import type { FailoverSettings } from '../settings.ts'
+import type { Failure } from './retry-backoff.ts'
 
 /*
  * Decides from the breadcrumb which NameNodes to fence (Java: ActiveStandbyElector.fenceOldActive
@@ -26,42 +28,27 @@ import type { NodeName } from '../events.ts'
  * `unfenced`, which Hadoop ignores. The previous active is fenced first, so that the new active
  * keeps serving if that fails.
  */
-export type BreadcrumbVerdict =
-  | { readonly kind: 'own' }
-  | {
-      readonly kind: 'fence'
-      readonly nodes: readonly NodeRef[]
-      readonly names: NodeName
-      /** True if the breadcrumb also names our own NameNode. */
-      readonly namesOwn: boolean
-    }
-  | { readonly kind: 'refuse'; readonly reason: string }
+export function nodesToFence(
+  [active, ...unfenced]: readonly NodeRef[],
+  { local, others }: FailoverSettings,
+): readonly NodeRef[] {
+  const stored = active === undefined ? [] : [...unfenced, active]
+  const all = stored.flatMap(node => [node, configuredAs(node, others) ?? node])
+  return distinct(all).filter(node => !isSameAddress(node, local))
+}
 
-export function judgeBreadcrumb(
-  data: Uint8Array,
-  own: Uint8Array,
-  local: NodeRef,
-  others: readonly NodeRef[],
-): BreadcrumbVerdict {
-  if (sameBytes(data, own)) return { kind: 'own' }
+/** Returns the reason if the controller must neither act on this breadcrumb nor overwrite it. */
+export function judgeBreadcrumb(data: Uint8Array, settings: FailoverSettings): Failure | undefined {
   const decoded = decodeBreadcrumb(data)
-  if (!decoded.ok)
-    return { kind: 'refuse', reason: `it is not an ActiveNodeInfo (${decoded.reason})` }
-  const named = decoded.value
-  const nodes: NodeRef[] = []
-  const isKnown = (target: NodeRef): boolean => nodes.some(node => isSameAddress(node, target))
-  const [active, ...unfenced] = named
-  for (const stored of [...unfenced, active]) {
-    const configured = configuredAs(stored, [local, ...others])
-    if (configured === undefined) return { kind: 'refuse', reason: whyUnknown(stored, local) }
-    for (const target of addressesToFence(stored, configured, local)) {
-      if (!isKnown(target)) nodes.push(target)
-    }
-  }
-  const names = named.find(isKnown)
-  if (names === undefined) return { kind: 'own' }
-  const namesOwn = named.some(node => isSameAddress(node, local))
-  return { kind: 'fence', nodes, names: nodeName(names), namesOwn }
+  const reason = decoded.ok
+    ? decoded.value.map(node => whyUnknown(node, settings)).find(why => why !== undefined)
+    : `it is not an ActiveNodeInfo (${decoded.reason})`
+  if (reason === undefined) return undefined
+  const text =
+    `refusing to become active, and not fencing any NameNode: ${settings.parentPath}/ActiveBreadCrumb ` +
+    `cannot be used: ${reason}. If you are sure that the NameNode it names is stopped, ` +
+    'delete that znode or run zkfc -formatZK'
+  return { text, failure: 'unusableBreadcrumb' }
 }
 
 /** Finds the configured NameNode with the same ids as `stored`. Its address may differ. */
@@ -71,17 +58,12 @@ export function configuredAs(stored: NodeRef, nodes: readonly NodeRef[]): NodeRe
   )
 }
 
-function whyUnknown(stored: NodeRef, local: NodeRef): string {
+function whyUnknown(stored: NodeRef, { local, others }: FailoverSettings): string | undefined {
+  if (configuredAs(stored, [local, ...others]) !== undefined) return undefined
   const said = `${stored.nameserviceId}/${stored.namenodeId} at ${stored.host}:${stored.port}`
   return stored.nameserviceId === local.nameserviceId
     ? `it names ${said}, which dfs.ha.namenodes.${local.nameserviceId} does not list. If it was added after this controller started, just restart the controller`
     : `it names ${said}, a NameNode of another nameservice (ours is ${local.nameserviceId})`
-}
-
-function addressesToFence(stored: NodeRef, configured: NodeRef, local: NodeRef): NodeRef[] {
-  const hasMoved = !isSameAddress(stored, configured)
-  if (configured === local) return hasMoved ? [stored] : []
-  return hasMoved ? [stored, configured] : [stored]
 }
 
 /**
@@ -95,23 +77,12 @@ export function znodeData(node: NodeRef, unfenced: readonly NodeRef[] = []): Uin
   })
 }
 
-function toActiveNodeInfo({
-  host,
-  nameserviceId,
-  namenodeId,
-  port,
-  zkfcPort,
-}: NodeRef): ActiveNodeInfo {
-  return { nameserviceId, namenodeId, hostname: host, port, zkfcPort }
+function toActiveNodeInfo({ host, ...rest }: NodeRef): ActiveNodeInfo {
+  return { ...rest, hostname: host }
 }
 
-function toNodeRef({
-  hostname,
-  nameserviceId,
-  namenodeId,
-  port,
-  zkfcPort,
-}: ActiveNodeInfo): NodeRef {
+function toNodeRef(info: ActiveNodeInfo): NodeRef {
+  const { hostname, nameserviceId, namenodeId, port, zkfcPort } = info
   return { nameserviceId, namenodeId, host: hostname, port, zkfcPort }
 }
 
@@ -144,4 +115,12 @@ export function nodeName(node: NodeRef): NodeName {
 
 export function isSameAddress(a: NodeRef, b: NodeRef): boolean {
   return a.namenodeId === b.namenodeId && a.host === b.host && a.port === b.port
+}
+
+export function includes(nodes: readonly NodeRef[], node: NodeRef): boolean {
+  return nodes.some(other => isSameAddress(other, node))
+}
+
+export function distinct(nodes: readonly NodeRef[]): readonly NodeRef[] {
+  return nodes.filter((node, at) => !includes(nodes.slice(0, at), node))
 }

@@ -2,7 +2,6 @@ import { assert, enterPhase, unreachable } from '@baton/runtime'
 import type { PhaseTable } from '@baton/runtime'
 import type { Called, Fenced, ZooKeeperInput } from '../inputs-and-effects.ts'
 import type { LeaseKeeper } from '../lease/lease-keeper.ts'
-import type { OfferedLease } from '../lease/offered-lease.ts'
 import type { ActiveProcess } from '../name-node/active-process.ts'
 import type { EndedCall, LocalNameNode } from '../name-node/local-name-node.ts'
 import type { FailoverSettings } from '../settings.ts'
@@ -10,6 +9,7 @@ import type { StepContext } from '../step-context.ts'
 import { Activation } from './activation.ts'
 import { ActiveStandbyElector, HEAD_START_MS } from './active-standby-elector.ts'
 import type { ElectorRole } from './active-standby-elector.ts'
+import type { Breadcrumb } from './breadcrumb.ts'
 import type { SharedBreadcrumb } from './breadcrumb-readers.ts'
 import { BreadcrumbRemoval } from './breadcrumb-removal.ts'
 import type { InactivityProof } from './breadcrumb-removal.ts'
@@ -90,7 +90,7 @@ interface Parts {
   readonly session: ZkSession
   readonly nameNode: LocalNameNode
   readonly lease: LeaseKeeper
-  readonly leaseZnode: OfferedLease
+  readonly breadcrumb: Breadcrumb
   readonly process: ActiveProcess
   readonly pauses: Pauses
 }
@@ -169,6 +169,7 @@ export class Election {
       holdsRole: this.isActive,
       isBreadcrumbUpToDate: this.paused.isBreadcrumbUpToDate,
       mayHaveLostBreadcrumb: this.elector.mayHaveLostBreadcrumb,
+      hasLeaseRunOut: this.#parts.lease.hasRunOut,
     }
   }
 
@@ -240,7 +241,7 @@ export class Election {
     if (phase === 'removing') return undefined
     if (phase === 'closing') this.#enter('closing')
     else if (session.isConnected && this.isActive && proof !== undefined) {
-      this.#removal = new BreadcrumbRemoval(this.#parts, { proof, untilMs })
+      this.#removal = new BreadcrumbRemoval(this.#parts, proof, untilMs)
       this.#lend('removing', this.#removal)
     } else {
       if (ownsBreadcrumb) context.event({ kind: 'breadcrumbKept' })
@@ -523,7 +524,7 @@ export class Election {
     resumption?.onSessionGone()
     context.emit({ kind: 'clearSession' })
     if (phase === 'removing') {
-      this.#removal?.onSessionGone(cause)
+      this.#removal?.giveUp(cause)
       return this.#onClosed()
     }
     this.elector.loseLock(cause)

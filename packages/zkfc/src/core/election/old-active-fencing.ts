@@ -2,7 +2,7 @@ import { assert } from '@baton/runtime'
 import type { Fenced, NodeRef } from '../inputs-and-effects.ts'
 import type { FailoverSettings } from '../settings.ts'
 import type { StepContext } from '../step-context.ts'
-import { isSameAddress, nodeName } from './active-breadcrumb.ts'
+import { includes, nodeName } from './active-breadcrumb.ts'
 import type { FailoverRecord } from './failover-record.ts'
 import type { Failure } from './retry-backoff.ts'
 
@@ -82,7 +82,7 @@ export class OldActiveFencing {
     }
     const who = `${node.nameserviceId}/${node.namenodeId} at ${node.host}:${node.port}`
     const configured = [this.#settings.local, ...this.#settings.others]
-    const hasMoved = !configured.some(one => isSameAddress(one, node))
+    const hasMoved = !includes(configured, node)
     const failure = lacksTickets === true ? 'noTickets' : hasMoved ? 'oldAddress' : 'unfenced'
     return { kind: 'failed', reason: { text: `Unable to fence ${who}: ${text}`, failure } }
   }

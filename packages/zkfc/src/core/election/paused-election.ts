@@ -1,25 +1,22 @@
-import { assert, enterPhase, sameBytes } from '@baton/runtime'
+import { assert, enterPhase } from '@baton/runtime'
 import type { PhaseTable } from '@baton/runtime'
 import { alreadyActive } from '../events.ts'
 import type { Called, NodeRef, ZkResult } from '../inputs-and-effects.ts'
-import type { LeaseKeeper } from '../lease/lease-keeper.ts'
-import type { OfferedLease } from '../lease/offered-lease.ts'
 import type { LocalNameNode } from '../name-node/local-name-node.ts'
 import type { FailoverSettings } from '../settings.ts'
 import type { StepContext } from '../step-context.ts'
-import { isSameAddress, judgeBreadcrumb, namedIn, znodeData } from './active-breadcrumb.ts'
-import { MAY_BE_REPLACED } from './breadcrumb-claim.ts'
+import { includes, isSameAddress } from './active-breadcrumb.ts'
+import type { Breadcrumb } from './breadcrumb.ts'
 import { BreadcrumbReaders } from './breadcrumb-readers.ts'
 import type { SharedBreadcrumb } from './breadcrumb-readers.ts'
 import type { Pauses } from './pauses.ts'
 import { scheduleRetry } from './retry-backoff.ts'
-import type { RetryBackoff } from './retry-backoff.ts'
+import type { Failure, RetryBackoff } from './retry-backoff.ts'
 import type { ElectionFacts, Outcome, SessionUser } from './session-user.ts'
 import { saysActive, StateInquiry } from './state-inquiry.ts'
 import type { StateAnswer } from './state-inquiry.ts'
 import { whoMayBeActive } from './who-may-be-active.ts'
-import { codeOf, dataIn, isAbsent } from './zk-results.ts'
-import { NO_BREADCRUMB } from './zk-session.ts'
+import { isAbsent } from './zk-results.ts'
 import type { ZkSession } from './zk-session.ts'
 
 /*
@@ -74,8 +71,6 @@ interface PausedElectionState {
    * the controller of that NameNode can take it.
    */
   leftTo: string
-  /** The breadcrumb as it was read. */
-  crumb: { readonly version: number; readonly data: Uint8Array }
   /** The NameNodes in the breadcrumb. After the phase `ask`, those in the new breadcrumb. */
   names: readonly NodeRef[]
   /** The states that the other NameNodes reported in a poll that found one of them active. */
@@ -93,8 +88,7 @@ interface Parts {
   readonly context: StepContext
   readonly session: ZkSession
   readonly nameNode: LocalNameNode
-  readonly lease: Pick<LeaseKeeper, 'hasRunOut'>
-  readonly leaseZnode: OfferedLease
+  readonly breadcrumb: Breadcrumb
   readonly pauses: Pauses
   readonly backoff: RetryBackoff
 }
@@ -105,7 +99,6 @@ export class PausedElection implements SessionUser {
     isOutdated: false,
     isFailoverOpen: false,
     leftTo: '',
-    crumb: { version: NO_BREADCRUMB, data: new Uint8Array(0) },
     names: [],
     heard: [],
     active: null,
@@ -192,12 +185,12 @@ export class PausedElection implements SessionUser {
   // Updating the breadcrumb, so that it names every NameNode that may be active
 
   start(): void {
-    const { context, session } = this.#parts
+    const { breadcrumb, context, session } = this.#parts
     this.inquiry.cancel()
     this.#enter('readCrumb')
     this.state.isOutdated = false
     this.state.startedMs = context.now
-    if (session.isConnected) session.ask({ op: 'getData', path: 'crumb' })
+    if (session.isConnected) breadcrumb.read()
     else session.forgetRequest()
   }
 
@@ -211,25 +204,19 @@ export class PausedElection implements SessionUser {
       this.state.phase === 'writeCrumb',
       'the paused election must get only replies that it awaits',
     )
-    if (!result.ok) return this.#fail(`could not write the breadcrumb: ${codeOf(result)}`)
-    this.#parts.context.event({ kind: 'breadcrumbWritten' })
-    return this.#decide(facts)
+    const failure = this.#parts.breadcrumb.onWritten(result)
+    return failure === undefined ? this.#decide(facts) : this.#fail(failure)
   }
 
   #onRead(result: ZkResult, facts: ElectionFacts): Outcome | undefined {
     const s = this.state
-    const { local, others } = this.#settings
-    if (!result.ok && !isAbsent(result)) {
-      return this.#fail(`could not read the breadcrumb: ${codeOf(result)}`)
-    }
-    const data = dataIn(result)
-    const verdict = judgeBreadcrumb(data, this.#parts.session.ownData, local, others)
-    s.crumb = { data, version: (result.ok ? result.version : undefined) ?? NO_BREADCRUMB }
-    s.names = verdict.kind === 'refuse' ? [] : namedIn(data)
+    const { breadcrumb } = this.#parts
+    const failure = breadcrumb.onRead(result, facts.hasLeaseRunOut)
+    s.names = breadcrumb.names
     s.active = null
-    // The breadcrumb's data is not usable and may belong to another cluster, so do not overwrite
-    // it. The activation reads the breadcrumb too, and reports the error.
-    if (result.ok && verdict.kind === 'refuse') return this.#decide(facts)
+    // An unusable breadcrumb is not overwritten. The activation reads it too, and reports the error.
+    if (failure?.failure === 'unusableBreadcrumb') return this.#decide(facts)
+    if (failure !== undefined) return this.#fail(failure)
     if (this.#isHeld && !this.#hasRole(facts)) return this.#decide(facts)
     const { heard } = s
     s.heard = []
@@ -244,9 +231,7 @@ export class PausedElection implements SessionUser {
     const { pauses, nameNode } = this.#parts
     const isHeld = this.#isHeld
     const named = this.#others
-    const unnamed = this.#settings.others.filter(
-      node => !named.some(other => isSameAddress(other, node)),
-    )
+    const unnamed = this.#settings.others.filter(node => !includes(named, node))
     const isUnnamedAsked =
       !nameNode.isActive && (isHeld || pauses.isUnsettled || isBreadcrumbMissing)
     // Without a pause, the NameNodes in the breadcrumb are not asked: the activation fences them.
@@ -270,7 +255,7 @@ export class PausedElection implements SessionUser {
   #onAnswers(answers: readonly StateAnswer[], facts: ElectionFacts): Outcome | undefined {
     const s = this.state
     const { local } = this.#settings
-    const { session, pauses, context, nameNode } = this.#parts
+    const { breadcrumb, pauses, context, nameNode } = this.#parts
     s.active = answers.find(saysActive)?.node ?? null
     if (s.active !== null && !this.#isHeld) {
       const why = pauses.isUnsettled
@@ -281,17 +266,12 @@ export class PausedElection implements SessionUser {
     }
     s.names = whoMayBeActive({ local, named: s.names, answers, nameNode })
     assert(
-      answers.filter(saysActive).every(({ node }) => s.names.some(one => isSameAddress(one, node))),
+      answers.filter(saysActive).every(({ node }) => includes(s.names, node)),
       'the breadcrumb must name every NameNode that has reported that it is active',
     )
-    const [first = local, ...unfenced] = s.names
-    const isOurs = unfenced.length === 0 && first === local
-    const data = isOurs ? session.ownData : znodeData(first, unfenced)
-    if (sameBytes(data, s.crumb.data)) return this.#decide(facts)
-    const wasLastActive = namedIn(s.crumb.data)[0]?.namenodeId === local.namenodeId
-    if (this.#parts.lease.hasRunOut && !wasLastActive) return this.#fail(MAY_BE_REPLACED)
+    if (breadcrumb.has(s.names)) return this.#decide(facts)
     this.#enter('writeCrumb')
-    this.#parts.leaseZnode.writeBreadcrumb(data, s.crumb.version)
+    breadcrumb.write(s.names)
     return undefined
   }
 
@@ -331,7 +311,8 @@ export class PausedElection implements SessionUser {
     if (!this.#isFailoverOurs) return this.#finish({ kind: 'keep' })
     if (others.length === 0) return this.#finish(TO_ACTIVATION)
     const why = 'may still be active, and fencing is not allowed during a pause'
-    return this.#fail(`Held back by a pause: ${formatNameNodeIds(others)} ${why}`, 'paused')
+    const text = `Held back by a pause: ${formatNameNodeIds(others)} ${why}`
+    return this.#fail({ text, failure: 'paused' })
   }
 
   #keep({ holdsRole }: ElectionFacts): Outcome {
@@ -367,13 +348,9 @@ export class PausedElection implements SessionUser {
     return this.#finish({ kind: 'release' })
   }
 
-  #fail(text: string, kind?: 'paused'): Outcome {
+  #fail(reason: Failure): Outcome {
     const { context, backoff } = this.#parts
-    const failure = scheduleRetry(context, backoff, {
-      text,
-      ...(kind && { failure: kind }),
-      startedMs: this.state.startedMs,
-    })
+    const failure = scheduleRetry(context, backoff, { ...reason, startedMs: this.state.startedMs })
     return this.#finish({ kind: 'retry', failure, keepsLock: false })
   }
 

@@ -1,6 +1,6 @@
 import type { NodeRef } from '../inputs-and-effects.ts'
 import type { LocalNameNode } from '../name-node/local-name-node.ts'
-import { isSameAddress } from './active-breadcrumb.ts'
+import { distinct, includes, isSameAddress } from './active-breadcrumb.ts'
 import { reportsInactive, saysActive, seemsActive } from './state-inquiry.ts'
 import type { StateAnswer } from './state-inquiry.ts'
 
@@ -24,15 +24,10 @@ export function whoMayBeActive({ local, named, answers, nameNode }: Findings): r
   const inactive = nodesThat(reportsInactive)
   const isOursInactive = nameNode.observed.staysInactive && nameNode.reported !== 'unknown'
   const isOursNamed = includes(named, local) && !isOursInactive
-  const all = [
+  return distinct([
     ...(nameNode.isActive ? [local] : nodesThat(saysActive).slice(0, 1)),
     ...named.filter(node => !isSameAddress(node, local) && !includes(inactive, node)),
     ...nodesThat(seemsActive).filter(node => !includes(named, node)),
     ...(isOursNamed ? [local] : []),
-  ]
-  return all.filter((node, at) => !includes(all.slice(0, at), node))
-}
-
-function includes(nodes: readonly NodeRef[], node: NodeRef): boolean {
-  return nodes.some(other => isSameAddress(other, node))
+  ])
 }
