@@ -8,6 +8,7 @@ const COMMANDS: CommandList = {
   status: async () => (await import('./status/command.ts')).statusCommand(),
   check: async () => (await import('./check/command.ts')).checkCommand(),
   'client-config': async () => (await import('./client-config/command.ts')).clientConfigCommand(),
+  'client-agent': async () => (await import('./client-agent/command.ts')).clientAgentCommand(),
   console: async () => (await import('./console/command.ts')).consoleCommand(),
   haadmin: async () => (await import('./haadmin/command.ts')).haadminCommand(),
   switchover: async () => (await import('./switchover/command.ts')).switchoverCommand(),

@@ -16,7 +16,8 @@ export const LOG_LEVEL = row(
   word('debug', 'info', 'warn', 'error', 'silent'),
   'info',
   {
-    reason: 'For the controller and the JournalNode. `baton server` has `--log-level`',
+    reason:
+      'For the controller, the JournalNode and the client agent. `baton server` has `--log-level`',
   },
 )
 
@@ -26,6 +27,19 @@ export const NOTIFY = row('baton.zkfc.notify', text, undefined, {
   reason: 'Where notifications go: a shell command, an HTTP(S) URL, or `@FILE` that holds either',
 })
 
+export const CLIENT_AGENT_KEYS = {
+  agentKeytab: row('baton.client-agent.keytab.file', text, undefined, {
+    unit: 'path',
+    since: '0.4',
+    reason: 'With Kerberos, the keytab of `baton client-agent`',
+  }),
+  agentPrincipal: row('baton.client-agent.kerberos.principal', text, undefined, {
+    unit: 'text',
+    since: '0.4',
+    reason: 'The principal in that keytab, such as `baton/_HOST@REALM`. It needs no rights in HDFS',
+  }),
+}
+
 export const SITE_SETTINGS: readonly Setting[] = [
   ...ZKFC_SETTINGS,
   NOTIFY,
@@ -33,6 +47,7 @@ export const SITE_SETTINGS: readonly Setting[] = [
   TRUSTS_USER_NAME,
   REDIS_URL,
   ...Object.values(REDIS_KEYS),
+  ...Object.values(CLIENT_AGENT_KEYS),
 ]
 const KNOWN_KEYS = SITE_SETTINGS.map(({ key }) => key)
 

@@ -1,9 +1,11 @@
-/** ClientProtocol, version 1, which the clients of HDFS use. Baton needs only one method. */
+/** ClientProtocol, version 1, which the clients of HDFS use. Baton needs only two methods. */
 import * as pb from './gen/ha_pb.ts'
+import { HAServiceProtocol, type ServiceState } from './ha-service-protocol.ts'
 import { javaShape } from './java-values.ts'
-import { defineMethod } from './method.ts'
+import { defineMethod, emptyShape } from './method.ts'
 
 const NAME = 'org.apache.hadoop.hdfs.protocol.ClientProtocol'
+const STATUS = HAServiceProtocol.getServiceStatus
 
 /** The value of Hadoop's `SafeModeActionProto` that only asks for the safe mode. */
 export const SAFEMODE_GET = 3
@@ -11,6 +13,19 @@ export const SAFEMODE_GET = 3
 /** The methods of `org.apache.hadoop.hdfs.protocol.ClientProtocol` that Baton calls. */
 export const ClientProtocol = {
   name: NAME,
+  /**
+   * Returns the NameNode's state, and waits for a running transition to end. Every user may call it.
+   * The response has the encoding of `getServiceStatus`, with only the first field.
+   */
+  getHAServiceState: defineMethod<object, ServiceState>(
+    NAME,
+    'getHAServiceState',
+    emptyShape(pb.GetServiceStatusRequestSchema),
+    {
+      encode: state => STATUS.encodeResponse({ state, readyToBecomeActive: false }),
+      decode: bytes => STATUS.decodeResponse(bytes).state,
+    },
+  ),
   /** Returns whether the NameNode is in safe mode. Every user may call it with `SAFEMODE_GET`. */
   setSafeMode: defineMethod(
     NAME,

@@ -1,0 +1,270 @@
+import { ClientProtocol, implement, IpcClient, IpcServer, ServiceException } from '@baton/hadoop'
+import { RepeatedWarnings } from '@baton/runtime'
+import { Simulation } from '@baton/simulation'
+import { describe, expect, test } from 'vitest'
+import { startClientAgent } from './client-agent.ts'
+
+const PORT = 8020
+
+/** The agent on the host `app`, with scripted NameNodes and a scripted table of sockets. */
+async function world(states, { isDryRun = false, daemonUids = [] } = {}) {
+  const sim = new Simulation({ seed: 1 })
+  const lines = []
+  sim.onLog = ({ message }) => void lines.push(message)
+  const requests = []
+  const nodes = {}
+  for (const [id, state] of Object.entries(states)) {
+    const node = (nodes[id] = { state, isInSafeMode: false, onRequest: () => {} })
+    const answer = (method, value) =>
+      implement(method, async () => {
+        requests.push(`${id} ${method.name}`)
+        await node.onRequest(method.name)
+        return value()
+      })
+    node.process = sim.host(id).spawn('namenode', async runtime => {
+      const server = new IpcServer(runtime, { address: { host: '0.0.0.0', port: PORT } })
+      server.register(ClientProtocol.name, {
+        getHAServiceState: answer(ClientProtocol.getHAServiceState, () => node.state),
+        setSafeMode: answer(ClientProtocol.setSafeMode, () => ({ result: node.isInSafeMode })),
+      })
+      await server.listen()
+    })
+  }
+  const open = new Set()
+  let cookie = 0n
+  const connect = (id, more = {}) => {
+    const ends = {
+      local: { host: 'app', port: 5000 },
+      remote: { host: sim.host(id).ip, port: PORT },
+    }
+    const socket = { cookie: ++cookie, ...ends, uid: 1000, receivedCount: 1, ...more }
+    open.add(socket)
+    return socket
+  }
+  const sockets = {
+    connectedTo: () => [...open].map(socket => ({ ...socket })),
+    uidsListeningOn: () => new Set(daemonUids),
+    destroy: listed => open.delete([...open].find(each => each.cookie === listed.cookie)),
+  }
+  const agent = sim.host('app').spawn('agent', async runtime => {
+    const addresses = new Map(Object.keys(states).map(host => [host, { host, port: PORT }]))
+    await startClientAgent({
+      runtime,
+      client: new IpcClient(runtime, { user: 'agent' }),
+      warnings: new RepeatedWarnings(runtime.clock, runtime.logger),
+      nameservices: new Map([['c', addresses]]),
+      daemonPorts: [PORT],
+      sockets,
+      isDryRun,
+    })
+  })
+  const socket = connect('nn1')
+  await sim.runFor(5_000)
+  /** Cuts nn1 off, and makes nn2 active after the usual time. */
+  const failOver = async () => {
+    sim.network.isolate('nn1')
+    await sim.runFor(11_000)
+    expect(open).toContain(socket)
+    nodes.nn2.state = 'active'
+  }
+  return { sim, lines, requests, nodes, open, connect, agent, socket, failOver }
+}
+
+const TWO = { nn1: 'active', nn2: 'standby' }
+const FOUR = { ...TWO, nn3: 'standby', nn4: 'observer' }
+const kept = reason =>
+  expect.stringMatching(`^keeping the connections to nn1 of c at .*: ${reason}`)
+
+describe('after the host of the active NameNode is lost', () => {
+  test.each([TWO, FOUR])(
+    'the agent resets only the sockets to it, within 1.5 s: %j',
+    async states => {
+      const { sim, lines, open, connect, failOver } = await world(states)
+      const others = Object.keys(states)
+        .slice(1)
+        .map(id => connect(id))
+      await failOver()
+      await sim.runFor(1_500)
+      expect([...open]).toEqual(others)
+      expect(lines).toContain(
+        `reset the connection from app:5000 to nn1 of c at ${sim.host('nn1').ip}:8020: ` +
+          'that host is silent, and nn2 is active and not in safe mode',
+      )
+    },
+  )
+
+  test('a second dead NameNode does not delay the reset', async () => {
+    const { sim, open, failOver } = await world(FOUR)
+    sim.network.isolate('nn3')
+    await failOver()
+    await sim.runFor(1_500)
+    expect(open.size).toBe(0)
+  })
+
+  test('each new client loses less than a second, however soon it follows another', async () => {
+    const { sim, open, connect, failOver } = await world(TWO)
+    await failOver()
+    await sim.runUntil(() => open.size === 0)
+    for (const pauseMs of [0, 10, 130, 700, 5_000, 600_000]) {
+      await sim.runFor(pauseMs)
+      connect('nn1', { isConnecting: true, receivedCount: 0 })
+      await sim.runUntil(() => open.size === 0, { limitMs: 900 })
+    }
+  })
+
+  test('the agent follows the role when it moves twice', async () => {
+    const { sim, nodes, open, connect, failOver } = await world(TWO)
+    await failOver()
+    await sim.runUntil(() => open.size === 0)
+    connect('nn2')
+    nodes.nn1.state = 'standby'
+    sim.network.healAll()
+    await sim.runFor(25_000)
+    sim.network.isolate('nn2')
+    await sim.runFor(11_000)
+    nodes.nn1.state = 'active'
+    const toActive = connect('nn1')
+    await sim.runFor(1_500)
+    expect([...open]).toEqual([toActive])
+  })
+
+  test('a dry run logs each reset once, and destroys nothing', async () => {
+    const { sim, lines, open, failOver } = await world(TWO, { isDryRun: true })
+    await failOver()
+    await sim.runFor(10_000)
+    expect(open.size).toBe(1)
+    expect(lines.filter(line => line.startsWith('would reset the connection'))).toHaveLength(1)
+  })
+})
+
+describe('the agent keeps a connection', () => {
+  test.each([
+    ['no NameNode is active', { nn2: { state: 'standby' } }, 'no other NameNode'],
+    ['two others are active', { nn3: { state: 'active' } }, 'two NameNodes'],
+    ['the successor is in safe mode', { nn2: { isInSafeMode: true } }, '.* is in safe mode'],
+    [
+      'the transition has not ended',
+      { nn2: { onRequest: () => new Promise(() => {}) } },
+      'no other',
+    ],
+  ])('while %s', async (_, changes, reason) => {
+    const { sim, lines, nodes, open, failOver } = await world(FOUR)
+    await failOver()
+    for (const [id, change] of Object.entries(changes)) Object.assign(nodes[id], change)
+    await sim.runFor(60_000)
+    expect(open.size).toBe(1)
+    expect(lines.at(-1)).toEqual(kept(reason))
+  })
+
+  test('of the user who runs a NameNode, a controller or a JournalNode', async () => {
+    const { sim, open, connect, failOver } = await world(TWO, { daemonUids: [200] })
+    const ofDaemon = connect('nn1', { uid: 200 })
+    await failOver()
+    await sim.runFor(10_000)
+    expect([...open]).toEqual([ofDaemon])
+  })
+
+  test('to an active NameNode that only pauses, although an unfenced one says that it is active', async () => {
+    const { sim, lines, nodes, open } = await world(TWO)
+    nodes.nn1.process.pause()
+    nodes.nn2.state = 'active'
+    await sim.runFor(60_000)
+    expect(open.size).toBe(1)
+    expect(lines.at(-1)).toEqual(kept('its host answers'))
+  })
+
+  test.each([
+    ['from the active NameNode, and sees only the standby', TWO, 'no other NameNode'],
+    [
+      'from one of two NameNodes or Routers that both were active',
+      { ...TWO, nn2: 'active' },
+      'two',
+    ],
+  ])('while its own host is cut off %s', async (_, states, reason) => {
+    const { sim, lines, open } = await world(states)
+    sim.network.cut('app', 'nn1')
+    await sim.runFor(60_000)
+    expect(open.size).toBe(1)
+    expect(lines.at(-1)).toEqual(kept(reason))
+  })
+
+  test('while its own host is cut off together with the old NameNode', async () => {
+    const { sim, nodes, open, socket } = await world(TWO)
+    sim.network.partition([['app', 'nn1'], ['nn2']])
+    await sim.runFor(3_500)
+    nodes.nn1.process.pause()
+    nodes.nn2.state = 'active'
+    await sim.runFor(60_000)
+    expect([...open]).toEqual([socket])
+  })
+
+  test('that receives a packet after it was listed, because the old NameNode returns', async () => {
+    const { sim, lines, nodes, open, socket, failOver } = await world(TWO)
+    await failOver()
+    nodes.nn2.onRequest = name => name === 'setSafeMode' && socket.receivedCount++
+    await sim.runFor(10_000)
+    expect(open.size).toBe(1)
+    expect(lines.at(-1)).toEqual(kept('its host answers'))
+  })
+
+  test('that was opened after the listing, with the ports of a listed one', async () => {
+    const { sim, nodes, open, connect, socket, failOver } = await world(TWO)
+    await failOver()
+    nodes.nn2.onRequest = name => {
+      if (name !== 'setSafeMode' || !open.delete(socket)) return
+      connect('nn1')
+      nodes.nn2.state = 'standby'
+    }
+    await sim.runFor(10_000)
+    expect([...open]).toMatchObject([{ cookie: 2n }])
+  })
+
+  test('if it has stalled between asking and acting, while the role moved back', async () => {
+    const { sim, lines, nodes, open, agent, failOver } = await world(TWO)
+    await failOver()
+    nodes.nn2.onRequest = name => {
+      if (name !== 'setSafeMode') return
+      sim.schedule(sim.now + 100, () => agent.stall(30_000))
+      nodes.nn2.state = 'standby'
+    }
+    await sim.runFor(60_000)
+    expect(open.size).toBe(1)
+    expect(lines).toContainEqual(kept('the answers are too old'))
+  })
+})
+
+describe('the requests of the agent', () => {
+  test('are one a second while the host has a socket, and none afterwards', async () => {
+    const { sim, requests, open, connect } = await world(FOUR)
+    for (const id of Object.keys(FOUR)) connect(id)
+    requests.length = 0
+    await sim.runFor(60_000)
+    expect(requests.length).toBeLessThanOrEqual(60)
+    expect(new Set(requests)).toEqual(
+      new Set(Object.keys(FOUR).map(id => `${id} getHAServiceState`)),
+    )
+    open.clear()
+    await sim.runFor(100)
+    requests.length = 0
+    await sim.runFor(60_000)
+    expect(requests).toEqual([])
+  })
+
+  test('do not pile up at an active NameNode that does not answer them', async () => {
+    const { sim, nodes, requests } = await world(TWO)
+    nodes.nn1.onRequest = () => new Promise(() => {})
+    requests.length = 0
+    await sim.runFor(20_000)
+    expect(requests.filter(each => each.startsWith('nn1'))).toHaveLength(1)
+    expect(requests.length).toBeLessThanOrEqual(20)
+  })
+
+  test('cause one warning if a NameNode rejects them', async () => {
+    const { sim, nodes, lines } = await world(TWO)
+    nodes.nn2.onRequest = () => {
+      throw new ServiceException('org.apache.hadoop.ipc.RpcNoSuchMethodException', 'Unknown method')
+    }
+    await sim.runFor(30_000)
+    expect(lines.filter(line => line.startsWith('cannot ask a NameNode'))).toHaveLength(1)
+  })
+})

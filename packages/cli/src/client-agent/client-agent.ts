@@ -1,0 +1,192 @@
+/**
+ * The driver of `baton client-agent`. It gathers the evidence that `decideReset` needs, as cheaply
+ * as it can, and carries out the verdicts.
+ *
+ * While this host has a socket to a nameservice, the agent asks one of its NameNodes each second, in
+ * turn. Only if a socket's NameNode does not answer, it holds an inquiry instead, and asks them all.
+ */
+import type { ServiceState } from '@baton/hadoop'
+import { formatAddress, NetworkError, within, type Address, type Cancel } from '@baton/runtime'
+import { decideReset, REASONS_TO_KEEP } from '../core/client-agent/reset-decision.ts'
+import type { Evidence } from '../core/client-agent/reset-decision.ts'
+import type { ListedSocket, SocketTable } from './socket-table.ts'
+import { WatchedNameNode, type Surroundings } from './watched-name-node.ts'
+
+/** A new client is found by two listings and one `SILENCE_MS`, which must fit into a second. */
+const LISTING_INTERVAL_MS = 250
+/** A host is silent if it neither accepts nor refuses a connection within this time. */
+const SILENCE_MS = 300
+const REQUEST_INTERVAL_MS = 1_000
+/** How long an inquiry waits for an answer. */
+const ANSWER_MS = 1_000
+const LOOKUP_INTERVAL_MS = 60_000
+const SILENT_ERRORS = ['ETIMEDOUT', 'EHOSTUNREACH']
+
+export interface AgentOptions extends Surroundings {
+  readonly sockets: SocketTable
+  /** The RPC address of each NameNode, by nameservice and NameNode id. */
+  readonly nameservices: ReadonlyMap<string, ReadonlyMap<string, Address>>
+  /** The RPC ports of NameNodes, controllers and JournalNodes. */
+  readonly daemonPorts: readonly number[]
+  readonly isDryRun: boolean
+}
+
+/** Starts the agent, and returns a function that stops it. */
+export async function startClientAgent(options: AgentOptions): Promise<Cancel> {
+  const { runtime, sockets, nameservices } = options
+  const addresses = [...nameservices.values()].flatMap(each => [...each.values()])
+  const ports = [...new Set(addresses.map(({ port }) => port))]
+  const list = (): readonly ListedSocket[] => sockets.connectedTo(ports).filter(s => !s.isOwn)
+  const watches = [...nameservices].map(([id, all]) => new NameserviceWatch(id, all, options, list))
+  const resolve = (): Promise<unknown> =>
+    Promise.all(watches.flatMap(watch => watch.nameNodes.map(each => each.resolve())))
+  await resolve()
+  const cancels = [
+    runtime.clock.every(LOOKUP_INTERVAL_MS, () => void resolve()),
+    runtime.clock.every(LISTING_INTERVAL_MS, () => {
+      // The time is taken first, so that a stall makes the listing seem older, never newer.
+      const listedMs = runtime.clock.now()
+      const listed = list()
+      for (const watch of watches) watch.onListing(listed, listedMs)
+    }),
+  ]
+  return () => {
+    for (const cancel of cancels) cancel()
+  }
+}
+
+class NameserviceWatch {
+  readonly nameNodes: readonly WatchedNameNode[]
+  readonly #id: string
+  readonly #options: AgentOptions
+  readonly #list: () => readonly ListedSocket[]
+  /** The cookies of the sockets that were connecting at the previous listing. */
+  #connecting: ReadonlySet<bigint> = new Set()
+  #nextRequestMs = -Infinity
+  /** Infinite while an inquiry runs. */
+  #nextInquiryMs = -Infinity
+  /** The lines of the previous inquiry. A line is logged only once while it stays true. */
+  #logged: ReadonlySet<string> = new Set()
+
+  constructor(
+    id: string,
+    addresses: ReadonlyMap<string, Address>,
+    options: AgentOptions,
+    list: () => readonly ListedSocket[],
+  ) {
+    this.nameNodes = [...addresses].map(([name, at]) => new WatchedNameNode(name, at, options))
+    this.#id = id
+    this.#options = options
+    this.#list = list
+  }
+
+  onListing(all: readonly ListedSocket[], listedMs: number): void {
+    const listed = all.filter(socket => this.nameNodes.some(each => each.isPeerOf(socket)))
+    const connecting = listed.filter(({ isConnecting }) => isConnecting)
+    const stuck = connecting.filter(({ cookie }) => this.#connecting.has(cookie))
+    this.#connecting = new Set(connecting.map(({ cookie }) => cookie))
+    if (listed.length === 0 || this.#nextInquiryMs === Infinity) return
+    const suspects = this.nameNodes.filter(each =>
+      (each.isOverdue ? listed : stuck).some(socket => each.isPeerOf(socket)),
+    )
+    if (suspects.length > 0 && listedMs >= this.#nextInquiryMs) {
+      this.#nextRequestMs = listedMs + REQUEST_INTERVAL_MS
+      void this.#inquire(suspects, listed, listedMs)
+    } else if (suspects.length === 0 && listedMs >= this.#nextRequestMs) {
+      this.#nextRequestMs = listedMs + REQUEST_INTERVAL_MS
+      this.#logged = new Set()
+      const idle = this.nameNodes.filter(({ isAsking }) => !isAsking)
+      void idle.sort((a, b) => a.lastRequestMs - b.lastRequestMs || 0)[0]?.askState()
+    }
+  }
+
+  async #inquire(
+    suspects: readonly WatchedNameNode[],
+    all: readonly ListedSocket[],
+    listedMs: number,
+  ): Promise<void> {
+    const { runtime, sockets, daemonPorts } = this.#options
+    this.#nextInquiryMs = Infinity
+    const states = await this.#askAll(suspects)
+    const listed = all.filter(socket => suspects.some(each => each.isPeerOf(socket)))
+    // Only a successor justifies the further requests. Without one, a thousand new connections each
+    // second would overflow the backlog of an active NameNode that merely pauses.
+    const successor = this.nameNodes.find(each => states.get(each) === 'active')
+    const isReplaced = successor !== undefined && suspects.some(each => !states.has(each))
+    const [isInSafeMode, silentAddresses] = await Promise.all([
+      isReplaced ? within(runtime.clock, ANSWER_MS, successor.askSafeMode()) : undefined,
+      this.#findSilent(isReplaced ? listed : []),
+    ])
+    const nameNodes = this.nameNodes.map(each => ({
+      id: each.id,
+      listed: listed.filter(socket => each.isPeerOf(socket)),
+      state: states.get(each),
+      activePeriod: each.activePeriod,
+    }))
+    const daemonUids = sockets.uidsListeningOn(daemonPorts)
+    const current = this.#list()
+    const evidence = { listedMs, nameNodes, isInSafeMode, silentAddresses, current, daemonUids }
+    const hasReset = this.#carryOut(evidence)
+    // After a reset, the next socket to the silent host is a new client's, which should not wait.
+    this.#nextInquiryMs = listedMs + (hasReset ? 0 : REQUEST_INTERVAL_MS)
+  }
+
+  /**
+   * Asks all NameNodes, and waits for those that are likely to answer. A later answer of the others
+   * is still added to the result.
+   */
+  async #askAll(
+    suspects: readonly WatchedNameNode[],
+  ): Promise<ReadonlyMap<WatchedNameNode, ServiceState>> {
+    const states = new Map<WatchedNameNode, ServiceState>()
+    const awaited = this.nameNodes.flatMap(each => {
+      const isAwaited = !suspects.includes(each) && !each.isOverdue
+      const asked = each.askState().then(state => state && states.set(each, state))
+      return isAwaited ? [asked] : []
+    })
+    await within(this.#options.runtime.clock, ANSWER_MS, Promise.all(awaited))
+    return states
+  }
+
+  /** Tries a new connection to the peer of each socket. The kernel of a busy NameNode accepts it. */
+  async #findSilent(sockets: readonly ListedSocket[]): Promise<ReadonlySet<string>> {
+    const peers = new Map(sockets.map(({ remote }) => [formatAddress(remote), remote]))
+    const silent = new Set<string>()
+    const tries = [...peers].map(async ([text, address]) => {
+      try {
+        const link = await this.#options.runtime.network.connect(address, { timeoutMs: SILENCE_MS })
+        link.close()
+      } catch (error) {
+        if (!(error instanceof NetworkError)) throw error
+        if (SILENT_ERRORS.includes(error.code)) silent.add(text)
+      }
+    })
+    await Promise.all(tries)
+    return silent
+  }
+
+  /** Returns true if it has destroyed a socket. Nothing may be awaited after the second listing. */
+  #carryOut(evidence: Evidence<ListedSocket>): boolean {
+    const { runtime, sockets, isDryRun } = this.#options
+    const lines = new Map<string, object>()
+    let hasReset = false
+    for (const nameNode of evidence.nameNodes) {
+      for (const socket of nameNode.listed) {
+        const verdict = decideReset(socket, nameNode, evidence, runtime.clock.now())
+        const peer = `${nameNode.id} of ${this.#id} at ${formatAddress(socket.remote)}`
+        if (verdict.kind === 'keep') {
+          lines.set(`keeping the connections to ${peer}: ${REASONS_TO_KEEP[verdict.reason]}`, {})
+        } else if (isDryRun || sockets.destroy(socket)) {
+          hasReset = !isDryRun
+          const what = `the connection from ${formatAddress(socket.local)} to ${peer}`
+          const why = `that host is silent, and ${verdict.successor} is active and not in safe mode`
+          lines.set(`${isDryRun ? 'would reset' : 'reset'} ${what}: ${why}`, { uid: socket.uid })
+        }
+      }
+    }
+    for (const [line, fields] of lines)
+      if (!this.#logged.has(line)) runtime.logger.info(fields, line)
+    this.#logged = new Set(lines.keys())
+    return hasReset
+  }
+}

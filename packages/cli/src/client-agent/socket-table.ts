@@ -1,0 +1,216 @@
+/**
+ * Lists and destroys the TCP sockets of this network namespace, through Linux's `sock_diag` netlink
+ * interface (`linux/inet_diag.h`). `ss -K` uses the same interface, but selects sockets by their
+ * ports, which a new socket can have too. Here the kernel compares the socket's cookie.
+ *
+ * The kernel computes each response inside the system call, so no call blocks.
+ */
+import { readdirSync, readlinkSync } from 'node:fs'
+import { constants } from 'node:os'
+import { getSystemErrorName } from 'node:util'
+import { messageOf, type Address } from '@baton/runtime'
+import type { ClientSocket } from '../core/client-agent/reset-decision.ts'
+import { CommandFailure } from '../shared/command-line/errors.ts'
+
+export interface ListedSocket extends ClientSocket {
+  /** The start of the kernel's `inet_diag_msg`, which has the family and the `inet_diag_sockid`. */
+  readonly identity: Buffer
+  /** True for a socket of the agent itself. */
+  readonly isOwn: boolean
+}
+
+export interface SocketTable {
+  /** Lists the sockets that are connected or connecting to one of the ports, on any host. */
+  connectedTo(ports: readonly number[]): readonly ListedSocket[]
+  /** Returns the users that listen on one of the ports. */
+  uidsListeningOn(ports: readonly number[]): ReadonlySet<number>
+  /** Ends the connection with ECONNABORTED. Returns false if the socket no longer exists. */
+  destroy(socket: ListedSocket): boolean
+}
+
+const AF_INET = 2
+const NETLINK = { family: 16, type: 3 | 0x8_0000, protocol: 4 } // SOCK_RAW | SOCK_CLOEXEC
+const MSG_DONTWAIT = 0x40
+const IPPROTO_TCP = 6
+/** TCPDIAG_GETSOCK lists IPv4 and IPv6 in one pass over the kernel's table, unlike its successor. */
+const TYPE = { error: 2, done: 3, list: 18, destroy: 21 }
+const FLAGS = { list: 0x301, destroy: 0x5 } // NLM_F_REQUEST with NLM_F_DUMP, or with NLM_F_ACK
+const STATE = { established: 1, synSent: 2, listen: 10 }
+const FILTER = { attribute: 1, jump: 1, sourceMatches: 7, destinationMatches: 8 }
+const INET_DIAG_INFO = 2
+const HEADER_BYTES = 16
+const RESPONSE_BYTES_MAX = 32 * 1024
+/** Offsets in `inet_diag_msg`. Its `inet_diag_sockid` reaches from `id` to `idEnd`. */
+const AT = { state: 1, id: 4, ips: 8, cookie: 44, idEnd: 52, uid: 64, inode: 68, attributes: 72 }
+/** The offset of `tcpi_segs_in` in `tcp_info`, which Linux has since 4.2. */
+const SEGMENTS_IN_AT = 140
+
+const REMEDIES: Readonly<Record<string, string>> = {
+  EPERM: 'The agent needs the capability CAP_NET_ADMIN, which baton-client-agent.service grants',
+}
+const OTHER_REMEDY =
+  'The agent needs a kernel with CONFIG_INET_DIAG_DESTROY, such as that of RHEL 8.10 or 9.3, Debian 10 ' +
+  'or Ubuntu 18.04. Upgrade the kernel, or use baton client-config --fast instead'
+
+/** Sends a request, and passes each message of the response to `read`. Returns 0 or an errno. */
+type Exchange = (request: Buffer, read: (message: Buffer) => void) => number
+
+/** Opens the table for the rest of the process. It and its methods throw `CommandFailure`. */
+export async function openSocketTable(): Promise<SocketTable> {
+  const exchange = await openNetlink()
+  const list = (request: Buffer, read: (message: Buffer) => void): void => {
+    const errno = exchange(request, read)
+    if (errno !== 0) throw failure('list', errno)
+  }
+  /** The previous listing. Only a new socket has to be parsed, and looked for among our own. */
+  let known = new Map<bigint, ListedSocket>()
+  return {
+    connectedTo(ports) {
+      const found = new Map<bigint, ListedSocket>()
+      let ownFiles: ReadonlySet<string> | undefined
+      const isOwn = (inode: number): boolean => (ownFiles ??= openFiles()).has(`socket:[${inode}]`)
+      const states = (1 << STATE.established) | (1 << STATE.synSent)
+      list(listRequest(states, FILTER.destinationMatches, ports), message => {
+        const cookie = message.readBigUInt64LE(AT.cookie)
+        const earlier = known.get(cookie) ?? parseSocket(message, isOwn)
+        found.set(cookie, { ...earlier, ...parseProgress(message) })
+      })
+      known = found
+      return [...found.values()]
+    },
+    uidsListeningOn(ports) {
+      const uids = new Set<number>()
+      const request = listRequest(1 << STATE.listen, FILTER.sourceMatches, ports)
+      list(request, message => uids.add(message.readUInt32LE(AT.uid)))
+      return uids
+    },
+    destroy({ identity }) {
+      // The body is an `inet_diag_req_v2`: family, protocol, six unused bytes, and the socket's id.
+      const start = Buffer.of(identity.readUInt8(0), IPPROTO_TCP, 0, 0, 0, 0, 0, 0)
+      const request = withHeader('destroy', [start, identity.subarray(AT.id)])
+      const errno = exchange(request, () => {})
+      if (errno === constants.errno.ENOENT || errno === constants.errno.ESTALE) return false
+      if (errno !== 0) throw failure('destroy', errno)
+      return true
+    },
+  }
+}
+
+function failure(action: 'list' | 'destroy', errno: number): CommandFailure {
+  const name = getSystemErrorName(-errno)
+  const remedy = REMEDIES[name] ?? OTHER_REMEDY
+  return new CommandFailure(`the kernel refuses to ${action} sockets (${name}). ${remedy}`)
+}
+
+async function openNetlink(): Promise<Exchange> {
+  if (process.platform !== 'linux') throw new CommandFailure('the agent runs only on Linux')
+  const { default: ffi } = await import('koffi').catch((cause: unknown) => {
+    throw new CommandFailure(`the native module koffi does not load: ${messageOf(cause)}`)
+  })
+  const libc = ffi.load(null)
+  const socket = libc.func('int socket(int, int, int)')
+  const send = libc.func('long send(int, void *, size_t, int)')
+  const receive = libc.func('long recv(int, void *, size_t, int)')
+  const descriptor = socket(NETLINK.family, NETLINK.type, NETLINK.protocol) as number
+  if (descriptor < 0) throw failure('list', ffi.errno())
+  const buffer = Buffer.alloc(RESPONSE_BYTES_MAX)
+  return (request, read) => {
+    if (send(descriptor, request, request.length, 0) < 0) return ffi.errno()
+    for (;;) {
+      const length = Number(receive(descriptor, buffer, buffer.length, MSG_DONTWAIT))
+      if (length < 0) return ffi.errno()
+      for (let at = 0; at < length; at += aligned(buffer.readUInt32LE(at))) {
+        const type = buffer.readUInt16LE(at + 4)
+        const body = buffer.subarray(at + HEADER_BYTES, at + buffer.readUInt32LE(at))
+        if (type === TYPE.done || type === TYPE.error) return Math.abs(body.readInt32LE(0))
+        read(body)
+      }
+    }
+  }
+}
+
+function aligned(length: number): number {
+  return (length + 3) & ~3
+}
+
+function withHeader(kind: keyof typeof FLAGS, parts: readonly Buffer[]): Buffer {
+  const request = Buffer.concat([Buffer.alloc(HEADER_BYTES), ...parts])
+  request.writeUInt32LE(request.length, 0)
+  request.writeUInt16LE(TYPE[kind], 4)
+  request.writeUInt16LE(FLAGS[kind], 6)
+  return request
+}
+
+/**
+ * Returns an `inet_diag_req` with a filter program. Each instruction has a code, and the distances to
+ * jump if it holds and if it does not. A jump to the end accepts the socket, and one beyond rejects it.
+ */
+function listRequest(states: number, comparison: number, ports: readonly number[]): Buffer {
+  const body = Buffer.alloc(60)
+  body.writeUInt8(1 << (INET_DIAG_INFO - 1), 3)
+  body.writeUInt32LE(states, 52)
+  // Each port has a comparison of 12 bytes. Between two comparisons stands a jump to the end.
+  const filter = Buffer.alloc(16 * ports.length)
+  filter.writeUInt16LE(filter.length, 0)
+  filter.writeUInt16LE(FILTER.attribute, 2)
+  for (const [index, port] of ports.entries()) {
+    const at = 4 + 16 * index
+    filter.set([comparison, 12, 16, 0], at)
+    filter.writeInt32LE(port, at + 8)
+    if (index === ports.length - 1) break
+    filter.set([FILTER.jump, 4], at + 12)
+    filter.writeUInt16LE(filter.length - (at + 12), at + 14)
+  }
+  return withHeader('list', [body, filter])
+}
+
+type Progress = Pick<ClientSocket, 'isConnecting' | 'receivedCount'>
+
+function parseSocket(
+  message: Buffer,
+  isOwn: (inode: number) => boolean,
+): Omit<ListedSocket, keyof Progress> {
+  return {
+    cookie: message.readBigUInt64LE(AT.cookie),
+    identity: Buffer.from(message.subarray(0, AT.idEnd)),
+    local: parseEnd(message, 0),
+    remote: parseEnd(message, 1),
+    uid: message.readUInt32LE(AT.uid),
+    isOwn: isOwn(message.readUInt32LE(AT.inode)),
+  }
+}
+
+/** Returns the local (0) or the remote (1) end. Java uses IPv6 sockets for IPv4 addresses too. */
+function parseEnd(message: Buffer, end: 0 | 1): Address {
+  const port = message.readUInt16BE(AT.id + 2 * end)
+  const bytes = message.subarray(AT.ips + 16 * end, AT.ips + 16 * end + 16)
+  if (message[0] === AF_INET) return { host: bytes.subarray(0, 4).join('.'), port }
+  const groups = Array.from({ length: 8 }, (_, at) => bytes.readUInt16BE(2 * at).toString(16))
+  const host = groups.join(':')
+  return { host: host.startsWith('0:0:0:0:0:ffff:') ? bytes.subarray(12).join('.') : host, port }
+}
+
+function parseProgress(message: Buffer): Progress {
+  const isConnecting = message[AT.state] === STATE.synSent
+  for (let at = AT.attributes; at < message.length; at += aligned(message.readUInt16LE(at))) {
+    const isInfo = message.readUInt16LE(at + 2) === INET_DIAG_INFO
+    if (isInfo && message.readUInt16LE(at) > 4 + SEGMENTS_IN_AT) {
+      return { isConnecting, receivedCount: message.readUInt32LE(at + 4 + SEGMENTS_IN_AT) }
+    }
+  }
+  throw new CommandFailure(`the kernel does not count the packets of a socket. ${OTHER_REMEDY}`)
+}
+
+/** Returns what the descriptors of this process refer to, such as `socket:[4711]`. */
+function openFiles(): ReadonlySet<string> {
+  const targets = readdirSync('/proc/self/fd').flatMap(descriptor => {
+    try {
+      return [readlinkSync(`/proc/self/fd/${descriptor}`)]
+    } catch (error) {
+      // The descriptor of the directory itself has been closed meanwhile.
+      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
+      return []
+    }
+  })
+  return new Set(targets)
+}

@@ -1,0 +1,113 @@
+/** One NameNode as `baton client-agent` knows it: its addresses, and how it has answered. */
+import { ClientProtocol, GssError, IpcError, RemoteException, SAFEMODE_GET } from '@baton/hadoop'
+import type { IpcClient, IpcErrorCode, ServiceState } from '@baton/hadoop'
+import { ipv6Groups, NetworkError } from '@baton/runtime'
+import type { Address, RepeatedWarnings, Runtime } from '@baton/runtime'
+import type { ActivePeriod, ClientSocket } from '../core/client-agent/reset-decision.ts'
+
+/** A NameNode that has left a request unanswered for this long is worth asking the others about. */
+const OVERDUE_MS = 1_000
+/**
+ * No further request is sent while one is pending, and the timeout is long. So a thousand agents do
+ * not fill the queues of a NameNode that pauses or is in a transition.
+ */
+const CALL = { connectTimeoutMs: 2_000, rpcTimeoutMs: 20_000 }
+const NO_ANSWER: ReadonlySet<IpcErrorCode> = new Set(['connectTimeout', 'timeout', 'unreachable'])
+/** With these errors the NameNode is down, which is none of the agent's business. */
+const DOWN: ReadonlySet<IpcErrorCode> = new Set(['refused', 'reset', 'closed', 'aborted'])
+
+export interface Surroundings {
+  readonly runtime: Pick<Runtime, 'clock' | 'network' | 'logger'>
+  readonly client: IpcClient
+  readonly warnings: RepeatedWarnings
+}
+
+export class WatchedNameNode {
+  readonly id: string
+  readonly address: Address
+  activePeriod: ActivePeriod | undefined
+  lastRequestMs = -Infinity
+  isAsking = false
+  readonly #world: Surroundings
+  #ips: ReadonlySet<string> = new Set()
+  #unansweredSinceMs = Infinity
+
+  constructor(id: string, address: Address, world: Surroundings) {
+    this.id = id
+    this.address = address
+    this.#world = world
+  }
+
+  get isOverdue(): boolean {
+    return this.#world.runtime.clock.now() - this.#unansweredSinceMs >= OVERDUE_MS
+  }
+
+  isPeerOf({ remote }: ClientSocket): boolean {
+    return remote.port === this.address.port && this.#ips.has(remote.host)
+  }
+
+  /** Looks the host up. If that fails, the earlier addresses stay, as the clients still use them. */
+  async resolve(): Promise<void> {
+    try {
+      const ips = await this.#world.runtime.network.resolve(this.address.host)
+      const inFull = (ip: string): string | undefined =>
+        ipv6Groups(ip)
+          ?.map(group => group.toString(16))
+          .join(':')
+      this.#ips = new Set(ips.map(ip => inFull(ip) ?? ip))
+    } catch (error) {
+      if (!(error instanceof NetworkError)) throw error
+      this.#warn('cannot look up the host of a NameNode; check dfs.namenode.rpc-address', error)
+    }
+  }
+
+  /** Sends a new request. Returns undefined if it fails, or if an earlier one is still pending. */
+  async askState(): Promise<ServiceState | undefined> {
+    if (this.isAsking) return undefined
+    const { runtime, client } = this.#world
+    const lastRequestMs = runtime.clock.now()
+    this.isAsking = true
+    this.lastRequestMs = lastRequestMs
+    this.#unansweredSinceMs = Math.min(this.#unansweredSinceMs, lastRequestMs)
+    try {
+      const state = await client.call(this.address, ClientProtocol.getHAServiceState, {}, CALL)
+      const firstAnswerMs = this.activePeriod?.firstAnswerMs ?? runtime.clock.now()
+      this.activePeriod = state === 'active' ? { firstAnswerMs, lastRequestMs } : undefined
+      this.#unansweredSinceMs = Infinity
+      return state
+    } catch (error) {
+      const isSilent = error instanceof IpcError && NO_ANSWER.has(error.code)
+      if (!isSilent) this.#unansweredSinceMs = Infinity
+      if (error instanceof IpcError && error.code === 'refused') this.activePeriod = undefined
+      return this.#failed(error)
+    } finally {
+      this.isAsking = false
+    }
+  }
+
+  /** Returns undefined if the request fails. */
+  askSafeMode(): Promise<boolean | undefined> {
+    return this.#world.client
+      .call(this.address, ClientProtocol.setSafeMode, { action: SAFEMODE_GET }, CALL)
+      .then(
+        ({ result }) => result,
+        (error: unknown) => this.#failed(error),
+      )
+  }
+
+  #failed(error: unknown): undefined {
+    if (error instanceof IpcError && (NO_ANSWER.has(error.code) || DOWN.has(error.code))) return
+    const isExpected = [IpcError, RemoteException, GssError].some(kind => error instanceof kind)
+    if (!isExpected) throw error
+    const advice =
+      'check that the agent may log in to it, and that it has Hadoop 2.10 or 3.3 or newer'
+    this.#warn(
+      `cannot ask a NameNode, so a failover to it resets nothing; ${advice}`,
+      error as Error,
+    )
+  }
+
+  #warn(message: string, { message: cause }: Error): void {
+    this.#world.warnings.warn(this.address, message, { error: cause.split('\n', 1)[0] })
+  }
+}

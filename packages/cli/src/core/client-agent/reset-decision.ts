@@ -1,0 +1,103 @@
+/**
+ * Decides which of this host's connections to a NameNode `baton client-agent` resets.
+ *
+ * A reset makes Hadoop's client repeat its calls at the next NameNode, as after a crash of the
+ * process. That is safe only if the NameNode at the other end has lost its role: an active NameNode
+ * confirms a repeated call before the first one is in the edit log. So the agent lists the sockets
+ * first, and then asks. If another NameNode has finished becoming active, it has recovered the edit
+ * log, and every call on a listed socket is either in that log or will never be. The old NameNode
+ * could accept a call later, after getting the role back, but then the socket receives a packet.
+ */
+import type { ServiceState } from '@baton/hadoop'
+import { formatAddress, type Address } from '@baton/runtime'
+
+/** Answers count for this long after they were requested. An agent that has stalled asks again. */
+const EVIDENCE_MS_MAX = 2_000
+
+/** A TCP socket of another process on this host, at the time of one listing. */
+export interface ClientSocket {
+  /** The kernel's number for this socket. It never gives the number to another socket. */
+  readonly cookie: bigint
+  readonly local: Address
+  readonly remote: Address
+  readonly uid: number
+  /** True until the peer has accepted the connection. Such a socket has carried no call. */
+  readonly isConnecting: boolean
+  /** The number of TCP segments that the socket has received, including bare acknowledgments. */
+  readonly receivedCount: number
+}
+
+/** The times between which a NameNode has given no other answer than "active". */
+export interface ActivePeriod {
+  readonly firstAnswerMs: number
+  readonly lastRequestMs: number
+}
+
+interface NameNodeEvidence<Socket = ClientSocket> {
+  readonly id: string
+  /** The sockets to this NameNode that were listed before any of the requests. */
+  readonly listed: readonly Socket[]
+  /** The answer to a request that was sent after the listing, or undefined if there is none. */
+  readonly state: ServiceState | undefined
+  /** Undefined unless the NameNode's latest answer, however old, was "active". */
+  readonly activePeriod: ActivePeriod | undefined
+}
+
+export interface Evidence<Socket = ClientSocket> {
+  readonly listedMs: number
+  readonly nameNodes: readonly NameNodeEvidence<Socket>[]
+  /** The answer of the only active NameNode, or undefined if there is none. */
+  readonly isInSafeMode: boolean | undefined
+  /** The addresses, as `ip:port`, at which a new connection was neither accepted nor refused. */
+  readonly silentAddresses: ReadonlySet<string>
+  /** A second listing, made after all answers. */
+  readonly current: readonly ClientSocket[]
+  /** The users that run a NameNode, a controller or a JournalNode on this host. */
+  readonly daemonUids: ReadonlySet<number>
+}
+
+export const REASONS_TO_KEEP = {
+  answers: 'its host answers',
+  noActive: 'no other NameNode says that it is active',
+  severalActive: 'two NameNodes say that they are active',
+  safeModeUnknown: 'the active NameNode has not said whether it is in safe mode',
+  safeMode: 'the active NameNode is in safe mode',
+  outdated: 'the answers are too old',
+  daemon: 'they belong to the user of a NameNode, controller or JournalNode',
+} as const
+
+export type Verdict =
+  | { readonly kind: 'reset'; readonly successor: string }
+  | { readonly kind: 'keep'; readonly reason: keyof typeof REASONS_TO_KEEP }
+
+/** Returns the verdict on one of the sockets in `nameNode.listed`. */
+export function decideReset(
+  socket: ClientSocket,
+  nameNode: NameNodeEvidence,
+  evidence: Evidence,
+  nowMs: number,
+): Verdict {
+  const keep = (reason: keyof typeof REASONS_TO_KEEP): Verdict => ({ kind: 'keep', reason })
+  const [successor, rival] = evidence.nameNodes.filter(({ state }) => state === 'active')
+  if (nameNode.state !== undefined) return keep('answers')
+  if (successor === undefined) return keep('noActive')
+  if (rival !== undefined) return keep('severalActive')
+  if (!evidence.silentAddresses.has(formatAddress(socket.remote))) return keep('answers')
+  const current = evidence.current.find(({ cookie }) => cookie === socket.cookie)
+  if (current?.receivedCount !== socket.receivedCount) return keep('answers')
+  if (!socket.isConnecting && hasOutlasted(nameNode, successor)) return keep('severalActive')
+  if (evidence.isInSafeMode === undefined) return keep('safeModeUnknown')
+  if (evidence.isInSafeMode) return keep('safeMode')
+  if (nowMs - evidence.listedMs > EVIDENCE_MS_MAX) return keep('outdated')
+  if (evidence.daemonUids.has(socket.uid)) return keep('daemon')
+  return { kind: 'reset', successor: successor.id }
+}
+
+/**
+ * True if `silent` still said "active" after `other` had begun to say so. Then `other` has not taken
+ * the role from it: `other` is a former active NameNode that nobody has fenced, or both are Routers.
+ */
+function hasOutlasted(silent: NameNodeEvidence, other: NameNodeEvidence): boolean {
+  if (silent.activePeriod === undefined || other.activePeriod === undefined) return false
+  return silent.activePeriod.lastRequestMs > other.activePeriod.firstAnswerMs
+}
