@@ -61,7 +61,9 @@ test('systemd stops restarting a controller after a permanent error, but keeps r
   expect(interval / (1 + seconds('RestartSec'))).toBeGreaterThan(burst)
 })
 
-const UNITS = ['zkfc', 'server', 'journalnode', 'console'].map(name => `baton-${name}.service`)
+const UNITS = ['zkfc', 'server', 'journalnode', 'console', 'client-agent'].map(
+  name => `baton-${name}.service`,
+)
 
 test('each systemd unit starts an existing baton command', async () => {
   for (const unit of UNITS) {

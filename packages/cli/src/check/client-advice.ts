@@ -59,7 +59,7 @@ export function renderClientWaits(all: readonly ClientAdvice[], page: Page): str
   const lines = [
     ...all.flatMap(advice => wrap(`ADVICE ${describe(advice)}`, page, '  ')),
     ...wrap(
-      '  -> to compare, run baton client-config, or baton client-config --fast for the shortest wait',
+      '  -> run baton client-agent on the hosts of applications, or see baton client-config --fast for older kernels',
       page,
       '     ',
     ),
@@ -70,8 +70,9 @@ export function renderClientWaits(all: readonly ClientAdvice[], page: Page): str
 function describe(advice: ClientAdvice): string {
   const clients = `clients of ${advice.nameservice} with this host's settings`
   if ('problem' in advice) return `the wait of ${clients} is unknown: ${advice.problem}`
-  const { waitMs, beforeHadoop34Ms, limitedBy } = advice
+  const { waitMs, beforeHadoop34Ms, withAgentMs, limitedBy } = advice
   const wait = `if the host of the active NameNode dies, ${clients} wait up to ${durationText(waitMs)} (${limitedBy})`
-  if (beforeHadoop34Ms === waitMs) return wait
-  return `${wait}; clients of Hadoop 3.3 or older wait up to ${durationText(beforeHadoop34Ms)}`
+  const older = `; clients of Hadoop 3.3 or older wait up to ${durationText(beforeHadoop34Ms)}`
+  const agent = `While baton client-agent runs on this host, they wait up to ${durationText(withAgentMs)}`
+  return `${wait}${beforeHadoop34Ms === waitMs ? '' : older}. ${agent}`
 }

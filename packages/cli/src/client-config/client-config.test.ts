@@ -127,6 +127,17 @@ test.each([
   expect(clientWait(conf, 'a', tcpRetries)).toMatchObject({ waitMs, limitedBy })
 })
 
+test.each([
+  [{}, 14_000],
+  [{ [RPC_TIMEOUT]: '0' }, 14_000],
+  [{ 'dfs.ha.namenodes.a': 'nn1,nn2,nn3' }, 15_500],
+  [{ 'ha.zookeeper.session-timeout.ms': '4000' }, 8_000],
+])('with the agent, a client with %j waits %d ms', (keys, withAgentMs) => {
+  const all = { 'dfs.ha.namenodes.a': 'nn1,nn2', ...keys }
+  const conf = Configuration.fromEntries(Object.entries(all))
+  expect(clientWait(conf, 'a', 15)).toMatchObject({ withAgentMs })
+})
+
 test('baton check warns about the short timeout that client-config once printed, and not about its output', async () => {
   const old = { 'ipc.client.ping': 'false', 'ipc.ping.interval': '13500', [RPC_TIMEOUT]: '0' }
   const check = keys => baton('check --client --json', pairs(keys))
@@ -156,7 +167,7 @@ test.each([
 test('baton check says how long clients wait, and the advice does not change its exit code', async () => {
   const check = (key: string) => baton('check --offline', [...FENCING, key])
   const usual = await check(`${RPC_TIMEOUT}=90000`)
-  expect(usual.stdout).toMatch(/clients of mycluster[^]* wait up to \d+[^]*baton client-config/)
+  expect(usual.stdout).toMatch(/clients of mycluster[^]* wait up to \d+[^]*client-agent[^]*14\.0 s/)
   const unreadable = await check('dfs.client.failover.sleep.base.millis=soon')
   expect(unreadable.stdout).toMatch(
     /is unknown: dfs\.client\.failover\.sleep\.base\.millis = "soon"/,

@@ -7,7 +7,7 @@ export function clientConfigCommand(): BatonCommand {
     .addOption(nameserviceOption())
     .option(
       '--fast',
-      'let clients leave a dead host within seconds; prints the steps and the risks',
+      'let clients leave a dead host without baton client-agent; prints the steps and the risks',
     )
     .addOption(jsonOption())
     .examples(
@@ -18,8 +18,8 @@ export function clientConfigCommand(): BatonCommand {
     .notes(`
 The command changes no file. Copy the settings to the hosts of your applications. Without --fast, they
 shorten no timeout of a call, and a connected client waits 2 minutes for a dead host (16 before
-Hadoop 3.4). With --fast, a sysctl and a key on the NameNodes, it waits about 14 s. deploy/clients.md
-explains both.`)
+Hadoop 3.4). baton client-agent ends that wait safely. Where the kernel is too old for it, --fast
+shortens the wait to about 14 s, with a sysctl and a key on the NameNodes. See deploy/clients.md.`)
     .exitCodes('0; 2 for wrong arguments or configuration.')
     .runsLazily(async () => (await import('./client-config.ts')).runClientConfig)
 }

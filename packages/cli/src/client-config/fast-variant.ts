@@ -51,7 +51,7 @@ export function offerFastVariant({
   return [
     'With these settings, a client repeats a call no sooner than with the defaults of Hadoop. If the ' +
       `host of the active NameNode dies, a connected client therefore waits for ${DEFAULT_WAIT}.`,
-    `A wait of ${waitSeconds} s needs the sysctl net.ipv4.tcp_retries2=${tcpRetries} on the hosts of the ` +
+    `baton client-agent on the hosts of the clients ends that wait. Without it, a wait of ${waitSeconds} s needs the sysctl net.ipv4.tcp_retries2=${tcpRetries} on the hosts of the ` +
       `clients${key}, and has risks. The command that is named at ipc.ping.interval below prints the steps and the risks.`,
   ]
 }

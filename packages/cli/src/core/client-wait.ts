@@ -18,6 +18,9 @@ export const TCP_RETRIES_DEFAULT = 15
 /** How long after the session timeout another NameNode is usually active. */
 const ACTIVATION_MS = 2_000
 
+/** How long after that activation `baton client-agent` has reset the connections, at the latest. */
+const AGENT_MS = 2_000
+
 const RPC_TIMEOUT = 'ipc.client.rpc-timeout.ms'
 /** The default of `ipc.client.rpc-timeout.ms` since Hadoop 3.4. Before, it was 0: no timeout. */
 const RPC_TIMEOUT_DEFAULT_MS = 120_000
@@ -35,6 +38,8 @@ export interface ClientWait {
   readonly waitMs: number
   /** The longest wait of an older client. It differs only if the RPC timeout is not set. */
   readonly beforeHadoop34Ms: number
+  /** The longest wait of a client of any version, if `baton client-agent` runs on its host. */
+  readonly withAgentMs: number
   /** The key or the kernel parameter that makes the client give up the dead host. */
   readonly limitedBy: string
 }
@@ -52,10 +57,13 @@ export function clientWait(
 ): ClientWait {
   const current = callLimits(conf, tcpRetries)
   const older = isSet(conf, RPC_TIMEOUT) ? current : callLimits(conf, tcpRetries, 0)
+  const resetMs = takeoverMs(conf, nameservice) + AGENT_MS
+  const reset = { earliestMs: resetMs, latest: { ms: resetMs } }
   return {
     nameservice,
     waitMs: waitMs(conf, nameservice, current),
     beforeHadoop34Ms: waitMs(conf, nameservice, older),
+    withAgentMs: Math.min(waitMs(conf, nameservice, reset), waitMs(conf, nameservice, older)),
     limitedBy: current.latest.key,
   }
 }
@@ -114,7 +122,11 @@ export function takeoverMs(conf: Configuration, nameservice: string): number {
   return maxOf(views.map(view => view.read(CONTROLLER_KEYS.sessionTimeoutMs))) + ACTIVATION_MS
 }
 
-function waitMs(conf: Configuration, nameservice: string, limits: Limits): number {
+function waitMs(
+  conf: Configuration,
+  nameservice: string,
+  limits: { readonly earliestMs: number; readonly latest: Pick<Limit, 'ms'> },
+): number {
   const count = getNameNodeIds(conf, nameservice).length
   const baseMs = conf.getInt('dfs.client.failover.sleep.base.millis', 500)
   const capMs = conf.getInt('dfs.client.failover.sleep.max.millis', 15_000)
