@@ -21,6 +21,11 @@ export interface Disk {
   syncDirectory(path: string): Promise<void>
   /** Returns undefined if the path does not exist. */
   stat(path: string): Promise<{ readonly size: number; readonly isDirectory: boolean } | undefined>
+  /**
+   * True if the file system of `path` has no room for this process. Returns false if the free space
+   * is unknown, for example because the path does not exist. Quotas are not considered.
+   */
+  isFull(path: string): Promise<boolean>
   /** Resolves the symbolic links in an existing path. */
   realPath(path: string): Promise<string>
   /** Copies the permission bits of `from` to `to`, and also the owner and group if permitted. */

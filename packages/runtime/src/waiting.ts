@@ -1,5 +1,6 @@
 /** Helper functions for sleeping, waiting with a time limit, and running tasks one at a time. */
 import type { Clock } from './clock.ts'
+import { Fifo } from './fifo.ts'
 
 /** Resolves after `delayMs`, or as soon as `signal` has aborted. */
 export function sleep(
@@ -44,6 +45,26 @@ export function oneByOne(): <T>(task: () => Promise<T>) => Promise<T> {
     const result = last.then(task)
     last = result.catch(() => {})
     return result
+  }
+}
+
+/** Runs a task now or later, and returns its result. */
+export type Admit = <T>(task: () => Promise<T>) => Promise<T>
+
+/** Returns a function that runs at most `count` tasks at a time, and starts them in call order. */
+export function atMost(count: number): Admit {
+  const waiting = new Fifo<() => void>()
+  let freeCount = count
+  return async task => {
+    if (freeCount > 0) freeCount -= 1
+    else await new Promise<void>(resolve => waiting.push(resolve))
+    try {
+      return await task()
+    } finally {
+      const next = waiting.shift()
+      if (next === undefined) freeCount += 1
+      else next()
+    }
   }
 }
 

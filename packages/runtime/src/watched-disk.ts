@@ -94,6 +94,10 @@ export class WatchedDisk implements Disk {
     return this.#watch('stat', path, this.#disk.stat(path))
   }
 
+  isFull(path: string): Promise<boolean> {
+    return this.#watch('isFull', path, this.#disk.isFull(path))
+  }
+
   realPath(path: string): Promise<string> {
     return this.#watch('realPath', path, this.#disk.realPath(path))
   }

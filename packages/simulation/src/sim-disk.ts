@@ -31,6 +31,7 @@ export type DiskOperationKind =
   | 'makeDirectory'
   | 'syncDirectory'
   | 'stat'
+  | 'isFull'
   | 'lock'
 
 export interface DiskOperation {
@@ -200,6 +201,7 @@ export class SimDisk {
 
   /** Throws a `DiskError` if an injected fault applies to this operation. */
   admit(kind: DiskOperationKind, path: string, shown: string, host: Machine): void {
+    if (kind === 'isFull') return // It can hang, but never fails.
     const index = this.operationCount++
     const code = this.onOperation?.({ kind, path, host, index }) ?? this.#findFault(kind, path)
     if (code !== undefined) throw new DiskError(code, shown, `${code}: ${kind} ${shown}`)

@@ -123,6 +123,11 @@ export class SimProcessDisk implements Disk {
     return this.operate('stat', location, () => location.disk.stat(location.path, path))
   }
 
+  isFull(path: string): Promise<boolean> {
+    const location = this.#locate(path)
+    return this.operate('isFull', location, () => location.disk.room(1) < 1)
+  }
+
   /** Returns an existing path unchanged, because simulated disks have no symbolic links. */
   realPath(path: string): Promise<string> {
     return this.#mustExist(path).then(() => path)

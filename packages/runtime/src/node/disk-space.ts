@@ -1,4 +1,5 @@
 import { statfsSync } from 'node:fs'
+import type { StatsFs } from 'node:fs'
 
 /**
  * A file system with less free space than this counts as full. A JournalNode needs 1 MiB for each
@@ -12,12 +13,15 @@ const FREE_BYTES_MIN = 2 * 1024 * 1024
  */
 export function isFileSystemFull(path: string): boolean {
   try {
-    const { blocks, bfree, bavail, bsize, files, ffree } = statfsSync(path)
-    const freeBytes = (process.getuid?.() === 0 ? bfree : bavail) * bsize
-    // A file system without a limit on blocks or inodes reports a total of zero.
-    return (blocks > 0 && freeBytes < FREE_BYTES_MIN) || (files > 0 && ffree === 0)
+    return hasNoRoom(statfsSync(path))
   } catch (error) {
     if ((error as NodeJS.ErrnoException).syscall !== 'statfs') throw error
     return false
   }
+}
+
+export function hasNoRoom({ blocks, bfree, bavail, bsize, files, ffree }: StatsFs): boolean {
+  const freeBytes = (process.getuid?.() === 0 ? bfree : bavail) * bsize
+  // A file system without a limit on blocks or inodes reports a total of zero.
+  return (blocks > 0 && freeBytes < FREE_BYTES_MIN) || (files > 0 && ffree === 0)
 }

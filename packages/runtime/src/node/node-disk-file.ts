@@ -4,6 +4,7 @@ import { open } from 'node:fs/promises'
 import type { FileHandle } from 'node:fs/promises'
 import { DiskError } from '../disk.ts'
 import type { DiskFile } from '../disk.ts'
+import type { Admit } from '../waiting.ts'
 import { FileLocation } from './file-location.ts'
 
 /**
@@ -33,6 +34,7 @@ const DURABLE_FLAGS =
 export class NodeDiskFile implements DiskFile {
   readonly path: string
   readonly #handle: FileHandle
+  readonly #inThread: Admit
   #end: number
   #appendError: DiskError | undefined
   #syncError: DiskError | undefined
@@ -51,7 +53,8 @@ export class NodeDiskFile implements DiskFile {
     throw this.#syncError
   }
 
-  constructor(path: string, handle: FileHandle, found: Stats) {
+  constructor(path: string, handle: FileHandle, found: Stats, inThread: Admit) {
+    this.#inThread = inThread
     this.path = path
     this.#handle = handle
     this.#end = found.size
@@ -66,7 +69,7 @@ export class NodeDiskFile implements DiskFile {
     await settled(this.#last)
     if (this.#closed) throw this.#closedError()
     try {
-      return await this.#readAll(at, length, into)
+      return await this.#inThread(() => this.#readAll(at, length, into))
     } catch (error) {
       throw toDiskError(error, this.path)
     }
@@ -200,7 +203,7 @@ export class NodeDiskFile implements DiskFile {
   async #runAfter<T>(before: Promise<unknown> | undefined, run: () => Promise<T>): Promise<T> {
     if (before !== undefined) await settled(before)
     try {
-      return await run()
+      return await this.#inThread(run)
     } catch (error) {
       throw toDiskError(error, this.path)
     } finally {

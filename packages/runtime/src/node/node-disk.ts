@@ -9,11 +9,15 @@ import {
   rename,
   rmdir,
   stat,
+  statfs,
   unlink,
 } from 'node:fs/promises'
 import { promisify } from 'node:util'
 import { DiskError, parentDirectory } from '../disk.ts'
 import type { Disk, DiskFile, DiskLock, OpenMode } from '../disk.ts'
+import { atMost } from '../waiting.ts'
+import type { Admit } from '../waiting.ts'
+import { hasNoRoom } from './disk-space.ts'
 import { NodeDiskFile, toDiskError } from './node-disk-file.ts'
 import { sortedNames } from './sorted-names.ts'
 
@@ -22,12 +26,20 @@ export interface NodeDiskOptions {
   readonly fileMode?: number
   /** Permission bits of new directories. The default is 0700. */
   readonly directoryMode?: number
+  /**
+   * Each operation on a hung disk occupies a thread of Node's pool, which also writes the log and
+   * looks up names. If this is true, operations wait rather than take the last thread.
+   */
+  readonly leavesThreadFree?: boolean
 }
 
 /** The part of `fs-native-extensions` that this file uses. */
 interface FsNative {
   tryLock(fd: number): boolean
 }
+
+/** The size of Node's thread pool if `UV_THREADPOOL_SIZE` is not set. */
+const THREAD_COUNT = 4
 
 const OPEN_FLAGS: Readonly<Record<OpenMode, number>> = {
   read: constants.O_RDONLY,
@@ -63,40 +75,47 @@ async function makeLevels(disk: Disk, path: string, mode: number): Promise<void>
 export class NodeDisk implements Disk {
   readonly #fileMode: number
   readonly #directoryMode: number
+  readonly #inThread: Admit
 
   constructor(options: NodeDiskOptions = {}) {
     this.#fileMode = options.fileMode ?? 0o600
     this.#directoryMode = options.directoryMode ?? 0o700
+    const threadCount = Number(process.env['UV_THREADPOOL_SIZE']) || THREAD_COUNT
+    this.#inThread = options.leavesThreadFree ? atMost(Math.max(1, threadCount - 1)) : run => run()
+  }
+
+  #guard<T>(path: string, run: () => Promise<T>): Promise<T> {
+    return this.#inThread(() => guard(path, run))
   }
 
   open(path: string, mode: OpenMode): Promise<DiskFile> {
-    return guard(path, async () => {
+    return this.#guard(path, async () => {
       const handle = await open(path, OPEN_FLAGS[mode], this.#fileMode)
       const found = await handle.stat()
-      if (!found.isDirectory()) return new NodeDiskFile(path, handle, found)
+      if (!found.isDirectory()) return new NodeDiskFile(path, handle, found, this.#inThread)
       await handle.close()
       throw new DiskError('EISDIR', path, `${path} is a directory, a file was expected`)
     })
   }
 
   rename(from: string, to: string): Promise<void> {
-    return guard(from, () => rename(from, to))
+    return this.#guard(from, () => rename(from, to))
   }
 
   link(from: string, to: string): Promise<void> {
-    return guard(from, () => link(from, to))
+    return this.#guard(from, () => link(from, to))
   }
 
   remove(path: string): Promise<void> {
-    return guard(path, () => unlink(path))
+    return this.#guard(path, () => unlink(path))
   }
 
   removeDirectory(path: string): Promise<void> {
-    return guard(path, () => rmdir(path))
+    return this.#guard(path, () => rmdir(path))
   }
 
   list(path: string): Promise<readonly string[]> {
-    return guard(path, () => sortedNames(path))
+    return this.#guard(path, () => sortedNames(path))
   }
 
   makeDirectory(path: string): Promise<void> {
@@ -104,7 +123,7 @@ export class NodeDisk implements Disk {
   }
 
   syncDirectory(path: string): Promise<void> {
-    return guard(path, async () => {
+    return this.#guard(path, async () => {
       const handle = await open(path, constants.O_RDONLY | constants.O_DIRECTORY)
       try {
         await handle.sync()
@@ -115,7 +134,7 @@ export class NodeDisk implements Disk {
   }
 
   stat(path: string): Promise<{ size: number; isDirectory: boolean } | undefined> {
-    return guard(path, async () => {
+    return this.#guard(path, async () => {
       try {
         const found = await stat(path)
         return { size: found.size, isDirectory: found.isDirectory() }
@@ -126,13 +145,17 @@ export class NodeDisk implements Disk {
     })
   }
 
+  isFull(path: string): Promise<boolean> {
+    return this.#inThread(() => statfs(path).then(hasNoRoom, () => false))
+  }
+
   realPath(path: string): Promise<string> {
-    return guard(path, () => realpath(path))
+    return this.#guard(path, () => realpath(path))
   }
 
   async copyAccess(from: string, to: string): Promise<void> {
-    const { mode, uid, gid } = await guard(from, () => stat(from))
-    await guard(to, async () => {
+    const { mode, uid, gid } = await this.#guard(from, () => stat(from))
+    await this.#guard(to, async () => {
       // Change the group and the owner in separate calls. A user other than root may change a
       // file's group but not its owner, so a combined call would fail and change neither.
       await chownIfAllowed(to, UNCHANGED, gid)
@@ -147,7 +170,7 @@ export class NodeDisk implements Disk {
    * descriptor, because the garbage collector could close a `FileHandle` and so release the lock.
    */
   lock(path: string): Promise<DiskLock> {
-    return guard(path, async () => {
+    return this.#guard(path, async () => {
       const native = await loadNative(path)
       const fd = await promisify(openFd)(path, OPEN_FLAGS.write, this.#fileMode)
       try {

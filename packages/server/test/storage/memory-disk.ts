@@ -64,6 +64,10 @@ export class MemoryDisk implements Disk {
     this.onOperation('syncDirectory', path)
   }
 
+  async isFull(): Promise<boolean> {
+    return false
+  }
+
   async stat(path: string): Promise<{ size: number; isDirectory: boolean } | undefined> {
     const bytes = this.files.get(path)
     return bytes === undefined ? undefined : { size: bytes.length, isDirectory: false }
