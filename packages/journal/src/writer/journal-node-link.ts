@@ -6,7 +6,7 @@ import { IpcError, RemoteException } from '@baton/hadoop'
 import { QJournalProtocol } from '@baton/hadoop'
 import type { IpcClient, IpcConnection, Method } from '@baton/hadoop'
 import { formatAddress } from '@baton/runtime'
-import type { Address } from '@baton/runtime'
+import type { Address, Clock } from '@baton/runtime'
 import type { NodeFailure } from '../core/writer/quorum-error.ts'
 import type { NodeOutcome } from '../core/writer/quorum-call.ts'
 import type {
@@ -18,15 +18,23 @@ import type {
 
 /** The default of Hadoop's `ipc.client.connect.timeout`. */
 const CONNECT_TIMEOUT_MS = 20_000
+/**
+ * A firewall may forget an idle connection, so one that was idle for this long is replaced. It is
+ * the default of Hadoop's `ipc.client.connection.maxidletime`.
+ */
+const IDLE_MS_MAX = 10_000
 
 export class JournalNodeLink {
   readonly address: Address
   readonly #client: IpcClient
+  readonly #clock: Pick<Clock, 'now'>
+  #usedMs = -Infinity
   #connection: IpcConnection | undefined
   #connecting: AbortController | undefined
   #whyAbandoned: string | undefined
 
-  constructor(address: Address, client: IpcClient) {
+  constructor(address: Address, client: IpcClient, clock: Pick<Clock, 'now'>) {
+    this.#clock = clock
     this.address = address
     this.#client = client
   }
@@ -34,6 +42,7 @@ export class JournalNodeLink {
   /** Sends one of the writer's calls. The previous call must have completed. */
   async call({ method, request, timeoutMs }: NodeCall): Promise<NodeOutcome> {
     this.#whyAbandoned = undefined
+    if (this.#clock.now() - this.#usedMs > IDLE_MS_MAX) this.close()
     let isSent = false
     try {
       const connection = await this.#connected(timeoutMs)
@@ -44,6 +53,8 @@ export class JournalNodeLink {
       return { kind: 'ok', response }
     } catch (error) {
       return { kind: 'failed', failure: this.#classifyError(error, isSent) }
+    } finally {
+      this.#usedMs = this.#clock.now()
     }
   }
 

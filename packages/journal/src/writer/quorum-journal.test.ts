@@ -37,6 +37,16 @@ describe('a writer of a journal on three JournalNodes', () => {
     expect(writer.journal.committedTxid).toBe(6)
   })
 
+  test('a writer can write after a firewall has forgotten its idle connections', async () => {
+    const cluster = new QuorumCluster({ seed: 1 })
+    const writer = await cluster.activeWriter()
+    await writer.segment(1)
+    await cluster.sim.runFor(11_000)
+    for (const name of NAMES) cluster.sim.network.forget('nn1', name)
+    await writer.write(2)
+    expect(writer.journal.committedTxid).toBe(2)
+  })
+
   test('no acknowledged edit is lost when a writer dies and another writer takes over', async () => {
     const cluster = new QuorumCluster({ seed: 2 })
     const first = await cluster.activeWriter()

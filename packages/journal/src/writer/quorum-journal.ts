@@ -91,7 +91,9 @@ export class QuorumJournal {
     const owner = { journalNodes, journalId, nameServiceId, namespace, timeouts }
     this.#options = options
     this.#client = new IpcClient(runtime, { user, ...(logIn && { logIn }) })
-    this.#links = journalNodes.map(address => new JournalNodeLink(address, this.#client))
+    this.#links = journalNodes.map(
+      address => new JournalNodeLink(address, this.#client, runtime.clock),
+    )
     this.#core = new QuorumJournalManager({ ...owner, queuedEditsBytesMax, updateCommittedTxid })
     this.#run = new CoreRunner({
       core: this.#core,
