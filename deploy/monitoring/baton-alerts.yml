@@ -119,6 +119,20 @@ groups:
         annotations:
           summary: 'The JournalNode at {{ $labels.instance }} cannot use journal {{ $labels.journalid }}'
           description: 'Its log and its /health/ready say why. Check its disk.'
+      - alert: BatonJournalNodeDiskHangs
+        expr: journal_node_disk_hung == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The disk of journal {{ $labels.journalid }} hangs on the JournalNode at {{ $labels.instance }}'
+          description: 'Check that disk or mount. Stop no other JournalNode until it works again.'
+      - alert: BatonJournalNodeBlank
+        expr: journal_node_blank == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The JournalNode at {{ $labels.instance }} has no data of journal {{ $labels.journalid }}'
+          description: 'It does not count for a majority, so stop no other JournalNode. Do not format it: baton journal ls says what its restore waits for.'
       - alert: BatonJournalNodeBehind
         expr: journal_node_current_lag_txns > 0
         for: 10m

@@ -175,6 +175,7 @@ function controller({ id, controller: own }: NameNodeStatus, atMs: number): Part
 const FAULTS = {
   otherCluster: 'belongs to another cluster',
   diskFull: 'its disk is full',
+  diskHung: 'its disk hangs',
   restarted: 'restarted during this segment',
   newerEpoch: 'promised a newer epoch',
   outOfSync: 'out of sync',

@@ -1,5 +1,6 @@
 import { chmodSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { execa } from 'execa'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { Rig } from '../../e2e/rig.ts'
 import { freePorts, Teardown, until } from '../../harness/child.ts'
@@ -176,6 +177,23 @@ test('each Prometheus alert about JournalNodes fires when the fault that it desc
   await expectAlert(prometheus, 'BatonJournalNodeBehind')
   rmSync(last.directoryOf('ns1'), { recursive: true })
   await expectAlert(prometheus, 'BatonJournalOutOfUse')
+  await last.kill()
+  await last.start()
+  await writer.finalizeLogSegment(1, 7)
+  await expectAlert(prometheus, 'BatonJournalNodeBlank')
+
+  // To open a named pipe that has no writer hangs like a disk.
+  const [first] = nodes
+  const segment = join(
+    first.directoryOf('ns1'),
+    `current/edits_${'1'.padStart(19, '0')}-${'7'.padStart(19, '0')}`,
+  )
+  rmSync(segment)
+  await execa('mkfifo', [segment])
+  const download = first.get('/getJournal?jid=ns1&segmentTxId=1').catch(error => error)
+  await expectAlert(prometheus, 'BatonJournalNodeDiskHangs')
+  await first.kill()
+  await download
 })
 
 test('an alert and baton status report an overdue checkpoint, and the advice ends the warning', async () => {

@@ -37,6 +37,12 @@ function kill(context, name, downMs) {
   return true
 }
 
+function hang(c, names) {
+  const hungMs = sampleMs(c.random)
+  for (const name of names) c.undoAfter(hungMs, c.world.host(name).disk.hang())
+  return true
+}
+
 /**
  * Injects a sequence of faults that tests whether an answer from a lost disk still counts. One
  * JournalNode answers a writer's call, and then loses its disk while the writer is paused. Much
@@ -93,6 +99,12 @@ export const JOURNAL_FAULTS = {
     const found = c.world.writers.get(c.random.pick([...c.world.writers.keys()]))?.process
     found?.stall(sampleMs(c.random))
     return found !== undefined
+  },
+  hangDisk: c => hang(c, [anyNode(c)]),
+  hangAllDisks: c => hang(c, c.world.names),
+  forgetConnections: c => {
+    c.world.sim.network.forget(...anyPair(c))
+    return true
   },
   wipeDisk: c => c.world.wipe(anyNode(c)),
   loseAnswered,

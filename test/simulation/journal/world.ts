@@ -14,9 +14,9 @@ export const journal = {
   faults: JOURNAL_FAULTS,
   sample: random => {
     const kinds = sampleKinds(random, Object.keys(JOURNAL_FAULTS), KINDS_MAX)
-    // Make the run longer if disks can be lost. A JournalNode needs seconds to restore its journal,
-    // and it should be back in the quorum while faults are still being injected.
-    const moreMs = kinds.includes('wipeDisk') ? 6_000 : 0
+    // Make the run longer if disks can be lost or hang. A JournalNode needs seconds to restore its
+    // journal or to notice the hang, and should get that far while faults are still being injected.
+    const moreMs = kinds.some(kind => /^(wipe|hang)/.test(kind)) ? 6_000 : 0
     return {
       kinds,
       nodeCount: random.chance(0.8) ? 3 : 5,

@@ -10,7 +10,7 @@ import {
 import { nodeFigures } from '@baton/journal/node'
 import { BUILD, DiskError, NetworkError } from '@baton/runtime'
 import type { StartHttp, TlsSource } from '@baton/runtime'
-import { createLogger, isFileSystemFull, loadExec, NodeDisk, nodeHttp } from '@baton/runtime/node'
+import { createLogger, loadExec, NodeDisk, nodeHttp } from '@baton/runtime/node'
 import { untilSignal, userName, type CliIo } from '../shared/io/cli-io.ts'
 import type { GenericOptions } from '../shared/command-line/generic-options.ts'
 import {
@@ -73,7 +73,8 @@ async function serve(io: CliIo, generic: GenericOptions): Promise<number> {
   })
   const describeState = await logStateOnQuit(io, 'journalnode')
   const config = readJournalNodeConfig(conf, text => io.stderr(`WARN: ${text}\n`))
-  const runtime = { ...(await io.runtime(logger)), disk: new NodeDisk(config.editsModes) }
+  const disk = new NodeDisk({ ...config.editsModes, leavesThreadFree: true })
+  const runtime = { ...(await io.runtime(logger)), disk }
   await loadExec()
   for (const directory of await moveLiteralDirectories(conf, runtime.disk)) {
     logger.warn({ directory }, `the journals of an earlier version were moved to ${directory}`)
@@ -102,7 +103,6 @@ async function serve(io: CliIo, generic: GenericOptions): Promise<number> {
     },
     version: BUILD.version,
     processFigures: nodeFigures(),
-    isFileSystemFull,
   })
   describeState(() => describeJournalNode(node))
   try {

@@ -123,6 +123,7 @@ async function askJournal(
     epoch: state.lastPromisedEpoch,
     reportsLeaseProbes: state.leaseProbeAgeMs !== undefined,
     committedTxid,
+    isDiskHung: state.hungDisk !== undefined,
     isInProgress: logs.some(log => log.isInProgress === true && log.endTxId === lastTxid),
     beans: await toAnswer(askJournalBeans(web, url, journalId)),
   }

@@ -140,6 +140,11 @@ export interface LeaseProbeAge {
 }
 export interface GetJournalStateResponse extends LeaseProbeAge {
   readonly lastPromisedEpoch: number
+  /**
+   * Set by Baton's JournalNode while its disk hangs, and names the operation. The rest of the answer
+   * is valid, but the JournalNode would complete no write.
+   */
+  readonly hungDisk?: string
   readonly httpPort: number
   /**
    * The JournalNode's web URL. A client takes only the scheme and the port from it, and combines

@@ -17,6 +17,7 @@ import type {
 import type { Journal } from '../core/journal-node/journal.ts'
 import { showsSkipping } from '../core/journal-node/awaited-writer.ts'
 import type { JournalState } from '../core/journal-node/journal-state.ts'
+import type { DiskWatch } from './storage/disk-watch.ts'
 import type { JNStorage } from './storage/jn-storage.ts'
 import type { JournalMetrics } from './journal-metrics.ts'
 import type { JournaledEditsCache } from '../core/journal-node/journaled-edits-cache.ts'
@@ -38,6 +39,7 @@ export interface JournalParts {
    */
   readonly cache: JournaledEditsCache | undefined
   readonly metrics: JournalMetrics
+  readonly diskWatch: Pick<DiskWatch, 'hang' | 'disk'>
   readonly clock: Clock
   readonly logger: Logger
 }
@@ -51,6 +53,7 @@ interface Waiting {
 const SLOW_SYNC_MS = 1_000
 const REOPEN_INTERVAL_MS = 1_000
 const CHECK_INTERVAL_MS = 1_000
+const CHECKS_PER_PROBE = 2
 /**
  * Only one in this many periodic directory checks also looks for deleted segment files, because
  * listing thousands of segments is slow.
@@ -74,6 +77,7 @@ export class JournalDriver {
   #isClosed = false
   #cancelCheck: (() => void) | undefined
   #checkCount = 0
+  #isDiskFull = false
   /**
    * The progress of restoring this journal after a disk loss. Only `journal-restorer.ts` and the
    * syncer update it; use `restorationView` to read it.
@@ -107,6 +111,14 @@ export class JournalDriver {
   /** The reason why the journal refuses all calls, or undefined if it is working. */
   get outOfUse(): string | undefined {
     return this.#opened.storage.hasFailed
+  }
+  /** Names the disk operation that hangs. Undefined if the disk works. */
+  get hungDisk(): string | undefined {
+    return this.#parts.diskWatch.hang
+  }
+  /** The result of the last periodic check. To ask the disk would make `/jmx` hang with it. */
+  get isDiskFull(): boolean {
+    return this.#isDiskFull
   }
   /**
    * The time at which the journal was last loaded from disk. For an unformatted journal, this is
@@ -189,8 +201,8 @@ export class JournalDriver {
   }
 
   /**
-   * Schedules the periodic check that the journal's directory still exists. Without the check, a
-   * removed directory would be noticed only at the next write.
+   * Schedules the periodic check of the journal's directory and disk. Without the check, a removed
+   * directory or a hung disk would be noticed only at the next write.
    */
   #scheduleCheck(): void {
     this.#cancelCheck = this.#parts.clock.after(CHECK_INTERVAL_MS, () => void this.#check())
@@ -198,7 +210,9 @@ export class JournalDriver {
 
   async #check(): Promise<void> {
     if (this.state.info !== undefined) await this.storage.checkDirectory()
-    if (++this.#checkCount % CHECKS_PER_LISTING === 0) await this.forgetDeletedSegments()
+    if (++this.#checkCount % CHECKS_PER_PROBE === 0) await this.storage.probeDisk()
+    this.#isDiskFull = await this.#parts.diskWatch.disk.isFull(this.storage.directory)
+    if (this.#checkCount % CHECKS_PER_LISTING === 0) await this.forgetDeletedSegments()
     if (!this.#isClosed) this.#scheduleCheck()
   }
 

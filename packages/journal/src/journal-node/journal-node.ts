@@ -38,8 +38,6 @@ export interface JournalNodeOptions extends JournalsOptions {
    * `JvmMetrics` bean.
    */
   readonly processFigures?: () => ProcessFigures
-  /** Says whether the disk of a journal is full, for `/jmx`. */
-  readonly isFileSystemFull?: (path: string) => boolean
 }
 
 export class JournalNode {

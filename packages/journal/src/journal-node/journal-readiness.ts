@@ -1,6 +1,7 @@
 /**
- * Answers `/health/ready`. A JournalNode is ready if each of its journals can be used, and either
- * takes the edits of the active NameNode or has no writer. Another JournalNode may then be stopped.
+ * Answers `/health/ready`. A JournalNode is ready if each of its journals can be used, has a
+ * disk that completes its writes, and either takes the edits of the active NameNode or has no
+ * writer. Another JournalNode may then be stopped.
  */
 import type { IpcClient } from '@baton/hadoop'
 import { DiskError, within } from '@baton/runtime'
@@ -51,6 +52,11 @@ export class JournalReadiness {
 
   /** Returns the reasons why the JournalNode is not ready. */
   async findProblems(): Promise<readonly string[]> {
+    // The running check may itself wait for a hung disk.
+    const hung = [...this.#options.journals.opened.values()].flatMap(({ id, hungDisk }) =>
+      hungDisk === undefined ? [] : `the disk of journal ${id} hangs: ${hungDisk}`,
+    )
+    if (hung.length > 0) return hung
     this.#running ??= this.#checkAll().finally(() => (this.#running = undefined))
     return (await within(this.#options.runtime.clock, ANSWER_LIMIT_MS, this.#running)) ?? [LATE]
   }

@@ -63,8 +63,13 @@ export function registerJournalProtocols(server: IpcServer, node: CalledNode): v
     getJournalState: ask(node, methods.getJournalState, (journal, request) => {
       formatted(journal)
       if (request.isLeaseProbe === true) journal.noteLeaseProbe()
-      const lastPromisedEpoch = journal.state.promisedEpoch
-      return { lastPromisedEpoch, ...endPoint(node), ...reportProbeAge(journal, request) }
+      const { hungDisk, state } = journal
+      return {
+        lastPromisedEpoch: state.promisedEpoch,
+        ...endPoint(node),
+        ...reportProbeAge(journal, request),
+        ...(hungDisk !== undefined && { hungDisk }),
+      }
     }),
     getJournalCTime: ask(node, methods.getJournalCTime, journal => ({
       resultCTime: formatted(journal).cTime,

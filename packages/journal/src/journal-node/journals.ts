@@ -9,6 +9,7 @@ import { JournalError } from '../core/journal-node/journal-error.ts'
 import { JournalMetrics } from './journal-metrics.ts'
 import { Journal } from '../core/journal-node/journal.ts'
 import { JournaledEditsCache } from '../core/journal-node/journaled-edits-cache.ts'
+import { DiskWatch } from './storage/disk-watch.ts'
 import { JNStorage, type JNStorageOptions } from './storage/jn-storage.ts'
 import { JournalDirectory } from './storage/journal-directory.ts'
 
@@ -37,6 +38,8 @@ export class Journals {
   readonly #journals = new Map<string, Promise<JournalDriver>>()
   readonly #opened = new Map<string, JournalDriver>()
   readonly #unopened = new Map<string, string>()
+  /** The watches of the journals in `#journals`, with the ids of the journals. */
+  readonly #watches = new Map<DiskWatch, string>()
   #storedIds: readonly string[] = []
 
   constructor(options: JournalsOptions) {
@@ -57,9 +60,13 @@ export class Journals {
     return found
   }
 
-  /** The journals that could not be opened at the last attempt, by id, with the reason. */
+  /** The journals whose opening failed at the last attempt or hangs, by id, with the reason. */
   get unopened(): ReadonlyMap<string, string> {
-    return this.#unopened
+    const found = new Map(this.#unopened)
+    for (const [{ hang }, id] of this.#watches) {
+      if (hang !== undefined && !this.opened.has(id)) found.set(id, `its disk hangs: ${hang}`)
+    }
+    return found
   }
 
   /**
@@ -86,6 +93,7 @@ export class Journals {
   async stop(): Promise<void> {
     await Promise.allSettled(this.#journals.values())
     for (const journal of this.#opened.values()) await journal.close()
+    for (const watch of this.#watches.keys()) watch.stop()
   }
 
   async #listStored(): Promise<readonly string[]> {
@@ -192,13 +200,19 @@ export class Journals {
     if (parent !== config.editsDirectories.common) await makeDurableDirectory(disk, parent)
     const { cacheBytesMax } = config
     const logger = runtime.logger.child({ journal: id })
-    const read = await this.#read(id, { directory, logger, isRollback }).catch((error: Error) => {
+    const diskWatch = new DiskWatch({ clock, disk, logger })
+    this.#watches.set(diskWatch, id)
+    const given = { directory, logger, disk: diskWatch.disk }
+    const read = await this.#read(id, { ...given, isRollback }).catch((error: Error) => {
+      diskWatch.stop()
+      this.#watches.delete(diskWatch)
       if (this.#unopened.size < BLANK_MAX) this.#unopened.set(id, error.message)
       throw error
     })
     this.#unopened.delete(id)
     const driver = new JournalDriver(read, {
-      open: () => this.#read(id, { directory, logger }),
+      open: () => this.#read(id, given),
+      diskWatch,
       clock,
       logger,
       metrics: new JournalMetrics(clock),
@@ -210,7 +224,7 @@ export class Journals {
 
   async #read(
     id: string,
-    given: Pick<JNStorageOptions, 'directory' | 'logger' | 'isRollback'>,
+    given: Pick<JNStorageOptions, 'directory' | 'logger' | 'disk' | 'isRollback'>,
   ): Promise<OpenedJournal> {
     const { directory, logger } = given
     const { runtime, ...options } = this.#options

@@ -109,6 +109,14 @@ export class JournalEpochs {
   }
 
   /**
+   * Succeeds as soon as a majority of the JournalNodes has answered and reports no hung disk. A new
+   * writer needs such a majority. This call is no lease probe.
+   */
+  awaitUsableMajority(ipc: IpcClient, limits: CallLimits): Promise<Result<unknown>> {
+    return awaitMajority(this.#askUsable(ipc, limits))
+  }
+
+  /**
    * Counts the JournalNodes that answer, and those of them that have not lost their open segment.
    * A JournalNode whose `/jmx` cannot be read counts as not restarted.
    */
@@ -134,9 +142,26 @@ export class JournalEpochs {
     return answers.map(one => one?.bean && { ...one.bean, promisedEpoch: one.promisedEpoch })
   }
 
+  /**
+   * Asks for the state of each JournalNode. One whose disk hangs counts as silent here. It still
+   * counts for the lease, because the epoch that it reports is true.
+   */
+  #askUsable(
+    ipc: IpcClient,
+    limits: CallLimits,
+  ): readonly Promise<Result<GetJournalStateResponse>>[] {
+    const calls = this.#callAll(ipc, QJournalProtocol.getJournalState, this.#journal, limits)
+    const names = this.#peers.all.map(formatAddress)
+    return calls.map(async (call, at) => {
+      const state = await call
+      const isHung = state.ok && state.value.hungDisk !== undefined
+      return isHung ? fail(`${names[at]}: its disk hangs`) : state
+    })
+  }
+
   #askAll(ipc: IpcClient, web: HttpAccess, limits: CallLimits) {
     const { all, journalId } = this.#peers
-    const calls = this.#callAll(ipc, QJournalProtocol.getJournalState, this.#journal, limits)
+    const calls = this.#askUsable(ipc, limits)
     return Promise.all(
       all.map(async (address, at) => {
         const state = await calls[at]

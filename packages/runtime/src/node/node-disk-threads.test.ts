@@ -1,8 +1,8 @@
-import { execFileSync } from 'node:child_process'
 import { closeSync, mkdtempSync, openSync, rmSync } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { execa } from 'execa'
 import { expect, onTestFinished, test } from 'vitest'
 import { NodeDisk } from './node-disk.ts'
 
@@ -11,7 +11,7 @@ test('operations that hang leave a thread of the pool free, and all complete aft
   onTestFinished(() => rmSync(directory, { recursive: true }))
   // To open a named pipe for reading hangs until it has a writer.
   const pipe = join(directory, 'pipe')
-  execFileSync('mkfifo', [pipe])
+  await execa('mkfifo', [pipe])
   const disk = new NodeDisk({ leavesThreadFree: true })
   const opening = Array.from({ length: 50 }, () => disk.open(pipe, 'read'))
   expect((await stat(directory)).isDirectory()).toBe(true)

@@ -104,7 +104,7 @@ export class TakeoverCheck {
       limited(fetchServiceStatus(ipc, local.address, TAKEOVER_CHECK_MS)),
       limited(readBreadcrumb(client(), parentPath, nameserviceId)),
       journal
-        ? limited(journal.readProbeAges(ipc, { limitMs: TAKEOVER_CHECK_MS }))
+        ? limited(journal.awaitUsableMajority(ipc, { limitMs: TAKEOVER_CHECK_MS }))
         : succeed(undefined),
       within(runtime.clock, SLOW_MS, this.#lookUp()),
       isFine || within(runtime.clock, SLOW_MS, this.survey()),

@@ -10,8 +10,11 @@ import { CRUMB_NAME } from '../zookeeper/zk-session-io.ts'
 export interface JournalAccess {
   /** The addresses that a NameNode looks up again when it becomes active. */
   readonly configured: readonly Address[]
-  /** Succeeds as soon as a majority of the JournalNodes has answered. It is no lease probe. */
-  readProbeAges(ipc: IpcClient, limits: { readonly limitMs: number }): Promise<Result<unknown>>
+  /** Succeeds as soon as a majority of the JournalNodes has answered and reports no hung disk. */
+  awaitUsableMajority(
+    ipc: IpcClient,
+    limits: { readonly limitMs: number },
+  ): Promise<Result<unknown>>
 }
 
 /** A lookup that takes longer counts as failed. The resolver tries its second server after 5 s. */

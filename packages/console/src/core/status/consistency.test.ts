@@ -70,7 +70,7 @@ const server = id =>
   ).map(facts => ({ address: `zk${id}:2181`, sharesHostWith: [`nn${id}`], ...facts }))
 
 const journal = (...faults) => told({ lastTxid: 9, epoch: 1, isBehind: false, faults })
-const FAULTS = ['otherCluster', 'diskFull', 'restarted', 'newerEpoch', 'outOfSync']
+const FAULTS = ['otherCluster', 'diskFull', 'diskHung', 'restarted', 'newerEpoch', 'outOfSync']
 const journalNode = id =>
   fc
     .oneof(
@@ -124,7 +124,7 @@ const RULES: Record<string, (status: NameserviceStatus, facts) => boolean> = {
   'green needs two JournalNodes that accept edits, and two that accept a new writer': status => {
     const accepting = (...faults) =>
       countOf(status.journalNodes, n => n.lastTxid && !n.faults.some(f => faults.includes(f)))
-    const least = Math.min(accepting(...FAULTS.slice(1)), accepting(...FAULTS.slice(0, 2)))
+    const least = Math.min(accepting(...FAULTS.slice(1)), accepting(...FAULTS.slice(0, 3)))
     return status.verdict.outcome !== 'ready' || least >= 2
   },
   'green needs two coordination servers with room on their disks': status =>
@@ -139,7 +139,8 @@ const RULES: Record<string, (status: NameserviceStatus, facts) => boolean> = {
       status.hostLoss?.outcome !== 'covered' ||
       (status.coordinationServers.every((s, at) => at === lost || (s.mode && !s.isDiskFull)) &&
         status.journalNodes.every(
-          (n, at) => at === lost || (n.lastTxid && !n.faults.includes('diskFull')),
+          (n, at) =>
+            at === lost || (n.lastTxid && !n.faults.some(fault => fault.startsWith('disk'))),
         ))
     )
   },

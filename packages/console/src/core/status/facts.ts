@@ -243,7 +243,13 @@ export interface JournalNodeFacts {
   readonly sharesHostWith?: readonly string[]
 }
 
-export type JournalFault = 'otherCluster' | 'diskFull' | 'restarted' | 'newerEpoch' | 'outOfSync'
+export type JournalFault =
+  | 'diskHung'
+  | 'otherCluster'
+  | 'diskFull'
+  | 'restarted'
+  | 'newerEpoch'
+  | 'outOfSync'
 
 export interface JournalFacts {
   readonly lastTxid: number

@@ -4,10 +4,16 @@ import { faultsOf, judgeJournalNodes } from './journal-faults.ts'
 const OURS = { clusterId: 'c1', namespaceId: 7 }
 const told = value => ({ kind: 'answered', value })
 
-function sample({ lastTxid = 9, epoch = 2, isInProgress = true, ...beans } = {}) {
+function sample({
+  lastTxid = 9,
+  epoch = 2,
+  isInProgress = true,
+  isDiskHung = false,
+  ...beans
+} = {}) {
   const usual = { namespaces: [OURS], lastWrittenTxid: lastTxid, batchCount: 4, writerEpoch: 2 }
   const jmx = told({ ...usual, isDiskFull: false, ...beans })
-  return told({ lastTxid, epoch, committedTxid: 0, isInProgress, beans: jmx })
+  return told({ lastTxid, epoch, committedTxid: 0, isInProgress, isDiskHung, beans: jmx })
 }
 
 const OTHER = { namespaces: [{ clusterId: 'c2', namespaceId: 7 }], lastTxid: 500 }
@@ -25,6 +31,7 @@ test.each([
   ['also serves another cluster', { namespaces: [...OTHER.namespaces, OURS] }, {}, []],
   ['reports only its cluster id', { namespaces: [{ clusterId: 'c1' }] }, {}, []],
   ['reports no namespace', { namespaces: [] }, {}, []],
+  ['has a hung disk', { isDiskHung: true, lastTxid: 8 }, {}, ['diskHung', 'outOfSync']],
   ['has a full disk', { isDiskFull: true }, { isActive: false }, ['diskFull']],
   ['has written nothing since its start', { batchCount: 0 }, {}, ['restarted']],
   ['was restarted while no NameNode is active', { batchCount: 0 }, { isActive: false }, []],

@@ -16,6 +16,7 @@ interface FaultKind {
 }
 
 export const JOURNAL_FAULTS: Readonly<Record<JournalFault, FaultKind>> = {
+  diskHung: { refusesEdits: true, refusesNewWriter: true, text: 'has a disk that hangs' },
   // A JournalNode compares the writer's namespace only in `newEpoch` (Hadoop 3.5 `Journal`).
   otherCluster: {
     refusesEdits: false,
@@ -51,6 +52,8 @@ export interface JournalSample extends Omit<JournalFacts, 'isBehind' | 'faults'>
   readonly committedTxid: number
   /** True if the newest segment is in progress. */
   readonly isInProgress: boolean
+  /** Always false for Hadoop's JournalNode, which does not report it. */
+  readonly isDiskHung: boolean
   readonly beans: Answer<JournalBeans>
 }
 
@@ -106,6 +109,7 @@ export function judgeJournalNodes(
     // writer has come since, assume that the JournalNode is still outside the segment.
     const isJustOpened = isActive && jmx?.lastWrittenTxid === 0 && epoch === jmx.writerEpoch
     const found: Readonly<Record<JournalFault, boolean>> = {
+      diskHung: sample.isDiskHung,
       otherCluster: isForeign(sample),
       diskFull: jmx?.isDiskFull === true,
       // Every segment begins with a batch, and a JournalNode does not reopen one after its start.

@@ -5,8 +5,8 @@
  * The core requests one operation at a time. An operation reports success only after its changes
  * are durable. If a crash interrupts an operation, the next `load` repairs the directory.
  */
-import { assert, DiskError, parentDirectory, unreachable } from '@baton/runtime'
-import type { Clock, Disk, DiskLock, Logger } from '@baton/runtime'
+import { assert, atMost, DiskError, parentDirectory, unreachable } from '@baton/runtime'
+import type { Clock, Disk, Logger, SentFile } from '@baton/runtime'
 import { BackgroundRemoval } from './background-removal.ts'
 import { CommittedTxidFile } from './committed-txid-file.ts'
 import { JournalError } from '../../core/journal-node/journal-error.ts'
@@ -19,7 +19,7 @@ import type {
 } from '../../core/journal-node/inputs-and-effects.ts'
 import { describeDiskError, DiskDoubt } from './disk-doubt.ts'
 import { DoubtMarker } from './doubt-marker.ts'
-import { lockDirectory } from './directory-lock.ts'
+import { lockDirectory, type DirectoryLock } from './directory-lock.ts'
 import { EditLogSegment, GROWTH_BYTES } from './edit-log-segment.ts'
 import type { SegmentFetch } from '../../edit-log/http-get.ts'
 import {
@@ -37,6 +37,12 @@ import { SegmentFiles, type OpenedSegment } from './segment-files.ts'
 import { addFinalized, discardSegments, purgeSegments, removePurged } from './segment-retention.ts'
 import { SegmentRecovery } from './segment-recovery.ts'
 import { stageDownload, type Download } from './segment-staging.ts'
+
+/**
+ * Readers get this many threads at most. They repeat their requests if the disk hangs, and would
+ * otherwise take all threads from the writer and from the journals on other disks.
+ */
+const READING_THREADS_MAX = 2
 
 const DONE: StorageOutcome = { kind: 'done' }
 
@@ -85,7 +91,8 @@ export class JNStorage {
   readonly #committed: CommittedTxidFile
   readonly #doubt: DoubtMarker
   readonly #removal: BackgroundRemoval
-  #lock: DiskLock | undefined
+  readonly #asReader = atMost(READING_THREADS_MAX)
+  #lock: DirectoryLock | undefined
   #locking: Promise<void> | undefined
   #writing: EditLogSegment | undefined
   #isBusy = false
@@ -155,6 +162,18 @@ export class JNStorage {
     if (!this.#isBusy && this.#operationCount === before) this.#lose()
   }
 
+  /** Gives the disk a small write, so that its `DiskWatch` also notices a hang without a writer. */
+  async probeDisk(): Promise<void> {
+    if (this.#failure !== undefined) return
+    try {
+      await this.#lock?.probeDisk()
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error
+      // The disk has answered. The next write decides what its error means for the journal.
+      this.#options.logger.debug({ error: describeDiskError(error) }, 'a probe of the disk failed')
+    }
+  }
+
   /** Returns the finalized segments among `segments` whose files no longer exist. */
   findDeleted(segments: readonly Segment[]): Promise<readonly Segment[]> {
     return this.#segments.findDeleted(segments)
@@ -179,8 +198,12 @@ export class JNStorage {
   }
 
   /** Opens a segment file for reading. The file may end with padding. The caller must close it. */
-  openSegment(firstTxid: number): Promise<OpenedSegment | undefined> {
-    return this.#segments.open(firstTxid)
+  async openSegment(firstTxid: number): Promise<OpenedSegment | undefined> {
+    const opened = await this.#asReader(() => this.#segments.open(firstTxid))
+    if (opened === undefined) return undefined
+    const { file } = opened
+    const read: SentFile['read'] = (...range) => this.#asReader(() => file.read(...range))
+    return { ...opened, file: { path: file.path, read, close: () => file.close() } }
   }
 
   /**
@@ -489,8 +512,9 @@ export class JNStorage {
       await this.#committed.flush()
       await this.#takeWriting()?.abandon()
     } finally {
-      await this.#lock?.release()
+      const lock = this.#lock
       this.#lock = undefined
+      await lock?.release()
     }
   }
 }

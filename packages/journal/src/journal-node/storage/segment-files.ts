@@ -1,6 +1,6 @@
 /** Finds, scans and repairs the segment files that are not open for writing. */
 import { DiskError, inSlices, withFile } from '@baton/runtime'
-import type { Clock, DiskFile, OpenMode } from '@baton/runtime'
+import type { Clock, DiskFile, OpenMode, SentFile } from '@baton/runtime'
 import { JournalError } from '../../core/journal-node/journal-error.ts'
 import type { Segment } from '../../core/journal-node/inputs-and-effects.ts'
 import { dropSegment, findSegment, putSegment } from '../../core/journal-node/segment-list.ts'
@@ -23,7 +23,7 @@ const RENAMES_MAX = 2
 export interface OpenedSegment {
   readonly name: string
   readonly sizeBytes: number
-  readonly file: DiskFile
+  readonly file: SentFile
 }
 
 export type SegmentFile = Extract<EditsFile, { kind: 'finalized' | 'inProgress' }>

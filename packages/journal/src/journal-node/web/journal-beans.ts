@@ -151,9 +151,16 @@ function journalBean(node: JournalNodeView, journal: JournalDriver): Bean {
       ? { CurrentLagTxns: lagTxnCount(state) }
       : { WhyOutOfUse: outOfUse }),
     OutOfUse: outOfUse === undefined ? 0 : 1,
-    DiskFull: node.options.isFileSystemFull?.(journal.storage.directory) === true ? 1 : 0,
+    DiskFull: journal.isDiskFull ? 1 : 0,
+    DiskHung: journal.hungDisk === undefined ? 0 : 1,
+    Blank: state.info === undefined && isExpected(node, journal) ? 1 : 0,
     ...(state.committedTxid === INVALID_TXID ? {} : { CommittedTxId: state.committedTxid }),
   }
+}
+
+/** Any request with a wrong id opens an unformatted journal, which nobody needs to repair. */
+function isExpected(node: JournalNodeView, { id, skippedMs }: JournalDriver): boolean {
+  return skippedMs > -Infinity || node.options.config.peers.some(one => one.journalId === id)
 }
 
 /** A bean that only Baton has. It reports the restoration of a journal whose disk was lost. */

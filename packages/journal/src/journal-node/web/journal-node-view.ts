@@ -1,6 +1,7 @@
 /** The parts of a JournalNode that its web port uses. */
 import type { IpcServer } from '@baton/hadoop'
 import type { Address, Clock, HttpCaller } from '@baton/runtime'
+import type { JournalNodeConfig } from '../journal-config.ts'
 import type { JournalDriver } from '../journal-driver.ts'
 import type { JournalReadiness } from '../journal-readiness.ts'
 
@@ -25,10 +26,9 @@ export interface JournalNodeView {
     readonly hostName: string
     readonly version: string
     readonly processFigures?: () => ProcessFigures
-    readonly isFileSystemFull?: (path: string) => boolean
     readonly mayFetch?: (caller: HttpCaller) => boolean
     readonly runtime: { readonly clock: Clock }
-    readonly config: { readonly sentBytesPerSecMax: number | undefined }
+    readonly config: Pick<JournalNodeConfig, 'sentBytesPerSecMax' | 'peers'>
   }
 }
 

@@ -17,6 +17,7 @@ const COLUMNS: readonly (readonly [string, (journal: JournalDriver) => string | 
   ['writer epoch', ({ state }) => state.writerEpoch],
   ['segments', ({ state }) => state.segments.length],
   ['being written', ({ state }) => state.current?.firstTxid ?? '-'],
+  ['hung disk', ({ hungDisk }) => hungDisk ?? '-'],
   ['lost disk', ({ restorationView }) => restorationInWords(restorationView)],
 ]
 

@@ -66,6 +66,18 @@ export const JOURNAL_NODE_RULES: readonly Rule[] = [
     },
   },
   {
+    name: 'journalnode-disk-hangs',
+    severity: 'warning',
+    find: view =>
+      withFault(view, 'diskHung').map(({ address }) => ({
+        about: address,
+        why: `this JournalNode ${JOURNAL_FAULTS.diskHung.text}, so it accepts neither edits nor a new writer`,
+        remedy: `on ${hostOf(address)}: check the disk or the mount of dfs.journalnode.edits.dir. The JournalNode continues by itself when the disk answers again`,
+        never:
+          'stop another JournalNode before that: the active NameNode may need it for a majority',
+      })),
+  },
+  {
     name: 'journalnode-disk-full',
     severity: 'warning',
     find: view =>
