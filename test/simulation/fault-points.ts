@@ -77,6 +77,8 @@ export function faultyNetwork({ network, clock }, points, who) {
     },
     resolve: host => network.resolve(host),
     reverse: ip => network.reverse(ip),
+    slowLookups: () => network.slowLookups(),
+    isOwnAddress: ip => network.isOwnAddress(ip),
   }
 }
 

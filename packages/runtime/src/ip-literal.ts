@@ -17,6 +17,11 @@ export function ipv6Groups(text: string): readonly number[] | undefined {
   return all.includes(NO_GROUP) ? undefined : all
 }
 
+/** True if `host` is an IP address rather than a name. An IPv6 address may end with a zone. */
+export function isIpLiteral(host: string): boolean {
+  return (ipv4Bytes(host) ?? ipv6Groups(host.replace(/%.*/, ''))) !== undefined
+}
+
 /** Whether the host is `localhost` or a loopback address. Other names are not resolved. */
 export function isLoopback(host: string): boolean {
   if (host === 'localhost' || ipv4Bytes(host)?.[0] === 127) return true

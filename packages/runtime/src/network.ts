@@ -10,19 +10,47 @@ export interface Network {
   ): Promise<Listener>
   /**
    * Opens a connection. Rejects with a `NetworkError`, whose code is `ETIMEDOUT` after `timeoutMs`.
+   * That time begins when the host's addresses are known. The first lookup of a name may take up to
+   * 6 s more, after which the code is `ENOTFOUND`.
    */
   connect(address: Address, options: ConnectOptions): Promise<Connection>
   /**
    * Returns the IP addresses of a host name. An IP address is returned as it is. Rejects with
-   * `ENOTFOUND` if the name is unknown.
+   * `ENOTFOUND` if the name is unknown. While the name servers are slow or silent, this method,
+   * `reverse` and `connect` use the previous answer: see `host-names.ts`.
    */
   resolve(host: string): Promise<readonly string[]>
   /** Looks up the host name of an IP address. Returns the address if it has no name. */
   reverse(ip: string): Promise<string>
+  /** Lists the names and addresses whose latest lookup has taken over 100 ms, or has failed. */
+  slowLookups(): readonly SlowLookup[]
   /** True if this host has the IP address, on any interface. That includes secondary addresses. */
   isOwnAddress(ip: string): boolean
   /** Returns a network that uses TLS on every connection. Throws if the keys are unusable. */
   secured(tls: TlsSource, options?: SecuredOptions): Network
+}
+
+/** Returns a network that has the methods in `changed`, and otherwise those of `network`. */
+export function wrapNetwork(network: Network, changed: Partial<Network>): Network {
+  return {
+    listen: (address, onConnection, options) => network.listen(address, onConnection, options),
+    connect: (address, options) => network.connect(address, options),
+    resolve: host => network.resolve(host),
+    reverse: ip => network.reverse(ip),
+    slowLookups: () => network.slowLookups(),
+    isOwnAddress: ip => network.isOwnAddress(ip),
+    secured: (tls, options) => network.secured(tls, options),
+    ...changed,
+  }
+}
+
+export interface SlowLookup {
+  /** The host name, or the IP address of a reverse lookup. */
+  readonly name: string
+  /** How long the lookup took, or has taken so far. */
+  readonly tookMs: number
+  /** True if no name server has answered, so that a Java program cannot resolve the name. */
+  readonly hasFailed: boolean
 }
 
 export interface SecuredOptions {

@@ -71,6 +71,11 @@ export class SimNetwork {
   tcpTimeoutMs = TCP_TIMEOUT_MS
   /** The probability that a read returns only a part of the available data. */
   splitChance = SPLIT_CHANCE
+  /**
+   * How long a lookup takes. With Infinity no name server answers, and the lookup fails after 20 s.
+   * While this is undefined, all names are in /etc/hosts.
+   */
+  lookupMs: number | undefined
   readonly connections = new Set<LinkEnd>()
   readonly listening = new Set<Listening>()
   readonly random: SimRandom

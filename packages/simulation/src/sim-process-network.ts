@@ -1,4 +1,6 @@
 import {
+  HostNames,
+  isIpLiteral,
   isLoopback,
   type Address,
   type Connection,
@@ -7,6 +9,8 @@ import {
   type Listener,
   type Network,
   NetworkError,
+  type LookupResult,
+  type SlowLookup,
 } from '@baton/runtime'
 import { SimConnection } from './sim-connection.ts'
 import type { Listening, SimNetwork } from './sim-network.ts'
@@ -17,6 +21,7 @@ const BACKLOG_MAX = 511
 const SYN_RETRIES_MAX = 6
 const SYN_RETRY_MS = 1_000
 const LOOKUP_MS = 0.5
+const LOOKUP_TIMEOUT_MS = 20_000
 const EPHEMERAL_PORT_MIN = 32_768
 const PORT_MAX = 65_535
 
@@ -24,6 +29,7 @@ const PORT_MAX = 65_535
 export class SimProcessNetwork implements Network {
   readonly process: Owner
   readonly #network: SimNetwork
+  #hostNames: HostNames | undefined
 
   constructor(owner: Owner, network: SimNetwork) {
     this.process = owner
@@ -61,6 +67,12 @@ export class SimProcessNetwork implements Network {
   }
 
   connect(address: Address, options: ConnectOptions): Promise<Connection> {
+    const ips = this.#names?.resolveToConnect(address.host)
+    if (ips === undefined) return this.#connectTo(address.host, address, options)
+    return ips.then(([ip = address.host]) => this.#connectTo(ip, address, options))
+  }
+
+  #connectTo(host: string, address: Address, options: ConnectOptions): Promise<Connection> {
     return new Promise((resolve, reject) => {
       const owner = this.process
       if (!owner.alive) return
@@ -91,26 +103,48 @@ export class SimProcessNetwork implements Network {
         established: made => settle(undefined, made),
         failed: fail,
       }
-      startAttempt(attempt)
+      startAttempt(attempt, host)
     })
   }
 
   resolve(host: string): Promise<readonly string[]> {
-    return this.#answer(() => {
-      if (/^[\d.]+$/.test(host) || host.includes(':')) return [host]
-      if (host === 'localhost') return ['127.0.0.1']
-      const found = this.#network.find(host)
-      if (found !== undefined) return [found.ip]
+    const inHostsFile = (): readonly string[] => {
+      const found = isIpLiteral(host) ? [host] : this.#find(host)
+      if (found.length > 0) return found
       const message = `the host name "${host}" does not resolve`
       throw new NetworkError('ENOTFOUND', { host, port: 0 }, message)
-    })
+    }
+    return this.#names?.resolve(host) ?? this.#answer(inHostsFile)
   }
 
   reverse(ip: string): Promise<string> {
-    return this.#answer(() => {
-      if (isLoopback(ip)) return 'localhost'
-      return this.#network.find(ip)?.name ?? ip
-    })
+    const inHostsFile = (): string => (isIpLiteral(ip) ? this.#find(ip)[0] : undefined) ?? ip
+    return this.#names?.reverse(ip) ?? this.#answer(inHostsFile)
+  }
+
+  slowLookups(): readonly SlowLookup[] {
+    return this.#names?.slowLookups() ?? []
+  }
+
+  /** The same memory of names as in production. Undefined if the network has no name servers. */
+  get #names(): HostNames | undefined {
+    if (this.#network.lookupMs === undefined) return undefined
+    this.#hostNames ??= new HostNames(this.process.runtime, name => this.#askNameServer(name))
+    return this.#hostNames
+  }
+
+  #askNameServer(name: string): Promise<LookupResult> {
+    const { lookupMs = LOOKUP_MS } = this.#network
+    const hasFailed = lookupMs > LOOKUP_TIMEOUT_MS
+    const result = (): LookupResult => ({ found: hasFailed ? [] : this.#find(name), hasFailed })
+    return this.#answer(result, Math.min(lookupMs, LOOKUP_TIMEOUT_MS))
+  }
+
+  /** Returns the address of a host name, or the host name of an address. */
+  #find(name: string): readonly string[] {
+    if (isLoopback(name)) return [name === 'localhost' ? '127.0.0.1' : 'localhost']
+    const host = this.#network.find(name)
+    return host === undefined ? [] : [isIpLiteral(name) ? host.name : host.ip]
   }
 
   isOwnAddress(ip: string): boolean {
@@ -135,11 +169,11 @@ export class SimProcessNetwork implements Network {
     }
   }
 
-  #answer<T>(run: () => T): Promise<T> {
+  #answer<T>(run: () => T, delayMs = LOOKUP_MS): Promise<T> {
     return new Promise((resolve, reject) => {
       const owner = this.process
       if (!owner.alive) return
-      owner.sim.event(LOOKUP_MS, () => {
+      owner.sim.event(delayMs, () => {
         owner.turn('connect', () => {
           try {
             resolve(run())
@@ -161,9 +195,9 @@ interface Attempt {
   readonly failed: (code: string) => void
 }
 
-function startAttempt(attempt: Attempt): void {
-  const { network, owner, address } = attempt
-  const target = isLoopback(address.host) ? owner.host : network.find(address.host)
+function startAttempt(attempt: Attempt, host: string): void {
+  const { network, owner } = attempt
+  const target = isLoopback(host) ? owner.host : network.find(host)
   if (target === undefined) {
     owner.sim.event(LOOKUP_MS, () => attempt.failed('ENOTFOUND'))
     return

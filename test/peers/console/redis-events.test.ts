@@ -1,12 +1,14 @@
 import { createRedisEventSink, createSharedEventReader, readSharedEvents } from '@baton/console'
 import type { RedisEventSink } from '@baton/console'
 import type { Logger } from '@baton/runtime'
-import { nodeClock, nodeRandom } from '@baton/runtime/node'
+import { createNodeRuntime, nodeClock } from '@baton/runtime/node'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { run } from '../../../packages/cli/test/test-io.ts'
 import { until } from '../../harness/child.ts'
 import { temporaryDirectory } from '../../harness/paths.ts'
 import { RedisServer } from '../../harness/redis.ts'
+
+const runtime = createNodeRuntime()
 
 /**
  * Tests the event sink against a real Redis that is killed, stopped and restarted while events
@@ -51,8 +53,7 @@ function makeSink(entries: Record<string, string> = {}): RedisEventSink {
     'baton.events.redis.stream-length-max': String(STREAM_LENGTH_MAX),
     ...entries,
   }
-  const runtime = { clock: nodeClock, random: nodeRandom, logger }
-  const made = createRedisEventSink({ getTrimmed: key => conf[key] }, runtime)
+  const made = createRedisEventSink({ getTrimmed: key => conf[key] }, { ...runtime, logger })
   if (made === undefined) throw new Error('the sink is configured and must be there')
   sink = made
   return made
@@ -134,9 +135,11 @@ test('all controller events reach Redis in the end, although Redis was stopped, 
   expect(firstSeen(await readStream())).toEqual(range(source.count))
   // Reads the events as `baton history` does.
   const conf = { getTrimmed: key => ({ 'baton.events.redis.url': redis.url })[key] }
-  const texts = new Set((await readSharedEvents(conf, 'mycluster')).map(({ text }) => text))
+  const texts = new Set(
+    (await readSharedEvents(conf, runtime, 'mycluster')).map(({ text }) => text),
+  )
   expect(texts.size).toBe(source.count)
-  expect(await readSharedEvents(conf, 'unknown')).toEqual([])
+  expect(await readSharedEvents(conf, runtime, 'unknown')).toEqual([])
 })
 
 test("if a controller's event queue overflows during a Redis outage, the Redis stream later records how many events were dropped", async () => {
@@ -243,7 +246,7 @@ test('a reader of the Redis streams gets each event of every nameservice exactly
     'baton.events.redis.url': redis.url,
     'baton.events.redis.stream-prefix': 'a[b]*:',
   }
-  const reader = createSharedEventReader({ getTrimmed: key => conf[key] }, { clock: nodeClock })
+  const reader = createSharedEventReader({ getTrimmed: key => conf[key] }, runtime)
   const read = async (): Promise<object> => {
     await reader?.follow().catch(() => {}) // It fails while Redis is down.
     const all = [...(reader?.events ?? [])].sort()

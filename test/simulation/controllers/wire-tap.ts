@@ -10,6 +10,8 @@ export function tapNetwork(network, tap) {
       new TappedConnection(await network.connect(address, options), tap),
     resolve: host => network.resolve(host),
     reverse: ip => network.reverse(ip),
+    slowLookups: () => network.slowLookups(),
+    isOwnAddress: ip => network.isOwnAddress(ip),
   }
 }
 

@@ -67,6 +67,7 @@ async function namedRuntime() {
       listen: network.listen.bind(network),
       connect: network.connect.bind(network),
       resolve: network.resolve.bind(network),
+      slowLookups: () => [],
       reverse: async (ip: string) => (ip === '127.0.0.1' ? local : ip),
     },
   }

@@ -24,7 +24,7 @@ export interface Collected {
  */
 export async function collectEvents(
   conf: Configuration,
-  { disk }: Pick<Runtime, 'disk'>,
+  runtime: Pick<Runtime, 'disk' | 'network'>,
   nameservice: string | undefined,
   asked: readonly (readonly ControllerEvent[])[] = [],
 ): Promise<Collected> {
@@ -33,7 +33,7 @@ export async function collectEvents(
   const directories = stateDirectories(conf)
   for (const directory of directories) {
     try {
-      kept.push(await readEventFiles(disk, directory))
+      kept.push(await readEventFiles(runtime.disk, directory))
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
       const advice =
@@ -50,7 +50,7 @@ export async function collectEvents(
   const wanted = nameservice === undefined ? known : [nameservice]
   const isWanted = (event: ControllerEvent): boolean =>
     nameservice === undefined || event.nameserviceId === nameservice
-  const shared = await readShared(conf, wanted, problems)
+  const shared = await readShared({ conf, runtime }, wanted, problems)
   return {
     events: mergeEvents([own, shared, ...asked]).filter(isWanted),
     own: own.filter(isWanted),
@@ -61,14 +61,14 @@ export async function collectEvents(
 }
 
 async function readShared(
-  conf: Configuration,
+  { conf, runtime }: { readonly conf: Configuration; readonly runtime: Pick<Runtime, 'network'> },
   nameservices: readonly string[],
   problems: string[],
 ): Promise<readonly ControllerEvent[]> {
   if (conf.read(REDIS_URL) === undefined) return []
   const { readSharedEvents } = await import('@baton/console')
   try {
-    const found = await Promise.all(nameservices.map(id => readSharedEvents(conf, id)))
+    const found = await Promise.all(nameservices.map(id => readSharedEvents(conf, runtime, id)))
     return found.flatMap(events => events ?? [])
   } catch (error) {
     if (!(error instanceof Error)) throw error

@@ -8,9 +8,13 @@ import {
   openWebTickets,
   type Configuration,
 } from '@baton/hadoop'
+import { limitLookups } from '@baton/runtime'
 import { userName, type CliIo } from '../shared/io/cli-io.ts'
 import { startInDemo } from '../shared/cluster/running-demo.ts'
 import { problemOfNameservice } from '../shared/cluster/named-nameservice.ts'
+
+/** How long all lookups together may delay the first status. */
+const LOOKUPS_MS = 6_000
 
 /**
  * Creates `NameserviceWatch` objects and passes them to `task`. Each such object queries the
@@ -23,7 +27,8 @@ export async function withWatches<T>(
   named: string | undefined,
   task: (watches: readonly NameserviceWatch[]) => Promise<T>,
 ): Promise<T> {
-  const runtime = await io.runtime()
+  const patient = await io.runtime()
+  const runtime = { ...patient, network: limitLookups(patient, LOOKUPS_MS) }
   const tickets = { conf, runtime, credential: 'ticketCache' } as const
   const logIn = await openKerberosLogIn(tickets)
   const webTicket = await openWebTickets(tickets)

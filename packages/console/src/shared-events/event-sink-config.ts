@@ -19,9 +19,9 @@ export interface SinkConfiguration {
  */
 export function createRedisEventSink(
   conf: SinkConfiguration,
-  runtime: Pick<Runtime, 'clock' | 'random' | 'logger'>,
+  runtime: Pick<Runtime, 'clock' | 'random' | 'logger' | 'network'>,
 ): RedisEventSink | undefined {
-  const configured = readSinkConfiguration(conf)
+  const configured = readSinkConfiguration(conf, runtime)
   return configured && new RedisEventSink(runtime, configured.store, configured)
 }
 
@@ -31,9 +31,10 @@ export function createRedisEventSink(
  */
 export async function readSharedEvents(
   conf: SinkConfiguration,
+  runtime: Pick<Runtime, 'network'>,
   nameserviceId: string,
 ): Promise<readonly ControllerEvent[] | undefined> {
-  const configured = readSinkConfiguration(conf)
+  const configured = readSinkConfiguration(conf, runtime)
   const lines = await configured?.store.read(configured.keyPrefix + nameserviceId, 'event')
   return lines?.flatMap(line => parseEventLine(line) ?? [])
 }
@@ -41,10 +42,10 @@ export async function readSharedEvents(
 /** Creates a reader that connects on first use. Undefined if no Redis URL is configured. */
 export function createSharedEventReader(
   conf: SinkConfiguration,
-  { clock }: Pick<Runtime, 'clock'>,
+  runtime: Pick<Runtime, 'clock' | 'network'>,
 ): SharedEventReader | undefined {
-  const configured = readSinkConfiguration(conf)
-  return configured && new SharedEventReader(clock, configured.store, configured.keyPrefix)
+  const configured = readSinkConfiguration(conf, runtime)
+  return configured && new SharedEventReader(runtime.clock, configured.store, configured.keyPrefix)
 }
 
 /**
@@ -53,6 +54,7 @@ export function createSharedEventReader(
  */
 function readSinkConfiguration(
   conf: SinkConfiguration,
+  { network }: Pick<Runtime, 'network'>,
 ): (ValuesOf<typeof REDIS_KEYS> & { readonly store: RedisStreamStore }) | undefined {
   const source = {
     getTrimmed: (key: string) => conf.getTrimmed(key) || undefined,
@@ -64,7 +66,7 @@ function readSinkConfiguration(
   const found = new ProblemCollector()
   const values = readSettings(REDIS_KEYS, source, error => found.take(error))
   const { commandTimeoutMs: timeoutMs, streamLengthMax } = values
-  const store = found.read(() => makeStore({ url, streamLengthMax, timeoutMs }), undefined)
+  const store = found.read(() => makeStore({ url, streamLengthMax, timeoutMs, network }), undefined)
   if (store !== undefined && found.problems.length === 0) return { ...values, store }
   throw new ConfigurationError([found.problems.join('; ')])
 }

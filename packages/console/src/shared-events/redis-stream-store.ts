@@ -1,3 +1,4 @@
+import { isIpLiteral, type Network } from '@baton/runtime'
 import { Redis } from 'ioredis'
 import type { StreamConnection, StreamStore } from './redis-event-sink.ts'
 import type { StreamEntry } from './stream-entry.ts'
@@ -16,6 +17,7 @@ export interface RedisStreamOptions {
   /** The number of entries to keep per stream. Redis trims lazily, so there may be more. */
   readonly streamLengthMax: number
   readonly timeoutMs: number
+  readonly network: Pick<Network, 'resolve'>
 }
 
 export class RedisStreamStore implements StreamStore {
@@ -51,8 +53,26 @@ export class RedisStreamStore implements StreamStore {
 
   /** Opens an ioredis connection. The caller must close it. */
   async open(signal: AbortSignal = new AbortController().signal): Promise<Redis> {
-    const { url, timeoutMs } = this.#options
-    const redis = new Redis(url, {
+    // ioredis gets an IP address, because its own lookup would wait for a dead name server.
+    const host = new URL(this.#options.url).hostname.replace(/^\[(.*)\]$/, '$1')
+    let failure: unknown
+    for (const ip of await this.#options.network.resolve(host)) {
+      try {
+        return await this.#openAt({ host, ip }, signal)
+      } catch (error) {
+        failure ??= error
+      }
+    }
+    throw failure
+  }
+
+  async #openAt({ host, ip }: { host: string; ip: string }, signal: AbortSignal): Promise<Redis> {
+    signal.throwIfAborted()
+    const { timeoutMs } = this.#options
+    const url = new URL(this.#options.url)
+    url.hostname = ip.includes(':') ? `[${ip}]` : ip
+    const redis = new Redis(url.href, {
+      ...(url.protocol === 'rediss:' && !isIpLiteral(host) && { tls: { servername: host } }),
       lazyConnect: true,
       connectTimeout: timeoutMs,
       commandTimeout: timeoutMs,

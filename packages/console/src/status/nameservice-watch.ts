@@ -1,5 +1,6 @@
 import { parseConnectString, withTls } from '@baton/client'
 import {
+  canonicalHostName,
   ConfigurationError,
   CONTROLLER_KEYS,
   getNameNodeIds,
@@ -12,7 +13,7 @@ import {
   type LogIn,
 } from '@baton/hadoop'
 import { resolveJournalNodes, peersOf, type JournalPeers } from '@baton/journal'
-import { assert, formatAddress, NetworkError } from '@baton/runtime'
+import { assert, formatAddress, isIpLiteral, NetworkError, SLOW_LOOKUP_MS } from '@baton/runtime'
 import type { Address, GetWebTicket, Network, Runtime, TlsSource } from '@baton/runtime'
 import {
   ControlClient,
@@ -50,7 +51,7 @@ import { FencingRehearsal } from './fencing-rehearsal.ts'
 import { findKubernetes, hostSetupReader, isThisHost } from './host-setup.ts'
 import { adviceOnRights } from './advice-on-rights.ts'
 import { lastActiveReader } from './last-active.ts'
-import { hostFinder } from './shared-hosts.ts'
+import { groupByHost } from './shared-hosts.ts'
 import { LastAnswers } from './last-answers.ts'
 import { buildStatus, type NameserviceStatus } from '../core/status/status.ts'
 import { collectProofs, hostOf, isLate, reportOf, valueOf } from '../core/status/answers.ts'
@@ -91,7 +92,6 @@ export class NameserviceWatch {
   readonly #coordination: Coordination | undefined
   readonly #journal: JournalPeers | undefined
   readonly #askDataNodes: ReturnType<typeof dataNodeReader>
-  readonly #findHosts: ReturnType<typeof hostFinder>
   readonly #namespace: () => ReturnType<typeof askNamespace>
   #setup: ReturnType<typeof hostSetupReader> | undefined
   readonly #lastActive: ReturnType<typeof lastActiveReader>
@@ -117,7 +117,6 @@ export class NameserviceWatch {
     this.#tools = { client, web, lastAnswers: new LastAnswers(runtime.clock) }
     const targets = parts.map(({ target }) => target)
     this.#askDataNodes = dataNodeReader(this.#tools, targets, runtime.clock)
-    this.#findHosts = hostFinder(runtime, options.localAddresses)
     const addresses = targets.map(({ address }) => address)
     this.#namespace = atMostEvery(runtime.clock, NAMESPACE_EVERY_MS, () =>
       askNamespace(client, addresses),
@@ -157,6 +156,12 @@ export class NameserviceWatch {
     const coordination = isAutomatic ? await openCoordination(options, targets) : undefined
     const journal = await findJournalPeers(options)
     const httpsNetwork = await openHttpsNetwork(options)
+    const addresses = targets.map(({ address }) => address)
+    await lookUpAll(options, [
+      ...addresses,
+      ...(coordination?.servers ?? []),
+      ...(journal?.all ?? []),
+    ])
     return new NameserviceWatch(options, parts, coordination, journal, httpsNetwork)
   }
 
@@ -183,7 +188,9 @@ export class NameserviceWatch {
     const reports = nameNodes.flatMap(({ controller }) => reportOf(controller) ?? [])
     const lastActive = nameNodes.some(isActive) ? undefined : await this.#lastActive(reports)
     const members = [...coordination.coordinationServers, ...(journalNodes ?? [])]
-    const hosts = await this.#findHosts(
+    const hosts = await groupByHost(
+      runtime,
+      this.#options.localAddresses,
       [...nameNodes, ...members].map(({ address }) => hostOf(address)),
     )
     const locate = <T extends { readonly address: string }>(member: T): T => {
@@ -201,6 +208,12 @@ export class NameserviceWatch {
       coordinationServers: coordination.coordinationServers.map(locate),
       journalNodes: journalNodes?.map(locate),
       hosts,
+      slowLookups: runtime.network
+        .slowLookups()
+        .filter(
+          ({ name, tookMs, hasFailed }) =>
+            tookMs >= SLOW_LOOKUP_MS || (hasFailed && !isIpLiteral(name)),
+        ),
       kubernetes: findKubernetes(this.#options.environment),
       misconfigured: this.#coordination?.misconfigured ?? '',
       sessionTimeoutMs:
@@ -371,6 +384,17 @@ export class NameserviceWatch {
     }
     return nodes
   }
+}
+
+/** Looks up all hosts before the first query, so that a slow name server does not look like a silent host. */
+async function lookUpAll(
+  { runtime: { network }, logIn }: NameserviceWatchOptions,
+  addresses: readonly Address[],
+): Promise<void> {
+  const lookUp = (host: string): Promise<unknown> =>
+    logIn === undefined ? network.resolve(host) : canonicalHostName(host, network)
+  // The queries report a name that does not resolve.
+  await Promise.allSettled(addresses.map(({ host }) => lookUp(host)))
 }
 
 function isActive({ status }: Asked): boolean {

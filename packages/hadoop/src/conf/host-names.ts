@@ -5,8 +5,8 @@
  * output of haadmin.
  */
 import {
-  ipv4Bytes,
   ipv6Groups,
+  isIpLiteral,
   isLoopback,
   preferredIp,
   type Address,
@@ -14,10 +14,7 @@ import {
 } from '@baton/runtime'
 import type { Configuration } from './configuration.ts'
 
-/** True if `host` is an IPv4 address in dotted notation or an IPv6 address, rather than a name. */
-export function isIpLiteral(host: string): boolean {
-  return (ipv4Bytes(host) ?? ipv6Groups(host)) !== undefined
-}
+export { isIpLiteral }
 
 /**
  * Returns the host name that Java writes into the znodes (`InetAddress.getHostName`). A name stays

@@ -7,8 +7,8 @@ import type { HttpServer as WebPort } from '../http.ts'
 import type { Logger } from '../logger.ts'
 import type { TlsSource } from '../tls.ts'
 import { listenAt } from './listen-at.ts'
+import { NodeNetwork } from './node-network.ts'
 import { checkTls, plainAddress, TlsAcceptor } from './node-tls.ts'
-import { resolveHost } from './resolve-host.ts'
 
 /**
  * Listens on `address` and hands each connection to `server`, which does not listen itself. Rejects
@@ -32,7 +32,7 @@ export async function listenHttp(
   }
   const { port, close } = await listenAt(address, {
     logger,
-    resolve: resolveHost,
+    resolve: host => new NodeNetwork().resolve(host),
     sockets: {
       noDelay: true,
       allowHalfOpen: secure === undefined,

@@ -1,28 +1,31 @@
-import { lookupService } from 'node:dns/promises'
 import { connect, isIP, type ServerOpts, type Socket } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { formatAddress, type Address } from '../address.ts'
+import { HostNames } from '../host-names.ts'
 import { ipv6Groups, isLoopback } from '../ip-literal.ts'
 import { silentLogger, type Logger } from '../logger.ts'
 import { NetworkError } from '../network.ts'
 import type { Connection, ConnectOptions, Listener, Network } from '../network.ts'
-import type { SecuredOptions, SocketOptions } from '../network.ts'
+import type { SecuredOptions, SlowLookup, SocketOptions } from '../network.ts'
 import { RepeatedWarnings } from '../repeated-warnings.ts'
 import type { TlsSource } from '../tls.ts'
 import { listenAt } from './listen-at.ts'
 import { nodeClock } from './node-clock.ts'
 import { NodeConnection } from './node-connection.ts'
 import { checkTls, connectSecurely, plainAddress, TlsAcceptor, tlsFault } from './node-tls.ts'
-import { nameToLookUp } from './own-pod-name.ts'
-import { resolveHost } from './resolve-host.ts'
+import { systemResolver } from './system-resolver.ts'
 
 export interface NodeNetworkOptions {
   readonly logger?: Logger
+  /** True for a command, whose exit must not wait for a lookup. */
+  readonly isShortLived?: boolean
 }
 
 interface Secured {
   readonly tls: TlsSource
   readonly acceptsPlain: boolean
+  /** The names that the plain network has looked up. */
+  readonly names: HostNames
 }
 
 /**
@@ -41,11 +44,14 @@ export class NodeNetwork implements Network {
   readonly #logger: Logger
   readonly #options: NodeNetworkOptions
   readonly #tls: Secured | undefined
+  readonly #names: HostNames
 
   constructor(options: NodeNetworkOptions = {}, tls?: Secured) {
     this.#options = options
     this.#tls = tls
     this.#logger = options.logger ?? silentLogger
+    const lookUp = systemResolver(options.isShortLived === true ? 'getent' : 'pool')
+    this.#names = tls?.names ?? new HostNames({ clock: nodeClock, logger: this.#logger }, lookUp)
   }
 
   async listen(
@@ -78,7 +84,8 @@ export class NodeNetwork implements Network {
     if (this.#tls === undefined) return onAccepted
     const warnings = new RepeatedWarnings(nodeClock, this.#logger)
     const acceptor = new TlsAcceptor({
-      ...this.#tls,
+      tls: this.#tls.tls,
+      acceptsPlain: this.#tls.acceptsPlain,
       reverse: ip => this.reverse(ip),
       onAccepted,
       onRefused: (remote, why) => {
@@ -92,13 +99,39 @@ export class NodeNetwork implements Network {
 
   secured(tls: TlsSource, { acceptsPlain = false }: SecuredOptions = {}): Network {
     checkTls(tls())
-    return new NodeNetwork(this.#options, { tls, acceptsPlain })
+    return new NodeNetwork(this.#options, { tls, acceptsPlain, names: this.#names })
   }
 
   connect(address: Address, options: ConnectOptions): Promise<Connection> {
+    const { signal } = options
+    if (isIP(address.host) !== 0 || signal?.aborted === true) {
+      return this.#connectTo([address.host], address, options)
+    }
+    return new Promise((resolve, reject) => {
+      const onAbort = (): void => reject(aborted(address))
+      signal?.addEventListener('abort', onAbort, { once: true })
+      this.#names
+        .resolveToConnect(address.host)
+        .finally(() => signal?.removeEventListener('abort', onAbort))
+        .then(
+          ips => this.#connectTo(ips, address, options),
+          (error: Error) => {
+            const message = `could not connect to ${formatAddress(address)}: ${error.message}`
+            throw new NetworkError('ENOTFOUND', address, message)
+          },
+        )
+        .then(resolve, reject)
+    })
+  }
+
+  #connectTo(
+    ips: readonly string[],
+    address: Address,
+    options: ConnectOptions,
+  ): Promise<Connection> {
     if (options.signal?.aborted === true) return Promise.reject(aborted(address))
     return new Promise((resolve, reject) => {
-      let socket = open(address, options)
+      let socket = open(ips, address, options)
       const settle = (error: NetworkError | undefined): void => {
         clearTimeout(timer)
         options.signal?.removeEventListener('abort', onAbort)
@@ -133,21 +166,20 @@ export class NodeNetwork implements Network {
   }
 
   resolve(host: string): Promise<readonly string[]> {
-    return resolveHost(host)
+    return this.#names.resolve(host)
   }
 
-  async reverse(ip: string): Promise<string> {
-    if (isIP(ip) === 0) return ip
-    return lookupService(ip, 0).then(
-      found => found.hostname,
-      () => ip, // An address without a name is returned unchanged.
-    )
+  reverse(ip: string): Promise<string> {
+    return this.#names.reverse(ip)
+  }
+
+  slowLookups(): readonly SlowLookup[] {
+    return this.#names.slowLookups()
   }
 
   isOwnAddress(ip: string): boolean {
     const wanted = comparable(ip)
-    const own = Object.values(networkInterfaces()).flatMap(addresses => addresses ?? [])
-    return isLoopback(ip) || own.some(({ address }) => comparable(address) === wanted)
+    return isLoopback(ip) || ownAddresses().some(own => comparable(own) === wanted)
   }
 }
 
@@ -166,12 +198,38 @@ function socketSettings({ keepAlive = false }: SocketOptions): ServerOpts {
   }
 }
 
-function open(address: Address, options: ConnectOptions): Socket {
-  const { timeoutMs, localAddress } = options
+function ownAddresses(): readonly string[] {
+  return Object.values(networkInterfaces()).flatMap(all => all?.map(own => own.address) ?? [])
+}
+
+/**
+ * Returns the addresses that are worth trying. A host that has addresses of both IP versions is
+ * tried only with the version of the source address, and only with IPv4 if this host has no IPv6.
+ */
+function addressesToTry(
+  ips: readonly string[],
+  localAddress: string | undefined,
+): readonly string[] {
+  const [ipv4 = [], ipv6 = []] = [4, 6].map(version => ips.filter(ip => isIP(ip) === version))
+  if (ipv4.length === 0 || ipv6.length === 0) return ips
+  if (localAddress !== undefined) return isIP(localAddress) === 4 ? ipv4 : ipv6
+  const isUsable = (own: string): boolean => isIP(own) === 6 && !isLoopback(own)
+  return ipv6.every(isLoopback) || ownAddresses().some(isUsable) ? ips : ipv4
+}
+
+function open(all: readonly string[], address: Address, options: ConnectOptions): Socket {
+  const { timeoutMs, localAddress = '' } = options
+  const ips = addressesToTry(all, options.localAddress).map(ip => ({
+    address: ip,
+    family: isIP(ip),
+  }))
+  const [first] = ips
   return connect({
     ...socketSettings(options),
-    ...(localAddress !== undefined && { localAddress, family: isIP(localAddress) }),
-    host: nameToLookUp(address.host),
+    ...(isIP(localAddress) === first?.family && { localAddress }),
+    // Node tries several addresses only if it gets a name, and does not bind a source address then.
+    host: ips.length > 1 && localAddress === '' ? address.host : (first?.address ?? address.host),
+    lookup: (_host, _options, found) => process.nextTick(found, null, ips),
     port: address.port,
     autoSelectFamily: true,
     autoSelectFamilyAttemptTimeout: Math.max(ATTEMPT_MS_MIN, Math.floor(timeoutMs / 2)),
@@ -179,8 +237,7 @@ function open(address: Address, options: ConnectOptions): Socket {
 }
 
 function networkError(error: Error, address: Address): NetworkError {
-  const found = (error as NodeJS.ErrnoException).code ?? 'EIO'
-  const code = found === 'EAI_AGAIN' ? 'ENOTFOUND' : found
+  const code = (error as NodeJS.ErrnoException).code ?? 'EIO'
   const message = `could not connect to ${formatAddress(address)}: ${code}`
   return new NetworkError(code, address, message)
 }
@@ -192,7 +249,7 @@ function tlsError(error: unknown, address: Address): NetworkError {
 }
 
 function timedOut(address: Address, timeoutMs: number): NetworkError {
-  const message = `no connection to ${formatAddress(address)} within ${timeoutMs} ms`
+  const message = `no connection to ${formatAddress(address)} within ${Math.round(timeoutMs)} ms`
   return new NetworkError('ETIMEDOUT', address, message)
 }
 

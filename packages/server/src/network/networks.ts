@@ -1,5 +1,5 @@
 /** Creates the networks for a server's ports, with TLS if the configuration requires it. */
-import { readFile, type Network, type Runtime, type TlsSource } from '@baton/runtime'
+import { readFile, wrapNetwork, type Network, type Runtime, type TlsSource } from '@baton/runtime'
 import { TlsStores, type TlsSettings } from '@baton/security'
 import type { ServerConfig } from '../config/config.ts'
 
@@ -47,12 +47,7 @@ function peerNetwork(
 ): Network {
   const secured = network.secured(peers, { acceptsPlain })
   if (sslQuorum) return secured
-  return {
+  return wrapNetwork(network, {
     listen: (address, onConnection, options) => secured.listen(address, onConnection, options),
-    connect: (address, options) => network.connect(address, options),
-    resolve: host => network.resolve(host),
-    reverse: ip => network.reverse(ip),
-    isOwnAddress: ip => network.isOwnAddress(ip),
-    secured: (tls, options) => network.secured(tls, options),
-  }
+  })
 }

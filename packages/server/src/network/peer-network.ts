@@ -199,6 +199,10 @@ export class PeerNetwork implements Network {
     return this.#options.network.reverse(ip)
   }
 
+  slowLookups(): ReturnType<Network['slowLookups']> {
+    return this.#options.network.slowLookups()
+  }
+
   isOwnAddress(ip: string): boolean {
     return this.#options.network.isOwnAddress(ip)
   }

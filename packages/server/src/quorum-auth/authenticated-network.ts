@@ -113,6 +113,10 @@ export class AuthenticatedNetwork implements Network {
     return this.#options.network.reverse(ip)
   }
 
+  slowLookups(): ReturnType<Network['slowLookups']> {
+    return this.#options.network.slowLookups()
+  }
+
   isOwnAddress(ip: string): boolean {
     return this.#options.network.isOwnAddress(ip)
   }

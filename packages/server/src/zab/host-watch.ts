@@ -1,5 +1,5 @@
 /** Probes the host of a silent peer. `core/zab/host-timeout.ts` explains why and when. */
-import { CoreRunner, NetworkError } from '@baton/runtime'
+import { CoreRunner, findAddresses, NetworkError } from '@baton/runtime'
 import type { Address } from '@baton/runtime'
 import { Reachability } from '../core/zab/host-timeout.ts'
 import type { ReachabilityEffect, ReachabilityInput } from '../core/zab/host-timeout.ts'
@@ -14,9 +14,6 @@ export class HostWatch {
   readonly #context: Context
   readonly #address: () => Address | undefined
   readonly #core = new Reachability()
-  /** The peer's IP addresses. They are kept, so that a slow name server cannot delay a probe. */
-  #ips: readonly string[] = []
-  #isResolving = false
   readonly #run: CoreRunner<ReachabilityInput, ReachabilityEffect>
 
   /** `address` returns the peer's quorum port. The watch does nothing until it has a timeout. */
@@ -26,7 +23,7 @@ export class HostWatch {
     this.#run = new CoreRunner({
       core: this.#core,
       clock: context.runtime.clock,
-      carryOut: effect => (effect === 'probe' ? this.#probe() : onUnreachable()),
+      carryOut: effect => (effect === 'probe' ? void this.#probe() : onUnreachable()),
       wake: () => this.#run.step({ kind: 'tick' }),
     })
   }
@@ -42,7 +39,8 @@ export class HostWatch {
 
   setTimeoutMs(timeoutMs: number): void {
     this.#run.step({ kind: 'timeout', timeoutMs })
-    if (timeoutMs > 0) void this.#resolve()
+    // The runtime remembers the answer, so that a slow name server cannot delay a probe.
+    if (timeoutMs > 0) void this.#findAddresses()
   }
 
   onHeard(): void {
@@ -53,26 +51,20 @@ export class HostWatch {
     this.#run.close()
   }
 
-  async #resolve(): Promise<void> {
-    const host = this.#address()?.host
-    if (host === undefined || this.#ips.length > 0 || this.#isResolving) return
-    this.#isResolving = true
-    try {
-      this.#ips = await this.#context.plainNetwork.resolve(host)
-    } catch (error) {
-      if (!(error instanceof NetworkError)) throw error
-    }
-    this.#isResolving = false
+  async #findAddresses(): Promise<readonly Address[]> {
+    const { runtime, plainNetwork: network } = this.#context
+    const address = this.#address()
+    if (address === undefined) return []
+    // The probes are counted meanwhile, so they must not wait for a first lookup.
+    const ips = await findAddresses({ clock: runtime.clock, network }, address.host, 0)
+    return ips.map(host => ({ host, port: address.port }))
   }
 
-  #probe(): void {
-    const port = this.#address()?.port
-    if (port === undefined) return
-    for (const host of this.#ips) void this.#connect({ host, port })
-    if (this.#ips.length > 0) return
+  async #probe(): Promise<void> {
+    const addresses = await this.#findAddresses()
+    for (const address of addresses) void this.#connect(address)
     // Without an address nothing shows that the host is dead, so `syncLimit` applies.
-    this.onHeard()
-    void this.#resolve()
+    if (addresses.length === 0) this.onHeard()
   }
 
   async #connect(address: Address): Promise<void> {

@@ -1,5 +1,5 @@
 import type { IpcClient } from '@baton/hadoop'
-import type { Clock } from '@baton/runtime'
+import { NetworkError, type Clock } from '@baton/runtime'
 import { nodeClock } from '@baton/runtime/node'
 import { describe, expect, test } from 'vitest'
 import type { InputBody, NodeRef } from '../core/inputs-and-effects.ts'
@@ -58,12 +58,6 @@ const turns = async (): Promise<void> => {
 
 const never = (): Promise<never> => new Promise(() => {})
 
-/** Answers DNS lookups with these results in order. Further lookups never get an answer. */
-function answering(...answers: readonly Promise<readonly string[]>[]): Resolve {
-  const left = [...answers]
-  return () => left.shift() ?? never()
-}
-
 test('a controller does not fence another NameNode if it cannot log in to its own', () => {
   const b = bench(never, 'the tickets ended')
   b.io.methods(1, NN2)
@@ -88,50 +82,20 @@ describe('resolving the IP address of the NameNode to fence', () => {
     expect(b.inputs).toMatchObject([{ kind: 'fenced', id: 1, ok: true }])
   })
 
-  /** Runs a fence whose DNS lookup times out, and returns the address that its method received. */
-  const lateFence = async (b: Bench, id: number): Promise<string | undefined> => {
-    b.io.methods(id, NN2)
-    await turns()
-    b.timers.get(200)?.()
-    await turns()
-    return b.exec.runs.at(-1)?.options.env?.['target_address']
-  }
-
-  test('a DNS answer that came too late for one fencing attempt is used by the next', async () => {
-    let answer: (ips: readonly string[]) => void = () => {}
-    const b = bench(answering(new Promise(resolve => void (answer = resolve))))
-    expect(await lateFence(b, 1)).toBe('nn2.example/<unresolved>:8020')
-    answer(['fd00::2', '10.0.0.2'])
-    await turns()
-    expect(await lateFence(b, 2)).toBe('nn2.example/10.0.0.2:8020')
-  })
-
-  test('the address is resolved at startup and then every minute', async () => {
-    const b = bench(answering(Promise.resolve(['10.0.0.2']), Promise.resolve(['10.0.0.3'])))
-    b.io.start()
-    await turns()
-    expect([...b.timers.keys()]).toEqual([60_000])
-    b.timers.get(60_000)?.()
-    await turns()
-    expect(await lateFence(b, 1)).toBe('nn2.example/10.0.0.3:8020')
-    b.io.stop()
-    expect(b.timers.size).toBe(0)
-  })
-
-  test('canceling the fencing ends its wait for the DNS lookup', async () => {
+  test('a fencing that is canceled during the DNS lookup runs no method', async () => {
     const b = bench(never)
     b.io.methods(1, NN2)
     await turns()
     b.io.abort(1)
+    b.timers.get(200)?.()
     await turns()
     expect(b.exec.runs).toEqual([])
-    expect(b.timers.size).toBe(0)
     expect(b.inputs).toMatchObject([{ id: 1, ok: false, text: 'the failover was called off' }])
   })
 
   test.each([
     ['known', () => Promise.resolve(['10.0.0.2'])],
-    ['unknown', () => Promise.reject(new Error('ENOTFOUND'))],
+    ['unknown', () => Promise.reject(new NetworkError('ENOTFOUND', NN2, 'no such name'))],
   ])(
     'the DNS lookup causes no delay and leaves no timer if the host name is %s',
     async (_what, resolve) => {

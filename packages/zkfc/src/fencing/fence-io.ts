@@ -1,7 +1,7 @@
 import { HAServiceProtocol, IpcError, javaAddressText, RemoteException } from '@baton/hadoop'
 import type { IpcClient } from '@baton/hadoop'
-import { assert } from '@baton/runtime'
-import type { Cancel, Runtime } from '@baton/runtime'
+import { assert, findAddresses, preferredIp } from '@baton/runtime'
+import type { Runtime } from '@baton/runtime'
 import type { InputBody, NodeRef } from '../core/inputs-and-effects.ts'
 import { nodeName } from '../core/election/active-breadcrumb.ts'
 import type { EventSender } from '../history/event-sender.ts'
@@ -15,7 +15,6 @@ import { ANSWERS_AGAIN } from './node-fencer.ts'
 import { Rehearser } from './rehearser.ts'
 import type { FencingProof } from '../core/fencing/rehearsals.ts'
 import type { ReloadedFencers } from './reloaded-fencers.ts'
-import { TargetIps } from './target-ips.ts'
 
 export interface FenceIoOptions {
   readonly runtime: Pick<Runtime, 'clock' | 'network' | 'logger'>
@@ -54,31 +53,29 @@ export class FenceIo {
   readonly #running = new Map<number, AbortController>()
   #refreshed: Promise<void> | undefined
   #lastMethods: Promise<unknown> = Promise.resolve()
-  readonly #ips: TargetIps
   readonly #rehearser: Rehearser
   /** True if the last request to the old active NameNode to step down failed to connect. */
   #wasUnreachable = false
-  #stopFollowing: Cancel = () => {}
 
   constructor(options: FenceIoOptions) {
     this.#options = options
-    this.#ips = new TargetIps(options.runtime)
     this.#rehearser = new Rehearser({
       clock: options.runtime.clock,
       intervalMs: options.rehearsalIntervalMs,
       others: options.others,
       fencers: options.fencers,
-      resolveTarget: (node, signal) => this.#resolveTarget(node, signal),
+      resolveTarget: node => this.#resolveTarget(node),
       events: options.events,
     })
   }
 
   /**
-   * Starts two periodic tasks: dry runs of the fencing methods, and DNS lookups of all NameNodes.
-   * `stop` ends both.
+   * Starts the dry runs of the fencing methods, which `stop` ends. It also looks up all NameNodes, so
+   * that their addresses are known if the name servers fail together with one of them.
    */
   start(): void {
-    this.#stopFollowing = this.#ips.follow(this.#options.targets.map(({ address }) => address.host))
+    const { runtime, targets } = this.#options
+    for (const { address } of targets) void findAddresses(runtime, address.host)
     this.#rehearser.start()
   }
 
@@ -154,7 +151,6 @@ export class FenceIo {
   }
 
   stop(): void {
-    this.#stopFollowing()
     this.#rehearser.stop()
     for (const running of this.#running.values()) running.abort()
   }
@@ -179,7 +175,7 @@ export class FenceIo {
     const { methodCount } = fencer
     const target = nodeName(node)
     events.send({ kind: 'fencingStarted', target, methodCount })
-    const fenceTarget = await this.#resolveTarget(node, signal)
+    const fenceTarget = await this.#resolveTarget(node)
     if (signal.aborted) return { ok: false, text: 'the failover was called off' }
     const watch = new AbortController()
     const wasUnreachable = this.#wasUnreachable
@@ -209,8 +205,9 @@ export class FenceIo {
     return { ok, text: summarizeAttempts(ok ? attempts.slice(-1) : attempts) }
   }
 
-  async #resolveTarget(node: NodeRef, signal: AbortSignal): Promise<FenceTarget> {
-    const ip = await this.#ips.find(addressOf(node, this.#options.targets).host, signal)
+  async #resolveTarget(node: NodeRef): Promise<FenceTarget> {
+    const { runtime, targets } = this.#options
+    const ip = preferredIp(await findAddresses(runtime, addressOf(node, targets).host, 0))
     const { nameserviceId, namenodeId, host, port } = node
     const addressText = javaAddressText(host, ip, port)
     return { nameserviceId, namenodeId, host, port, addressText }

@@ -1,4 +1,4 @@
-import type { ExecOptions, ExecResult, Logger, Network, Runtime } from '@baton/runtime'
+import type { ExecOptions, ExecResult, Logger, Runtime } from '@baton/runtime'
 import { readSetting, type Setting } from '@baton/runtime/settings'
 import type {
   FenceAttempt,
@@ -30,9 +30,7 @@ export interface FenceResult {
   readonly attempts: readonly FenceAttempt[]
 }
 
-export type FencingRuntime = Pick<Runtime, 'clock' | 'exec' | 'logger'> & {
-  readonly network: Pick<Network, 'connect'>
-}
+export type FencingRuntime = Pick<Runtime, 'clock' | 'exec' | 'logger' | 'network'>
 
 /** Optional context for creating the fencing methods. */
 export interface FencingSurroundings {

@@ -20,7 +20,7 @@ export interface RehearserOptions {
   /** The NameNodes that this controller may have to fence. */
   readonly others: readonly NodeRef[]
   readonly fencers: Pick<ReloadedFencers, 'get' | 'refresh'>
-  readonly resolveTarget: (node: NodeRef, signal: AbortSignal) => Promise<FenceTarget>
+  readonly resolveTarget: (node: NodeRef) => Promise<FenceTarget>
   readonly events: Pick<EventSender, 'send'>
 }
 
@@ -91,7 +91,7 @@ export class Rehearser {
     await fencers.refresh()
     const found = await Promise.all(
       others.map(async (node): Promise<readonly NodeRehearsal[]> => {
-        const target = await resolveTarget(node, signal)
+        const target = await resolveTarget(node)
         const said = (await fencers.get(node.namenodeId)?.rehearse(target, signal)) ?? []
         return said.map(one => ({ namenodeId: node.namenodeId, ...one }))
       }),

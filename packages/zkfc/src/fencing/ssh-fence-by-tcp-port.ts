@@ -1,5 +1,5 @@
 import { SSH_KEYS } from '@baton/hadoop'
-import { NetworkError, silentLogger } from '@baton/runtime'
+import { findAddresses, NetworkError, preferredIp, silentLogger } from '@baton/runtime'
 import type { ExecOptions, ExecResult } from '@baton/runtime'
 import { ms, row, text, word } from '@baton/runtime/settings'
 import type { Setting } from '@baton/runtime/settings'
@@ -166,7 +166,10 @@ export class SshFenceByTcpPort implements FenceMethod {
       `Connecting to ${target.host} by ssh to kill the process on port ${target.port}`,
     )
     const remoteLimitMs = commandTimeoutMs - REMOTE_MARGIN_MS
-    const last = ['--', target.host, remoteCommand(target.port, Math.floor(remoteLimitMs / 1000))]
+    const last = [
+      ...(await this.#destination(target)),
+      remoteCommand(target.port, Math.floor(remoteLimitMs / 1000)),
+    ]
     const result = await this.#ssh(last, {
       timeoutMs: connectTimeoutMs + commandTimeoutMs,
       stdin: REMOTE_SCRIPT,
@@ -176,6 +179,19 @@ export class SshFenceByTcpPort implements FenceMethod {
     const said = judge(result, target, signal, connectTimeoutMs + commandTimeoutMs)
     const refuted = said.ok && (await this.#accepts(target, signal))
     return verdictOn(result, refuted ? { ok: false, cause: refutedCause(said.cause) } : said)
+  }
+
+  /**
+   * Returns the arguments that name the host. While its lookups are slow, ssh gets the known address,
+   * and checks the host key under the name, which has the form `[name]:port` for other ports than 22.
+   */
+  async #destination({ host }: FenceTarget): Promise<readonly string[]> {
+    const ip = preferredIp(await findAddresses(this.#runtime, host, 0))
+    const isSlow = this.#runtime.network.slowLookups().some(({ name }) => name === host)
+    if (ip === undefined || !isSlow) return ['--', host]
+    const { port = 22 } = this.#settings
+    const alias = port === 22 ? host : `[${host}]:${port}`
+    return ['-o', `HostName=${ip}`, '-o', `HostKeyAlias=${alias}`, '--', host]
   }
 
   async #accepts({ host, port }: FenceTarget, signal: AbortSignal): Promise<boolean> {
@@ -227,8 +243,7 @@ export class SshFenceByTcpPort implements FenceMethod {
       'PermitLocalCommand=yes',
       '-o',
       `LocalCommand=echo ${LOGGED_IN}; kill $PPID`,
-      '--',
-      target.host,
+      ...(await this.#destination(target)),
     ]
     const options = { timeoutMs: REHEARSAL_LIMIT_MS, signal }
     const result = await this.#ssh(login, options, silentLogger)
@@ -246,7 +261,7 @@ export class SshFenceByTcpPort implements FenceMethod {
   async #tryCommands(target: FenceTarget, signal: AbortSignal): Promise<RehearsalVerdict> {
     const limitS = Math.floor((REHEARSAL_LIMIT_MS - REMOTE_MARGIN_MS) / 1000)
     const result = await this.#ssh(
-      ['--', target.host, remoteCommand(target.port, limitS)],
+      [...(await this.#destination(target)), remoteCommand(target.port, limitS)],
       { timeoutMs: REHEARSAL_LIMIT_MS, stdin: REMOTE_REHEARSAL, signal },
       silentLogger,
     )

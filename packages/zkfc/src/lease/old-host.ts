@@ -1,5 +1,5 @@
 import type { IpcClient } from '@baton/hadoop'
-import { NetworkError, sleep } from '@baton/runtime'
+import { findAddresses, NetworkError, sleep } from '@baton/runtime'
 import type { Address, Runtime } from '@baton/runtime'
 import { ControlClient } from '../control/control-client.ts'
 import { SILENCE_CHECK_MS } from '../core/lease/lease-takeover.ts'
@@ -28,15 +28,7 @@ export async function checkOldHost(
   signal: AbortSignal,
 ): Promise<OldHost> {
   // The name is resolved first, because a slow name server must not look like a silent host.
-  const ips = await new Promise<readonly string[]>((resolve, reject) => {
-    const onAbort = (): void => resolve([])
-    if (signal.aborted) return onAbort()
-    signal.addEventListener('abort', onAbort)
-    void io.network
-      .resolve(host)
-      .then(resolve, error => (error instanceof NetworkError ? resolve([]) : reject(error)))
-      .finally(() => signal.removeEventListener('abort', onAbort))
-  })
+  const ips = await findAddresses(io, host)
   const [nameNodePort, controllerPort] = await Promise.all([
     checkPort(io, ips, port, signal),
     checkPort(io, ips, zkfcPort, signal),

@@ -1,14 +1,7 @@
-import { within } from '@baton/runtime'
+import { findAddresses } from '@baton/runtime'
 import type { Runtime } from '@baton/runtime'
 import { namedIn, znodeData } from '../core/election/active-breadcrumb.ts'
 import type { NodeRef } from '../core/inputs-and-effects.ts'
-
-/**
- * The time limit of a DNS lookup. The DNS server may have failed together with the active NameNode,
- * and a failover must not wait for it. If the limit is reached, the two host names that are being
- * compared count as different hosts.
- */
-const LOOKUP_LIMIT_MS = 200
 
 /**
  * Normalizes the host names in the lock and the breadcrumb. For the same host, Hadoop's controller
@@ -56,13 +49,10 @@ export class ZnodeSpelling {
 
 /** True if two host names or IP literals share an address. False if the lookup takes too long. */
 export async function isOneHost(
-  { clock, network }: Pick<Runtime, 'clock' | 'network'>,
+  runtime: Pick<Runtime, 'clock' | 'network'>,
   a: string,
   b: string,
 ): Promise<boolean> {
-  // A name that does not resolve has no addresses.
-  const lookUp = (host: string): Promise<readonly string[]> => network.resolve(host).catch(() => [])
-  const found = await within(clock, LOOKUP_LIMIT_MS, Promise.all([lookUp(a), lookUp(b)]))
-  const [ipsOfA, ipsOfB] = found ?? [[], []]
+  const [ipsOfA, ipsOfB] = await Promise.all([findAddresses(runtime, a), findAddresses(runtime, b)])
   return ipsOfA.some(ip => ipsOfB.includes(ip))
 }

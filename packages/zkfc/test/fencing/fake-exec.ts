@@ -1,5 +1,5 @@
 import { NetworkError } from '@baton/runtime'
-import type { Exec, ExecOptions, ExecResult, Logger, Network } from '@baton/runtime'
+import type { Exec, ExecOptions, ExecResult, Logger } from '@baton/runtime'
 import { nodeClock } from '@baton/runtime/node'
 import type { FencingRuntime } from '../../src/fencing/fence-method.ts'
 import type { FencingConfiguration, FenceTarget } from '../../src/fencing/index.ts'
@@ -49,7 +49,9 @@ export function recordingLogger(lines: LogLine[]): Logger {
 }
 
 /** A network in which every port refuses connections, as after a successful fence. */
-const closed: Pick<Network, 'connect'> = {
+export const closed = {
+  resolve: async () => ['192.0.2.1'],
+  slowLookups: () => [],
   connect: address => Promise.reject(new NetworkError('ECONNREFUSED', address, 'refused')),
 }
 

@@ -1,6 +1,7 @@
 import { hostname, networkInterfaces, userInfo } from 'node:os'
 import { join } from 'node:path'
 import { isatty } from 'node:tty'
+import type { Runtime } from '@baton/runtime'
 import { journalPriorities, writeReadyFile } from '@baton/runtime/systemd'
 import type { CliIo, Signal } from './cli-io.ts'
 import { openShellHistory, type ShellHistory } from './line-memory.ts'
@@ -36,6 +37,8 @@ export function nodeIo(onStopSignal: () => void = () => {}): CliIo {
   const canHangUp = hasTerminal()
   if (!canHangUp) process.on('SIGHUP', () => {})
   const readLine = lineReader(() => process.stdin)
+  // A command has one runtime, so that it looks up each name only once.
+  let commandRuntime: Runtime | undefined
   return {
     env: process.env,
     stdout: (text, how) =>
@@ -70,7 +73,9 @@ export function nodeIo(onStopSignal: () => void = () => {}): CliIo {
         .flatMap(entry => (entry === undefined ? [] : [entry.address])),
     runtime: async logger => {
       const { createNodeRuntime } = await import('@baton/runtime/node')
-      return createNodeRuntime(logger === undefined ? {} : { logger })
+      if (logger !== undefined) return createNodeRuntime({ logger })
+      commandRuntime ??= createNodeRuntime({ isShortLived: true })
+      return commandRuntime
     },
     onSignal: (names, run) => {
       const handled = names.filter(name => canHangUp || name !== 'SIGHUP')

@@ -1,6 +1,6 @@
 /** The answers of all components of one nameservice. The status is computed from them alone. */
 import type { ServiceStatus, WebRefusal } from '@baton/hadoop'
-import type { Address } from '@baton/runtime'
+import type { Address, SlowLookup } from '@baton/runtime'
 import type { Checkpoint, ControllerReport, DataNodeContact, Pause, Takeover } from '@baton/zkfc'
 
 export type Answer<T> =
@@ -87,6 +87,8 @@ export interface NameserviceFacts {
   readonly kubernetes?: { readonly namespace: string | undefined } | undefined
   /** The hosts on which the components run. */
   readonly hosts?: readonly HostFacts[]
+  /** The lookups of this process that were slow, or that no name server has answered. */
+  readonly slowLookups?: readonly SlowLookup[]
 }
 
 export interface HostFacts {

@@ -2,6 +2,7 @@
 import { whyNot } from './answers.ts'
 import { ADVICE_ON_SILENT_PODS, runsInPods } from './pods.ts'
 import { RULES, SEVERITIES, type Found, type Severity } from './rules/index.ts'
+import { NAME_SERVER_RULE } from './rules/name-servers.ts'
 import { isEverythingDown } from './rules/outage.ts'
 import { listAnswers, adviseOnRefusal, type View } from './view.ts'
 
@@ -13,8 +14,22 @@ export interface Finding extends Found {
 
 export function collectFindings(view: View): readonly Finding[] {
   // If all components are down, report that as one problem, and not once for each component.
-  if (isEverythingDown(view)) return judge(view).filter(({ rule }) => rule === 'everything-down')
+  if (isEverythingDown(view)) {
+    return judge(view).filter(({ rule }) =>
+      ['everything-down', NAME_SERVER_RULE.name].includes(rule),
+    )
+  }
   if (isCutOff(view)) {
+    const [lookups] = NAME_SERVER_RULE.find(view)
+    if (lookups !== undefined && view.slowLookups?.some(({ hasFailed }) => hasFailed) === true) {
+      return [
+        {
+          ...CUT_OFF,
+          ...lookups,
+          why: `${lookups.why}, so no component could be asked. This host may also be cut off`,
+        },
+      ]
+    }
     return [runsInPods(view) ? { ...CUT_OFF, remedy: ADVICE_ON_SILENT_PODS } : CUT_OFF]
   }
   return findAllRefusing(view) ?? judge(view)

@@ -5,6 +5,7 @@ import { COORDINATION_SERVER_RULES, LOST_COORDINATION_RULES } from './coordinati
 import { FENCING_RULES } from './fencing.ts'
 import { JOURNAL_NODE_RULES, LOST_JOURNAL_RULES } from './journal-nodes.ts'
 import { NAMENODE_RULES } from './name-nodes.ts'
+import { NAME_SERVER_RULE } from './name-servers.ts'
 import { OUTAGE_RULES } from './outage.ts'
 import { PAUSE_RULES } from './pauses.ts'
 import { ACTIVE_SERVICE_RULES, READINESS_RULES } from './readiness.ts'
@@ -24,6 +25,7 @@ export const RULES: readonly Rule[] = [
   ...ROLE_RULES,
   ...FENCING_RULES,
   ...UNCLEAR_RULES,
+  NAME_SERVER_RULE,
   ...ACTIVE_SERVICE_RULES,
   ...COORDINATION_SERVER_RULES,
   ...JOURNAL_NODE_RULES,

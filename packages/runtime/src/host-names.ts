@@ -1,0 +1,181 @@
+/**
+ * Remembers what the name servers have answered, so that a failover does not depend on them. With
+ * glibc's defaults, each lookup takes 5 s while the first name server is dead. That is longer than
+ * most of Baton's time limits, and the name server may well be on the host that has just failed.
+ *
+ * Every request for a name starts a lookup, so a changed address is followed at once while the name
+ * servers work. If the lookup is slow or gets no answer, the request gets the previous answer, and
+ * the lookup continues in the background. A name has at most one lookup at a time.
+ */
+import type { Cancel, Clock } from './clock.ts'
+import { isIpLiteral } from './ip-literal.ts'
+import type { Logger } from './logger.ts'
+import { NetworkError, type SlowLookup } from './network.ts'
+import { within } from './waiting.ts'
+
+/**
+ * Looks up the IP addresses of a host name, or the host name of an IP address. `previous` says how
+ * the previous lookup of this name went. The function never rejects.
+ */
+export type LookUp = (name: string, previous: 'none' | 'quick' | 'slow') => Promise<LookupResult>
+
+export interface LookupResult {
+  /** The addresses, or the host name. The list is empty if the lookup found nothing. */
+  readonly found: readonly string[]
+  /** True if no name server answered. An answer that the name does not exist is no failure. */
+  readonly hasFailed: boolean
+}
+
+interface Entry {
+  /** The last answer. It is undefined until the first lookup has ended. */
+  found?: readonly string[]
+  last?: { readonly endedMs: number; readonly tookMs: number; readonly hasFailed: boolean }
+  running?: { readonly startedMs: number; readonly ended: Promise<unknown> } | undefined
+}
+
+/** How long a request waits for a lookup before it takes the previous answer. */
+const FRESH_ANSWER_MS = 100
+/** A lookup that takes this long has probably waited for a name server that did not answer. */
+export const SLOW_LOOKUP_MS = 900
+/** A lookup that has run for this long counts as failed. glibc tries its second server after 5 s. */
+const FAILED_LOOKUP_MS = 6_000
+/** After a slow lookup, requests start no new lookup of that name for this long. */
+const PAUSE_MS = 2_000
+/** Names that nobody requests are looked up again after this time, one in each `PAUSE_MS`. */
+const REFRESH_MS = 30_000
+const WARN_EVERY_MS = 60_000
+/** Servers look up their clients' addresses, so the number of remembered names needs a limit. */
+const NAMES_MAX = 4_096
+
+export class HostNames {
+  readonly #clock: Clock
+  readonly #logger: Logger
+  readonly #lookUp: LookUp
+  /** The name that was requested longest ago comes first. */
+  readonly #entries = new Map<string, Entry>()
+  #warnedMs = -Infinity
+  #stopRefreshing: Cancel | undefined
+
+  constructor(
+    { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
+    lookUp: LookUp,
+  ) {
+    this.#clock = clock
+    this.#logger = logger
+    this.#lookUp = lookUp
+  }
+
+  /** Implements `Network.resolve`. */
+  async resolve(host: string): Promise<readonly string[]> {
+    return isIpLiteral(host) ? [host] : addressesIn(host, await this.#request(host, Infinity))
+  }
+
+  /** Like `resolve`, but gives up a first lookup when it counts as failed. */
+  async resolveToConnect(host: string): Promise<readonly string[]> {
+    if (isIpLiteral(host)) return [host]
+    return addressesIn(host, await this.#request(host, FAILED_LOOKUP_MS))
+  }
+
+  /** Implements `Network.reverse`. */
+  async reverse(ip: string): Promise<string> {
+    return (isIpLiteral(ip) ? (await this.#request(ip, Infinity)).found?.[0] : undefined) ?? ip
+  }
+
+  /** Implements `Network.slowLookups`. */
+  slowLookups(): readonly SlowLookup[] {
+    return [...this.#entries].flatMap(([name, { last, running }]) => {
+      const runningMs = running === undefined ? 0 : this.#clock.now() - running.startedMs
+      const tookMs = Math.max(runningMs, last?.tookMs ?? 0)
+      const hasFailed = last?.hasFailed === true || runningMs >= FAILED_LOOKUP_MS
+      return hasFailed || tookMs >= FRESH_ANSWER_MS ? [{ name, tookMs, hasFailed }] : []
+    })
+  }
+
+  /** `firstWaitMs` limits the wait if there is no previous answer. It counts from the lookup's start. */
+  async #request(name: string, firstWaitMs: number): Promise<Entry> {
+    const entry = this.#entryOf(name)
+    const nowMs = this.#clock.now()
+    const wasSlow = paceOf(entry) === 'slow'
+    if (wasSlow && nowMs - (entry.last?.endedMs ?? 0) < PAUSE_MS) return entry
+    const { startedMs, ended } = entry.running ?? this.#start(name, entry)
+    const waitMs = wasSlow ? 0 : hasAnswer(name, entry) ? FRESH_ANSWER_MS : firstWaitMs
+    const leftMs = startedMs + waitMs - nowMs
+    if (leftMs === Infinity) await ended
+    else if (leftMs > 0) await within(this.#clock, leftMs, ended)
+    return entry
+  }
+
+  #entryOf(name: string): Entry {
+    const entry = this.#entries.get(name) ?? {}
+    this.#entries.delete(name)
+    this.#entries.set(name, entry)
+    const [oldest] = this.#entries.keys()
+    if (this.#entries.size > NAMES_MAX && oldest !== undefined) this.#entries.delete(oldest)
+    this.#stopRefreshing ??= this.#clock.every(PAUSE_MS, () => this.#refreshOldest(), {
+      inBackground: true,
+    })
+    return entry
+  }
+
+  #start(name: string, entry: Entry): NonNullable<Entry['running']> {
+    const startedMs = this.#clock.now()
+    const ended = this.#lookUp(name, paceOf(entry)).then(({ found, hasFailed }) => {
+      const endedMs = this.#clock.now()
+      entry.running = undefined
+      entry.last = { endedMs, tookMs: endedMs - startedMs, hasFailed }
+      entry.found = hasFailed ? (entry.found ?? []) : found
+      this.#warnIfSlow(name, entry)
+    })
+    entry.running = { startedMs, ended }
+    return entry.running
+  }
+
+  /** Keeps the answers recent for the day on which they are needed, and notices a dead name server. */
+  #refreshOldest(): void {
+    let oldest: readonly [string, Entry] | undefined
+    let oldestMs = this.#clock.now() - REFRESH_MS
+    for (const [name, entry] of this.#entries) {
+      if (entry.running !== undefined || entry.last === undefined || entry.last.endedMs > oldestMs)
+        continue
+      oldest = [name, entry]
+      oldestMs = entry.last.endedMs
+    }
+    if (oldest !== undefined) this.#start(oldest[0], oldest[1])
+  }
+
+  #warnIfSlow(name: string, { last, found = [] }: Entry): void {
+    if (last === undefined || last.endedMs - this.#warnedMs < WARN_EVERY_MS) return
+    const isLost = last.hasFailed && found.length > 0
+    if (last.tookMs < SLOW_LOOKUP_MS && !isLost) return
+    this.#warnedMs = last.endedMs
+    const tookMs = Math.round(last.tookMs)
+    const what = last.hasFailed ? 'got no answer from a name server' : `took ${tookMs} ms`
+    this.#logger.warn(
+      { host: name, tookMs },
+      `the lookup of ${name} ${what}. This process uses the addresses that it already knows, ` +
+        'but NameNodes and their clients wait for each lookup. Check the name servers in /etc/resolv.conf',
+    )
+  }
+}
+
+function paceOf({ last }: Entry): 'none' | 'quick' | 'slow' {
+  if (last === undefined) return 'none'
+  return last.tookMs < SLOW_LOOKUP_MS ? 'quick' : 'slow'
+}
+
+/** An IP address often has no name, but a host name without an address is of no use. */
+function hasAnswer(name: string, { found }: Entry): boolean {
+  return found !== undefined && (found.length > 0 || isIpLiteral(name))
+}
+
+function addressesIn(host: string, { found = [], last, running }: Entry): readonly string[] {
+  if (found.length > 0) return found
+  throw unresolved(host, last?.hasFailed ?? running !== undefined)
+}
+
+/** Returns the error for a host name that has no address. */
+export function unresolved(host: string, hasFailed: boolean): NetworkError {
+  const why = hasFailed ? ': no name server has answered' : ''
+  const message = `the host name "${host}" does not resolve${why}`
+  return new NetworkError('ENOTFOUND', { host, port: 0 }, message)
+}

@@ -1,0 +1,109 @@
+/**
+ * Looks up names with the system's resolver, so that /etc/hosts, nsswitch.conf and search domains
+ * mean what they mean to Hadoop.
+ *
+ * Node runs a lookup in the small pool of threads that also writes to the disk. The lookup cannot be
+ * canceled there, and the process cannot exit before it has ended. So only one lookup at a time uses
+ * the pool, and only if it is likely to be quick. The others run `getent`, which asks the same
+ * resolver in a process of its own.
+ *
+ * When a lookup is slow, a second `getent` joins it that leaves a silent name server after 1 s
+ * instead of 5 s. That one gives up too early for a slow name server, so only its success counts.
+ */
+import { lookup, lookupService } from 'node:dns/promises'
+import { SLOW_LOOKUP_MS, type LookUp, type LookupResult } from '../host-names.ts'
+import { isIpLiteral, isLoopback } from '../ip-literal.ts'
+import { nameToLookUp } from './own-pod-name.ts'
+
+/** After this time, the second `getent` joins a lookup. */
+const JOIN_AFTER_MS = 150
+/** Above this number of running programs, lookups wait for the pool. */
+const PROGRAMS_MAX = 64
+/** The codes with which the resolver says that a name or an address has no record. */
+const NO_RECORD: ReadonlySet<string> = new Set(['ENOTFOUND', 'ENODATA', 'EAI_NONAME', 'EAI_NODATA'])
+
+/** The pool and the limit of programs belong to the process, so all resolvers share these. */
+let poolQueue: Promise<unknown> = Promise.resolve()
+let poolCount = 0
+let programCount = 0
+
+/**
+ * `first` says how a name is looked up for the first time. A daemon uses the pool, because starting a
+ * program is expensive in a large process. A command uses `getent`, so that it can exit at any time.
+ */
+export function systemResolver(first: 'pool' | 'getent'): LookUp {
+  return (requested, previous) => {
+    const name = nameToLookUp(requested)
+    const isLikelyQuick =
+      previous === 'none' ? first === 'pool' || isLoopback(name) : previous === 'quick'
+    const usesPool = poolCount === 0 && isLikelyQuick
+    const ended = new AbortController()
+    return new Promise<LookupResult>(resolve => {
+      const timer = setTimeout(async () => {
+        const found = await runGetent(name, ended.signal, 'timeout:1')
+        if (found.length > 0) resolve({ found, hasFailed: false })
+      }, JOIN_AFTER_MS).unref()
+      ended.signal.addEventListener('abort', () => clearTimeout(timer))
+      void (usesPool ? askInPool(name) : askGetent(name, ended.signal)).then(resolve)
+    }).finally(() => ended.abort())
+  }
+}
+
+function askInPool(name: string): Promise<LookupResult> {
+  const ask = async (): Promise<LookupResult> => {
+    const startedMs = performance.now()
+    try {
+      const found = isIpLiteral(name)
+        ? [(await lookupService(name, 0)).hostname]
+        : (await lookup(name, { all: true })).map(({ address }) => address)
+      return { found, hasFailed: false }
+    } catch (error) {
+      // If nsswitch.conf names another source after `dns`, a timeout also ends as "no record".
+      const isQuick = performance.now() - startedMs < SLOW_LOOKUP_MS
+      const { code = '' } = error as NodeJS.ErrnoException
+      return { found: [], hasFailed: !(isQuick && NO_RECORD.has(code)) }
+    } finally {
+      poolCount--
+    }
+  }
+  poolCount++
+  const result = poolQueue.then(ask)
+  poolQueue = result
+  return result
+}
+
+/**
+ * `getent` does not say why it has found nothing. If it ended quickly, the pool can tell at little
+ * cost. That also covers a system without this program.
+ */
+async function askGetent(name: string, signal: AbortSignal): Promise<LookupResult> {
+  const startedMs = performance.now()
+  const found = await runGetent(name, signal)
+  if (found.length > 0) return { found, hasFailed: false }
+  const isQuick = performance.now() - startedMs < SLOW_LOOKUP_MS
+  return isQuick && !signal.aborted ? askInPool(name) : { found, hasFailed: true }
+}
+
+/** Returns what `getent` has found. `options` are added to those of /etc/resolv.conf. */
+async function runGetent(
+  name: string,
+  signal: AbortSignal,
+  options = '',
+): Promise<readonly string[]> {
+  // The module is loaded on first use, and execa not at all, because commands must start quickly.
+  const { execFile } = await import('node:child_process')
+  if (programCount >= PROGRAMS_MAX || signal.aborted) return []
+  const isReverse = isIpLiteral(name)
+  const env = { ...process.env, RES_OPTIONS: `${process.env['RES_OPTIONS'] ?? ''} ${options}` }
+  const args = ['--', isReverse ? 'hosts' : 'ahosts', name]
+  programCount++
+  const output = await new Promise<string>(resolve => {
+    execFile('getent', args, { env, signal }, (error, stdout) => resolve(error ? '' : stdout))
+  }).catch(() => '') // The program could not be started, for example for lack of memory.
+  programCount--
+  const rows = output.split('\n').map(line => line.split(/\s+/))
+  const found = rows.flatMap(
+    ([ip, hostName]) => (isReverse ? hostName : ip?.replace(/^::ffff:(?=\d+\.)/, '')) || [],
+  )
+  return [...new Set(found)]
+}

@@ -1,0 +1,66 @@
+import { expect, test } from 'vitest'
+import { withEnsemble } from '../../../packages/server/test/support/ensemble-world.ts'
+import { Cluster } from './cluster.ts'
+
+/* The name servers fail at the same moment as a NameNode or the leader of the ensemble. */
+
+const LOOKUPS = [
+  { lookups: 'take 5 s', lookupMs: 5_000 },
+  { lookups: 'get no answer', lookupMs: Infinity },
+]
+const FAILURES = {
+  'a killed NameNode': cluster => cluster.nameNodes.get('nn1').process.kill(),
+  'a lost host': cluster => cluster.sim.host('nn1').crash(),
+}
+
+async function failoverMs(failure, lookupMs) {
+  const cluster = new Cluster({
+    ...{ seed: 'names', nodes: ['nn1', 'nn2'], first: 'nn1', lease: true, isQuiet: true },
+    methods: ['sshfence'],
+    fenceMode: () => 'hangs',
+  })
+  const { sim } = cluster
+  sim.network.lookupMs = 1
+  await cluster.start()
+  await sim.runFor(5_000)
+  sim.network.lookupMs = lookupMs
+  const failedMs = sim.now
+  FAILURES[failure](cluster)
+  await sim.runUntil(() => cluster.activeNameNodes().includes('nn2'))
+  cluster.dispose()
+  return sim.now - failedMs
+}
+
+async function electionMs(lookupMs) {
+  let tookMs
+  await withEnsemble(async world => {
+    const { sim } = world
+    sim.network.lookupMs = 1
+    const leader = await world.leader()
+    await world.sleep(5_000)
+    sim.network.lookupMs = lookupMs
+    const failedMs = sim.now
+    sim.host(`s${leader}`).crash()
+    const others = world.sids.filter(sid => sid !== leader)
+    await world.until('another server leads', 60_000, async () => {
+      const modes = await Promise.all(others.map(sid => world.mode(sid)))
+      return modes.sort().join() === 'follower,leader'
+    })
+    tookMs = sim.now - failedMs
+  })
+  return tookMs
+}
+
+test.each(LOOKUPS.flatMap(row => Object.keys(FAILURES).map(failure => ({ ...row, failure }))))(
+  '$failure is replaced at most 1 s later than usual while lookups $lookups',
+  async ({ failure, lookupMs }) => {
+    expect(await failoverMs(failure, lookupMs)).toBeLessThan((await failoverMs(failure, 1)) + 1_000)
+  },
+)
+
+test.each(LOOKUPS)(
+  'a lost leader is replaced at most 1 s later than usual while lookups $lookups',
+  async ({ lookupMs }) => {
+    expect(await electionMs(lookupMs)).toBeLessThan((await electionMs(1)) + 1_000)
+  },
+)
