@@ -1,5 +1,6 @@
 import { ErrorCode, FRAME_BYTES_MAX } from '@baton/jute'
 import type { ACL, ClientInfo, Stat } from '@baton/jute'
+import { lookUpAhead } from '@baton/runtime'
 import { ClientCnxn } from './core/client-cnxn.ts'
 import { PING_MS_MAX } from './core/liveness.ts'
 import { parseConnectString } from './connect-string.ts'
@@ -201,6 +202,7 @@ export class ZooKeeper {
       onState: state => this.#tell(state),
     })
     this.#driver.fromUser({ kind: 'start' })
+    lookUpAhead(this.runtime.network, servers)
   }
 
   #tell(state: SessionState): void {
@@ -463,6 +465,7 @@ export class ZooKeeper {
       throw new RangeError(`"${servers}" must not change the chroot "${this.#chroot}"`)
     }
     this.#driver.fromUser({ kind: 'servers', servers: list })
+    lookUpAhead(this.runtime.network, list)
   }
 
   deleteRecursive(path: string, options: DeleteRecursiveOptions = {}): Promise<void> {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { hostFinder } from './shared-hosts.ts'
+import { groupByHost } from './shared-hosts.ts'
 
 const IPS = { nn1: ['10.0.0.1'], zk1: ['10.0.0.1'], nn2: ['10.0.0.2'], localhost: ['127.0.0.1'] }
 
@@ -12,7 +12,7 @@ test('names are grouped by IP address, and a name server that is silent is not w
     },
   }
   const network = { resolve: async name => IPS[name] ?? new Promise(() => {}) }
-  const find = hostFinder({ clock, network }, ['10.0.0.2'])
+  const find = names => groupByHost({ clock, network }, ['10.0.0.2'], names)
   expect(await find(['nn1', 'nn2', 'zk1', 'nn1', 'jn3', 'localhost'])).toEqual([
     { names: ['nn1', 'zk1'], isLocal: false },
     { names: ['nn2'], isLocal: true },

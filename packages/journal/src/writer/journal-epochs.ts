@@ -10,7 +10,7 @@ import type {
   Method,
   NamespaceInfo,
 } from '@baton/hadoop'
-import { fail, formatAddress, maxOf, succeed } from '@baton/runtime'
+import { fail, formatAddress, maxOf, succeed, lookUpAhead } from '@baton/runtime'
 import type { Address, HttpAccess, Network, Result } from '@baton/runtime'
 import { webUrlOf } from '../core/edit-log/segment-url.ts'
 import { resolveJournalNodes, peersOf } from '../journal-node/sync/quorum-members.ts'
@@ -67,7 +67,10 @@ export class JournalEpochs {
   ): Promise<JournalEpochs | undefined> {
     const all = peersOf(conf, () => {})
     const peers = all.find(({ nameServiceId = nameserviceId }) => nameServiceId === nameserviceId)
-    return peers && new JournalEpochs(await resolveJournalNodes(network, peers), peers.all)
+    if (peers === undefined) return undefined
+    const resolved = await resolveJournalNodes(network, peers)
+    lookUpAhead(network, resolved.all)
+    return new JournalEpochs(resolved, peers.all)
   }
 
   get journalNodes(): readonly Address[] {

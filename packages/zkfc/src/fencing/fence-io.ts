@@ -1,6 +1,6 @@
 import { HAServiceProtocol, IpcError, javaAddressText, RemoteException } from '@baton/hadoop'
 import type { IpcClient } from '@baton/hadoop'
-import { assert, findAddresses, preferredIp } from '@baton/runtime'
+import { assert, findAddresses, lookUpAhead, preferredIp } from '@baton/runtime'
 import type { Runtime } from '@baton/runtime'
 import type { InputBody, NodeRef } from '../core/inputs-and-effects.ts'
 import { nodeName } from '../core/election/active-breadcrumb.ts'
@@ -75,7 +75,10 @@ export class FenceIo {
    */
   start(): void {
     const { runtime, targets } = this.#options
-    for (const { address } of targets) void findAddresses(runtime, address.host)
+    lookUpAhead(
+      runtime.network,
+      targets.map(({ address }) => address),
+    )
     this.#rehearser.start()
   }
 

@@ -4,6 +4,7 @@ import { NodeNetwork } from '@baton/runtime/node'
 import { NodeFencer } from './index.ts'
 import type { FenceAttempt, FenceTarget } from './index.ts'
 import {
+  closed,
   configuration,
   FakeExec,
   fencingRuntime,

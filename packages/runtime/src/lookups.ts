@@ -1,4 +1,5 @@
-/** Limits the wait for the first lookup of a name, for callers that can continue without it. */
+/** Keeps callers from waiting for the first lookup of a name, for which no previous answer exists. */
+import type { Address } from './address.ts'
 import { unresolved } from './host-names.ts'
 import { NetworkError, wrapNetwork, type Network } from './network.ts'
 import type { Runtime } from './runtime.ts'
@@ -7,6 +8,15 @@ import type { Runtime } from './runtime.ts'
 const WAIT_MS_MIN = 200
 /** This is enough for an answer from the second name server if the first one is dead. */
 const FIND_MS = 1_500
+
+/** Looks up hosts that will be needed after a failure, in which the name servers may fail too. */
+export function lookUpAhead(
+  network: Pick<Network, 'resolve'>,
+  addresses: readonly Address[],
+): void {
+  // The connection to a host reports it if its name does not resolve.
+  void Promise.allSettled(addresses.map(({ host }) => network.resolve(host)))
+}
 
 /**
  * Returns a network whose `resolve` and `reverse` stop waiting once `limitMs` have passed since this
