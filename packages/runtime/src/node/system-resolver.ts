@@ -90,7 +90,7 @@ async function runGetent(
   signal: AbortSignal,
   options = '',
 ): Promise<readonly string[]> {
-  // The module is loaded on first use, and execa not at all, because commands must start quickly.
+  // oxlint-disable-next-line no-restricted-imports -- loading execa takes longer than a lookup
   const { execFile } = await import('node:child_process')
   if (programCount >= PROGRAMS_MAX || signal.aborted) return []
   const isReverse = isIpLiteral(name)
