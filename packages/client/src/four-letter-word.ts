@@ -28,6 +28,8 @@ export interface Srvr {
   readonly isForbidden: boolean
   /** True if the server's disk is full. Only Baton's server reports this. */
   readonly isDiskFull: boolean
+  /** True if the server's disk does not answer. Only Baton's server reports this. */
+  readonly isDiskHung: boolean
   /** True if the server is not serving and has no data. Only Baton's server reports this. */
   readonly isBlank: boolean
 }
@@ -39,6 +41,7 @@ export function readSrvr(text: string): Srvr {
     isNotServing: text.includes('not currently serving'),
     isForbidden: text.includes('not in the whitelist'),
     isDiskFull: /^Disk: full$/m.test(text),
+    isDiskHung: /^Disk: hung$/m.test(text),
     isBlank: /^Data: none$/m.test(text),
   }
 }

@@ -49,6 +49,7 @@ interface QuorumOptions extends OpenedOptions {
 interface Parts extends QuorumOptions {
   readonly closeStore: ServerStore['close']
   readonly fullDisk: FullDisk
+  readonly diskWatch: ServerStore['diskWatch']
   readonly recent: CommittedLog
   /** The quorum configuration that each `reconfig` txn in the log has set. */
   readonly reconfigs: readonly (Uint8Array | null)[]
@@ -112,6 +113,7 @@ export class EnsembleMember {
       const files = {
         closeStore: opened.close,
         fullDisk: opened.fullDisk,
+        diskWatch: opened.diskWatch,
         recent,
         reconfigs,
         epochs,
@@ -137,6 +139,7 @@ export class EnsembleMember {
     if (recovered.replay.isBehind) this.#behind = recovered
     this.#driver = new ServerDriver(parts, recovered, {
       recent: parts.recent,
+      diskWatch: parts.diskWatch,
       quorum: () => this.#quorum,
       hostTimeoutMs: () => this.#peer.role?.hostTimeoutMs ?? 0,
       learners: () => {
@@ -183,6 +186,7 @@ export class EnsembleMember {
       quorum,
       log: this.#driver.log,
       fullDisk: parts.fullDisk,
+      diskWatch: parts.diskWatch,
       epochs,
       served,
       founding: parts.founding,

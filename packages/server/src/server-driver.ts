@@ -23,7 +23,7 @@ import { SnapshotKeeper } from './serving/snapshot-keeper.ts'
 /** The behavior that differs between a standalone server and a member of an ensemble. */
 interface ServerKind extends Pick<
   ZooKeeperServerOptions,
-  'quorum' | 'hostTimeoutMs' | 'learners' | 'onTurnEnd'
+  'diskWatch' | 'quorum' | 'hostTimeoutMs' | 'learners' | 'onTurnEnd'
 > {
   readonly recent: CommittedLog
   readonly peerView?: () => PeerView
@@ -54,6 +54,7 @@ export class ServerDriver implements RunningServer {
       sessions,
       unsyncedBytes: () => store.unsyncedBytes,
       isBlank: () => store.blank,
+      diskWatch: kind.diskWatch,
       quorum: kind.quorum,
       hostTimeoutMs: kind.hostTimeoutMs,
       learners: kind.learners,

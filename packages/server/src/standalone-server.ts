@@ -42,6 +42,7 @@ async function serve(
   const driver: ServerDriver = new ServerDriver(options, recovered, {
     // A standalone server has no learners to synchronize, so it needs no cache of recent txns.
     recent: new CommittedLog(1),
+    diskWatch: opened.diskWatch,
     onTurnEnd: () => log.kick(),
     onSynced: zxid => {
       for (const entry of log.deliverUpTo(zxid)) proposer.deliver(entry)

@@ -50,7 +50,7 @@ function forgetAsLeader(core: LeaderState): void {
   const leads = core.phase === 'synchronization' || core.phase === 'broadcast'
   for (const learner of core.learners.values()) {
     if (LEARNER_PHASES[learner.phase].history !== 'own') {
-      Object.assign(learner, { lastZxid: 0, isFounded: false })
+      Object.assign(learner, { lastZxid: 0, joinedZxid: 0, isFounded: false })
       learner.ackedZxid = Math.max(learner.ackedZxid, core.committedZxid)
     }
     if (leads) Object.assign(learner, { counts: true, promised: false })

@@ -5,6 +5,7 @@
  *   start 1 2 3 [every 1s]      kill 1        pause 1       resume 1      wipe 1      tear 1
  *   crash 1 2 3                 these hosts lose power
  *   slow 1 300ms                each disk sync on server 1 takes this long
+ *   hang 1 2     release 1      the disks of these servers stop answering, or answer again
  *   list 1 2 3 [observers 4 5]  sets the servers in zoo.cfg for later starts
  *   initialize 1                creates the file that lets a server with an empty disk vote
  *   cleanup 1 keeping 2         deletes all but the newest 2 txn logs and snapshots of server 1
@@ -24,7 +25,7 @@
  *   c1 timeout 1s, c1 takes read-only               sets an option before the session is opened
  *   tell epochs | proposals     adds these events to the trace from now on
  *   run 2s
- *   show roles | histories | epochs | logs | timeouts | reads /x
+ *   show roles | histories | epochs | logs | timeouts | disks | reads /x
  */
 import { parseMs } from '../parse-ms.ts'
 import { EnsembleScenarioWorld } from './ensemble-scenario-world.ts'
@@ -36,6 +37,7 @@ const THREE = { voterCount: 3, observerCount: 0, config: '' }
 
 export function openEnsemble() {
   const told = []
+  const releases = new Map()
   let world
   const here = () => (world ??= new EnsembleScenarioWorld(THREE, told))
   const commands = {
@@ -59,6 +61,12 @@ export function openEnsemble() {
       here()
         .host(sid)
         .disk.setLatency({ syncMinMs: parseMs(time), syncMaxMs: parseMs(time) }),
+    hang: sids => {
+      for (const sid of sids) releases.set(sid, here().host(sid).disk.hang())
+    },
+    release: sids => {
+      for (const sid of sids) releases.get(sid)()
+    },
     list: words => {
       const at = words.indexOf('observers')
       here().list = words.filter(word => word !== 'observers').map(Number)
@@ -191,6 +199,10 @@ const SHOWS = {
   timeouts: world => {
     const timeoutMs = sid => world.running.get(`s${sid}`)?.status().quorum.hostTimeoutMs ?? '-'
     world.told.push(`host timeouts: ${world.sids.map(timeoutMs).join(', ')}`)
+  },
+  disks: world => {
+    const isHung = sid => world.running.get(`s${sid}`)?.status().isDiskHung
+    world.told.push(`hung disks: ${world.sids.filter(isHung).join(', ') || 'none'}`)
   },
   reads: async (world, words) => {
     for (const sid of world.sids) await ask(world, `c${sid}`, ['read', ...words])

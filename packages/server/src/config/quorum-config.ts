@@ -149,3 +149,11 @@ function clientAddresses({ servers, anyClientHost }: ServerLines): ReadonlyMap<n
   }
   return found
 }
+
+/** The usual `syncLimit`, for a standalone server, which has no such setting. */
+const USUAL_SYNC_LIMIT = 5
+
+/** Returns `syncLimit` in ms. `baton.server.syncLimitMs` overrides it. */
+export function syncLimitMs(tickTimeMs: number, quorum: QuorumConfig | undefined): number {
+  return quorum?.syncLimitMs || (quorum?.syncLimit ?? USUAL_SYNC_LIMIT) * tickTimeMs
+}

@@ -158,6 +158,11 @@ export class ElectionPeer {
     else if (this.#retry === undefined) this.dial()
   }
 
+  withdraw(): void {
+    this.#newest = undefined
+    this.#hasUnsent = false
+  }
+
   #flush(): void {
     if (this.#link === undefined || this.#full || !this.#hasUnsent) return
     this.#hasUnsent = false

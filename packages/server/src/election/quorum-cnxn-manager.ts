@@ -213,6 +213,11 @@ export class QuorumCnxnManager {
     this.connectAll()
   }
 
+  /** Drops the notifications that are queued, or would be repeated on a new connection. */
+  withdrawNotifications(): void {
+    for (const peer of this.#peers.values()) peer.withdraw()
+  }
+
   onElectionEnds(): void {
     for (const peer of this.#peers.values()) peer.endAnswerWait()
   }

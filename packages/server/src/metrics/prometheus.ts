@@ -18,7 +18,8 @@ export function answerWeb(path: string, status: () => ServerStatus): WebAnswer {
     case '/health/live':
       return { status: 200, text: 'live\n' }
     case '/health/ready': {
-      const { isServing, serverState } = status()
+      const { isServing, serverState, isDiskHung } = status()
+      if (isDiskHung) return { status: 503, text: 'the disk does not answer\n' }
       return { status: isServing ? 200 : 503, text: `${serverState}\n` }
     }
     default:

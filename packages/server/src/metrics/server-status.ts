@@ -26,6 +26,10 @@ interface ServerFigures {
   readonly isServing: boolean
   /** True if the server started with an empty data directory and has received no data since. */
   readonly isBlank: boolean
+  /** True if the disk of `dataDir` or of `dataLogDir` is full. */
+  readonly isDiskFull: boolean
+  /** True if one of these disks does not answer. */
+  readonly isDiskHung: boolean
   readonly tree: DataTree
   /** The number of sessions in the whole ensemble, as far as this server knows. */
   readonly sessionCount: number
@@ -48,8 +52,6 @@ export interface ServerStatus extends ServerFigures {
   readonly processMetrics: readonly Metric[]
   readonly openFiles: ReturnType<ProcessFacts['openFiles']>
   readonly directories: { readonly dataBytes: number; readonly logBytes: number }
-  /** True if the disk of `dataDir` or of `dataLogDir` is full. */
-  readonly isDiskFull: boolean
   /** The lines that the four-letter word `conf` prints, in order. */
   readonly configuration: Rows
   /** The status of the ensemble, or undefined for a standalone server. */
@@ -91,6 +93,7 @@ interface StatusSource {
 
 export function serverStatus(figures: ServerFigures, source: StatusSource): ServerStatus {
   const { config } = source
+  const directories = (): Directories => directoriesOf(source, figures.isDiskHung)
   return {
     ...figures,
     version: SERVER_VERSION,
@@ -105,14 +108,11 @@ export function serverStatus(figures: ServerFigures, source: StatusSource): Serv
       return config.metricsOfProcess ? source.facts.metrics() : []
     },
     get directories() {
-      const { data, log } = directoriesOf(source)
+      const { data, log } = directories()
       return { dataBytes: data.bytes, logBytes: log.bytes }
     },
-    get isDiskFull() {
-      return [config.dataDir, config.dataLogDir].some(path => source.facts.isFileSystemFull(path))
-    },
     get configuration() {
-      return configurationRows(source)
+      return configurationRows(source, directories())
     },
     quorum: config.quorum && {
       votersCount: config.quorum.verifier.voters.size,
@@ -123,18 +123,16 @@ export function serverStatus(figures: ServerFigures, source: StatusSource): Serv
   }
 }
 
-type Directory = ReturnType<ProcessFacts['directory']>
+type Directories = Readonly<Record<'data' | 'log', ReturnType<ProcessFacts['directory']>>>
 
-function directoriesOf({ config, facts }: StatusSource): { data: Directory; log: Directory } {
-  return {
-    data: facts.directory(`${config.dataDir}/version-2`),
-    log: facts.directory(`${config.dataLogDir}/version-2`),
-  }
+/** Reports a size of 0 for a hung disk, because reading the directory could block the process. */
+function directoriesOf({ config, facts }: StatusSource, isDiskHung: boolean): Directories {
+  const read = (path: string): Directories['data'] =>
+    isDiskHung ? { path, bytes: 0 } : facts.directory(path)
+  return { data: read(`${config.dataDir}/version-2`), log: read(`${config.dataLogDir}/version-2`) }
 }
 
-function configurationRows(source: StatusSource): Rows {
-  const { config, ports } = source
-  const { data, log } = directoriesOf(source)
+function configurationRows({ config, ports }: StatusSource, { data, log }: Directories): Rows {
   return [
     ['clientPort', ports.plain],
     ['secureClientPort', ports.secure],

@@ -93,6 +93,7 @@ export interface ZooKeeperServerOptions extends OpenedOptions {
    * exceeds a limit, the server stops reading requests.
    */
   readonly unsyncedBytes: () => number
+  readonly diskWatch: { readonly isHung: boolean; readonly isFull: boolean }
   /** Returns true while the server has no data. Only a member of an ensemble can be blank. */
   readonly isBlank?: () => boolean
   /** Returns the host timeout that is in force, or 0 for none. */
@@ -369,6 +370,8 @@ export class ZooKeeperServer implements Deliveries {
       serverState: this.role?.name ?? 'looking',
       isServing: this.#takesClients,
       isBlank: this.#options.isBlank?.() ?? false,
+      isDiskHung: this.#options.diskWatch.isHung,
+      isDiskFull: this.#options.diskWatch.isFull,
       tree: this.tree,
       metrics: this.metrics,
       sessionCount: this.sessions.size,

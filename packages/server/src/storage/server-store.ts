@@ -1,12 +1,19 @@
 /** Opens and closes a server's store together with the locks on its directories. */
 import { DiskError, type Disk } from '@baton/runtime'
 import type { ServerConfig } from '../config/config.ts'
-import { lockDirectories } from './files/directory-lock.ts'
+import { syncLimitMs } from '../config/quorum-config.ts'
+import type { ProcessFacts } from '../metrics/process-facts.ts'
+import { DiskWatch } from './files/disk-watch.ts'
+import { lockDirectories, rewriteLockFiles } from './files/directory-lock.ts'
 import { FileTxnSnapLog, type Recovered } from './file-txn-snap-log.ts'
 import { FullDisk } from './files/full-disk.ts'
 import { withRemedy } from './files/remedy.ts'
 import type { FileTxnSnapLogOptions } from './files/storage-options.ts'
 import type { ServerOptions } from '../config/server-options.ts'
+
+interface StoreOptions extends ServerOptions {
+  readonly facts: Pick<ProcessFacts, 'isFileSystemFull'>
+}
 
 export interface ServerStore {
   readonly recovered: Recovered
@@ -15,6 +22,7 @@ export interface ServerStore {
    * waiting for the log. Otherwise a full disk would block the shutdown.
    */
   readonly fullDisk: FullDisk
+  readonly diskWatch: DiskWatch
   /** Closes the log and releases the locks. It logs errors and never rejects. */
   close(): Promise<void>
 }
@@ -24,7 +32,7 @@ export interface ServerStore {
  * `more` has the options that only a member of an ensemble needs.
  */
 export async function openServerStore(
-  options: ServerOptions,
+  options: StoreOptions,
   more: Pick<FileTxnSnapLogOptions, 'mayStayBlank' | 'mayStayBehind' | 'onReplayed'> = {},
 ): Promise<ServerStore> {
   const { runtime, config } = options
@@ -42,21 +50,35 @@ export async function openServerStore(
   try {
     const fullDisk = new FullDisk(runtime)
     const own = { ...storeOptions(config), fullDisk }
-    const recovered = await FileTxnSnapLog.open(runtime, { ...own, ...more })
+    const diskWatch = makeDiskWatch(options)
+    const watched = { ...runtime, disk: diskWatch.disk }
+    const recovered = await FileTxnSnapLog.open(watched, { ...own, ...more })
+    diskWatch.start()
     // Let `close` refer only to the store and not to `recovered`. Otherwise the closure would keep
     // the recovered tree in memory after that tree has been replaced.
     const { store } = recovered
     const close = async (): Promise<void> => {
+      await diskWatch.stop()
       await store.close().catch((error: Error) => {
         logger.error({ error: error.message }, 'the txn log could not be closed')
       })
       await release()
     }
-    return { recovered, fullDisk, close }
+    return { recovered, fullDisk, diskWatch, close }
   } catch (error) {
     await release()
     throw withRemedy(error, config)
   }
+}
+
+function makeDiskWatch(options: StoreOptions): DiskWatch {
+  const { runtime, config, facts } = options
+  return new DiskWatch({
+    ...runtime,
+    limitMs: syncLimitMs(config.tickTimeMs, config.quorum),
+    probe: disk => rewriteLockFiles(disk, options),
+    isFull: () => [config.dataDir, config.dataLogDir].some(path => facts.isFileSystemFull(path)),
+  })
 }
 
 /**

@@ -28,6 +28,7 @@ import { decodeTxn } from '../core/tree/txn.ts'
 import { JAVA_LEADER } from '../core/zab/follower-state.ts'
 import { Follower } from '../core/zab/follower.ts'
 import { hasOlderThan, haveCommonZnode, isEmpty } from '../core/zab/founding.ts'
+import { HUNG_DISK_ZXID } from '../core/zab/inputs-and-effects.ts'
 import type {
   FollowerEffect,
   FollowerInput,
@@ -510,7 +511,11 @@ export class Following implements PeerRole {
 
   #pong(zxid: number): void {
     const touched = encode(TouchedSessions, this.#context.serving.takeTouched())
-    this.#cnxn?.send(PacketType.ping, zxid, touched)
+    this.#cnxn?.send(
+      PacketType.ping,
+      this.#context.diskWatch.isHung ? HUNG_DISK_ZXID : zxid,
+      touched,
+    )
   }
 
   #onRevalidated(data: Buffer): void {

@@ -169,24 +169,11 @@ export class Leading implements PeerRole {
     this.#run.step({ kind: 'tick' })
   }
 
-  /**
-   * True if this leader's disk is full while its followers keep logging. It should then step down,
-   * so that a follower can lead.
-   */
-  get #isBehindWithFullDisk(): boolean {
-    const { fullDisk, log, serving } = this.#context
-    const { syncLimitMs } = computeLimitsMs(this.#context)
-    const isCommittedElsewhere = serving.tree.lastProcessedZxid > log.store.syncedZxid
-    return fullDisk.waitingMs > syncLimitMs && isCommittedElsewhere
-  }
-
   #onWake(): void {
     const { lists, endTurn, runtime } = this.#context
     this.#run.step({ kind: 'tick' })
     this.#agreeOnHostTimeout()
     this.#stepDownIfCutOff()
-    if (this.#isBehindWithFullDisk)
-      return this.#onEnd('its disk is full, so another server should lead')
     if (lists.shouldStepDown(this.syncedSids, runtime.clock.now())) {
       this.#onEnd(
         'this server is not in the new list of servers, and all servers in that list now use it',

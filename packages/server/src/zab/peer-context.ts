@@ -3,10 +3,11 @@ import type { Logger, Network } from '@baton/runtime'
 import type { ServerConfig } from '../config/config.ts'
 import type { EpochFiles } from '../storage/quorum-state/epoch-file.ts'
 import type { FoundingFile } from '../storage/quorum-state/founding-file.ts'
+import type { DiskWatch } from '../storage/files/disk-watch.ts'
 import type { FullDisk } from '../storage/files/full-disk.ts'
 import type { ServedMembershipsFile } from '../storage/quorum-state/served-memberships-file.ts'
 import type { PeerWarnings } from '../network/peer-warnings.ts'
-import type { QuorumConfig } from '../config/quorum-config.ts'
+import { syncLimitMs, type QuorumConfig } from '../config/quorum-config.ts'
 import type { QuorumAuth } from '../quorum-auth/quorum-auth.ts'
 import type { ServerRuntime } from '../config/server-options.ts'
 import type { ZooKeeperServer } from '../serving/zookeeper-server.ts'
@@ -36,6 +37,7 @@ export interface PeerContext {
   readonly quorum: QuorumConfig
   readonly log: ReplicatedLog
   readonly fullDisk: FullDisk
+  readonly diskWatch: DiskWatch
   readonly epochs: EpochFiles
   readonly served: ServedMembershipsFile
   readonly founding: FoundingFile
@@ -117,12 +119,14 @@ export function initConfig(
   tree.initConfig(text, version, runtime.clock.wallTime())
 }
 
-/** Returns `initLimit` and `syncLimit` in ms. `baton.server.syncLimitMs` overrides the latter. */
+/** Returns `initLimit` and `syncLimit` in ms. */
 export function computeLimitsMs({ config, quorum }: PeerContext): {
   readonly initLimitMs: number
   readonly syncLimitMs: number
 } {
   const { tickTimeMs } = config
-  const syncLimitMs = quorum.syncLimitMs > 0 ? quorum.syncLimitMs : quorum.syncLimit * tickTimeMs
-  return { initLimitMs: quorum.initLimit * tickTimeMs, syncLimitMs }
+  return {
+    initLimitMs: quorum.initLimit * tickTimeMs,
+    syncLimitMs: syncLimitMs(tickTimeMs, quorum),
+  }
 }

@@ -431,6 +431,10 @@ export class QuorumPeer {
     const level = this.#stopped ? 'info' : 'warn'
     logger[level]({ role: role.name, epoch: role.epoch, reason }, 'the role ended')
     serving.suspend(reason)
+    // A hung disk delays the next election for as long as it hangs. The other servers must not hear
+    // of the old role meanwhile, or they would try to follow this server again.
+    this.#run.step({ kind: 'left' })
+    this.#manager.withdrawNotifications()
     this.#ending = this.#close(role, reason).then(() => {
       this.#ending = undefined
       if (this.#stopped) return

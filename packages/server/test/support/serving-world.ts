@@ -188,6 +188,7 @@ export async function withServing(
   sim.host('server').spawn('server', async runtime => {
     const parsed = parseZooCfg(CONFIG + (options.config ?? ''), 'zoo.cfg')
     const server = new ZooKeeperServer({
+      diskWatch: { isHung: false, isFull: false },
       saslAcceptor: undefined,
       audit: undefined,
       facts: NO_FACTS,

@@ -56,6 +56,8 @@ export type ElectionInput =
   | { readonly kind: 'present'; readonly sid: number }
   /** This server took a role or a new epoch. It answers notifications with this state and vote. */
   | { readonly kind: 'settled'; readonly state: PeerState; readonly vote: Vote }
+  /** This server's role has ended. It sends nothing until its next election, which may be delayed. */
+  | { readonly kind: 'left' }
   | { readonly kind: 'tick' }
 
 export type ElectionEffect =
@@ -74,7 +76,7 @@ export type ElectionEffect =
   | { readonly kind: 'lookAgain' }
 
 export interface ElectionState {
-  /** True once the first `lookForLeader` input has started an election. No notification is sent earlier. */
+  /** True from a `lookForLeader` input until the end of the role. Only then are notifications sent. */
   started: boolean
   state: PeerState
   round: number

@@ -146,6 +146,9 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
       case 'settled':
         this.#onSettled(input.state, input.vote)
         break
+      case 'left':
+        this.state.started = false
+        break
       case 'tick':
         if (now >= (this.state.lookAgainAt ?? NEVER)) return LOOK_AGAIN
         this.#onTick()

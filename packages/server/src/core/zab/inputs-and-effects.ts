@@ -149,3 +149,9 @@ export interface History {
   /** The last zxid in the log. It is already synced. */
   readonly lastLoggedZxid: number
 }
+
+/**
+ * A learner whose disk hangs answers PING with this zxid, instead of repeating the leader's. Java
+ * leaders ignore the zxid of that answer.
+ */
+export const HUNG_DISK_ZXID = -1

@@ -69,6 +69,12 @@ export function hasOurHistory({ phase }: Pick<LearnerState, 'phase'>): boolean {
   return LEARNER_PHASES[phase].history === 'ours'
 }
 
+/** The txn that a server must log next, and the time since which it is due (`overdue-logs.ts`). */
+export interface DueTxn {
+  zxid: number
+  since: number
+}
+
 export interface LearnerState {
   sid: number
   observer: boolean
@@ -93,6 +99,11 @@ export interface LearnerState {
   /** The host timeout that the learner has offered, or undefined if it does not know that feature. */
   hostTimeoutOffer: OfferTerms | undefined
   ackedZxid: number
+  /** The zxid of the last proposal before UPTODATE. */
+  joinedZxid: number
+  readonly due: DueTxn
+  /** True if the learner's last PING said that its disk hangs. */
+  isDiskHung: boolean
   syncBeganAt: number
   heardAt: number
 }
@@ -114,6 +125,7 @@ export interface LeaderState {
   lastLoggedZxid: number
   syncedZxid: number
   committedZxid: number
+  readonly due: DueTxn
   /** The value of `currentEpoch` on disk when this server began to lead. */
   historyEpoch: number
   phaseSince: number
@@ -182,6 +194,7 @@ export function initialLeaderState(
     lastLoggedZxid,
     syncedZxid: lastLoggedZxid,
     committedZxid: lastLoggedZxid,
+    due: { zxid: 0, since: now },
     historyEpoch: currentEpoch,
     phaseSince: now,
     nextPingAt: now + pingIntervalMs(options),
@@ -221,6 +234,9 @@ export function newLearner(now: number): LearnerState {
     isJava: false,
     hostTimeoutOffer: undefined,
     ackedZxid: 0,
+    joinedZxid: 0,
+    due: { zxid: 0, since: now },
+    isDiskHung: false,
     syncBeganAt: now,
     heardAt: now,
   }

@@ -318,6 +318,9 @@ test('the leader disconnects a follower that is silent for syncLimit, or that do
   // The leader has not synced the proposal either.
   expect(stuck.in({ kind: 'tick' }).join()).not.toMatch(/close/)
   stuck.in({ kind: 'logSynced', zxid: zxidOf(5, 1) })
+  expect(stuck.in({ kind: 'tick' }).join()).not.toMatch(/close/)
+  stuck.now += 5 * TICK_MS + 1
+  stuck.from(2, packet(PacketType.ping, 0, Buffer.alloc(0)))
   expect(stuck.in({ kind: 'tick' })[0]).toMatch(/^close 2 server 2 did not log 0x500000001/)
 })
 

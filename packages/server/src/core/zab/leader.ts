@@ -32,6 +32,7 @@ import {
 import type { QuorumPacket } from '@baton/jute'
 import { Effects, unreachable, enterPhase } from '@baton/runtime'
 import type { Core } from '@baton/runtime'
+import { HUNG_DISK_ZXID } from './inputs-and-effects.ts'
 import type { History, LeaderEffect, LeaderInput, OutgoingPacket } from './inputs-and-effects.ts'
 import {
   currentMembership,
@@ -61,6 +62,7 @@ import type {
   LearnerState,
 } from './leader-state.ts'
 import { OutstandingProposals } from './outstanding-proposals.ts'
+import { isFollowerOverdue, shouldHandOver } from './overdue-logs.ts'
 import { withoutVersion } from '../membership/served-memberships.ts'
 import { counterOf, EPOCH_MAX, epochOf, formatZxid, NO_ZXID, zxidOf } from '../tree/zxid.ts'
 
@@ -146,6 +148,7 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
     if (learner === undefined) return
     learner.heardAt = this.#now
     if (learner.phase === 'unidentified') return this.#onLearnerInfo(id, learner, packet)
+    if (packet.type === PacketType.ping) learner.isDiskHung = packet.zxid === HUNG_DISK_ZXID
     switch (packet.type) {
       case PacketType.ack:
         return this.#onAck(id, learner, packet.zxid)
@@ -313,6 +316,7 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
 
   #sendUpToDate(id: number, learner: LearnerState): void {
     enterPhase(LEARNER_PHASES, learner, 'upToDate')
+    learner.joinedZxid = this.state.lastLoggedZxid
     this.#send([id], { type: PacketType.upToDate, zxid: NO_ZXID, data: null })
   }
 
@@ -414,7 +418,11 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
       state.nextPingAt = this.#now + pingIntervalMs(this.#options)
       this.#ping()
     }
-    if (state.phase !== 'broadcast' || this.#now < state.nextQuorumCheckAt) return
+    if (state.phase !== 'broadcast') return
+    if (shouldHandOver(this.#options, state, this.#now)) {
+      return this.#end('its disk has stored no txn within syncLimit, so another server should lead')
+    }
+    if (this.#now < state.nextQuorumCheckAt) return
     state.nextQuorumCheckAt = this.#now + quorumCheckIntervalMs(this.#options)
     if (!this.#hasReadyQuorum()) this.#end('it lost its quorum')
   }
@@ -433,14 +441,10 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
     if (this.#now - learner.heardAt > limitMs) {
       return this.#close(id, describeSilence(learner, limitMs))
     }
-    // Time out a learner for a missing ACK only if the leader has synced that proposal to its own
-    // disk. Otherwise the leader would disconnect all learners when the disks of all servers are
-    // full.
-    const { syncedZxid, proposals } = this.state
-    const oldest = proposals.find(({ zxid }) => zxid > learner.ackedZxid && zxid <= syncedZxid)
-    if (!inSync || learner.observer || oldest === undefined) return
-    if (this.#now - Math.max(oldest.proposedAt, learner.syncBeganAt) <= syncLimitMs) return
-    this.#close(id, `server ${learner.sid} did not log ${formatZxid(oldest.zxid)} in time`)
+    if (!inSync || learner.observer) return
+    if (!isFollowerOverdue(this.#options, this.state, learner, this.#now)) return
+    const txn = formatZxid(learner.due.zxid)
+    this.#close(id, `server ${learner.sid} did not log ${txn} in time; check its disk`)
   }
 
   // The methods below remove learners and end this server's leadership.

@@ -46,10 +46,10 @@ export interface Locking {
  * `DirectoryInUseError` if another process holds one of the locks.
  */
 export async function lockDirectories(disk: Disk, locking: Locking): Promise<DiskLock> {
-  const { dataDir, dataLogDir } = locking.config
-  const data = await lock(disk, `${dataDir}/${LOCK_FILE}`, locking)
+  const [dataPath, logPath] = lockFiles(locking.config)
+  const data = await lock(disk, dataPath, locking)
   try {
-    const log = await lock(disk, `${dataLogDir}/${LOG_LOCK_FILE}`, locking)
+    const log = await lock(disk, logPath, locking)
     return { release: async () => void (await Promise.all([data.release(), log.release()])) }
   } catch (error) {
     await data.release()
@@ -60,9 +60,9 @@ export async function lockDirectories(disk: Disk, locking: Locking): Promise<Dis
 /** Returns an error that names the server that uses these directories, if any. Creates no files. */
 export async function directoryUser(
   disk: Disk,
-  { dataDir, dataLogDir }: Locking['config'],
+  config: Locking['config'],
 ): Promise<DirectoryInUseError | undefined> {
-  for (const path of [`${dataDir}/${LOCK_FILE}`, `${dataLogDir}/${LOG_LOCK_FILE}`]) {
+  for (const path of lockFiles(config)) {
     if ((await disk.stat(path)) === undefined) continue
     try {
       await (await disk.lock(path)).release()
@@ -88,18 +88,29 @@ async function lock(disk: Disk, path: string, locking: Locking): Promise<DiskLoc
   }
 }
 
-/**
- * Writes this server's identity into the lock file. The file is not synced, because its content is
- * useless after a reboot, which releases the lock.
- */
-async function writeHolder(disk: Disk, path: string, { config, owner }: Locking): Promise<void> {
-  if (owner === undefined) return
-  const clientAddress = formatAddress(config.clientAddress)
-  const lines = [`pid=${owner.id}`, `host=${owner.host}`, `clientAddress=${clientAddress}`]
+async function writeHolder(disk: Disk, path: string, locking: Locking): Promise<void> {
+  if (locking.owner === undefined) return
   await withFile(disk, path, 'write', async file => {
     await file.truncate(0)
-    await file.write(0, new TextEncoder().encode(`${lines.join('\n')}\n`))
+    await file.write(0, holderText(locking))
   })
+}
+
+/** Writes the same text into both lock files again and syncs it, as a test of their disks. */
+export async function rewriteLockFiles(disk: Disk, locking: Locking): Promise<void> {
+  for (const path of lockFiles(locking.config)) {
+    await withFile(disk, path, 'write', file => file.writeDurably(0, holderText(locking)))
+  }
+}
+
+function lockFiles({ dataDir, dataLogDir }: Locking['config']): readonly [string, string] {
+  return [`${dataDir}/${LOCK_FILE}`, `${dataLogDir}/${LOG_LOCK_FILE}`]
+}
+
+function holderText({ config, owner }: Locking): Uint8Array {
+  const clientAddress = formatAddress(config.clientAddress)
+  const lines = owner && [`pid=${owner.id}`, `host=${owner.host}`, `clientAddress=${clientAddress}`]
+  return new TextEncoder().encode(`${lines?.join('\n') ?? ''}\n`)
 }
 
 async function readHolder(disk: Disk, path: string): Promise<LockHolder | undefined> {

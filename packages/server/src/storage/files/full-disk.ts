@@ -41,12 +41,6 @@ export class FullDisk {
     this.#logger = logger
   }
 
-  /** How long txns have been waiting for disk space, or 0 if none is waiting. */
-  get waitingMs(): number {
-    const shortage = this.#shortages.get('log')
-    return shortage === undefined ? 0 : this.#clock.now() - shortage.sinceMs
-  }
-
   /**
    * Retries `write` until the disk has space, and calls `onFull` after each failed attempt. Rejects
    * on any other error, and on a full disk after `giveUp`.
