@@ -8,6 +8,7 @@ import {
   readZooCfg,
   startServer,
   waitForOwnName,
+  watchHeap,
 } from '@baton/server'
 import type { RunningServer, ServerConfig } from '@baton/server'
 import type { CliIo } from '../shared/io/cli-io.ts'
@@ -71,6 +72,8 @@ async function runOne(
     return EXIT.problem
   }
   describeState(() => describeServer(server.current))
+  const watchCount = (): number => server.current.status().tree.watchCount
+  const stopHeapWatch = watchHeap({ ...runtime, heapFlag: config.heapFlag, watchCount })
   const stop = async (fields: object, why: string): Promise<void> => {
     logger.info(fields, why)
     await server.stop().catch((error: unknown) => {
@@ -85,6 +88,7 @@ async function runOne(
     void inputEnded(io).then(() => stop({}, 'standard input ended: stopping'))
   }
   const { error } = await server.whenEnded()
+  stopHeapWatch()
   await stopMetrics()
   await stopAdmin()
   cancel()

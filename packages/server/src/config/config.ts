@@ -92,6 +92,8 @@ export interface ServerConfig extends Readonly<Omit<ValuesOf<typeof SERVER_KEYS>
   readonly measures: boolean
   /** The settings of the ensemble, or undefined for a standalone server. */
   readonly quorum: QuorumConfig | undefined
+  /** The flag that limited the heap of ZooKeeper's JVM, such as `-Xmx32g`. */
+  readonly heapFlag?: string | undefined
   /** Messages about settings that are ignored, or that are valid but probably a mistake. */
   readonly warnings: readonly string[]
   /** The parts of each of the `warnings` that concerns a single key, by the text of the warning. */

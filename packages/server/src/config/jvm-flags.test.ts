@@ -141,3 +141,13 @@ test.runIf(process.getuid() === 0).each(FLAG_FILES)(
     expect(existsSync(join(directory, 'ran'))).toBe(false)
   },
 )
+
+test.each([
+  ['ZK_SERVER_HEAP=8000', '-Xmx8000m'],
+  [
+    'ZK_SERVER_HEAP=8000; export SERVER_JVMFLAGS="-Xmx$((4 * 8))g -XX:MaxRAMPercentage=50"',
+    '-Xmx32g',
+  ],
+])('the limit of the heap is found in %s', async (text, flag) => {
+  expect((await read({ 'java.env': text })).heapFlag).toBe(flag)
+})

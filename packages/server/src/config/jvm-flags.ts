@@ -41,6 +41,8 @@ export interface JvmFlags {
    * and bash was not run.
    */
   readonly isExact: boolean
+  /** The flag that limits the JVM's heap, such as `-Xmx32g`. */
+  readonly heapFlag: string | undefined
   readonly warnings: readonly string[]
 }
 
@@ -76,7 +78,13 @@ export async function readJvmFlags(sources: FlagSources): Promise<JvmFlags> {
     debianFile,
     environment,
     needsShell,
-    shellVariables: ['JAVA_OPTS', 'SERVER_JVMFLAGS', 'JVMFLAGS', 'ZOO_DATADIR_AUTOCREATE_DISABLE'],
+    shellVariables: [
+      'JAVA_OPTS',
+      'SERVER_JVMFLAGS',
+      'JVMFLAGS',
+      'ZK_SERVER_HEAP',
+      'ZOO_DATADIR_AUTOCREATE_DISABLE',
+    ],
     exportedVariables: JVM_VARIABLES,
   })
   return collectFlags(result.variables, scripts, result.warnings)
@@ -102,6 +110,7 @@ function collectFlags(
       ? ['-Dzookeeper.datadir.autocreate=false']
       : []),
     ...(scripts.has(DEBIAN_FILE) ? shellWords('JAVA_OPTS') : []),
+    ...shellWords('ZK_SERVER_HEAP').map(megabytes => `-Xmx${megabytes}m`),
     ...shellWords('SERVER_JVMFLAGS'),
     ...shellWords('JVMFLAGS'),
     ...jvmWords(variables['_JAVA_OPTIONS']),
@@ -113,7 +122,11 @@ function collectFlags(
   const unread = flags
     .filter(flag => /^(@|-XX:VMOptionsFile=)/.test(flag))
     .map(flag => `JVM flag ${flag}: this file is not read; move its -D flags to SERVER_JVMFLAGS`)
-  return { properties, isExact: true, warnings: [...warnings, ...unread] }
+  // As in the JVM, a size overrides a percentage.
+  const heapFlag =
+    flags.findLast(flag => /^(-Xmx|-XX:MaxHeapSize=)/.test(flag)) ??
+    flags.findLast(flag => flag.startsWith('-XX:MaxRAMPercentage='))
+  return { properties, heapFlag, isExact: true, warnings: [...warnings, ...unread] }
 }
 
 /** Splits options as the JVM does, which honors quotes, unlike the shell's word splitting. */

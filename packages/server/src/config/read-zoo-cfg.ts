@@ -57,6 +57,7 @@ export async function readZooCfg(
   const unread = scripts.has(DEBIAN_FILE) && !isCopy ? await warnAboutDebianDefaults(disk) : []
   const config = {
     ...parsed,
+    heapFlag: flags.heapFlag,
     warnings: [...skipped, ...flags.warnings, ...unread, ...parsed.warnings],
   }
   if (isCopy) return config
