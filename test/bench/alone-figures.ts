@@ -1,7 +1,7 @@
 /** Benchmarks of a standalone server: a large tree, and many sessions. */
 import { Xid } from '@baton/jute'
 import { until } from '../harness/child.ts'
-import { getDataFrame, pingFrame, setDataFrame } from '../harness/load/frames.ts'
+import { getDataFrame, pingFrame, setDataFrame, watchFrame } from '../harness/load/frames.ts'
 import { newSessionMs } from '../harness/load/new-session.ts'
 import { RawConnection } from '../harness/load/raw-connection.ts'
 import type { Figure } from './ensemble-figures.ts'
@@ -16,6 +16,7 @@ const FILLING_MAX = 256
 const READ_EVERY_MS = 1
 const SESSIONS = 10_000
 const CONNECTING_MAX = 200
+const MANY_WATCHES = { sessions: 100, paths: 100_000, batch: 1_000, batchesInFlight: 2 }
 const CHANGES = 5
 const SESSION_TIMEOUT_MS = 40_000
 const PING_EVERY_MS = 10_000
@@ -43,6 +44,16 @@ export const ALONE_FIGURES: Readonly<Record<string, Figure>> = {
     ],
     on: 'alone',
     measure: watches,
+  },
+  manyWatches: {
+    rows: [
+      { name: '10,000,000 watches, 100 on each path: memory', unit: 'MB', goal: '' },
+      { name: 'the same: time to set them', unit: 'ms', goal: '' },
+      { name: 'the same: longest wait of a reader meanwhile', unit: 'ms', goal: '' },
+    ],
+    on: 'alone',
+    java: ['-Xmx4g'],
+    measure: manyWatches,
   },
 }
 
@@ -152,4 +163,43 @@ async function notifyAllMs(rig: EnsembleRig, links: readonly RawConnection[]): P
   await until('all sessions are told', () => (stillThere(), told === links.length))
   writer.destroy()
   return toldAt - from
+}
+
+/** Lets every session watch the same znodes. They do not exist, so only the watches take memory. */
+async function manyWatches(rig: EnsembleRig): Promise<readonly number[]> {
+  const { sessions, paths, batch } = MANY_WATCHES
+  for (const server of rig.ensemble.servers) server.start()
+  await rig.ensemble.serving()
+  const frames = Array.from({ length: paths }, (_, at) => watchFrame(`/services/orders/${at}`, 1))
+  const batches = Array.from({ length: paths / batch }, (_, at) =>
+    Buffer.concat(frames.slice(at * batch, (at + 1) * batch)),
+  )
+  const links = await Promise.all(Array.from({ length: sessions }, () => connected(rig)))
+  const pings = setInterval(() => links.forEach(link => link.write(pingFrame())), PING_EVERY_MS)
+  try {
+    const reader = await Reader.start(rig)
+    const from = performance.now()
+    for (const link of links) await sendBatches(link, batches)
+    const tookMs = performance.now() - from
+    if (links.some(link => link.isClosed)) throw new Error('a session was lost')
+    return [rig.memoryMb()[0] ?? Number.NaN, tookMs, reader.stop()]
+  } finally {
+    clearInterval(pings)
+    for (const link of links) link.destroy()
+  }
+}
+
+function sendBatches(link: RawConnection, batches: readonly Buffer[]): Promise<void> {
+  const { batch, batchesInFlight } = MANY_WATCHES
+  return new Promise((resolve, reject) => {
+    let answered = 0
+    link.onClose = cause => reject(new Error(cause))
+    link.onReply = xid => {
+      if (xid < 0 || ++answered % batch !== 0) return
+      const next = batches[answered / batch + batchesInFlight - 1]
+      if (next !== undefined) link.write(next)
+      if (answered === batch * batches.length) resolve()
+    }
+    for (const first of batches.slice(0, batchesInFlight)) link.write(first)
+  })
 }

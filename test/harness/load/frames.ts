@@ -50,6 +50,9 @@ export const setDataFrame = (path: string, data: Uint8Array, xid = 0): Buffer =>
 export const getDataFrame = (path: string, xid = 0, watch = false): Buffer =>
   requestFrame(OpCode.getData, encode(PathAndWatchRequest, { path, watch }), xid)
 
+export const watchFrame = (path: string, xid = 0): Buffer =>
+  requestFrame(OpCode.exists, encode(PathAndWatchRequest, { path, watch: true }), xid)
+
 export const syncFrame = (path: string, xid = 0): Buffer =>
   requestFrame(OpCode.sync, encode(PathRequest, { path }), xid)
 
