@@ -100,3 +100,13 @@ test('baton ensemble distinguishes servers on one host whose server.N lines have
   expect(text).toMatch(/2 of 3 voting servers are up. If another one fails/)
   expect(exitCode).toBe(1)
 })
+
+test('baton ensemble exits with 0 for a healthy single server, unless several servers are named', async () => {
+  const { path: directory, remove } = temporaryDirectory('ensemble-single')
+  teardown.add(remove)
+  const { connectString } = await Ensemble.start({ directory, servers: servers('b'), teardown })
+  const show = async (server: string) => run([...BATON, 'ensemble', '--server', server])
+  const { text, exitCode } = await show(connectString)
+  expect([exitCode, text]).toEqual([0, expect.stringMatching(/standalone +up to date/)])
+  expect((await show(`${connectString},${connectString}`)).exitCode).toBe(1)
+})

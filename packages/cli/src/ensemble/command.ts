@@ -20,7 +20,7 @@ export function ensembleCommand(): BatonCommand {
     ).notes(`
 Before a change, the command checks that the new server has all data and that a majority is left. The
 servers may also be ZooKeeper's own.`).exitCodes(`
-0; 1 if a change was not made, or one more failure would stop the service; 2 for wrong arguments.`)
+0; 1 if a change was not made, or one more failure would stop an ensemble of several servers; 2 for wrong arguments.`)
 }
 
 function showCommand(): BatonCommand {
@@ -35,8 +35,8 @@ function showCommand(): BatonCommand {
       ["baton ensemble show --server zk1:2181 --json | jq '.servers[]'"],
     )
     .exitCodes(`
-0 the ensemble would survive one more failure; 1 it would not, or no server answers;
-2 for wrong arguments.`)
+0 the ensemble would survive one more failure, or is a healthy single server; 1 otherwise, or if
+no server answers; 2 for wrong arguments. A server whose disk hangs or is full counts as failed.`)
     .runsLazily(async () => (await import('./ensemble.ts')).runShow)
 }
 

@@ -9,19 +9,19 @@ import { loadNearest } from '../shared/cluster/load-nearest.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { CommandFailure } from '../shared/command-line/errors.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
-import {} from '../shared/stored-state/output.ts'
 import { errorText } from '../shared/zookeeper/error-text.ts'
 import { withSession } from '../shared/zookeeper/client-session.ts'
 import {
   askEnsemble,
   askMember,
+  askStandalone,
   behindBy,
   assessQuorum,
   describeQuorum,
   clientAddressText,
   servingIds,
 } from './members.ts'
-import type { Ensemble, Member, ServerAccess } from './members.ts'
+import type { Ensemble, Member, QuorumState, ServerAccess } from './members.ts'
 
 interface Options {
   readonly server?: string
@@ -35,11 +35,31 @@ const POLL_INTERVAL_MS = 1000
 /** `baton ensemble show`. */
 export async function runShow(run: Invocation<Options>): Promise<number> {
   return withClient(run, async (zk, reach) => {
+    const { data } = await zk.getConfig()
+    if (readQuorumText(String(data ?? '')) === undefined) return showStandalone(run, reach)
     const ensemble = await askEnsemble(reach, zk)
     printEnsemble(run, ensemble)
-    const { toleratesAnother } = assessQuorum(ensemble.list, servingIds(ensemble.members))
-    return toleratesAnother ? EXIT.ok : EXIT.problem
+    const { list, members } = ensemble
+    const { hasQuorum, toleratesAnother } = assessQuorum(list, servingIds(members))
+    // A single voter can survive no failure, so it is as healthy as it can be while it works.
+    return toleratesAnother || (hasQuorum && list.voters.size === 1) ? EXIT.ok : EXIT.problem
   })
+}
+
+async function showStandalone(run: Invocation<Options>, reach: ServerAccess): Promise<number> {
+  const [address, ...others] = reach.named
+  if (address === undefined || others.length > 0) {
+    throw new CommandFailure(
+      'several servers are named, but the one that answered is standalone: add the server.N lines to its zoo.cfg',
+    )
+  }
+  const member = await askStandalone(reach, address)
+  const hasQuorum = member.problem === undefined
+  const summary = hasQuorum
+    ? 'This is a single server. If it fails, nothing can be written.'
+    : 'This is a single server, and it is not healthy.'
+  printMembers(run, [member], { version: 0, hasQuorum, toleratesAnother: false, summary })
+  return hasQuorum ? EXIT.ok : EXIT.problem
 }
 
 /** `baton ensemble add`. */
@@ -59,12 +79,21 @@ export function runReplace(run: Invocation<Options>): Promise<number> {
 
 // The functions below print the members of the ensemble.
 
-function printEnsemble({ io, options }: Invocation<Options>, { list, members }: Ensemble): void {
+function printEnsemble(run: Invocation<Options>, { list, members }: Ensemble): void {
   const present = servingIds(members)
+  const summary = describeQuorum(list, present)
+  printMembers(run, members, { version: list.version, ...assessQuorum(list, present), summary })
+}
+
+function printMembers(
+  { io, options }: Invocation<Options>,
+  members: readonly Member[],
+  { version, summary, ...quorum }: QuorumState & { version: number; summary: string },
+): void {
   if (options.json === true) {
     return printJson(io, {
-      version: `0x${list.version.toString(16)}`,
-      ...assessQuorum(list, present),
+      version: `0x${version.toString(16)}`,
+      ...quorum,
       servers: members.map(member => ({
         id: member.sid,
         clients: clientAddressText(member),
@@ -83,7 +112,7 @@ function printEnsemble({ io, options }: Invocation<Options>, { list, members }: 
     member.problem ?? behindText(behindBy(member, members)),
   ])
   io.stdout(table([['SERVER', 'CLIENTS', 'VOTE', 'STATE', 'DATA'], ...rows]))
-  io.stdout(`\n${describeQuorum(list, present)}\n`)
+  io.stdout(`\n${summary}\n`)
 }
 
 function behindText(count: number | undefined): string {

@@ -17,6 +17,7 @@ export interface Member {
   readonly mode: string | undefined
   /** The zxid of the server's last write. */
   readonly zxid: number | undefined
+  /** Why the server does not count for a majority, or undefined if it counts. */
   readonly problem: string | undefined
   readonly isSilent?: true
 }
@@ -51,7 +52,7 @@ export async function askEnsemble(access: ServerAccess, zk: ZooKeeper): Promise<
 async function queryMembers(access: ServerAccess, config: string): Promise<Ensemble> {
   const list = readQuorumText(config)
   if (list === undefined) {
-    throw new CommandFailure('the server is standalone, so it has no membership to show or change')
+    throw new CommandFailure('the server is standalone, so it has no membership to change')
   }
   const servers = [...list.servers.values()].sort((one, other) => one.sid - other.sid)
   const addresses = await findClientAddresses(access, servers)
@@ -116,14 +117,26 @@ async function readConfigFrom(
  * Queries the state of one server with the four-letter command `srvr`. `knownAddress` is used if
  * the server's `server.N` line has no client address.
  */
-export async function askMember(
+export function askMember(
   { runtime }: ServerAccess,
   server: QuorumServer,
   knownAddress: Address | undefined,
 ): Promise<Member> {
-  const { sid, observer } = server
   const clients = configuredClientAddress(server) ?? knownAddress
-  const common = { sid, votes: !observer, clients, mode: undefined, zxid: undefined }
+  return askAt(runtime, { sid: server.sid, votes: !server.observer, clients })
+}
+
+/** Queries a standalone server. It gets the id 0, which its four-letter word `conf` reports too. */
+export function askStandalone({ runtime }: ServerAccess, clients: Address): Promise<Member> {
+  return askAt(runtime, { sid: 0, votes: true, clients })
+}
+
+async function askAt(
+  runtime: Runtime,
+  known: Pick<Member, 'sid' | 'votes' | 'clients'>,
+): Promise<Member> {
+  const { clients } = known
+  const common = { ...known, mode: undefined, zxid: undefined }
   if (clients === undefined) {
     return {
       ...common,
@@ -132,13 +145,18 @@ export async function askMember(
   }
   const answer = await askWord(runtime, clients, 'srvr')
   if (answer.kind !== 'text') return { ...common, problem: 'it does not answer', isSilent: true }
-  const { mode, zxid, isForbidden } = readSrvr(answer.text)
-  if (mode !== undefined) return { ...common, mode, zxid: Number(zxid), problem: undefined }
-  const problem = isForbidden
-    ? 'srvr is not in its 4lw.commands.whitelist'
-    : 'it has no leader to follow'
-  return { ...common, problem }
+  const srvr = readSrvr(answer.text)
+  const { mode, zxid } = srvr
+  const problem = PROBLEMS.find(([applies]) => applies(srvr))?.[1]
+  return { ...common, mode, zxid: mode === undefined ? undefined : Number(zxid), problem }
 }
+
+const PROBLEMS: readonly (readonly [(srvr: ReturnType<typeof readSrvr>) => boolean, string])[] = [
+  [({ isDiskHung }) => isDiskHung, 'its disk does not answer'],
+  [({ isDiskFull }) => isDiskFull, 'its disk is full'],
+  [({ isForbidden }) => isForbidden, 'srvr is not in its 4lw.commands.whitelist'],
+  [({ mode }) => mode === undefined || mode === 'read-only', 'it has no leader to follow'],
+]
 
 /**
  * Returns the client address from a server's `server.N` line. A wildcard host such as 0.0.0.0 is
@@ -201,8 +219,9 @@ function survives(list: QuorumVerifier, present: ReadonlySet<number>, count: num
 /** More than three failures are not tried, because the number of combinations grows fast. */
 const FAILURE_COUNTS = ['one', 'two', 'three']
 
+/** Returns the ids of the servers that serve clients and can store writes. */
 export function servingIds(members: readonly Member[]): ReadonlySet<number> {
-  return new Set(members.filter(({ mode }) => mode !== undefined).map(({ sid }) => sid))
+  return new Set(members.filter(({ problem }) => problem === undefined).map(({ sid }) => sid))
 }
 
 /** Describes in words whether the current or a proposed membership has a quorum. */
