@@ -18,7 +18,7 @@ import {
 } from './types.ts'
 import type { TypeOf } from './types.ts'
 
-export const Id = record('Id', { scheme: ustring, id: emptiable })
+export const Id = record('Id', { scheme: emptiable, id: emptiable })
 export type Id = TypeOf<typeof Id>
 
 export const ACL = record('ACL', { perms: int, id: Id })

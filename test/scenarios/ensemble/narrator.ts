@@ -184,7 +184,7 @@ export class Narrator {
     },
     elected: (sid, { state, leader, founding }) =>
       this.#onElected(sid, String(state), Number(leader), founding === true),
-    'a learner is synchronized': (sid, { peer, peerZxid, kind, reason }) => {
+    'sending the history to a learner': (sid, { peer, peerZxid, kind, reason }) => {
       const learner = this.#nameOf(String(peer).replace(/:\d+$/, ''))
       const upTo = this.#syncTo.get(`${sid} ${learner}`) ?? 0
       this.#tell(sid, `sends ${learner} ${syncText(String(kind), Number(peerZxid), upTo, reason)}`)

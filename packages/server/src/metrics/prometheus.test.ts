@@ -6,7 +6,7 @@ import { nodeProcessFacts } from '../node/node-process-facts.ts'
 import { monitorValues } from './monitor-values.ts'
 import { answerWeb } from './prometheus.ts'
 
-test('/metrics has the names and values of mntr, and /health/ready shows whether the server is serving', () =>
+test('/metrics has the names and values of mntr, and /health/ready shows whether the server is serving and its disk answers', () =>
   withServing(async world => {
     const ask = path => answerWeb(path, () => world.server.status())
     expect(ask('/health/ready').status).toBe(503)
@@ -16,6 +16,9 @@ test('/metrics has the names and values of mntr, and /health/ready shows whether
     const { text } = ask('/metrics')
     expect(text).toContain('# TYPE global_sessions gauge\nglobal_sessions 1\n')
     expect(text).toContain('baton_server_state{state="follower"} 1\n')
+    const hung = () => ({ ...world.server.status(), isDiskHung: true })
+    expect(answerWeb('/health/ready', hung).status).toBe(503)
+    expect(answerWeb('/metrics', hung).text).toContain('\ndisk_hung 1\n')
     expect(ask('/other').status).toBe(404)
   }))
 

@@ -306,12 +306,12 @@ export class SessionGate {
   /**
    * Handles an applied createSession txn. If the session already exists, the txn means that the
    * client has resumed the session on a new connection, to this or another server. The session's
-   * old connection is then closed.
+   * old connection may then write no more.
    */
   onCreateSession(id: bigint, timeoutMs: number): void {
     const known = this.#options.sessions.get(id)
     const cnxn = known?.committed === true ? known.cnxn : undefined
-    cnxn?.close('the client has reconnected on another connection')
+    cnxn?.onMoved(timeoutMs)
     this.commit(id, timeoutMs)
   }
 

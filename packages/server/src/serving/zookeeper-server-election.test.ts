@@ -117,12 +117,13 @@ describe('a client that may have moved to another server', () => {
   const claim = (world: ServingWorld, client: RawClient): void =>
     world.elsewhere(OpCode.createSession, { timeOut: 10_000 }, client.sessionId, 0)
 
-  test('a client is disconnected when a txn shows that its session moved to another connection, with or without a leader', () =>
+  test('a write closes the connection if a txn has shown that its session moved to another connection, with or without a leader', () =>
     withServing(async world => {
       const { client } = await settled(world)
       world.follow({ auto: true })
       const other = await world.session()
       claim(world, client)
+      client.send(OpCode.create, createBody('/a'), 8)
       expect(await taken(world, client)).toEqual(['closed'])
       world.server.suspend('the leader is gone')
       other.send(OpCode.create, createBody('/a'), 8)

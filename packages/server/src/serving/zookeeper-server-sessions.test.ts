@@ -196,3 +196,48 @@ test('after a client disconnects from the leader, a learner may write for its se
     leader.submitRemote({ ...write, body: createBody('/new') })
     expect(prepared.at(-1)?.txn?.type).toBe(OpCode.create)
   }))
+
+test('after its session has moved, a connection to a follower may still read, and is closed at a write or when it is silent', () =>
+  withServing(async world => {
+    const role = world.follow({ auto: true })
+    const [writer, silent] = [await world.session(), await world.session()]
+    for (const { sessionId } of [writer, silent]) {
+      world.elsewhere(OpCode.createSession, TIMEOUT, sessionId, 0)
+    }
+    for (let round = 0; round < 3; round++) {
+      expect(await writer.call(OpCode.exists, readBody('/'))).toMatchObject({ err: 0 })
+      await world.sleep(TIMEOUT.timeOut / 2)
+    }
+    await silent.whenClosed()
+    const before = role.submitted.length
+    writer.send(OpCode.create, createBody('/late'))
+    expect(await writer.replyOrEnd()).toBeUndefined()
+    expect(role.submitted).toHaveLength(before)
+  }))
+
+test('after its session has moved, a connection to the leader is closed at its next request, but may still close the session', () =>
+  withServing(async world => {
+    const leader = world.lead(2 ** 32, request => world.commit(request))
+    const [reader, closer] = [await world.session(), await world.session()]
+    for (const { sessionId } of [reader, closer]) {
+      leader.revalidateRemote({}, sessionId, { timeoutMs: 8000, keeps: false }, () => {})
+    }
+    await world.sleep(100)
+    expect(world.server.status().connectionCount).toBe(2)
+    reader.send(OpCode.exists, readBody('/'))
+    expect(await reader.replyOrEnd()).toBeUndefined()
+    expect(await closer.call(OpCode.closeSession)).toMatchObject({ err: 0 })
+    expect([...world.server.sessions.timeouts().keys()]).toEqual([reader.sessionId])
+  }))
+
+test('an ACL entry whose scheme and id are null is invalid, and not malformed', () =>
+  withServing(async world => {
+    world.follow({ auto: true })
+    const client = await world.session()
+    const writer = new jute.Writer()
+    writer.string('/a')
+    // No data, one entry with all permissions, a null scheme and id, and no flags.
+    for (const value of [0, 1, 31, -1, -1, 0]) writer.int(value)
+    const reply = await client.call(OpCode.create, writer.finish())
+    expect(reply).toMatchObject({ err: ErrorCode.invalidACL })
+  }))

@@ -41,12 +41,14 @@ import { ServerMetrics } from '../metrics/metrics.ts'
 import { NamespaceTraffic } from '../metrics/namespace-traffic.ts'
 import {
   answerFourLetterWord,
+  isWhitelisted,
   type WordSource,
 } from '../clients/four-letter-words/four-letter-words.ts'
 import { ServerCnxnFactory } from '../clients/connections/server-cnxn-factory.ts'
 import type { ServerCnxn } from '../clients/connections/server-cnxn.ts'
 import { Proposer, type ProposerOptions } from '../core/requests/proposer.ts'
 import { LearnerProposer, type LearnerProposerOptions } from '../core/requests/learner-proposer.ts'
+import { operationOf } from '../core/requests/operations.ts'
 import { PrepRequestProcessor } from '../core/requests/prep-request-processor.ts'
 import { RequestPipeline, type TurnTime } from '../core/requests/request-pipeline.ts'
 import type { Request } from '../core/requests/request.ts'
@@ -354,7 +356,7 @@ export class ZooKeeperServer implements Deliveries {
       deliveries: this,
       now: () => this.#gate.now(),
       wallTime: () => clock.wallTime(),
-      onMoved: ({ cnxn }) => cnxn?.close('its session moved to another server'),
+      onMoved: ({ cnxn, timeoutMs }) => cnxn?.onMoved(timeoutMs),
     })
   }
 
@@ -466,6 +468,7 @@ export class ZooKeeperServer implements Deliveries {
         onConnectRequest: (cnxn, payload) => this.#onConnectRequest(cnxn, payload),
         onSessionCreated: cnxn => this.#gate.onSessionCreated(cnxn),
         onRequest: (cnxn, payload) => this.#onRequest(cnxn, payload),
+        allowsWord: word => isWhitelisted(word, config.fourLetterWords),
         onFourLetterWord: (word, argument) =>
           answerFourLetterWord(word, config.fourLetterWords, () => this.words(), argument),
         lastZxid: () => this.tree.lastProcessedZxid,
@@ -560,6 +563,10 @@ export class ZooKeeperServer implements Deliveries {
     // Drop requests that follow a closeSession or belong to an expired session.
     if (cnxn.isEnding || session === undefined || !this.#gate.touch(session)) return
     if (type === OpCode.closeSession) cnxn.isEnding = true
+    // After a move, ZooKeeper's leader closes the old connection at its next request. A learner
+    // does so only at a write. Both still let that connection close the session.
+    else if (cnxn.hasMoved && (isOrdering(this.role) || operationOf(type)?.kind === 'write'))
+      return cnxn.close('its session moved to another server')
     this.#pipeline.onRequest(cnxn, payload, this.#time())
     if (this.#pipeline.isThrottled(cnxn)) this.metrics.throttleWaitsCount++
   }

@@ -355,6 +355,7 @@ export class Leading implements PeerRole {
           if (learner === undefined) continue
           learner.cnxn.send(type, zxid, data)
           learner.unsentCount++
+          if (type === PacketType.upToDate) this.#logSynchronized(learner)
           if (isPing) learner.reports.onPing(this.#context.runtime.clock.now())
         }
         return
@@ -379,6 +380,13 @@ export class Leading implements PeerRole {
       default:
         unreachable(effect)
     }
+  }
+
+  /** Is called at UPTODATE. The learner has stored the history and the epoch, so it can vote. */
+  #logSynchronized({ id, cnxn }: Learner): void {
+    const server = this.#core.state.learners.get(id)?.sid
+    const fields = { peer: formatAddress(cnxn.remote), server }
+    this.#context.logger.info(fields, 'a learner is synchronized')
   }
 
   #synchronize(effect: LeaderEffect & { kind: 'synchronize' }): void {

@@ -82,7 +82,7 @@ function logPlan(context: PeerContext, cnxn: LearnerCnxn, peerZxid: number, plan
   const peer = formatAddress(cnxn.remote)
   const reason = plan.kind === 'snap' ? plan.reason : undefined
   const fields = { peer, peerZxid: formatZxid(peerZxid), kind: plan.kind, reason }
-  context.logger.info(fields, 'a learner is synchronized')
+  context.logger.info(fields, 'sending the history to a learner')
   const { metrics } = context.serving
   if (plan.kind === 'snap') metrics.snapCount++
   else metrics.diffCount++

@@ -14,9 +14,9 @@
  * - An idle connection stays held until it has work.
  *
  * A client may have abandoned a connection without this server noticing, and TCP may still deliver
- * old requests on it. So a connection must not resume if another connection has claimed its
+ * old requests on it. So a connection must not write if another connection has claimed its
  * session. The current role detects claims made during its own term. Earlier claims are txns in the
- * history (see `Proposer`), and applying such a txn closes the older connection. This works only if
+ * history (see `Proposer`), and applying such a txn marks the older connection. This works only if
  * the server has applied every txn since it last served, and every leader since then has logged
  * claims. So all connections are closed after a snapshot transfer, if the previous or the current
  * leader is a Java server, or if this server may have missed a leader in between.
@@ -162,7 +162,8 @@ export class HeldConnections {
     const { session } = cnxn
     if (session === undefined) return this.#release(cnxn)
     if (session.closing) return cnxn.close('its session has ended')
-    if (session.isLocal) return this.#release(cnxn)
+    // A connection whose session has moved cannot write, and must not become its owner again.
+    if (session.isLocal || cnxn.hasMoved) return this.#release(cnxn)
     this.#startTimeout(cnxn)
     if (this.#revalidating.get(session.id) === cnxn) return
     this.#revalidating.set(session.id, cnxn)

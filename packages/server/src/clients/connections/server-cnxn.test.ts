@@ -65,6 +65,7 @@ function world(afterTurn = run => run()): World {
       cnxn.beginReply(frames.length, 7).raw(payload)
       cnxn.endReply(0)
     },
+    allowsWord: () => true,
     onFourLetterWord: word => {
       words.push(word)
       return `answer to ${word}`

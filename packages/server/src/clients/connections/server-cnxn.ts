@@ -22,7 +22,7 @@
  */
 import { frame, FrameDecoder, JuteError, Perms, ReplyHeader, Writer, Xid } from '@baton/jute'
 import { WatcherEvent, type ACL, type Id } from '@baton/jute'
-import type { Clock, Connection } from '@baton/runtime'
+import type { Cancel, Clock, Connection } from '@baton/runtime'
 import { ipId, permits, type AclRules } from '../../core/tree/acl.ts'
 import type { Session } from '../../core/tree/session-tracker.ts'
 import type { WatchEvent } from '../../core/tree/watch-manager.ts'
@@ -37,7 +37,7 @@ export interface CnxnHost {
   readonly frameBytesMax: number
   readonly outputQueueBytesMax: number
   readonly aclRules: AclRules
-  readonly clock: Pick<Clock, 'now' | 'afterTurn'>
+  readonly clock: Pick<Clock, 'now' | 'afterTurn' | 'every'>
   readonly metrics: ServerMetrics
   /** Handles the first frame, which is the connect request. */
   onConnectRequest(cnxn: ServerCnxn, payload: Buffer): void
@@ -45,6 +45,8 @@ export interface CnxnHost {
   onSessionCreated(cnxn: ServerCnxn): void
   /** Handles each frame after the connect request. */
   onRequest(cnxn: ServerCnxn, payload: Buffer): void
+  /** True if the word is in `4lw.commands.whitelist`. */
+  allowsWord(word: FourLetterWord): boolean
   /** Returns the answer to a four-letter word. `argument` is the trace mask that follows `stmk`. */
   onFourLetterWord(word: FourLetterWord, argument: Buffer): WordAnswer
   /** Is called when the server closes the connection for a reason that should be logged. */
@@ -143,6 +145,8 @@ export class ServerCnxn implements ClientCnxn {
    */
   #isYielding = false
   #held = false
+  /** Is set once the session has moved to another server. */
+  #cancelSilenceCheck: Cancel | undefined
 
   constructor(connection: Connection, host: CnxnHost, openedWallMs: number) {
     this.#connection = connection
@@ -163,6 +167,24 @@ export class ServerCnxn implements ClientCnxn {
 
   get sessionId(): bigint {
     return this.session?.id ?? 0n
+  }
+
+  /** True if the session has moved to another server. This connection may then not write. */
+  get hasMoved(): boolean {
+    return this.#cancelSilenceCheck !== undefined
+  }
+
+  /**
+   * Records that the session has moved to another server. As in ZooKeeper, the connection stays
+   * open, because its client would otherwise reconnect at once and take the session back. Usually
+   * the client has abandoned it, so it is closed after a session timeout without a request.
+   */
+  onMoved(sessionTimeoutMs: number): void {
+    let count = this.statistics.receivedCount
+    this.#cancelSilenceCheck ??= this.#host.clock.every(sessionTimeoutMs, () => {
+      if (count === this.statistics.receivedCount) this.close('its session moved to another server')
+      count = this.statistics.receivedCount
+    })
   }
 
   get phase(): Phase {
@@ -196,7 +218,8 @@ export class ServerCnxn implements ClientCnxn {
     }
     this.#firstBytes = EMPTY
     const word = detectFourLetterWord(all)
-    if (word === 'stmk' && all.length < WORD_BYTES + TRACE_MASK_BYTES) {
+    const lacksArgument = word === 'stmk' && all.length < WORD_BYTES + TRACE_MASK_BYTES
+    if (lacksArgument && this.#host.allowsWord(word)) {
       this.#firstBytes = Buffer.from(all)
       return
     }
@@ -536,6 +559,7 @@ export class ServerCnxn implements ClientCnxn {
     this.#phase = 'closed'
     this.#output = undefined
     this.#firstBytes = EMPTY
+    this.#cancelSilenceCheck?.()
     this.#host.onClosed(this)
   }
 }

@@ -175,6 +175,14 @@ test('the four-letter words wchp, wchc, hash, dirs and those for the trace mask 
     expect(await world.word('gtmk')).toBe('5')
   }))
 
+test('stmk is refused without waiting for its argument if it is not in the whitelist', () =>
+  withServing(
+    async world => {
+      expect(await world.word('stmk')).toMatch(/^stmk is not executed because/)
+    },
+    { config: '4lw.commands.whitelist=srvr\n' },
+  ))
+
 test('srst resets the server statistics', () =>
   withServing(async world => {
     world.follow({ auto: true })

@@ -156,14 +156,18 @@ const words: Readonly<Record<FourLetterWord, Word>> = {
   }),
 }
 
-/** Answers a four-letter word if `whitelist` contains the word or `*`. */
+export function isWhitelisted(word: FourLetterWord, whitelist: ReadonlySet<string>): boolean {
+  return whitelist.has('*') || whitelist.has(word)
+}
+
+/** Answers a four-letter word, or says that it is not in the whitelist. */
 export function answerFourLetterWord(
   word: FourLetterWord,
   whitelist: ReadonlySet<string>,
   source: () => WordSource,
   argument: Buffer,
 ): WordAnswer {
-  if (!whitelist.has('*') && !whitelist.has(word)) {
+  if (!isWhitelisted(word, whitelist)) {
     return `${word} is not executed because it is not in the whitelist.\n`
   }
   const row = words[word]

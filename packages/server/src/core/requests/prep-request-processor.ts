@@ -81,7 +81,9 @@ export class PrepRequestProcessor implements PrepState {
     const operation = operationOf(type)
     if (owner !== undefined && operation?.kind !== 'session') {
       const refused = this.#sessions.check(request.sessionId, owner)
-      if (refused !== ErrorCode.ok) return refused
+      // As in ZooKeeper, the connection that a session has left may still close it.
+      const isClosing = refused === ErrorCode.sessionMoved && type === OpCode.closeSession
+      if (refused !== ErrorCode.ok && !isClosing) return refused
     }
     // A learner should forward only writes, but ZooKeeper before 3.9.3 also forwards a `check` that
     // is not part of a multi.

@@ -65,8 +65,8 @@ export interface ProposerOptions {
   readonly now: () => number
   readonly wallTime: () => number
   /**
-   * Is called when a session's client has reconnected to a learner. The callback must close the
-   * session's old connection to this server.
+   * Is called when a session's client has reconnected to a learner. The session's old connection
+   * to this server may write no more.
    */
   readonly onMoved: (session: Session) => void
 }

@@ -44,8 +44,8 @@ export class QuotaCheck {
   }
 
   /**
-   * Whether all quotas allow `count` more znodes and `bytes` more data at `path`. A write that adds
-   * nothing is always allowed.
+   * Whether all quotas allow `count` more znodes and `bytes` more data at `path`. As in ZooKeeper,
+   * data may shrink only if that brings the total within the limit. Deletions are not checked.
    */
   hasRoom(path: string, count: number, bytes: number): boolean {
     for (const quota of this.#tree.quotas.above(path)) {
@@ -53,7 +53,7 @@ export class QuotaCheck {
       const countWanted = quota.count + (planned?.count ?? 0) + count
       const bytesWanted = quota.bytes + (planned?.bytes ?? 0) + bytes
       if (count > 0 && !this.#fits(quota, 'znodes', quota.countLimit, countWanted)) return false
-      if (bytes > 0 && !this.#fits(quota, 'bytes', quota.bytesLimit, bytesWanted)) return false
+      if (bytes !== 0 && !this.#fits(quota, 'bytes', quota.bytesLimit, bytesWanted)) return false
     }
     return true
   }

@@ -94,13 +94,13 @@ test('a write above a soft quota, or above a hard quota that is not enforced, su
   expect(hard.world.exceeded).toEqual([told])
 })
 
-test('a write that shrinks data is allowed while a quota is exceeded, and a changed quota applies at once', () => {
+test('data above a hard quota may shrink only to within that quota, and a changed quota applies at once', () => {
   const { world, cnxn } = withQuotas({ '/a': 'count=-1,bytes=-1' })
   const set = (path: string, data: string) =>
     world.call(cnxn, OpCode.setData, setData(path, data)).err
   expect(set('/a', 'longer')).toBe(0)
   expect(set('/zookeeper/quota/a/zookeeper_limits', 'count=-1,bytes=-1=;byteHardLimit=2')).toBe(0)
-  expect([set('/a', 'longest'), set('/a', 'less')]).toEqual([ErrorCode.quotaExceeded, 0])
+  expect([set('/a', 'less'), set('/a', 'ok')]).toEqual([ErrorCode.quotaExceeded, 0])
   world.call(cnxn, OpCode.delete, remove('/zookeeper/quota/a/zookeeper_limits'))
   expect(set('/a', 'longest')).toBe(0)
 })

@@ -67,6 +67,8 @@ export interface SessionCnxn extends ClientCnxn {
   readonly queue: SessionQueue | undefined
   /** Whether the session is a local session, which only this server knows. */
   readonly isLocal: boolean
+  /** Is called when the session has moved to another server. */
+  onMoved(sessionTimeoutMs: number): void
 }
 
 /** The server stops reading a connection when this many of its reads wait behind a write. */

@@ -35,7 +35,7 @@ export interface Session {
    */
   owner: object | undefined
   /** The session's connection to this server, if any. */
-  cnxn: { close(reason: string): void } | undefined
+  cnxn: { close(reason: string): void; onMoved(sessionTimeoutMs: number): void } | undefined
   /** Whether the session is being closed. Its further requests are refused. */
   closing: boolean
   /** Whether this is a local session, which is not logged and which only this server knows. */
