@@ -105,6 +105,20 @@ groups:
         annotations:
           summary: 'The coordination server at {{ $labels.instance }} does not accept clients'
           description: 'On that host, run systemctl status baton-server. If the server runs, its log says which other servers it cannot reach.'
+      - alert: BatonCoordinationServerDiskHangs
+        expr: disk_hung{job="baton-server"} == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The disk of the coordination server at {{ $labels.instance }} hangs'
+          description: 'Check the disks or mounts of dataDir and dataLogDir. Stop no other coordination server until they work again.'
+      - alert: BatonCoordinationServerHeapNearlyFull
+        expr: jvm_memory_bytes_used{job="baton-server",area="heap"} / jvm_memory_bytes_max > 0.8
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The heap of the coordination server at {{ $labels.instance }} is {{ $value | humanizePercentage }} full'
+          description: 'The server exits when its heap is full. Find the clients with many watches, or raise --max-old-space-size in NODE_OPTIONS and restart the servers one after the other.'
       - alert: BatonJournalNodeDown
         expr: up{job="baton-journalnode"} == 0
         for: 2m

@@ -11,6 +11,8 @@ import {
 } from '../../harness/journal-node-process.ts'
 import { HadoopCluster } from '../../harness/hadoop-cluster.ts'
 import { editOps } from '../../harness/edit-ops.ts'
+import { watchFrame } from '../../harness/load/frames.ts'
+import { RawConnection } from '../../harness/load/raw-connection.ts'
 import { BATON, ROOT, temporaryDirectory } from '../../harness/paths.ts'
 import { Prometheus } from '../../harness/prometheus.ts'
 
@@ -124,17 +126,33 @@ test('each Prometheus alert about a coordination server fires when the fault tha
     'metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider',
     ...['metricsProvider.httpHost=127.0.0.1', `metricsProvider.httpPort=${metrics}`],
   ]
-  const start = name =>
+  const start = (name, variables = []) =>
     teardown.start({
       name,
-      command: [...BATON, 'server', file],
+      command: ['env', ...variables, ...BATON, 'server', file],
       logFile: join(directory, `${name}.log`),
     })
   writeFileSync(file, lines.join('\n'))
-  const alone = start('alone')
+  const [library, hang] = [join(directory, 'hang.so'), join(directory, 'hang')]
+  const input = `#include <unistd.h>
+    int fdatasync(int file) { while (access("${hang}", F_OK) == 0) sleep(1); return fsync(file); }`
+  await execa('cc', ['-shared', '-fPIC', '-o', library, '-x', 'c', '-'], { input })
+  const alone = start('alone', [
+    `LD_PRELOAD=${library}`,
+    'NODE_OPTIONS=--max-old-space-size=256 --max-semi-space-size=1',
+  ])
   const prometheus = await Prometheus.start(directory, teardown, { 'baton-server': [metrics] })
   await until('all is well', async () => (await prometheus.alerts()).length === 0)
   await askAll(prometheus, /baton_server|baton-server/)
+  const link = new RawConnection({ host: '127.0.0.1', port: client }, { sessionTimeoutMs: 20_000 })
+  teardown.add(() => link.destroy())
+  await link.granted
+  // These 2,150 paths of 100 kB fill five sixths of the heap.
+  for (let at = 0; at < 2_150; at++) link.write(watchFrame(`/${at}${'x'.repeat(100_000)}`))
+  await expectAlert(prometheus, 'BatonCoordinationServerHeapNearlyFull')
+  expect(readFileSync(join(directory, 'alone.log'), 'utf8')).toContain('the heap is nearly full')
+  writeFileSync(hang, '')
+  await expectAlert(prometheus, 'BatonCoordinationServerDiskHangs')
   await alone.kill()
   // Restarts the server as a member of an ensemble whose two other servers are down.
   const others = [1, 2, 3].map(

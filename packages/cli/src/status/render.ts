@@ -160,7 +160,7 @@ export function renderServices(status: NameserviceStatus): readonly string[] {
   const { coordinationServers: servers, journalNodes, hostLoss, nameNodes } = status
   const lines: string[] = []
   if (servers.length > 0) {
-    const serving = servers.filter(({ mode, isDiskFull }) => mode !== null && !isDiskFull)
+    const serving = servers.filter(one => one.mode !== null && !one.isDiskFull && !one.isDiskHung)
     const leader = serving.find(({ mode }) => mode === 'leader')
     const led = leader === undefined ? '' : `, led by ${leader.address}`
     const lateCount = servers.filter(({ isLate }) => isLate).length

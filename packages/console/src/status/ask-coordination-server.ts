@@ -17,8 +17,14 @@ export async function askCoordinationServer(
   address: Address,
 ): Promise<CoordinationServerFacts> {
   const word = await askWord(runtime, address, 'srvr')
-  const { isDiskFull, isBlank } = readSrvr(word.kind === 'text' ? word.text : '')
-  return { address: formatAddress(address), answer: toServerAnswer(word), isDiskFull, isBlank }
+  const { isDiskFull, isDiskHung, isBlank } = readSrvr(word.kind === 'text' ? word.text : '')
+  return {
+    address: formatAddress(address),
+    answer: toServerAnswer(word),
+    isDiskFull,
+    isDiskHung,
+    isBlank,
+  }
 }
 
 function toServerAnswer(answer: Awaited<ReturnType<typeof askWord>>): ServerAnswer {

@@ -1,4 +1,3 @@
-import { statfsSync } from 'node:fs'
 import type { StatsFs } from 'node:fs'
 
 /**
@@ -7,19 +6,7 @@ import type { StatsFs } from 'node:fs'
  */
 const FREE_BYTES_MIN = 2 * 1024 * 1024
 
-/**
- * True if the file system of `path` has no room for this process. Returns false if the free space
- * is unknown, for example because the path does not exist. Quotas are not considered.
- */
-export function isFileSystemFull(path: string): boolean {
-  try {
-    return hasNoRoom(statfsSync(path))
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).syscall !== 'statfs') throw error
-    return false
-  }
-}
-
+/** True if the file system has no room for this process. Quotas are not considered. */
 export function hasNoRoom({ blocks, bfree, bavail, bsize, files, ffree }: StatsFs): boolean {
   const freeBytes = (process.getuid?.() === 0 ? bfree : bavail) * bsize
   // A file system without a limit on blocks or inodes reports a total of zero.

@@ -7,7 +7,6 @@ import { NodeNetwork, type NodeNetworkOptions } from './node-network.ts'
 import { nodeRandom } from './node-random.ts'
 
 export * from './create-logger.ts'
-export { isFileSystemFull } from './disk-space.ts'
 export { nodeHttp } from './http-server.ts'
 export { LogFile } from './log-file.ts'
 export { loadExec, nodeClock, nodeRandom, NodeDisk, NodeExec, NodeNetwork }

@@ -15,6 +15,4 @@ export interface ProcessFacts {
   modifiedMs(path: string): number | undefined
   /** Returns the absolute path of a directory and the total size of all files below it. */
   directory(path: string): { readonly path: string; readonly bytes: number }
-  /** True if the file system of a directory has no room for this process. */
-  isFileSystemFull(path: string): boolean
 }

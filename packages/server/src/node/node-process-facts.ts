@@ -2,7 +2,6 @@ import { readdirSync, readFileSync, statSync, type Dirent } from 'node:fs'
 import { arch, hostname, release, tmpdir, type, userInfo } from 'node:os'
 import { join, resolve } from 'node:path'
 import { getHeapStatistics } from 'node:v8'
-import { isFileSystemFull } from '@baton/runtime/node'
 import type { ProcessFacts, Rows } from '../metrics/process-facts.ts'
 import { makeProcessMetrics } from './process-metrics.ts'
 
@@ -22,7 +21,6 @@ export const nodeProcessFacts: ProcessFacts = {
   metrics: makeProcessMetrics(),
   modifiedMs: path => statSync(path, { throwIfNoEntry: false })?.mtimeMs,
   directory: path => ({ path: resolve(path), bytes: bytesIn(path) }),
-  isFileSystemFull,
 }
 
 const DESCRIPTORS = '/proc/self/fd'

@@ -2,7 +2,6 @@
 import { DiskError, type Disk } from '@baton/runtime'
 import type { ServerConfig } from '../config/config.ts'
 import { syncLimitMs } from '../config/quorum-config.ts'
-import type { ProcessFacts } from '../metrics/process-facts.ts'
 import { DiskWatch } from './files/disk-watch.ts'
 import { lockDirectories, rewriteLockFiles } from './files/directory-lock.ts'
 import { FileTxnSnapLog, type Recovered } from './file-txn-snap-log.ts'
@@ -10,10 +9,6 @@ import { FullDisk } from './files/full-disk.ts'
 import { withRemedy } from './files/remedy.ts'
 import type { FileTxnSnapLogOptions } from './files/storage-options.ts'
 import type { ServerOptions } from '../config/server-options.ts'
-
-interface StoreOptions extends ServerOptions {
-  readonly facts: Pick<ProcessFacts, 'isFileSystemFull'>
-}
 
 export interface ServerStore {
   readonly recovered: Recovered
@@ -32,7 +27,7 @@ export interface ServerStore {
  * `more` has the options that only a member of an ensemble needs.
  */
 export async function openServerStore(
-  options: StoreOptions,
+  options: ServerOptions,
   more: Pick<FileTxnSnapLogOptions, 'mayStayBlank' | 'mayStayBehind' | 'onReplayed'> = {},
 ): Promise<ServerStore> {
   const { runtime, config } = options
@@ -53,7 +48,7 @@ export async function openServerStore(
     const diskWatch = makeDiskWatch(options)
     const watched = { ...runtime, disk: diskWatch.disk }
     const recovered = await FileTxnSnapLog.open(watched, { ...own, ...more })
-    diskWatch.start()
+    await diskWatch.start()
     // Let `close` refer only to the store and not to `recovered`. Otherwise the closure would keep
     // the recovered tree in memory after that tree has been replaced.
     const { store } = recovered
@@ -71,13 +66,13 @@ export async function openServerStore(
   }
 }
 
-function makeDiskWatch(options: StoreOptions): DiskWatch {
-  const { runtime, config, facts } = options
+function makeDiskWatch(options: ServerOptions): DiskWatch {
+  const { runtime, config } = options
   return new DiskWatch({
     ...runtime,
     limitMs: syncLimitMs(config.tickTimeMs, config.quorum),
     probe: disk => rewriteLockFiles(disk, options),
-    isFull: () => [config.dataDir, config.dataLogDir].some(path => facts.isFileSystemFull(path)),
+    directories: [...new Set([config.dataDir, config.dataLogDir])],
   })
 }
 

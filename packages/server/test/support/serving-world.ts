@@ -37,7 +37,6 @@ const NO_FACTS: ProcessFacts = {
   metrics: () => [],
   modifiedMs: () => undefined,
   directory: path => ({ path, bytes: 0 }),
-  isFileSystemFull: () => false,
 }
 
 type Verdict = (sessionId: bigint) => boolean | undefined

@@ -260,7 +260,7 @@ function findUnusableMembers(
   return statuses
     .flatMap(status => [
       ...findUnusableJournalNodes(status),
-      ...status.findings.filter(({ rule }) => rule === 'coordination-disk-full'),
+      ...status.findings.filter(({ rule }) => rule.startsWith('coordination-disk-')),
     ])
     .filter(({ severity }) => severities.includes(severity))
     .map(({ about: part, why, remedy }) => ({ key: '', files: [], why: `${part}: ${why}`, remedy }))

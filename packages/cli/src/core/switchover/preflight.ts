@@ -200,7 +200,7 @@ function runChecks(
   const { id, state, isReady, isHealthy, isInSafeMode, behindTxns, obstacle, dataNodeCount } = to
   const [pause] = pauses
   const serving = coordinationServers.filter(
-    ({ mode, isDiskFull }) => mode !== null && !isDiskFull,
+    ({ mode, isDiskFull, isDiskHung }) => mode !== null && !isDiskFull && !isDiskHung,
   ).length
   const writing = journalNodes.filter(
     one => one.lastTxid !== null && one.faults.length === 0,

@@ -97,9 +97,14 @@ export function aboutFencing(id: string): { readonly about: string; readonly fen
   return { about: `fencing of ${id}`, fencingOf: id }
 }
 
-export function isServing({ answer, isDiskFull }: CoordinationServerFacts): boolean {
-  const mode = valueOf(answer)?.mode
-  return mode !== undefined && mode !== 'read-only' && isDiskFull !== true
+export function isServing(server: CoordinationServerFacts): boolean {
+  const mode = valueOf(server.answer)?.mode
+  return mode !== undefined && mode !== 'read-only' && !hasDiskFault(server)
+}
+
+/** True if a coordination server cannot store writes, although it may answer. */
+export function hasDiskFault({ isDiskFull, isDiskHung }: CoordinationServerFacts): boolean {
+  return isDiskFull === true || isDiskHung === true
 }
 
 export function joinIds(nodes: readonly Pick<NameNodeFacts, 'id'>[]): string {

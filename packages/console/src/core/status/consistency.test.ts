@@ -66,6 +66,7 @@ const server = id =>
     { answer: serving },
     ...[refused, late, told(null)].map(answer => ({ answer })),
     { answer: serving, isDiskFull: true },
+    { answer: serving, isDiskHung: true },
     { answer: told(null), isBlank: true },
   ).map(facts => ({ address: `zk${id}:2181`, sharesHostWith: [`nn${id}`], ...facts }))
 
@@ -129,7 +130,7 @@ const RULES: Record<string, (status: NameserviceStatus, facts) => boolean> = {
   },
   'green needs two coordination servers with room on their disks': status =>
     status.verdict.outcome !== 'ready' ||
-    countOf(status.coordinationServers, s => s.isDiskFull) < 2,
+    countOf(status.coordinationServers, s => s.isDiskFull || s.isDiskHung) < 2,
   'the estimate promises a takeover only if the verdict allows one': status =>
     !/takes over in/.test(status.hostLoss?.text ?? '') ||
     (EXIT_CODES[status.verdict.outcome] < 2 && !saysNobody(status)),
@@ -137,7 +138,9 @@ const RULES: Record<string, (status: NameserviceStatus, facts) => boolean> = {
     const lost = status.nameNodes.findIndex(({ state }) => state === 'active')
     return (
       status.hostLoss?.outcome !== 'covered' ||
-      (status.coordinationServers.every((s, at) => at === lost || (s.mode && !s.isDiskFull)) &&
+      (status.coordinationServers.every(
+        (s, at) => at === lost || (s.mode && !s.isDiskFull && !s.isDiskHung),
+      ) &&
         status.journalNodes.every(
           (n, at) =>
             at === lost || (n.lastTxid && !n.faults.some(fault => fault.startsWith('disk'))),
@@ -162,7 +165,10 @@ const RULES: Record<string, (status: NameserviceStatus, facts) => boolean> = {
     { coordinationServers: servers },
   ) =>
     !verdict.text.includes('service is down') ||
-    countOf(servers, s => s.answer === late || (s.answer === serving && !s.isDiskFull)) < 2,
+    countOf(
+      servers,
+      s => s.answer === late || (s.answer === serving && !s.isDiskFull && !s.isDiskHung),
+    ) < 2,
   'late JournalNodes alone never mean that the NameNode cannot write': ({ verdict }, facts) =>
     !verdict.text.includes('but cannot write') ||
     countOf(facts.journalNodes, n => n.answer === late || n.answer.value?.faults.length === 0) < 2,

@@ -214,6 +214,7 @@ export interface LockFacts {
 export interface CoordinationServerFacts {
   readonly address: string
   readonly isDiskFull?: boolean
+  readonly isDiskHung?: boolean
   /** True if the server has neither a leader nor any data. */
   readonly isBlank?: boolean
   /**

@@ -86,6 +86,8 @@ export interface CoordinationServerStatus {
   readonly zxid: string | null
   /** True if the server does not count for a majority, because its disk is full. */
   readonly isDiskFull: boolean
+  /** True if the server does not count for a majority, because its disk does not answer. */
+  readonly isDiskHung: boolean
   /** True if the server did not answer in time. */
   readonly isLate: boolean
   readonly silence?: string
@@ -115,9 +117,17 @@ export function buildStatus(facts: NameserviceFacts): NameserviceStatus {
     lastActive: lastActiveStatus(view),
     nameNodes: view.nameNodes.map(node => nameNodeStatus(view, node)),
     coordinationServers: facts.coordinationServers.map(
-      ({ address, answer, isDiskFull = false }) => {
+      ({ address, answer, isDiskFull = false, isDiskHung = false }) => {
         const { mode, zxid } = valueOf(answer) ?? { mode: null, zxid: null }
-        return { address, mode, zxid, isDiskFull, isLate: isLate(answer), ...silenceField(answer) }
+        return {
+          address,
+          mode,
+          zxid,
+          isDiskFull,
+          isDiskHung,
+          isLate: isLate(answer),
+          ...silenceField(answer),
+        }
       },
     ),
     journalNodes: (facts.journalNodes ?? []).map(({ address, answer }) => {

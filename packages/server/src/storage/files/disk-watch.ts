@@ -19,8 +19,8 @@ export interface DiskWatchOptions {
   readonly limitMs: number
   /** Makes a synced write in each data directory. */
   readonly probe: (disk: Disk) => Promise<void>
-  /** True if a data directory has no room. It may block the process while the disk hangs. */
-  readonly isFull: () => boolean
+  /** The data directories. */
+  readonly directories: readonly string[]
 }
 
 const CHECKS_PER_LIMIT = 5
@@ -31,7 +31,7 @@ const LOG_INTERVAL_MS = 60_000
 export class DiskWatch {
   /** The disk whose operations are watched. */
   readonly disk: WatchedDisk
-  /** True if a data directory had no room when the disk last answered a probe. */
+  /** True if a data directory had no room at the last check. */
   isFull = false
   readonly #options: DiskWatchOptions
   #wasWaiting = false
@@ -49,9 +49,9 @@ export class DiskWatch {
     return this.#hang !== undefined
   }
 
-  start(): void {
-    const { clock, limitMs, isFull } = this.#options
-    this.isFull = isFull()
+  async start(): Promise<void> {
+    const { clock, limitMs } = this.#options
+    await this.#checkRoom()
     this.#cancel = clock.every(limitMs / CHECKS_PER_LIMIT, () => this.#check())
   }
 
@@ -88,7 +88,7 @@ export class DiskWatch {
   }
 
   async #probe(): Promise<void> {
-    const { probe, isFull, logger } = this.#options
+    const { probe, logger } = this.#options
     try {
       await probe(this.disk)
       this.#hasProbeFailed = false
@@ -98,6 +98,11 @@ export class DiskWatch {
       if (!this.#hasProbeFailed) logger.warn({ error: error.message }, 'a test write has failed')
       this.#hasProbeFailed = true
     }
-    this.isFull = isFull()
+    await this.#checkRoom()
+  }
+
+  async #checkRoom(): Promise<void> {
+    const answers = await Promise.all(this.#options.directories.map(path => this.disk.isFull(path)))
+    this.isFull = answers.includes(true)
   }
 }

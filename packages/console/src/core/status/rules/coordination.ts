@@ -1,6 +1,15 @@
 /** Rules for the coordination service. */
 import { majorityOf } from '@baton/journal'
-import { isRefused, hostOf, isLate, isServing, reportOf, valueOf, whyNot } from '../answers.ts'
+import {
+  hasDiskFault,
+  isRefused,
+  hostOf,
+  isLate,
+  isServing,
+  reportOf,
+  valueOf,
+  whyNot,
+} from '../answers.ts'
 import { commandForLog, restartThere } from '../commands.ts'
 import { NO_ANSWER, type CoordinationServerFacts, type NameNodeFacts } from '../facts.ts'
 import { lacksMajority } from '../journal-faults.ts'
@@ -40,12 +49,12 @@ function isOut(server: CoordinationServerFacts): boolean {
   return isRefused(answer) || (answer.kind === 'answered' && !isServing(server))
 }
 
-/** True if no write can be committed, and full disks are among the reasons. */
+/** True if no write can be committed, and full or hung disks are among the reasons. */
 function isBlockedByDisks({ coordinationServers }: View): boolean {
   const voters = coordinationServers.filter(({ answer }) => valueOf(answer)?.mode !== 'observer')
   const isUseless = (server: CoordinationServerFacts): boolean =>
     isOut(server) || server.answer.kind === 'silent'
-  return voters.some(({ isDiskFull }) => isDiskFull) && lacksMajority(voters, isUseless)
+  return voters.some(hasDiskFault) && lacksMajority(voters, isUseless)
 }
 
 /** True if the election could not be read in time, though servers or controllers say that it works. */
@@ -128,6 +137,20 @@ export const LOST_COORDINATION_RULES: readonly Rule[] = [
         })),
   },
   {
+    name: 'coordination-disk-hangs',
+    severity: view => (isBlockedByDisks(view) ? 'error' : 'warning'),
+    find: view =>
+      view.coordinationServers
+        .filter(({ isDiskHung }) => isDiskHung)
+        .map(({ address }) => ({
+          about: address,
+          why: 'the disk of this coordination server does not answer, so it cannot store the writes that a failover needs',
+          remedy: `on ${hostOf(address)}: check the disks or mounts of dataDir and dataLogDir. The server continues by itself when they answer`,
+          never: 'stop another coordination server meanwhile',
+          ...(isBlockedByDisks(view) && { gist: `the disk of ${address} hangs` }),
+        })),
+  },
+  {
     name: 'coordination-slow',
     severity: 'unclear',
     find: view => {
@@ -187,14 +210,14 @@ export const COORDINATION_SERVER_RULES: readonly Rule[] = [
     find: view => {
       if (view.election?.kind === 'silent' && !isOnlySlow(view)) return []
       return view.coordinationServers.flatMap(member => {
-        const { address, answer, isDiskFull, isBlank } = member
+        const { address, answer, isBlank } = member
         if (answer.kind === 'silent') {
           const why = `this coordination server is missing: ${answer.why}`
           // A service that is only slow could lose its majority by the restart.
           const wait = isOnlySlow(view) ? 'check again first, and only if this lasts: ' : ''
           return [{ about: address, why, remedy: wait + adviseRecovery(view, 'server', member) }]
         }
-        if (valueOf(answer) !== null || isDiskFull === true) return []
+        if (valueOf(answer) !== null || hasDiskFault(member)) return []
         const why = `this coordination server is running, but has ${isBlank ? 'no data and ' : ''}no leader`
         const remedy = `if that lasts, its log says why: ${commandForLog(view, 'server', [hostOf(address)])}`
         return [{ about: address, why, remedy }]
