@@ -8,6 +8,8 @@
  * Everything after the square brackets is optional. In the format, `$0` is the realm and `$1` is
  * the first component of the principal.
  */
+import { JavaPattern } from './java-pattern.ts'
+
 const RULE =
   /\s*(?:(?<isDefault>DEFAULT)|RULE:\[(?<count>\d*):(?<format>[^\]]*)\](?:\((?<match>[^)]*)\))?(?:s\/(?<from>[^/]*)\/(?<to>[^/]*)\/(?<all>g)?)?)\/?(?<lower>L)?/y
 const PRINCIPAL = /^([^/@]+)(?:\/([^/@]+))?@([^/@]+)$/
@@ -66,6 +68,7 @@ export class AuthToLocal {
     return principal
   }
 }
+
 function parseRules(text: string, defaultRealm: string): readonly Rule[] {
   const rules: Rule[] = []
   const parser = new RegExp(RULE)
@@ -87,13 +90,17 @@ function compileRule(
   if (isDefault !== undefined) {
     return { text, apply: ([realm, first]) => (realm === defaultRealm ? first : undefined) }
   }
-  const whole = match === undefined ? undefined : new RegExp(`^(?:${match})$`)
-  const part = from === undefined ? undefined : new RegExp(from, all === undefined ? '' : 'g')
+  const whole = match === undefined ? undefined : new JavaPattern(match)
+  const part = from === undefined ? undefined : new JavaPattern(from)
   const apply: Rule['apply'] = parts => {
     if (parts.length - 1 !== Number(count)) return undefined
-    const base = format.replace(/\$(\d+)/g, (_, index: string) => parts[Number(index)] ?? '')
-    if (whole !== undefined && !whole.test(base)) return undefined
-    const found = part === undefined ? base : base.replace(part, to)
+    const base = format.replace(/\$(\d*)/g, (name, index: string) => {
+      const value = parts[Number.parseInt(index)]
+      if (value === undefined) throw new RangeError(`${name} names no component, in ${text}`)
+      return value
+    })
+    if (whole !== undefined && !whole.matches(base)) return undefined
+    const found = part?.replace(base, to, all === undefined ? 'first' : 'all') ?? base
     return lower === undefined ? found : found.toLowerCase()
   }
   return { text, apply }

@@ -99,9 +99,16 @@ test('the check of security settings reports all unsupported settings at once', 
   expect(await judge(ALL, entries)).toHaveLength(2)
 })
 
+test('a pattern for sensitive keys that cannot be translated is refused, and hides every value', async () => {
+  const entries = { 'hadoop.security.sensitive-config-keys': '\\p{IsLatin}+$', 'my.pin': '1234' }
+  expect(await judge(['rpc'], entries)).toEqual([expect.stringContaining('has "\\p{IsLatin}"')])
+  const conf = Configuration.fromEntries(Object.entries(entries))
+  expect(conf.describe('my.pin', 'bad')).toContain('(hidden)')
+})
+
 test('messages hide the values of well-known secret keys and of keys that the operator marks as sensitive', () => {
   const conf = Configuration.fromEntries([
-    ['hadoop.security.sensitive-config-keys', 'secret$, ^my\\.pin'],
+    ['hadoop.security.sensitive-config-keys', 'secret$, (?i)\\A\\QMY.pin\\E'],
     ['my.pin.code', '1234'],
     ['baton.events.redis.url', 'redis://u:1234@h'],
     ['baton.zkfc.notify', 'https://u:1234@h/hook'],

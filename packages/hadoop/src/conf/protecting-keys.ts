@@ -10,6 +10,7 @@
 import { ConfigurationError, type ConfigurationProblem } from './configuration-error.ts'
 import type { Configuration } from './configuration.ts'
 import { hadoopDefault } from './defaults.ts'
+import { compilePatterns, SENSITIVE } from './secret-keys.ts'
 import { httpPolicy } from './web-tls.ts'
 
 /**
@@ -60,6 +61,14 @@ export const SWITCHES: readonly Switch[] = [
     surface: 'rpc',
     judge: value =>
       /^(simple|kerberos)$/i.test(value) ? undefined : { refuse: 'expected simple or kerberos' },
+  },
+  {
+    key: SENSITIVE,
+    surface: 'rpc',
+    judge: value => {
+      const patterns = compilePatterns(value)
+      return patterns instanceof SyntaxError ? { refuse: patterns.message } : undefined
+    },
   },
   { key: 'hadoop.rpc.protection', surface: 'standIn', judge: judgeRpcProtection },
   {

@@ -5,9 +5,10 @@
  * of a few patterns that Baton adds. The path of a file that contains a secret is not itself
  * secret.
  */
+import { JavaPattern } from '@baton/security'
 import { splitTrimmed } from './value-parsers.ts'
 
-const SENSITIVE = 'hadoop.security.sensitive-config-keys'
+export const SENSITIVE = 'hadoop.security.sensitive-config-keys'
 
 const PATTERNS: readonly RegExp[] = [
   /secret$/i,
@@ -37,19 +38,18 @@ export function isSecretKey(key: string, conf: Keys): boolean {
  * the configured patterns only once, so use it to check many keys.
  */
 export function secretKeys(conf: Keys): (key: string) => boolean {
-  const added = splitTrimmed(conf.getRaw(SENSITIVE) ?? '').map(compilePattern)
-  return key => [...PATTERNS, ...added].some(pattern => pattern.test(key))
+  const added = compilePatterns(conf.getRaw(SENSITIVE) ?? '')
+  // `requireOffered` refuses such a list. In its own messages, any key could be a secret.
+  if (added instanceof SyntaxError) return key => key !== SENSITIVE
+  return key => PATTERNS.some(pattern => pattern.test(key)) || added.some(one => one.find(key))
 }
 
-/**
- * Compiles a regular expression from `hadoop.security.sensitive-config-keys`. If the expression is
- * not valid in JavaScript, it is matched as a plain substring.
- */
-function compilePattern(text: string): { test(key: string): boolean } {
+/** Compiles the value of `hadoop.security.sensitive-config-keys`, or returns why it cannot. */
+export function compilePatterns(list: string): readonly JavaPattern[] | SyntaxError {
   try {
-    return new RegExp(text)
+    return splitTrimmed(list).map(text => new JavaPattern(text))
   } catch (error) {
-    if (error instanceof SyntaxError) return { test: key => key.includes(text) }
+    if (error instanceof SyntaxError) return error
     throw error
   }
 }

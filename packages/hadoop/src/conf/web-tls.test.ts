@@ -45,3 +45,27 @@ test("without a trust store, client certificates are checked against the server'
   expect([clientAuth, trusted?.length]).toEqual(['need', 1])
   expect(certificates).toContain(trusted?.[0])
 })
+
+test.each([
+  ['TLS_ECDHE_RSA_.*GCM.*', '.*_128_.*', 'ECDHE-RSA-AES256-GCM-SHA384', 'TLSv1.2'],
+  ['', '.*_WITH_.*, ^.*(128|POLY).*$', 'TLS_AES_256_GCM_SHA384', 'TLSv1.3'],
+])(
+  'the cipher suites %j without %j are read as regular expressions',
+  async (included, excluded, ciphers, version) => {
+    const conf = Configuration.fromEntries([
+      ...STORE,
+      ['ssl.server.include.cipher.list', included],
+      ['ssl.server.exclude.cipher.list', excluded],
+    ])
+    const options = (await openWebServerTls(conf, runtime))()
+    expect(options).toMatchObject({ ciphers, minVersion: version, maxVersion: version })
+  },
+)
+
+test.each([
+  ['.*', 'no cipher suite is left'],
+  ['.*+CBC', 'possessive quantifier'],
+])('HTTPS fails to start if the cipher suites %j are excluded', async (excluded, text) => {
+  const conf = Configuration.fromEntries([...STORE, ['ssl.server.exclude.cipher.list', excluded]])
+  await expect(openWebServerTls(conf, runtime)).rejects.toThrow(text)
+})

@@ -4,7 +4,8 @@
  * configuration.
  */
 import { readFile, type Runtime, type TlsSource } from '@baton/runtime'
-import { KeyStoreError, opensslCipher, TLS_VERSIONS, TlsStores } from '@baton/security'
+import { JAVA_SUITES, JavaPattern, KeyStoreError, opensslCipher } from '@baton/security'
+import { TLS_1_3_SUITES, TLS_VERSIONS, TlsStores } from '@baton/security'
 import type { StoreSettings, TlsSettings, TlsVersion } from '@baton/security'
 import { ConfigurationError } from './configuration-error.ts'
 import type { Configuration } from './configuration.ts'
@@ -14,6 +15,8 @@ import { COMMON_KEYS } from './hadoop-settings.ts'
 
 const POLICY = 'dfs.http.policy'
 const PROTOCOLS = 'hadoop.ssl.enabled.protocols'
+const INCLUDED_SUITES = 'ssl.server.include.cipher.list'
+const EXCLUDED_SUITES = 'ssl.server.exclude.cipher.list'
 const STORE_BYTES_MAX = 16 * 1024 * 1024
 
 export interface HttpPolicy {
@@ -52,8 +55,7 @@ export async function openWebServerTls(
     // As in Hadoop, without a trust store the server trusts only the certificates in its own key
     // store, not the public CAs.
     trustStore: trustStore ?? keyStore,
-    versions: readTlsVersions(conf),
-    ciphers: readCipherList(conf),
+    ...readVersionsAndCiphers(conf),
     clientAuth: needsClient ? 'need' : 'none',
   })
 }
@@ -125,10 +127,34 @@ function readTlsVersions(conf: Configuration): readonly TlsVersion[] | undefined
   )
 }
 
-/** Converts the included and excluded cipher suites from Java's names to an OpenSSL cipher list. */
-function readCipherList(conf: Configuration): readonly string[] | undefined {
-  const wanted = conf.getTrimmedStrings('ssl.server.include.cipher.list').map(opensslCipher)
-  const unwanted = conf.getTrimmedStrings('ssl.server.exclude.cipher.list').map(opensslCipher)
-  if (wanted.length + unwanted.length === 0) return undefined
-  return [...(wanted.length > 0 ? wanted : ['DEFAULT']), ...unwanted.map(name => `!${name}`)]
+function readVersionsAndCiphers(conf: Configuration): Pick<TlsSettings, 'versions' | 'ciphers'> {
+  const asked = readTlsVersions(conf)
+  const included = readSuites(conf, INCLUDED_SUITES)
+  const excluded = readSuites(conf, EXCLUDED_SUITES)
+  if (included === undefined && excluded === undefined) return { versions: asked }
+  const suites = (included ?? JAVA_SUITES).filter(suite => excluded?.includes(suite) !== true)
+  // Node would use its default suites for a version of TLS that has none in the list.
+  const versions = (asked ?? TLS_VERSIONS).filter(version =>
+    suites.some(suite => TLS_1_3_SUITES.includes(suite) === (version === 'TLSv1.3')),
+  )
+  if (versions.length > 0) return { versions, ciphers: suites.map(opensslCipher) }
+  const key = included === undefined ? EXCLUDED_SUITES : INCLUDED_SUITES
+  throw conf.problem(key, `no cipher suite is left; allow one such as ${JAVA_SUITES.at(3)}`)
+}
+
+/**
+ * Returns the cipher suites that a list names, or undefined if it is empty. Hadoop gives the list to
+ * Jetty, which reads each entry as a regular expression. Baton also takes OpenSSL's names.
+ */
+function readSuites(conf: Configuration, key: string): readonly string[] | undefined {
+  const entries = conf.getTrimmedStrings(key)
+  if (entries.length === 0) return undefined
+  try {
+    return entries.flatMap(entry => {
+      const pattern = new JavaPattern(entry)
+      return JAVA_SUITES.filter(suite => pattern.matches(suite) || opensslCipher(suite) === entry)
+    })
+  } catch (error) {
+    throw error instanceof SyntaxError ? conf.problem(key, error.message) : error
+  }
 }

@@ -24,6 +24,10 @@ test.each([
   ['RULE:[1:$1]s/a/b/g', 'anna@OTHER', 'bnnb'],
   ['RULE:[1:$1]/L', 'Alice@OTHER', 'alice'],
   ['RULE:[1:$1@$0](.*@OTHER)s/@.*///L', 'Alice@OTHER', 'alice'],
+  ['RULE:[1:$1@$0](.*@\\QCORP.TEST\\E$)s/@\\QCORP.TEST\\E$//', 'alice@CORP.TEST', 'alice'],
+  ['RULE:[1:$1](\\Qhdfs\\E)s/.*/nobody/ DEFAULT', 'hdfs@EXAMPLE.TEST', 'nobody'],
+  ['RULE:[1:$1@$0]s/(?i)@corp.test///L', 'Alice@CORP.TEST', 'alice'],
+  ['RULE:[1:$1]s/\\A\\p{Alpha}+/$0\\$/', 'host7@OTHER', 'host$7'],
 ])('the auth_to_local rules %j map the principal %s to %s', (rules, principal, expected) => {
   expect(shortName(rules, principal)).toBe(expected)
 })
@@ -37,10 +41,18 @@ test('a principal that matches no auth_to_local rule is rejected, unless the rul
   expect(shortName('RULE:[1:$1@$0]', 'alice@OTHER', 'mit')).toBe('alice@OTHER')
 })
 
+test.each(['RULE:[1:$2] DEFAULT', 'RULE:[1:$1]s/a/$1/ DEFAULT'])(
+  'a principal is rejected if the rule %j refers to a part that does not exist',
+  rules => {
+    expect(() => shortName(rules, 'alice@EXAMPLE.TEST')).toThrow(/names no/)
+  },
+)
+
 test('the error for an invalid auth_to_local rule names the configuration key', () => {
   expect(() => shortName('DEFAULT RULE:[x]', 'a@B')).toThrow(
     /auth_to_local = .*: Invalid rule: +RULE:\[x\]/,
   )
   expect(() => shortName('RULE:[1:$1](()', 'a@B')).toThrow(/auth_to_local = /)
+  expect(() => shortName('RULE:[1:$1]([a-z&&b])', 'a@B')).toThrow(/auth_to_local = .*intersection/)
   expect(() => shortName('DEFAULT', 'a@B', 'other')).toThrow(/mechanism = "other".*hadoop or mit/)
 })

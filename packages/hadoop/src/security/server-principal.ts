@@ -6,7 +6,8 @@
 import type { Network } from '@baton/runtime'
 import { addressOf, configuredHostName, type Configuration } from '../conf/index.ts'
 import { InterQJournalProtocol, QJournalProtocol } from '../protocol/index.ts'
-import { CLASS_ARGUMENT, SaslError } from '@baton/security'
+import { CLASS_ARGUMENT, SaslError, type JavaPattern } from '@baton/security'
+import { globPattern } from './glob-pattern.ts'
 
 const NAMENODE = {
   principal: 'dfs.namenode.kerberos.principal',
@@ -52,7 +53,7 @@ export function serverPrincipal(conf: Configuration, protocol: string, names: Se
   const keys = principalKeys(protocol)
   const pattern = conf.get(keys.pattern)
   if (pattern !== undefined && pattern !== '') {
-    if (globExpression(pattern).test(names.withRealm)) return names.withRealm
+    if (compileGlob(keys.pattern, pattern).matches(names.withRealm)) return names.withRealm
     throw invalid(`${names.withRealm}, doesn't match the pattern: ${pattern}`)
   }
   const configured = conf.get(keys.principal) ?? ''
@@ -119,6 +120,15 @@ export async function ownPrincipal(
   )
 }
 
+function compileGlob(key: string, glob: string): JavaPattern {
+  try {
+    return globPattern(glob)
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error
+    throw new SaslError(CLASS_ARGUMENT, `${key} = "${glob}": ${error.message}`)
+  }
+}
+
 function invalid(what: string): SaslError {
   return new SaslError(CLASS_ARGUMENT, `Server has invalid Kerberos principal: ${what}`)
 }
@@ -130,25 +140,4 @@ export function principalAt(principal: string, hostName: string): string {
   const [service, host, realm, ...more] = principal.split(/[/@]/)
   if (host !== '_HOST' || realm === undefined || more.length > 0) return principal
   return `${service}/${hostName.toLowerCase()}@${realm}`
-}
-
-const GLOB_PART = /\\.|\[[!^]?\]?[^\]]*\]|\{[^{}]*\}|[^]/g
-
-/**
- * Compiles Hadoop's `GlobPattern` syntax: `*`, `?`, `[a-z]`, `[^a]`, `{nn,jn}` and `\` as escape.
- */
-function globExpression(pattern: string): RegExp {
-  return new RegExp(`^${globSource(pattern)}$`, 's')
-}
-
-function globSource(pattern: string): string {
-  return pattern.replace(GLOB_PART, part => {
-    if (part === '*') return '.*'
-    if (part === '?') return '.'
-    if (part.length > 1 && part.startsWith('[')) return part.replace(/^\[!/, '[^')
-    if (part.length > 1 && part.startsWith('{')) {
-      return `(?:${part.slice(1, -1).split(',').map(globSource).join('|')})`
-    }
-    return part.slice(-1).replace(/[\\^$.*+?()[\]{}|/]/, '\\$&')
-  })
 }

@@ -1,3 +1,23 @@
+const GCM = ['AES_256_GCM_SHA384', 'AES_128_GCM_SHA256']
+const MODERN = [...GCM, 'CHACHA20_POLY1305_SHA256']
+const CBC = ['AES_128_CBC_SHA256', 'AES_256_CBC_SHA', 'AES_128_CBC_SHA']
+const CIPHERS_BY_EXCHANGE = {
+  ECDHE_ECDSA: [...MODERN, 'AES_256_CBC_SHA384', ...CBC],
+  ECDHE_RSA: [...MODERN, 'AES_256_CBC_SHA384', ...CBC],
+  DHE_RSA: [...MODERN, 'AES_256_CBC_SHA256', ...CBC],
+  RSA: [...GCM, 'AES_256_CBC_SHA256', ...CBC],
+}
+
+export const TLS_1_3_SUITES: readonly string[] = MODERN.map(cipher => `TLS_${cipher}`)
+
+/** The cipher suites that both Java and Node offer by default, by Java's names. */
+export const JAVA_SUITES: readonly string[] = [
+  ...TLS_1_3_SUITES,
+  ...Object.entries(CIPHERS_BY_EXCHANGE).flatMap(([exchange, ciphers]) =>
+    ciphers.map(cipher => `TLS_${exchange}_WITH_${cipher}`),
+  ),
+]
+
 /**
  * Converts a Java (IANA) cipher suite name to OpenSSL's name. Other names are returned unchanged.
  */
