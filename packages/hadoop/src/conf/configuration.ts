@@ -60,7 +60,12 @@ export class Configuration {
 
   /** Loads the site files. Rejects with one `ConfigurationError` that lists all their problems. */
   static async load(options: LoadOptions): Promise<Configuration> {
-    const warn = options.warn ?? (() => {})
+    // A key can be read many times, but each warning is given only once.
+    const given = new Set<string>()
+    const warn: ConfigurationSurroundings['warn'] = (text, problem) => {
+      if (!given.has(text)) options.warn?.(text, problem)
+      given.add(text)
+    }
     const entries = await loadEntries({ ...options, warn })
     const { env, systemProperties = {} } = options
     return new Configuration(entries, { env, systemProperties, warn })

@@ -49,8 +49,25 @@ test("the credential store's password comes from the environment or from the con
   )
 })
 
+test.each(['jceks://hdfs@nn1:8020/s3.jceks', 'jceks://hdfs/s3.jceks'])(
+  'the credential store %s in HDFS is skipped with a warning',
+  async provider => {
+    const warnings: string[] = []
+    const overrides = [[PATH, `${provider},localjceks://file${STORE}`]] as const
+    const conf = await Configuration.load({
+      disk,
+      env: {},
+      overrides,
+      warn: text => warnings.push(text),
+    })
+    expect(await getPassword(conf, 'zk.pass', disk)).toContain('digest')
+    expect(await getPassword(conf, 'ha.zookeeper.auth', disk)).toBeUndefined()
+    expect(warnings).toEqual([expect.stringContaining(`${provider} is skipped`)])
+  },
+)
+
 test.each([
-  ['jceks://hdfs@nn1/a.jceks', 'only local credential stores are supported'],
+  ['jceks://s3a@bucket/a.jceks', 'only local credential stores are supported'],
   ['bcfks://file/a', 'only jceks and localjceks providers are supported'],
 ])('looking up a password fails with the credential provider %s', async (provider, text) => {
   const conf = await load({ [PATH]: provider })

@@ -12,6 +12,7 @@ const PATH = 'hadoop.security.credential.provider.path'
 const PASSWORD_FILE = 'hadoop.security.credstore.java-keystore-provider.password-file'
 const PASSWORD_VARIABLE = 'HADOOP_CREDSTORE_PASSWORD'
 const PASSWORD_DEFAULT = 'none'
+const OVERRIDE = `use jceks://file/path, or leave this store out for Baton with -D ${PATH}=...`
 const BYTES_MAX = 16 * 1024 * 1024
 
 /**
@@ -39,11 +40,16 @@ async function findInProvider(
   // Hadoop's `user:` provider holds the credentials of a running job. Baton's programs do not run
   // as jobs, so this provider never has a password for them.
   if (provider.startsWith('user:')) return undefined
+  // Hadoop's controller skips such a store too, because HDFS cannot be read before it has started.
+  if (/^\w+:\/\/hdfs[@/]/i.test(provider)) {
+    conf.warn(PATH, `${provider} is skipped, because Baton reads no credential store in HDFS`)
+    return undefined
+  }
   const [, nested, path = ''] = /^(?:local)?jceks:\/\/([^/]*)(\/.*)$/.exec(provider) ?? []
   const refuse = (text: string): ConfigurationError => conf.problem(PATH, `${provider}: ${text}`)
   if (nested === undefined) throw refuse('only jceks and localjceks providers are supported')
   if (nested !== 'file') {
-    throw refuse('only local credential stores are supported: use jceks://file/path')
+    throw refuse(`only local credential stores are supported: ${OVERRIDE}`)
   }
   try {
     const bytes = await readFile(disk, decodeURI(path), BYTES_MAX)
