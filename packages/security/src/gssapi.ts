@@ -44,6 +44,8 @@ export interface Gssapi {
   renew(credential: KeytabCredential, services?: readonly string[]): Promise<RenewedTickets>
   /** Returns the full principal, adding the default realm if `name` has none. */
   principal(name: string): string
+  /** Returns the principal of the user's ticket cache, if there is one. No KDC is asked. */
+  userPrincipal(): Promise<string | undefined>
 }
 
 export interface RenewedTickets {

@@ -16,22 +16,18 @@ import type { Calls } from './libgssapi-calls.ts'
 import type { Pointer } from './libgssapi-functions.ts'
 import { keytabProblem } from './node/keytab-problem.ts'
 
-interface Cache {
-  readonly name: string
-  /** The services that have a ticket in this cache. A login to them does not contact the KDC. */
-  readonly services: Set<string>
-}
-
 export class KeytabTickets {
   readonly #calls: Calls
   readonly #from: KeytabCredential
+  /** The services whose tickets each renewal fetches. */
   readonly #wanted = new Set<string>()
-  #cache: Cache | undefined
+  /** The name of the newest ticket cache. */
+  #cache: string | undefined
   /**
    * The ticket cache from before the latest renewal. It is not destroyed yet, because a login that
    * started before the renewal might still be using it.
    */
-  #former: Cache | undefined
+  #former: string | undefined
   #renewing: Promise<RenewedTickets> | undefined
   #count = 0
 
@@ -47,46 +43,40 @@ export class KeytabTickets {
     return this.#renewing
   }
 
-  has(service: string): boolean {
-    return this.#cache?.services.has(service) === true
+  /** Makes later renewals fetch the ticket for `service` too. */
+  keep(service: string): void {
+    this.#wanted.add(service)
   }
 
-  /**
-   * Acquires a GSSAPI credential from the newest ticket cache. The caller must release the
-   * credential. When the caller gets a ticket for a service with it, the caller must add that
-   * service to the returned `services` set, so that later renewals fetch its ticket too.
-   */
+  /** Acquires a GSSAPI credential from the newest ticket cache. The caller must release it. */
   async credential(
     calls: Calls,
-  ): Promise<{ readonly credential: Pointer; readonly services: Set<string> }> {
+  ): Promise<{ readonly credential: Pointer; readonly cacheName: string }> {
     if (this.#cache === undefined) await this.renew()
-    const { name: ccache = '', services = new Set<string>() } = this.#cache ?? {}
+    const ccache = this.#cache ?? ''
     // Name an empty keytab as the client keytab. With a real keytab, the Kerberos library would
     // renew the tickets by itself, but this class must control when they are renewed.
     const store = { ccache, client_keytab: 'MEMORY:none' }
     const found = await this.#calls.withName(this.#from.principal, name =>
       acquireCredential(calls, name, USAGE_INITIATE, store),
     )
-    return { credential: found.credential, services }
+    return { credential: found.credential, cacheName: ccache }
   }
 
   async #renew(): Promise<RenewedTickets> {
     const { keytab, principal } = this.#from
     this.#count += 1
-    for (const service of this.#cache?.services ?? []) this.#wanted.add(service)
     // The names of in-memory ticket caches must be unique within the process. The process might use
     // two keytabs for the same principal, so the name includes the keytab's path.
-    const name = `MEMORY:baton-${this.#count}-${principal}-${keytab}`
-    const cache = { name, services: new Set<string>() }
+    const cache = `MEMORY:baton-${this.#count}-${principal}-${keytab}`
     try {
       const found = await this.#fill(cache)
-      if (this.#former !== undefined) this.#calls.native.destroyCache(this.#former.name)
+      if (this.#former !== undefined) this.#calls.native.destroyCache(this.#former)
       this.#former = this.#cache
       this.#cache = cache
-      this.#wanted.clear()
       return found
     } catch (error) {
-      this.#calls.native.destroyCache(cache.name)
+      this.#calls.native.destroyCache(cache)
       if (!(error instanceof GssError)) throw error
       // If the keytab is unusable, the library's error says only that there is no ticket. Inspect
       // the keytab to give the operator the real cause.
@@ -96,8 +86,8 @@ export class KeytabTickets {
     }
   }
 
-  async #fill(cache: Cache): Promise<RenewedTickets> {
-    const store = { client_keytab: this.#from.keytab, ccache: cache.name }
+  async #fill(ccache: string): Promise<RenewedTickets> {
+    const store = { client_keytab: this.#from.keytab, ccache }
     const { credential, lifeMs } = await this.#calls.withName(this.#from.principal, name =>
       acquireCredential(this.#calls, name, USAGE_INITIATE, store),
     )
@@ -109,7 +99,6 @@ export class KeytabTickets {
       for (const service of this.#wanted) {
         try {
           lives.push(await this.#fetch(service, credential))
-          cache.services.add(service)
         } catch (error) {
           if (!(error instanceof GssError) || error.isKdcSilent) throw error
           this.#wanted.delete(service)

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { Semaphore } from './lanes.ts'
+import { Lane } from './lanes.ts'
 import { Calls } from './libgssapi-calls.ts'
 
 const FAILURE = 0x000d_0000
@@ -7,7 +7,7 @@ const KDC_UNREACHABLE = -1_765_328_228 >>> 0
 
 test('if one GSSAPI call finds the KDC unreachable, the calls already queued fail too, but new calls try the KDC again', async () => {
   const native = { display_status: () => 0, release_buffer: () => 0 }
-  const calls = new Calls(native, new Semaphore(1))
+  const calls = new Calls(native, new Lane(1))
   let askedCount = 0
   const ask = {
     async: (minor: [number], done: (error: null, major: number) => void) => {
@@ -21,4 +21,19 @@ test('if one GSSAPI call finds the KDC unreachable, the calls already queued fai
   expect(askedCount).toBe(1)
   await expect(calls.runOnThread(ask)).rejects.toMatchObject({ isKdcSilent: true })
   expect(askedCount).toBe(2)
+})
+
+test('a call that is given up while it waits for a thread never asks the KDC', async () => {
+  const calls = new Calls({}, new Lane(1))
+  const asked = []
+  const ask = {
+    async: (_minor, service, done) => setImmediate(() => asked.push(service) && done(null, 0)),
+  }
+  const ended = new AbortController()
+  const first = calls.runOnThread(ask, 'first')
+  const second = calls.until(ended.signal).runOnThread(ask, 'second')
+  ended.abort()
+  await expect(second).rejects.toThrow('given up')
+  await first
+  expect(asked).toEqual(['first'])
 })

@@ -4,7 +4,7 @@
  */
 import { GssError } from './gssapi.ts'
 import type { TicketForm } from './gssapi.ts'
-import type { Semaphore } from './lanes.ts'
+import type { Lane } from './lanes.ts'
 import type { Functions, GssBuffer, NativeFunction, Pointer } from './libgssapi-functions.ts'
 
 export const KRB5_MECHANISM = oid(0x2a, 0x86, 0x48, 0x86, 0xf7, 0x12, 0x01, 0x02, 0x02)
@@ -50,18 +50,18 @@ const text = { encode: new TextEncoder(), decode: new TextDecoder() }
 
 export class Calls {
   readonly native: Functions
-  readonly #threads: Semaphore
-  #callCount = 0
-  /**
-   * The latest "KDC unreachable" error. Library calls are numbered in the order in which they are
-   * queued, and `callCount` is the highest number at the time of the error. A queued call with a
-   * number up to `callCount` fails with the same error, without contacting the KDC.
-   */
-  #kdcFailure: { readonly error: GssError; readonly callCount: number } | undefined
+  readonly #lane: Lane
+  readonly #signal: AbortSignal | undefined
 
-  constructor(native: Functions, threads: Semaphore) {
+  constructor(native: Functions, lane: Lane, signal?: AbortSignal) {
     this.native = native
-    this.#threads = threads
+    this.#lane = lane
+    this.#signal = signal
+  }
+
+  /** Returns calls in the same lane that are dropped from it when `signal` aborts. */
+  until(signal: AbortSignal): Calls {
+    return new Calls(this.native, this.#lane, signal)
   }
 
   run(call: NativeFunction, ...values: unknown[]): number {
@@ -69,16 +69,9 @@ export class Calls {
     return this.#checkStatus(call(minor, ...values), minor[0])
   }
 
-  /**
-   * Runs a library call on a worker thread. If a call finds the KDC unreachable, all calls that are
-   * already queued fail with the same error. Otherwise each would wait for its own timeout of 20 s.
-   */
   runOnThread(call: NativeFunction, ...values: unknown[]): Promise<number> {
-    this.#callCount += 1
-    const number = this.#callCount
-    return this.#threads.run(async () => {
-      if (this.#kdcFailure !== undefined && number <= this.#kdcFailure.callCount)
-        throw this.#kdcFailure.error
+    return this.#lane.run(async () => {
+      if (this.#signal?.aborted === true) throw new GssError('the login was given up', false)
       const minor: [number] = [0]
       const major = await new Promise<number>((resolve, reject) => {
         call.async(minor, ...values, (error: Error | null, status: number) => {
@@ -86,14 +79,7 @@ export class Calls {
           else reject(error)
         })
       })
-      try {
-        return this.#checkStatus(major, minor[0])
-      } catch (error) {
-        if (error instanceof GssError && error.isKdcSilent) {
-          this.#kdcFailure = { error, callCount: this.#callCount }
-        }
-        throw error
-      }
+      return this.#checkStatus(major, minor[0])
     })
   }
 

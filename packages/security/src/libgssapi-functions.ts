@@ -1,14 +1,13 @@
 /**
  * Declares the C functions that Baton calls through its foreign function interface (FFI). They come
- * from `libgssapi_krb5`, except for those that destroy a ticket cache, which come from `libkrb5`.
+ * from `libgssapi_krb5`. `libkrb5.ts` has those for which GSSAPI has no counterpart.
  */
 import type koffi from 'koffi'
 import type { LibraryHandle } from 'koffi'
 import { GssError } from './gssapi.ts'
+import { loadKrb5, type Krb5Functions } from './libkrb5.ts'
 
 const LIBRARY = 'libgssapi_krb5.so.2'
-/** The Kerberos library. It is always installed with `libgssapi_krb5`, which depends on it. */
-const KRB5_LIBRARY = 'libkrb5.so.3'
 /**
  * The stack size for library calls on worker threads. The FFI package koffi defaults to 128 KiB,
  * which may be too small for the C library's DNS resolver.
@@ -42,16 +41,12 @@ export interface NativeFunction {
 type FunctionName = keyof ReturnType<typeof declareSignatures>
 type Signature = Parameters<LibraryHandle['func']>[3]
 
-export type Functions = Readonly<Record<FunctionName, NativeFunction>> & {
-  copy(from: Exclude<GssBuffer['value'], undefined>, length: number): Uint8Array
-  /** Returns the bytes of the object identifier at this address. */
-  objectId(at: Pointer): Uint8Array
-  /**
-   * Destroys an in-memory ticket cache. This call is needed because the library keeps such a cache
-   * even after all credentials that use it have been released.
-   */
-  destroyCache(name: string): void
-}
+export type Functions = Readonly<Record<FunctionName, NativeFunction>> &
+  Krb5Functions & {
+    copy(from: Exclude<GssBuffer['value'], undefined>, length: number): Uint8Array
+    /** Returns the bytes of the object identifier at this address. */
+    objectId(at: Pointer): Uint8Array
+  }
 
 /**
  * Loads the system's GSSAPI library. If that fails, rejects with a `GssError` that says which
@@ -82,22 +77,8 @@ export async function loadLibrary(): Promise<Functions> {
     const { length, elements } = ffi.decode(at, form) as { length: number; elements: Pointer }
     return copy(elements, length)
   }
-  const own = { copy, objectId, destroyCache: cacheDestroyer(ffi) }
+  const own = { copy, objectId, ...loadKrb5(ffi) }
   return { ...Object.fromEntries(functions), ...own } as Functions
-}
-
-function cacheDestroyer(ffi: typeof koffi): Functions['destroyCache'] {
-  const library = ffi.load(KRB5_LIBRARY)
-  const handleOut = ffi.out(ffi.pointer('void *'))
-  const initContext = library.func('krb5_init_context', 'int32_t', [handleOut])
-  const resolve = library.func('krb5_cc_resolve', 'int32_t', ['void *', 'const char *', handleOut])
-  const destroy = library.func('krb5_cc_destroy', 'int32_t', ['void *', 'void *'])
-  const context: [Pointer] = [null]
-  return name => {
-    if (context[0] === null && initContext(context) !== 0) return
-    const cache: [Pointer] = [null]
-    if (resolve(context[0], name, cache) === 0) destroy(context[0], cache[0])
-  }
 }
 
 function openLibrary(ffi: typeof koffi): LibraryHandle {

@@ -12,7 +12,7 @@ import type {
   TicketForm,
 } from './gssapi.ts'
 import { KeytabTickets } from './keytab-tickets.ts'
-import { Semaphore } from './lanes.ts'
+import { Lane } from './lanes.ts'
 import {
   acquireCredential,
   toGssBuffer,
@@ -27,26 +27,30 @@ import {
 } from './libgssapi-calls.ts'
 import { loadLibrary } from './libgssapi-functions.ts'
 import type { Functions, GssBuffer, Pointer } from './libgssapi-functions.ts'
-import { keytabProblem } from './node/keytab-problem.ts'
+import { firstPrincipal, keytabProblem } from './node/keytab-problem.ts'
 
 /**
- * The maximum number of threads that run library calls that might contact a KDC. If the KDC accepts
- * the connection but does not respond, such a call blocks a thread of Node's pool for 25 s. The
- * pool has four threads and also runs file I/O and DNS lookups, so these calls may use only two. A
- * third thread runs the library calls that need no KDC, which accept a client or log in with a
- * cached ticket.
+ * The number of threads for library calls that might contact a KDC. A silent KDC or name server
+ * blocks such a call for 25 s or more. Node's pool has four threads. Another one runs the calls that
+ * need no KDC, which accept a client or log in with a cached ticket, and one may look up a name. The
+ * calls that need no KDC are short, so the disk always gets a thread.
  */
-const THREADS_MAX = 2
+const KDC_THREADS = 2
+/** Names a keytab with which the library fills the user's ticket cache, as its first principal. */
+const CLIENT_KEYTAB = 'KRB5_CLIENT_KTNAME'
 
 export class LibGssapi implements Gssapi {
   static #loaded: Promise<LibGssapi> | undefined
   readonly #kdcCalls: Calls
   readonly #localCalls: Calls
   readonly #tickets = new Map<string, KeytabTickets>()
+  #defaultRealm: string | undefined
 
   private constructor(native: Functions) {
-    this.#kdcCalls = new Calls(native, new Semaphore(THREADS_MAX))
-    this.#localCalls = new Calls(native, new Semaphore(1))
+    const kdcLane = new Lane(KDC_THREADS)
+    this.#kdcCalls = new Calls(native, kdcLane)
+    this.#localCalls = new Calls(native, new Lane(1))
+    exitDespite(kdcLane, native)
   }
 
   /**
@@ -60,8 +64,11 @@ export class LibGssapi implements Gssapi {
 
   initiate(service: string, from: InitiatorCredential): SecurityContext {
     const tickets = from === 'ticketCache' ? undefined : this.#ticketsOf(from)
-    const calls = tickets?.has(service) === true ? this.#localCalls : this.#kdcCalls
-    return new LibContext(calls, new Initiating(calls, service, tickets))
+    const lanes = { local: this.#localCalls, kdc: this.#kdcCalls }
+    return new LibContext(
+      this.#localCalls,
+      new Initiating(lanes, () => this.principal(service), tickets),
+    )
   }
 
   accept(keytab?: string, principal?: string, form?: TicketForm): SecurityContext {
@@ -99,17 +106,43 @@ export class LibGssapi implements Gssapi {
   }
 
   principal(name: string): string {
+    if (name.includes('@')) return name
+    // The library may ask DNS for the realm, and would do so on the main thread at every login.
+    this.#defaultRealm ??= this.#findDefaultRealm()
+    return `${name}@${this.#defaultRealm}`
+  }
+
+  async userPrincipal(): Promise<string | undefined> {
+    const keytab = process.env[CLIENT_KEYTAB]
+    const cached = this.#localCalls.native.userPrincipal()
+    return cached ?? (keytab === undefined ? undefined : firstPrincipal(keytab))
+  }
+
+  #findDefaultRealm(): string {
     const calls = this.#localCalls
-    const given = calls.importName(name)
+    const given = calls.importName('somebody')
     const full: [Pointer] = [null]
     try {
       calls.run(calls.native.canonicalize_name, given, KRB5_MECHANISM, full)
-      return calls.nameText(full[0])
+      return calls.nameText(full[0]).slice('somebody@'.length)
     } finally {
       calls.releaseName(given)
       calls.releaseName(full[0])
     }
   }
+}
+
+/**
+ * Lets the process exit while a call in `lane` waits for a KDC. Such a call cannot be canceled, and
+ * Node would wait for its thread.
+ */
+function exitDespite(lane: Lane, native: Functions): void {
+  process.on('exit', function onExit(code) {
+    if (!lane.isBusy) return
+    const listeners = process.listeners('exit')
+    for (const later of listeners.slice(listeners.indexOf(onExit) + 1)) later(code)
+    native.exitAtOnce(code)
+  })
 }
 
 /** The handshake steps that differ between the client (initiator) and the server (acceptor). */
@@ -119,6 +152,8 @@ interface Side {
    * for the peer.
    */
   step(context: [Pointer], token: Uint8Array | undefined): Promise<readonly [boolean, Uint8Array]>
+  /** Drops the calls of a running step that still wait for a thread. */
+  giveUp?(): void
   initiator(context: Pointer): string
   release(): void
 }
@@ -200,7 +235,8 @@ class LibContext implements SecurityContext {
   release(): void {
     if (this.#isReleased) return
     this.#isReleased = true
-    if (!this.#isStepping) this.#free()
+    if (this.#isStepping) this.#side.giveUp?.()
+    else this.#free()
   }
 
   #free(): void {
@@ -212,8 +248,12 @@ class LibContext implements SecurityContext {
 }
 
 class Initiating implements Side {
+  /** The calls that need no KDC, and so never wait behind a call that does. */
   readonly #calls: Calls
-  readonly #service: string
+  readonly #kdcCalls: Calls
+  readonly #ended = new AbortController()
+  /** Returns the server's full principal. It throws if that needs a default realm and there is none. */
+  readonly #service: () => string
   /**
    * The tickets that were fetched with the client's keytab. If this field is undefined, the client
    * uses the default ticket cache instead.
@@ -222,8 +262,13 @@ class Initiating implements Side {
   #target: Pointer = null
   #credential: Pointer = null
 
-  constructor(calls: Calls, service: string, tickets: KeytabTickets | undefined) {
-    this.#calls = calls
+  constructor(
+    lanes: Readonly<Record<'local' | 'kdc', Calls>>,
+    service: () => string,
+    tickets: KeytabTickets | undefined,
+  ) {
+    this.#calls = lanes.local
+    this.#kdcCalls = lanes.kdc.until(this.#ended.signal)
     this.#service = service
     this.#tickets = tickets
   }
@@ -231,8 +276,12 @@ class Initiating implements Side {
   async step(context: [Pointer], token?: Uint8Array): Promise<readonly [boolean, Uint8Array]> {
     const { isDone, answer } = await (this.#target === null
       ? this.#begin(context)
-      : this.#runStep(context, token))
+      : this.#runStep(this.#calls, context, token))
     return [isDone, answer]
+  }
+
+  giveUp(): void {
+    this.#ended.abort()
   }
 
   /**
@@ -240,9 +289,9 @@ class Initiating implements Side {
    * once more.
    */
   async #begin(context: [Pointer]): ReturnType<typeof initiatorStep> {
-    this.#target = this.#calls.importName(this.#service)
+    this.#target = this.#calls.importName(this.#service())
     const tickets = this.#tickets
-    if (tickets === undefined) return this.#runStep(context)
+    if (tickets === undefined) return this.#runStep(this.#callsFor(undefined), context)
     return this.#startWithTickets(tickets, context).catch(async (error: unknown) => {
       if (!(error instanceof GssError) || !error.lacksCredential) throw error
       await tickets.renew()
@@ -254,17 +303,25 @@ class Initiating implements Side {
     tickets: KeytabTickets,
     context: [Pointer],
   ): ReturnType<typeof initiatorStep> {
-    const { credential, services } = await tickets.credential(this.#calls)
+    const { credential, cacheName } = await tickets.credential(this.#calls)
     releaseCredential(this.#calls, this.#credential)
     this.#credential = credential
-    const found = await this.#runStep(context)
-    services.add(this.#service)
+    const found = await this.#runStep(this.#callsFor(cacheName), context)
+    tickets.keep(this.#service())
     return found
   }
 
-  #runStep(context: [Pointer], token?: Uint8Array): ReturnType<typeof initiatorStep> {
+  /** Chooses the lane for the first step, which asks a KDC unless the cache has a valid ticket. */
+  #callsFor(cacheName: string | undefined): Calls {
+    // With a client keytab, the library renews the user's tickets by itself, at a time of its choice.
+    const mayRenew = cacheName === undefined && process.env[CLIENT_KEYTAB] !== undefined
+    const isCached = !mayRenew && this.#calls.native.hasTicket(cacheName, this.#service())
+    return isCached ? this.#calls : this.#kdcCalls
+  }
+
+  #runStep(calls: Calls, context: [Pointer], token?: Uint8Array): ReturnType<typeof initiatorStep> {
     const target = this.#target
-    return initiatorStep(this.#calls, { credential: this.#credential, context, target, token })
+    return initiatorStep(calls, { credential: this.#credential, context, target, token })
   }
 
   initiator(context: Pointer): string {
@@ -354,7 +411,7 @@ async function acceptorCredential(
   calls: Calls,
   { keytab, principal, form }: Acceptor,
 ): Promise<Pointer> {
-  const store = keytab === undefined ? {} : { keytab }
+  const store = { ...(keytab !== undefined && { keytab }), ...calls.native.replayCache() }
   const { credential } = await calls.withName(principal, name =>
     acquireCredential(calls, name, USAGE_ACCEPT, store, form),
   )

@@ -45,6 +45,9 @@ export class PlayedGssapi implements Gssapi {
   async renew(): Promise<{ lifeMs: number; refused: Map<string, string> }> {
     return { lifeMs: 3_600_000, refused: new Map() }
   }
+  async userPrincipal(): Promise<string | undefined> {
+    return 'nn/localhost@EXAMPLE.TEST'
+  }
   principal(name: string): string {
     return name.includes('@') ? name : `${name}@EXAMPLE.TEST`
   }

@@ -117,6 +117,20 @@ describe.skipIf(!hasKdc())('GSSAPI', () => {
     await expect(gssapi.checkKeytab('/none', other)).rejects.toThrow(/\/none/)
   })
 
+  test('a service refuses a replayed login, and needs no disk to do so', async () => {
+    process.env['KRB5RCACHEDIR'] = join(directory, 'missing')
+    const token = await gssapi.initiate(service, 'ticketCache').step()
+    await expect(gssapi.accept(keytabs.service).step(token)).resolves.toBeDefined()
+    await expect(gssapi.accept(keytabs.service).step(token)).rejects.toThrow(/replay/)
+    const forWeb = gssapi.accept(keytabs.service, undefined, 'spnego')
+    await expect(forWeb.step(negotiating(token))).rejects.toThrow(GssError)
+    delete process.env['KRB5RCACHEDIR']
+  })
+
+  test("the principal of the user's ticket cache is known", async () => {
+    expect(await gssapi.userPrincipal()).toBe(`alice@${REALM}`)
+  })
+
   test('a service accepts a Kerberos ticket that is wrapped in SPNEGO only if the service has enabled SPNEGO', async () => {
     const alice = gssapi.initiate(service, 'ticketCache')
     const ticket = await alice.step()
@@ -181,21 +195,32 @@ describe.skipIf(!hasKdc())('GSSAPI', () => {
     await kdc.begin()
   })
 
-  test('a process can still read files while its Kerberos calls wait for a KDC that never answers', async () => {
+  test('a process can read files and log in with its tickets while other calls wait for a silent KDC', async () => {
+    const keytab = { keytab: keytabs.alice, principal: `alice@${REALM}` }
+    await gssapi.renew(keytab, [service])
+    await gssapi.initiate(service, 'ticketCache').step()
     const sockets = new Set<Socket>()
     const silent = createServer(socket => void sockets.add(socket.on('error', () => {})))
     await new Promise<void>(resolve => silent.listen(0, '127.0.0.1', resolve))
     const file = join(directory, 'silent.conf')
     writeFileSync(file, clientFile((silent.address() as AddressInfo).port))
     process.env['KRB5_CONFIG'] = file
+    let failedCount = 0
     const asked = Array.from({ length: 8 }, async (_, at) => {
       const context = gssapi.initiate(`s${at}/localhost@${REALM}`, 'ticketCache')
       await expect(context.step()).rejects.toThrow(/Cannot contact any KDC/)
+      failedCount += 1
       context.release()
     })
     await expect.poll(() => sockets.size).toBeGreaterThan(0)
     // File access uses the same thread pool as the calls that wait for the KDC.
     expect(await readFile(file, 'utf8')).toContain(REALM)
+    for (const credential of ['ticketCache', keytab]) {
+      const client = gssapi.initiate(service, credential)
+      await client.step(await gssapi.accept(keytabs.service).step(await client.step()))
+      expect(client.isEstablished).toBe(true)
+    }
+    expect(failedCount).toBe(0)
     silent.close()
     for (const socket of sockets) socket.destroy()
     await Promise.all(asked)

@@ -25,6 +25,13 @@ export async function keytabProblem(name: string, principal: string): Promise<st
     : `the keytab has keys only for ${[...owners].join(', ')}`
 }
 
+/** Returns the first principal in a keytab. A login explains why a keytab cannot be read. */
+export async function firstPrincipal(name: string): Promise<string | undefined> {
+  const bytes = await readFile(name.replace(/^(?:WR)?FILE:/, '')).catch(() => undefined)
+  const [first] = (bytes && listPrincipals(bytes)) ?? []
+  return first
+}
+
 /** Lists the principals in a keytab. Returns undefined if the file is not in keytab format. */
 function listPrincipals(bytes: Buffer): ReadonlySet<string> | undefined {
   if (bytes.length < 2 || bytes.readUInt16BE(0) !== VERSION) return undefined
