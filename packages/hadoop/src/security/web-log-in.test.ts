@@ -91,3 +91,20 @@ test('the web server rejects an invalid Kerberos ticket without telling the clie
     text: 'the ticket was refused\n',
   })
 })
+
+test.each([
+  [{}, 200],
+  [{ 'dfs.web.authentication.kerberos.principal': 'HTTP/localhost@EXAMPLE.TEST' }, 401],
+  [{ 'hadoop.http.authentication.type': 'kerberos' }, 401],
+  [{ [TRUST]: 'false' }, 401],
+])(
+  'with one HTTP principal for the whole cluster and %j, a request with only a user name gets %d',
+  async (entries, status) => {
+    const ask = await guarded({
+      'hadoop.security.authentication': 'kerberos',
+      'dfs.web.authentication.kerberos.principal': 'HTTP/cluster.svc@EXAMPLE.TEST',
+      ...entries,
+    })
+    expect((await ask('GET', {}, `/getJournal?user.name=${NN}`)).status).toBe(status)
+  },
+)

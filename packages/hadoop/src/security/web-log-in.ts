@@ -45,6 +45,8 @@ export interface WebLogInOptions {
   readonly runtime: WebRuntime
   /** The host name that replaces `_HOST`. */
   readonly hostName: string
+  /** Other host names under which clients may reach the web port. */
+  readonly otherNames?: readonly string[]
   /**
    * The kind of daemon that serves the web port. If no keytab or principal is configured for web
    * ports, the server uses the keytab and principal of this kind of daemon.
@@ -53,7 +55,7 @@ export interface WebLogInOptions {
   /**
    * The configuration key of a boolean setting. If that setting is true, the server accepts the
    * user name in the query parameter `user.name` without authentication, as Hadoop does on a port
-   * without SPNEGO. If `trustKey` is absent, the server never trusts that parameter.
+   * without SPNEGO. If the setting has no value, see `mustTrustUserName`. If `trustKey` is absent, the server never trusts that parameter.
    */
   readonly trustKey?: string
 }
@@ -87,8 +89,12 @@ export async function guardHttp(start: StartHttp, options: WebLogInOptions): Pro
 export async function openWebLogIn(options: WebLogInOptions): Promise<WebLogIn> {
   const { conf, runtime, trustKey } = options
   const gssapi = await LibGssapi.load()
-  const trustsUserName = trustKey !== undefined && conf.getBoolean(trustKey, false)
   const identity = readWebIdentity(options)
+  const trustsUserName =
+    trustKey !== undefined &&
+    (conf.getTrimmed(trustKey)
+      ? conf.getBoolean(trustKey, false)
+      : await mustTrustUserName(gssapi, identity, options))
   if (!trustsUserName) await checkIdentity(gssapi, identity, options)
   const secret = await loadCookieSecret(conf, runtime)
   const names = authToLocal(conf, gssapi)
@@ -112,6 +118,36 @@ function readWebIdentity({ conf, hostName, part }: WebLogInOptions): WebIdentity
   const named = principal.replace('/_HOST', `/${hostName.toLowerCase()}`)
   const keytab = first([...KEYTABS, `dfs.${part}.keytab.file`])
   return { keytab, principal: principal === ANY ? undefined : named }
+}
+
+/**
+ * True if Hadoop's web ports require no ticket, and no client could get one for this port. A client
+ * asks the KDC for `HTTP/` and the host in its URL. Some sites have no such principals, or only one
+ * for the whole cluster. Their NameNodes could not download edits if the port demanded a ticket.
+ */
+async function mustTrustUserName(
+  gssapi: Gssapi,
+  { keytab, principal }: WebIdentity,
+  { conf, hostName, otherNames = [], trustKey = '' }: WebLogInOptions,
+): Promise<boolean> {
+  if (asksForWebTicket(conf)) return false
+  const own = principal === undefined ? undefined : gssapi.principal(principal)
+  for (const host of new Set([hostName, ...otherNames])) {
+    const asked = `HTTP/${host.toLowerCase()}`
+    if (own?.startsWith(`${asked}@`) === false) continue
+    try {
+      await gssapi.checkKeytab(keytab, own ?? asked)
+      return false
+    } catch (error) {
+      if (!(error instanceof GssError)) throw error
+    }
+  }
+  conf.warn(
+    trustKey,
+    `the web port has no key for HTTP/${hostName.toLowerCase()}, so it trusts ?user.name= as Hadoop's does, and ` +
+      `everybody who reaches it can read the edit log. Add that principal to ${KEYTAB}, or set this key to true`,
+  )
+  return true
 }
 
 /**

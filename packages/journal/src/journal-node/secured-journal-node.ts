@@ -77,7 +77,8 @@ async function secureWeb(
   const named = ANY_HOST.has(config.httpHost) ? hostName : config.httpHost
   const webHost = await canonicalHostName(named, runtime.network)
   const whose = { part: 'journalnode', trustKey: TRUSTS_USER_NAME.key } as const
-  const web = { conf, runtime, hostName: webHost, ...whose }
+  const otherNames = [named, ...config.peers.flatMap(({ all }) => all.map(({ host }) => host))]
+  const web = { conf, runtime, hostName: webHost, otherNames, ...whose }
   const nameNodes = await nameNodePrincipals(conf, runtime)
   return {
     startHttp: await guardHttp(startHttp, web),
