@@ -19,6 +19,10 @@ const ANSWERS = {
     response.write('all')
     response.end()
   },
+  '/guarded': ({ headers: { authorization } }, response) =>
+    authorization
+      ? response.end(authorization)
+      : response.writeHead(401, { 'WWW-Authenticate': 'Negotiate' }).end(),
   '/slow': (_, response) => response.write('some'),
   '/said': async (request, response) => {
     const body = await request.toArray()
@@ -59,6 +63,27 @@ test('the HTTP client sends credentials and a JSON body', async () => {
     ...{ method: 'POST', url: '/said?a=b&user.name=nn%2Fa%40R' },
     ...{ authorization: 'Negotiate 127.0.0.1', type: 'application/json', body: '{"news":"é"}' },
   })
+})
+
+test('the wait for a ticket counts against the limit of a request, and ends with it', async () => {
+  const signals = []
+  const ticketFor = (_host, { signal }) => new Promise(() => signals.push(signal))
+  const question = { ...LIMITS, withinMs: 20 }
+  await expect(askHttp({ ...runtime, ticketFor }, `${web}/said`, question)).rejects.toThrow(
+    /no Kerberos ticket for HTTP\/127.0.0.1 within \d+ ms/,
+  )
+  expect(signals.map(({ aborted }) => aborted)).toEqual([true])
+})
+
+test('a request without a ticket is repeated once if the server demands a ticket', async () => {
+  const asked = []
+  const ticketFor = async (_host, { isDemanded }) => {
+    asked.push(isDemanded)
+    return isDemanded ? { authorization: 'Negotiate a' } : {}
+  }
+  const get = path => askHttp({ ...runtime, ticketFor }, web + path, LIMITS)
+  expect([(await get('/none')).status, asked.splice(0)]).toEqual([204, [false]])
+  expect([(await get('/guarded')).text, asked]).toEqual(['Negotiate a', [false, true]])
 })
 
 test('the HTTP client reports a timeout, an oversized body and a failed connection with their reasons', async () => {

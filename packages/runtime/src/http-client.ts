@@ -36,7 +36,14 @@ export interface WebTicket {
   readonly userName?: string
 }
 
-export type GetWebTicket = (host: string) => Promise<WebTicket>
+/**
+ * If `isDemanded` is false, the server has not asked for a ticket yet, so the function may return
+ * neither a ticket nor a problem. `signal` aborts when the request no longer waits for the ticket.
+ */
+export type GetWebTicket = (
+  host: string,
+  options?: { readonly isDemanded?: boolean; readonly signal?: AbortSignal },
+) => Promise<WebTicket>
 
 export interface HttpQuestion {
   readonly method?: 'GET' | 'HEAD' | 'POST' | 'PUT' | 'DELETE'
@@ -107,31 +114,68 @@ export async function requestHttp<T>(
 ): Promise<T> {
   const { clock } = access
   const { address, target, network, login } = parseTarget(access, url)
-  const ticket = { ...login, ...(await access.ticketFor?.(address.host)) }
   const { withinMs, signal } = question
-  const timeoutMs = Math.min(withinMs ?? CONNECT_TIMEOUT_MS, CONNECT_TIMEOUT_MS)
-  const startedMs = clock.now()
-  let connection: Connection
-  try {
-    connection = await network.connect(address, { timeoutMs, ...(signal && { signal }) })
-  } catch (error) {
-    if (error instanceof NetworkError) throw new HttpError(error.message, error)
-    throw error
+  const endMs = clock.now() + (withinMs ?? Infinity)
+  const leftMs = (): number => Math.max(0, Math.round(endMs - clock.now()))
+  for (let isDemanded = false; ; isDemanded = true) {
+    const limitMs = Math.min(leftMs(), question.silenceMs ?? Infinity)
+    const wait = { isDemanded, limitMs, signal }
+    const ticket = { ...login, ...(await getTicket(access, address.host, wait)) }
+    const timeoutMs = Math.min(leftMs(), CONNECT_TIMEOUT_MS)
+    let connection: Connection
+    try {
+      connection = await network.connect(address, { timeoutMs, ...(signal && { signal }) })
+    } catch (error) {
+      if (error instanceof NetworkError) throw new HttpError(error.message, error)
+      throw error
+    }
+    const incoming = new Incoming(clock, connection, question)
+    const onLimit = (): void => incoming.stop(`no complete response within ${withinMs} ms`)
+    const cancelLimit = withinMs === undefined ? undefined : clock.after(leftMs(), onLimit)
+    connection.send(requestBytes(address, target, question, ticket))
+    try {
+      const head = parseHead(await incoming.textUntil('\r\n\r\n', HEAD_BYTES_MAX), ticket.problem)
+      const hasAsked = isDemanded || (ticket.authorization ?? ticket.problem) !== undefined
+      if (access.ticketFor !== undefined && !hasAsked && demandsTicket(head)) continue
+      return await read({ ...head, body: readBody(incoming, head, question) })
+    } finally {
+      cancelLimit?.()
+      incoming.close()
+    }
   }
-  const incoming = new Incoming(clock, connection, question)
-  const cancelLimit =
-    withinMs === undefined
-      ? undefined
-      : clock.after(Math.max(0, startedMs + withinMs - clock.now()), () =>
-          incoming.stop(`no complete response within ${withinMs} ms`),
-        )
-  connection.send(requestBytes(address, target, question, ticket))
+}
+
+function demandsTicket({ status, header }: HttpHead): boolean {
+  return status === 401 && /^Negotiate\b/i.test(header('www-authenticate') ?? '')
+}
+
+interface TicketWait {
+  readonly isDemanded: boolean
+  readonly limitMs: number
+  readonly signal: AbortSignal | undefined
+}
+
+/** Gets the credentials of a request. The wait for a KDC ends with the request's limit or signal. */
+async function getTicket(
+  { clock, ticketFor }: HttpAccess,
+  host: string,
+  { isDemanded, limitMs, signal }: TicketWait,
+): Promise<WebTicket | undefined> {
+  if (ticketFor === undefined) return undefined
+  const ended = new AbortController()
   try {
-    const head = parseHead(await incoming.textUntil('\r\n\r\n', HEAD_BYTES_MAX), ticket.problem)
-    return await read({ ...head, body: readBody(incoming, head, question) })
+    return await new Promise((resolve, reject) => {
+      const text = `no Kerberos ticket for HTTP/${host} within ${limitMs} ms: no answer from the KDC (see krb5.conf)`
+      const onAbort = (): void => reject(new HttpError(String(signal?.reason ?? 'given up')))
+      if (signal?.aborted === true) return onAbort()
+      signal?.addEventListener('abort', onAbort, { signal: ended.signal })
+      if (limitMs !== Infinity) {
+        ended.signal.onabort = clock.after(limitMs, () => reject(new HttpError(text)))
+      }
+      ticketFor(host, { isDemanded, signal: ended.signal }).then(resolve, reject)
+    })
   } finally {
-    cancelLimit?.()
-    incoming.close()
+    ended.abort()
   }
 }
 

@@ -118,6 +118,8 @@ export const COMMON_KEYS = {
   /** How often JournalNodes sync with each other. The value matters only if syncing is enabled. */
   syncIntervalMs: hadoop('dfs.journalnode.sync.interval', whole(1, Number.MAX_SAFE_INTEGER, 'ms')),
   needsClientCertificate: hadoop('dfs.client.https.need-auth', lenientFlag, '0.2'),
+  /** If true, a client with Kerberos lets the kernel choose the source address of its connections. */
+  bindsWildcard: hadoop('ipc.client.bind.wildcard.addr', lenientFlag, '0.4'),
   takesClearPasswords: hadoop('hadoop.security.credential.clear-text-fallback', lenientFlag, '0.2'),
 }
 

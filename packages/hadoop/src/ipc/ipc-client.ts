@@ -239,7 +239,10 @@ export class IpcClient {
   ): Promise<ClientConnection> {
     if (this.#closed) throw ipcError('closed', address, 'the client is closed')
     const { network, clock } = this.#runtime
-    const link = await network.connect(address, { timeoutMs, signal }).catch((cause: unknown) => {
+    const sourceAddress = this.#options.logIn?.sourceAddress
+    const localAddress = sourceAddress && (await sourceAddress())
+    const options = { timeoutMs, signal, localAddress, keepAlive: true }
+    const link = await network.connect(address, options).catch((cause: unknown) => {
       throw connectError(cause, address)
     })
     if (signal.aborted) {

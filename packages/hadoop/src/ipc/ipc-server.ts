@@ -108,7 +108,9 @@ export class IpcServer {
   /** Starts listening and returns the bound address. Rejects with `NetworkError`. */
   async listen(): Promise<Address> {
     assert(this.#listener === undefined, 'an IPC server must start listening only once')
-    this.#listener = await this.#runtime.network.listen(this.#address, link => this.#accept(link))
+    this.#listener = await this.#runtime.network.listen(this.#address, link => this.#accept(link), {
+      keepAlive: true,
+    })
     this.#cancelScan = this.#runtime.clock.every(IDLE_SCAN_INTERVAL_MS, () => this.#closeIdle())
     return this.#listener.address
   }

@@ -7,7 +7,11 @@ import type { SaslMessage } from './rpc-messages.ts'
  * connection until the login has finished. If the login fails, the function closes the connection
  * and rejects with `IpcError` or `RemoteException`.
  */
-export type LogIn = (link: Connection, options: LogInOptions) => Promise<LoggedIn>
+export interface LogIn {
+  (link: Connection, options: LogInOptions): Promise<LoggedIn>
+  /** Returns the IP address from which a server expects this client's connections, if it has one. */
+  readonly sourceAddress?: () => Promise<string | undefined>
+}
 
 export interface LogInOptions {
   readonly protocol: string

@@ -1,6 +1,9 @@
+import { NetworkError } from '@baton/runtime'
+import { createNodeRuntime } from '@baton/runtime/node'
 import { describe, expect, test } from 'vitest'
 import { Configuration } from '../conf/index.ts'
 import { encodeFrame } from '../ipc/delimited.ts'
+import { IpcClient } from '../ipc/ipc-client.ts'
 import { HAServiceProtocol, QJournalProtocol, ZKFCProtocol } from '../protocol/index.ts'
 import { FakeLink, fromHex, ManualClock, settled, toHex } from '../../test/ipc/fake-link.ts'
 import { PlayedGssapi, TOKENS } from '../../../security/test/played-gssapi.ts'
@@ -295,3 +298,34 @@ describe('failed Kerberos logins', () => {
     expect(await other.failure).toMatch(/ended during the login/)
   })
 })
+
+test.each([
+  ['nn/own.test@R', {}, '10.0.0.2'],
+  ['nn/own.test@R', { 'ipc.client.bind.wildcard.addr': 'true' }, undefined],
+  ['nn/other.test@R', {}, undefined],
+  ['nn/localhost@R', {}, undefined],
+  ['joe/admin@R', {}, undefined],
+  ['joe@R', {}, undefined],
+])(
+  'a client that logs in as %s with %j connects from the address %s',
+  async (principal, entries, expected) => {
+    const hosts = { 'own.test': '10.0.0.2', 'other.test': '10.0.0.3', localhost: '127.0.0.1' }
+    const fail = code => Promise.reject(new NetworkError(code, { host: 'jn', port: 1 }, code))
+    const sources = []
+    const network = {
+      resolve: async host => (host in hosts ? [hosts[host]] : fail('ENOTFOUND')),
+      isOwnAddress: ip => ip !== '10.0.0.3',
+      connect: (_address, { localAddress }) => sources.push(localAddress) && fail('ECONNREFUSED'),
+    }
+    const runtime = { ...createNodeRuntime(), network }
+    const conf = Configuration.fromEntries(Object.entries(entries))
+    const gssapi = Object.assign(new PlayedGssapi(), { userPrincipal: async () => principal })
+    for (const credential of ['ticketCache', { keytab: 'keytab', principal }]) {
+      const logIn = kerberosLogIn({ runtime, conf, gssapi, credential })
+      const client = new IpcClient(runtime, { user: '', logIn })
+      const opened = client.open({ host: 'jn', port: 1 }, 'protocol', { connectTimeoutMs: 1_000 })
+      await expect(opened).rejects.toMatchObject({ code: 'refused' })
+    }
+    expect(sources).toEqual([expected, expected])
+  },
+)

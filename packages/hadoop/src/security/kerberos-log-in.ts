@@ -4,8 +4,9 @@
  * thread, so that they do not block the event loop.
  */
 import { assert, CoreRunner, formatAddress, messageOf, unreachable } from '@baton/runtime'
+import { findAddresses, isLoopback, preferredIp } from '@baton/runtime'
 import type { Connection, GetWebTicket, HttpAccess, Runtime } from '@baton/runtime'
-import type { Configuration } from '../conf/index.ts'
+import { COMMON_KEYS, type Configuration } from '../conf/index.ts'
 import { canonicalHostName, httpPolicy, isKerberosOn, openWebClientTls } from '../conf/index.ts'
 import { FrameCutter } from '../ipc/frame-cutter.ts'
 import { ipcError, RemoteException } from '../ipc/ipc-error.ts'
@@ -28,6 +29,8 @@ import { webTickets } from './web-ticket.ts'
  * The timeout for the whole login, including KDC requests. It equals the default connect timeout.
  */
 const TIMEOUT_MS = 20_000
+/** Limits the first lookup of the host in the client's principal. It may be no host, as in `joe/admin`. */
+const OWN_LOOKUP_MS = 1_500
 
 interface KerberosOptions {
   readonly runtime: Pick<Runtime, 'clock' | 'network'>
@@ -55,8 +58,8 @@ export async function openWebTickets(
   options: Omit<KerberosOptions, 'gssapi'>,
 ): Promise<GetWebTicket | undefined> {
   if (!isKerberosOn(options.conf)) return undefined
-  const { runtime, credential } = options
-  return webTickets({ gssapi: await LibGssapi.load(), credential, network: runtime.network })
+  const { conf, runtime, credential } = options
+  return webTickets({ conf, gssapi: await LibGssapi.load(), credential, network: runtime.network })
 }
 
 /**
@@ -81,7 +84,29 @@ export async function openWebAccess({
 
 export function kerberosLogIn(options: KerberosOptions): LogIn {
   const accepted = rpcProtections(options.conf)
-  return (link, each) => new KerberosLogIn(link, { ...options, ...each, accepted }).run()
+  const logIn: LogIn = (link, each) =>
+    new KerberosLogIn(link, { ...options, ...each, accepted }).run()
+  if (options.conf.read(COMMON_KEYS.bindsWildcard)) return logIn
+  return Object.assign(logIn, { sourceAddress: () => sourceAddress(options) })
+}
+
+/**
+ * Returns the address of the host in the client's principal, if it belongs to this host (Hadoop 3.5
+ * `Client.setupConnection`). A JournalNode derives the principal that it admits from the caller's
+ * address, and on a host with several addresses the kernel might choose another one.
+ */
+async function sourceAddress({
+  runtime,
+  gssapi,
+  credential,
+}: KerberosOptions): Promise<string | undefined> {
+  const principal =
+    credential === 'ticketCache' ? await gssapi.userPrincipal() : credential.principal
+  const host = /^[^/@]+\/([^/@]+)@/.exec(principal ?? '')?.[1]
+  if (host === undefined) return undefined
+  const ip = preferredIp(await findAddresses(runtime, host, OWN_LOOKUP_MS))
+  // No other host could be reached from a loopback address.
+  return ip !== undefined && !isLoopback(ip) && runtime.network.isOwnAddress(ip) ? ip : undefined
 }
 
 type Options = KerberosOptions & LogInOptions & { readonly accepted: readonly Protection[] }

@@ -68,6 +68,7 @@ export function logIn(
     conf: local.conf,
     runtime,
     ...nameNodeIdentity(local.conf),
+    webUrls: [local, ...others].map(({ web }) => web),
     peers: [
       ...[local, ...others].flatMap(({ address, healthAddress, zkfcAddress }) => [
         { protocol: HAServiceProtocol.name, address },
