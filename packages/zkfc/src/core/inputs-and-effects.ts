@@ -134,6 +134,8 @@ export interface Called {
 
 /** What the web port of our NameNode reports during a transition. */
 export interface ProgressSample {
+  /** True if a thread waits for a KDC. The field is absent if no thread dump was taken. */
+  readonly waitsForKdc?: boolean
   readonly txid: number
   /** The number of files and directories in the NameNode's namespace. */
   readonly fileCount: number
@@ -312,7 +314,7 @@ export type Effect =
   | { readonly kind: 'openForActive'; readonly id: number; readonly limitMs: number }
   | { readonly kind: 'transitionToActive'; readonly id: number; readonly limitMs: number }
   | { readonly kind: 'closeForActive' }
-  | { readonly kind: 'sampleProgress'; readonly id: number }
+  | { readonly kind: 'sampleProgress'; readonly id: number; readonly withThreads?: true }
   | Question<'gracefulFence'>
   /** Queries the HA state of another NameNode. The result arrives as the input `called`. */
   | Question<'askState'>

@@ -3,10 +3,14 @@ import { nameNodeAttribute, readBean } from '@baton/hadoop'
 import type { BeanQuery, WebEndpoint } from '@baton/hadoop'
 import type { Checkpoint } from '../core/edit-log/checkpoint.ts'
 import type { ProgressSample } from '../core/inputs-and-effects.ts'
+import { fetchThreadDump } from './thread-dump.ts'
 
 const READ_MS = 2000
 const TXID_MS = 500
 const PROGRESS_MS = 5000
+const THREADS_LIMITS = { timeoutMs: PROGRESS_MS, bytesMax: 8 * 1024 * 1024 }
+/** The Java class that sends a request to a KDC and waits for the answer. */
+const KDC_REQUEST = 'sun.security.krb5.KdcComm'
 const TXID = nameNodeAttribute('NameNodeInfo', 'JournalTransactionInfo')
 const FILE_COUNT = nameNodeAttribute('FSNamesystemState', 'FilesTotal')
 const CPU_NANOS = { name: 'java.lang:type=OperatingSystem', attribute: 'ProcessCpuTime' }
@@ -55,14 +59,20 @@ export async function fetchHasUnsyncedEdits(web: WebEndpoint): Promise<boolean |
   return confirmed.filter(each => each >= txid).length <= confirmed.length / 2
 }
 
-export async function fetchProgress(web: WebEndpoint): Promise<ProgressSample | undefined> {
-  const [txid, fileCount, cpuNanos] = await Promise.all([
+export async function fetchProgress(
+  web: WebEndpoint,
+  withThreads = false,
+): Promise<ProgressSample | undefined> {
+  const hasKerberos = web.access.ticketFor !== undefined
+  const [txid, fileCount, cpuNanos, threads] = await Promise.all([
     fetchTxid(web, PROGRESS_MS),
     fetchNumber(web, FILE_COUNT, PROGRESS_MS),
     fetchNumber(web, CPU_NANOS, PROGRESS_MS),
+    withThreads && hasKerberos ? fetchThreadDump(web, THREADS_LIMITS) : undefined,
   ])
   if (txid === undefined || fileCount === undefined || cpuNanos === undefined) return undefined
-  return { txid, fileCount, cpuMs: cpuNanos / 1e6 }
+  const kdc = threads === undefined ? {} : { waitsForKdc: threads.includes(KDC_REQUEST) }
+  return { txid, fileCount, cpuMs: cpuNanos / 1e6, ...kdc }
 }
 
 /**

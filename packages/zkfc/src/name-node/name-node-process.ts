@@ -163,9 +163,9 @@ export class NameNodeProcess {
     events.send({ kind: 'decision', text })
   }
 
-  async sampleProgress(id: number): Promise<void> {
+  async sampleProgress({ id, withThreads }: { id: number; withThreads?: true }): Promise<void> {
     const { web, step } = this.#options
-    step({ kind: 'progressSampled', id, sample: await fetchProgress(web) })
+    step({ kind: 'progressSampled', id, sample: await fetchProgress(web, withThreads) })
   }
 
   async dumpThreads(): Promise<void> {

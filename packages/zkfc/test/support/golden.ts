@@ -340,6 +340,7 @@ const INPUTS: Readonly<Record<string, MakeInput>> = {
       txid: Number(option(args, 'txid') ?? 1),
       fileCount: Number(option(args, 'files') ?? 1),
       cpuMs: Number(option(args, 'cpuMs') ?? 0),
+      ...(option(args, 'kdc') && { waitsForKdc: option(args, 'kdc') === 'waiting' }),
     },
   }),
   switchover: (_core, args) => ({

@@ -24,7 +24,9 @@ import type { StepContext } from '../step-context.ts'
  *
  * Hadoop cannot cancel a transition, so the NameNode completes it even after the controller has
  * given up. Meanwhile it answers no RPC, and is sampled through its web port. The txid there
- * advances only at the end of a segment (Hadoop 3.5 `FSImage.loadEdits`).
+ * advances only at the end of a segment (Hadoop 3.5 `FSImage.loadEdits`). An activation also works
+ * while it waits for a KDC: by default, Java asks a silent KDC for 90 s, and then succeeds at the
+ * next one. Only a thread dump shows that wait.
  *
  * The process of an active NameNode is sampled too, and is killed once it is proven to hang
  * (`hang-verdict.ts`), because a process that is gone needs no fencing. Three things can be
@@ -76,6 +78,8 @@ interface Transition {
   /** The last request to the web port. `id` is 0 once it is answered. */
   request: { readonly id: number; readonly endMs: number }
   sample: (ProgressSample & { readonly atMs: number }) | null
+  /** When the last thread dump was requested. */
+  dumpedMs: number
 }
 
 /** Describes a running transition to active, or to standby for `baton switchover`. */
@@ -119,6 +123,10 @@ const SILENCES_KEPT_MS = 600_000
  */
 const WORKING_CPU_SHARE = 0.1
 
+const WAITS_FOR_KDC =
+  'the NameNode waits for a KDC that does not answer, so the controller goes on waiting for it to ' +
+  'become active. kdc_timeout and max_retries in krb5.conf shorten this: see baton check'
+
 const nothingOutstanding = () => ({
   outstanding: { health: Infinity, namespace: Infinity, disk: Infinity },
   namespaceId: 0,
@@ -155,7 +163,13 @@ export class ProgressWatch {
     const { now } = this.#context
     if (transition !== null && now >= this.#webDueMs) {
       transition.request = { ...transition.request, id: this.#context.nextId() }
-      this.#context.emit({ kind: 'sampleProgress', id: transition.request.id })
+      const withThreads = this.#needsThreads(transition)
+      if (withThreads) transition.dumpedMs = now
+      this.#context.emit({
+        kind: 'sampleProgress',
+        id: transition.request.id,
+        ...(withThreads && { withThreads }),
+      })
     }
     if (target !== null && now >= this.#processDueMs(target)) this.#sampleProcess(target)
   }
@@ -227,7 +241,14 @@ export class ProgressWatch {
   beginTransition(to: Transition['to'], timeoutMs: number): void {
     const s = this.state
     const { now } = this.#context
-    s.transition = { to, sinceMs: now, timeoutMs, request: { id: 0, endMs: now }, sample: null }
+    s.transition = {
+      to,
+      sinceMs: now,
+      timeoutMs,
+      request: { id: 0, endMs: now },
+      sample: null,
+      dumpedMs: -Infinity,
+    }
     s.workedMs = s.advancedMs = now
   }
 
@@ -247,6 +268,12 @@ export class ProgressWatch {
   get #webDueMs(): number {
     const request = this.#longTransition?.request
     return request?.id === 0 ? request.endMs + ROUTINE_INTERVAL_MS : Infinity
+  }
+
+  /** A dump halts all threads, so one is taken only after a third of the patience is used up. */
+  #needsThreads({ to, timeoutMs, dumpedMs }: Transition): boolean {
+    const idleMs = this.#context.now - Math.max(this.state.workedMs, dumpedMs)
+    return to === 'active' && timeoutMs === 0 && idleMs >= this.#settings.newActiveTimeoutMs / 3
   }
 
   transitionAt(now: number): TransitionProgress | null {
@@ -276,9 +303,16 @@ export class ProgressWatch {
     }
     transition.request = { id: 0, endMs: now }
     if (sample !== undefined) transition.sample = { ...sample, atMs: now }
+    if (sample?.waitsForKdc === true) {
+      this.state.workedMs = now
+      this.#context.event({ kind: 'decision', text: WAITS_FOR_KDC })
+    }
     if (sample === undefined || before === null) return
     const hasAdvanced = sample.txid !== before.txid || sample.fileCount !== before.fileCount
-    const isBusy = sample.cpuMs - before.cpuMs >= (now - before.atMs) * WORKING_CPU_SHARE
+    // A thread dump uses the CPU too.
+    const isDumped = (sample.waitsForKdc ?? before.waitsForKdc) !== undefined
+    const isBusy =
+      !isDumped && sample.cpuMs - before.cpuMs >= (now - before.atMs) * WORKING_CPU_SHARE
     if (hasAdvanced) this.state.advancedMs = now
     if (hasAdvanced || isBusy) this.state.workedMs = now
   }
