@@ -14,6 +14,7 @@ import { differences } from '../core/check/difference-rules.ts'
 import type { Files } from '../core/check/facts.ts'
 import { toFound, applyRules, merged, type Finding, type Severity } from '../core/check/findings.ts'
 import { clientFindings, clientWaits, renderClientWaits } from './client-advice.ts'
+import { KDC_RULES, readKdcWait } from './kdc-wait.ts'
 import { keytabFindings } from './keytabs.ts'
 import { readFiles } from './read-files.ts'
 import { nameNodesOf } from '../core/check/name-nodes.ts'
@@ -102,6 +103,7 @@ async function checkFiles(io: CliIo, files: Files): Promise<readonly Finding[]> 
     ...applyRules(SERVER_RULES, files),
     ...applyRules(RIGHTS_RULES, await findSensitiveFiles(io, files)),
     ...(here === undefined ? [] : await keytabFindings(io, here)),
+    ...(here === undefined ? [] : applyRules(KDC_RULES, await readKdcWait(here.conf, io.env))),
     ...(here === undefined ? [] : applyRules(UNIT_RULES, await nameNodeUnits())),
   ]
 }

@@ -3,9 +3,9 @@
  * NameNode may exit or be killed by its failover controller. It must then be restarted, so that the
  * cluster has a standby again.
  */
-import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Rule } from '../core/check/findings.ts'
+import { list, read } from './readable-files.ts'
 
 /** The unit directories in systemd's order of precedence. */
 const DIRECTORIES = ['/etc/systemd/system', '/usr/lib/systemd/system', '/lib/systemd/system']
@@ -64,17 +64,3 @@ export const UNIT_RULES: readonly Rule<readonly Unit[]>[] = [
         })),
   },
 ]
-
-async function list(path: string): Promise<readonly string[]> {
-  return (await readdir(path).catch(notReadable)) ?? []
-}
-
-async function read(path: string): Promise<string> {
-  return (await readFile(path, 'utf8').catch(notReadable)) ?? ''
-}
-
-/** Ignores errors for files that are missing, unreadable or broken links. */
-function notReadable(error: unknown): undefined {
-  const { code = '' } = error as NodeJS.ErrnoException
-  if (!['ENOENT', 'EACCES', 'ENOTDIR', 'EISDIR', 'ELOOP'].includes(code)) throw error
-}

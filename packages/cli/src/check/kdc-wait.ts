@@ -1,0 +1,92 @@
+/**
+ * Checks how long a NameNode waits for a silent KDC before it asks the next one. A standby fetches
+ * its tickets only when it needs them, and it may first need one to read the last edits during a
+ * failover. Java reads these limits from krb5.conf (`sun.security.krb5.KdcComm`).
+ */
+import { join } from 'node:path'
+import { isKerberosOn, type Configuration } from '@baton/hadoop'
+import type { Rule } from '../core/check/findings.ts'
+import { list, read } from './readable-files.ts'
+
+const JAVA_TIMEOUT_MS = 30_000
+const JAVA_TRY_COUNT = 3
+const TOLERABLE_MS = 10_000
+const INCLUDE_DEPTH_MAX = 4
+
+interface KdcWait {
+  readonly file: string
+  /** The number of KDCs that the file lists for the realm. With 0, they are found in DNS. */
+  readonly kdcCount: number
+  readonly waitMs: number
+}
+
+export const KDC_RULES: readonly Rule<KdcWait | undefined>[] = [
+  {
+    name: 'kdc-timeout',
+    severity: 'warning',
+    // With only one KDC, a shorter wait would only fail sooner.
+    find: found =>
+      found === undefined || found.kdcCount === 1 || found.waitMs <= TOLERABLE_MS
+        ? []
+        : [
+            {
+              key: 'kdc_timeout',
+              files: [found.file],
+              why: `if the first KDC does not answer, a NameNode waits ${found.waitMs / 1000} s before it asks the next one, and a failover takes that much longer`,
+              remedy:
+                'if the realm has several KDCs that answer within 2 s, set kdc_timeout = 2000 and max_retries = 1 in [libdefaults], and remove both from [realms]. Then restart the NameNodes one at a time',
+            },
+          ],
+  },
+]
+
+/** Reads this host's krb5.conf. Returns undefined without Kerberos, or if it names no realm. */
+export async function readKdcWait(
+  conf: Configuration,
+  env: Readonly<Record<string, string | undefined>>,
+): Promise<KdcWait | undefined> {
+  if (!isKerberosOn(conf)) return undefined
+  const file = env['KRB5_CONFIG']?.split(':')[0] ?? '/etc/krb5.conf'
+  const entries = await readEntries(file, INCLUDE_DEPTH_MAX)
+  const values = (path: string): readonly string[] =>
+    entries.filter(([name]) => name === path).map(([, value]) => value)
+  const [, named] = conf.getTrimmed('dfs.namenode.kerberos.principal')?.split('@') ?? []
+  const realm = named ?? values('libdefaults/default_realm')[0]
+  if (realm === undefined || entries.length === 0) return undefined
+  const setting = (key: string, parse: (text: string) => number): number | undefined =>
+    [`realms/${realm}/${key}`, `libdefaults/${key}`]
+      .map(path => parse(values(path)[0] ?? ''))
+      .find(value => value > 0)
+  const timeoutMs = setting('kdc_timeout', text => Number(text.replace(/s$/, '000')))
+  const tryCount = setting('max_retries', Number)
+  const waitMs = (timeoutMs ?? JAVA_TIMEOUT_MS) * (tryCount ?? JAVA_TRY_COUNT)
+  return { file, kdcCount: values(`realms/${realm}/kdc`).length, waitMs }
+}
+
+type Entry = readonly [path: string, value: string]
+
+/** Returns each value with its path, such as `realms/EXAMPLE.COM/kdc`. */
+async function readEntries(file: string, depthLeft: number): Promise<readonly Entry[]> {
+  let entries: readonly Entry[] = []
+  let path: string[] = []
+  for (const line of (await read(file)).split('\n').map(text => text.trim())) {
+    const [, section] = /^\[(.*)\]/.exec(line) ?? []
+    const [, key, value = ''] = /^([^#;=\s]+)\s*=\s*(.*)/.exec(line) ?? []
+    if (section !== undefined) path = [section]
+    else if (line.startsWith('}')) path.pop()
+    else if (key !== undefined && value === '{') path.push(key)
+    else if (key !== undefined) entries = [...entries, [[...path, key].join('/'), value]]
+    for (const other of depthLeft > 0 ? await includedFiles(line) : []) {
+      entries = [...entries, ...(await readEntries(other, depthLeft - 1))]
+    }
+  }
+  return entries
+}
+
+async function includedFiles(line: string): Promise<readonly string[]> {
+  const [, isDirectory, path] = /^include(dir)?\s+(\/.*)/.exec(line) ?? []
+  if (path === undefined) return []
+  if (isDirectory === undefined) return [path]
+  const names = (await list(path)).filter(name => /^[\w-]+$|^[^.].*\.conf$/.test(name))
+  return names.toSorted().map(name => join(path, name))
+}

@@ -1,0 +1,16 @@
+/** Reads files of the system. A file or directory that this user cannot read counts as empty. */
+import { readdir, readFile } from 'node:fs/promises'
+
+export async function list(path: string): Promise<readonly string[]> {
+  return (await readdir(path).catch(notReadable)) ?? []
+}
+
+export async function read(path: string): Promise<string> {
+  return (await readFile(path, 'utf8').catch(notReadable)) ?? ''
+}
+
+/** Ignores errors for files that are missing, unreadable or broken links. */
+function notReadable(error: unknown): undefined {
+  const { code = '' } = error as NodeJS.ErrnoException
+  if (!['ENOENT', 'EACCES', 'ENOTDIR', 'EISDIR', 'ELOOP'].includes(code)) throw error
+}
