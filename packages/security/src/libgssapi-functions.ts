@@ -1,11 +1,11 @@
 /**
  * Declares the C functions that Baton calls through its foreign function interface (FFI). They come
- * from `libgssapi_krb5`. `libkrb5.ts` has those for which GSSAPI has no counterpart.
+ * from `libgssapi_krb5`. `node/libkrb5.ts` has those for which GSSAPI has no counterpart.
  */
 import type koffi from 'koffi'
 import type { LibraryHandle } from 'koffi'
 import { GssError } from './gssapi.ts'
-import { loadKrb5, type Krb5Functions } from './libkrb5.ts'
+import { loadKrb5, type Krb5Functions } from './node/libkrb5.ts'
 
 const LIBRARY = 'libgssapi_krb5.so.2'
 /**

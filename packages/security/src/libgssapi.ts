@@ -27,7 +27,7 @@ import {
 } from './libgssapi-calls.ts'
 import { loadLibrary } from './libgssapi-functions.ts'
 import type { Functions, GssBuffer, Pointer } from './libgssapi-functions.ts'
-import { firstPrincipal, keytabProblem } from './node/keytab-problem.ts'
+import { clientKeytab, firstPrincipal, keytabProblem } from './node/keytab-problem.ts'
 
 /**
  * The number of threads for library calls that might contact a KDC. A silent KDC or name server
@@ -36,8 +36,6 @@ import { firstPrincipal, keytabProblem } from './node/keytab-problem.ts'
  * calls that need no KDC are short, so the disk always gets a thread.
  */
 const KDC_THREADS = 2
-/** Names a keytab with which the library fills the user's ticket cache, as its first principal. */
-const CLIENT_KEYTAB = 'KRB5_CLIENT_KTNAME'
 
 export class LibGssapi implements Gssapi {
   static #loaded: Promise<LibGssapi> | undefined
@@ -50,7 +48,7 @@ export class LibGssapi implements Gssapi {
     const kdcLane = new Lane(KDC_THREADS)
     this.#kdcCalls = new Calls(native, kdcLane)
     this.#localCalls = new Calls(native, new Lane(1))
-    exitDespite(kdcLane, native)
+    native.exitDespite(kdcLane)
   }
 
   /**
@@ -113,7 +111,7 @@ export class LibGssapi implements Gssapi {
   }
 
   async userPrincipal(): Promise<string | undefined> {
-    const keytab = process.env[CLIENT_KEYTAB]
+    const keytab = clientKeytab()
     const cached = this.#localCalls.native.userPrincipal()
     return cached ?? (keytab === undefined ? undefined : firstPrincipal(keytab))
   }
@@ -130,19 +128,6 @@ export class LibGssapi implements Gssapi {
       calls.releaseName(full[0])
     }
   }
-}
-
-/**
- * Lets the process exit while a call in `lane` waits for a KDC. Such a call cannot be canceled, and
- * Node would wait for its thread.
- */
-function exitDespite(lane: Lane, native: Functions): void {
-  process.on('exit', function onExit(code) {
-    if (!lane.isBusy) return
-    const listeners = process.listeners('exit')
-    for (const later of listeners.slice(listeners.indexOf(onExit) + 1)) later(code)
-    native.exitAtOnce(code)
-  })
 }
 
 /** The handshake steps that differ between the client (initiator) and the server (acceptor). */
@@ -314,7 +299,7 @@ class Initiating implements Side {
   /** Chooses the lane for the first step, which asks a KDC unless the cache has a valid ticket. */
   #callsFor(cacheName: string | undefined): Calls {
     // With a client keytab, the library renews the user's tickets by itself, at a time of its choice.
-    const mayRenew = cacheName === undefined && process.env[CLIENT_KEYTAB] !== undefined
+    const mayRenew = cacheName === undefined && clientKeytab() !== undefined
     const isCached = !mayRenew && this.#calls.native.hasTicket(cacheName, this.#service())
     return isCached ? this.#calls : this.#kdcCalls
   }

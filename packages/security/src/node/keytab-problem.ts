@@ -25,6 +25,11 @@ export async function keytabProblem(name: string, principal: string): Promise<st
     : `the keytab has keys only for ${[...owners].join(', ')}`
 }
 
+/** Returns the keytab with whose first principal the library fills the user's ticket cache, if any. */
+export function clientKeytab(): string | undefined {
+  return process.env['KRB5_CLIENT_KTNAME']
+}
+
 /** Returns the first principal in a keytab. A login explains why a keytab cannot be read. */
 export async function firstPrincipal(name: string): Promise<string | undefined> {
   const bytes = await readFile(name.replace(/^(?:WR)?FILE:/, '')).catch(() => undefined)

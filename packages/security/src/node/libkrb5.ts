@@ -25,8 +25,11 @@ export interface Krb5Functions {
   userPrincipal(): string | undefined
   /** Returns the entries of a GSSAPI credential store that keep the replay cache in memory. */
   replayCache(): Readonly<Record<string, string>>
-  /** Ends the process without waiting for its threads. */
-  exitAtOnce(code: number): void
+  /**
+   * Lets the process exit while a call in `lane` waits for a KDC. Such a call cannot be canceled,
+   * and Node would wait for its thread.
+   */
+  exitDespite(lane: { readonly isBusy: boolean }): void
 }
 
 export function loadKrb5(ffi: typeof koffi): Krb5Functions {
@@ -36,7 +39,14 @@ export function loadKrb5(ffi: typeof koffi): Krb5Functions {
   return {
     ...cacheFunctions(ffi, krb5),
     replayCache: () => (replayCache ??= openReplayCache(krb5, libc)),
-    exitAtOnce: libc.func('_exit', 'void', ['int']),
+    exitDespite(lane) {
+      process.on('exit', function onExit(code) {
+        if (!lane.isBusy) return
+        const listeners = process.listeners('exit')
+        for (const later of listeners.slice(listeners.indexOf(onExit) + 1)) later(code)
+        libc.func('_exit', 'void', ['int'])(code)
+      })
+    },
   }
 }
 
