@@ -4,6 +4,7 @@ import {
   getNameNodeIds,
   getNameServiceIds,
   GssError,
+  isKerberosOn,
   openKerberosLogIn,
   openWebTickets,
   type Configuration,
@@ -15,6 +16,8 @@ import { problemOfNameservice } from '../shared/cluster/named-nameservice.ts'
 
 /** How long all lookups together may delay the first status. */
 const LOOKUPS_MS = 6_000
+/** How long the lookups and the Kerberos tickets together may delay it. */
+const TICKETS_MS = 9_000
 
 /**
  * Creates `NameserviceWatch` objects and passes them to `task`. Each such object queries the
@@ -29,6 +32,10 @@ export async function withWatches<T>(
 ): Promise<T> {
   const patient = await io.runtime()
   const runtime = { ...patient, network: limitLookups(patient, LOOKUPS_MS) }
+  // The Kerberos library looks up the KDC for each ticket. It leaves a silent name server after 1 s
+  // instead of 5 s with these options, which it reads before its first lookup.
+  if (isKerberosOn(conf)) process.env['RES_OPTIONS'] ??= 'timeout:1 attempts:5'
+  const ticketsUntilMs = isKerberosOn(conf) ? runtime.clock.now() + TICKETS_MS : undefined
   const tickets = { conf, runtime, credential: 'ticketCache' } as const
   const logIn = await openKerberosLogIn(tickets)
   const webTicket = await openWebTickets(tickets)
@@ -36,7 +43,7 @@ export async function withWatches<T>(
   const here = { localAddresses: io.localAddresses(), startCommand: startInDemo(conf) }
   const watches = await Promise.all(
     selectNameservices(conf, named).map(nameservice =>
-      NameserviceWatch.create({ ...common, ...here, nameservice }),
+      NameserviceWatch.create({ ...common, ...here, nameservice, ticketsUntilMs }),
     ),
   )
   try {

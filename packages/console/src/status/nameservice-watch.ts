@@ -1,14 +1,17 @@
-import { parseConnectString, withTls } from '@baton/client'
+import { parseConnectString, saslServerPrincipal, withTls } from '@baton/client'
 import {
   canonicalHostName,
   ConfigurationError,
   CONTROLLER_KEYS,
+  fetchUserTickets,
   getNameNodeIds,
+  HAServiceProtocol,
   httpPolicy,
   IpcClient,
   isAutomaticFailoverEnabled,
   misspeltNameService,
   openWebClientTls,
+  QJournalProtocol,
   type Configuration,
   type LogIn,
 } from '@baton/hadoop'
@@ -65,6 +68,8 @@ export interface NameserviceWatchOptions {
   /** The Kerberos login, if Kerberos is on. The field `user` is then used only in messages. */
   readonly logIn?: LogIn | undefined
   readonly webTicket?: GetWebTicket | undefined
+  /** Until this time, the watch may wait for the user's Kerberos tickets before it is ready. */
+  readonly ticketsUntilMs?: number | undefined
   /** The environment variables with which the fencing methods run. */
   readonly environment: Readonly<Record<string, string | undefined>>
   /** The IP addresses of this host. */
@@ -162,6 +167,7 @@ export class NameserviceWatch {
       ...(coordination?.servers ?? []),
       ...(journal?.all ?? []),
     ])
+    await fetchTickets(options, targets, { coordination, journal })
     return new NameserviceWatch(options, parts, coordination, journal, httpsNetwork)
   }
 
@@ -397,6 +403,30 @@ async function lookUpAll(
   await Promise.allSettled(addresses.map(({ host }) => lookUp(host)))
 }
 
+async function fetchTickets(
+  { conf, runtime, ticketsUntilMs }: NameserviceWatchOptions,
+  targets: readonly HaServiceTarget[],
+  {
+    coordination,
+    journal,
+  }: { coordination: Coordination | undefined; journal: JournalPeers | undefined },
+): Promise<void> {
+  if (ticketsUntilMs === undefined) return
+  const journalNodes = journal?.all ?? []
+  const peers = [
+    ...targets.map(({ address }) => ({ protocol: HAServiceProtocol.name, address })),
+    ...journalNodes.map(address => ({ protocol: QJournalProtocol.name, address })),
+  ]
+  const webUrls = [
+    ...targets.map(({ web }) => web),
+    // Only the host matters for a ticket.
+    ...journalNodes.map(address => `http://${formatAddress(address)}`),
+  ]
+  const otherPrincipals = (await coordination?.findPrincipals?.()) ?? []
+  const limitMs = Math.max(0, ticketsUntilMs - runtime.clock.now())
+  await fetchUserTickets({ conf, runtime, peers, webUrls, otherPrincipals }, limitMs)
+}
+
 function isActive({ status }: Asked): boolean {
   return status.kind === 'answered' && status.value.state === 'active'
 }
@@ -408,6 +438,8 @@ interface Coordination {
   readonly tls?: TlsSource | undefined
   readonly misconfigured?: string
   readonly deleteBreadcrumbCommand?: string
+  /** Returns the principals of the servers at which the user's Kerberos tickets are used. */
+  readonly findPrincipals?: () => Promise<readonly string[]>
   readonly askElection: () => Promise<Answer<ElectionFacts>>
   close(): Promise<void>
 }
@@ -444,10 +476,18 @@ async function openCoordination(
       if (isForbidden) return read(own.with([['ha.zookeeper.auth', '']]))
       throw error
     })
-    const election = new ElectionWatch(
-      runtime,
-      logIn === undefined ? config : withTicketLogin(config),
-    )
+    const withLogin = logIn === undefined ? config : withTicketLogin(config)
+    const election = new ElectionWatch(runtime, withLogin)
+    const findPrincipals = async (): Promise<readonly string[]> => {
+      const login = withLogin.sasl?.kerberos
+      if (login === undefined || (login.credential ?? 'ticketCache') !== 'ticketCache') return []
+      const { servers } = parseConnectString(config.quorum)
+      const found = await Promise.allSettled(
+        servers.map(server => saslServerPrincipal(server, runtime.network, login)),
+      )
+      // The queries report a name that does not resolve.
+      return found.flatMap(one => (one.status === 'fulfilled' ? [one.value] : []))
+    }
     // `zkcli` does not take its credentials from the site files, but `-formatZK` does.
     const isSecured = Boolean(config.tls ?? config.sasl ?? own.getTrimmed('ha.zookeeper.auth'))
     return {
@@ -456,6 +496,7 @@ async function openCoordination(
         ? 'baton zkfc -formatZK -force'
         : `baton zkcli -server ${config.quorum.replaceAll(/\s/g, '')} delete ${config.parentPath}/ActiveBreadCrumb`,
       tls: config.tls,
+      findPrincipals,
       askElection: () => election.ask(),
       close: () => election.close(),
     }

@@ -3,25 +3,21 @@
  * both outgoing and incoming calls.
  */
 import { GssError, LibGssapi, TicketKeeper } from '@baton/security'
-import type { Gssapi, KeytabCredential } from '@baton/security'
-import type { Address, GetWebTicket, Runtime } from '@baton/runtime'
-import { canonicalHostName, ConfigurationError, isKerberosOn } from '../conf/index.ts'
+import type { KeytabCredential } from '@baton/security'
+import type { GetWebTicket, Runtime } from '@baton/runtime'
+import { ConfigurationError, isKerberosOn } from '../conf/index.ts'
 import type { Configuration } from '../conf/index.ts'
 import type { LogIn, ServerLogIn } from '../ipc/log-in.ts'
 import { authToLocal } from './auth-to-local.ts'
 import { kerberosLogIn } from './kerberos-log-in.ts'
 import { kerberosServerLogIn } from './kerberos-server-log-in.ts'
-import { configuredPrincipal, ownPrincipal, type OwnIdentity } from './server-principal.ts'
-import { asksForWebTicket } from './web-log-in.ts'
-import { webPrincipal, webTickets } from './web-ticket.ts'
+import { peerPrincipals, type PeerOptions } from './peer-tickets.ts'
+import { ownPrincipal, type OwnIdentity } from './server-principal.ts'
+import { webTickets } from './web-ticket.ts'
 
-export interface KerberosServiceOptions extends OwnIdentity {
-  readonly conf: Configuration
+/** The tickets for the peers and the web ports are fetched in advance. */
+export interface KerberosServiceOptions extends OwnIdentity, PeerOptions {
   readonly runtime: Pick<Runtime, 'clock' | 'network' | 'logger'>
-  /** The servers that the daemon may call. Service tickets for them are fetched in advance. */
-  readonly peers: readonly { readonly protocol: string; readonly address: Address }[]
-  /** The URLs of the web ports that the daemon reads. Their tickets are fetched in advance too. */
-  readonly webUrls?: readonly string[]
   /**
    * If true (the default), the daemon starts even if no KDC responds, and keeps trying to log in.
    * If false, the login fails instead. Command-line tools pass false, because they cannot do
@@ -80,7 +76,7 @@ export async function openKerberosService(
       whyLockedOut: () => keeper.whyLockedOut(),
       close: () => keeper.stop(),
     }
-    await keeper.start(await resolvePeerPrincipals(options, gssapi), options.isPatient)
+    await keeper.start(await peerPrincipals(options, gssapi), options.isPatient)
     return service
   } catch (error) {
     if (error instanceof RangeError) {
@@ -98,26 +94,4 @@ function required(conf: Configuration, key: string, what: string): string {
   const value = conf.getTrimmed(key) ?? ''
   if (value !== '') return value
   throw conf.problem(key, `required because hadoop.security.authentication is kerberos; ${what}`)
-}
-
-async function resolvePeerPrincipals(
-  { conf, runtime, peers, webUrls = [] }: KerberosServiceOptions,
-  gssapi: Gssapi,
-): Promise<readonly string[]> {
-  const found = await Promise.all(
-    peers.map(async ({ protocol, address }) => {
-      const hostName = await canonicalHostName(address.host, runtime.network)
-      return configuredPrincipal(conf, protocol, hostName)
-    }),
-  )
-  const webHosts = asksForWebTicket(conf)
-    ? webUrls.filter(url => URL.canParse(url)).map(hostOfUrl)
-    : []
-  const { network } = runtime
-  const web = await Promise.all(webHosts.map(host => webPrincipal(host, { gssapi, network })))
-  return [...new Set([...found.filter(name => name !== undefined), ...web])]
-}
-
-function hostOfUrl(url: string): string {
-  return new URL(url).hostname.replace(/^\[|\]$/g, '')
 }

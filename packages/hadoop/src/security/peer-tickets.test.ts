@@ -1,0 +1,48 @@
+import { LibGssapi } from '@baton/security'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { PlayedGssapi } from '../../../security/test/played-gssapi.ts'
+import { ManualClock, settled } from '../../test/ipc/fake-link.ts'
+import { Configuration } from '../conf/index.ts'
+import { QJournalProtocol } from '../protocol/index.ts'
+import { fetchUserTickets, peerPrincipals } from './peer-tickets.ts'
+import { webTickets } from './web-ticket.ts'
+
+function site(webLogin) {
+  const conf = Configuration.fromEntries([
+    ['hadoop.security.authentication', 'kerberos'],
+    ['hadoop.http.authentication.type', webLogin],
+    ['dfs.journalnode.kerberos.principal', 'jn/_HOST@EXAMPLE.TEST'],
+  ])
+  const network = { resolve: async () => ['10.0.0.1'], reverse: async () => 'j1.test' }
+  const peers = [{ protocol: QJournalProtocol.name, address: { host: 'alias', port: 8485 } }]
+  const runtime = { network, clock: new ManualClock() }
+  return { conf, runtime, peers, webUrls: ['https://N1.test:9871'] }
+}
+
+test.each([
+  ['kerberos', ['HTTP/n1.test@EXAMPLE.TEST']],
+  ['simple', []],
+])('with the web login %s, a program asks the KDC unprompted for %j', async (type, expected) => {
+  const [options, gssapi] = [site(type), new PlayedGssapi()]
+  expect(await peerPrincipals(options, gssapi)).toEqual(['jn/j1.test@EXAMPLE.TEST', ...expected])
+  const ticketFor = webTickets({
+    ...options,
+    ...options.runtime,
+    gssapi,
+    credential: 'ticketCache',
+  })
+  await ticketFor('n1.test', { isDemanded: false })
+  expect(gssapi.asked).toEqual(expected)
+})
+
+test('a command waits for its tickets only up to the limit', async () => {
+  const [options, gssapi] = [site('simple'), new PlayedGssapi()]
+  gssapi.firstStep = () => new Promise(() => {})
+  const loaded = vi.spyOn(LibGssapi, 'load').mockResolvedValue(gssapi)
+  onTestFinished(() => loaded.mockRestore())
+  const fetched = fetchUserTickets({ ...options, otherPrincipals: [] }, 5_000)
+  await settled()
+  options.runtime.clock.advance(5_000)
+  await fetched
+  expect(gssapi.asked).toEqual(['jn/j1.test@EXAMPLE.TEST'])
+})
