@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises'
 import { createServer } from 'node:net'
 import type { AddressInfo, Socket } from 'node:net'
 import { join } from 'node:path'
+import { execa } from 'execa'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { serveConsole } from '@baton/console/node'
 import { ConsoleFeed } from '@baton/console/web'
@@ -199,11 +200,7 @@ describe.skipIf(!hasKdc())('GSSAPI', () => {
     const keytab = { keytab: keytabs.alice, principal: `alice@${REALM}` }
     await gssapi.renew(keytab, [service])
     await gssapi.initiate(service, 'ticketCache').step()
-    const sockets = new Set<Socket>()
-    const silent = createServer(socket => void sockets.add(socket.on('error', () => {})))
-    await new Promise<void>(resolve => silent.listen(0, '127.0.0.1', resolve))
-    const file = join(directory, 'silent.conf')
-    writeFileSync(file, clientFile((silent.address() as AddressInfo).port))
+    const { sockets, file, close } = await startSilentKdc()
     process.env['KRB5_CONFIG'] = file
     let failedCount = 0
     const asked = Array.from({ length: 8 }, async (_, at) => {
@@ -221,8 +218,43 @@ describe.skipIf(!hasKdc())('GSSAPI', () => {
       expect(client.isEstablished).toBe(true)
     }
     expect(failedCount).toBe(0)
-    silent.close()
-    for (const socket of sockets) socket.destroy()
+    close()
     await Promise.all(asked)
   })
+
+  test('a process exits at once, after its exit listeners, although a call waits for a silent KDC', async () => {
+    const { sockets, file, close } = await startSilentKdc()
+    const script = `
+      const { LibGssapi } = await import('@baton/security')
+      const context = (await LibGssapi.load()).initiate('other/localhost', 'ticketCache')
+      void context.step()
+      process.on('exit', () => console.log('flushed'))
+      process.stdin.on('end', () => process.exit(7)).resume()`
+    const flags = ['--conditions=source', '--import', 'tsx', '--input-type=module']
+    const child = execa('node', [...flags, '-e', script], {
+      env: { KRB5_CONFIG: file },
+      reject: false,
+    })
+    await expect.poll(() => sockets.size).toBeGreaterThan(0)
+    const startedMs = performance.now()
+    child.stdin.end()
+    expect(await child).toMatchObject({ exitCode: 7, stdout: 'flushed' })
+    // The library would wait for 25 s.
+    expect(performance.now() - startedMs).toBeLessThan(15_000)
+    close()
+  })
+
+  /** Starts a KDC that accepts connections and never answers. `file` is a krb5.conf that names it. */
+  async function startSilentKdc() {
+    const sockets = new Set<Socket>()
+    const silent = createServer(socket => void sockets.add(socket.on('error', () => {})))
+    await new Promise<void>(resolve => silent.listen(0, '127.0.0.1', resolve))
+    const file = join(directory, 'silent.conf')
+    writeFileSync(file, clientFile((silent.address() as AddressInfo).port))
+    const close = (): void => {
+      silent.close()
+      for (const socket of sockets) socket.destroy()
+    }
+    return { sockets, file, close }
+  }
 })

@@ -32,9 +32,6 @@ export async function withWatches<T>(
 ): Promise<T> {
   const patient = await io.runtime()
   const runtime = { ...patient, network: limitLookups(patient, LOOKUPS_MS) }
-  // The Kerberos library looks up the KDC for each ticket. It leaves a silent name server after 1 s
-  // instead of 5 s with these options, which it reads before its first lookup.
-  if (isKerberosOn(conf)) process.env['RES_OPTIONS'] ??= 'timeout:1 attempts:5'
   const ticketsUntilMs = isKerberosOn(conf) ? runtime.clock.now() + TICKETS_MS : undefined
   const tickets = { conf, runtime, credential: 'ticketCache' } as const
   const logIn = await openKerberosLogIn(tickets)

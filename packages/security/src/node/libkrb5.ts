@@ -32,6 +32,15 @@ export interface Krb5Functions {
   exitDespite(lane: { readonly isBusy: boolean }): void
 }
 
+/**
+ * Makes the C library leave a silent name server after 1 s instead of 5 s. The Kerberos library
+ * looks up the KDC anew for each ticket, and a command cannot fetch its tickets in the background.
+ * The option is read only once, so this must be called before the process looks up a name.
+ */
+export function hurryLookups(): void {
+  process.env['RES_OPTIONS'] ??= 'timeout:1 attempts:5'
+}
+
 export function loadKrb5(ffi: typeof koffi): Krb5Functions {
   const krb5 = ffi.load(KRB5_LIBRARY)
   const libc = ffi.load(C_LIBRARY)
