@@ -196,7 +196,7 @@ describe.each<CoordinationKind>(['baton', 'apache'])(
      * been active.
      */
     const hadoopsOf = (znodes: object): string[] =>
-      Object.keys(znodes).filter(path => !/\/BatonLease-nn[12]$/.test(path))
+      Object.keys(znodes).filter(path => !/\/Baton(Lease|StepDown)-nn[12]$/.test(path))
 
     test('formatZK is refused while the election znode exists', async () => {
       await cluster.active()

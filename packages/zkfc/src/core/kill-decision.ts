@@ -14,10 +14,11 @@
  * |                          | NameNode and its controller can take over now.                   |
  *
  * During a pause only the first two rows apply. A NameNode that has reported that it is a standby is
- * never frozen, and one that was replaced but still runs can step down until its lease runs out.
+ * never frozen, and one that has confirmed that to its successor is continued. One that was replaced
+ * but still runs can step down until its lease runs out.
  */
 export interface KillFacts {
-  readonly isPaused: boolean
+  readonly isPaused?: boolean
   /**
    * Present only if this controller has frozen the NameNode with SIGSTOP, because the controller
    * could not renew its lease.
@@ -42,7 +43,11 @@ export interface FrozenFacts {
 /**
  * Returns the reason to kill the NameNode as a log message, or undefined if it must not be killed.
  */
-export function reasonToKill({ isPaused, frozen = {}, hung }: KillFacts): string | undefined {
+export function reasonToKill({
+  isPaused = false,
+  frozen = {},
+  hung,
+}: KillFacts): string | undefined {
   const { newerEpoch, successorId, cannotContinue } = frozen
   if (newerEpoch !== undefined) {
     return `it was replaced: a majority of the JournalNodes has promised the newer epoch ${newerEpoch}`

@@ -3,7 +3,7 @@ import type { CoreEvent, Effect, InputCircumstances } from './inputs-and-effects
 
 /** An input that comes more than this long after a deadline shows a stall of this process. */
 const LATE_MS_MAX = 200
-/** A smaller forward jump of the wall clock is taken for a correction, and not for a suspension. */
+/** The successor's margin allows for a suspension of this length (`LEASE_MARGIN_MS`). */
 const WALL_JUMP_MS_MAX = 1000
 
 /**
@@ -20,10 +20,10 @@ export class StepContext {
   /** How long the controller was stalled just before this input, at least. Normally 0. */
   stalledMs = 0
   /**
-   * True if the host was suspended just before this input. The monotonic clock stands still during
-   * a suspension, so only the wall clock shows it.
+   * How long the host may have been suspended just before this input, beyond `WALL_JUMP_MS_MAX`.
+   * Only the wall clock shows a suspension, so a step of that clock looks the same.
    */
-  wasSuspended = false
+  suspendedMs = 0
   /** True if another standby should get the first chance to take a released lock. */
   isOutranked = false
   readonly #effects = new Effects<Effect>()
@@ -41,8 +41,8 @@ export class StepContext {
     const aheadMs = input.wallMs === undefined ? this.wallAheadMs : input.wallMs - now
     const hasRun = this.resumedMs !== undefined
     this.stalledMs = hasRun && lateMs > LATE_MS_MAX ? lateMs : 0
-    this.wasSuspended = hasRun && aheadMs > this.wallAheadMs + WALL_JUMP_MS_MAX
-    this.resumedMs = this.stalledMs > 0 || this.wasSuspended ? now : (this.resumedMs ?? -Infinity)
+    this.suspendedMs = hasRun ? Math.max(0, aheadMs - this.wallAheadMs - WALL_JUMP_MS_MAX) : 0
+    this.resumedMs = this.stalledMs + this.suspendedMs > 0 ? now : (this.resumedMs ?? -Infinity)
     this.now = now
     this.wallAheadMs = aheadMs
     return this.#effects.begin()

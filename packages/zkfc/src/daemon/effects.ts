@@ -44,7 +44,6 @@ const CARRY_OUT: Carriers = {
   recordProcess: (p, e) => void p.process.record(e.id),
   proveGone: (p, e) => void p.process.proveGone(e.id, e.identity),
   askEpochs: (p, e) => p.lease?.own.askEpochs(e.id),
-  askOthers: p => p.lease?.own.askOthers(),
   sampleEdits: p => void p.lease?.own.sampleEdits(),
   checkFreeze: (p, e) => void p.lease?.own.checkFreeze(e),
   recordLease: (p, e) => p.lease?.own.record(e.record),

@@ -2,7 +2,7 @@ import { Configuration } from '@baton/hadoop'
 import { NetworkError } from '@baton/runtime'
 import { expect, test } from 'vitest'
 import { createOtherTargets, createTarget } from '../config/ha-service-target.ts'
-import { asStartError, loopbackWarning } from './start-checks.ts'
+import { asStartError, leaseWarning, loopbackWarning } from './start-checks.ts'
 
 const IPS: Readonly<Record<string, string>> = { here: '127.0.1.1', there: '192.0.2.2' }
 const network = {
@@ -38,4 +38,9 @@ test.each([
 ])('the bind error %s is explained', (code, message) => {
   const error = new NetworkError(code, { host: 'nn1', port: 8019 }, code)
   expect(asStartError(error).message).toMatch(message)
+})
+
+test('a lease time that does not fit the write timeout gets a warning with the limit', () => {
+  const warn = (leaseMs: number) => leaseWarning({ leaseMs, writeTxnsMs: 6000 }, true)
+  expect([warn(4000), warn(4001)]).toEqual([undefined, expect.stringContaining('at most 4000')])
 })

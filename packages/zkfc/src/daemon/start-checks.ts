@@ -226,14 +226,22 @@ export function sharedEditsWarning({
 }
 
 /**
- * Returns a warning if the lease is configured but cannot be used. `isJournalKnown` is true if
+ * Returns a warning if the lease is too long, or cannot be used. `isJournalKnown` is true if
  * JournalNodes hold the shared edits, which the lease requires.
  */
 export function leaseWarning(
-  { leaseMs }: Pick<ZkfcConfig, 'leaseMs'>,
+  { leaseMs, writeTxnsMs }: Pick<ZkfcConfig, 'leaseMs' | 'writeTxnsMs'>,
   isJournalKnown: boolean,
 ): string | undefined {
-  if (isJournalKnown || leaseMs === 0) return undefined
+  const limitMs = Math.floor((writeTxnsMs * 2) / 3)
+  if (leaseMs === 0 || (isJournalKnown && leaseMs <= limitMs)) return undefined
+  if (isJournalKnown) {
+    return (
+      `baton.zkfc.lease.ms is ${leaseMs}, but a NameNode that cannot write exits after ` +
+      `${writeTxnsMs} ms (dfs.qjournal.write-txns.timeout.ms), so this lease mostly delays a ` +
+      `takeover. Set it to at most ${limitMs}, or raise that timeout`
+    )
+  }
   return (
     'no JournalNodes hold the shared edits: if the host of the active NameNode is cut off, another ' +
     'NameNode takes over only if a fencing method succeeds'

@@ -124,7 +124,12 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     pauses.follow(client)
     lease?.onConnected(client)
   })
-  const leaseZnode = new LeaseZnode({ parentPath, acl, namenodeId, client: () => zk.client })
+  const leaseZnode = new LeaseZnode({
+    parentPath,
+    acl,
+    local: targets.local.ref,
+    client: () => zk.client,
+  })
 
   // The NameNodes, ours first.
   const ipc = new IpcClient(runtime, {

@@ -1,5 +1,5 @@
 import { HAServiceProtocol } from '@baton/hadoop'
-import type { IpcClient } from '@baton/hadoop'
+import type { IpcClient, ServiceState } from '@baton/hadoop'
 import { sleep } from '@baton/runtime'
 import type { Address, Clock } from '@baton/runtime'
 import { classifyCallError } from '../name-node/ha-service-client.ts'
@@ -25,7 +25,7 @@ const ANSWER_MS_MAX = 2000
  */
 export function whenAnswersAgain(watch: AnswerWatch): AbortSignal {
   const answered = new AbortController()
-  void poll(watch).then(hasAnswered => hasAnswered && answered.abort())
+  void poll(watch).then(state => state && answered.abort(state))
   return answered.signal
 }
 
@@ -35,14 +35,14 @@ async function poll({
   address,
   wasUnreachable,
   signal,
-}: AnswerWatch): Promise<boolean> {
+}: AnswerWatch): Promise<ServiceState | undefined> {
   const limits = { rpcTimeoutMs: ANSWER_MS_MAX, connectTimeoutMs: POLL_MS, signal }
   for (;;) {
     await sleep(clock, POLL_MS, signal)
-    if (signal.aborted) return false
+    if (signal.aborted) return undefined
     const outcome = await ipc
       .call(address, HAServiceProtocol.getServiceStatus, {}, limits)
       .then(({ state }) => ({ ok: true, state }) as const, classifyCallError)
-    if (outcome.ok && (wasUnreachable() || outcome.state !== 'active')) return true
+    if (outcome.ok && (wasUnreachable() || outcome.state !== 'active')) return outcome.state
   }
 }

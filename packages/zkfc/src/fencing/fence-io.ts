@@ -122,6 +122,7 @@ export class FenceIo {
         cancelLimit()
         abort.abort()
         this.#end(id)
+        if (result.ok) lease?.onSteppedDown(node)
         step({ kind: 'fenced', id, ...result })
       })
   }
@@ -196,8 +197,8 @@ export class FenceIo {
       answersAgain,
       lease:
         lease &&
-        ((signal, methodsFailed) =>
-          lease.tryFence(node, { signal, methodsFailed, wasUnreachable, onRaise })),
+        ((signal, methodsEnded) =>
+          lease.tryFence(node, { signal, methodsEnded, wasUnreachable, onRaise })),
       onAttempt: (attempt, number) => {
         const count = Math.max(number, methodCount)
         events.send({ kind: 'fencingAttempt', target, attempt, number, methodCount: count })

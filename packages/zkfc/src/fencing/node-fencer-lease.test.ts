@@ -9,9 +9,9 @@ import {
 } from '../../test/fencing/fake-exec.ts'
 import { NodeFencer } from './index.ts'
 
-/** Simulates ssh to a dead host: it runs until it is canceled. Every other command fails. */
+/** Simulates ssh to a dead host: it runs until it is canceled. Only the script `true` succeeds. */
 const deadHost = new FakeExec(({ command, options }) => {
-  if (command[0] !== 'ssh') return { exitCode: 1 }
+  if (command[0] !== 'ssh') return { exitCode: command.at(-1) === 'true' ? 0 : 1 }
   return new Promise(resolve => {
     options.signal?.addEventListener('abort', () => resolve({ exitCode: 255 }))
   })
@@ -53,6 +53,28 @@ test.each([
   ],
 ])('%s', async (_, methods, ok, order) => {
   expect(await fence(methods, lease(true))).toEqual([ok, order])
+})
+
+test('after a script has succeeded, the lease is awaited but not required', async () => {
+  expect(await fence('shell(true)', lease(true))).toEqual([true, ['shell(true)', 'lease']])
+  expect(await fence('shell(true)', lease(false))).toEqual([true, ['shell(true)']])
+})
+
+test.each([
+  ['active', false],
+  ['standby', true],
+])('the wait after a script ends if the NameNode answers as %s (fenced: %s)', async (state, ok) => {
+  const conf = configuration({ 'dfs.ha.fencing.methods': 'shell(true)' })
+  const answered = new AbortController()
+  const fenced = NodeFencer.create(conf, fencingRuntime(deadHost)).fence(NN1, {
+    signal: never(),
+    answersAgain: answered.signal,
+    lease: async () => {
+      answered.abort(state)
+      return fail('called off')
+    },
+  })
+  expect(await fenced).toMatchObject({ ok })
 })
 
 test('fencing fails if all methods fail and there is no lease', async () => {

@@ -23,8 +23,9 @@ import type { MethodRehearsal, MethodVerdict } from '../core/fencing/fence-resul
  *
  * Fencing by lease runs in parallel with `sshfence`, which takes 30 s to give up on a dead host.
  * `core/lease/lease-takeover.ts` decides whether it may succeed before the methods have failed. A
- * script always runs to its end, because it may do more than fence. If `always-fail.sh` is in the
- * list, the lease is not used, because the operator wants a person to decide.
+ * script always runs to its end, because it may do more than fence. It may also do less, as
+ * `shell(/bin/true)` does, so its success does not shorten the wait for a valid lease. If
+ * `always-fail.sh` is in the list, the lease is not used, because a person is to decide.
  */
 
 export const ANSWERS_AGAIN = 'the NameNode answers again, so the next attempt asks it to step down'
@@ -33,12 +34,12 @@ export interface FenceOptions {
   readonly signal: AbortSignal
   /**
    * This signal aborts if the NameNode answers again, so that it can be asked to step down instead
-   * of being fenced. A fencing script that is already running is not canceled by it.
+   * of being fenced. Its reason is the NameNode's state. It does not cancel a running script.
    */
   readonly answersAgain?: AbortSignal
-  /** Fences by the lease. `methodsFailed` aborts when the last method has failed. */
+  /** Fences by the lease. `LeaseFenceRequest` describes `methodsEnded`. */
   readonly lease?:
-    | ((signal: AbortSignal, methodsFailed: AbortSignal) => Promise<Result<string>>)
+    | ((signal: AbortSignal, methodsEnded: AbortSignal) => Promise<Result<string>>)
     | undefined
   /** Called when an attempt has ended. `number` is the method's position, starting at 1. */
   readonly onAttempt?: (attempt: FenceAttempt, number: number) => void
@@ -143,8 +144,8 @@ export class NodeFencer {
     // Aborts when a method or the lease has succeeded, which ends the other.
     const fenced = new AbortController()
     const raced = AbortSignal.any([needless, fenced.signal])
-    const methodsFailed = new AbortController()
-    const tryLease = this.#prepareLease(tasks, { ...options, signal: raced }, methodsFailed.signal)
+    const methodsEnded = new AbortController()
+    const tryLease = this.#prepareLease(tasks, { ...options, signal: raced }, methodsEnded.signal)
     logger.info(logFields(targets), '====== Beginning Service Fencing Process... ======')
     for (const [index, method] of this.#methods.entries()) {
       const number = index + 1
@@ -166,6 +167,13 @@ export class NodeFencer {
         fencedCount += 1
       }
       if (fencedCount > 0 && fencedCount === applicable.length) {
+        if (!isReplaceable && tryLease !== undefined) {
+          methodsEnded.abort(true)
+          const attempt = await tryLease()
+          if (attempt.ok) note(attempt, this.methodCount + 1)
+          else if (canceled.aborted || answersAgain?.reason === 'active') break
+          else logger.info(logFields(targets), `The lease is not awaited: ${attempt.cause}`)
+        }
         fenced.abort()
         const text = `====== Fencing successful by method ${method.javaText} ======`
         logger.info(logFields(targets), text)
@@ -177,7 +185,7 @@ export class NodeFencer {
       return { ok: false, attempts }
     }
     if (tryLease !== undefined && !options.signal.aborted) {
-      methodsFailed.abort()
+      methodsEnded.abort()
       const attempt = await tryLease()
       note(attempt, this.methodCount + 1)
       if (attempt.ok) {
@@ -197,12 +205,12 @@ export class NodeFencer {
   #prepareLease(
     [task]: readonly Task[],
     { lease, signal }: FenceOptions,
-    methodsFailed: AbortSignal,
+    methodsEnded: AbortSignal,
   ): (() => Promise<FenceAttempt>) | undefined {
     const needsPerson = this.#methods.some(method => method.leasePolicy === 'requiresOperator')
     if (lease === undefined || task === undefined || needsPerson) return undefined
     const tryFence = async (): Promise<MethodVerdict> => {
-      const result = await lease(signal, methodsFailed)
+      const result = await lease(signal, methodsEnded)
       const cause = result.ok ? result.value : result.reason
       return { ok: result.ok, cause, output: '', timedOut: false }
     }

@@ -55,7 +55,7 @@ async function run(changes) {
     if (!(await fence.isGone(NN1, stepDown))) await sleep(clock, 2000, stepDown)
     const { ok } = await fence.tryFence(NN1, {
       signal: new AbortController().signal,
-      methodsFailed: abortAfter(30_000),
+      methodsEnded: world.hasScriptSucceeded ? AbortSignal.abort(true) : abortAfter(30_000),
       wasUnreachable,
       onRaise: () => (outcome.raisedMs = tenths()),
     })
@@ -67,6 +67,7 @@ async function run(changes) {
 
 const BOTH = { answersAfterMs: 0, answer: {} }
 const ALIVE = { answersAfterMs: 0, probeAgesMs: [0, 0] }
+const SCRIPT = { ...ALIVE, hasScriptSucceeded: true }
 
 test.each([
   ['is silent for longer than its lease', {}, 200, 200],
@@ -82,6 +83,13 @@ test.each([
     2000,
     32_000,
   ],
+  [
+    'is reachable again after a script has succeeded',
+    { ...SCRIPT, wasUnreachable: true, answer: {} },
+    2000,
+    7000,
+  ],
+  ['rejects all connections after a script has succeeded', SCRIPT, 2000, 7000],
   ['has a stalled controller', BOTH, 32_000, 32_000],
   ['refuses connections, after a few lost packets', { answersAfterMs: 100 }, 32_100, 32_100],
 ])('the lease counts in due time if the old host %s', async (_, changes, raisedMs, endedMs) => {
@@ -90,6 +98,7 @@ test.each([
 
 test.each([
   ['has a NameNode and no controller', { answersAfterMs: 0, ports: [NN1.port] }],
+  ['has lost its NameNode to a script', { ...SCRIPT, answer: { nameNodePort: 'refuses' } }],
   ["runs Hadoop's controller", { answer: { controller: 'hasNoLease' } }],
   ['is reachable again', { wasUnreachable: true, answer: { controller: 'hasNotFrozen' } }],
 ])('the epoch stays and the lease does not count if the old host %s', async (_, changes) => {

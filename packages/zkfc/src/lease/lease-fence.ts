@@ -16,6 +16,7 @@ import type { FoundLease } from './lease-znode.ts'
 export interface LeaseFenceOptions {
   readonly clock: Pick<Clock, 'now' | 'after'>
   readonly readLease: (namenodeId: string) => Promise<Result<FoundLease>>
+  readonly recordStepDown: (node: NodeRef) => void
   /** Returns the time at which this controller first saw this version of a NameNode's lease. */
   readonly firstSeenMs: (namenodeId: string, zxid: number) => number | undefined
   /** Gets the namespace from the local NameNode. Fails if that NameNode cannot take over. */
@@ -29,8 +30,8 @@ export interface LeaseFenceOptions {
 
 export interface LeaseFenceRequest {
   readonly signal: AbortSignal
-  /** Aborts when the last fencing method has failed. */
-  readonly methodsFailed: AbortSignal
+  /** Aborts when the last method has failed, or with the reason `true` when a script has succeeded. */
+  readonly methodsEnded: AbortSignal
   readonly wasUnreachable: boolean
   /** Called just before the epoch is raised. The old NameNode then has to be replaced. */
   readonly onRaise: () => void
@@ -39,6 +40,7 @@ export interface LeaseFenceRequest {
 const REFUSALS = {
   notKept: 'no controller keeps its lease. Start the controller on its host, or stop the NameNode',
   reachableAgain: 'its host is reachable again, so the next attempt asks it to step down',
+  gone: 'its process is gone',
 }
 
 export class LeaseFence {
@@ -48,6 +50,11 @@ export class LeaseFence {
 
   constructor(options: LeaseFenceOptions) {
     this.#options = options
+  }
+
+  /** Tells the controller of `node` that its lease is not needed, before the breadcrumb changes. */
+  onSteppedDown(node: NodeRef): void {
+    this.#options.recordStepDown(node)
   }
 
   /**
@@ -77,9 +84,9 @@ export class LeaseFence {
   /** Fences `node` by its lease, and resolves to a description of the result. Never rejects. */
   async tryFence(node: NodeRef, request: LeaseFenceRequest): Promise<Result<string>> {
     const { clock, checkHost, readProbeAges, raise } = this.#options
-    const { signal, methodsFailed, wasUnreachable } = request
-    let methodsFailedMs = methodsFailed.aborted ? clock.now() : Infinity
-    methodsFailed.addEventListener('abort', () => (methodsFailedMs = clock.now()))
+    const { signal, methodsEnded, wasUnreachable } = request
+    let methodsEndedMs = methodsEnded.aborted ? clock.now() : Infinity
+    methodsEnded.addEventListener('abort', () => (methodsEndedMs = clock.now()))
     const lease = await this.#readLease(node)
     if (!lease.ok) return lease
     const namespace = await this.#options.namespace()
@@ -91,8 +98,14 @@ export class LeaseFence {
     let epoch = 0
     let expiryMs: number | undefined
     while (!signal.aborted) {
-      const nowMs = clock.now()
-      const step = decideTakeover({ nowMs, host, wasUnreachable, methodsFailedMs, expiryMs })
+      const methods = { methodsEndedMs, hasScriptSucceeded: methodsEnded.reason === true }
+      const step = decideTakeover({
+        nowMs: clock.now(),
+        host,
+        wasUnreachable,
+        expiryMs,
+        ...methods,
+      })
       if (step.kind === 'refused') return fail(REFUSALS[step.why])
       if (step.kind === 'raiseEpoch') {
         request.onRaise()

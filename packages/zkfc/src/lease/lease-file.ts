@@ -22,15 +22,11 @@ export class LeaseFile {
   /** Returns undefined if there is no valid lease file. Rejects with `DiskError`. */
   async read(): Promise<LeaseRecord | undefined> {
     const bytes = await readFile(this.#runtime.disk, this.path, FILE_BYTES_MAX)
-    const { identity, epochs, leaseMs, frozenInWriteAt } = decodeJson<LeaseRecord>(bytes) ?? {}
+    const { identity, epochs, ...stored } = decodeJson<LeaseRecord>(bytes) ?? {}
     const isIdentity = typeof identity?.pid === 'number' && typeof identity.startTicks === 'string'
     if (!isIdentity || !Array.isArray(epochs)) return undefined
-    return {
-      identity,
-      epochs,
-      ...(typeof leaseMs === 'number' && { leaseMs }),
-      ...(typeof frozenInWriteAt === 'number' && { frozenInWriteAt }),
-    }
+    const numbers = Object.entries(stored).filter(([, value]) => typeof value === 'number')
+    return { ...Object.fromEntries(numbers), identity, epochs }
   }
 
   /** Writes the lease file. Returns undefined on success, or a message that says why it failed. */

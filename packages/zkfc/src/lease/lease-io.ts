@@ -1,12 +1,10 @@
 import type { IpcClient, WebEndpoint } from '@baton/hadoop'
 import { DiskError } from '@baton/runtime'
-import type { Address, Cancel, Runtime } from '@baton/runtime'
+import type { Cancel, Runtime } from '@baton/runtime'
 import type { InputBody, ProcessIdentity } from '../core/inputs-and-effects.ts'
 import type { LeaseEffect, LeaseRecord, LeaseSignal } from '../core/lease/lease-messages.ts'
-import { fetchServiceStatus } from '../name-node/ha-service-client.ts'
 import { fetchHasUnsyncedEdits } from '../name-node/name-node-beans.ts'
 import type { LocalProcesses } from '../process/local-processes.ts'
-import { checkFreeze } from './check-freeze.ts'
 import type { JournalQuorum } from './journal-quorum.ts'
 import { LeaseFile } from './lease-file.ts'
 import type { LeaseOffer } from './lease-znode.ts'
@@ -20,8 +18,6 @@ export interface LeaseIoOptions {
   readonly quorum: JournalQuorum
   readonly processes: LocalProcesses
   readonly ipc: IpcClient
-  /** The addresses of the other NameNodes. */
-  readonly others: readonly Address[]
   readonly step: (input: InputBody) => void
 }
 
@@ -101,33 +97,25 @@ export class LeaseIo {
     step({ kind: 'signalled', signal, outcome: wasStopped && sent === 'done' ? 'stopped' : sent })
   }
 
-  askOthers(): void {
-    const { step } = this.#options
-    for (const asked of this.#areOthersActive()) {
-      void asked.then(isActive => isActive && step({ kind: 'anotherActive' }))
-    }
-  }
-
   async sampleEdits(): Promise<void> {
-    const { web, step } = this.#options
+    const { runtime, web, step } = this.#options
+    const askedMs = runtime.clock.now()
     const hasUnsyncedEdits = await fetchHasUnsyncedEdits(web)
-    if (hasUnsyncedEdits !== undefined) step({ kind: 'editsSampled', hasUnsyncedEdits })
+    if (hasUnsyncedEdits !== undefined) step({ kind: 'editsSampled', askedMs, hasUnsyncedEdits })
   }
 
   /** One check runs at a time, because it takes seconds if the NameNode has many connections. */
   async checkFreeze(effect: Extract<LeaseEffect, { kind: 'checkFreeze' }>): Promise<void> {
+    const { processes, quorum, ipc, web, leaseMs, step } = this.#options
     if (this.#isCheckingFreeze) return
     this.#isCheckingFreeze = true
-    const check = await checkFreeze(this.#options, effect.identity, effect.hasUnsyncedEdits)
+    const ports = quorum.journalNodes.map(({ port }) => port)
+    const sockets = await processes.frozenSockets(effect.identity, ports)
+    const journals =
+      effect.hasUnsyncedEdits || sockets.hasAbandonedCalls
+        ? await quorum.countWritable(ipc, web.access, { limitMs: leaseMs / 4 })
+        : { answeredCount: 0, writableCount: 0 }
     this.#isCheckingFreeze = false
-    this.#options.step({ kind: 'freezeChecked', askedMs: effect.askedMs, check })
-  }
-
-  #areOthersActive(): Promise<boolean>[] {
-    const { others, ipc, leaseMs } = this.#options
-    return others.map(async address => {
-      const status = await fetchServiceStatus(ipc, address, leaseMs / 2)
-      return status?.state === 'active'
-    })
+    step({ kind: 'freezeChecked', askedMs: effect.askedMs, check: { ...sockets, ...journals } })
   }
 }

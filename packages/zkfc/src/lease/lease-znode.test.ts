@@ -45,7 +45,7 @@ function openSession({ lock = [NN1], crumb = [NN1], isLeaseRefused = false } = {
     while (waiting.length > 0) waiting.shift()()
     return result
   }
-  const options = { parentPath: '/ha', acl: [], namenodeId: 'nn1', client: () => client }
+  const options = { parentPath: '/ha', acl: [], local: NN1, client: () => client }
   const znode = new LeaseZnode(options)
   const renew = offer => answer(new Promise(resolve => znode.write(offer, resolve)))
   const write = { op: 'setData', kind: 'setData', path: CRUMB, data: znodeData(NN1), version: 0 }
@@ -100,10 +100,46 @@ test('a pending renewal does not recreate a lease znode that the controller has 
   const { znode, nodes, renew } = openSession()
   await renew(OFFER)
   znode.write(OFFER, () => {})
-  expect(await renew(undefined)).toEqual({ outcome: 'confirmed' })
+  expect(await renew(undefined)).toMatchObject({ outcome: 'confirmed' })
   expect(nodes.has(LEASE)).toBe(false)
 })
 
 test('a withdrawal is not confirmed while another controller holds the lock, because it may have read the lease', async () => {
   expect(await openSession({ lock: [NN2] }).renew(undefined)).toEqual({ outcome: 'unknown' })
+})
+
+test('renewals remember that the breadcrumb was written together with the lease, until it changes', async () => {
+  const { writeBoth, renew, rewriteCrumb } = openSession()
+  await writeBoth()
+  await renew(OFFER)
+  expect(await renew(OFFER)).toMatchObject({ isOwnCrumb: true })
+  rewriteCrumb()
+  expect(await renew(OFFER)).toMatchObject({ outcome: 'confirmed', isOwnCrumb: false })
+})
+
+test.each([
+  ['our NameNode', NN1, false, true],
+  ['our NameNode, before its last lease', NN1, true, false],
+  ['a NameNode with our id at another address', { ...NN1, host: 'h3' }, false, false],
+])(
+  'the record of a step-down counts only for this lease: %s',
+  async (_, node, isOld, hasSteppedDown) => {
+    const { znode, nodes, renew, writeBoth, answer } = openSession()
+    await writeBoth()
+    answer(znode.recordStepDown(node))
+    if (isOld) await writeBoth()
+    nodes.get(LOCK).data = znodeData(NN2)
+    await renew(OFFER)
+    nodes.get(CRUMB).data = znodeData(NN2)
+    expect(await renew(OFFER)).toEqual({ outcome: 'replaced', successorId: 'nn2', hasSteppedDown })
+  },
+)
+
+test("a controller leaves the lease of another cluster's NameNode with the same id alone", async () => {
+  const { nodes, renew } = openSession({ lock: [], crumb: [{ ...NN1, host: 'h3' }] })
+  const lease = { data: new Uint8Array(0), stat: { mzxid: 1 } }
+  nodes.set(LEASE, lease)
+  await renew(OFFER)
+  await renew(undefined)
+  expect(nodes.get(LEASE)).toBe(lease)
 })

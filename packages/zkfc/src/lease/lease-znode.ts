@@ -1,10 +1,10 @@
 import { CreateMode, MultiError, OpCode } from '@baton/client'
-import type { ACL, MultiOp, OperationOf, ZooKeeper, ZooKeeperError } from '@baton/client'
+import type { ACL, MultiOp, OperationOf, Stat, ZooKeeper, ZooKeeperError } from '@baton/client'
 import { fail, succeed } from '@baton/runtime'
 import type { Result } from '@baton/runtime'
 import { decodeJson, encodeJson } from '../storage/stored-json.ts'
-import { nameOf, namedIn } from '../core/election/active-breadcrumb.ts'
-import type { BreadcrumbWrite, ZkResult } from '../core/inputs-and-effects.ts'
+import { isSameAddress, namedIn, znodeData } from '../core/election/active-breadcrumb.ts'
+import type { BreadcrumbWrite, NodeRef, ZkResult } from '../core/inputs-and-effects.ts'
 import type { LeaseWriteResult } from '../core/lease/lease-messages.ts'
 import { CRUMB_NAME, LOCK_NAME, submitTo } from '../zookeeper/zk-session-io.ts'
 
@@ -15,11 +15,15 @@ import { CRUMB_NAME, LOCK_NAME, submitTo } from '../zookeeper/zk-session-io.ts'
  * A lease is valid for one version of the breadcrumb. Every activation writes the breadcrumb, and so
  * voids all earlier leases. A lease names the zxid that wrote the breadcrumb, or it was written by
  * that very zxid, in one `multi` with the breadcrumb.
+ *
+ * A controller that gets a NameNode to step down writes `BatonStepDown-<id>` before it replaces the
+ * breadcrumb. If that znode is newer than the lease, nobody has relied on the lease.
  */
 export function leasePath(parentPath: string, namenodeId: string): string {
   return `${parentPath}/BatonLease-${namenodeId}`
 }
 
+const stepDownPath = (parentPath: string, id: string): string => `${parentPath}/BatonStepDown-${id}`
 const NO_DATA = new Uint8Array(0)
 
 export interface LeaseOffer {
@@ -46,13 +50,14 @@ interface StoredOffer extends LeaseOffer {
    * breadcrumb were written in one `multi`, because both znodes then have the same `mzxid`.
    */
   readonly crumb: string
+  /** True in a renewal if the first lease for this breadcrumb was written in one `multi` with it. */
+  readonly isOwnCrumb?: boolean
 }
 
 export interface LeaseZnodeOptions {
   readonly parentPath: string
   readonly acl: readonly ACL[]
-  /** The id of our own NameNode. */
-  readonly namenodeId: string
+  readonly local: NodeRef
   /** Returns the client of the election's current session, if there is one. */
   readonly client: () => ZooKeeper | undefined
 }
@@ -70,7 +75,7 @@ export class LeaseZnode {
   constructor(options: LeaseZnodeOptions) {
     this.#options = options
     this.#crumbPath = `${options.parentPath}/${CRUMB_NAME}`
-    this.#ownPath = leasePath(options.parentPath, options.namenodeId)
+    this.#ownPath = leasePath(options.parentPath, options.local.namenodeId)
   }
 
   /**
@@ -134,46 +139,63 @@ export class LeaseZnode {
         else done(failure(writeError))
       })
     }
-    if (offer === undefined) return send({ kind: 'delete', path, version: -1 })
-    client.submit({ kind: 'getData', path: this.#crumbPath }, (error, found) => {
-      if (found === undefined) return done(error === undefined ? UNKNOWN : failure(error))
-      const objection = this.#objectionIn(found.data)
-      if (objection !== undefined) return done(objection)
-      const data = encodeJson({ ...offer, crumb: String(found.stat.mzxid) } satisfies StoredOffer)
-      send({ kind: 'setData', path, data, version: -1 })
+    this.#checkForSuccessor(client, (before, namesOurs) => {
+      if (offer === undefined && namesOurs) return send({ kind: 'delete', path, version: -1 })
+      // A write during a takeover would hide the record of a step-down.
+      if (offer === undefined || before.outcome !== 'confirmed') return done(before)
+      const { breadcrumbZxid, isOwnCrumb } = before
+      const stored: StoredOffer = { ...offer, crumb: String(breadcrumbZxid), isOwnCrumb }
+      send({ kind: 'setData', path, data: encodeJson(stored), version: -1 })
     })
   }
 
   /**
-   * Reads the lock and the breadcrumb to see whether another controller is taking over. The reads
-   * are not stale, because they follow a committed write in the same session. The lock is read
-   * first, because the other controller writes the breadcrumb while it holds the lock.
+   * Reads whether another controller is taking over, and whether the breadcrumb names our NameNode
+   * as the last active one. After a committed write in the same session, the reads are not stale.
+   * The lock is read first, because the other controller writes the breadcrumb while it holds it.
    */
-  #checkForSuccessor(client: ZooKeeper, done: (result: LeaseWriteResult) => void): void {
-    const { parentPath, namenodeId } = this.#options
-    let isTaken = true
-    client.submit({ kind: 'getData', path: `${parentPath}/${LOCK_NAME}` }, (error, found) => {
-      const holder = nameOf(found?.data ?? undefined)?.namenodeId
-      isTaken = error?.codeName !== 'noNode' && holder !== namenodeId
-    })
-    client.submit({ kind: 'getData', path: this.#crumbPath }, (_error, found) => {
+  #checkForSuccessor(
+    client: ZooKeeper,
+    done: (result: LeaseWriteResult, namesOurs: boolean) => void,
+  ): void {
+    const { parentPath, local } = this.#options
+    const { namenodeId } = local
+    const paths = [`${parentPath}/${LOCK_NAME}`, this.#crumbPath, this.#ownPath]
+    readAll(client, [...paths, stepDownPath(parentPath, namenodeId)], (error, znodes) => {
+      if (error !== undefined) return done(failure(error), false)
+      const [lock, crumb, lease, stepDown] = znodes
+      const names = (znode?: Znode): readonly NodeRef[] => namedIn(znode?.data ?? NO_DATA)
+      const isOurs = (znode?: Znode): boolean =>
+        names(znode).findIndex(node => isSameAddress(node, local)) === 0
+      if (crumb !== undefined && isOurs(crumb)) {
+        if (lock !== undefined && !isOurs(lock)) return done(UNKNOWN, true)
+        const breadcrumbZxid = crumb.stat.mzxid
+        const offer = decodeOffer(lease?.data ?? undefined)
+        const isOwnCrumb =
+          lease?.stat.mzxid === breadcrumbZxid ||
+          (offer?.crumb === String(breadcrumbZxid) && offer.isOwnCrumb === true)
+        return done({ outcome: 'confirmed', breadcrumbZxid, isOwnCrumb }, true)
+      }
+      const isNewer = (stepDown?.stat.mzxid ?? 0) > (lease?.stat.mzxid ?? Infinity)
+      const hasSteppedDown = isNewer && isOurs(stepDown)
+      const ids = names(crumb).map(node => node.namenodeId)
+      const [successorId] = ids
       // Without a breadcrumb, another controller may have taken over and left again.
-      if (found === undefined) return done(UNKNOWN)
-      done(this.#objectionIn(found.data) ?? (isTaken ? UNKNOWN : { outcome: 'confirmed' }))
+      if (successorId === undefined || ids.includes(namenodeId)) {
+        done({ outcome: 'unknown', hasSteppedDown }, false)
+      } else done({ outcome: 'replaced', successorId, hasSteppedDown }, false)
     })
   }
 
-  /**
-   * Checks whether the breadcrumb allows the lease to be renewed. Returns undefined if it does,
-   * because it names our NameNode as the last active one. Otherwise returns the result to report
-   * for the failed renewal.
-   */
-  #objectionIn(breadcrumb: Uint8Array | null): LeaseWriteResult | undefined {
-    const named = namedIn(breadcrumb ?? NO_DATA)
-    if (named[0] === undefined) return UNKNOWN
-    const position = named.findIndex(node => node.namenodeId === this.#options.namenodeId)
-    if (position === 0) return undefined
-    return position < 0 ? { outcome: 'replaced', successorId: named[0].namenodeId } : UNKNOWN
+  /** Nothing waits for the result: without the record, the other controller is only more cautious. */
+  recordStepDown(node: NodeRef): void {
+    const client = this.#options.client()
+    const record = {
+      path: stepDownPath(this.#options.parentPath, node.namenodeId),
+      data: znodeData(node),
+    }
+    client?.submit({ ...this.#creation(NO_DATA), ...record }, () => {})
+    client?.submit({ kind: 'setData', ...record, version: -1 }, () => {})
   }
 
   #creation(data: Uint8Array): OperationOf<'create'> {
@@ -185,27 +207,42 @@ export class LeaseZnode {
   read(namenodeId: string): Promise<Result<FoundLease>> {
     const client = this.#options.client()
     const none = `the controller of ${namenodeId} has offered no lease`
+    const paths = [this.#crumbPath, leasePath(this.#options.parentPath, namenodeId)]
     return new Promise(resolve => {
       if (client === undefined)
         return resolve(fail('there is no session with the coordination service'))
-      let crumbZxid: number | undefined
-      client.submit({ kind: 'exists', path: this.#crumbPath, watch: undefined }, (_error, stat) => {
-        crumbZxid = stat?.mzxid
+      readAll(client, paths, (error, [crumb, lease]) => {
+        if (error !== undefined)
+          return resolve(fail(`its lease cannot be read (${error.codeName})`))
+        const offer = decodeOffer(lease?.data ?? undefined)
+        if (lease === undefined || offer === undefined) return resolve(fail(none))
+        const zxid = lease.stat.mzxid
+        const isValid = offer.crumb === String(crumb?.stat.mzxid) || zxid === crumb?.stat.mzxid
+        resolve(
+          isValid ? succeed({ offer, zxid }) : fail(`${none} since that NameNode became active`),
+        )
       })
-      client.submit(
-        { kind: 'getData', path: leasePath(this.#options.parentPath, namenodeId) },
-        (error, found) => {
-          if (error !== undefined && error.codeName !== 'noNode') {
-            return resolve(fail(`its lease cannot be read (${error.codeName})`))
-          }
-          const offer = decodeOffer(found?.data ?? undefined)
-          if (found === undefined || offer === undefined) return resolve(fail(none))
-          const zxid = found.stat.mzxid
-          const isValid = offer.crumb === String(crumbZxid) || zxid === crumbZxid
-          if (!isValid) return resolve(fail(`${none} since that NameNode became active`))
-          resolve(succeed({ offer, zxid }))
-        },
-      )
+    })
+  }
+}
+
+interface Znode {
+  readonly data: Uint8Array | null
+  readonly stat: Stat
+}
+
+/** Reads znodes in this order. A missing one is undefined, and is no error. */
+function readAll(
+  client: ZooKeeper,
+  paths: readonly string[],
+  done: (error: ZooKeeperError | undefined, znodes: readonly (Znode | undefined)[]) => void,
+): void {
+  const znodes: (Znode | undefined)[] = []
+  let firstError: ZooKeeperError | undefined
+  for (const path of paths) {
+    client.submit({ kind: 'getData', path }, (error, found) => {
+      if (error?.codeName !== 'noNode') firstError ??= error
+      if (znodes.push(found) === paths.length) done(firstError, znodes)
     })
   }
 }
@@ -233,8 +270,14 @@ function failure({ codeName, path }: ZooKeeperError): LeaseWriteResult {
  * controller.
  */
 function decodeOffer(data: Uint8Array | undefined): StoredOffer | undefined {
-  const { leaseMs, quorum, crumb, marksProbes } = decodeJson<StoredOffer>(data) ?? {}
+  const { leaseMs, quorum, crumb, marksProbes, isOwnCrumb } = decodeJson<StoredOffer>(data) ?? {}
   if (typeof leaseMs !== 'number' || !(leaseMs > 0)) return undefined
   if (typeof quorum !== 'string' || typeof crumb !== 'string') return undefined
-  return { leaseMs, quorum, crumb, marksProbes: marksProbes === true }
+  return {
+    leaseMs,
+    quorum,
+    crumb,
+    marksProbes: marksProbes === true,
+    isOwnCrumb: isOwnCrumb === true,
+  }
 }

@@ -42,8 +42,7 @@ export interface LeaseSurroundings {
 export function createLease(surroundings: LeaseSurroundings): Lease {
   const { runtime, config, targets, quorum, ipc, znode, path } = surroundings
   const { parentPath, leaseMs } = config
-  const others = targets.others.map(({ address }) => address)
-  const own = new LeaseIo({ ...surroundings, leaseMs, others, path: `${path}.lease` })
+  const own = new LeaseIo({ ...surroundings, leaseMs, path: `${path}.lease` })
   const watches = new Map(
     targets.others.map(({ ref: { namenodeId: id } }) => [
       id,
@@ -54,6 +53,7 @@ export function createLease(surroundings: LeaseSurroundings): Lease {
   const fence = new LeaseFence({
     clock: runtime.clock,
     readLease: id => znode.read(id),
+    recordStepDown: node => znode.recordStepDown(node),
     firstSeenMs: (id, zxid) => watches.get(id)?.firstSeenMs(zxid),
     namespace: () => fetchNamespace(targets.local, ipc),
     quorumName: quorum.name,

@@ -22,16 +22,20 @@ export class LeaseCore {
     reserveRequest: (): number => this.context.nextId(),
     awaits: (): boolean => this.session.isConnected,
   }
+  readonly breadcrumb = {
+    ownZxid: undefined as number | undefined,
+    adopt: (zxid: number): void => void (this.breadcrumb.ownZxid = zxid),
+  }
   readonly znode: OfferedLease
   readonly keeper: LeaseKeeper
-  role: RoleFacts = { holdsRole: false, stage: undefined, isPaused: false, isWithdrawing: false }
+  role: RoleFacts = { holdsRole: false, stage: undefined, isWithdrawing: false }
 
   constructor(settings: LeaseSettings, identity: ProcessIdentity) {
-    const { context, observed } = this
+    const { context, observed, breadcrumb } = this
     const znode = new OfferedLease(settings.leaseMs, context, this.session)
     const process = { identity, isSearching: false }
     this.znode = znode
-    this.keeper = new LeaseKeeper(settings, { context, observed, znode, process })
+    this.keeper = new LeaseKeeper(settings, { context, observed, znode, process, breadcrumb })
   }
 
   get wakeAt(): number {
@@ -51,7 +55,7 @@ export class LeaseCore {
   dispatch(input: Input): void {
     if (input.kind === 'tick') return
     if (input.kind === 'zkReplied') return this.znode.onZkReply(input.id, input.result)
-    if (input.kind !== 'called') return this.keeper.step(input, this.role)
+    if (input.kind !== 'called') return this.keeper.step(input)
     const askedMs = this.observed.endQuery(input.id)
     if (askedMs === undefined) return
     const { outcome } = input

@@ -93,15 +93,7 @@ function predictTakeover(
       text: `no standby takes over: ${people} leaves the decision to a person`,
     }
   }
-  // A method such as `shell(true)` reports success without fencing anything. If it is listed after
-  // `sshfence`, the standby first waits until the lease of the old active NameNode's controller has
-  // expired. Otherwise the standby takes over at once, while the old active NameNode may still be
-  // running.
   const idle = methods.findIndex(fencesNothing)
-  if (idle >= 0 && !methods.slice(0, idle).some(needsHost)) {
-    const text = `${id} takes over, but ${active.id} may keep running: ${methods[idle]} fences nothing`
-    return { outcome: 'unfenced', text }
-  }
   const leaseMs = usableLeaseMs(facts, active, standby)
   if (leaseMs.ok) {
     const { totalMs, delays } = estimateTakeover(facts, { active, standby }, leaseMs.value)
@@ -111,6 +103,10 @@ function predictTakeover(
     return { outcome: 'covered', text }
   }
   const why = leaseMs.reason
+  if (idle >= 0 && !methods.slice(0, idle).some(needsHost)) {
+    const text = `${id} takes over, but ${active.id} may keep running: ${methods[idle]} fences nothing`
+    return { outcome: 'unfenced', text }
+  }
   const able = methods.filter(method => !needsHost(method) && !FAILS_AT_ONCE.test(method))
   if (able.length === 0) {
     const other = methods.length === 0 ? 'no fencing method is known' : `${methods[0]} always fails`

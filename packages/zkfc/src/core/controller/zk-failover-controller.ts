@@ -66,7 +66,13 @@ export class ZkFailoverController implements Core<Input, Effect> {
     const leaseZnode = new OfferedLease(settings.leaseMs, context, session)
     const breadcrumb = new Breadcrumb(settings, { context, session, leaseZnode })
     const { observed } = nameNode
-    const lease = new LeaseKeeper(settings, { context, observed, process, znode: leaseZnode })
+    const lease = new LeaseKeeper(settings, {
+      context,
+      observed,
+      process,
+      breadcrumb,
+      znode: leaseZnode,
+    })
     this.leaseZnode = leaseZnode
     this.lease = lease
     this.breadcrumb = breadcrumb
@@ -117,7 +123,7 @@ export class ZkFailoverController implements Core<Input, Effect> {
 
   get #roleFacts(): RoleFacts {
     const { isActive: holdsRole, activationStage: stage } = this.election
-    return { holdsRole, stage, isPaused: this.isPaused, isWithdrawing: this.shutdown.isWithdrawing }
+    return { holdsRole, stage, isWithdrawing: this.shutdown.isWithdrawing }
   }
 
   step(input: Input, now: number): readonly Effect[] {
@@ -169,11 +175,10 @@ export class ZkFailoverController implements Core<Input, Effect> {
       case 'leaseRecorded':
       case 'leaseWritten':
       case 'epochAnswered':
-      case 'anotherActive':
       case 'editsSampled':
       case 'freezeChecked':
       case 'signalled':
-        return this.lease.step(input, this.#roleFacts)
+        return this.lease.step(input)
       case 'fenced':
         return this.#onElectionNews(this.election.onFenced(input))
       case 'healthConnected':

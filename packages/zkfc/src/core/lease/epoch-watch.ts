@@ -1,10 +1,5 @@
 import type { StepContext } from '../step-context.ts'
-import {
-  isRaisedAtMost,
-  isUnchangedAtMajority,
-  majorityEpoch,
-  newerEpochAtMajority,
-} from './lease-epochs.ts'
+import { isUnchangedAtMajority, majorityEpoch, newerEpochAtMajority } from './lease-epochs.ts'
 import type { Epochs } from './lease-epochs.ts'
 import type { LeaseInput } from './lease-messages.ts'
 
@@ -23,9 +18,6 @@ interface EpochWatchState {
    */
   baseline: DatedEpochs | null
 }
-
-/** An answer to an older probe comes too late to extend the lease. */
-const PROBES_MAX = 8
 
 /** Probes the promised epochs of the JournalNodes, and compares them with a baseline. */
 export class EpochWatch {
@@ -62,9 +54,10 @@ export class EpochWatch {
     return this.state.probes.findLast(({ epochs }) => majorityEpoch(epochs) !== undefined)
   }
 
-  probe(): void {
+  /** Sends a probe, and forgets those from before `oldestMs`. */
+  probe(oldestMs: number): void {
     const probe = { id: this.#context.nextId(), askedMs: this.#context.now }
-    const kept = this.state.probes.slice(1 - PROBES_MAX)
+    const kept = this.state.probes.filter(({ askedMs }) => askedMs >= oldestMs)
     this.state.probes = [...kept, { ...probe, epochs: this.#unanswered }]
     this.#context.emit({ kind: 'askEpochs', id: probe.id })
   }
@@ -101,13 +94,5 @@ export class EpochWatch {
     if (newest === undefined || baseline === null) return undefined
     if (majorityEpoch(baseline.epochs) === undefined) return undefined
     return newerEpochAtMajority(baseline.epochs, newest.epochs)
-  }
-
-  /** True if a probe since `sinceMs` shows that the epoch was raised at most `count` times. */
-  isRaisedAtMost(count: number, sinceMs: number): boolean {
-    const baseline = this.state.baseline?.epochs ?? []
-    return this.state.probes.some(
-      ({ askedMs, epochs }) => askedMs >= sinceMs && isRaisedAtMost(count, baseline, epochs),
-    )
   }
 }

@@ -31,6 +31,8 @@ interface FreezerState {
   signalMs: number
   /** True if the NameNode was seen with edits that the JournalNodes had not confirmed. */
   hasUnsyncedEdits: boolean
+  /** The earliest time at which such edits can have begun to wait. */
+  writeSinceMs: number
   check: FreezeCheck | null
   /** When the first confirmation since the freeze arrived, or Infinity. */
   heldBackSinceMs: number
@@ -44,6 +46,7 @@ const initialState = (identity: ProcessIdentity | null): FreezerState => ({
   effect: 'unseen',
   signalMs: Infinity,
   hasUnsyncedEdits: false,
+  writeSinceMs: -Infinity,
   check: null,
   heldBackSinceMs: Infinity,
   killReason: '',
@@ -74,11 +77,20 @@ export class Freezer {
     return this.state.phase
   }
 
+  get frozenMs(): number {
+    return this.state.frozenMs
+  }
+
   /** For the lease file: the wall-clock time of a freeze in the middle of a write. */
   get frozenInWriteAt(): number | undefined {
-    const { phase, hasUnsyncedEdits, frozenMs } = this.state
+    const { phase, hasUnsyncedEdits, writeSinceMs } = this.state
     if (phase === 'running' || !hasUnsyncedEdits) return undefined
-    return Math.round(frozenMs + this.#context.wallAheadMs)
+    return Math.round(writeSinceMs + this.#assumedWaitMs + this.#context.wallAheadMs)
+  }
+
+  /** How long a write is assumed to have waited before a freeze, if the controller did not run. */
+  get #assumedWaitMs(): number {
+    return Math.min((this.#settings.leaseMs * 7) / 8, this.#settings.writeTxnsMs / 4)
   }
 
   get isVerifiedFrozen(): boolean {
@@ -121,26 +133,31 @@ export class Freezer {
   /** `frozenInWriteAt` is from the lease file, if an earlier run has frozen the NameNode. */
   freeze(frozenInWriteAt = Infinity): void {
     const s = this.state
+    const { now, wallAheadMs } = this.#context
     enterPhase(PHASES, s, 'frozen')
-    s.frozenMs = Math.min(this.#context.now, frozenInWriteAt - this.#context.wallAheadMs)
+    s.frozenMs = Math.min(now, frozenInWriteAt - wallAheadMs)
+    const hasWatched = now - s.writeSinceMs <= this.#settings.leaseMs
+    if (!hasWatched) s.writeSinceMs = s.frozenMs - this.#assumedWaitMs
     s.hasUnsyncedEdits ||= frozenInWriteAt !== Infinity
     s.check = null
     s.heldBackSinceMs = Infinity
     this.#signal('stop')
   }
 
-  /** Continues the NameNode if the confirmation is newer than the freeze, and its edits are safe. */
-  onConfirmed(askedMs: number): void {
+  /** Returns true if the confirmation is newer than the freeze, and the NameNode's edits are safe. */
+  onConfirmed(askedMs: number): boolean {
     const s = this.state
-    if (s.phase === 'running') s.hasUnsyncedEdits = false
-    if (s.phase !== 'frozen' || askedMs < s.frozenMs) return
+    this.onEditsSampled({ askedMs, hasUnsyncedEdits: false })
+    if (s.phase !== 'frozen' || askedMs < s.frozenMs) return false
     s.heldBackSinceMs = Math.min(s.heldBackSinceMs, this.#context.now)
-    if (this.#whenSafe === 'now') this.thaw('it was not replaced')
+    return this.#whenSafe === 'now'
   }
 
-  onEditsSampled(hasUnsyncedEdits: boolean): void {
-    if (hasUnsyncedEdits || this.state.phase === 'running')
-      this.state.hasUnsyncedEdits = hasUnsyncedEdits
+  onEditsSampled(sample: { readonly askedMs: number; readonly hasUnsyncedEdits: boolean }): void {
+    const s = this.state
+    if (!sample.hasUnsyncedEdits && s.phase !== 'running') return
+    s.hasUnsyncedEdits = sample.hasUnsyncedEdits
+    if (!s.hasUnsyncedEdits) s.writeSinceMs = Math.max(s.writeSinceMs, sample.askedMs)
   }
 
   onChecked(
@@ -155,13 +172,13 @@ export class Freezer {
   }
 
   get #whenSafe(): ReturnType<typeof whenSafeToContinue> {
-    const { hasUnsyncedEdits, check, frozenMs, heldBackSinceMs } = this.state
-    const { leaseMs, writeTxnsMs: writeTimeoutMs, journalNodeCount } = this.#settings
+    const { hasUnsyncedEdits, check, writeSinceMs, heldBackSinceMs } = this.state
+    const { writeTxnsMs: writeTimeoutMs, journalNodeCount } = this.#settings
     const { now } = this.#context
     return whenSafeToContinue({
       hasUnsyncedEdits,
       check,
-      outageMs: now - frozenMs + (leaseMs * 7) / 8,
+      outageMs: now - writeSinceMs,
       heldBackMs: now - heldBackSinceMs,
       writeTimeoutMs,
       journalNodeCount,
@@ -173,6 +190,7 @@ export class Freezer {
     enterPhase(PHASES, s, 'running')
     s.signalMs = Infinity
     s.hasUnsyncedEdits = false
+    s.writeSinceMs = this.#context.now
     this.#signal('continue')
     if (s.effect !== 'stopped') return
     s.effect = 'unseen'
@@ -180,10 +198,11 @@ export class Freezer {
   }
 
   /** Kills a frozen NameNode if `reasonToKill` finds a reason in these facts. */
-  killIfJustified(facts: FrozenFacts, isPaused: boolean): void {
+  killIfJustified(facts: FrozenFacts): void {
     if (this.state.phase !== 'frozen') return
-    const frozen = { ...facts, cannotContinue: this.#whenSafe === 'never' }
-    const reason = reasonToKill({ isPaused, frozen })
+    const reason = reasonToKill({
+      frozen: { ...facts, cannotContinue: this.#whenSafe === 'never' },
+    })
     if (reason === undefined) return
     enterPhase(PHASES, this.state, 'killing')
     this.state.killReason = reason

@@ -33,12 +33,6 @@ export function isUnchangedAtMajority(baseline: Epochs, current: Epochs): boolea
   return unchanged.length > current.length / 2
 }
 
-/** True if a majority shows that the epoch was raised at most `count` times since `baseline`. */
-export function isRaisedAtMost(count: number, baseline: Epochs, current: Epochs): boolean {
-  const highest = (majorityEpoch(baseline) ?? -Infinity) + count
-  return current.filter(epoch => epoch !== null && epoch <= highest).length > current.length / 2
-}
-
 /**
  * Returns the epoch that a majority has promised, if it is certainly above the NameNode's own.
  *

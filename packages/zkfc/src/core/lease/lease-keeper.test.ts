@@ -6,6 +6,7 @@ import { LEASE_MARGIN_MS } from './lease-expiry.ts'
 const LEASE_MS = 4000
 const WRITE_TIMEOUT_MS = 20_000
 const IDENTITY = { pid: 7, startTicks: '1', bootId: 'b' }
+const OWN_ZXID = 10
 const NO_SOCKETS = { busyCount: 0, stuckCount: 0, deliveredCount: 0, hasAbandonedCalls: false }
 const EVERYBODY = [0, 1, 2, 'zk']
 
@@ -19,8 +20,13 @@ class World {
   cut = new Set()
   lock = 'ours'
   breadcrumb = 'nn1'
+  breadcrumbZxid = OWN_ZXID
+  /** True if a successor has recorded that the NameNode confirmed standby. */
+  hasSteppedDown = false
+  /** By how much the wall clock has been stepped. */
+  stepMs = 0
+  fileProblem = undefined
   isRefusing = false
-  isPaused = false
   running = true
   isKilled = false
   ignoresStop = false
@@ -28,26 +34,25 @@ class World {
   state = 'active'
   /** The NameNode answers nothing before this time. */
   silentUntilMs = 0
-  isAnotherActive = false
   /** Undefined if the NameNode's web port does not say. */
   hasUnsyncedEdits = false
   /** What differs from the sockets of an idle NameNode. */
   connections = {}
   restartedCount = 0
   news = []
+  warnings = []
   lastText = ''
   records = []
   isOffered = false
   delayMs = () => 5
   timerLateMs = () => 0
   #queue = []
-  #core = new LeaseCore(
-    { leaseMs: LEASE_MS, writeTxnsMs: WRITE_TIMEOUT_MS, journalNodeCount: 3 },
-    IDENTITY,
-  )
+  #core
 
-  constructor(options = {}) {
+  constructor({ leaseMs = LEASE_MS, ...options } = {}) {
     Object.assign(this, options)
+    const settings = { leaseMs, writeTxnsMs: WRITE_TIMEOUT_MS, journalNodeCount: 3 }
+    this.#core = new LeaseCore(settings, IDENTITY)
   }
 
   get hasLease() {
@@ -59,19 +64,20 @@ class World {
   }
 
   give(input) {
-    this.#step(core => core.dispatch(input), input.wallMs)
+    this.#step(core => core.dispatch(input))
   }
 
-  #step(act, wallMs = this.now * this.rate) {
+  #step(act) {
+    const wallMs = this.now * this.rate + this.stepMs
     const core = this.#core
     const time = { now: this.now * this.rate, wallMs, dueMs: core.wakeAt }
-    core.role.isPaused = this.isPaused
     for (const effect of [...core.step(time, () => act(core))]) this.#carryOut[effect.kind](effect)
   }
 
   /** The controller holds the lock, and its NameNode is active. */
   hold() {
-    this.#step(({ role, observed, context }) => {
+    this.#step(({ role, observed, context, breadcrumb }) => {
+      breadcrumb.adopt(OWN_ZXID)
       role.holdsRole = true
       observed.onAnswer('active', context.now)
     })
@@ -79,7 +85,8 @@ class World {
 
   /** The controller holds the lock, and has sent transitionToActive. */
   activate() {
-    this.#step(({ role, observed }) => {
+    this.#step(({ role, observed, breadcrumb }) => {
+      breadcrumb.adopt(OWN_ZXID)
       role.stage = 'activating'
       observed.onActivationSent()
     })
@@ -113,7 +120,6 @@ class World {
       lock: 'theirs',
       breadcrumb: 'nn2',
       epochs: [7, 7, 7],
-      isAnotherActive: true,
     })
   }
 
@@ -130,9 +136,10 @@ class World {
 
   #renewalResult(isOffered) {
     if (this.isRefusing) return { outcome: 'refused', problem: 'no access' }
-    if (this.breadcrumb !== 'nn1') return { outcome: 'replaced', successorId: this.breadcrumb }
+    const { breadcrumb: successorId, breadcrumbZxid, hasSteppedDown } = this
+    if (successorId !== 'nn1') return { outcome: 'replaced', successorId, hasSteppedDown }
     this.isOffered = isOffered
-    return { outcome: this.lock === 'theirs' ? 'unknown' : 'confirmed' }
+    return { outcome: this.lock === 'theirs' ? 'unknown' : 'confirmed', breadcrumbZxid }
   }
 
   #answerOwnState(id) {
@@ -155,12 +162,11 @@ class World {
     writeLease: ({ id, isOffered }) =>
       this.#ask('zk', () => ({ kind: 'leaseWritten', id, result: this.#renewalResult(isOffered) })),
     call: ({ id }) => this.at(5, () => this.#answerOwnState(id)),
-    askOthers: () => this.at(5, () => this.isAnotherActive && this.give({ kind: 'anotherActive' })),
-    sampleEdits: () =>
-      this.at(5, () => {
-        const { hasUnsyncedEdits } = this
-        if (hasUnsyncedEdits !== undefined) this.give({ kind: 'editsSampled', hasUnsyncedEdits })
-      }),
+    sampleEdits: () => {
+      const { hasUnsyncedEdits, now: askedMs } = this
+      if (hasUnsyncedEdits === undefined) return
+      this.at(5, () => this.give({ kind: 'editsSampled', askedMs, hasUnsyncedEdits }))
+    },
     checkFreeze: ({ askedMs }) =>
       this.at(5, () => {
         const answeredCount = [0, 1, 2].filter(at => !this.cut.has(at)).length
@@ -169,8 +175,9 @@ class World {
         this.give({ kind: 'freezeChecked', askedMs, check })
       }),
     recordLease: ({ record }) => {
-      this.records.push(record)
-      if (record !== undefined) this.at(1, () => this.give({ kind: 'leaseRecorded' }))
+      const problem = this.fileProblem
+      if (problem === undefined) this.records.push(record)
+      if (record !== undefined) this.at(1, () => this.give({ kind: 'leaseRecorded', problem }))
     },
     signal: ({ signal }) => {
       this.signalCount += 1
@@ -181,7 +188,7 @@ class World {
       this.isKilled ||= signal === 'kill'
       this.at(0, () => this.give({ kind: 'signalled', signal, outcome }))
     },
-    warn: ({ text }) => (this.lastText = text),
+    warn: ({ text }) => this.warnings.push(text),
     event: ({ event: { what, cause: text } }) => {
       this.news.push(what)
       this.lastText = text
@@ -231,17 +238,26 @@ function leased(options) {
 }
 
 describe('the lease of an active NameNode that has not been replaced', () => {
-  test.each([false, true])(
-    'a NameNode whose host is cut off is frozen within the lease time, and resumed when the network returns an hour later (paused: %s)',
-    isPaused => {
-      const world = leased({ isPaused })
-      world.runWithout(EVERYBODY, LEASE_MS)
-      expect(world.running).toBe(false)
-      world.run(3_600_000)
-      world.runWithout([], 1100)
-      expect([world.running, world.news]).toEqual([true, ['kept', 'frozen', 'thawed']])
-    },
-  )
+  test('a NameNode whose host is cut off is frozen within the lease time, and resumed when the network returns an hour later', () => {
+    const world = leased()
+    world.runWithout(EVERYBODY, LEASE_MS)
+    expect(world.running).toBe(false)
+    world.run(3_600_000)
+    world.runWithout([], 1100)
+    expect([world.running, world.news]).toEqual([true, ['kept', 'frozen', 'thawed']])
+  })
+
+  test("another controller's breadcrumb with our name renews a running lease, but does not continue a frozen NameNode", () => {
+    const world = leased()
+    world.breadcrumbZxid = OWN_ZXID + 1
+    world.runWithout([0, 1, 2], 20_000)
+    expect(world.news).toEqual(['kept'])
+    world.runWithout(EVERYBODY, LEASE_MS)
+    world.runWithout([0, 1, 2], 20_000)
+    expect(world.running).toBe(false)
+    world.runWithout([], 1100)
+    expect(world.running).toBe(true)
+  })
 
   test.each([
     ['the coordination service', ['zk']],
@@ -306,9 +322,9 @@ describe('the lease of a NameNode that another NameNode has replaced', () => {
     ['the JournalNodes', ['zk'], 'promised the newer epoch 7'],
     ['the breadcrumb', [0, 1, 2], 'the breadcrumb names nn2'],
   ])(
-    'a frozen NameNode is killed once a read of %s shows that it was replaced, even while failover is paused',
+    'a frozen NameNode is killed once a read of %s shows that it was replaced',
     (_, stillCut, reason) => {
-      const world = leased({ isPaused: true })
+      const world = leased()
       world.runWithout(EVERYBODY, 20_000)
       world.replace()
       world.runWithout(stillCut, LEASE_MS + 1000)
@@ -317,6 +333,15 @@ describe('the lease of a NameNode that another NameNode has replaced', () => {
       expect(world.records.at(-1)).toBeUndefined()
     },
   )
+
+  test('a NameNode that steps down and falls silent is frozen, and continued on the record of its successor', () => {
+    const world = leased()
+    world.replace()
+    Object.assign(world, { hasSteppedDown: true, silentUntilMs: Infinity })
+    world.runWithout(['zk'], 60_000)
+    world.runWithout([], LEASE_MS)
+    expect([world.news, world.hasLease]).toEqual([['kept', 'frozen', 'thawed'], false])
+  })
 
   test('a replaced NameNode that stays active is killed within the lease time', () => {
     const world = leased()
@@ -331,10 +356,11 @@ describe('the lease of a NameNode that another NameNode has replaced', () => {
     world.run(2000)
     world.abortActivation()
     world.replace()
+    world.hasSteppedDown = true
     world.run(60_000)
     expect([world.running, world.news]).toEqual([true, ['kept']])
     world.state = 'active'
-    world.run(LEASE_MS / 4 + 10)
+    world.run(LEASE_MS)
     expect(world.running).toBe(false)
   })
 
@@ -371,8 +397,19 @@ describe('freezing a NameNode with SIGSTOP', () => {
   test('an active NameNode gets SIGSTOP at once if its host wakes from suspend and cannot reach the cluster', () => {
     const world = leased()
     world.cut = new Set(EVERYBODY)
-    world.give({ kind: 'tick', wallMs: world.now + 60_000 })
+    world.stepMs = 60_000
+    world.give({ kind: 'tick' })
     world.run(10)
+    expect(world.running).toBe(false)
+  })
+
+  test('a step of the wall clock shortens the lease by less than its size', () => {
+    const world = leased()
+    world.run(100)
+    world.stepMs = 2000
+    world.runWithout(EVERYBODY, 2300)
+    expect(world.running).toBe(true)
+    world.run(200)
     expect(world.running).toBe(false)
   })
 })
@@ -406,7 +443,16 @@ test('the lease ends when the NameNode exits, although the controller still hold
   expect([world.hasLease, world.records.at(-1), world.news]).toEqual([false, undefined, ['kept']])
 })
 
-const RECORD = { identity: IDENTITY, epochs: [5, 5, 5] }
+test('a failed write of the lease file is logged once, and repeated until it succeeds', () => {
+  const world = Object.assign(leased(), { fileProblem: 'the disk is full', hasUnsyncedEdits: true })
+  world.runWithout(EVERYBODY, 10_000)
+  expect(world.warnings).toEqual([expect.stringContaining('the disk is full')])
+  world.fileProblem = undefined
+  world.run(1000)
+  expect(world.records.at(-1).frozenInWriteAt).toBeGreaterThan(0)
+})
+
+const RECORD = { identity: IDENTITY, epochs: [5, 5, 5], breadcrumbZxid: OWN_ZXID }
 
 describe.each([
   [
@@ -435,24 +481,22 @@ describe.each([
     expect(world.running).toBe(false)
   })
 
-  test.each([
-    ['is active already', { epochs: [6, 6, 6], isAnotherActive: true }],
-    ['becomes active later', { epochs: [5, 5, 5] }],
-  ])(
-    'a NameNode that stepped down for another one that %s gets neither SIGSTOP nor SIGKILL, however long it takes to report its state',
-    (_, options) => {
-      const world = afterGap({ ...replaced, ...options, state: 'standby', silentUntilMs: 100_000 })
-      world.run(10_000)
-      world.replace()
-      world.run(200_000)
-      expect([world.running, world.isKilled, world.hasLease]).toEqual([true, false, false])
-    },
-  )
+  test('a NameNode that has confirmed standby to its successor gets no signal, however long it takes to report its state', () => {
+    const world = afterGap({ ...replaced, hasSteppedDown: true, silentUntilMs: Infinity })
+    world.run(200_000)
+    expect([world.running, world.isKilled, world.hasLease]).toEqual([true, false, false])
+  })
+
+  test("an active NameNode is frozen if only another controller's breadcrumb names it", () => {
+    const world = afterGap({ breadcrumbZxid: OWN_ZXID + 1, epochs: [7, 7, 7], lock: 'free' })
+    world.run(60_000)
+    expect([world.running, world.isKilled]).toEqual([false, false])
+  })
 
   test.each([
     ['is waiting for the lease to expire', { lock: 'theirs', epochs: [6, 6, 6] }],
     ['has waited for the lease, and is about to activate', { ...replaced, epochs: [6, 6, 6] }],
-    ['has taken over by means of the lease', { ...replaced, isAnotherActive: true }],
+    ['has taken over by means of the lease', { ...replaced }],
     ['cannot be ruled out', { cut: new Set(EVERYBODY) }],
   ])('a silent NameNode is frozen after half the lease time if a successor %s', (_, options) => {
     const world = afterGap({ ...options, silentUntilMs: Infinity })
@@ -484,14 +528,11 @@ describe.each([
     expect([world.running, world.isKilled]).toEqual([true, false])
   })
 
-  test.each([6, 7])(
-    'the controller kills its active NameNode if the breadcrumb names another NameNode (epoch %i)',
-    epoch => {
-      const world = afterGap({ ...replaced, epochs: [epoch, epoch, epoch], isAnotherActive: true })
-      world.run(2000)
-      expect(world.isKilled).toBe(true)
-    },
-  )
+  test('the controller kills its active NameNode if the breadcrumb names another NameNode', () => {
+    const world = afterGap(replaced)
+    world.run(2000)
+    expect(world.isKilled).toBe(true)
+  })
 })
 
 test('a restarted controller sends SIGCONT to its stopped NameNode if no other NameNode has taken over', () => {
@@ -512,7 +553,7 @@ test('a slow check of the frozen NameNode is not repeated at once, so that answe
 
 describe('a NameNode that an operator activates by hand during a pause', () => {
   test("it stays frozen if its host was cut off at once, and the successor's epoch is the first that arrives", () => {
-    const world = leased({ isPaused: true })
+    const world = leased()
     world.report('standby')
     world.run(2000)
     world.cut = new Set(EVERYBODY)
@@ -534,7 +575,7 @@ describe('a NameNode that an operator activates by hand during a pause', () => {
     world.replace()
     world.run(120_000)
     world.report('standby')
-    Object.assign(world, { isPaused: true, isAnotherActive: false, epochs: [8, 8, 8] })
+    Object.assign(world, { epochs: [8, 8, 8] })
     world.report('active')
     world.run(10_000)
     expect([world.running, world.isKilled]).toEqual([true, false])
@@ -564,14 +605,13 @@ describe('a NameNode that is frozen in the middle of a write', () => {
       expect(world.running).toBe(false)
       world.runWithout([], 2100)
       expect(world.news).toEqual(['kept', 'frozen', 'thawed'])
-      expect(world.records.at(-1)).not.toHaveProperty('frozenInWriteAt')
+      expect(world.records.at(-1)).toMatchObject({ frozenInWriteAt: undefined })
     },
   )
 
   test.each([
     ['its write is not delivered', { connections: SENDING }],
     ['the answers to its write were lost', { connections: IDLE }],
-    ['failover is paused', { isPaused: true }],
   ])('it is killed after its own write timeout, and not before, if %s', (_, options) => {
     const world = frozenInWrite(options)
     world.run(WRITE_TIMEOUT_MS - 7000)
@@ -595,6 +635,25 @@ describe('a NameNode that is frozen in the middle of a write', () => {
 
   test('it continues after a short outage if it had not yet connected to the JournalNodes', () => {
     const world = frozenInWrite({ connections: {} })
+    world.runWithout([], 2100)
+    expect(world.news).toEqual(['kept', 'frozen', 'thawed'])
+  })
+
+  test.each([4000, 15_000, 30_000])(
+    'it is not killed after a step of the wall clock (lease time: %i ms)',
+    leaseMs => {
+      const world = leased({ leaseMs, connections: DELIVERED, delayMs: () => 600 })
+      world.stepMs = 3_600_000
+      world.run(60_000)
+      expect(world.news).toEqual(['kept', 'frozen', 'thawed'])
+    },
+  )
+
+  test('a long lease time does not count as time for which the write has waited', () => {
+    const world = leased({ leaseMs: 30_000 })
+    world.runWithout(EVERYBODY, 20_000)
+    Object.assign(world, { hasUnsyncedEdits: true, connections: DELIVERED })
+    world.run(15_000)
     world.runWithout([], 2100)
     expect(world.news).toEqual(['kept', 'frozen', 'thawed'])
   })

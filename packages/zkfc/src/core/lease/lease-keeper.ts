@@ -1,4 +1,5 @@
 import { assert, unreachable } from '@baton/runtime'
+import type { Breadcrumb } from '../election/breadcrumb.ts'
 import type { ActivationStage } from '../election/session-user.ts'
 import type { CallOutcome, ProcessIdentity } from '../inputs-and-effects.ts'
 import type { ActiveProcess } from '../name-node/active-process.ts'
@@ -31,19 +32,22 @@ import type { OfferedLease } from './offered-lease.ts'
  *   JournalNode, so once a successor has raised the epoch, every majority shows that.
  * - A write of the lease znode is committed, and reads after it show that no other controller holds
  *   the lock and that the breadcrumb names our NameNode. A successor holds the lock until it has
- *   replaced the breadcrumb, and we do not write it back while the lease has run out (`hasRunOut`).
+ *   replaced the breadcrumb. Another controller may write our name back later, so once the lease
+ *   has run out (`hasRunOut`), only our own last write of the breadcrumb counts.
  *   A ping or a read alone would prove nothing, because a server that is cut off answers both.
  *
  * A controller that did not run cannot have been in time. Its NameNode may have stepped down
- * meanwhile, and could not say so once it is frozen. So after a restart or a long stall, the
- * NameNode gets half a lease time to answer (`answerDueMs`). `packages/zkfc/README.md` lists this
- * case.
+ * meanwhile, and cannot say so once it is frozen. A successor therefore records a step-down in
+ * ZooKeeper, which ends the lease. Hadoop's controller does not, so after a restart or a long stall
+ * the NameNode also gets half a lease time to answer (`answerDueMs`).
  */
 interface LeaseKeeperState {
   /** The lease file must name the NameNode's process before a lease is offered. */
   file: 'none' | 'writing' | 'written'
   /** The content of the lease file as it was last written. */
   record: LeaseRecord | undefined
+  /** True if a later write of the lease file has failed. It is repeated in each round. */
+  isFileOutdated: boolean
   /** The last covered process, if it has exited. The health monitor may learn that only later. */
   exited: ProcessIdentity | null
   /** When the request for the latest confirmation was sent. */
@@ -57,14 +61,10 @@ interface LeaseKeeperState {
   roundMs: number
   /** The epochs that become the baseline if the pending write of the lease znode is confirmed. */
   nextBaseline: DatedEpochs | undefined
-  /** True if the baseline was known to include our NameNode's own epoch when it was frozen. */
-  isOwnEpochKnown: boolean
-  /**
-   * Set once the breadcrumb names only other NameNodes. A takeover by the lease raises the epoch
-   * before it writes the breadcrumb, and again when its NameNode becomes active. So the lease was
-   * not used if a later probe shows no rise, or only one although another NameNode is active.
-   */
-  takeover: { readonly sinceMs: number; readonly risesWithoutLease: 0 | 1 } | null
+  /** True if the NameNode was active with a known epoch until it was frozen. */
+  wasFrozenAsActive: boolean
+  /** False until the lock is confirmed after a transitionToActive, which a step-down may overtake. */
+  isActivationOver: boolean
   /** Why no lease is offered. Empty if one is offered, and null if that is not known yet. */
   problem: string | null
 }
@@ -74,7 +74,6 @@ export interface RoleFacts {
   /** True if this controller has kept the lock for the active role of its NameNode. */
   readonly holdsRole: boolean
   readonly stage: ActivationStage | undefined
-  readonly isPaused: boolean
   /** True if the controller is about to exit, and so must not leave a lease behind. */
   readonly isWithdrawing: boolean
 }
@@ -83,9 +82,12 @@ interface Parts {
   readonly context: StepContext
   readonly observed: ObservedState
   readonly znode: OfferedLease
+  readonly breadcrumb: Pick<Breadcrumb, 'ownZxid' | 'adopt'>
   readonly process: Pick<ActiveProcess, 'identity' | 'isSearching'>
 }
 
+/** A longer lease time must not delay the inspection of a NameNode that waits for a write. */
+const ROUND_MS_MAX = 1000
 const PREPARE_AGAIN_MS = 5000
 /** A restarted controller has this long to get a confirmation for its active NameNode. */
 const RESTORED_GRACE_MS = 500
@@ -93,13 +95,14 @@ const RESTORED_GRACE_MS = 500
 const initialState = (): LeaseKeeperState => ({
   file: 'none',
   record: undefined,
+  isFileOutdated: false,
   exited: null,
   confirmedMs: -Infinity,
   answerDueMs: null,
   roundMs: Infinity,
   nextBaseline: undefined,
-  isOwnEpochKnown: false,
-  takeover: null,
+  wasFrozenAsActive: false,
+  isActivationOver: true,
   problem: null,
 })
 
@@ -120,21 +123,13 @@ export class LeaseKeeper {
   // The invariant
 
   assertInvariant(role: RoleFacts): void {
-    const { context, observed, znode } = this.#parts
-    if (!znode.mayBeValid || observed.isInactive) return
-    if (!this.#isGuarding) {
-      // The lease is left from an earlier run, or its NameNode has since stepped down or exited.
-      return assert(
-        !observed.isActive || this.#needsWrite(role),
-        'a lease that was left behind must be replaced or withdrawn while the NameNode is active',
-      )
-    }
+    const { context, observed } = this.#parts
+    if (!this.isOwed || observed.isInactive) return
     const { confirmedMs, answerDueMs } = this.state
     const graceMs = observed.isActive ? -Infinity : (answerDueMs ?? -Infinity)
     const latestMs = Math.max(confirmedMs + this.#leaseMs, graceMs)
     assert(
-      this.freezer.phase !== 'running' ||
-        (context.now < latestMs && this.deadline(role) <= latestMs),
+      context.now < latestMs && this.deadline(role) <= latestMs,
       'a NameNode that may be active must be frozen before its lease expires',
     )
   }
@@ -147,6 +142,10 @@ export class LeaseKeeper {
   /** True if a successor may rely on this controller to freeze the process that it covers. */
   get #isGuarding(): boolean {
     return this.#parts.znode.isOffered && this.freezer.identity !== null
+  }
+
+  get #roundIntervalMs(): number {
+    return Math.min(this.#leaseMs / 4, ROUND_MS_MAX)
   }
 
   /** The freeze is due an eighth of the lease time early, so that a late timer is still in time. */
@@ -219,9 +218,10 @@ export class LeaseKeeper {
     const s = this.state
     const { context, znode } = this.#parts
     if (this.freezer.identity === null) return
-    if (context.wasSuspended) {
-      // The monotonic clock has stood still, so no earlier time says how old a request is.
-      s.confirmedMs = -Infinity
+    if (context.suspendedMs > 0) {
+      // The monotonic clock may have stood still, so every request is older than its time says.
+      s.confirmedMs -= context.suspendedMs
+      s.roundMs = context.now
       this.epochs.dropProbes()
       znode.onOutdated()
     } else if (context.stalledMs === 0) return
@@ -243,24 +243,18 @@ export class LeaseKeeper {
     this.state.answerDueMs = this.#parts.context.now + this.#leaseMs / 2
   }
 
-  step(input: LeaseInput, role: RoleFacts): void {
+  step(input: LeaseInput): void {
     switch (input.kind) {
       case 'leaseRestored':
         return this.#onRestored(input.record, input.isStopped)
       case 'leaseRecorded':
-        if (this.state.file !== 'writing') return
-        if (input.problem !== undefined) return this.#prepareAgainLater(input.problem)
-        this.state.file = 'written'
-        return
+        return this.#onRecorded(input.problem)
       case 'leaseWritten':
-        return this.#onWritten(input.id, input.result, role)
+        return this.#onWritten(input.id, input.result)
       case 'epochAnswered':
         return this.#onEpochAnswered(input)
-      case 'anotherActive':
-        if (this.state.takeover?.risesWithoutLease === 0) this.#onTakeover(1)
-        return
       case 'editsSampled':
-        return this.freezer.onEditsSampled(input.hasUnsyncedEdits)
+        return this.freezer.onEditsSampled(input)
       case 'freezeChecked':
         return this.freezer.onChecked(input, this.#parts.observed.isActivating)
       case 'signalled':
@@ -276,12 +270,25 @@ export class LeaseKeeper {
     if (this.freezer.identity !== null) return
     this.#cover(record.identity)
     this.#parts.znode.onRestored()
+    if (record.breadcrumbZxid !== undefined) this.#parts.breadcrumb.adopt(record.breadcrumbZxid)
     this.epochs.reset(record.epochs)
     s.record = record
     s.file = 'written'
     s.confirmedMs += RESTORED_GRACE_MS - (this.#leaseMs * 7) / 8
     this.#awaitAnswer()
     if (isStopped) this.freezer.freeze(record.frozenInWriteAt)
+  }
+
+  #onRecorded(problem: string | undefined): void {
+    const s = this.state
+    if (s.file === 'writing' && problem !== undefined) return this.#prepareAgainLater(problem)
+    if (s.file === 'none') return
+    if (problem !== undefined && !s.isFileOutdated) {
+      const text = `the lease file is out of date, and the write is repeated: ${problem}`
+      this.#parts.context.emit({ kind: 'warn', text })
+    }
+    s.file = 'written'
+    s.isFileOutdated = problem !== undefined
   }
 
   #onEpochAnswered(input: Extract<LeaseInput, { kind: 'epochAnswered' }>): void {
@@ -295,14 +302,23 @@ export class LeaseKeeper {
     this.epochs.adopt(first)
   }
 
-  #onWritten(id: number, result: LeaseWriteResult, { isPaused }: RoleFacts): void {
+  #onWritten(id: number, found: LeaseWriteResult): void {
     const s = this.state
-    const { context, znode } = this.#parts
+    const { breadcrumb, context, znode } = this.#parts
+    const isForeign =
+      found.outcome === 'confirmed' &&
+      !found.isOwnCrumb &&
+      found.breadcrumbZxid !== breadcrumb.ownZxid
+    const result: LeaseWriteResult = isForeign && this.hasRunOut ? { outcome: 'unknown' } : found
     const write = znode.onWritten(id, result)
     if (write === undefined) return
-    if (result.outcome === 'confirmed') {
+    if (result.hasSteppedDown === true && s.isActivationOver) {
+      znode.onUnused()
+      if (this.isFrozen) this.freezer.thaw('it had confirmed standby to its successor')
+    } else if (result.outcome === 'confirmed') {
+      if (result.isOwnCrumb) breadcrumb.adopt(result.breadcrumbZxid)
       if (s.nextBaseline !== undefined) this.epochs.adopt(s.nextBaseline)
-      this.#onConfirmed(write.sentMs)
+      this.#onConfirmed(write.sentMs, result.breadcrumbZxid)
       if (!write.isOffered) return
       this.#reportProblem('')
       if (s.record !== undefined && s.record.leaseMs !== this.#configuredMs) {
@@ -310,8 +326,7 @@ export class LeaseKeeper {
       }
     } else if (result.outcome === 'replaced') {
       if (this.freezer.identity === null) return znode.onUnused()
-      if (s.takeover === null) this.#onTakeover(0)
-      this.freezer.killIfJustified({ successorId: result.successorId }, isPaused)
+      this.freezer.killIfJustified({ successorId: result.successorId })
     } else if (result.outcome === 'refused') {
       if (write.isOffered && !znode.isOffered) this.#prepareAgainLater(result.problem)
       else if (znode.isOffered) this.#reportProblem(result.problem)
@@ -319,20 +334,25 @@ export class LeaseKeeper {
     }
   }
 
-  #onConfirmed(askedMs: number): void {
+  /** `breadcrumbZxid` is present if the confirmation comes from ZooKeeper. */
+  #onConfirmed(askedMs: number, breadcrumbZxid?: number): void {
     const s = this.state
+    const { breadcrumb, context } = this.#parts
     s.confirmedMs = Math.max(s.confirmedMs, askedMs)
     // An answer that took so long that its own lease time has run out proves nothing about now.
-    if (this.#parts.context.now >= askedMs + (this.#leaseMs * 7) / 8) return
+    if (context.now >= askedMs + (this.#leaseMs * 7) / 8) return
     s.answerDueMs = null
-    this.freezer.onConfirmed(askedMs)
-  }
-
-  #onTakeover(risesWithoutLease: 0 | 1): void {
-    const { context, observed } = this.#parts
-    if (!this.isOwed || observed.isActive) return
-    this.state.takeover = { sinceMs: context.now, risesWithoutLease }
-    this.state.roundMs = context.now
+    if (!this.freezer.onConfirmed(askedMs)) return
+    const isUnchanged =
+      breadcrumbZxid === undefined
+        ? (this.epochs.baseline?.askedMs ?? -Infinity) >= askedMs
+        : breadcrumbZxid === breadcrumb.ownZxid
+    assert(
+      isUnchanged && askedMs >= this.freezer.frozenMs && context.now < this.#runsOutMs,
+      'a frozen NameNode may continue only if a request since the freeze has just found an ' +
+        "unchanged epoch, or this controller's own breadcrumb",
+    )
+    this.freezer.thaw('it was not replaced')
   }
 
   #onSignalled(input: Extract<LeaseInput, { kind: 'signalled' }>): void {
@@ -353,15 +373,15 @@ export class LeaseKeeper {
 
   advance(role: RoleFacts): void {
     const s = this.state
-    const { context, znode } = this.#parts
+    const { context, observed, znode } = this.#parts
     const { now } = context
-    this.#concludeTakeover()
     this.#chooseProcess(role)
+    s.isActivationOver = !observed.isActivating && (s.isActivationOver || role.holdsRole)
     // Nobody can rely on a lease before it is offered, so its time is counted from then.
     if (!znode.isOffered) s.confirmedMs = now
     if (now >= this.#freezeAtMs) this.#freeze()
-    const newerEpoch = s.isOwnEpochKnown ? this.epochs.newerEpoch : undefined
-    this.freezer.killIfJustified({ newerEpoch }, role.isPaused)
+    const newerEpoch = s.wasFrozenAsActive ? this.epochs.newerEpoch : undefined
+    this.freezer.killIfJustified({ newerEpoch })
     this.freezer.advance()
     this.#updateFile()
     if (now >= s.roundMs || this.#needsNewEpochs) this.#startRound()
@@ -372,16 +392,6 @@ export class LeaseKeeper {
       s.nextBaseline = this.#adoptableEpochs(role)
       znode.write(this.#canOffer(role))
     }
-  }
-
-  /** Spares a silent NameNode if the successor has not used the lease: it has then stepped down. */
-  #concludeTakeover(): void {
-    const { observed, znode } = this.#parts
-    if (observed.isActive || znode.heldSinceMs < Infinity || !this.isOwed)
-      this.state.takeover = null
-    const { takeover } = this.state
-    if (takeover === null) return
-    if (this.epochs.isRaisedAtMost(takeover.risesWithoutLease, takeover.sinceMs)) znode.onUnused()
   }
 
   /**
@@ -429,7 +439,9 @@ export class LeaseKeeper {
     const { context, observed } = this.#parts
     // While the controller was away, the NameNode may have become active again with a newer epoch.
     const baselineMs = this.epochs.baseline?.askedMs ?? -Infinity
-    this.state.isOwnEpochKnown = baselineMs >= observed.activeSinceMs
+    // A silent NameNode may have stepped down, which only ZooKeeper can tell.
+    const hasJustAnswered = observed.askedMs >= context.now - this.#roundIntervalMs
+    this.state.wasFrozenAsActive = hasJustAnswered && baselineMs >= observed.activeSinceMs
     this.state.roundMs = context.now
     this.freezer.freeze()
   }
@@ -448,11 +460,11 @@ export class LeaseKeeper {
   #startRound(): void {
     const s = this.state
     const { context, observed } = this.#parts
-    s.roundMs = context.now + this.#leaseMs / 4
-    this.epochs.probe()
+    s.roundMs = context.now + this.#roundIntervalMs
+    this.epochs.probe(context.now - 2 * this.#leaseMs)
     this.freezer.inspect()
+    if (s.isFileOutdated && s.record !== undefined) this.#record(s.record)
     if (!this.isOwed) return
-    if (s.takeover?.risesWithoutLease === 0) context.emit({ kind: 'askOthers' })
     // One more round just before the freeze shows whether the NameNode has stepped down by then.
     const lastChanceMs = this.#freezeAtMs - this.#leaseMs / 32
     if (lastChanceMs > context.now) s.roundMs = Math.min(s.roundMs, lastChanceMs)
@@ -464,7 +476,7 @@ export class LeaseKeeper {
 
   /** By this time, the JournalNodes should normally have confirmed the lease again. */
   get #overdueMs(): number {
-    return this.state.confirmedMs + (this.#leaseMs * 3) / 8
+    return this.state.confirmedMs + 1.5 * this.#roundIntervalMs
   }
 
   /**
@@ -480,15 +492,17 @@ export class LeaseKeeper {
   // The lease file, and the lease znode
 
   #updateFile(): void {
-    const s = this.state
+    const { record } = this.state
     const { identity, frozenInWriteAt } = this.freezer
     const epochs = this.epochs.baseline?.epochs
     if (identity === null || epochs === undefined) return
-    const isInWrite = frozenInWriteAt !== undefined
-    const wasInWrite = s.record?.frozenInWriteAt !== undefined
-    if (String(epochs) === String(s.record?.epochs) && isInWrite === wasInWrite) return
-    const leaseMs = this.#leaseMs
-    this.#record({ identity, epochs, leaseMs, ...(isInWrite && { frozenInWriteAt }) })
+    const breadcrumbZxid = this.#parts.breadcrumb.ownZxid
+    const isSame =
+      String(epochs) === String(record?.epochs) &&
+      breadcrumbZxid === record?.breadcrumbZxid &&
+      (frozenInWriteAt === undefined) === (record?.frozenInWriteAt === undefined)
+    if (isSame) return
+    this.#record({ identity, epochs, leaseMs: this.#leaseMs, breadcrumbZxid, frozenInWriteAt })
   }
 
   #record(record: LeaseRecord): void {

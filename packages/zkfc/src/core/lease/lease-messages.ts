@@ -12,18 +12,26 @@ export interface LeaseRecord {
   readonly identity: ProcessIdentity
   readonly epochs: Epochs
   /** The shortest lease time that the znode may name. Earlier releases did not store it. */
-  readonly leaseMs?: number
+  readonly leaseMs?: number | undefined
+  /** The `mzxid` of this controller's last write of the breadcrumb. New in release 0.4. */
+  readonly breadcrumbZxid?: number | undefined
   /** The wall-clock time of the freeze. Present while the NameNode is frozen with unsynced edits. */
-  readonly frozenInWriteAt?: number
+  readonly frozenInWriteAt?: number | undefined
 }
 
 /** The result of a write of the lease znode, and of the reads of the lock and the breadcrumb after it. */
-export type LeaseWriteResult =
+export type LeaseWriteResult = LeaseWriteOutcome & {
+  /** True if a successor has recorded that our NameNode confirmed standby, and the lease is void. */
+  readonly hasSteppedDown?: boolean
+}
+
+type LeaseWriteOutcome =
   /**
    * The write was committed. After it, no other controller held the lock, and the breadcrumb named
-   * our NameNode as the last active one.
+   * our NameNode as the last active one. `isOwnCrumb` is true if the lease znode shows that this
+   * controller wrote that breadcrumb, even if it then missed the reply or crashed.
    */
-  | { readonly outcome: 'confirmed' }
+  | { readonly outcome: 'confirmed'; readonly breadcrumbZxid: number; readonly isOwnCrumb: boolean }
   /** The breadcrumb names only other NameNodes. */
   | { readonly outcome: 'replaced'; readonly successorId: string }
   /** The coordination service does not allow the write, and has changed nothing. */
@@ -42,7 +50,7 @@ export type LeaseSignal = 'stop' | 'continue' | 'kill' | 'probe'
 export type LeaseInput =
   /** An earlier run of this controller left a lease file, and the process in it still exists. */
   | { readonly kind: 'leaseRestored'; readonly record: LeaseRecord; readonly isStopped: boolean }
-  /** `problem` says why no lease can be offered. It is absent if the lease file was written. */
+  /** `problem` says why the lease file was not written. */
   | { readonly kind: 'leaseRecorded'; readonly problem?: string }
   | { readonly kind: 'leaseWritten'; readonly id: number; readonly result: LeaseWriteResult }
   | {
@@ -51,8 +59,7 @@ export type LeaseInput =
       readonly journalNode: number
       readonly epoch: number
     }
-  | { readonly kind: 'anotherActive' }
-  | { readonly kind: 'editsSampled'; readonly hasUnsyncedEdits: boolean }
+  | { readonly kind: 'editsSampled'; readonly askedMs: number; readonly hasUnsyncedEdits: boolean }
   | {
       readonly kind: 'freezeChecked'
       readonly askedMs: number
@@ -62,8 +69,6 @@ export type LeaseInput =
 
 export type LeaseEffect =
   | { readonly kind: 'askEpochs'; readonly id: number }
-  /** Asks the other NameNodes for their states. Each active one causes an input `anotherActive`. */
-  | { readonly kind: 'askOthers' }
   /** Asks the running NameNode whether it has unsynced edits. It may not answer. */
   | { readonly kind: 'sampleEdits' }
   /** Finds out whether the frozen NameNode could continue safely. */

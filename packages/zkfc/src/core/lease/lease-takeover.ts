@@ -12,6 +12,9 @@
  * If the controller answers, the lease counts once its NameNode is frozen or gone, and otherwise if
  * all methods fail. A new epoch costs the old NameNode a restart, so it is raised only for a lease
  * that can count. `test/modelcheck/lease/old-host-model.ts` checks these rules.
+ *
+ * A script may report success without fencing. Its success therefore counts here like a failure,
+ * and the successor waits for the lease unless it sees that the NameNode is gone.
  */
 
 /** How long a port must neither accept nor refuse a connection to count as silent. */
@@ -37,8 +40,9 @@ export interface TakeoverFacts {
   readonly host: OldHost
   /** True if the request to step down failed to connect, so that the NameNode never received it. */
   readonly wasUnreachable: boolean
-  /** The time at which the last fencing method failed, or Infinity. */
-  readonly methodsFailedMs: number
+  /** The time at which the last fencing method failed or a script succeeded, or Infinity. */
+  readonly methodsEndedMs: number
+  readonly hasScriptSucceeded: boolean
   /** The time at which the lease expires. It is known once the epoch has been raised. */
   readonly expiryMs: number | undefined
 }
@@ -46,25 +50,27 @@ export interface TakeoverFacts {
 export type TakeoverStep =
   | { readonly kind: 'raiseEpoch' }
   | { readonly kind: 'checkHost' | 'fenced'; readonly afterMs: number }
-  | { readonly kind: 'refused'; readonly why: 'notKept' | 'reachableAgain' }
+  | { readonly kind: 'refused'; readonly why: Objection }
+
+type Objection = 'notKept' | 'reachableAgain' | 'gone'
 
 export function isSilent({ nameNodePort, controllerPort }: OldHost): boolean {
   return nameNodePort === 'silent' && controllerPort === 'silent'
 }
 
 export function decideTakeover(facts: TakeoverFacts): TakeoverStep {
-  const { nowMs, host, methodsFailedMs, expiryMs } = facts
+  const { nowMs, host, methodsEndedMs, expiryMs } = facts
   if (isSilent(host)) return decideForSilentHost(facts)
-  const haveMethodsFailed = host.atMs >= methodsFailedMs
-  const poll = { kind: 'checkHost', afterMs: nowMs < methodsFailedMs ? POLL_MS : 0 } as const
+  const haveMethodsEnded = host.atMs >= methodsEndedMs
+  const poll = { kind: 'checkHost', afterMs: nowMs < methodsEndedMs ? POLL_MS : 0 } as const
   const why = findObjection(facts)
-  if (why !== undefined) return haveMethodsFailed ? { kind: 'refused', why } : poll
+  if (why !== undefined) return haveMethodsEnded ? { kind: 'refused', why } : poll
   const isKept = host.controller === 'hasFrozen' || host.controller === 'hasNotFrozen'
-  if (expiryMs === undefined) return isKept || haveMethodsFailed ? { kind: 'raiseEpoch' } : poll
+  if (expiryMs === undefined) return isKept || haveMethodsEnded ? { kind: 'raiseEpoch' } : poll
   // Until the lease has expired, a late answer may still make the controller continue its NameNode.
   if (host.atMs < expiryMs) return { kind: 'checkHost', afterMs: Math.max(0, expiryMs - nowMs) }
   const isStopped = host.controller === 'hasFrozen' || (isKept && host.nameNodePort === 'refuses')
-  return isStopped || haveMethodsFailed ? { kind: 'fenced', afterMs: 0 } : poll
+  return isStopped || haveMethodsEnded ? { kind: 'fenced', afterMs: 0 } : poll
 }
 
 function decideForSilentHost({ nowMs, host, expiryMs }: TakeoverFacts): TakeoverStep {
@@ -76,11 +82,14 @@ function decideForSilentHost({ nowMs, host, expiryMs }: TakeoverFacts): Takeover
   return { kind: 'fenced', afterMs: dueMs - nowMs }
 }
 
-function findObjection(facts: TakeoverFacts): 'notKept' | 'reachableAgain' | undefined {
+function findObjection(facts: TakeoverFacts): Objection | undefined {
   const { nameNodePort, controllerPort, controller } = facts.host
   // The port of a stalled NameNode is silent once its queue of connections is full.
   const hasNoKeeper = controllerPort === 'refuses' || controller === 'hasNoLease'
   if (hasNoKeeper && nameNodePort !== 'refuses') return 'notKept'
+  // A firewall that rejects connections would do so at the controller's port too.
+  const isGone = nameNodePort === 'refuses' && controllerPort === 'accepts'
+  if (facts.hasScriptSucceeded) return isGone ? 'gone' : undefined
   const isBack = facts.wasUnreachable && nameNodePort === 'accepts'
   return isBack && facts.expiryMs === undefined ? 'reachableAgain' : undefined
 }

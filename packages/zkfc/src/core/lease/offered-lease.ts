@@ -14,7 +14,7 @@ import type { LeaseWriteResult } from './lease-messages.ts'
  * - The znode was deleted, and after that no other controller held the lock or the breadcrumb.
  * - We have written the breadcrumb without a lease.
  * - ZooKeeper has refused the only write that was sent.
- * - `LeaseKeeper` has proof that the takeover is over and did without the lease.
+ * - The breadcrumb has been replaced, and our NameNode has stepped down or has no lease to keep.
  */
 interface OfferedLeaseState {
   /** `unknown`: an earlier run of this controller may have left a valid znode, but no lease file. */

@@ -76,6 +76,10 @@ export class ObservedState {
     return !this.#context.isCurrent(this.state.askedMs)
   }
 
+  get askedMs(): number {
+    return this.state.askedMs
+  }
+
   get mayActLate(): boolean {
     return this.state.mayActLate
   }

@@ -111,7 +111,8 @@ function fencedByNothing(view: View, node: NameNodeFacts): readonly Found[] {
     view.journalNodes === undefined
       ? 'Both may then write, which damages the file system'
       : 'The old one can no longer write, but may keep answering clients with old data'
-  const why = `${method} fences nothing, but counts as a success. If ${id} hangs or is cut off, a second NameNode becomes active. ${so}`
+  const unless = view.hostLoss?.outcome === 'covered' ? ' while its controller is down' : ''
+  const why = `${method} fences nothing, but counts as a success. If ${id} hangs or is cut off${unless}, a second NameNode becomes active. ${so}`
   // It is not always safe to remove a method such as `shell(true)`, which fences nothing. A
   // controller does not start without a fencing method. And if the controllers use no lease, only
   // such a method lets a standby take over from a host that is unreachable.
