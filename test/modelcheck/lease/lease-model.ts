@@ -4,13 +4,14 @@
  *
  * The controller activates its NameNode, may lose the lock at any moment, and may win it again. One
  * successor may take over, by the lease or because the NameNode steps down. It may also give up
- * after it has raised the epoch, or die after its takeover and leave no breadcrumb.
+ * after it has raised the epoch, or lose its NameNode after the takeover, and then leave no
+ * breadcrumb or write our name back.
  *
  * The bounds limit three kinds of faults:
  *
  *   lost       ZooKeeper or the JournalNodes are cut off, or the NameNode falls silent
  *   timeouts   one answer is late: a state, an epoch, or the result of a write of the lease znode
- *   crashes    the controller crashes, stalls or is stopped, or its host is suspended
+ *   crashes    the controller crashes, stalls or is stopped, its host is suspended, or its clock steps
  *
  * Time advances in ticks of a quarter of the lease time, so the timer for 7/8 of the lease time
  * fires an eighth late. One JournalNode stands for a majority; `takeover-model.ts` has three.
@@ -59,7 +60,7 @@ const stepsFor = waitTicks => [
   [
     'the successor takes the lock, and our NameNode steps down',
     w => w.successor === 'standby' && w.lock === 'free' && w.call === null && answers(w),
-    set({ successor: 'fenced', lock: 'theirs', state: 'standby' }),
+    set({ successor: 'fenced', lock: 'theirs', state: 'standby', hasSteppedDown: true }),
   ],
   [
     'the successor takes the lock, finds a valid lease, and raises the epoch',
@@ -85,6 +86,11 @@ const stepsFor = waitTicks => [
     "the successor's NameNode dies, and its breadcrumb is deleted",
     w => w.successor === 'active',
     set({ successor: 'gone', lock: 'free', crumb: 'none' }),
+  ],
+  [
+    "the successor's NameNode dies, and its controller writes our name back",
+    w => w.successor === 'active' && w.process === 'frozen',
+    set({ successor: 'gone', lock: 'free', crumb: 'foreign' }),
   ],
 
   // Faults, and their ends
@@ -116,6 +122,7 @@ const stepsFor = waitTicks => [
     w => w.controller === 'stalled' || w.controller === 'suspended',
     world => world.resume(),
   ],
+  ['the wall clock steps forward', isRunning, world => world.stepClock(), 'crashes'],
   ['the controller crashes', isRunning, world => world.exit('crashed'), 'crashes'],
   ['the controller starts again', w => w.controller === 'crashed', world => world.restart()],
   ...[

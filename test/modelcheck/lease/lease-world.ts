@@ -16,6 +16,8 @@ const SETTINGS = {
   journalNodeCount: 1,
 }
 const IDENTITY = { pid: 1, startTicks: '1', bootId: '1' }
+/** The `mzxid` of the breadcrumb, by who has written our NameNode's name into it. */
+const ZXIDS = { ours: 1, foreign: 2 }
 /** A request or a confirmation of this age has expired, however much older it gets. */
 const OLD_MS = -5 * TICK_MS
 /** The points in time. `leaseMs` of the lease file is a duration, which must not shrink. */
@@ -34,6 +36,9 @@ const INITIAL = {
   lock: 'free',
   crumb: 'none',
   isLeaseValid: false,
+  /** True if the successor's record of a step-down is newer than the lease znode. */
+  hasSteppedDown: false,
+  suspendedTicks: 0,
   cut: 'none',
   late: null,
   controller: 'running',
@@ -65,6 +70,7 @@ export class LeaseWorld {
     for (const [at, part] of this.#parts.entries()) Object.assign(part, saved.parts[at])
     this.#core.context.resumedMs = saved.resumedMs
     this.#core.context.lastId = 100
+    this.#core.breadcrumb.ownZxid = saved.ownZxid
   }
 
   #boot() {
@@ -115,7 +121,7 @@ export class LeaseWorld {
     const { w } = this
     if (w.backMs <= -2 * TICK_MS) w.backMs = -Infinity
     if (w.controller === 'crashed' || w.controller === 'stopped') return { w }
-    const { keeper, znode, observed, context } = this.#core
+    const { keeper, znode, observed, context, breadcrumb } = this.#core
     const { state: watch, newest } = keeper.epochs
     const last = watch.probes.at(-1)
     watch.probes = watch.probes.filter(
@@ -125,11 +131,17 @@ export class LeaseWorld {
     if (znode.state.renewedMs > -Infinity) znode.state.renewedMs = Infinity
     if (znode.state.nextMs <= 0) znode.state.nextMs = -Infinity
     if (keeper.state.confirmedMs < OLD_MS) keeper.state.confirmedMs = -Infinity
+    keeper.freezer.state.writeSinceMs = -Infinity
     if (keeper.freezer.phase === 'running') {
       Object.assign(keeper.freezer.state, { frozenMs: -Infinity, heldBackSinceMs: Infinity })
     }
     if (!observed.isActive) observed.state.activeSinceMs = -Infinity
-    const saved = { w, parts: this.#parts, resumedMs: context.resumedMs ?? -Infinity }
+    const saved = {
+      w,
+      parts: this.#parts,
+      resumedMs: context.resumedMs ?? -Infinity,
+      ownZxid: breadcrumb.ownZxid,
+    }
     for (const [of, name] of fieldsOf(saved, /^(round|signal|until|answerDue)Ms$/)) {
       of[name] = Math.max(of[name], 0)
     }
@@ -151,7 +163,10 @@ export class LeaseWorld {
     const { w } = this
     const { context } = this.#core
     if (w.successor === 'waiting') w.waited = Math.min(w.waited + 1, waitTicks)
-    if (w.controller === 'suspended') return
+    if (w.controller === 'suspended') {
+      w.suspendedTicks = Math.min(w.suspendedTicks + 1, waitTicks + 1)
+      return
+    }
     for (const [of, name] of fieldsOf({ w, parts: this.#parts }, POINTS)) of[name] -= TICK_MS
     context.resumedMs = (context.resumedMs ?? -Infinity) - TICK_MS
     if (w.call === 'sent' && w.process === 'running') {
@@ -166,7 +181,8 @@ export class LeaseWorld {
 
   win() {
     const { w } = this
-    if (w.crumb === 'none' && this.#core.keeper.hasRunOut) return
+    const isOwn = w.crumb === 'ours' && this.#core.breadcrumb.ownZxid === ZXIDS.ours
+    if (!isOwn && this.#core.keeper.hasRunOut) return
     Object.assign(w, { lock: 'ours', stage: 'writingBreadcrumb' })
     this.#run(() => this.#core.znode.writeBreadcrumb(new Uint8Array(0), 0))
   }
@@ -203,10 +219,19 @@ export class LeaseWorld {
 
   resume() {
     const { w } = this
-    const gap = w.controller === 'stalled' ? { dueMs: -TICK_MS } : { wallMs: 2 * TICK_MS }
+    // The controller does not notice a shorter suspension, and the model's clock would not advance.
+    const wallMs = Math.max(2, w.suspendedTicks) * TICK_MS
+    const gap = w.controller === 'stalled' ? { dueMs: -TICK_MS } : { wallMs }
     this.#core.context.now = -TICK_MS
-    Object.assign(w, { controller: 'running', backMs: 0 })
+    Object.assign(w, { controller: 'running', backMs: 0, suspendedTicks: 0 })
     this.#run(() => {}, gap)
+  }
+
+  stepClock() {
+    const { w } = this
+    const isFresh = w.process === 'running' && this.#core.keeper.state.confirmedMs >= -TICK_MS
+    this.#run(() => {}, { wallMs: 2 * TICK_MS })
+    if (isFresh && w.process === 'frozen') w.wrong = 'a step of the clock freezes the NameNode'
   }
 
   exit(controller) {
@@ -221,7 +246,7 @@ export class LeaseWorld {
     const { w } = this
     Object.assign(w, { controller: 'running', backMs: 0 })
     if (w.file === undefined) return
-    const record = { identity: IDENTITY, epochs: w.file }
+    const record = { identity: IDENTITY, ...w.file }
     this.#inputs.push({ kind: 'leaseRestored', record, isStopped: w.process === 'frozen' })
   }
 
@@ -254,7 +279,10 @@ export class LeaseWorld {
   #dispatch(input) {
     if (input.kind === 'status') return this.#core.observed.onAnswer(input.state, input.askedMs)
     if (input.kind === 'sessionKept') return this.#shutdown.onSessionKept(input)
-    if (input.kind === 'zkReplied') this.w.stage &&= 'activating'
+    if (input.kind === 'zkReplied') {
+      this.w.stage &&= 'activating'
+      this.#core.breadcrumb.adopt(ZXIDS.ours)
+    }
     this.#core.dispatch(input)
   }
 
@@ -263,7 +291,7 @@ export class LeaseWorld {
     const core = this.#core
     const readRole = () => {
       const { holdsRole, stage } = w
-      core.role = { holdsRole, stage, isPaused: false, isWithdrawing: this.#shutdown.isWithdrawing }
+      core.role = { holdsRole, stage, isWithdrawing: this.#shutdown.isWithdrawing }
     }
     core.session.isConnected = w.cut !== 'both' && w.cut !== 'zooKeeper'
     readRole()
@@ -287,6 +315,7 @@ export class LeaseWorld {
   #writeBreadcrumb(id, hasLease) {
     if (this.w.lock !== 'ours') return
     Object.assign(this.w, { crumb: 'ours', isLeaseValid: hasLease })
+    this.w.hasSteppedDown &&= !hasLease
     this.#answer({ kind: 'zkReplied', id, result: { ok: true, hasLease } })
     this.w.canCompareEpochs =
       this.w.cut === 'none' && this.w.late === null && hasLease && this.w.knowsOwnEpoch
@@ -297,27 +326,31 @@ export class LeaseWorld {
       const { w } = this
       const { cut, epoch } = w
       if (cut === 'both' || cut === 'journalNodes') return
-      const isOwn = w.state === 'active' && epoch === w.ownEpoch && w.file?.[0] === epoch
+      const isOwn = w.state === 'active' && epoch === w.ownEpoch && w.file?.epochs[0] === epoch
       w.knowsOwnEpoch ||= isOwn && w.call === null && w.late === null
       this.#answer({ kind: 'epochAnswered', id, journalNode: 0, epoch })
     },
     writeLease: ({ id, isOffered }) => {
       const { w } = this
-      if (!isOffered || w.crumb === 'ours') w.isLeaseValid = isOffered
-      const isOurs = w.crumb === 'ours' && w.lock !== 'theirs'
-      const outcome = w.crumb === 'theirs' ? 'replaced' : isOurs ? 'confirmed' : 'unknown'
-      this.#answer({ kind: 'leaseWritten', id, result: { outcome, successorId: 'nn2' } })
+      const breadcrumbZxid = ZXIDS[w.crumb]
+      const isConfirmed = breadcrumbZxid !== undefined && w.lock !== 'theirs'
+      if (isOffered ? isConfirmed : breadcrumbZxid !== undefined) {
+        Object.assign(w, { isLeaseValid: isOffered, hasSteppedDown: false })
+      }
+      const outcome = w.crumb === 'theirs' ? 'replaced' : isConfirmed ? 'confirmed' : 'unknown'
+      const hasSteppedDown = w.hasSteppedDown && breadcrumbZxid === undefined
+      const result = { outcome, successorId: 'nn2', breadcrumbZxid, hasSteppedDown }
+      this.#answer({ kind: 'leaseWritten', id, result })
     },
     writeBreadcrumbAndLease: ({ id }) => this.#writeBreadcrumb(id, true),
     zk: ({ id }) => this.#writeBreadcrumb(id, false),
     recordLease: ({ record }) => {
       const { w } = this
-      w.file = record?.epochs
+      w.file = record && { epochs: record.epochs, breadcrumbZxid: record.breadcrumbZxid }
       w.knowsOwnEpoch &&= record !== undefined
       if (record !== undefined) this.#answer({ kind: 'leaseRecorded' })
     },
     call: ({ id }) => (this.w.query = { id }),
-    askOthers: () => this.w.successor === 'active' && this.#answer({ kind: 'anotherActive' }),
     checkFreeze: ({ askedMs }) => {
       const check = { busyCount: 0, deliveredCount: 1 }
       this.#answer({ kind: 'freezeChecked', askedMs, check })

@@ -16,7 +16,11 @@ const TICK_MS = 250
 const AGE_MAX = 3
 const LEASE_TICKS = 3
 
-export const OLD_HOST_STARTS = [{ wasUnreachable: false }, { wasUnreachable: true }]
+export const OLD_HOST_STARTS = [
+  { wasUnreachable: false },
+  { wasUnreachable: true },
+  { wasUnreachable: true, hasLyingScript: true },
+]
 
 /** How each state of the old controller looks from outside. `foreign` is Hadoop's controller. */
 const CONTROLLERS = {
@@ -45,7 +49,11 @@ const RULES = [
   ],
   [
     'the epoch is raised although the lease cannot count, or the NameNode can be asked again',
-    w => w.next === 'raiseEpoch' && (w.seen.wasUnkept || w.seen.wasBack),
+    w => w.next === 'raiseEpoch' && (w.seen.wasUnkept || (w.seen.wasBack && !w.hasLyingScript)),
+  ],
+  [
+    'the word of a script counts although the NameNode is there and its lease is kept',
+    w => w.next === 'refused' && w.hasLyingScript && w.nameNode !== 'gone' && !w.seen.wasUnkept,
   ],
   ['a silent host is not replaced', w => w.next === 'refused' && w.seen.wasCut],
 ]
@@ -70,9 +78,11 @@ export class OldHostModel {
   }
 
   get initial() {
-    return this.#starts.map(({ wasUnreachable }) =>
+    return this.#starts.map(({ wasUnreachable, hasLyingScript = false }) =>
       this.#row({
         wasUnreachable,
+        /** If true, the last method reports success where the others fail, and fences nothing. */
+        hasLyingScript,
         isCut: false,
         controller: 'running',
         nameNode: 'running',
@@ -146,7 +156,8 @@ export class OldHostModel {
       nowMs: 0,
       host: { ...seen.host, atMs: -seen.age * TICK_MS - 1 },
       wasUnreachable,
-      methodsFailedMs: haveMethodsFailed ? pastMs(!seen.hadFailed) : Infinity,
+      hasScriptSucceeded: haveMethodsFailed && world.hasLyingScript,
+      methodsEndedMs: haveMethodsFailed ? pastMs(!seen.hadFailed) : Infinity,
       expiryMs: expiresIn === null ? undefined : expiryMs,
     })
     world.next = kind

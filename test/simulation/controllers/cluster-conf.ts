@@ -14,6 +14,7 @@ export const ZKFC_PORT = 8019
 export const SESSION_TIMEOUT_MS = 4000
 export const FENCE_LIMIT_MS = 3000
 export const LEASE_MS = 2000
+export const JOURNAL_TIMEOUT_MS = 3000
 /**
  * The time that a controller may need after a restart or a stall to freeze (SIGSTOP) its NameNode:
  * half the lease time, and half a second to start.
@@ -52,7 +53,7 @@ export function clusterConf(nodes, id, entries = []) {
     ['baton.fencing.ssh.command-timeout.ms', '10000'],
     ['baton.fencing.shell.timeout.ms', String(FENCE_LIMIT_MS)],
     SHARED_EDITS,
-    ...JOURNAL_CALLS.map(call => [`dfs.qjournal.${call}.timeout.ms`, '3000']),
+    ...JOURNAL_CALLS.map(call => [`dfs.qjournal.${call}.timeout.ms`, String(JOURNAL_TIMEOUT_MS)]),
     ['dfs.ha.nn.not-become-active-in-safemode', 'true'],
     ['ha.zookeeper.quorum', 'zk:2181'],
     ['ha.zookeeper.session-timeout.ms', String(SESSION_TIMEOUT_MS)],

@@ -71,6 +71,11 @@ export class Cluster {
    * hang that way.
    */
   isBlind
+  /** What the sockets of a frozen active NameNode show, as far as they are not idle. */
+  sockets
+  /** True in a random run until the first fault other than a small step of a clock. */
+  isUndisturbed
+  wasClockStepped = false
   options
   acknowledgedCount = 0
   /** The time at which the client started the most recent write that was acknowledged. */
@@ -89,6 +94,8 @@ export class Cluster {
     this.fenceMode = options.fenceMode
     this.methods = options.methods ?? ['shell(fence)']
     this.isBlind = options.isBlind ?? false
+    this.sockets = options.sockets
+    this.isUndisturbed = options.isUndisturbed ?? false
     this.count = options.count ?? (() => {})
     const traceMax = options.traceMax ?? 2000
     this.sim = new Simulation({ seed: options.seed, traceMax })
@@ -120,6 +127,7 @@ export class Cluster {
         return this.#onSegment(txid, writerEpoch)
       }
       if (LEASE_WARNING.test(message)) this.#warned.add(process)
+      if (message.startsWith('The lease is not awaited')) this.observe({ kind: 'leaseSkipped' })
       if (message !== 'NameNode state changed') return
       const { to } = fields
       this.observe({ kind: 'nameNodeState', node: process.host.name, pid: process.pid, state: to })
@@ -559,8 +567,10 @@ export class Cluster {
   }
 
   async #fence(by, command, { env, signal }, context) {
-    const mode = command[0] === HANGING_PROGRAM ? 'hangs' : this.fenceMode()
+    const picked = command[0] === HANGING_PROGRAM ? 'hangs' : this.fenceMode()
     const isSsh = command[0] === 'ssh'
+    // Only a script can lie, because `sshfence` checks that the process is gone.
+    const mode = isSsh && picked === 'lies' ? 'fails' : picked
     const target = isSsh ? command.at(-2) : (env['target_namenodeid'] ?? '?')
     const onAbort = () => context.killed || this.observe({ kind: 'fenceCanceled', by })
     signal?.addEventListener('abort', onAbort)

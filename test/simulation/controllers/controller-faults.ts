@@ -178,6 +178,7 @@ export const CONTROLLER_FAULTS = {
   ...HOST_FAULTS,
   stepClock: c => {
     c.world.endStrictPause()
+    c.world.wasClockStepped = true
     return HOST_FAULTS.stepClock(c)
   },
   killNameNode: c => kill(c, 'nameNodes', c.random.between(500, 8000)),

@@ -1,10 +1,12 @@
-import { BACK_MS, HUNG_LIMIT_MS } from './cluster-conf.ts'
+import { HUNG_LIMIT_MS, JOURNAL_TIMEOUT_MS, LEASE_MS } from './cluster-conf.ts'
 
 /**
  * The longest time that an answer may be in transit to a controller. The checker therefore accepts
  * a kill that is based on information of up to this age.
  */
 const ANSWER_MS = 2500
+/** The time that a controller may need to learn that its NameNode has stepped down. */
+const LEARN_MS = 1000
 
 /**
  * Checks that a controller kills its NameNode only if the true state of the simulated cluster
@@ -44,7 +46,12 @@ export class JustifiedKillChecker {
         this.#promisedEpoch = seen.epoch
         return
       case 'treeChanged':
-        this.#breadcrumb = seen.after.crumb?.split('+') ?? []
+        return this.#onTree(seen)
+      case 'controllerActive':
+        this.#processOf(seen.node).isActivationOver = true
+        return
+      case 'fenceStarted':
+        this.#processOf(seen.target).askedToStepDownBy = undefined
         return
       case 'paused':
       case 'pauseOver':
@@ -53,13 +60,8 @@ export class JustifiedKillChecker {
       case 'polled':
         return this.#noteSuccessors()
       case 'nameNodeSignalled':
-        if (seen.signal === 'stop' && process.frozenMs === undefined) {
-          process.frozenMs = now
-          // A NameNode whose answers are late could not yet report that it has stepped down.
-          const lateMs = this.#cluster.lateAnswerMs.get(seen.node)
-          const isLate = lateMs > Math.max(process.steppedDownMs, now - 1000)
-          process.wasFrozenInDoubt = isLate || this.#looksActive(seen.node, process)
-        }
+        if (seen.signal === 'stop' && process.frozenMs === undefined)
+          this.#onFrozen(seen.node, process)
         if (seen.signal === 'continue') process.frozenMs = undefined
         if (seen.signal === 'kill') this.#judge(seen.node, process)
         return
@@ -72,11 +74,43 @@ export class JustifiedKillChecker {
    * the epoch on the JournalNodes itself. So until the activation ends, a new epoch does not prove
    * that another NameNode has replaced this one.
    */
-  #onTransition({ call, node }) {
-    const process = this.#processes.get(this.#cluster.nameNodes.get(node).process.pid)
-    if (call !== 'transitionToActive' || process.mayBeActive) return
-    process.mayBeActive = true
-    process.ownEpoch = Infinity
+  #onTransition({ call, by, node }) {
+    const process = this.#processOf(node)
+    if (call !== 'transitionToActive') {
+      if (by !== node) process.askedToStepDownBy = by
+    } else if (!process.mayBeActive) {
+      Object.assign(process, { mayBeActive: true, ownEpoch: Infinity, isActivationOver: false })
+      Object.assign(process, { askedToStepDownBy: undefined, isKnownStandby: false })
+    }
+  }
+
+  #processOf(id) {
+    return this.#processes.get(this.#cluster.nameNodes.get(id)?.process?.pid) ?? {}
+  }
+
+  /** A controller that replaces the breadcrumb without fencing has seen the NameNode step down. */
+  #onTree({ after }) {
+    const before = this.#breadcrumb
+    this.#breadcrumb = after.crumb?.split('+') ?? []
+    for (const id of before.filter(name => this.#namesOnlyOthers(name))) {
+      const process = this.#processOf(id)
+      const wasAsked = process.askedToStepDownBy === this.#breadcrumb[0]
+      process.isKnownStandby = wasAsked && process.isActivationOver
+    }
+  }
+
+  #onFrozen(id, process) {
+    const cluster = this.#cluster
+    if (cluster.isUndisturbed)
+      this.#violation(`${id} was frozen, although only a clock was stepped`)
+    process.frozenMs = cluster.sim.now
+    const couldAskMs = Math.max(
+      process.steppedDownMs ?? -Infinity,
+      cluster.controllerBackMs(id),
+      cluster.lateAnswerMs.get(id) ?? -Infinity,
+    )
+    process.wasFrozenInDoubt =
+      cluster.nameNodes.get(id).process.paused || process.frozenMs < couldAskMs + LEARN_MS
   }
 
   #noteSuccessors() {
@@ -91,6 +125,7 @@ export class JustifiedKillChecker {
     this.#noteSuccessors()
     const reasons = {
       replaced: this.#wasReplaced(id, process),
+      'cannot write': this.#hasWriteTimedOut(process),
       hung: !this.#isPaused && this.#isHungWithSuccessor(id),
     }
     const reason = Object.keys(reasons).find(name => reasons[name])
@@ -99,42 +134,29 @@ export class JustifiedKillChecker {
     this.#violation(`the controller of ${id} killed its NameNode (${state}) without a proof`)
   }
 
-  /**
-   * True if the controller cannot tell its standby from an active NameNode: the NameNode stepped
-   * down while the controller was away, and has been stalled since the controller came back. The
-   * controller would see the same if the NameNode were still active and a successor relied on the
-   * lease, and `one-active.ts` then demands a freeze within `BACK_MS`. A frozen NameNode can never
-   * report its state, because it might serve clients as soon as it continues.
-   *
-   * One thing does tell the two apart: a takeover that has made another NameNode active and has
-   * raised the epoch only once did not use the lease. A controller that has had time to learn that
-   * has no excuse.
-   */
-  #looksActive(id, { ownEpoch, steppedDownMs }) {
-    const { sim, nameNodes, stalledMs } = this.#cluster
-    const backMs = this.#cluster.controllerBackMs(id)
-    const isSilent = nameNodes.get(id).process.paused && stalledMs.get(id) < backMs + 1000
-    const answersActive = other => !nameNodes.get(other).process.paused
-    const isDisproved =
-      this.#namesOnlyOthers(id) &&
-      this.#cluster.activeNameNodes().some(answersActive) &&
-      this.#promisedEpoch <= ownEpoch + 1
-    return steppedDownMs < backMs && isSilent && !(isDisproved && sim.now >= backMs + BACK_MS)
-  }
-
   #namesOnlyOthers(id) {
     return this.#breadcrumb.length > 0 && !this.#breadcrumb.includes(id)
   }
 
+  /**
+   * A standby may be killed only if it was frozen before it could report its state, and no
+   * successor's record can have told its controller. The new epoch may arrive before that record,
+   * and counts if the NameNode was active until just before the freeze.
+   */
   #wasReplaced(id, process) {
-    const { mayBeActive, ownEpoch, steppedDownMs = -Infinity, frozenMs = Infinity } = process
-    const { stalledMs } = this.#cluster
-    // Killing a standby is normally a violation. It is allowed if the NameNode was frozen or
-    // stalled within a second of stepping down, because it had no time to report its new state.
-    const isSoonAfter = atMs => atMs >= steppedDownMs && atMs < steppedDownMs + 1000
-    const hadNoTime = isSoonAfter(frozenMs) || isSoonAfter(stalledMs.get(id))
-    if (!mayBeActive && !hadNoTime && !process.wasFrozenInDoubt) return false
-    return this.#promisedEpoch > ownEpoch || this.#namesOnlyOthers(id)
+    const { mayBeActive, ownEpoch, steppedDownMs, frozenMs } = process
+    const hasNewEpoch = this.#promisedEpoch > ownEpoch
+    const isUnrecorded =
+      !process.isKnownStandby || (hasNewEpoch && frozenMs < steppedDownMs + LEASE_MS / 4)
+    if (!mayBeActive && !(process.wasFrozenInDoubt && isUnrecorded)) return false
+    return hasNewEpoch || this.#namesOnlyOthers(id)
+  }
+
+  /** A restarted controller reads the time of the freeze from the wall clock. */
+  #hasWriteTimedOut({ mayBeActive, frozenMs = Infinity }) {
+    const { sim, sockets, wasClockStepped } = this.#cluster
+    const leastMs = wasClockStepped ? 0 : JOURNAL_TIMEOUT_MS - LEASE_MS
+    return mayBeActive && sockets !== undefined && sim.now - frozenMs >= leastMs
   }
 
   #isHungWithSuccessor(id) {

@@ -129,7 +129,43 @@ function returnInStages(context, id) {
   })
 }
 
+/**
+ * After a takeover, the new NameNode is restarted during a pause. Its controller reaches the frozen
+ * NameNode, takes it for active, and writes its name back. The old host then reaches only ZooKeeper.
+ */
+function writeNameBack(context, id) {
+  const { world, random, undoAfter } = context
+  const { network } = world.sim
+  undoAfter(LONG_OUTAGE_MS, world.cutOff([id]))
+  afterActivation(context, 500, next => {
+    if (world.isPaused) return
+    for (const host of world.nodes) network.heal(id, host)
+    undoAfter(7000, world.pauseRoles(7000))
+    undoAfter(1000, () => kill(world.nameNodes.get(next), 1000))
+    undoAfter(random.between(8000, 16_000), () => network.heal(id, 'zk'))
+  })
+}
+
+/** The active NameNode's controller loses ZooKeeper, and stalls just as its NameNode steps down. */
+function stepDownUnseen({ world, random, undoAfter }, id) {
+  undoAfter(takeoverMs(random), world.cutOff([id], [...world.nodes, ...JOURNAL_HOSTS, 'client']))
+  world.once(
+    ({ kind, node, state }) => kind === 'nameNodeState' && node === id && state === 'standby',
+    () => 0,
+    () => world.controllers.get(id).process?.stall(random.between(1000, 4000)),
+  )
+}
+
+/** Steps the wall clock forward, as NTP may do. The lease has enough time left for that. */
+export const smallClockStep = onActive(({ world, random }, id) => {
+  world.endStrictPause()
+  world.wasClockStepped = true
+  world.sim.host(id).stepWallClock(random.between(500, 1500))
+})
+
 export const LEASE_FAULTS = {
+  stepDownUnseen: onActive(stepDownUnseen),
+  writeNameBack: onActive(writeNameBack),
   lateAnswers,
   cutOffActive: onActive(cutOff),
   standStill: onActive(standStill),

@@ -8,6 +8,11 @@ import { BACK_MS, SESSION_TIMEOUT_MS } from './cluster-conf.ts'
  */
 export const LIMITS = [
   {
+    situation: 'A script reports a false success, and the log says that the lease is not awaited',
+    applies: old => old.wasLeaseSkipped,
+    untilMs: () => Infinity,
+  },
+  {
     situation: 'The controller crashes or stalls, and its host is cut off',
     applies: old => old.wasCutOff && !old.wasStopped,
     untilMs: old => old.controllerBackMs + BACK_MS,
@@ -38,7 +43,7 @@ export const LIMITS = [
  * Checks that no two NameNode processes are active at the same time, except as `LIMITS` allows. A
  * process that a fault has stalled counts as active. A process that its controller has frozen with
  * SIGSTOP does not count, but it must not get SIGCONT once another NameNode has been active. The
- * rules are guaranteed, and checked, only if no fencing method falsely reports success.
+ * rules are guaranteed, and checked, only if the lease is on or no method reports a false success.
  */
 export class OneActiveChecker {
   #violation
@@ -75,6 +80,9 @@ export class OneActiveChecker {
         return void this.#ends.set(seen.node, { ...seen, atMs: now })
       case 'fenceStarted':
         if (seen.by === this.#attempt.by) this.#attempt.methodStartsMs.push(now)
+        return
+      case 'leaseSkipped':
+        this.#attempt.wasLeaseSkipped = true
         return
       case 'fenceCanceled':
         if (seen.by === this.#attempt.by) this.#attempt.isCanceled = true
@@ -128,13 +136,17 @@ export class OneActiveChecker {
    * are no excuse if the controller was down all the while, because its port then shows that.
    */
   #describeTakeover({ node }) {
-    const { cutOff, methodStartsMs, isCanceled } = this.#attempt
+    const { cutOff, methodStartsMs, isCanceled, wasLeaseSkipped } = this.#attempt
     const { controllers, methods } = this.#cluster
     const hadController =
       controllers.get(node).process !== undefined ||
       this.#ends.get(node).atMs >= methodStartsMs.at(-1)
     const haveAllRun = methodStartsMs.length >= methods.length && !isCanceled
-    return { wasCutOff: cutOff.has(node), haveMethodsFailed: haveAllRun && hadController }
+    return {
+      wasCutOff: cutOff.has(node),
+      haveMethodsFailed: haveAllRun && hadController,
+      wasLeaseSkipped,
+    }
   }
 
   #onPolled() {

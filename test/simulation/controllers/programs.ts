@@ -252,8 +252,11 @@ function localProcesses(cluster, id) {
     isStopped: ({ pid }) => running()?.pid === pid && running().frozen,
     whyCannotFreeze: ({ pid }) => (running()?.pid === pid ? undefined : 'the process has ended'),
     // The simulated network has no kernel that goes on sending for a frozen process.
-    frozenSockets: () =>
-      Promise.resolve({ busyCount: 0, stuckCount: 0, deliveredCount: 0, hasAbandonedCalls: false }),
+    frozenSockets() {
+      const idle = { busyCount: 0, stuckCount: 0, deliveredCount: 0, hasAbandonedCalls: false }
+      const isActive = cluster.activeNameNodes().includes(id)
+      return Promise.resolve({ ...idle, ...(isActive && cluster.sockets) })
+    },
     sample({ pid }) {
       const found = running()
       if (found?.pid !== pid || cluster.isBlind) return Promise.resolve(undefined)

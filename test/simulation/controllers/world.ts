@@ -1,6 +1,6 @@
 import { Cluster } from './cluster.ts'
 import { CONTROLLER_FAULTS } from './controller-faults.ts'
-import { LEASE_FAULTS, LONG_OUTAGE_MS, longOutage } from './lease-faults.ts'
+import { LEASE_FAULTS, LONG_OUTAGE_MS, longOutage, smallClockStep } from './lease-faults.ts'
 import { sampleKinds } from '../inject-faults.ts'
 import { ControllerStory, FILE_EDITS } from './story.ts'
 
@@ -14,13 +14,24 @@ const FENCES = [
   ['really', 'lies', 'fails', 'hangs', 'halfDone'],
 ]
 const LEASE_KINDS_MAX = 2
-const LEASE_FENCES = [['really'], ['slow'], ['fails'], ['really', 'slow', 'fails', 'hangs']]
+const LEASE_FENCES = [
+  ['really'],
+  ['slow'],
+  ['fails'],
+  ['lies'],
+  ['really', 'slow', 'fails', 'hangs', 'lies'],
+]
+const WRITE_IN_FLIGHT = { busyCount: 3, deliveredCount: 3 }
 const METHODS = [['sshfence'], ['sshfence'], ['shell(fence)'], ['sshfence', 'shell(fence)']]
 
 /** Adds the parameters and the faults of a run in which the controllers offer leases. */
 function withLease(random, sampled) {
   if (!sampled.lease) return sampled
-  const kinds = sampleKinds(random, Object.keys(LEASE_FAULTS), LEASE_KINDS_MAX)
+  const kinds = sampleKinds(
+    random,
+    [...Object.keys(LEASE_FAULTS), 'smallClockStep'],
+    LEASE_KINDS_MAX,
+  )
   return withLongOutage(random, {
     ...sampled,
     kinds: [...sampled.kinds.slice(0, KINDS_MAX / 2), ...kinds],
@@ -31,6 +42,7 @@ function withLease(random, sampled) {
      * was replaced, and so can hide that two were active.
      */
     isQuiet: random.chance(0.7),
+    sockets: random.chance(0.3) ? WRITE_IN_FLIGHT : undefined,
   })
 }
 
@@ -40,12 +52,21 @@ function withLongOutage(random, sampled) {
   return { ...sampled, kinds, durationMs: sampled.durationMs + LONG_OUTAGE_MS }
 }
 
+/** Makes each fault note that the cluster has been disturbed. */
+function disturbing(faults) {
+  const noting = inject => context => {
+    context.world.isUndisturbed = false
+    return inject(context)
+  }
+  return Object.fromEntries(Object.entries(faults).map(([name, inject]) => [name, noting(inject)]))
+}
+
 /**
  * The simulation of failovers: NameNodes with their controllers, JournalNodes, one coordination
  * server, and one client that writes.
  */
 export const controllers = {
-  faults: { ...CONTROLLER_FAULTS, ...LEASE_FAULTS, longOutage },
+  faults: { ...disturbing({ ...CONTROLLER_FAULTS, ...LEASE_FAULTS, longOutage }), smallClockStep },
   sample: random =>
     withLease(random.fork('lease'), {
       kinds: sampleKinds(random, Object.keys(CONTROLLER_FAULTS), KINDS_MAX),
@@ -81,7 +102,8 @@ export const controllers = {
       lease,
       entries: journal || lease ? [] : FILE_EDITS,
       fenceMode: () => random.pick(fences),
-      mayLie: fences.includes('lies'),
+      mayLie: fences.includes('lies') && !lease,
+      isUndisturbed: true,
     }),
   settle: cluster => cluster.settle(),
   story: ControllerStory,

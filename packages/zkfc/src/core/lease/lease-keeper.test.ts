@@ -642,8 +642,8 @@ describe('a NameNode that is frozen in the middle of a write', () => {
   test.each([4000, 15_000, 30_000])(
     'it is not killed after a step of the wall clock (lease time: %i ms)',
     leaseMs => {
-      const world = leased({ leaseMs, connections: DELIVERED, delayMs: () => 600 })
-      world.stepMs = 3_600_000
+      const world = leased({ leaseMs, connections: DELIVERED })
+      Object.assign(world, { stepMs: 3_600_000, delayMs: () => 600 })
       world.run(60_000)
       expect(world.news).toEqual(['kept', 'frozen', 'thawed'])
     },
