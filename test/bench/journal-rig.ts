@@ -13,6 +13,9 @@ import { unitEnvironment } from '../harness/systemd-unit.ts'
 
 const MAIN = 'org.apache.hadoop.hdfs.qjournal.server.JournalNode'
 const HOST = '127.0.0.1'
+const NAME_NODE_KEYS = ['rpc', 'http'].flatMap(port =>
+  ['nn1', 'nn2'].map(id => `dfs.namenode.${port}-address.mycluster.${id}`),
+)
 const CLOCK_TICKS_PER_SECOND = 100
 
 /** Additional properties for core-site.xml and hdfs-site.xml. */
@@ -28,7 +31,7 @@ export class JournalRig {
   readonly httpUrl: string
   readonly directory: string
   readonly #teardown = new Teardown()
-  readonly #site: Required<Site>
+  readonly #site: Parameters<typeof writeSite>[1]
   #child: Child | undefined
   /** The time from the JournalNode's most recent start until it listened on its port. */
   startMs = Number.NaN
@@ -37,7 +40,7 @@ export class JournalRig {
 
   private constructor(
     kind: JournalNodeKind,
-    [port = 0, httpPort = 0]: readonly number[],
+    [port = 0, httpPort = 0, closedPort = 0]: readonly number[],
     { core, hdfs }: Site,
     logIn: LogIn | undefined,
   ) {
@@ -49,8 +52,12 @@ export class JournalRig {
     this.address = { host: HOST, port }
     this.httpUrl = `http://${HOST}:${httpPort}`
     this.#site = {
-      core: core ?? {},
+      // The sample files name hosts that do not exist, and their lookups would be measured too.
+      core: { 'ha.zookeeper.quorum': undefined, ...core },
       hdfs: {
+        ...Object.fromEntries(NAME_NODE_KEYS.map(key => [key, `${HOST}:${closedPort}`])),
+        'dfs.namenode.shared.edits.dir': undefined,
+        'dfs.ha.automatic-failover.enabled': 'false',
         ...hdfs,
         'dfs.journalnode.edits.dir': join(directory.path, 'edits'),
         'dfs.journalnode.rpc-address': `${HOST}:${port}`,
@@ -70,7 +77,7 @@ export class JournalRig {
 
   /** Configures a JournalNode, but does not start it. */
   static async create(kind: JournalNodeKind, site: Site = {}): Promise<JournalRig> {
-    return new JournalRig(kind, await freePorts(2), site, await nameNodeLogIn(site))
+    return new JournalRig(kind, await freePorts(3), site, await nameNodeLogIn(site))
   }
 
   static async start(kind: JournalNodeKind, site: Site = {}): Promise<JournalRig> {
