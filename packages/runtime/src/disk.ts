@@ -10,6 +10,11 @@ export interface Disk {
   link(from: string, to: string): Promise<void>
   remove(path: string): Promise<void>
   /**
+   * Removes `first` like `remove`, and then as many of `more` as is possible quickly, in their
+   * order. Returns how many of `more` are gone. It stops without an error at one that fails.
+   */
+  removeMany(first: string, more: readonly string[]): Promise<number>
+  /**
    * Removes an empty directory. Fails with `ENOTEMPTY` if it has entries, and with `ENOTDIR` if the
    * path is not a directory. The removal is durable after `syncDirectory` of the parent.
    */

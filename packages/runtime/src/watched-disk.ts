@@ -74,6 +74,10 @@ export class WatchedDisk implements Disk {
     return this.#watch('remove', path, this.#disk.remove(path))
   }
 
+  removeMany(first: string, more: readonly string[]): Promise<number> {
+    return this.#watch('removeMany', first, this.#disk.removeMany(first, more))
+  }
+
   removeDirectory(path: string): Promise<void> {
     return this.#watch('removeDirectory', path, this.#disk.removeDirectory(path))
   }

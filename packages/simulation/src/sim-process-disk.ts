@@ -83,6 +83,11 @@ export class SimProcessDisk implements Disk {
     })
   }
 
+  /** Removes only the first file, so that a fault can strike between any two removals. */
+  removeMany(first: string): Promise<number> {
+    return this.remove(first).then(() => 0)
+  }
+
   link(from: string, to: string): Promise<void> {
     const location = this.#locate(from)
     const target = this.#locate(to)

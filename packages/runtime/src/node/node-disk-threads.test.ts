@@ -1,4 +1,12 @@
-import { closeSync, mkdtempSync, openSync, rmSync } from 'node:fs'
+import {
+  closeSync,
+  linkSync,
+  mkdtempSync,
+  openSync,
+  readdirSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -18,4 +26,18 @@ test('operations that hang leave a thread of the pool free, and all complete aft
   const writer = openSync(pipe, 'r+')
   for (const file of await Promise.all(opening)) await file.close()
   closeSync(writer)
+})
+
+test('removeMany removes files in order, and stops at one that it cannot remove', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'baton-threads-'))
+  onTestFinished(() => rmSync(directory, { recursive: true }))
+  const [first, ...more] = Array.from({ length: 600 }, (_, at) => join(directory, `${at}`))
+  writeFileSync(first, '')
+  for (const path of more) if (path !== more[20]) linkSync(first, path)
+  const disk = new NodeDisk()
+  const count = await disk.removeMany(first, more)
+  // On a busy machine, the time of the call may be up earlier.
+  expect(count).toSatisfy(found => found > 0 && found <= 20)
+  expect(readdirSync(directory)).toHaveLength(more.length - 1 - count)
+  await expect(disk.removeMany(more[20], more.slice(21))).rejects.toMatchObject({ code: 'ENOENT' })
 })

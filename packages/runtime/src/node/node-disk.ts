@@ -19,6 +19,7 @@ import { atMost } from '../waiting.ts'
 import type { Admit } from '../waiting.ts'
 import { hasNoRoom } from './disk-space.ts'
 import { NodeDiskFile, toDiskError } from './node-disk-file.ts'
+import { RemovalThread } from './removal-thread.ts'
 import { sortedNames } from './sorted-names.ts'
 
 export interface NodeDiskOptions {
@@ -40,6 +41,8 @@ interface FsNative {
 
 /** The size of Node's thread pool if `UV_THREADPOOL_SIZE` is not set. */
 const THREAD_COUNT = 4
+/** To start a thread takes as long as to remove this many files without it. */
+const MANY_FILES = 500
 
 const OPEN_FLAGS: Readonly<Record<OpenMode, number>> = {
   read: constants.O_RDONLY,
@@ -76,6 +79,7 @@ export class NodeDisk implements Disk {
   readonly #fileMode: number
   readonly #directoryMode: number
   readonly #inThread: Admit
+  readonly #removalThread = new RemovalThread()
 
   constructor(options: NodeDiskOptions = {}) {
     this.#fileMode = options.fileMode ?? 0o600
@@ -108,6 +112,11 @@ export class NodeDisk implements Disk {
 
   remove(path: string): Promise<void> {
     return this.#guard(path, () => unlink(path))
+  }
+
+  async removeMany(first: string, more: readonly string[]): Promise<number> {
+    await this.remove(first)
+    return more.length < MANY_FILES ? 0 : this.#removalThread.remove(more)
   }
 
   removeDirectory(path: string): Promise<void> {

@@ -40,6 +40,10 @@ export class MemoryDisk implements Disk {
     this.files.delete(path)
   }
 
+  removeMany(first: string): Promise<number> {
+    return this.remove(first).then(() => 0)
+  }
+
   link(path: string): Promise<void> {
     return Promise.reject(new DiskError('ENOSYS', path))
   }

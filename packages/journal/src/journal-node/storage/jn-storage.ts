@@ -457,9 +457,9 @@ export class JNStorage {
   async #purge(minTxidToKeep: number): Promise<StorageOutcome> {
     const options = { minTxidToKeep, writingTxid: this.#writing?.firstTxid }
     const fileCount = this.#segments.known.length
-    const purged = await purgeSegments(this.#directory, this.#segments, options)
+    const { dropped, ...purged } = await purgeSegments(this.#directory, this.#segments, options)
     await this.#removal.start(fileCount, signal =>
-      removePurged(this.#directory, this.#segments, { minTxidToKeep, signal }),
+      removePurged(this.#directory, this.#segments, { minTxidToKeep, dropped, signal }),
     )
     return { kind: 'purged', ...purged }
   }

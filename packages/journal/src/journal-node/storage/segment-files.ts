@@ -81,10 +81,13 @@ export class SegmentFiles {
     this.#changeCount += 1
   }
 
-  /** Takes the finalized segments that end before `txid` out of use. Their files still exist. */
-  dropFinalizedBefore(txid: number): void {
-    this.#files = this.#files.filter(file => file.kind !== 'finalized' || file.lastTxid >= txid)
+  /** Takes the finalized segments that end before `txid` out of use, and returns them. */
+  dropFinalizedBefore(txid: number): readonly SegmentFile[] {
+    const isOld = (file: SegmentFile): boolean => file.kind === 'finalized' && file.lastTxid < txid
+    const dropped = this.#files.filter(isOld)
+    this.#files = this.#files.filter(file => !isOld(file))
     this.#changeCount += 1
+    return dropped
   }
 
   /** The segment files that are in use, in the order of their first txids. */

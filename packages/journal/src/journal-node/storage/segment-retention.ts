@@ -3,7 +3,7 @@
  * were downloaded from other JournalNodes.
  */
 import { INVALID_TXID } from '@baton/hadoop'
-import { DiskError, removeIfThere, unlessMissing } from '@baton/runtime'
+import { DiskError, unlessMissing } from '@baton/runtime'
 import { JournalError } from '../../core/journal-node/journal-error.ts'
 import { findSegment } from '../../core/journal-node/segment-list.ts'
 import { describeDiskError, DiskDoubt } from './disk-doubt.ts'
@@ -14,14 +14,19 @@ import {
   inProgressName,
   TRASH,
 } from './jn-files.ts'
+import type { EditsFile } from './jn-files.ts'
 import type { JournalDirectory } from './journal-directory.ts'
 import { nameOf } from './segment-files.ts'
-import type { SegmentFiles } from './segment-files.ts'
+import type { SegmentFile, SegmentFiles } from './segment-files.ts'
+
+const REMOVED_AT_ONCE_MAX = 4_000
 
 /** The first txids of the removed in-progress segments and recovery decisions. */
 export interface Purged {
   readonly inProgress: readonly number[]
   readonly decisions: readonly number[]
+  /** The finalized segments that were taken out of use. Their files still exist. */
+  readonly dropped: readonly SegmentFile[]
 }
 
 /**
@@ -48,8 +53,8 @@ export async function purgeSegments(
     inProgress.push(firstTxid)
   }
   if (inProgress.length > 0) await directory.syncNames(directory.current)
-  segments.dropFinalizedBefore(minTxidToKeep)
-  return { inProgress, decisions: decisions.gone }
+  const dropped = segments.dropFinalizedBefore(minTxidToKeep)
+  return { inProgress, decisions: decisions.gone, dropped }
 }
 
 /**
@@ -60,28 +65,46 @@ export async function purgeSegments(
 export async function removePurged(
   directory: JournalDirectory,
   segments: SegmentFiles,
-  { minTxidToKeep, signal }: { readonly minTxidToKeep: number; readonly signal: AbortSignal },
+  options: {
+    readonly minTxidToKeep: number
+    readonly dropped: readonly SegmentFile[]
+    readonly signal: AbortSignal
+  },
 ): Promise<void> {
+  const { minTxidToKeep, dropped, signal } = options
   const { disk, current, logger } = directory
-  const old: string[] = []
-  await segments.forEachFile((file, name) => {
-    if (file.kind !== 'finalized' && file.kind !== 'aside') return
+  const errors = new Map<string, string>()
+  const removeAll = async (paths: readonly string[]): Promise<void> => {
+    for (let at = 0; at < paths.length && !signal.aborted; at += 1) {
+      const first = paths[at] as string
+      try {
+        at += await disk.removeMany(first, paths.slice(at + 1, at + REMOVED_AT_ONCE_MAX))
+      } catch (error) {
+        if (!(error instanceof DiskError)) throw error
+        if (error.code !== 'ENOENT') errors.set(first, describeDiskError(error))
+      }
+    }
+  }
+  const isOld = (file: EditsFile): boolean => {
+    if (file.kind !== 'finalized' && file.kind !== 'aside') return false
     const isInUse =
       file.kind === 'finalized' && findSegment(segments.known, file.firstTxid) !== undefined
-    if (!isInUse && (file.lastTxid ?? file.firstTxid) < minTxidToKeep) old.push(name)
-  })
-  let failedCount = 0
-  let firstError: string | undefined
-  for (const name of old) {
-    if (signal.aborted) break
-    await removeIfThere(disk, directory.path(name)).catch((error: unknown) => {
-      if (!(error instanceof DiskError)) throw error
-      failedCount += 1
-      firstError ??= describeDiskError(error)
-    })
+    return !isInUse && (file.lastTxid ?? file.firstTxid) < minTxidToKeep
   }
-  if (failedCount === 0) return
-  const fields = { directory: current, failedCount, error: firstError }
+  // The known files go first, because the directory is then much quicker to list.
+  for (let at = 0; at < dropped.length && !signal.aborted; at += REMOVED_AT_ONCE_MAX) {
+    const files = dropped.slice(at, at + REMOVED_AT_ONCE_MAX).filter(isOld)
+    await removeAll(files.map(file => directory.path(nameOf(file))))
+  }
+  if (signal.aborted) return
+  const others: string[] = []
+  await segments.forEachFile((file, name) => {
+    if (isOld(file)) others.push(directory.path(name))
+  })
+  await removeAll(others.filter(path => !errors.has(path)))
+  if (errors.size === 0) return
+  const [error] = errors.values()
+  const fields = { directory: current, failedCount: errors.size, error }
   logger.warn(fields, 'could not purge some files; the next purge tries again')
 }
 
