@@ -1,5 +1,5 @@
-import { get } from 'node:http'
-import type { IncomingMessage } from 'node:http'
+import { once } from 'node:events'
+import { connect } from 'node:net'
 import type { JournalNodeKind } from '../harness/journal-node-process.ts'
 import { beginSegment, fillSegment, JOURNAL_ID, openJournal } from './journal-edits.ts'
 import { JournalRig } from './journal-rig.ts'
@@ -7,6 +7,7 @@ import { JournalRig } from './journal-rig.ts'
 /** How often the JournalNode's memory is sampled during a transfer. */
 const SAMPLE_EVERY_MS = 10
 const FETCH_WITHIN_MS = 300_000
+const READ_BYTES = 128 * 1024
 
 export interface Transfer {
   readonly mbPerSecond: number
@@ -63,19 +64,31 @@ async function writeSegment(rig: JournalRig, bytes: number): Promise<void> {
 
 /**
  * Downloads the first segment from a JournalNode, and returns the number of bytes received. Throws
- * if that number is below `bytesMin`.
+ * if that number is below `bytesMin`. All bytes are read into one buffer. Node's HTTP client needs
+ * more processor time than either JournalNode, and would be what is measured.
  */
 async function fetchSegment(httpUrl: string, bytesMin: number): Promise<number> {
-  const url = `${httpUrl}/getJournal?jid=${JOURNAL_ID}&segmentTxId=1`
-  const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    const signal = AbortSignal.timeout(FETCH_WITHIN_MS)
-    get(url, { agent: false, signal }, resolve).on('error', reject)
-  })
+  const { host, hostname, port } = new URL(httpUrl)
+  const buffer = Buffer.alloc(READ_BYTES)
+  let status = ''
   let bytes = 0
-  response.on('data', (piece: Buffer) => (bytes += piece.length))
-  await new Promise<void>((resolve, reject) => response.on('end', resolve).on('error', reject))
-  if (response.statusCode !== 200 || bytes < bytesMin) {
-    throw new Error(`${url}: status ${response.statusCode}, ${bytes} bytes of ${bytesMin} and more`)
+  const callback = (count: number): boolean => {
+    if (bytes === 0) status = buffer.toString('latin1', 0, count).split(' ', 2)[1] ?? ''
+    bytes += count
+    return true
+  }
+  const signal = AbortSignal.timeout(FETCH_WITHIN_MS)
+  const socket = connect({
+    host: hostname,
+    port: Number(port),
+    signal,
+    onread: { buffer, callback },
+  })
+  const target = `/getJournal?jid=${JOURNAL_ID}&segmentTxId=1`
+  socket.write(`GET ${target} HTTP/1.1\r\nHost: ${host}\r\nConnection: close\r\n\r\n`)
+  await once(socket, 'close')
+  if (status !== '200' || bytes < bytesMin) {
+    throw new Error(`${httpUrl}${target}: status ${status}, ${bytes} bytes of ${bytesMin} and more`)
   }
   return bytes
 }
