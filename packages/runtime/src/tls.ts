@@ -20,6 +20,14 @@ export interface TlsOptions {
    */
   readonly checksServerName?: boolean
   /**
+   * Is asked if that check fails, and may accept the certificate anyway. The common names begin
+   * with the most specific one, as in the text form of a subject.
+   */
+  readonly acceptsServerName?: (
+    host: string,
+    names: { readonly commonNames: readonly string[]; readonly dnsNames: readonly string[] },
+  ) => boolean
+  /**
    * If true, a server checks that a client's certificate matches the client's IP address. The
    * default is false.
    */

@@ -5,18 +5,20 @@
  */
 import { readFile, type Runtime, type TlsSource } from '@baton/runtime'
 import { JAVA_SUITES, JavaPattern, KeyStoreError, opensslCipher } from '@baton/security'
-import { TLS_1_3_SUITES, TLS_VERSIONS, TlsStores } from '@baton/security'
+import { hostnameVerifier, TLS_1_3_SUITES, TLS_VERSIONS, TlsStores } from '@baton/security'
 import type { StoreSettings, TlsSettings, TlsVersion } from '@baton/security'
 import { ConfigurationError } from './configuration-error.ts'
 import type { Configuration } from './configuration.ts'
 import { getPassword } from './credentials.ts'
 import { hadoopDefault } from './defaults.ts'
 import { COMMON_KEYS } from './hadoop-settings.ts'
+import { findJavaTrustStore, isVisible } from './java-trust-store.ts'
 
 const POLICY = 'dfs.http.policy'
 const PROTOCOLS = 'hadoop.ssl.enabled.protocols'
 const INCLUDED_SUITES = 'ssl.server.include.cipher.list'
 const EXCLUDED_SUITES = 'ssl.server.exclude.cipher.list'
+const VERIFIER = 'hadoop.ssl.hostname.verifier'
 const STORE_BYTES_MAX = 16 * 1024 * 1024
 
 export interface HttpPolicy {
@@ -74,12 +76,38 @@ export async function openWebClientTls(
   conf: Configuration,
   runtime: TlsRuntime,
 ): Promise<TlsSource> {
-  const verifier = conf.getTrimmed('hadoop.ssl.hostname.verifier') ?? 'DEFAULT'
-  return openTls(runtime, {
-    keyStore: await readStoreSettings(conf, 'client.keystore', runtime.disk),
-    trustStore: await readStoreSettings(conf, 'client.truststore', runtime.disk),
-    checksServerName: verifier.toUpperCase() !== 'ALLOW_ALL',
+  const { disk, logger } = runtime
+  const acceptsServerName = hostnameVerifier(conf.getTrimmed(VERIFIER)?.toUpperCase() ?? 'DEFAULT')
+  if (acceptsServerName === undefined) conf.warn(VERIFIER, 'Hadoop has no verifier of this name')
+  const settings = {
+    keyStore: await readClientKeyStore(conf, disk),
+    trustStore: await readStoreSettings(conf, 'client.truststore', disk),
+    ...(acceptsServerName && { acceptsServerName }),
+  }
+  const ofJava = settings.trustStore ? undefined : await findJavaTrustStore(conf, disk)
+  if (ofJava === undefined) return openTls(runtime, settings)
+  // A list of authorities replaces Node's own, which includes those in this variable.
+  const file = conf.environment('NODE_EXTRA_CA_CERTS')
+  const moreTrustStores = file && (await isVisible(disk, file)) ? [ofJava, { file }] : [ofJava]
+  return openTls(runtime, { ...settings, moreTrustStores }).catch(async (error: unknown) => {
+    if (!(error instanceof ConfigurationError)) throw error
+    const source = await openTls(runtime, settings)
+    const text = 'only public authorities are trusted until you set ssl.client.truststore.location'
+    logger.warn({}, `${error.message}: ${text}`)
+    return source
   })
+}
+
+/** Hadoop opens this store only if clients need certificates, so sites often name a missing file. */
+async function readClientKeyStore(
+  conf: Configuration,
+  disk: Runtime['disk'],
+): Promise<StoreSettings | undefined> {
+  const store = await readStoreSettings(conf, 'client.keystore', disk)
+  const isNeeded =
+    conf.read(COMMON_KEYS.needsClientCertificate) ||
+    conf.getBoolean('hadoop.ssl.require.client.cert', false)
+  return store && (isNeeded || (await isVisible(disk, store.file))) ? store : undefined
 }
 
 /** Opens the key store and trust store in `settings`. Rejects with a `ConfigurationError`. */

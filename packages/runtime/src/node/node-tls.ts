@@ -6,7 +6,13 @@
  * the caller only after these checks.
  */
 import { isIP, type Socket } from 'node:net'
-import { checkServerIdentity, connect, createSecureContext, createServer } from 'node:tls'
+import {
+  checkServerIdentity,
+  connect,
+  createSecureContext,
+  createServer,
+  DEFAULT_CIPHERS,
+} from 'node:tls'
 import type { PeerCertificate, SecureContext, Server, TLSSocket } from 'node:tls'
 import type { TlsOptions, TlsSource } from '../tls.ts'
 
@@ -19,7 +25,8 @@ const contexts = new WeakMap<TlsOptions, SecureContext>()
 function getSecureContext(options: TlsOptions): SecureContext {
   const known = contexts.get(options)
   if (known !== undefined) return known
-  const { key, certificates: cert, trusted, minVersion, maxVersion, ciphers } = options
+  const { key, certificates: cert, trusted, minVersion, maxVersion } = options
+  const ciphers = withJavaKeySizes(options.ciphers ?? DEFAULT_CIPHERS)
   const ca = trusted === undefined ? undefined : [...trusted]
   const given = { key, cert, ca, minVersion, maxVersion, ciphers, sessionIdContext: 'baton' }
   const set = Object.entries(given).filter(([, value]) => value !== undefined)
@@ -31,6 +38,15 @@ function getSecureContext(options: TlsOptions): SecureContext {
   })
   contexts.set(options, context)
   return context
+}
+
+/**
+ * Sets OpenSSL's security level 1, which allows RSA keys from 1024 bits, as Java and Node 20 do.
+ * Node 24.5 has raised the default to 2. A list with only suites of TLS 1.3 cannot carry a level.
+ */
+function withJavaKeySizes(ciphers: string): string {
+  const isOnlyTls13 = ciphers.split(':').every(name => /^!?TLS_/.test(name))
+  return isOnlyTls13 || ciphers.includes('@SECLEVEL') ? ciphers : `${ciphers}:@SECLEVEL=1`
 }
 
 /** Throws if the key does not match its certificate or if no cipher suite is supported. */
@@ -49,9 +65,19 @@ export function connectSecurely(socket: Socket, host: string, options: TlsOption
     host,
     servername: isIP(host) === 0 ? host : '',
     secureContext: getSecureContext(options),
-    checkServerIdentity: (_name: string, certificate: PeerCertificate) =>
-      options.checksServerName === false ? undefined : checkServerIdentity(host, certificate),
+    checkServerIdentity: (_name: string, certificate: PeerCertificate) => {
+      if (options.checksServerName === false) return undefined
+      const fault = checkServerIdentity(host, certificate)
+      return fault && options.acceptsServerName?.(host, namesIn(certificate)) ? undefined : fault
+    },
   })
+}
+
+function namesIn({ subject, subjectaltname = '' }: PeerCertificate) {
+  // Node gives several common names as an array, and escapes a comma within an alternative name.
+  const commonNames = [subject?.CN ?? []].flat().reverse()
+  const dnsNames = subjectaltname.split(', ').flatMap(name => /^DNS:(.*)/.exec(name)?.[1] ?? [])
+  return { commonNames, dnsNames }
 }
 
 export interface TlsAcceptorHost {
@@ -155,6 +181,7 @@ const UNTRUSTED =
   'its certificate is not signed by a trusted authority (add that authority to the trust store)'
 const NO_CERTIFICATE = 'it presented no certificate (give the client a key store)'
 const NO_TLS = 'it does not speak TLS (enable TLS on both sides, or use the other port)'
+const STRENGTH = 'use RSA keys of 2048 bits or more, and certificates signed with SHA-256'
 const REFUSED = 'the peer rejected our certificate'
 const NOT_TRUSTED = `${REFUSED} (check that its trust store has our authority)`
 
@@ -186,7 +213,10 @@ const FAULTS: Readonly<Record<string, string>> = {
 
 /** Describes a TLS error in plain words. Returns undefined for other errors. */
 export function describeTlsError(error: unknown): string | undefined {
-  const { code = '', reason } = error as { readonly code?: string; readonly reason?: string }
+  const { code = '', reason, message = '' } = error as Partial<Record<string, string>>
+  // Node has no code for a peer's certificate that is too weak.
+  const weakness = /[\w ]+ too (?:weak|small)/.exec(message)?.[0]
+  if (weakness !== undefined) return `${weakness} (${STRENGTH})`
   // Include Node's own `reason`, because it lists the host names in the certificate.
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID')
     return `its certificate is for another host: ${reason}`

@@ -1,7 +1,9 @@
 /** TLS settings: the key store, the trust store, and the checks that apply to the peer. */
+import { rootCertificates } from 'node:tls'
 import { KeyStoreError } from '../key-store/key-store.ts'
 import { textOfFile } from '../text-file.ts'
 import { bestKey, readKeyStore, trustedCertificates } from '../key-store/read-key-store.ts'
+import type { AcceptsServerName } from './hostname-verifier.ts'
 
 export interface TlsSettings {
   readonly keyStore?: StoreSettings | undefined
@@ -10,11 +12,14 @@ export interface TlsSettings {
    * authorities are trusted.
    */
   readonly trustStore?: StoreSettings | undefined
+  /** Stores that are trusted besides the built-in authorities, if `trustStore` is absent. */
+  readonly moreTrustStores?: readonly StoreSettings[]
   readonly versions?: readonly TlsVersion[] | undefined
   /** The allowed cipher suites, by their OpenSSL names. */
   readonly ciphers?: readonly string[] | undefined
   readonly clientAuth?: 'none' | 'want' | 'need'
   readonly checksServerName?: boolean
+  readonly acceptsServerName?: AcceptsServerName
   readonly checksClientName?: boolean
   readonly asksClientName?: boolean
 }
@@ -38,7 +43,7 @@ export const TLS_VERSIONS: readonly TlsVersion[] = ['TLSv1.2', 'TLSv1.3']
 /** The loaded keys, certificates and options, in the form that `Network.secured` takes. */
 export interface TlsMaterial extends Pick<
   TlsSettings,
-  'clientAuth' | 'checksServerName' | 'checksClientName' | 'asksClientName'
+  'clientAuth' | 'checksServerName' | 'acceptsServerName' | 'checksClientName' | 'asksClientName'
 > {
   readonly key?: string | undefined
   readonly certificates?: string | undefined
@@ -56,7 +61,7 @@ export type ReadFile = (path: string) => Promise<Uint8Array | undefined>
  * `KeyStoreError` that names the configuration key and the file.
  */
 export async function loadTls(settings: TlsSettings, read: ReadFile): Promise<TlsMaterial> {
-  const { keyStore, trustStore, versions, ciphers, ...asked } = settings
+  const { keyStore, trustStore, moreTrustStores = [], versions, ciphers, ...asked } = settings
   const own = keyStore && (await openStore(keyStore, read))
   const entry = own && bestKey(own)
   if (own !== undefined && entry === undefined)
@@ -65,11 +70,13 @@ export async function loadTls(settings: TlsSettings, read: ReadFile): Promise<Tl
     throw storeError(keyStore, 'the store contains no certificate for its private key')
   const trusted = trustStore && trustedCertificates(await openStore(trustStore, read))
   if (trusted?.length === 0) throw storeError(trustStore, 'the store contains no certificate')
+  const stores = await Promise.all(moreTrustStores.map(store => openStore(store, read)))
+  const more = stores.flatMap(trustedCertificates)
   return {
     ...asked,
     key: entry?.key,
     certificates: entry?.chain.join(''),
-    trusted,
+    trusted: trusted ?? (more.length === 0 ? undefined : [...rootCertificates, ...more]),
     minVersion: versions?.includes('TLSv1.2') === false ? 'TLSv1.3' : 'TLSv1.2',
     maxVersion: versions?.includes('TLSv1.3') === false ? 'TLSv1.2' : 'TLSv1.3',
     ciphers: ciphers?.join(':'),
