@@ -68,6 +68,8 @@ export interface ClusterOptions {
   readonly hdfs?: Readonly<Record<string, string | undefined>>
   /** Additional files for the configuration directory, by file name. */
   readonly files?: Readonly<Record<string, string>>
+  /** More ports of each NameNode. The NameNodes must have different hosts. */
+  readonly morePorts?: Readonly<Partial<Record<'servicerpc' | 'lifeline.rpc', number>>>
   /**
    * JVM flags for the NameNodes and Java's controllers. Benchmarks pass an empty list, so that they
    * measure Java with its default settings.
@@ -362,6 +364,9 @@ export class HadoopCluster {
     for (const [id, ports] of Object.entries(this.ports)) {
       const suffix = `${NAMESERVICE}.${id}`
       hdfs[`dfs.namenode.rpc-address.${suffix}`] = `${ports.host}:${ports.rpc}`
+      for (const [kind, port] of Object.entries(this.#options.morePorts ?? {})) {
+        hdfs[`dfs.namenode.${kind}-address.${suffix}`] = `${ports.host}:${port}`
+      }
       hdfs[`dfs.namenode.${web}-address.${suffix}`] = `${ports.host}:${ports.http}`
       hdfs[`dfs.namenode.name.dir.${suffix}`] = `file://${join(this.directory, 'data', id)}`
       hdfs[`dfs.ha.zkfc.port.${suffix}`] = String(ports.zkfc)

@@ -31,6 +31,7 @@ export interface Takeover {
 export interface HostClusterOptions extends Pick<
   ClusterOptions,
   | 'hdfs'
+  | 'morePorts'
   | 'core'
   | 'files'
   | 'nameNodeProgram'

@@ -1,9 +1,12 @@
 /**
  * The active NameNode is frozen without a write in flight, but clients still reach its host. Their
- * calls and the repetitions gather in its sockets, and it would run them all at once.
+ * calls and the repetitions gather in its sockets, and it would run them all at once. The
+ * controllers call a service port and a lifeline port, so their calls cannot stand in for these.
  */
+import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { parseTcpTable } from '../../../packages/zkfc/src/process/tcp-table.ts'
 import type { Application } from '../../harness/application.ts'
 import { Teardown, until } from '../../harness/child.ts'
 import { eventsIn } from '../../harness/controller-events.ts'
@@ -18,9 +21,8 @@ let cluster: HdfsCluster
 let application: Application
 
 beforeAll(async () => {
-  cluster = await HdfsCluster.start(teardown, 'baton', { hasServerHosts: true })
-  const timeout = { 'ipc.client.rpc-timeout.ms': String(CALL_TIMEOUT_MS) }
-  application = await cluster.startApplication('a', timeout)
+  const morePorts = { servicerpc: 8022, 'lifeline.rpc': 8050 }
+  cluster = await HdfsCluster.start(teardown, 'baton', { hasServerHosts: true, morePorts })
   await cluster.hosts.untilReady('nn1')
 })
 
@@ -29,14 +31,26 @@ afterAll(() => teardown.run())
 const leaseEvents = () =>
   eventsIn(cluster.hadoop.controllers.get('nn1').log).filter(({ kind }) => kind === 'leaseChanged')
 
-/** Cuts both NameNodes off from the servers, and lets the application repeat its calls. */
+/** Cuts both NameNodes off from the servers. */
+async function freeze(): Promise<void> {
+  for (const host of SERVER_HOSTS) for (const from of [1, 2]) cluster.hosts.fabric.cut(from, host)
+  await until('nn1 is frozen', () => leaseEvents().at(-1).what === 'frozen')
+}
+
+function hasClients(): boolean {
+  const { nameNodes, ports } = cluster.hadoop
+  const read = table => readFileSync(`/proc/${nameNodes.get('nn1').pid}/net/${table}`, 'latin1')
+  const sockets = parseTcpTable(read('tcp') + read('tcp6'))
+  return sockets.some(({ localPort, state }) => localPort === ports.nn1.rpc && state === '01')
+}
+
 async function freezeUntilCallsAreRepeated(): Promise<void> {
-  const { fabric } = cluster.hosts
+  const timeout = { 'ipc.client.rpc-timeout.ms': String(CALL_TIMEOUT_MS) }
+  application ??= await cluster.startApplication('a', timeout)
   application.rest()
   // The application finishes the steps that it has begun.
   await sleep(3_000)
-  for (const host of SERVER_HOSTS) for (const from of [1, 2]) fabric.cut(from, host)
-  await until('nn1 is frozen', () => leaseEvents().at(-1).what === 'frozen')
+  await freeze()
   application.child.type('work')
   await sleep(CALL_TIMEOUT_MS + 5_000)
 }
@@ -48,6 +62,20 @@ async function repairNetworkOfNn1(): Promise<void> {
   for (const host of SERVER_HOSTS) fabric.cut(2, host)
   await until('the freeze has ended', () => leaseEvents().at(-1).what !== 'frozen')
 }
+
+test('a NameNode without clients continues, although the JournalNodes are still away', async () => {
+  const { hadoop, hosts } = cluster
+  await until('the connections of this test are closed', () => !hasClients())
+  await freeze()
+  // Meanwhile the queries of both controllers time out.
+  await sleep(CALL_TIMEOUT_MS)
+  for (const { child } of hadoop.journalNodes.values()) process.kill(child.pid, 'SIGSTOP')
+  await repairNetworkOfNn1()
+  for (const { child } of hadoop.journalNodes.values()) process.kill(child.pid, 'SIGCONT')
+  expect(leaseEvents().map(({ what }) => what)).toEqual(['kept', 'frozen', 'thawed'])
+  hosts.fabric.heal()
+  await hosts.untilReady('nn1')
+})
 
 test('the NameNode continues if the JournalNodes still take its writes', async () => {
   await freezeUntilCallsAreRepeated()

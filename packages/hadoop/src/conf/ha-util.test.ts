@@ -10,6 +10,7 @@ import {
   javaAddressText,
   lifelineRpcAddress,
   localIdentity,
+  readCallPorts,
   onlyNameServiceId,
   promoteKeys,
   resolveJavaAddressText,
@@ -303,5 +304,20 @@ describe('host names and addresses formatted as in Java', () => {
     expect(await text('127.0.0.1', true)).toBe('localhost/127.0.0.1:1')
     expect(await text('localhost', false)).toBe('localhost/127.0.0.1:1')
     expect(await text('nope', true)).toBe('nope/<unresolved>:1')
+  })
+})
+
+test('a NameNode accepts changes at all its ports but the lifeline port', () => {
+  const conf = Configuration.fromEntries([
+    ['dfs.namenode.rpc-address.ns.nn1', 'a:8020'],
+    ['dfs.namenode.rpc-address.auxiliary-ports', '8030, 8031'],
+    ['dfs.namenode.servicerpc-address.ns.nn1', 'a:8022'],
+    ['dfs.namenode.lifeline.rpc-address.ns.nn1', 'a:8050'],
+    ['dfs.namenode.https-address.ns.nn1', 'a:50470'],
+    ['dfs.http.policy', 'HTTP_AND_HTTPS'],
+  ])
+  expect(readCallPorts(conf, { nameserviceId: 'ns', namenodeId: 'nn1' })).toEqual({
+    ofClients: [8020, 8030, 8031],
+    others: [8022, 9870, 50470],
   })
 })

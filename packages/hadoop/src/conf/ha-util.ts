@@ -15,7 +15,10 @@ const NAMESERVICES = 'dfs.nameservices'
 const RPC_ADDRESS = 'dfs.namenode.rpc-address'
 const SERVICE_RPC_ADDRESS = 'dfs.namenode.servicerpc-address'
 const LIFELINE_RPC_ADDRESS = 'dfs.namenode.lifeline.rpc-address'
+const AUXILIARY_PORTS = 'dfs.namenode.rpc-address.auxiliary-ports'
 export const NAMENODE_RPC_PORT_DEFAULT = 8020
+const HTTP = { scheme: 'http', port: 9870 } as const
+const HTTPS = { scheme: 'https', port: 9871 } as const
 
 export interface Identity {
   readonly nameserviceId: string
@@ -282,7 +285,7 @@ export function httpAddress(
   nameserviceId: string,
   namenodeId: string,
 ): Address {
-  return webAddress(conf, nameserviceId, namenodeId, { scheme: 'http', port: 9870 })
+  return webAddress(conf, nameserviceId, namenodeId, HTTP)
 }
 
 /** Returns the NameNode's web URL. It uses HTTPS only if `dfs.http.policy` disables HTTP. */
@@ -290,8 +293,28 @@ export function webUrl(conf: Configuration, nameserviceId: string, namenodeId: s
   if (httpPolicy(conf).http) {
     return `http://${formatAddress(httpAddress(conf, nameserviceId, namenodeId))}`
   }
-  const https = { scheme: 'https', port: 9871 }
-  return `https://${formatAddress(webAddress(conf, nameserviceId, namenodeId, https))}`
+  return `https://${formatAddress(webAddress(conf, nameserviceId, namenodeId, HTTPS))}`
+}
+
+/** The ports at which a NameNode accepts changes. The lifeline port is not among them. */
+export interface CallPorts {
+  /** The RPC port and the auxiliary ports, which Hadoop's clients use. */
+  readonly ofClients: readonly number[]
+  /** The service port, which serves the clients' protocol too, and the web ports with WebHDFS. */
+  readonly others: readonly number[]
+}
+
+export function readCallPorts(
+  conf: Configuration,
+  { nameserviceId, namenodeId }: Identity,
+): CallPorts {
+  const service = serviceRpcAddress(conf, nameserviceId, namenodeId)
+  const { port } = addressOf(conf, suffixed(RPC_ADDRESS, nameserviceId, namenodeId)) ?? service
+  const auxiliary = conf.getTrimmedStrings(AUXILIARY_PORTS).map(Number)
+  const web = [HTTP, HTTPS]
+    .filter(({ scheme }) => httpPolicy(conf)[scheme])
+    .map(kind => webAddress(conf, nameserviceId, namenodeId, kind).port)
+  return { ofClients: [port, ...auxiliary], others: [service.port, ...web] }
 }
 
 function webAddress(

@@ -267,6 +267,8 @@ export const NAMED_SETTINGS: readonly Setting[] = [
   ...WITHOUT_DEFAULT,
   ...SECURITY,
   ...SECURITY_WITHOUT_DEFAULT,
+  hadoop('hadoop.ssl.require.client.cert', text, '0.4'),
+  row('dfs.namenode.rpc-address.auxiliary-ports', text, undefined, { since: '0.4' }),
 ]
 
 const GROUPS: readonly Settings[] = [

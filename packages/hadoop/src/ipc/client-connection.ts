@@ -30,6 +30,12 @@ import {
 
 /** The maximum number of unanswered calls on one connection. */
 const CALLS_PENDING_MAX = 10_000
+/** The calls with which controllers and commands watch a NameNode. They change nothing. */
+const QUERIES: ReadonlySet<string> = new Set([
+  'getServiceStatus',
+  'monitorHealth',
+  'versionRequest',
+])
 
 export interface ConnectionCallOptions {
   /** The timeout, measured from when the call is sent. 0 means no timeout. */
@@ -107,6 +113,7 @@ export class ClientConnection implements IpcConnection {
    */
   onEnded: () => void = () => {}
   #greeted = false
+  #hasSentOnlyQueries = true
   #lastHeardMs: number
   #cancelPing: Cancel | undefined
   #ended: CloseCause | undefined
@@ -172,8 +179,14 @@ export class ClientConnection implements IpcConnection {
     }
   }
 
+  /**
+   * A connection with unanswered queries is reset, so that the server's kernel forgets it. After a
+   * normal close, the controller of a frozen NameNode would take them for a client's abandoned calls.
+   */
   close(): void {
-    this.#link.close('closed by the client')
+    const isReset = this.#hasSentOnlyQueries && this.#pending.size + this.#abandoned.size > 0
+    if (isReset) this.#link.destroy('closed by the client')
+    else this.#link.close('closed by the client')
   }
 
   #exchange(
@@ -235,6 +248,7 @@ export class ClientConnection implements IpcConnection {
     if (this.#greeted) this.#link.send(call)
     else this.#link.send(this.#withGreeting(call, callerContext))
     this.#greeted = true
+    this.#hasSentOnlyQueries &&= QUERIES.has(methodName)
     if (this.#cancelPing === undefined) {
       this.#lastHeardMs = this.#options.clock.now()
       this.#armPing(this.#options.pingIntervalMs)

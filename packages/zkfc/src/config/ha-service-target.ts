@@ -35,7 +35,7 @@ export function addressOf(node: NodeRef, targets: readonly HaServiceTarget[]): A
   return same?.address ?? { host: node.host, port: node.port }
 }
 
-/** All ports on which the NameNode serves RPC. */
+/** The ports at which the controller calls the NameNode, and by which it finds the process. */
 export function rpcPorts({ address, healthAddress }: HaServiceTarget): readonly number[] {
   return [...new Set([address.port, healthAddress.port])]
 }

@@ -1,4 +1,4 @@
-import type { IpcClient, WebEndpoint } from '@baton/hadoop'
+import type { CallPorts, IpcClient, WebEndpoint } from '@baton/hadoop'
 import { DiskError } from '@baton/runtime'
 import type { Cancel, Runtime } from '@baton/runtime'
 import type { InputBody, ProcessIdentity } from '../core/inputs-and-effects.ts'
@@ -13,6 +13,7 @@ export interface LeaseIoOptions {
   readonly runtime: Pick<Runtime, 'clock' | 'disk' | 'logger'>
   readonly leaseMs: number
   readonly web: WebEndpoint
+  readonly callPorts: CallPorts
   /** The path of the lease file. */
   readonly path: string
   readonly quorum: JournalQuorum
@@ -106,11 +107,11 @@ export class LeaseIo {
 
   /** One check runs at a time, because it takes seconds if the NameNode has many connections. */
   async checkFreeze(effect: Extract<LeaseEffect, { kind: 'checkFreeze' }>): Promise<void> {
-    const { processes, quorum, ipc, web, leaseMs, step } = this.#options
+    const { processes, quorum, ipc, web, callPorts, leaseMs, step } = this.#options
     if (this.#isCheckingFreeze) return
     this.#isCheckingFreeze = true
     const ports = quorum.journalNodes.map(({ port }) => port)
-    const sockets = await processes.frozenSockets(effect.identity, ports)
+    const sockets = await processes.frozenSockets(effect.identity.pid, callPorts, ports)
     const journals =
       effect.hasUnsyncedEdits || sockets.hasAbandonedCalls
         ? await quorum.countWritable(ipc, web.access, { limitMs: leaseMs / 4 })

@@ -1,5 +1,11 @@
 import type { ZooKeeper } from '@baton/client'
-import { HAServiceProtocol, IpcError, NamenodeProtocol, RemoteException } from '@baton/hadoop'
+import {
+  HAServiceProtocol,
+  IpcError,
+  NamenodeProtocol,
+  readCallPorts,
+  RemoteException,
+} from '@baton/hadoop'
 import type { IpcClient, NamespaceInfo, WebEndpoint } from '@baton/hadoop'
 import type { Result, Runtime } from '@baton/runtime'
 import { fail, succeed } from '@baton/runtime'
@@ -42,7 +48,8 @@ export interface LeaseSurroundings {
 export function createLease(surroundings: LeaseSurroundings): Lease {
   const { runtime, config, targets, quorum, ipc, znode, path } = surroundings
   const { parentPath, leaseMs } = config
-  const own = new LeaseIo({ ...surroundings, leaseMs, path: `${path}.lease` })
+  const callPorts = readCallPorts(targets.local.conf, targets.local)
+  const own = new LeaseIo({ ...surroundings, callPorts, leaseMs, path: `${path}.lease` })
   const watches = new Map(
     targets.others.map(({ ref: { namenodeId: id } }) => [
       id,

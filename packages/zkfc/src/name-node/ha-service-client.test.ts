@@ -66,3 +66,19 @@ describe('the health connection', () => {
     },
   )
 })
+
+test.each([
+  ['a secondary address of this host', '10.0.0.2', true],
+  ['another host', '10.0.0.3', false],
+])(
+  'a NameNode shares the host only if it has one of its addresses: %s',
+  async (_, ip, isShared) => {
+    const address = { host: 'nn1', port: 8020 }
+    const open = async () => ({ local: { host: '10.0.0.1', port: 50_000 }, remote: address })
+    const client = new HaServiceClient({ open }, { address, healthAddress: address }, () => {})
+    client.connectHealth(1, 1000)
+    await new Promise(setImmediate)
+    const isOwnAddress = one => ['10.0.0.1', '10.0.0.2'].includes(one)
+    expect(await client.sharesHost({ resolve: async () => [ip], isOwnAddress })).toBe(isShared)
+  },
+)

@@ -1,6 +1,8 @@
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
+import { HAServiceProtocol, IpcClient } from '@baton/hadoop'
+import { createNodeRuntime } from '@baton/runtime/node'
 import { execa } from 'execa'
 import { afterEach, expect, onTestFinished, test } from 'vitest'
 import { createProcLocalProcesses } from './proc-local-processes.ts'
@@ -61,9 +63,20 @@ test('/proc shows the connections of a frozen process among many others', async 
   const identity = await processes.listener([port])
   processes.signal(identity, 'stop')
   await expect.poll(() => processes.isStopped(identity)).toBe(true)
-  const sockets = () => processes.frozenSockets(identity, [journalPort])
+  const sockets = () =>
+    processes.frozenSockets(identity.pid, { ofClients: [], others: [port] }, [journalPort])
   const idle = { busyCount: 0, stuckCount: 0, deliveredCount: 1, hasAbandonedCalls: false }
   await expect.poll(sockets).toEqual(idle)
+
+  // The query of a controller leaves no trace once it has timed out.
+  const ipc = new IpcClient(createNodeRuntime(), { user: 'hdfs' })
+  const address = { host: '127.0.0.1', port }
+  const asked = ipc.call(address, HAServiceProtocol.getServiceStatus, {}, { rpcTimeoutMs: 20 })
+  await expect(asked).rejects.toMatchObject({ code: 'timeout' })
+  const ofClients = { ofClients: [port], others: [] }
+  await expect
+    .poll(() => processes.frozenSockets(identity.pid, ofClients, [journalPort]))
+    .toEqual(idle)
 
   fromNameNode.write('an answer')
   connect(port, '127.0.0.1')

@@ -1,3 +1,4 @@
+import type { CallPorts } from '@baton/hadoop'
 import type { ProcessIdentity } from '../core/inputs-and-effects.ts'
 import { describeFreezeProblem } from '../core/controller/report.ts'
 import type { FreezeProblem } from '../core/controller/report.ts'
@@ -86,7 +87,7 @@ export interface LocalProcesses {
    */
   whyCannotFreeze(identity: ProcessIdentity): string | undefined
   /** Inspects the connections of its clients, and those to the JournalNodes' `ports`. Never rejects. */
-  frozenSockets(identity: ProcessIdentity, ports: readonly number[]): Promise<FrozenSockets>
+  frozenSockets(pid: number, own: CallPorts, ports: readonly number[]): Promise<FrozenSockets>
   /**
    * Samples the state of the process. `withThreads` adds a check for deadlocks. Resolves to
    * undefined if the process has exited or cannot be inspected, and never rejects. The method is
@@ -298,14 +299,15 @@ export class ProcessScan implements LocalProcesses {
   }
 
   async frozenSockets(
-    { pid, ports: ownPorts }: ProcessIdentity,
+    pid: number,
+    own: CallPorts,
     ports: readonly number[],
   ): Promise<FrozenSockets> {
     const toJournalNodes: TcpSocket[] = []
     let isAnyAbandoned = false
     await ifReadable(async () => {
       for await (const sockets of this.#sockets(unreadOrLeadingTo(ports))) {
-        isAnyAbandoned ||= hasAbandonedCalls(sockets, ownPorts)
+        isAnyAbandoned ||= hasAbandonedCalls(sockets, own)
         for (const socket of sockets)
           if (ports.includes(socket.remotePort)) toJournalNodes.push(socket)
       }

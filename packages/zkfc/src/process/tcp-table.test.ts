@@ -23,10 +23,15 @@ test.each([
 )
 
 test.each([
-  ['08 0:4E', true],
-  ['08 0:1', false],
-  ['01 0:4E', false],
-])('only a closed connection with an unread request is an abandoned call: %s', (state, is) => {
-  const sockets = parseTcpTable(`0: 010200C0:1F54 020200C0:D431 ${state}`, unreadOrLeadingTo([]))
-  expect(hasAbandonedCalls(sockets, [8020])).toBe(is)
+  ['a request and a close', '08 0:4E', [8020, 8021]],
+  ['a close after the request was read', '08 0:1', [8020]],
+  ['a request whose close may be lost', '01 0:4E', [8020]],
+  ['an idle connection', '01 0:0', []],
+  ['a listener with a backlog', '0A 0:3', []],
+])('an abandoned call is recognized by its port and its socket: %s', (_, state, ports) => {
+  const counts = (port: number): boolean => {
+    const sockets = parseTcpTable(`0: 010200C0:${port.toString(16)} 020200C0:D431 ${state}`)
+    return hasAbandonedCalls(sockets, { ofClients: [8020], others: [8021] })
+  }
+  expect([8020, 8021, 8022].filter(counts)).toEqual(ports)
 })

@@ -1,4 +1,5 @@
 /** Reads the kernel's tables of TCP sockets, `/proc/net/tcp` and `/proc/net/tcp6`. */
+import type { CallPorts } from '@baton/hadoop'
 import type { FrozenSockets } from '../core/lease/unsynced-edits.ts'
 
 const ESTABLISHED = '01'
@@ -50,15 +51,18 @@ export function parseTcpTable(table: string, wanted = ANY_SOCKET): readonly TcpS
   })
 }
 
-/** True if a client has sent a request to one of `ports` and has closed before it was read. */
-export function hasAbandonedCalls(
-  sockets: readonly TcpSocket[],
-  ports: readonly number[],
-): boolean {
+/**
+ * True if a client may have given up a call. At the clients' ports, anything unread counts: the
+ * NameNode may have read the call just before the freeze, or the client's close may have been lost.
+ * The other ports carry the traffic of DataNodes and controllers, so only a request followed by a
+ * close counts there. A controller resets its connection instead, which removes it from the table.
+ */
+export function hasAbandonedCalls(sockets: readonly TcpSocket[], ports: CallPorts): boolean {
   // The kernel counts the end of the stream as one unread byte.
-  return sockets.some(
-    ({ localPort, state, unreadBytes }) =>
-      state === CLOSE_WAIT && ports.includes(localPort) && unreadBytes > 1,
+  return sockets.some(({ localPort, state, unreadBytes }) =>
+    ports.ofClients.includes(localPort)
+      ? state !== LISTEN && unreadBytes > 0
+      : ports.others.includes(localPort) && state === CLOSE_WAIT && unreadBytes > 1,
   )
 }
 

@@ -11,8 +11,12 @@
  * |                                           | are stuck, and its write timeout has not passed.  |
  * |                                           | A write that arrives later is not enough, because |
  * |                                           | further edits may wait in memory behind it.       |
- * | unread calls that clients have given up,  | the JournalNodes take writes. It may run such a   |
+ * | calls that clients may have given up,     | the JournalNodes take writes. It may run such a   |
  * | after a freeze beyond its write timeout   | call and its repetition at the same moment.       |
+ *
+ * Otherwise no confirmed change can be lost: a repetition is confirmed early only if the first
+ * attempt has reached the NameNode, and is unsynced or will run after the freeze. Its client has
+ * then left bytes or a close in a socket. The controllers' queries change nothing, and do not count.
  */
 
 /** What the kernel's tables show of a frozen NameNode. The counts are counts of JournalNodes. */
@@ -23,7 +27,7 @@ export interface FrozenSockets {
   readonly stuckCount: number
   /** The connection is open, and the JournalNode's host has acknowledged all bytes. */
   readonly deliveredCount: number
-  /** True if a client has closed a connection whose request the NameNode has not read. */
+  /** True if the connections show that a client may have given up a call (`tcp-table.ts`). */
   readonly hasAbandonedCalls: boolean
 }
 
