@@ -52,6 +52,8 @@ async function startWith(fault, { hasNameNode = true } = {}) {
   let releaseDisk = () => {}
   await run('nn1', 'zkfc', async runtime => {
     const connect = (address, options) => {
+      if (current === 'tls' && address.port === 9870)
+        return Promise.reject(new NetworkError('ETLS', address, '', 'its certificate has expired'))
       const isBlocked = current === 'firewall' && JOURNAL_HOSTS.includes(address.host)
       return runtime.network.connect(isBlocked ? { ...address, port: 1 } : address, options)
     }
@@ -118,6 +120,24 @@ test('a failed lookup of the JournalNodes is not taken for a lease that was turn
   const { ask, advice } = await startWith('lookup')
   expect(advice()).toEqual([expect.stringMatching(/journal is unknown.*restart the controller/)])
   expect(await ask()).toMatchObject({ lease: null, causes: ['journal_lookup'] })
+})
+
+test('an active NameNode has no lease while its controller cannot get the lock', async () => {
+  const { sim, ask, repair, advice } = await startWith('firewall')
+  sim.network.cut('nn1', 'zk')
+  repair()
+  await sim.runFor(20_000)
+  expect(advice().at(-1)).toMatch(/has not begun.*reach a majority of the coordination servers/)
+  expect(await ask()).toMatchObject({ lease: { problem: null }, causes: ['unconfirmed_lease'] })
+})
+
+test('a failure of TLS at /jmx is reported like a refusal', async () => {
+  const { sim, ask, repair, advice } = await startWith('tls')
+  expect(advice()[0]).toMatch(/cannot read \S+jmx \(its certificate has expired\).*ssl-client/)
+  expect((await ask()).causes).toEqual(['web_tls'])
+  repair()
+  await sim.runFor(20_000)
+  expect((await ask()).causes).toEqual([])
 })
 
 test('a controller whose lease has begun reports nothing', async () => {

@@ -131,13 +131,16 @@ export class NodeNetwork implements Network {
   ): Promise<Connection> {
     if (options.signal?.aborted === true) return Promise.reject(aborted(address))
     return new Promise((resolve, reject) => {
-      let socket = open(ips, address, options)
+      const tcp = open(ips, address, options)
+      let socket = tcp
       const settle = (error: NetworkError | undefined): void => {
         clearTimeout(timer)
         options.signal?.removeEventListener('abort', onAbort)
         socket.off('error', onError)
         if (error === undefined) return resolve(new NodeConnection(socket, address))
         socket.on('error', () => {}) // Ignore late errors of the abandoned socket.
+        // A reset keeps an unanswered TLS handshake from looking like an abandoned call.
+        if (socket !== tcp && error.code !== 'ETLS') tcp.resetAndDestroy()
         socket.destroy()
         reject(error)
       }

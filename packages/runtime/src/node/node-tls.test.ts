@@ -131,3 +131,15 @@ test('creating a TLS network throws if the key does not match its certificate or
   expect(secured({ ...own, ciphers: 'NOPE' })).toThrow('none of its cipher suites is known')
   expect(secured({ ...own, key: other.key })).toThrow('the key does not belong')
 })
+
+test('a connection whose handshake is not answered in time is reset', async () => {
+  const network = new NodeNetwork()
+  let onClose
+  const closed = new Promise(resolve => (onClose = resolve))
+  const listener = await network.listen(HERE, link => Object.assign(link, { onClose, onData() {} }))
+  const client = { trusted }
+  const connecting = network.secured(() => client).connect(listener.address, { timeoutMs: 300 })
+  await expect(connecting).rejects.toMatchObject({ code: 'ETIMEDOUT' })
+  expect(await closed).toMatchObject({ kind: 'reset' })
+  await listener.close()
+})

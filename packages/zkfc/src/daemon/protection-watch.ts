@@ -12,7 +12,7 @@ interface Fault {
 
 export interface ProtectionSources {
   readonly runtime: Pick<Runtime, 'clock' | 'logger'>
-  readonly core: Pick<ZkFailoverController, 'election' | 'lease'>
+  readonly core: Pick<ZkFailoverController, 'election' | 'lease' | 'nameNode'>
   readonly journal: Pick<JournalQuorum, 'whyNoMajority'> | undefined
   /** False if the lease is turned off, or if it is already reported that no signal would work. */
   readonly expectsLease: () => boolean
@@ -43,7 +43,8 @@ export class ProtectionWatch {
     const refusal = `the JournalNodes refuse the controller, so it can neither begin a lease nor take over by one, and rolls no edit log: ${text}`
     this.set('the JournalNodes', isRefusal ? { kind: 'journalRefusal', text: refusal } : undefined)
     const nowMs = runtime.clock.now()
-    const isWaiting = core.election.isActive && core.lease.report.problem === null && expectsLease()
+    const isActive = core.election.isActive || core.nameNode.reported === 'active'
+    const isWaiting = isActive && core.lease.report.problem === null && expectsLease()
     this.#withoutLeaseSinceMs = isWaiting ? Math.min(this.#withoutLeaseSinceMs, nowMs) : Infinity
     const isLate = nowMs - this.#withoutLeaseSinceMs > LEASE_BEGINS_MS_MAX && !isRefusal
     this.set('the start of the lease', isLate ? this.#explainDelay(text) : undefined)
@@ -55,6 +56,7 @@ export class ProtectionWatch {
     const { core, hungPath } = this.#sources
     const path = hungPath()
     const steps: readonly (readonly [boolean, LeaseFault, string])[] = [
+      [!core.election.isActive, 'unconfirmedLease', 'the controller does not hold the lock'],
       [core.lease.identity === null, 'unknownProcess', "the NameNode's process was not found"],
       [journalFailure !== '', 'journalSilence', `too few JournalNodes answer: ${journalFailure}`],
       [path !== undefined, 'stateDisk', `a write to ${path} hangs`],
