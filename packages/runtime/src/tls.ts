@@ -5,6 +5,8 @@ export interface TlsOptions {
   readonly certificates?: string | undefined
   /** The trusted certificates. The default is Node's built-in certificate authorities. */
   readonly trusted?: readonly string[] | undefined
+  /** The certificates that are trusted besides the built-in authorities, if `trusted` is absent. */
+  readonly alsoTrusted?: readonly string[]
   readonly minVersion?: TlsVersion | undefined
   readonly maxVersion?: TlsVersion | undefined
   /** Cipher suites in OpenSSL's notation, separated by ":". The default is Node's list. */

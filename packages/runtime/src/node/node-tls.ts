@@ -6,13 +6,8 @@
  * the caller only after these checks.
  */
 import { isIP, type Socket } from 'node:net'
-import {
-  checkServerIdentity,
-  connect,
-  createSecureContext,
-  createServer,
-  DEFAULT_CIPHERS,
-} from 'node:tls'
+import { checkServerIdentity, connect, createSecureContext, createServer } from 'node:tls'
+import { DEFAULT_CIPHERS, rootCertificates } from 'node:tls'
 import type { PeerCertificate, SecureContext, Server, TLSSocket } from 'node:tls'
 import type { TlsOptions, TlsSource } from '../tls.ts'
 
@@ -25,9 +20,9 @@ const contexts = new WeakMap<TlsOptions, SecureContext>()
 function getSecureContext(options: TlsOptions): SecureContext {
   const known = contexts.get(options)
   if (known !== undefined) return known
-  const { key, certificates: cert, trusted, minVersion, maxVersion } = options
+  const { key, certificates: cert, trusted, alsoTrusted, minVersion, maxVersion } = options
   const ciphers = withJavaKeySizes(options.ciphers ?? DEFAULT_CIPHERS)
-  const ca = trusted === undefined ? undefined : [...trusted]
+  const ca = trusted ? [...trusted] : alsoTrusted && [...rootCertificates, ...alsoTrusted]
   const given = { key, cert, ca, minVersion, maxVersion, ciphers, sessionIdContext: 'baton' }
   const set = Object.entries(given).filter(([, value]) => value !== undefined)
   const context = createSecureContext({

@@ -1,5 +1,4 @@
 /** TLS settings: the key store, the trust store, and the checks that apply to the peer. */
-import { rootCertificates } from 'node:tls'
 import { KeyStoreError } from '../key-store/key-store.ts'
 import { textOfFile } from '../text-file.ts'
 import { bestKey, readKeyStore, trustedCertificates } from '../key-store/read-key-store.ts'
@@ -48,6 +47,7 @@ export interface TlsMaterial extends Pick<
   readonly key?: string | undefined
   readonly certificates?: string | undefined
   readonly trusted?: readonly string[] | undefined
+  readonly alsoTrusted?: readonly string[]
   readonly minVersion?: TlsVersion | undefined
   readonly maxVersion?: TlsVersion | undefined
   readonly ciphers?: string | undefined
@@ -71,12 +71,12 @@ export async function loadTls(settings: TlsSettings, read: ReadFile): Promise<Tl
   const trusted = trustStore && trustedCertificates(await openStore(trustStore, read))
   if (trusted?.length === 0) throw storeError(trustStore, 'the store contains no certificate')
   const stores = await Promise.all(moreTrustStores.map(store => openStore(store, read)))
-  const more = stores.flatMap(trustedCertificates)
   return {
     ...asked,
     key: entry?.key,
     certificates: entry?.chain.join(''),
-    trusted: trusted ?? (more.length === 0 ? undefined : [...rootCertificates, ...more]),
+    trusted,
+    ...(stores.length > 0 && { alsoTrusted: stores.flatMap(trustedCertificates) }),
     minVersion: versions?.includes('TLSv1.2') === false ? 'TLSv1.3' : 'TLSv1.2',
     maxVersion: versions?.includes('TLSv1.3') === false ? 'TLSv1.2' : 'TLSv1.3',
     ciphers: ciphers?.join(':'),
