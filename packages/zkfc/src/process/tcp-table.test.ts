@@ -30,7 +30,8 @@ test.each([
   ['a listener with a backlog', '0A 0:3', []],
 ])('an abandoned call is recognized by its port and its socket: %s', (_, state, ports) => {
   const counts = (port: number): boolean => {
-    const sockets = parseTcpTable(`0: 010200C0:${port.toString(16)} 020200C0:D431 ${state}`)
+    const line = `0: 010200C0:${port.toString(16)} 020200C0:D431 ${state}`
+    const sockets = parseTcpTable(line, unreadOrLeadingTo([]))
     return hasAbandonedCalls(sockets, { ofClients: [8020], others: [8021] })
   }
   expect([8020, 8021, 8022].filter(counts)).toEqual(ports)
