@@ -67,6 +67,8 @@ export interface SecurityContext {
    * True once both sides are authenticated. Do not use `initiator`, `wrap` or `unwrap` before that.
    */
   readonly isEstablished: boolean
+  /** True while a step cannot end without an answer from a KDC. */
+  readonly waitsForKdc: boolean
   /** The client's full principal. */
   readonly initiator: string
   wrap(bytes: Uint8Array, options: { readonly encrypted: boolean }): Uint8Array

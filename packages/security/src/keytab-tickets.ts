@@ -43,6 +43,11 @@ export class KeytabTickets {
     return this.#renewing
   }
 
+  /** True until the first renewal has succeeded. */
+  get isEmpty(): boolean {
+    return this.#cache === undefined
+  }
+
   /** Makes later renewals fetch the ticket for `service` too. */
   keep(service: string): void {
     this.#wanted.add(service)

@@ -139,6 +139,7 @@ interface Side {
   step(context: [Pointer], token: Uint8Array | undefined): Promise<readonly [boolean, Uint8Array]>
   /** Drops the calls of a running step that still wait for a thread. */
   giveUp?(): void
+  readonly waitsForKdc?: boolean
   initiator(context: Pointer): string
   release(): void
 }
@@ -159,6 +160,10 @@ class LibContext implements SecurityContext {
 
   get isEstablished(): boolean {
     return this.#isEstablished
+  }
+
+  get waitsForKdc(): boolean {
+    return this.#side.waitsForKdc === true
   }
 
   get initiator(): string {
@@ -244,6 +249,7 @@ class Initiating implements Side {
    * uses the default ticket cache instead.
    */
   readonly #tickets: KeytabTickets | undefined
+  waitsForKdc = false
   #target: Pointer = null
   #credential: Pointer = null
 
@@ -260,7 +266,7 @@ class Initiating implements Side {
 
   async step(context: [Pointer], token?: Uint8Array): Promise<readonly [boolean, Uint8Array]> {
     const { isDone, answer } = await (this.#target === null
-      ? this.#begin(context)
+      ? this.#begin(context).finally(() => (this.waitsForKdc = false))
       : this.#runStep(this.#calls, context, token))
     return [isDone, answer]
   }
@@ -277,8 +283,10 @@ class Initiating implements Side {
     this.#target = this.#calls.importName(this.#service())
     const tickets = this.#tickets
     if (tickets === undefined) return this.#runStep(this.#callsFor(undefined), context)
+    this.waitsForKdc = tickets.isEmpty
     return this.#startWithTickets(tickets, context).catch(async (error: unknown) => {
       if (!(error instanceof GssError) || !error.lacksCredential) throw error
+      this.waitsForKdc = true
       await tickets.renew()
       return this.#startWithTickets(tickets, context)
     })
@@ -301,6 +309,7 @@ class Initiating implements Side {
     // With a client keytab, the library renews the user's tickets by itself, at a time of its choice.
     const mayRenew = cacheName === undefined && clientKeytab() !== undefined
     const isCached = !mayRenew && this.#calls.native.hasTicket(cacheName, this.#service())
+    this.waitsForKdc = !isCached
     return isCached ? this.#calls : this.#kdcCalls
   }
 

@@ -61,6 +61,7 @@ class PlayedContext implements SecurityContext {
   readonly initiator = 'nn/localhost@EXAMPLE.TEST'
   isEstablished = false
   isReleased = false
+  waitsForKdc = false
 
   readonly #accepts: boolean
 

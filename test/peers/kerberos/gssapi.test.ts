@@ -205,7 +205,9 @@ describe.skipIf(!hasKdc())('GSSAPI', () => {
     let failedCount = 0
     const asked = Array.from({ length: 8 }, async (_, at) => {
       const context = gssapi.initiate(`s${at}/localhost@${REALM}`, 'ticketCache')
-      await expect(context.step()).rejects.toThrow(/Cannot contact any KDC/)
+      const token = context.step()
+      expect(context.waitsForKdc).toBe(true)
+      await expect(token).rejects.toThrow(/Cannot contact any KDC/)
       failedCount += 1
       context.release()
     })

@@ -8,7 +8,7 @@
 import { NetworkError, sleep } from '@baton/runtime'
 import type { Address, Cancel, Connection, Runtime } from '@baton/runtime'
 import type { Method } from '../protocol/method.ts'
-import type { LoggedIn, LogIn } from './log-in.ts'
+import type { LoggedIn, LogIn, LogInOptions } from './log-in.ts'
 import {
   ClientConnection,
   type ConnectionCallOptions,
@@ -48,6 +48,11 @@ export interface CallOptions extends ConnectionCallOptions {
 }
 
 type IpcRuntime = Pick<Runtime, 'clock' | 'random' | 'network' | 'logger'>
+
+interface Limits {
+  readonly connectTimeoutMs: number
+  readonly requestLimitMs: number
+}
 
 interface Pooled {
   readonly connection: ClientConnection
@@ -128,7 +133,8 @@ export class IpcClient {
     const running = this.#track(options.signal)
     try {
       const { connectTimeoutMs } = options
-      const connection = await this.#connect(address, protocol, connectTimeoutMs, running.signal)
+      const limits = { connectTimeoutMs, requestLimitMs: connectTimeoutMs }
+      const connection = await this.#connect(address, protocol, limits, running.signal)
       this.#dedicated.add(connection)
       connection.onEnded = () => this.#dedicated.delete(connection)
       return connection
@@ -219,9 +225,10 @@ export class IpcClient {
   ): Promise<ClientConnection> {
     const connectTimeoutMs =
       options.connectTimeoutMs ?? this.#options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS
+    const limits = { connectTimeoutMs, requestLimitMs: options.rpcTimeoutMs || connectTimeoutMs }
     for (let triesLeft = options.connectRetriesOnTimeouts ?? 0; ; triesLeft--) {
       try {
-        return await this.#connect(address, protocol, connectTimeoutMs, signal)
+        return await this.#connect(address, protocol, limits, signal)
       } catch (error) {
         const isTimeout = error instanceof IpcError && error.code === 'connectTimeout'
         if (!isTimeout || triesLeft <= 0) throw error
@@ -234,7 +241,7 @@ export class IpcClient {
   async #connect(
     address: Address,
     protocol: string,
-    timeoutMs: number,
+    { connectTimeoutMs: timeoutMs, requestLimitMs }: Limits,
     signal: AbortSignal,
   ): Promise<ClientConnection> {
     if (this.#closed) throw ipcError('closed', address, 'the client is closed')
@@ -249,7 +256,7 @@ export class IpcClient {
       link.destroy('aborted while connecting')
       throw aborted(address)
     }
-    const known = await this.#logIn(link, protocol, signal)
+    const known = await this.#logIn(link, { protocol, requestLimitMs, signal })
     return new ClientConnection(known.link, {
       clock,
       clientId: this.#clientId,
@@ -264,11 +271,14 @@ export class IpcClient {
     })
   }
 
-  async #logIn(link: Connection, protocol: string, signal: AbortSignal): Promise<LoggedIn> {
+  async #logIn(
+    link: Connection,
+    options: Omit<LogInOptions, 'callerContext' | 'frameBytesMax'>,
+  ): Promise<LoggedIn> {
     const { logIn, user, callerContext } = this.#options
     if (logIn === undefined) return { link, user }
     const frameBytesMax = this.#responseBytesMax
-    return logIn(link, { protocol, callerContext, signal, frameBytesMax })
+    return logIn(link, { ...options, callerContext, frameBytesMax })
   }
 
   get #responseBytesMax(): number {

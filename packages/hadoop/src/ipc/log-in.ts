@@ -18,6 +18,8 @@ export interface LogInOptions {
   readonly callerContext: string | undefined
   /** The size limit for a response, whether it is plain, signed or encrypted. */
   readonly frameBytesMax: number
+  /** The time limit of the request that needs this connection. It limits the wait for a KDC. */
+  readonly requestLimitMs?: number
   readonly signal: AbortSignal
 }
 

@@ -20,6 +20,7 @@ interface Setup {
   readonly protocol?: string
   readonly gssapi?: PlayedGssapi
   readonly callerContext?: string
+  readonly requestLimitMs?: number
   /** The host name by which the client addresses the server. */
   readonly host?: string
 }
@@ -287,6 +288,24 @@ describe('failed Kerberos logins', () => {
     clock.advance(20_000)
     expect(await failure).toMatch(/no answer from the KDC/)
   })
+
+  test.each([
+    [true, /no answer from the KDC .* within 500 ms/],
+    [false, /within 20000 ms/],
+  ])(
+    "the request's limit ends a login only if it waits for a KDC: %s",
+    async (waitsForKdc, text) => {
+      const gssapi = new PlayedGssapi()
+      gssapi.firstStep = () => new Promise(() => {})
+      const { clock, say, failure } = logIn({ gssapi, requestLimitMs: 500 })
+      await say(frame(CONTROLLER))
+      gssapi.contexts[0].waitsForKdc = waitsForKdc
+      clock.advance(500)
+      await settled()
+      clock.advance(20_000)
+      expect(await failure).toMatch(text)
+    },
+  )
 
   test('the login fails if it is aborted or the connection closes', async () => {
     const { over, failure, link } = logIn()

@@ -199,10 +199,23 @@ class KerberosLogIn {
     if (this.#settle === undefined) return new Uint8Array(0) // the login has already ended
     this.#context = gssapi.initiate(principal, credential)
     this.#mechanism = new GssapiMechanism(this.#context, accepted)
-    return this.#mechanism.evaluate().catch((error: unknown) => {
+    return this.#limited(this.#mechanism.evaluate()).catch((error: unknown) => {
       if (!(error instanceof GssError) || error.lacksCredential) throw error
       const what = `${error.message} (while requesting a ticket for ${principal})`
       throw new GssError(what, false, error.isKdcSilent)
+    })
+  }
+
+  /** Gives up the first token at the request's limit, unless it is late only because this host is busy. */
+  #limited(token: Promise<Uint8Array>): Promise<Uint8Array> {
+    const { runtime, requestLimitMs = TIMEOUT_MS } = this.#options
+    if (requestLimitMs <= 0 || requestLimitMs >= TIMEOUT_MS) return token
+    return new Promise((resolve, reject) => {
+      const text = `no answer from the KDC (see krb5.conf) within ${requestLimitMs} ms`
+      const cancel = runtime.clock.after(requestLimitMs, () => {
+        if (this.#context?.waitsForKdc === true) reject(new GssError(text, false, true))
+      })
+      void token.then(resolve, reject).finally(cancel)
     })
   }
 

@@ -4,13 +4,12 @@ const CBC = ['AES_128_CBC_SHA256', 'AES_256_CBC_SHA', 'AES_128_CBC_SHA']
 const CIPHERS_BY_EXCHANGE = {
   ECDHE_ECDSA: [...MODERN, 'AES_256_CBC_SHA384', ...CBC],
   ECDHE_RSA: [...MODERN, 'AES_256_CBC_SHA384', ...CBC],
-  DHE_RSA: [...MODERN, 'AES_256_CBC_SHA256', ...CBC],
   RSA: [...GCM, 'AES_256_CBC_SHA256', ...CBC],
 }
 
 export const TLS_1_3_SUITES: readonly string[] = MODERN.map(cipher => `TLS_${cipher}`)
 
-/** The cipher suites that both Java and Node offer by default, by Java's names. */
+/** The cipher suites that the servers of both Java and Node offer by default, by Java's names. */
 export const JAVA_SUITES: readonly string[] = [
   ...TLS_1_3_SUITES,
   ...Object.entries(CIPHERS_BY_EXCHANGE).flatMap(([exchange, ciphers]) =>

@@ -221,7 +221,7 @@ export function classifyCallError(error: unknown): CallOutcome {
   const failed = {
     ok: false,
     text,
-    ...(text.includes('contact any KDC') && { lacksTickets: true }),
+    ...(/contact any KDC|no answer from the KDC/.test(text) && { lacksTickets: true }),
   } as const
   if (!(error instanceof IpcError)) return { ...failed, how: 'remote' }
   const how =
