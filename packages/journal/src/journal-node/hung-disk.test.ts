@@ -97,6 +97,18 @@ test('neither a slow disk nor a suspended process is reported as a hung disk', a
   expect(errors).toEqual([])
 })
 
+test('a journal is used again after a disk has failed every operation, also the release of its lock', async () => {
+  const { cluster, sim, writer } = await startCluster()
+  await sim.runFor(3_000)
+  const repair = sim.host('jn1').disk.fail({ code: 'EIO' })
+  await writer.write(2)
+  await sim.runFor(3_000)
+  const journal = cluster.nodes.get('jn1').node.journals.get('j')
+  expect(journal.outOfUse).toContain('EIO')
+  repair()
+  await sim.runUntil(() => journal.outOfUse === undefined, { limitMs: 3_000 })
+})
+
 test('a blank journal has a metric, unless only a request with a wrong id has opened it', async () => {
   const { cluster, sim, get } = await startCluster()
   sim.host('jn1').disk.wipe()

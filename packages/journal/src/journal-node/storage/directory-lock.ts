@@ -59,6 +59,7 @@ async function write(disk: Disk, path: string, text: Uint8Array): Promise<void> 
 function withProbe(lock: DiskLock, open: () => Promise<DiskFile>, text: Uint8Array): DirectoryLock {
   const inTurn = oneByOne()
   let file: DiskFile | undefined
+  let isHeld = true
   const close = async (): Promise<void> => {
     const closing = file?.close()
     file = undefined
@@ -67,6 +68,7 @@ function withProbe(lock: DiskLock, open: () => Promise<DiskFile>, text: Uint8Arr
   return {
     probeDisk: () =>
       inTurn(async () => {
+        if (!isHeld) return
         try {
           file ??= await open()
           await file.writeDurably(0, text)
@@ -76,6 +78,9 @@ function withProbe(lock: DiskLock, open: () => Promise<DiskFile>, text: Uint8Arr
           throw error
         }
       }),
-    release: () => inTurn(close).finally(() => lock.release()),
+    release: () => {
+      isHeld = false
+      return inTurn(close).finally(() => lock.release())
+    },
   }
 }

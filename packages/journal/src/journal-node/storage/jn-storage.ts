@@ -512,9 +512,8 @@ export class JNStorage {
       await this.#committed.flush()
       await this.#takeWriting()?.abandon()
     } finally {
-      const lock = this.#lock
+      await this.#lock?.release()
       this.#lock = undefined
-      await lock?.release()
     }
   }
 }
