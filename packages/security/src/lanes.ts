@@ -2,7 +2,9 @@ import { GssError } from './gssapi.ts'
 
 /** A queue for library calls that run on Node's thread pool. */
 export class Lane {
-  readonly #threads: Semaphore
+  /** How many calls may run at once. The others wait in first-in, first-out order. */
+  threadCount: number
+  readonly #waiting: (() => void)[] = []
   #callCount = 0
   #runningCount = 0
   /**
@@ -12,7 +14,7 @@ export class Lane {
   #kdcFailure: { readonly error: GssError; readonly callCount: number } | undefined
 
   constructor(threadCount: number) {
-    this.#threads = new Semaphore(threadCount)
+    this.threadCount = threadCount
   }
 
   get isBusy(): boolean {
@@ -23,47 +25,23 @@ export class Lane {
    * If a call finds the KDC unreachable, all calls that are already queued fail with the same error.
    * Otherwise each would wait for its own timeout of 20 s.
    */
-  run(call: () => Promise<number>): Promise<number> {
+  async run(call: () => Promise<number>): Promise<number> {
     const number = ++this.#callCount
-    return this.#threads.run(async () => {
+    if (this.#runningCount < this.threadCount) this.#runningCount++
+    else await new Promise<void>(resolve => this.#waiting.push(resolve))
+    try {
       if (this.#kdcFailure !== undefined && number <= this.#kdcFailure.callCount) {
         throw this.#kdcFailure.error
       }
-      this.#runningCount++
-      try {
-        return await call()
-      } catch (error) {
+      return await call().catch((error: unknown) => {
         if (error instanceof GssError && error.isKdcSilent) {
           this.#kdcFailure = { error, callCount: this.#callCount }
         }
         throw error
-      } finally {
-        this.#runningCount--
-      }
-    })
-  }
-}
-
-/**
- * A semaphore that runs at most `count` tasks at once. Other tasks wait in first-in, first-out
- * order.
- */
-class Semaphore {
-  #freeCount: number
-  readonly #waiting: (() => void)[] = []
-
-  constructor(count: number) {
-    this.#freeCount = count
-  }
-
-  async run<T>(task: () => Promise<T>): Promise<T> {
-    if (this.#freeCount > 0) this.#freeCount -= 1
-    else await new Promise<void>(resolve => this.#waiting.push(resolve))
-    try {
-      return await task()
+      })
     } finally {
       const next = this.#waiting.shift()
-      if (next === undefined) this.#freeCount += 1
+      if (next === undefined) this.#runningCount--
       else next()
     }
   }

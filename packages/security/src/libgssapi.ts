@@ -28,6 +28,7 @@ import {
 import { loadLibrary } from './libgssapi-functions.ts'
 import type { Functions, GssBuffer, Pointer } from './libgssapi-functions.ts'
 import { clientKeytab, firstPrincipal, keytabProblem } from './node/keytab-problem.ts'
+import { hurryLookups } from './node/libkrb5.ts'
 
 /**
  * The number of threads for library calls that might contact a KDC. A silent KDC or name server
@@ -39,16 +40,16 @@ const KDC_THREADS = 2
 
 export class LibGssapi implements Gssapi {
   static #loaded: Promise<LibGssapi> | undefined
+  readonly #kdcLane = new Lane(KDC_THREADS)
   readonly #kdcCalls: Calls
   readonly #localCalls: Calls
   readonly #tickets = new Map<string, KeytabTickets>()
   #defaultRealm: string | undefined
 
   private constructor(native: Functions) {
-    const kdcLane = new Lane(KDC_THREADS)
-    this.#kdcCalls = new Calls(native, kdcLane)
+    this.#kdcCalls = new Calls(native, this.#kdcLane)
     this.#localCalls = new Calls(native, new Lane(1))
-    native.exitDespite(kdcLane)
+    native.exitDespite(this.#kdcLane)
   }
 
   /**
@@ -58,6 +59,15 @@ export class LibGssapi implements Gssapi {
   static load(): Promise<LibGssapi> {
     this.#loaded ??= loadLibrary().then(native => new LibGssapi(native))
     return this.#loaded
+  }
+
+  /**
+   * Speeds up the requests to the KDC in a command. Unlike a daemon, a command must wait for its
+   * tickets, and has no disk writes for which it must keep a thread.
+   */
+  hurry(): void {
+    hurryLookups()
+    this.#kdcLane.threadCount = KDC_THREADS + 1
   }
 
   initiate(service: string, from: InitiatorCredential): SecurityContext {

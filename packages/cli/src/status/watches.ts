@@ -17,7 +17,7 @@ import { problemOfNameservice } from '../shared/cluster/named-nameservice.ts'
 /** How long all lookups together may delay the first status. */
 const LOOKUPS_MS = 6_000
 /** How long the lookups and the Kerberos tickets together may delay it. */
-const TICKETS_MS = 9_000
+const TICKETS_MS = 8_000
 
 /**
  * Creates `NameserviceWatch` objects and passes them to `task`. Each such object queries the

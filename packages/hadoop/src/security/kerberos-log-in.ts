@@ -16,7 +16,7 @@ import { decodeSaslAnswer, encodeConnectionHeader, encodeSaslMessage } from '../
 import type { SaslMessage } from '../ipc/rpc-messages.ts'
 import { GssapiMechanism, GssError, type Protection } from '@baton/security'
 import type { Gssapi, InitiatorCredential, SecurityContext } from '@baton/security'
-import { hurryLookups, LibGssapi } from '@baton/security'
+import { LibGssapi } from '@baton/security'
 import { rpcProtections } from './rpc-protections.ts'
 import { SaslClient } from './sasl-client.ts'
 import type { SaslEffect, SaslInput } from './sasl-client.ts'
@@ -48,8 +48,9 @@ export async function openKerberosLogIn(
   options: Omit<KerberosOptions, 'gssapi'>,
 ): Promise<LogIn | undefined> {
   if (!isKerberosOn(options.conf)) return undefined
-  if (options.credential === 'ticketCache') hurryLookups()
-  return kerberosLogIn({ ...options, gssapi: await LibGssapi.load() })
+  const gssapi = await LibGssapi.load()
+  if (options.credential === 'ticketCache') gssapi.hurry()
+  return kerberosLogIn({ ...options, gssapi })
 }
 
 /**

@@ -34,7 +34,7 @@ export interface Krb5Functions {
 
 /**
  * Makes the C library leave a silent name server after 1 s instead of 5 s. The Kerberos library
- * looks up the KDC anew for each ticket, and a command cannot fetch its tickets in the background.
+ * looks up the KDC anew for each ticket.
  * The option is read only once, so this must be called before the process looks up a name.
  */
 export function hurryLookups(): void {
