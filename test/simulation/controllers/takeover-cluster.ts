@@ -1,5 +1,5 @@
 import { IpcClient } from '@baton/hadoop'
-import { NetworkError, sleep } from '@baton/runtime'
+import { NetworkError } from '@baton/runtime'
 import { ControlClient } from '@baton/zkfc'
 import { NAMESERVICE, ZKFC_PORT } from './cluster-conf.ts'
 import { Cluster } from './cluster.ts'
@@ -9,19 +9,37 @@ import { JOURNAL_HOSTS } from './journal-quorum.ts'
 const LASTING_MS = 600_000
 const LIMITS = { rpcTimeoutMs: 3000, connectTimeoutMs: 1000 }
 
-/** A cluster with leases and working fencing, whose standbys can be hindered for good. */
+/** The fencing script: whether it works, and whether it supports rehearsals, which tell the truth. */
+export const FENCINGS = {
+  untested: { works: true, rehearses: false },
+  proven: { works: true, rehearses: true },
+  visiblyBroken: { works: false, rehearses: true },
+  secretlyBroken: { works: false, rehearses: false },
+}
+
+/**
+ * A cluster whose standbys can be hindered for good. By default it has leases and working fencing,
+ * and a dead NameNode is not fenced. The options `fencing`, `isLeaseOff` and `fencesDead` change that.
+ */
 export class TakeoverCluster extends Cluster {
   /** The JournalNode whose name does not resolve, by the host on which it does not. */
   lostNames = new Map()
-  /** The time after which the lookup of such a name fails. */
-  lookupMs = 0
   /** The NameNode that is missing from the configuration, by the host on which it is missing. */
   unknownIds = new Map()
+  /** The pids of the NameNodes that their own controllers have killed. */
+  killed = new Set()
 
-  constructor(options) {
+  constructor({ fencing = 'untested', isLeaseOff = false, fencesDead = false, ...options }) {
+    const { works, rehearses } = FENCINGS[fencing]
     // As by default in Hadoop, a standby in safe mode is healthy, and can be activated.
-    const entries = [['dfs.ha.nn.not-become-active-in-safemode', 'false']]
-    super({ lease: true, fenceMode: () => 'really', entries, ...options })
+    const entries = [
+      ['dfs.ha.nn.not-become-active-in-safemode', 'false'],
+      ['baton.zkfc.fence-dead-process', String(fencesDead)],
+      ...(isLeaseOff ? [['baton.zkfc.lease.ms', '0']] : []),
+    ]
+    const methods = [rehearses ? 'shell(/opt/fence)' : 'shell(fence)']
+    const fenceMode = () => (works ? 'really' : 'fails')
+    super({ lease: true, fenceMode, methods, entries, fencing, isLeaseOff, fencesDead, ...options })
   }
 
   conf(id) {
@@ -30,19 +48,25 @@ export class TakeoverCluster extends Cluster {
   }
 
   wrap(runtime, label) {
-    const { network } = runtime
+    const { network, exec } = runtime
     const resolve = async host => {
       if (this.lostNames.get(label.split('/')[0]) !== host) return network.resolve(host)
-      await sleep(runtime.clock, this.lookupMs)
       throw new NetworkError('ENOTFOUND', { host, port: 0 }, `${host} is unknown`)
     }
     const get = (_, name) => (name === 'resolve' ? resolve : network[name].bind(network))
-    return { ...runtime, network: new Proxy(network, { get }) }
+    const run = async (command, options) => {
+      const isExamined = command.at(-1) === '/opt/fence' && command.at(-2) === 'bash'
+      if (!isExamined && !options.env?.BATON_FENCING_REHEARSAL) return exec.run(command, options)
+      const exitCode = isExamined || FENCINGS[this.options.fencing].works ? 0 : 1
+      return { exitCode, stdout: '', stderr: '', timedOut: false }
+    }
+    return { ...runtime, network: new Proxy(network, { get }), exec: { run } }
   }
 
   /** Hadoop's NameNode exits in its activation if the name of a JournalNode does not resolve. */
   observe(seen) {
     super.observe(seen)
+    if (seen.kind === 'nameNodeSignalled' && seen.signal === 'kill') this.killed.add(seen.pid)
     const isActivated = seen.kind === 'transitionReceived' && seen.call === 'transitionToActive'
     if (!isActivated || !this.lostNames.has(seen.node)) return
     this.sim.schedule(this.sim.now, () => this.nameNodes.get(seen.node).process?.kill())
@@ -68,7 +92,8 @@ export class TakeoverCluster extends Cluster {
   }
 
   /** Returns the answer of a standby's controller, or undefined if it gives none. */
-  async askTakeover(host) {
+  async askTakeover(id) {
+    const host = this.sim.host(id).ip
     const answer = await this.asOperator(control =>
       control.getControllerStatus({ host, port: ZKFC_PORT }, { checksTakeover: true }),
     )
@@ -127,12 +152,17 @@ export const HINDRANCES = {
   activePaused: (c, _, namenodeId) => pause(c, { namenodeId }),
 }
 
-/** The ways in which the active NameNode fails for good. */
+/** The ways in which the active NameNode fails. Nobody starts it again. */
 export const FAILURES = {
   killed: (c, id) => stopForGood(c.nameNodes.get(id)),
   hangs: (c, id) => {
     c.nameNodes.get(id).supervised = false
     c.pauseNameNode(id, LASTING_MS)
+  },
+  /** It hangs for long enough to be killed. If it is left alone, it continues. */
+  stalls: (c, id) => {
+    c.nameNodes.get(id).supervised = false
+    c.pauseNameNode(id, 8000)
   },
   hostLost: (c, id) => c.crashHost(c.sim.host(id), LASTING_MS),
 }

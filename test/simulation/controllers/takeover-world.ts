@@ -1,6 +1,7 @@
+import { canTakeHandover } from '@baton/zkfc'
 import { sampleKinds } from '../inject-faults.ts'
 import { CONTROLLER_FAULTS } from './controller-faults.ts'
-import { FAILURES, HINDRANCES, TakeoverCluster } from './takeover-cluster.ts'
+import { FAILURES, FENCINGS, HINDRANCES, TakeoverCluster } from './takeover-cluster.ts'
 
 const TAKEOVER_MS_MAX = 60_000
 /** These faults give the cluster a history before the standbys are hindered. */
@@ -9,6 +10,7 @@ const FAULTS = ['restartNameNode', 'restartController', 'stopHandOver', 'askFail
 /**
  * The simulation of a promise: whenever a controller says that its NameNode can take over and only
  * the active NameNode then fails, the takeover succeeds. A standby without a hindrance must say so.
+ * And whatever the standbys say, a stalled NameNode is killed only if the takeover then succeeds.
  */
 export const takeover = {
   faults: Object.fromEntries(FAULTS.map(kind => [kind, CONTROLLER_FAULTS[kind]])),
@@ -22,6 +24,9 @@ export const takeover = {
     waitMs: random.pick([0, random.between(0, 1000), random.between(0, 12_000)]),
     failure: random.pick(Object.keys(FAILURES)),
     isBlind: random.chance(0.3),
+    fencing: random.pick(Object.keys(FENCINGS)),
+    isLeaseOff: random.chance(0.4),
+    fencesDead: random.chance(0.4),
   }),
   open: ({ random: _, ...options }) => new TakeoverCluster(options),
   async settle(cluster) {
@@ -30,34 +35,55 @@ export const takeover = {
     await sim.runFor(8000)
     const active = await cluster.untilCalm()
     const standbys = nodes.filter(id => id !== active)
-    if ((await findPromises(cluster, standbys)).length < standbys.length) {
+    if ((await findStandbys(cluster, standbys, canTakeHandover)).length < standbys.length) {
       throw new Error('a standby without a hindrance says that it cannot take over')
     }
     for (const kind of options.hindrances) {
       await HINDRANCES[kind](cluster, random.pick(standbys), active)
     }
     await sim.runFor(options.waitMs)
-    const promised = await findPromises(cluster, standbys)
+    const promised = await findStandbys(cluster, standbys, answer => isPromise(answer, options))
     cluster.count(promised.length > 0 ? 'takeover promised' : 'takeover not promised')
-    if (promised.length > 0) await expectTakeover(cluster, active, promised)
+    if (promised.length > 0) {
+      const failure = `${promised.join(' and ')} promised to take over in spite of ${options.hindrances.join(' and ')}`
+      await failAndExpectWrite(cluster, active, () => failure)
+    } else if (options.failure === 'stalls') {
+      const { pid } = cluster.nameNodes.get(active).process
+      await failAndExpectWrite(
+        cluster,
+        active,
+        () => cluster.killed.has(pid) && `${active} was killed for a stall`,
+      )
+    }
     await cluster.end()
   },
 }
 
-async function findPromises(cluster, standbys) {
-  const promised = []
-  for (const id of standbys) if ((await cluster.askTakeover(id))?.isPossible) promised.push(id)
-  return promised
+/**
+ * Without `canFence`, a controller promises the takeover from a NameNode that exits, and from no other
+ * that has to be fenced. Nor can it know that a method is broken which it cannot rehearse.
+ */
+function isPromise({ isPossible, canFence }, { fencing, fencesDead, failure }) {
+  const { works, rehearses } = FENCINGS[fencing]
+  return isPossible && (canFence || works || (failure === 'killed' && (!fencesDead || rehearses)))
 }
 
-async function expectTakeover(cluster, active, promised) {
+async function findStandbys(cluster, standbys, isGood) {
+  const found = []
+  for (const id of standbys) {
+    const answer = await cluster.askTakeover(id)
+    if (answer !== undefined && isGood(answer)) found.push(id)
+  }
+  return found
+}
+
+/** `whyExpected` is called if no write succeeds, and returns false if none had to. */
+async function failAndExpectWrite(cluster, active, whyExpected) {
   const { sim, options } = cluster
   FAILURES[options.failure](cluster, active)
   const failedMs = sim.now
   const hasSucceeded = () => cluster.lastAcknowledgedMs > failedMs
   await sim.runUntil(() => hasSucceeded() || sim.now > failedMs + TAKEOVER_MS_MAX)
-  if (hasSucceeded()) return
-  throw new Error(
-    `${promised.join(' and ')} promised to take over in spite of ${options.hindrances.join(' and ')}, but no write succeeds`,
-  )
+  const why = !hasSucceeded() && whyExpected()
+  if (why) throw new Error(`${why}, but no write succeeds`)
 }

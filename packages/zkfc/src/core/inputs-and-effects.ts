@@ -1,9 +1,11 @@
 import type { ServiceState, ServiceStatus } from '@baton/hadoop'
-import type { Pause, PauseRecord } from './pause-requests.ts'
+import type { Pause, PauseRecord, PauseRequest } from './pause-requests.ts'
 import type { EventDetails, EventKind } from './events.ts'
 import type { LeaseEffect, LeaseInput } from './lease/lease-messages.ts'
 import type { ProcessIdentity } from './name-node/process-identity.ts'
 import type { NameNodeSample } from './name-node/hang-verdict.ts'
+import type { Takeover } from './readiness/takeover.ts'
+import type { Facts, Purpose, Surveyed, Wanted } from './survey/facts.ts'
 
 /*
  * The inputs and effects of the controller's core, as plain values.
@@ -117,6 +119,8 @@ export type ProgressInput =
       readonly kind: 'processSampled'
       readonly id: number
       readonly sample?: Omit<NameNodeSample, 'atMs'>
+      /** The other controllers' answers, if the sample is thorough. */
+      readonly facts?: Facts
     }
   /** A sample from the web port. `sample` is undefined if the port did not answer. */
   | {
@@ -209,6 +213,8 @@ export type InputBody =
       readonly sessionId?: bigint
     }
   | { readonly kind: 'begin'; readonly appData: Uint8Array }
+  /** Precedes `stop`, which follows the effect `stopPrepared`. */
+  | { readonly kind: 'stopIntended' }
   | { readonly kind: 'stop'; readonly mode: 'keep' | 'handOver' }
   | HealthInput
   | ProgressInput
@@ -230,7 +236,10 @@ export type InputBody =
       readonly ok: boolean
       readonly text: string
     }
-  | { readonly kind: 'successorFound'; readonly id: number; readonly isReady: boolean }
+  | { readonly kind: 'beginSurveys'; readonly hasMetrics: boolean }
+  | Surveyed
+  /** Somebody asks whether our NameNode can take over. The answer is `takeoverJudged`. */
+  | { readonly kind: 'takeoverAsked' }
   | ServiceRequest
   /** Pause records from the state file or from the znode in which controllers share them. */
   | { readonly kind: 'pausesReceived'; readonly records: readonly PauseRecord[] }
@@ -246,8 +255,6 @@ export interface InputCircumstances {
    * end of a pause of automatic failover is also a wall-clock time.
    */
   readonly wallMs?: number
-  /** True if our NameNode is not ready, and another standby is (`readiness/succession.ts`). */
-  readonly isOutranked?: boolean
 }
 
 export type Input = InputBody & InputCircumstances
@@ -323,11 +330,18 @@ export type Effect =
    * `remote` error there means that the controller is Hadoop's.
    */
   | Question<'askController'>
-  /**
-   * Checks whether another NameNode and its controller can take over now. The result arrives as the
-   * input `successorFound`.
-   */
-  | { readonly kind: 'findSuccessor'; readonly id: number }
+  | { readonly kind: 'survey'; readonly purpose: Purpose; readonly wanted: Wanted }
+  | { readonly kind: 'takeoverJudged'; readonly takeover: Takeover }
+  /** If `pause` is present, it must reach the disk and the other controllers before the stop. */
+  | { readonly kind: 'stopPrepared'; readonly pause?: PauseRequest }
+  /** The results of `rollEditLog` and `failOverTo` arrive as the input `called`. */
+  | { readonly kind: 'rollEditLog'; readonly id: number }
+  | {
+      readonly kind: 'failOverTo'
+      readonly id: number
+      readonly namenodeId: string
+      readonly callerContext: string
+    }
   | { readonly kind: 'runFencing'; readonly id: number; readonly node: NodeRef }
   | { readonly kind: 'abortFencing'; readonly id: number }
   | { readonly kind: 'recordProcess'; readonly id: number }
@@ -351,6 +365,7 @@ export type Effect =
    */
   | { readonly kind: 'parentChecked'; readonly exists: boolean }
   | { readonly kind: 'event'; readonly event: CoreEvent }
+  | { readonly kind: 'inform'; readonly text: string }
   | { readonly kind: 'warn'; readonly text: string }
   | { readonly kind: 'fatal'; readonly text: string }
   | { readonly kind: 'ended'; readonly exitCode: number }

@@ -12,6 +12,8 @@ type Used =
   | 'healthTimeoutMs'
   | 'hungLimitMs'
   | 'busyLimitMs'
+  | 'handoverAfterMs'
+  | 'rollsEdits'
   | 'connectTimeoutMs'
   | 'newActiveTimeoutMs'
   | 'gracefulFenceTimeoutMs'

@@ -1,4 +1,5 @@
 import type { Effect } from '../core/inputs-and-effects.ts'
+import type { PauseRequest } from '../core/pause-requests.ts'
 import type { ZkfcParts } from './zkfc-parts.ts'
 
 /**
@@ -35,10 +36,14 @@ const CARRY_OUT: Carriers = {
   gracefulFence: (p, e) => p.fence.graceful(e.id, e.node, e.limitMs),
   askState: (p, e) => p.remoteNodes.askState(e),
   askController: (p, e) => p.remoteNodes.askController(e),
-  findSuccessor: (p, { id }) =>
-    void p.takeover
-      .hasSuccessor('stop')
-      .then(isReady => p.owner.step({ kind: 'successorFound', id, isReady })),
+  survey: (p, { purpose, wanted }) => {
+    const askedMs = p.options.runtime.clock.now()
+    void p.survey(wanted).then(facts => p.owner.step({ kind: 'surveyed', purpose, askedMs, facts }))
+  },
+  takeoverJudged: (p, e) => p.awaitingTakeover.splice(0).forEach(answer => answer(e.takeover)),
+  stopPrepared: (p, e) => void sharePause(p, e.pause).then(() => p.owner.onStopPrepared()),
+  rollEditLog: (p, e) => p.remoteNodes.rollEditLog(e.id, p.start.targets.local.address),
+  failOverTo: (p, e) => p.remoteNodes.failOver(e),
   runFencing: (p, e) => p.fence.methods(e.id, e.node),
   abortFencing: (p, e) => p.fence.abort(e.id),
   recordProcess: (p, e) => void p.process.record(e.id),
@@ -64,9 +69,16 @@ const CARRY_OUT: Carriers = {
   keepSession: (p, e) => void keepSession(p, e.id),
   parentChecked: (p, e) => p.owner.onParentChecked(e.exists),
   event: (p, e) => p.events.send(e.event),
+  inform: (p, e) => p.options.runtime.logger.info({}, e.text),
   warn: (p, e) => p.options.runtime.logger.warn({}, e.text),
   fatal: (p, e) => p.owner.onFatal(e.text),
   ended: (p, e) => p.owner.onEnded(e.exitCode),
+}
+
+async function sharePause(p: ZkfcParts, pause: PauseRequest | undefined): Promise<void> {
+  if (pause === undefined) return
+  const [unconfirmed] = await Promise.all([p.remoteNodes.pause(pause), p.pauses.whenWritten()])
+  for (const text of unconfirmed) p.options.runtime.logger.error({}, text)
 }
 
 async function storeSession({ options, start, zk }: ZkfcParts): Promise<boolean> {

@@ -18,6 +18,8 @@ export class RunningController implements CoreOwner {
    * callback in order to wait for that result.
    */
   onParentChecked: (exists: boolean) => void = () => {}
+  onStopPrepared: () => void = () => {}
+  #stopPrepared: Promise<void> | undefined
   readonly #runner: CoreRunner<Input, Effect>
   #hasCrashed = false
 
@@ -47,7 +49,6 @@ export class RunningController implements CoreOwner {
       ...input,
       ...(heardMs === undefined ? {} : { heardMs }),
       wallMs: options.runtime.clock.wallTime(),
-      isOutranked: this.parts.readiness.isOutranked,
     })
     if (this.#hasCrashed) return
     if (input.kind === 'statusReplied') heartbeat.heard(input.status.state)
@@ -98,6 +99,14 @@ export class RunningController implements CoreOwner {
     }).finally(() => cancel())
   }
 
+  /** Resolves when the controller may begin to stop (`core/survey/stop-guard.ts`). */
+  prepareStop(): Promise<void> {
+    return (this.#stopPrepared ??= new Promise(resolve => {
+      this.onStopPrepared = resolve
+      this.step({ kind: 'stopIntended' })
+    }))
+  }
+
   /**
    * Stops all components except the event sender. If `isSessionOver` is true, the ZooKeeper session
    * is closed too, which releases the election lock at once.
@@ -107,12 +116,9 @@ export class RunningController implements CoreOwner {
     this.#runner.close()
     if (this.core.lease.isFrozen) this.#reportLeftFrozen()
     heartbeat.stop()
-    this.parts.readiness.stop()
     await lease?.own.close()
     fence.stop()
     fencers.stop()
-    this.parts.roller?.stop()
-    this.parts.checkpoints.stop()
     if (isSessionOver) await zk.closeNow()
     else zk.drop()
     nameNode.closeHealth()

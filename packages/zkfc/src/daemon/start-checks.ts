@@ -174,6 +174,7 @@ export function buildFailoverSettings(
     busyLimitMs: config.healthTimeoutMs < HADOOP_HEALTH_TIMEOUT_MS ? 0 : config.busyLimitMs,
     leaseMs: journalNodeCount === 0 ? 0 : config.leaseMs,
     journalNodeCount,
+    rollsEdits: config.rollsEdits && journalNodeCount > 0,
     sharedEditsFenced: config.sharedEdits.startsWith('qjournal://'),
     threadDumps: config.threadDumpTimeoutMs > 0 && config.threadDumpBytesMax > 0,
     lockPath: `${config.parentPath}/${LOCK_NAME}`,

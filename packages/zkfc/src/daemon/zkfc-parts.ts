@@ -17,8 +17,6 @@ import { answerWeb } from '../web/answer-web.ts'
 import { ControllerCounts } from '../web/controller-counts.ts'
 import { AdminAccess } from '../control/admin-access.ts'
 import { EventSender } from '../history/event-sender.ts'
-import { CheckpointWatch } from '../name-node/checkpoint-watch.ts'
-import { EditLogRoller } from '../name-node/edit-log-roller.ts'
 import { HaServiceClient } from '../name-node/ha-service-client.ts'
 import { createLease } from '../lease/lease.ts'
 import type { JournalQuorum } from '../lease/journal-quorum.ts'
@@ -26,10 +24,10 @@ import { LeaseZnode } from '../lease/lease-znode.ts'
 import { NameNodeProcess } from '../name-node/name-node-process.ts'
 import { PauseStore } from '../storage/pause-store.ts'
 import type { LocalProcesses } from '../process/local-processes.ts'
-import { ReadinessWatch } from '../name-node/readiness-watch.ts'
 import { RemoteNodes } from '../name-node/remote-nodes.ts'
-import { StopGuard } from '../name-node/stop-guard.ts'
-import { TakeoverCheck } from '../name-node/takeover-check.ts'
+import { survey as fetchFacts } from '../name-node/surveyor.ts'
+import type { Takeover } from '../core/readiness/takeover.ts'
+import type { Facts, Wanted } from '../core/survey/facts.ts'
 import type { SessionKey, SessionStore } from '../storage/session-store.ts'
 import type { Targets } from '../config/ha-service-target.ts'
 import { WebPort } from '../web/web-port.ts'
@@ -90,6 +88,7 @@ export interface CoreOwner {
   /** Passes an input to the core, together with the current times. */
   step(input: InputBody): void
   onParentChecked(exists: boolean): void
+  onStopPrepared(): void
   onFatal(text: string): void
   onEnded(exitCode: number): void
 }
@@ -156,56 +155,30 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     onRead: (url, failure) => protections.onRead(url, failure),
   }
   const nameNodePort = { access: webAccess, url: targets.local.web }
-  const surveyed = {
-    clock,
-    ipc,
-    local: targets.local,
-    others: targets.others,
-    webAccess,
-    report: () => reporter.report(),
-  }
-  const stopGuard: StopGuard = new StopGuard({ ...surveyed, logger: runtime.logger })
-  const takeover: TakeoverCheck = new TakeoverCheck({
-    ...surveyed,
+  const sources = {
+    ...targets,
     runtime,
+    ipc,
+    access: webAccess,
     journal,
     parentPath,
-    heartbeat,
+    checkpointPeriodMs: config.checkpointPeriodMs,
     client: () => zk.client,
-  })
-  const readiness: ReadinessWatch = new ReadinessWatch({
-    ...surveyed,
-    events,
-    stopGuard,
-    handoverAfterMs: config.handoverAfterMs,
-    takeover,
-  })
+    fencing: () => fence.survey(),
+    hungPath: () => heartbeat.hungPath,
+  }
+  const survey = (wanted: Wanted): Promise<Facts> => fetchFacts(sources, wanted)
   const process = new NameNodeProcess({
     runtime,
     config,
     localProcesses,
     nameNode,
-    hasSuccessor: limitMs => takeover.hasSuccessor('kill', limitMs),
+    survey,
     events,
     step,
     ports: rpcPorts(targets.local),
     web: nameNodePort,
   })
-
-  const roller =
-    journal && config.rollsEdits
-      ? new EditLogRoller({
-          ...surveyed,
-          nameNode: targets.local.address,
-          web: nameNodePort,
-          quorum: journal,
-          events,
-        })
-      : undefined
-  const checkpoints = new CheckpointWatch(
-    { clock, periodMs: config.checkpointPeriodMs, web: nameNodePort },
-    () => owner.core.election.role === 'active',
-  )
 
   // Fencing. The controller's lease is used only if JournalNodes hold the shared edits.
   const lease =
@@ -230,7 +203,7 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     environment: env,
     nameserviceId,
   })
-  const fence = new FenceIo({
+  const fence: FenceIo = new FenceIo({
     runtime,
     ipc,
     targets: allTargets,
@@ -262,6 +235,12 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     activeAtMs: () => heartbeat.activeAtMs,
   })
   events.addListener(reporter.listener)
+  const awaitingTakeover: ((takeover: Takeover) => void)[] = []
+  const judgeTakeover = (): Promise<Takeover> =>
+    new Promise(resolve => {
+      awaitingTakeover.push(resolve)
+      step({ kind: 'takeoverAsked' })
+    })
   const rpc = new ZkfcRpcServer({
     runtime,
     nodes: nodeIds,
@@ -272,7 +251,7 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     authorize: serviceAuthorization({ conf: targets.local.conf, runtime, exec, env }),
     access: new AdminAccess(user, config.administrators, { exec, env }, logger),
     report: () => reporter.report(),
-    judgeTakeover: takeover.judgeOwn,
+    judgeTakeover,
     readEvents: request => readEventPage(disk, eventFile.path, request),
     whenPausesWritten: () => pauses.whenWritten(),
   })
@@ -289,9 +268,11 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
       answer: target =>
         answerWeb(target, {
           report: reporter.report(),
-          takeover,
+          judgeTakeover,
+          others: () => owner.core.successors.others,
           counts,
-          checkpoint: checkpoints.last,
+          checkpoint:
+            owner.core.election.role === 'active' ? owner.core.readiness.checkpoint : undefined,
           droppedEvents: { file: eventFile.droppedTotal, ...droppedEvents?.() },
         }),
     })
@@ -310,11 +291,8 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     remoteNodes,
     process,
     protections,
-    readiness,
-    takeover,
-    roller,
-    checkpoints,
-    stopGuard,
+    survey,
+    awaitingTakeover,
     lease,
     leaseZnode,
     fencers,

@@ -174,10 +174,8 @@ export class Zkfc {
     const data = znodeData({ ...parts.start.targets.local.ref, zkfcPort: address.port })
     controller.step({ kind: 'begin', appData: data })
     parts.rpc.start()
-    parts.readiness.start()
     parts.web?.open()
-    parts.roller?.start()
-    if (parts.web) parts.checkpoints.start()
+    controller.step({ kind: 'beginSurveys', hasMetrics: parts.web !== undefined })
     void this.#rememberLastFailover(parts)
   }
 
@@ -218,8 +216,7 @@ export class Zkfc {
       await this.#finish(0)
       return this.whenEnded
     }
-    controller.parts.roller?.stop()
-    await controller.parts.stopGuard.beforeStop()
+    await Promise.race([controller.prepareStop(), this.whenEnded])
     if (this.#isOver) return this.whenEnded
     const limitMs = config.gracefulFenceTimeoutMs + config.sessionTimeoutMs + STOP_EXTRA_MS
     const onLate = (): void => void this.#finish(1, 'stopping took too long')

@@ -14,6 +14,7 @@ import type { HaServiceTarget } from '../config/ha-service-target.ts'
 import { ANSWERS_AGAIN } from './node-fencer.ts'
 import { Rehearser } from './rehearser.ts'
 import type { FencingProof } from '../core/fencing/rehearsals.ts'
+import type { Fencing } from '../core/readiness/takeover.ts'
 import type { ReloadedFencers } from './reloaded-fencers.ts'
 
 export interface FenceIoOptions {
@@ -85,6 +86,23 @@ export class FenceIo {
   /** Returns the result of the last rehearsal of each method. */
   proofs(): readonly FencingProof[] {
     return this.#rehearser.proofs()
+  }
+
+  /** Finds out how each other NameNode would be fenced now. Before a rehearsal, that is `partly`. */
+  async survey(): Promise<Readonly<Record<string, Fencing>>> {
+    const { others, fencers, lease } = this.#options
+    const judge = async (node: NodeRef): Promise<Fencing> => {
+      const mayUseLease = fencers.get(node.namenodeId)?.needsOperator === false
+      if (mayUseLease && (await lease?.readLease(node))?.ok) return 'lease'
+      const proofs = this.proofs().filter(one => one.namenodeId === node.namenodeId && !one.isOld)
+      if (proofs.some(({ outcome }) => outcome === 'proven')) return 'proven'
+      return proofs.length > 0 && proofs.every(one => one.outcome === 'failed')
+        ? 'failed'
+        : 'partly'
+    }
+    return Object.fromEntries(
+      await Promise.all(others.map(async node => [node.namenodeId, await judge(node)] as const)),
+    )
   }
 
   /**

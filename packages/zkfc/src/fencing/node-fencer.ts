@@ -90,6 +90,11 @@ export class NodeFencer {
     return this.#methods.length
   }
 
+  /** True if the operator wants to decide every failover, so that no lease counts. */
+  get needsOperator(): boolean {
+    return this.#methods.some(method => method.leasePolicy === 'requiresOperator')
+  }
+
   /** The display names of the methods, as used in attempts and rehearsals. */
   get methodNames(): readonly string[] {
     return this.#methods.map(({ text }) => text)
@@ -207,8 +212,7 @@ export class NodeFencer {
     { lease, signal }: FenceOptions,
     methodsEnded: AbortSignal,
   ): (() => Promise<FenceAttempt>) | undefined {
-    const needsPerson = this.#methods.some(method => method.leasePolicy === 'requiresOperator')
-    if (lease === undefined || task === undefined || needsPerson) return undefined
+    if (lease === undefined || task === undefined || this.needsOperator) return undefined
     const tryFence = async (): Promise<MethodVerdict> => {
       const result = await lease(signal, methodsEnded)
       const cause = result.ok ? result.value : result.reason

@@ -1,8 +1,7 @@
 import type { IpcClient, NamespaceInfo } from '@baton/hadoop'
 import type { Address, HttpAccess, Result } from '@baton/runtime'
 import type { WritableJournals } from '../core/lease/unsynced-edits.ts'
-import type { JournalAccess } from '../name-node/takeover-facts.ts'
-import type { SurveyedQuorum } from '../name-node/edit-log-roller.ts'
+import type { SurveyedQuorum } from '../name-node/surveyor.ts'
 
 export interface ProbeAges {
   /**
@@ -23,7 +22,7 @@ interface Limits {
 }
 
 /** Access to the epochs of the JournalNodes that hold the shared edits. */
-export interface JournalQuorum extends JournalAccess, SurveyedQuorum {
+export interface JournalQuorum extends SurveyedQuorum {
   readonly journalNodes: readonly Address[]
   /** Identifies the set of JournalNodes. It is equal on all hosts that configure the same ones. */
   readonly name: string

@@ -64,7 +64,7 @@ export class LeaseFence {
    */
   async isGone(node: NodeRef, signal: AbortSignal): Promise<boolean> {
     const { clock, checkHost, readProbeAges } = this.#options
-    const lease = await this.#readLease(node)
+    const lease = await this.readLease(node)
     if (!lease.ok) return false
     const ages = await readProbeAges(signal)
     if (!ages.ok) return false
@@ -87,7 +87,7 @@ export class LeaseFence {
     const { signal, methodsEnded, wasUnreachable } = request
     let methodsEndedMs = methodsEnded.aborted ? clock.now() : Infinity
     methodsEnded.addEventListener('abort', () => (methodsEndedMs = clock.now()))
-    const lease = await this.#readLease(node)
+    const lease = await this.readLease(node)
     if (!lease.ok) return lease
     const namespace = await this.#options.namespace()
     if (!namespace.ok) return namespace
@@ -125,7 +125,8 @@ export class LeaseFence {
     return fail('called off')
   }
 
-  async #readLease({ namenodeId }: NodeRef): Promise<Result<FoundLease>> {
+  /** Reads the lease of a NameNode. Fails if it has none that this controller could rely on. */
+  async readLease({ namenodeId }: NodeRef): Promise<Result<FoundLease>> {
     const { readLease, quorumName } = this.#options
     const lease = await readLease(namenodeId)
     if (!lease.ok || lease.value.offer.quorum === quorumName) return lease

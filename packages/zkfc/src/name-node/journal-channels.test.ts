@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { parseChannels } from './journal-channels.ts'
+import { pairChannels } from './journal-channels.ts'
 
 test("every form of a JournalNode in Hadoop's NameJournalStatus is understood", () => {
   const stream = [
@@ -12,5 +12,16 @@ test("every form of a JournalNode in Hadoop's NameJournalStatus is understood", 
     '10.0.0.7:8485 (Written txid 9 (will try to re-sync on next segment))',
   ].join(', ')
   const status = JSON.stringify([{ stream }, { stream: 'EditLogFileOutputStream(/name)' }])
-  expect(parseChannels(status).join(' ')).toBe('inSync inSync slow slow skipped skipped skipped')
+  expect(pairChannels(status, Array(7).fill({ port: 8485 })).join(' ')).toBe(
+    'inSync inSync slow slow skipped skipped skipped',
+  )
+})
+
+test('JournalNodes behind one name are paired with their channels by address, not by order', () => {
+  const stream =
+    'Writing segment beginning at txid 5. \n10.0.0.3:8485 (Written txid 9), 10.0.0.9:8485 (Written txid 9), ' +
+    '10.0.0.1:8485 (Written txid 9 (will try to re-sync on next segment))'
+  const journalNodes = [1, 2, 3].map(last => ({ ips: [`10.0.0.${last}`], port: 8485 }))
+  const status = JSON.stringify([{ stream }])
+  expect(pairChannels(status, journalNodes)).toEqual(['skipped', undefined, 'inSync'])
 })

@@ -4,6 +4,7 @@ import type { ZkfcConfig } from '../config/config.ts'
 import type { Effect, InputBody, ProcessIdentity } from '../core/inputs-and-effects.ts'
 import { describeFreezeProblem } from '../core/controller/report.ts'
 import type { FreezeProblem } from '../core/controller/report.ts'
+import type { Facts, Wanted } from '../core/survey/facts.ts'
 import type { EventSender } from '../history/event-sender.ts'
 import { FREEZE_PROBLEMS } from '../process/freeze-problems.ts'
 import type { HaServiceClient } from './ha-service-client.ts'
@@ -18,8 +19,7 @@ export interface NameNodeProcessOptions {
   /** All RPC ports of the NameNode. Its process has to own every one of them. */
   readonly ports: readonly number[]
   readonly web: WebEndpoint
-  /** Resolves to true if another NameNode can take over now. */
-  readonly hasSuccessor: (limitMs: number) => Promise<boolean>
+  readonly survey: (wanted: Wanted) => Promise<Facts>
   readonly config: Pick<
     ZkfcConfig,
     'leaseMs' | 'hungLimitMs' | 'healthTimeoutMs' | 'threadDumpTimeoutMs' | 'threadDumpBytesMax'
@@ -140,16 +140,18 @@ export class NameNodeProcess {
 
   async sample(effect: Extract<Effect, { kind: 'sampleProcess' }>): Promise<void> {
     const { id, identity, isThorough, withThreads, withTxid } = effect
-    const { localProcesses, hasSuccessor, web, step } = this.#options
-    const others = isThorough ? hasSuccessor(SUCCESSOR_LIMIT_MS) : undefined
+    const { localProcesses, survey, web, step } = this.#options
+    const peers = isThorough ? survey({ firstPeers: SUCCESSOR_LIMIT_MS }) : undefined
     const sample = await localProcesses.sample?.(identity, withThreads)
     if (sample === undefined) return step({ kind: 'processSampled', id })
     const txid = withTxid && !sample.isStopped ? await fetchTxid(web) : undefined
-    const more = {
-      ...(others && { hasSuccessor: await others }),
-      ...(txid !== undefined && { txid }),
-    }
-    step({ kind: 'processSampled', id, sample: { ...sample, ...more } })
+    const more = txid !== undefined && { txid }
+    step({
+      kind: 'processSampled',
+      id,
+      sample: { ...sample, ...more },
+      ...(peers && { facts: await peers }),
+    })
   }
 
   /**

@@ -1,13 +1,21 @@
-import { HAServiceProtocol } from '@baton/hadoop'
+import { HAServiceProtocol, NamenodeProtocol } from '@baton/hadoop'
 import type { CallOptions, IpcClient } from '@baton/hadoop'
 import type { Address } from '@baton/runtime'
 import { ControlClient, type ControllerAnswer } from '../control/control-client.ts'
 import type { CallOutcome, Effect, InputBody } from '../core/inputs-and-effects.ts'
+import type { PauseRequest } from '../core/pause-requests.ts'
 import { addressOf } from '../config/ha-service-target.ts'
 import type { HaServiceTarget } from '../config/ha-service-target.ts'
 import { classifyCallError } from './ha-service-client.ts'
 
-/** Calls the other NameNodes and their controllers, and passes each result to this controller. */
+/** How long to wait for the result of a handover. The controllers continue it after this time. */
+const HANDOVER_MS = 90_000
+/** A standby waits as long for its roll (`dfs.ha.tail-edits.rolledits.timeout`). */
+const ROLL_MS = 60_000
+/** A controller answers a pause request after at most 2 s, even if its disk does not. */
+const PAUSE_LIMITS = { rpcTimeoutMs: 3000, connectTimeoutMs: 2000 }
+
+/** Calls NameNodes and the other controllers, and passes each result to this controller. */
 export class RemoteNodes {
   readonly #ipc: IpcClient
   readonly #targets: readonly HaServiceTarget[]
@@ -30,10 +38,36 @@ export class RemoteNodes {
   cede(effect: Extract<Effect, { kind: 'cedeRemote' }>): void {
     const { id, namenodeId, periodMs, limitMs, callerContext } = effect
     const control = new ControlClient(this.#ipc, { ...this.#limits(limitMs), callerContext })
-    this.#callController(id, namenodeId, async address => {
-      const answer = await control.cedeActive(address, { millisToCede: periodMs })
-      return answer.kind === 'answered' ? { ok: true } : classifyCallError(answer.error)
+    this.#callController(id, namenodeId, address =>
+      control.cedeActive(address, { millisToCede: periodMs }).then(outcomeOf),
+    )
+  }
+
+  /** Asks another controller to make its NameNode active. */
+  failOver({ id, namenodeId, callerContext }: Extract<Effect, { kind: 'failOverTo' }>): void {
+    const control = new ControlClient(this.#ipc, { ...this.#limits(HANDOVER_MS), callerContext })
+    this.#callController(id, namenodeId, address =>
+      control.gracefulFailover(address).then(outcomeOf),
+    )
+  }
+
+  /** Sends a pause to the other controllers. Resolves to a message for each that does not confirm. */
+  async pause(request: PauseRequest): Promise<readonly string[]> {
+    const control = new ControlClient(this.#ipc, PAUSE_LIMITS)
+    const asked = this.#targets.map(async ({ ref, zkfcAddress }) => {
+      const answer = await control.pause(zkfcAddress, request)
+      if (answer.kind === 'answered') return []
+      return `the controller of ${ref.namenodeId} has not confirmed the pause (${answer.why}). If it is Hadoop's controller, stop it at once, or it takes over`
     })
+    return (await Promise.all(asked)).flat()
+  }
+
+  rollEditLog(id: number, nameNode: Address): void {
+    const rolled = this.#ipc.call(nameNode, NamenodeProtocol.rollEditLog, {}, this.#limits(ROLL_MS))
+    this.#report(
+      id,
+      rolled.then(() => ({ ok: true }), classifyCallError),
+    )
   }
 
   /** Queries the HA state of another NameNode. */
@@ -71,6 +105,10 @@ export class RemoteNodes {
   #limits(limitMs: number): CallOptions {
     return { rpcTimeoutMs: limitMs, connectTimeoutMs: Math.min(limitMs, this.#connectTimeoutMs) }
   }
+}
+
+function outcomeOf(answer: ControllerAnswer<unknown>): CallOutcome {
+  return answer.kind === 'answered' ? { ok: true } : classifyCallError(answer.error)
 }
 
 /**

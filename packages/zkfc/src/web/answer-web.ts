@@ -1,7 +1,8 @@
 /** The controller's HTTP routes. The coordination server uses the same paths. */
 import { PROMETHEUS_TYPE, textAnswer } from '@baton/runtime'
 import type { HttpAnswer } from '@baton/runtime'
-import type { TakeoverCheck } from '../name-node/takeover-check.ts'
+import type { ServingFacts } from '../core/readiness/readiness.ts'
+import type { Takeover } from '../core/readiness/takeover.ts'
 import { controllerMetrics } from './controller-metrics.ts'
 import type { MetricSources } from './controller-metrics.ts'
 import { isActive, readiness } from './health.ts'
@@ -9,20 +10,21 @@ import { isActive, readiness } from './health.ts'
 const PATHS = '/metrics, /health/live, /health/ready and /health/active'
 
 interface WebSources extends MetricSources {
-  readonly takeover: Pick<TakeoverCheck, 'judgeOwn' | 'others'>
+  readonly judgeTakeover: () => Promise<Takeover>
+  readonly others: () => readonly ServingFacts[]
 }
 
 /** Answers a GET request. `target` is its path and query. */
 export async function answerWeb(target: string, sources: WebSources): Promise<HttpAnswer> {
-  const { report, takeover } = sources
-  const judge = async () => (report.role === 'standby' ? takeover.judgeOwn() : undefined)
+  const { report, judgeTakeover, others } = sources
+  const judge = async () => (report.role === 'standby' ? judgeTakeover() : undefined)
   switch (target.replace(/[?#].*/, '')) {
     case '/metrics':
       return textAnswer(200, controllerMetrics(sources, await judge()), PROMETHEUS_TYPE)
     case '/health/live':
       return textAnswer(200, 'live\n')
     case '/health/ready': {
-      const { ok, text } = readiness(report, await judge(), takeover.others)
+      const { ok, text } = readiness(report, await judge(), others())
       return textAnswer(ok ? 200 : 503, `${text}\n`)
     }
     case '/health/active':

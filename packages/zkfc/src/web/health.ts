@@ -22,8 +22,9 @@ export function isActive({ health, nameNode, role, session }: ControllerReport):
 
 /**
  * The controller is ready if its NameNode is healthy, and is active or can take over. A rolling
- * update waits for that before it stops the active NameNode. So two obstacles do not count, because
- * the update would never end: a pause, and a safe mode in which the active NameNode is too.
+ * update waits for that before it stops the active NameNode. So some obstacles do not count,
+ * because the update would never end: a pause, fencing, which a NameNode that steps down does not
+ * need, and a safe mode in which the active NameNode is too.
  */
 export function readiness(
   { health, nameNode, role, session, transition, why }: ControllerReport,
@@ -43,8 +44,8 @@ export function readiness(
   }
   const isReadOnly = others.some(one => one.status?.state === 'active' && safeModeMessage(one))
   const ignored: readonly Obstacle['kind'][] = isReadOnly
-    ? ['lag', 'paused', 'safeMode', 'startupSafeMode']
-    : ['lag', 'paused']
+    ? ['lag', 'paused', 'fencing', 'safeMode', 'startupSafeMode']
+    : ['lag', 'paused', 'fencing']
   const obstacle = takeover.obstacles.find(({ kind }) => !ignored.includes(kind))
   return { ok: obstacle === undefined, text: obstacle?.text ?? role }
 }

@@ -328,11 +328,11 @@ const INPUTS: Readonly<Record<string, MakeInput>> = {
     epoch: Number(args[0]),
   }),
   leaseRecorded: () => ({ kind: 'leaseRecorded' }),
-  successor: (core, args) => ({
-    kind: 'successorFound',
-    id: id(args, stopId(core, 'findingSuccessor')),
-    isReady: args[0] === 'ready',
-  }),
+  successor: (_, args) => {
+    const obstacles = args[0] === 'ready' ? [] : [{ kind: 'safeMode', text: 'nn2 is in safe mode' }]
+    const firstPeers = [{ id: 'nn2', controller: { takeover: { obstacles, isConfirmed: true } } }]
+    return { kind: 'surveyed', purpose: 'successor', askedMs: 0, facts: { firstPeers } }
+  },
   sampled: (core, args) => ({
     kind: 'progressSampled',
     id: id(args, core.health.watch.state.transition?.request.id ?? 0),

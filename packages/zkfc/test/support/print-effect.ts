@@ -35,6 +35,8 @@ export function printEffect(effect: Effect): string {
       return `writeBreadcrumbAndLease ${effect.operation.op}`
     case 'checkFreeze':
       return effect.kind
+    case 'survey':
+      return `survey ${Object.keys(effect.wanted).join(' ')}`
     case 'signal':
       return `signal ${effect.signal}`
     case 'proveGone':

@@ -88,12 +88,14 @@ function checkTakeover(
 ): readonly Check[] {
   if (!takeover) return []
   const name = `takeover by ${id}`
-  const obstacles = takeover.obstacles.filter(({ kind }) => kind !== 'lag').map(({ text }) => text)
+  const obstacles = takeover.obstacles
+    .filter(({ kind }) => kind !== 'lag' && kind !== 'fencing')
+    .map(({ text }) => text)
   const unaware = nameNodes.filter(
     ({ controller }) => controller?.report?.places?.every(one => one.namenodeId !== id) === true,
   )
   return [
-    !takeover.isPossible
+    obstacles.length > 0
       ? { name, value: obstacles.join('; '), isOk: false }
       : takeover.isConfirmed
         ? { name, value: 'confirmed by its controller', isOk: true }

@@ -1,3 +1,4 @@
+import { canTakeHandover } from '@baton/zkfc'
 import type { Pause, AddressReport } from '@baton/zkfc'
 import { causeOf, isLate, reportOf, valueOf } from './answers.ts'
 import type { Answer, ElectionFacts, NameNodeFacts, NameserviceFacts } from './facts.ts'
@@ -57,9 +58,13 @@ export function buildView(facts: NameserviceFacts): View {
   const active = nameNodes.filter(isIn('active'))
   const cluster = { ...facts, nameNodes }
   const obstacleCount = (node: NameNodeFacts) => takeoverBy(node, cluster)?.obstacles.length ?? 0
+  const takesHandover = (node: NameNodeFacts): boolean => {
+    const takeover = takeoverBy(node, cluster)
+    return takeover !== undefined && canTakeHandover(takeover)
+  }
   // A pause counts even if only another controller knows it, because that one keeps the role.
   const candidates = nameNodes
-    .filter(node => takeoverBy(node, cluster)?.isPossible && ![node, ...active].some(isPaused))
+    .filter(node => takesHandover(node) && ![node, ...active].some(isPaused))
     .sort((a, b) => obstacleCount(a) - obstacleCount(b))
   const isNewWriterRefused = lacksMajority(journalNodes, refusesNewWriter)
   const isJournalLost =

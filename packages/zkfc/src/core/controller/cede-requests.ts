@@ -36,15 +36,14 @@ export class CedeRequests {
     this.#parts = parts
   }
 
-  onSwitchoverAnnounced(input: Extract<ServiceRequest, { kind: 'switchoverAnnounced' }>): void {
+  expectSwitchover(isExpected: boolean): void {
     const { context } = this.#parts
     const { others, gracefulFenceTimeoutMs } = this.#settings
     // The controller of the next active NameNode sends cedeActive to the other controllers one at a
     // time, and to this controller last. So the announced switchover must stay valid long enough
     // for all of those calls.
     const withinMs = (others.length + 1) * 2 * gracefulFenceTimeoutMs
-    this.#switchoverUntilMs = input.isExpected ? context.now + withinMs : -Infinity
-    context.emit({ kind: 'answer', request: input.request })
+    this.#switchoverUntilMs = isExpected ? context.now + withinMs : -Infinity
   }
 
   /** Handles cedeActive. A period that is not positive ends an earlier cede period. */

@@ -10,8 +10,11 @@ import type { OfferedLease } from '../lease/offered-lease.ts'
 import type { ActiveProcess } from '../name-node/active-process.ts'
 import type { HealthMonitor } from '../name-node/health-monitor.ts'
 import type { EndedCall, LocalNameNode } from '../name-node/local-name-node.ts'
+import { TAKEOVER_ANSWER_MS } from '../readiness/takeover.ts'
 import type { FailoverSettings } from '../settings.ts'
 import type { StepContext } from '../step-context.ts'
+import { QUERY_MS } from '../survey/facts.ts'
+import type { Surveys } from '../survey/surveys.ts'
 import type { Candidacy } from './candidacy.ts'
 
 /*
@@ -24,7 +27,7 @@ import type { Candidacy } from './candidacy.ts'
  *
  * A host that shuts down for maintenance stops its controller in mode `handOver`. The role stays
  * during a pause, because the operator wants such maintenance to cause no failover. If a failover
- * would end the protection of safe mode, `name-node/stop-guard.ts` has begun a pause by now.
+ * would end the protection of safe mode, `survey/stop-guard.ts` has begun a pause by now.
  *
  * If the NameNode has just exited, the controller finishes its proof of that and deletes the
  * breadcrumb before it ends. Kubernetes stops a controller at exactly that moment.
@@ -77,7 +80,7 @@ export type ShutdownMode = 'keep' | 'handOver'
 interface ShutdownState {
   phase: Phase
   mode: ShutdownMode | undefined
-  /** The id of the pending request in the phases `findingSuccessor` and `keepingSession`. */
+  /** The id of the pending request in the phase `keepingSession`. */
   id: number
   /** The time limit of the phases that wait for the lease. */
   untilMs: number
@@ -92,6 +95,7 @@ interface Parts {
   readonly election: Pick<Election, 'isActive' | 'isSettled' | 'activationStage' | 'ensureSession'>
   readonly lease: Pick<LeaseKeeper, 'isOwed' | 'isFrozen'>
   readonly leaseZnode: Pick<OfferedLease, 'onOutdated'>
+  readonly surveys: Surveys
   readonly nameNode: LocalNameNode
   readonly candidacy: Candidacy
 }
@@ -178,15 +182,15 @@ export class Shutdown {
   }
 
   #begin(): void {
-    const { context, pauses } = this.#parts
+    const { surveys, pauses } = this.#parts
     if (this.state.mode === 'keep' || pauses.ours !== undefined) return this.#keepRole()
     if (!this.#isSettled) return this.#handOver()
-    context.emit({ kind: 'findSuccessor', id: this.#await('findingSuccessor') })
+    this.#enter('findingSuccessor')
+    surveys.ask('successor', { firstPeers: TAKEOVER_ANSWER_MS, unresolved: QUERY_MS })
   }
 
-  onSuccessorFound({ id, isReady }: Extract<InputBody, { kind: 'successorFound' }>): void {
+  onSuccessorFound(isReady: boolean): void {
     const { context, pauses } = this.#parts
-    if (this.state.phase !== 'findingSuccessor' || id !== this.state.id) return
     if (pauses.ours !== undefined) return this.#keepRole()
     if (isReady || !this.#isSettled) return this.#handOver()
     const text = 'no other NameNode is ready to take over, so this NameNode stays active'
@@ -222,8 +226,9 @@ export class Shutdown {
     const { context, health, session, nameNode, candidacy } = this.#parts
     const isHealthyActive = health.isHealthy && nameNode.expected === 'active'
     if (this.#isSettled && isHealthyActive && !nameNode.isBusy) {
-      const id = this.#await('keepingSession')
-      return context.emit({ kind: 'keepSession', id, handle: session.handle })
+      this.#enter('keepingSession')
+      this.state.id = context.nextId()
+      return context.emit({ kind: 'keepSession', id: this.state.id, handle: session.handle })
     }
     this.#enter('leaving')
     candidacy.quit({ reason: 'stop' })
@@ -240,13 +245,6 @@ export class Shutdown {
     this.#enter('ended')
     if (lease.isOwed) context.emit({ kind: 'warn', text: LEASE_LEFT[this.state.mode ?? 'keep'] })
     context.emit({ kind: 'ended', exitCode: 0 })
-  }
-
-  /** Enters a phase that waits for a result, and returns the id of the request. */
-  #await(phase: 'findingSuccessor' | 'keepingSession'): number {
-    this.#enter(phase)
-    this.state.id = this.#parts.context.nextId()
-    return this.state.id
   }
 
   #enter(phase: Phase, limitMs = Infinity): void {

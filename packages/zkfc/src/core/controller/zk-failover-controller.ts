@@ -17,6 +17,13 @@ import { LocalNameNode } from '../name-node/local-name-node.ts'
 import type { EndedCall } from '../name-node/local-name-node.ts'
 import type { FailoverSettings } from '../settings.ts'
 import { StepContext } from '../step-context.ts'
+import { EditLogRoller } from '../survey/edit-log-roller.ts'
+import { ReadinessWatch } from '../survey/readiness-watch.ts'
+import type { Standing } from '../survey/standing.ts'
+import { StopGuard } from '../survey/stop-guard.ts'
+import { Successors } from '../survey/successors.ts'
+import { Surveys } from '../survey/surveys.ts'
+import type { Surveyed } from '../survey/facts.ts'
 import { Candidacy } from './candidacy.ts'
 import { CedeRequests } from './cede-requests.ts'
 import { GracefulFailover, SERVICE_FAILED } from './graceful-failover.ts'
@@ -26,6 +33,7 @@ import { Shutdown } from './shutdown.ts'
  * The core of the failover controller (Java: ZKFailoverController). It passes each input to the
  * component that awaits it, and passes what that component returns to those that must know.
  *
+ *   ReadinessWatch, EditLogRoller, StopGuard    act on the surveys of the cluster
  *   Shutdown, CedeRequests, GracefulFailover    serve signals and requests
  *   Candidacy                                   decides whether to be in the election
  *   Election                                    wins the lock, fences and activates
@@ -33,6 +41,7 @@ import { Shutdown } from './shutdown.ts'
  *   Breadcrumb                                  owns the breadcrumb
  *   OfferedLease                                owns the lease znode
  *   LocalNameNode, ZkSession, Pauses            send calls, and remember the answers
+ *   Surveys, Successors                         request facts, and judge who can take over
  *   HealthMonitor                               judges the NameNode's health
  *   ActiveProcess                               identifies the NameNode's process
  *
@@ -48,12 +57,18 @@ export class ZkFailoverController implements Core<Input, Effect> {
   readonly lease: LeaseKeeper
   readonly election: Election
   readonly shutdown: Shutdown
+  readonly successors: Successors
+  readonly readiness: ReadinessWatch
   private readonly graceful: GracefulFailover
   private readonly leaseZnode: OfferedLease
   private readonly breadcrumb: Breadcrumb
   readonly #context = new StepContext()
   readonly #candidacy: Candidacy
   readonly #cedes: CedeRequests
+  readonly #surveys = new Surveys(this.#context)
+  readonly #roller: EditLogRoller
+  readonly #stopGuard: StopGuard
+  readonly #settings: FailoverSettings
 
   constructor(settings: FailoverSettings) {
     const context = this.#context
@@ -93,7 +108,19 @@ export class ZkFailoverController implements Core<Input, Effect> {
     this.#candidacy = candidacy
     this.graceful = new GracefulFailover(settings, { ...base, election })
     this.#cedes = new CedeRequests(settings, { ...base, election, candidacy })
-    this.shutdown = new Shutdown(settings, { ...base, election, candidacy })
+    const surveys = this.#surveys
+    const successors = new Successors(settings, context)
+    this.shutdown = new Shutdown(settings, { ...base, election, candidacy, surveys })
+    this.successors = successors
+    this.readiness = new ReadinessWatch(settings, {
+      context,
+      surveys,
+      successors,
+      cedes: this.#cedes,
+    })
+    this.#roller = new EditLogRoller(context, surveys)
+    this.#stopGuard = new StopGuard(settings.local.namenodeId, { context, surveys, pauses })
+    this.#settings = settings
   }
 
   get wakeAt(): number {
@@ -107,6 +134,7 @@ export class ZkFailoverController implements Core<Input, Effect> {
       this.lease.deadline(this.#roleFacts),
       this.breadcrumb.deadline,
       this.shutdown.deadline,
+      this.#surveys.deadline,
     )
   }
 
@@ -126,13 +154,28 @@ export class ZkFailoverController implements Core<Input, Effect> {
     return { holdsRole, stage, isWithdrawing: this.shutdown.isWithdrawing }
   }
 
+  get #standing(): Standing {
+    const { now } = this.#context
+    const { health, watch } = this.health
+    return {
+      role: this.election.role,
+      health: { state: health },
+      session: { state: this.session.link },
+      pauses: this.pauses.holding,
+      silence: watch.silenceAt(now),
+      transition: watch.transitionAt(now),
+      places: [this.#settings.local, ...this.#settings.others],
+      isStopping: this.#stopGuard.isStopping,
+    }
+  }
+
   step(input: Input, now: number): readonly Effect[] {
     const effects = this.#context.begin(now, input, this.wakeAt)
     this.session.onHeard(input.heardMs)
     this.health.allowForStall()
     this.lease.beforeInput()
     // The target of a graceful failover was chosen by an operator, so it yields to nobody.
-    this.#context.isOutranked = input.isOutranked === true && !this.graceful.isMoving
+    this.#context.isOutranked = this.readiness.isOutranked && !this.graceful.isMoving
     const { holding } = this.pauses
     const wasPaused = this.isPaused
     this.#dispatch(input)
@@ -142,6 +185,7 @@ export class ZkFailoverController implements Core<Input, Effect> {
     this.health.setFrozen(this.lease.isFrozen)
     if (this.lease.isFrozen) this.#whileFrozen()
     this.shutdown.advance()
+    this.#surveys.advance()
     this.breadcrumb.guard(this.#needsBreadcrumb)
     this.lease.assertInvariant(this.#roleFacts)
     return effects
@@ -157,6 +201,17 @@ export class ZkFailoverController implements Core<Input, Effect> {
         this.pauses.begin()
         this.election.begin(input.appData)
         return this.health.begin()
+      case 'beginSurveys':
+        if (this.#settings.rollsEdits) this.#roller.askLater(this.#standing)
+        return this.readiness.begin(this.#standing, input.hasMetrics)
+      case 'surveyed':
+        return this.#onSurveyed(input)
+      case 'takeoverAsked':
+        return this.#surveys.ask('takeover', this.successors.wanted)
+      case 'stopIntended':
+        return this.#stopGuard.onStopIntended(
+          this.election.role === 'active' || this.nameNode.reported === 'active',
+        )
       case 'stop':
         return this.shutdown.onRequested(input.mode)
       case 'zkReplied':
@@ -188,17 +243,22 @@ export class ZkFailoverController implements Core<Input, Effect> {
       case 'healthReplied':
       case 'healthCallFailed':
       case 'namespaceAnswered':
-      case 'processSampled':
       case 'progressSampled':
         return this.#onHealthNews(this.health.step(input, this.#hangFacts))
+      case 'processSampled': {
+        const { sample, facts } = input
+        const judged = sample &&
+          facts && {
+            sample: { ...sample, hasSuccessor: this.successors.isAnyReady(facts, 'kill') },
+          }
+        return this.#onHealthNews(this.health.step({ ...input, ...judged }, this.#hangFacts))
+      }
       case 'called':
         return this.#onCalled(input)
       case 'processRecorded':
         return this.process.onRecorded(input)
       case 'evidence':
         return this.#candidacy.onProcessChecked(this.process.onEvidence(input))
-      case 'successorFound':
-        return this.shutdown.onSuccessorFound(input)
       case 'sessionKept':
         return this.shutdown.onSessionKept(input)
       case 'pausesReceived':
@@ -218,6 +278,31 @@ export class ZkFailoverController implements Core<Input, Effect> {
     this.graceful.onTick()
     this.#onHealthNews(this.health.onTick(this.#hangFacts))
     this.election.poll()
+  }
+
+  #onSurveyed(input: Surveyed): void {
+    const { purpose, facts, askedMs } = input
+    const { successors } = this
+    this.#surveys.onSurveyed(input)
+    successors.remember(facts, askedMs)
+    switch (purpose) {
+      case 'readiness':
+        this.#stopGuard.endPause(this.#standing)
+        return this.readiness.onReadiness(facts, this.#standing)
+      case 'handover':
+        return this.readiness.onPeers(facts, this.#standing)
+      case 'takeover':
+        return this.#context.emit({
+          kind: 'takeoverJudged',
+          takeover: successors.judgeOwn(facts, this.#standing),
+        })
+      case 'roll':
+        return this.#roller.onSurveyed(input, this.#standing)
+      case 'stopGuard':
+        return this.#stopGuard.onSurveyed(facts)
+      case 'successor':
+        return this.shutdown.onSuccessorFound(successors.isAnyReady(facts, 'stop'))
+    }
   }
 
   // What the components return
@@ -243,6 +328,8 @@ export class ZkFailoverController implements Core<Input, Effect> {
     const ended = this.nameNode.end(input)
     if (ended === undefined) {
       this.election.onAnswered(input)
+      this.readiness.onCalled(input)
+      this.#roller.onCalled(input, this.#standing)
       return this.graceful.onCalled(input)
     }
     this.#onNameNodeCalled(ended)
@@ -275,7 +362,8 @@ export class ZkFailoverController implements Core<Input, Effect> {
         if (input.periodMs > 0 && this.#refuseWhilePaused('cedeActive', input)) return
         return this.#cedes.onRequested(input)
       case 'switchoverAnnounced':
-        return this.#cedes.onSwitchoverAnnounced(input)
+        this.#cedes.expectSwitchover(input.isExpected)
+        return this.#answer(input)
       case 'failoverRequested':
         if (this.#refuseWhilePaused('gracefulFailover', input)) return
         return this.graceful.onRequested(input)

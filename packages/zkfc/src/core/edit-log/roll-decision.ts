@@ -8,7 +8,8 @@
  * JournalNode does not know that the NameNode has given it up. Whatever is unknown counts as not
  * healthy. The standby's regular roll still follows then.
  */
-import type { ControllerReport } from '../controller/report.ts'
+import { isUndisturbed } from '../survey/standing.ts'
+import type { Standing } from '../survey/standing.ts'
 
 /** What a JournalNode says about itself. */
 export interface JournalNodeState {
@@ -29,9 +30,9 @@ export interface Rolls {
 }
 
 export interface RollFacts {
-  readonly report: Pick<ControllerReport, 'role' | 'health' | 'pauses' | 'silence' | 'transition'>
+  readonly report: Standing
   /** The NameNode's safe mode message, which is empty outside safe mode. */
-  readonly safeMode: unknown
+  readonly safeMode: string | undefined
   /** The time at which the first of the queries was sent. */
   readonly askedMs: number
   readonly journalNodes: readonly {
@@ -52,9 +53,8 @@ const STABLE_MS = 120_000
 /** Returns the indexes of the JournalNodes for which to roll now. If it is empty, do not roll. */
 export function decideRoll(facts: RollFacts, nowMs: number): readonly number[] {
   const { report, journalNodes } = facts
-  const isCalm = report.health.state === 'healthy' && !report.silence && !report.transition
   // During a pause, no standby would take over if the roll ended the NameNode.
-  if (report.role !== 'active' || !isCalm || report.pauses.length > 0) return []
+  if (!isUndisturbed(report)) return []
   if (facts.safeMode !== '' || nowMs - facts.askedMs > FACTS_AGE_MS_MAX) return []
   const epoch = journalNodes.reduce((most, { state }) => Math.max(most, state?.writerEpoch ?? 0), 0)
   const usable = journalNodes.flatMap(({ state, ...node }, at) => {

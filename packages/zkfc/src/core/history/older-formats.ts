@@ -5,7 +5,6 @@
  * In a cluster that is being upgraded, the older programs read the new events in the same way. So
  * the messages that contain these words must keep them.
  */
-import type { ControllerReport } from '../controller/report.ts'
 import type { ControllerEvent, FailureKind } from '../events.ts'
 import type { Pause } from '../pause-requests.ts'
 
@@ -38,7 +37,13 @@ export function causeOfPause({ cause, reason }: Pause): Pause['cause'] {
   return cause ?? (reason.startsWith(words) ? 'safeMode' : undefined)
 }
 
-export function upgradeReport(report: ControllerReport): ControllerReport {
+interface OlderReport {
+  readonly failure?: { readonly reason: string } | null
+  readonly problems: readonly string[]
+  readonly problemKinds?: readonly string[]
+}
+
+export function upgradeReport<Report extends OlderReport>(report: Report): Report {
   const { failure, problems, problemKinds } = report
   if (problemKinds !== undefined) return report
   return {

@@ -37,6 +37,11 @@ interface ActiveProcessState {
   proof: { readonly untilMs: number; waiting: number; retryMs: number } | null
 }
 
+/** True if a NameNode whose process has exited needs no fencing. */
+export function provesExit({ sharedEditsFenced, processEvidenceMs }: FailoverSettings): boolean {
+  return sharedEditsFenced && processEvidenceMs > 0
+}
+
 export class ActiveProcess {
   private readonly state: ActiveProcessState = {
     isLinked: false,
@@ -120,8 +125,8 @@ export class ActiveProcess {
    */
   prove(wasKilled: boolean): boolean {
     const s = this.state
-    const { sharedEditsFenced, processEvidenceMs, crumbDeleteMs } = this.#settings
-    if (s.identity === null || !sharedEditsFenced || processEvidenceMs <= 0) return false
+    const { processEvidenceMs, crumbDeleteMs } = this.#settings
+    if (s.identity === null || !provesExit(this.#settings)) return false
     const limitMs = wasKilled ? Math.max(processEvidenceMs, crumbDeleteMs) : processEvidenceMs
     s.proof = { untilMs: this.#context.now + limitMs, waiting: 0, retryMs: Infinity }
     this.#ask()

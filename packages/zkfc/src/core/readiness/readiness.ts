@@ -56,6 +56,7 @@ export interface Obstacle {
     | 'journalNodeName'
     | 'disk'
     | 'unknownNameNode'
+    | 'fencing'
     | 'election'
     | 'paused'
   /** A short sentence, such as "no DataNode reaches nn2". */

@@ -15,8 +15,8 @@ export interface Survey {
   readonly own: ServingFacts
   readonly others: readonly ServingFacts[]
   /**
-   * The ids of the other NameNodes that can take over without any obstacle. They are asked only if
-   * our own NameNode has one, so the list is empty otherwise.
+   * The ids of the other NameNodes that have no obstacle but fencing. They are asked only if our
+   * own NameNode has an obstacle, so the list is empty otherwise.
    */
   readonly betterIds: readonly string[]
 }

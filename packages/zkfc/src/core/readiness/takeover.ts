@@ -10,6 +10,8 @@
  * |                 | (Hadoop 3.4.3 `Util.getAddressesList`)                                    |
  * | disk            | the disk of the controller's state hangs. The NameNode usually shares it  |
  * | unknownNameNode | the controller cannot fence a NameNode that it was started without        |
+ * | fencing         | even a dead NameNode must be fenced, no lease does that, and every method |
+ * |                 | has failed its rehearsal. A NameNode that steps down needs no fencing     |
  * | election        | the NameNode is no healthy standby whose controller waits for the lock    |
  * | paused          | automatic failover is paused for this NameNode or for the active one      |
  *
@@ -18,16 +20,20 @@
  * failover that Hadoop's controller would attempt is still attempted.
  */
 import type { Result } from '@baton/runtime'
-import type { ControllerReport } from '../controller/report.ts'
+import type { RehearsalOutcome } from '../fencing/fence-results.ts'
+import type { Standing } from '../survey/standing.ts'
 import { findObstacle } from './readiness.ts'
 import type { Obstacle, ServingFacts } from './readiness.ts'
+
+/** How a NameNode would be fenced: by its lease, or else the best rehearsal of a fencing method. */
+export type Fencing = 'lease' | RehearsalOutcome
 
 export interface TakeoverFacts {
   readonly nameNode: ServingFacts
   /** The other NameNodes, with which its DataNodes and its txid are compared. */
   readonly others: readonly ServingFacts[]
   /** Undefined if the controller gives no report, or if automatic failover is off. */
-  readonly controller: ControllerReport | 'silent' | undefined
+  readonly controller: Standing | 'silent' | undefined
   /** The ids of the NameNodes that the breadcrumb names, or why it could not be read. */
   readonly breadcrumb: Result<readonly string[]>
   /** The names of JournalNodes that do not resolve. */
@@ -36,6 +42,10 @@ export interface TakeoverFacts {
   readonly journal?: Result<unknown> | undefined
   /** A file of the controller to which a write hangs. */
   readonly hungPath?: string | undefined
+  /** By the id of the NameNode to fence. Only the standby's own controller knows this. */
+  readonly fencing?: Readonly<Record<string, Fencing>>
+  /** True if a NameNode has to be fenced even after its process has exited. */
+  readonly mustFence?: boolean
   /** False if the NameNode has failed a health check that was not its controller's. */
   readonly isHealthy?: boolean
 }
@@ -46,6 +56,8 @@ export interface Takeover {
   readonly obstacles: readonly Obstacle[]
   /** True if this is the answer of the NameNode's own controller. */
   readonly isConfirmed: boolean
+  /** True if a lease or a proven method would fence the active NameNode. Older releases omit it. */
+  readonly canFence?: boolean
 }
 
 /** How long a controller waits for the facts, and how long a reader should wait for its answer. */
@@ -61,7 +73,14 @@ export function judgeTakeover(facts: TakeoverFacts, isConfirmed: boolean): Takeo
     }),
     findObstacle(nameNode, [nameNode, ...others]) ?? [],
   ].flat()
-  return { isPossible: obstacles.every(({ kind }) => kind === 'lag'), obstacles, isConfirmed }
+  const isPossible = obstacles.every(({ kind }) => kind === 'lag')
+  const canFence = toFence(facts).every(([, how]) => how === 'lease' || how === 'proven')
+  return { isPossible, obstacles, isConfirmed, ...(facts.fencing && { canFence }) }
+}
+
+/** True if the NameNode can take over from one that steps down, as in a switchover. */
+export function canTakeHandover({ obstacles }: Takeover): boolean {
+  return obstacles.every(({ kind }) => kind === 'lag' || kind === 'fencing')
 }
 
 type Check = (facts: TakeoverFacts, id: string) => string | undefined
@@ -71,6 +90,7 @@ const CHECKS: readonly (readonly [Obstacle['kind'], Check])[] = [
   ['journalNodeName', checkNames],
   ['disk', checkDisk],
   ['unknownNameNode', checkBreadcrumb],
+  ['fencing', checkFencing],
   ['election', checkElection],
   ['paused', checkPauses],
 ]
@@ -98,6 +118,17 @@ function checkBreadcrumb(
   return unknown && `the controller of ${id} does not know ${unknown}`
 }
 
+/** Returns the NameNodes that a takeover would have to fence, and how it would do that. */
+function toFence({ nameNode, breadcrumb, fencing }: TakeoverFacts) {
+  const ids = breadcrumb.ok ? breadcrumb.value.filter(id => id !== nameNode.id) : []
+  return ids.map(id => [id, fencing?.[id]] as const)
+}
+
+function checkFencing(facts: TakeoverFacts, id: string): string | undefined {
+  const [target] = toFence(facts).find(([, how]) => facts.mustFence && how === 'failed') ?? []
+  return target && `no fencing method of ${id} works against ${target}`
+}
+
 function checkElection(facts: TakeoverFacts, id: string): string | undefined {
   const { nameNode, controller, breadcrumb, isHealthy } = facts
   const subject = `the controller of ${id}`
@@ -121,5 +152,5 @@ function checkPauses({ controller, breadcrumb }: TakeoverFacts, id: string): str
 
 /** True for an obstacle in the NameNode or on its host. The others concern only the election. */
 export function isFault({ kind }: Obstacle): boolean {
-  return kind !== 'election' && kind !== 'paused'
+  return kind !== 'election' && kind !== 'fencing' && kind !== 'paused'
 }

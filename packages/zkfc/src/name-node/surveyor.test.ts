@@ -4,15 +4,22 @@ import {
   HINDRANCES,
   TakeoverCluster,
 } from '../../../../test/simulation/controllers/takeover-cluster.ts'
+import { FILE_EDITS } from '../../../../test/simulation/controllers/story.ts'
 import { simHttp } from '../../../../test/simulation/journal/sim-http.ts'
 
 let cluster
 afterEach(() => cluster.dispose())
 
 /** Starts a cluster with nn1 active, in which nn2 is the only standby that runs. */
-async function start(nodes = ['nn1', 'nn2']) {
+async function start(nodes = ['nn1', 'nn2'], options = {}) {
   const seen = []
-  cluster = new TakeoverCluster({ seed: 1, nodes, first: 'nn1', count: what => seen.push(what) })
+  cluster = new TakeoverCluster({
+    seed: 1,
+    nodes,
+    first: 'nn1',
+    count: what => seen.push(what),
+    ...options,
+  })
   await cluster.start()
   await cluster.untilCalm()
   if (nodes.includes('nn3')) HINDRANCES.nameNodeDown(cluster, 'nn3')
@@ -53,13 +60,56 @@ test.each([
   },
 )
 
-test('a name whose lookup does not end is an obstacle at the first question', async () => {
-  await start()
-  cluster.lostNames.set('nn2', 'j3')
-  cluster.lookupMs = 60_000
-  await cluster.sim.runFor(17_000)
-  expect(await kindsOf()).toEqual(['journalNodeName'])
+const ON_NFS = { lease: false, entries: FILE_EDITS }
+const FENCES_DEAD = { fencesDead: true, isLeaseOff: true }
+
+test.each([
+  ['edits are on NFS', 'secretlyBroken', ON_NFS, [], false],
+  ['edits are on NFS', 'visiblyBroken', ON_NFS, ['fencing'], false],
+  ['edits are on NFS', 'proven', ON_NFS, [], true],
+  ['a dead process is fenced', 'untested', FENCES_DEAD, [], false],
+  ['a dead process is fenced by its lease', 'visiblyBroken', { fencesDead: true }, [], true],
+  [
+    'only the operator may fence a dead process',
+    'secretlyBroken',
+    { fencesDead: true, methods: ['shell(always-fail.sh)'] },
+    [],
+    false,
+  ],
+  ['a dead process needs no fencing', 'visiblyBroken', { isLeaseOff: true }, [], true],
+])(
+  'the obstacles, and whether a hung NameNode is killed, if %s and the fencing method is %s',
+  async (_, fencing, options, kinds, isKilled) => {
+    const seen = await start(undefined, { fencing, ...options })
+    cluster.nameNodes.get('nn1').supervised = false
+    expect(await kindsOf()).toEqual(kinds)
+    expect(await isKilledWhenHung(seen)).toBe(isKilled)
+    if (isKilled) await cluster.sim.runUntil(() => cluster.activeNameNodes().includes('nn2'))
+  },
+)
+
+test('a controller that is stopped hands over although fencing is broken', async () => {
+  await start(undefined, { fencing: 'visiblyBroken', ...ON_NFS })
+  cluster.stopController('nn1', 'handOver')
+  await cluster.sim.runUntil(() => cluster.activeNameNodes().includes('nn2'))
 })
+
+test.each([
+  ['slow', 5000, []],
+  ['silent', Infinity, ['journalNodeName']],
+])(
+  'the obstacles if the name servers are %s, although the controller remembers the names',
+  async (_, lookupMs, kinds) => {
+    await start()
+    cluster.sim.network.lookupMs = 1
+    expect(await kindsOf()).toEqual([])
+    await cluster.sim.runFor(3000)
+    cluster.sim.network.lookupMs = lookupMs
+    await kindsOf()
+    await cluster.sim.runFor(6100)
+    expect(await kindsOf()).toEqual(kinds)
+  },
+)
 
 test("a hung disk on the standby's host is an obstacle after 10 s, until it answers again", async () => {
   await start()
@@ -131,11 +181,11 @@ test.each([
 )
 
 /** Serves the beans of a NameNode that hears `counts[id]` DataNodes. Returns the process. */
-function serveBeans(id, counts) {
+function serveBeans(id, counts, more = {}) {
   const answer = async () => {
     const nodes = Array.from({ length: counts[id] }, (_, at) => [`dn${at}`, { lastContact: 1 }])
     const LiveNodes = JSON.stringify(Object.fromEntries(nodes))
-    const beans = [{ Safemode: '', NumLiveDataNodes: counts[id], LiveNodes }]
+    const beans = [{ Safemode: '', NumLiveDataNodes: counts[id], LiveNodes, ...more }]
     return { status: 200, headers: {}, body: new TextEncoder().encode(JSON.stringify({ beans })) }
   }
   return cluster.sim
@@ -155,4 +205,31 @@ test('a lack of DataNodes stays an obstacle while the active NameNode hangs, and
   web.pause()
   await cluster.sim.runFor(25_000)
   expect(await kindsOf()).toEqual(['fewDataNodes'])
+})
+
+test('an active NameNode that no DataNode reaches hands over without being fenced', async () => {
+  const seen = await start(undefined, { entries: [['baton.zkfc.handover.after.ms', '4000']] })
+  serveBeans('nn1', { nn1: 1 }, { LiveNodes: '{"dn0":{"lastContact":100}}', DeadNodes: '{}' })
+  serveBeans('nn2', { nn2: 1 })
+  seen.length = 0
+  await cluster.sim.runUntil(() => cluster.activeNameNodes().includes('nn2'), { limitMs: 10_000 })
+  expect(seen).not.toContain('fenceStarted')
+})
+
+test('a controller whose NameNode is kept in safe mode pauses failover at its stop, until it is back', async () => {
+  const events = []
+  await start(undefined, {
+    onEvent: ({ namenodeId, kind }) => events.push(`${namenodeId} ${kind}`),
+  })
+  serveBeans('nn1', { nn1: 1 }, { Safemode: 'Safe mode is ON. It was turned on manually.' })
+  await cluster.sim.runFor(100)
+  const slot = cluster.controllers.get('nn1')
+  slot.supervised = false
+  cluster.stopController('nn1', 'handOver')
+  await cluster.sim.runFor(10_000)
+  expect([slot.process, cluster.activeNameNodes()]).toEqual([undefined, ['nn1']])
+  expect(events).toEqual(expect.arrayContaining(['nn1 paused', 'nn2 paused']))
+  slot.start()
+  await cluster.sim.runUntil(() => events.includes('nn2 resumed'), { limitMs: 15_000 })
+  expect(cluster.activeNameNodes()).toEqual(['nn1'])
 })

@@ -1,0 +1,70 @@
+/*
+ * Facts about the cluster enter the core through the survey. A rule says which facts it wants, and
+ * gets them back as one dated input. The driver, `src/name-node/surveyor.ts`, only fetches them: it
+ * has no timer, remembers nothing and decides nothing.
+ */
+import type { ServiceStatus } from '@baton/hadoop'
+import type { Address, Result } from '@baton/runtime'
+import type { Checkpoint } from '../edit-log/checkpoint.ts'
+import type { Channel, JournalNodeState } from '../edit-log/roll-decision.ts'
+import type { ServingFacts } from '../readiness/readiness.ts'
+import type { Fencing, Takeover } from '../readiness/takeover.ts'
+import type { Standing } from './standing.ts'
+
+/** A fact is absent if it was not wanted, or if its query has failed or has taken too long. */
+export interface Facts {
+  /** The state of our NameNode. */
+  readonly status?: ServiceStatus
+  /** True if our NameNode answers a request that needs the namespace lock, as a heartbeat does. */
+  readonly isResponsive?: boolean
+  /** The safe mode of our NameNode with its hidden causes, and whether it has any DataNodes. */
+  readonly protection?: ServingFacts
+  readonly checkpoint?: Checkpoint
+  /** What our NameNode says about each JournalNode, and its safe mode message. */
+  readonly editLog?: {
+    readonly channels: readonly (Channel | undefined)[]
+    readonly safeMode: string | undefined
+  }
+  /** What the web port and the RPC port of every NameNode report. */
+  readonly nameNodes?: { readonly own: ServingFacts; readonly others: readonly ServingFacts[] }
+  /** The other NameNodes that may take over, with the block reports that they have queued. */
+  readonly standbys?: readonly ServingFacts[]
+  readonly peers?: readonly Peer[]
+  /** Like `peers`, but without those that are slower than the first one that promises a takeover. */
+  readonly firstPeers?: readonly Peer[]
+  readonly journalNodes?: readonly {
+    readonly address: Address
+    readonly state: JournalNodeState | undefined
+  }[]
+  readonly journalMajority?: Result<unknown>
+  readonly unresolved?: readonly string[]
+  readonly breadcrumb?: Result<readonly string[]>
+  readonly fencing?: Readonly<Record<string, Fencing>>
+  readonly hungPath?: string
+}
+
+/** What the controller of another NameNode answers when it is asked about a takeover. */
+export interface Peer {
+  readonly id: string
+  /** Undefined if the controller is Hadoop's, or refuses the request. */
+  readonly controller: (Standing & { readonly takeover?: Takeover }) | 'silent' | undefined
+  /** The state of its NameNode. It is queried only if the controller runs and gives no answer. */
+  readonly status?: ServiceStatus | undefined
+}
+
+/** The facts to fetch, each with its time limit in ms. */
+export type Wanted = { readonly [Fact in keyof Facts]?: number }
+
+/** Each purpose has at most one survey at a time, so slow queries do not pile up. */
+export type Purpose = 'readiness' | 'handover' | 'takeover' | 'roll' | 'stopGuard' | 'successor'
+
+export interface Surveyed {
+  readonly kind: 'surveyed'
+  readonly purpose: Purpose
+  /** The time at which the queries were sent. */
+  readonly askedMs: number
+  readonly facts: Facts
+}
+
+/** The usual time limit of a fact. */
+export const QUERY_MS = 2000

@@ -1,0 +1,122 @@
+import { fail, succeed } from '@baton/runtime'
+import { provesExit } from '../name-node/active-process.ts'
+import { findObstacle, NO_FACTS } from '../readiness/readiness.ts'
+import type { ServingFacts } from '../readiness/readiness.ts'
+import { canTakeHandover, judgeTakeover, TAKEOVER_CHECK_MS } from '../readiness/takeover.ts'
+import type { Takeover } from '../readiness/takeover.ts'
+import type { FailoverSettings } from '../settings.ts'
+import type { StepContext } from '../step-context.ts'
+import type { Standing } from './standing.ts'
+import type { Facts, Peer, Wanted } from './facts.ts'
+
+/** How long a check waits for the web ports before it uses their last answer. */
+const WEB_MS = 400
+/** A NameNode's DataNodes and txid are remembered for longer than a hung one keeps its role. */
+const REMEMBERED_MS = 120_000
+/** While a NameNode hangs, its successor is checked every few seconds, but logged only once. */
+const LOG_AGAIN_MS = 10_000
+const LATE = `no answer within ${TAKEOVER_CHECK_MS} ms`
+
+/**
+ * Applies `judgeTakeover` to surveys, for our NameNode and for the others. The DataNodes and the lag
+ * come from the last survey of the web ports, because the web port of a hung NameNode does not
+ * answer when the result matters most. All other facts are new.
+ */
+export class Successors {
+  readonly #settings: FailoverSettings
+  readonly #context: StepContext
+  #own: ServingFacts | undefined
+  readonly #seen = new Map<string, ServingFacts & { readonly atMs: number }>()
+  #logged = { text: '', atMs: -Infinity }
+
+  constructor(settings: FailoverSettings, context: StepContext) {
+    this.#settings = settings
+    this.#context = context
+  }
+
+  /** The other NameNodes, as their web ports have last described them. */
+  get others(): readonly ServingFacts[] {
+    return [...this.#seen.values()].filter(({ atMs }) => this.#context.now - atMs < REMEMBERED_MS)
+  }
+
+  remember({ nameNodes }: Facts, atMs: number): void {
+    this.#own = nameNodes?.own ?? this.#own
+    for (const facts of nameNodes?.others ?? []) {
+      if (facts.safeMode !== undefined) this.#seen.set(facts.id, { ...facts, atMs })
+    }
+  }
+
+  /** What `judgeOwn` needs. After an obstacle the web ports are asked, so a repair counts at once. */
+  get wanted(): Wanted {
+    const own = this.#own
+    const isFine = own?.status?.state === 'standby' && !findObstacle(own, [own, ...this.others])
+    const ms = TAKEOVER_CHECK_MS
+    const ofHost = { journalMajority: ms, unresolved: WEB_MS, fencing: ms, hungPath: ms }
+    return { status: ms, breadcrumb: ms, ...ofHost, ...(!isFine && { nameNodes: WEB_MS }) }
+  }
+
+  judgeOwn(facts: Facts, controller: Standing): Takeover {
+    const { status, breadcrumb = fail(LATE), unresolved = [], fencing = {}, hungPath } = facts
+    const { journalMajority: journal = fail(`no majority of the JournalNodes: ${LATE}`) } = facts
+    const { local } = this.#settings
+    // A standby reports its safe mode with its state.
+    const nameNode = {
+      ...NO_FACTS,
+      ...this.#own,
+      id: local.namenodeId,
+      status,
+      safeMode: undefined,
+    }
+    const ofHost = {
+      journal,
+      unresolved,
+      hungPath,
+      fencing,
+      mustFence: !provesExit(this.#settings),
+    }
+    return judgeTakeover({ nameNode, others: this.others, controller, breadcrumb, ...ofHost }, true)
+  }
+
+  /** Returns the answer of another NameNode's controller. Without one, our observations count. */
+  judgePeer({ id, controller, status }: Peer, { unresolved = [] }: Facts): Takeover {
+    if (typeof controller === 'object' && controller.takeover) return controller.takeover
+    const seen = this.others.find(other => other.id === id)
+    const nameNode = { ...NO_FACTS, ...seen, id, status, safeMode: undefined }
+    const others = [...this.others, this.#own ?? []].flat()
+    const breadcrumb = succeed([this.#settings.local.namenodeId])
+    return judgeTakeover({ nameNode, others, controller, breadcrumb, unresolved }, false)
+  }
+
+  /** True if another NameNode can take over from ours now. The reason is logged. */
+  isAnyReady(facts: Facts, purpose: 'kill' | 'stop'): boolean {
+    const judged = (facts.firstPeers ?? []).map(peer => {
+      const takeover = this.judgePeer(peer, facts)
+      return { id: peer.id, ...takeover, objections: this.#objectTo(peer.id, takeover, purpose) }
+    })
+    const ready = judged.find(({ objections }) => objections.length === 0)
+    const reasons = judged.flatMap(({ objections }) => objections).sort()
+    const text = ready
+      ? `${ready.id} can take over${ready.isConfirmed ? '' : ' (unconfirmed by its controller)'}`
+      : `no other NameNode can take over: ${reasons.join('; ')}`
+    const atMs = this.#context.now
+    const isNew = text !== this.#logged.text || atMs - this.#logged.atMs > LOG_AGAIN_MS
+    if (isNew) this.#context.emit({ kind: 'inform', text })
+    this.#logged = { text, atMs }
+    return ready !== undefined
+  }
+
+  /**
+   * At a stop, our NameNode steps down, so nobody fences it. A kill cannot be undone, and would leave
+   * no NameNode if the takeover failed. So it needs a confirmed answer, and fencing that is known to
+   * work unless this controller can prove the exit.
+   */
+  #objectTo(id: string, takeover: Takeover, purpose: 'kill' | 'stop'): readonly string[] {
+    const { isPossible, isConfirmed, canFence, obstacles } = takeover
+    const texts = obstacles.map(({ text }) => text)
+    if (purpose === 'stop') return canTakeHandover(takeover) ? [] : texts
+    if (!isPossible) return texts
+    if (!isConfirmed) return [`the controller of ${id} does not confirm it`]
+    if (provesExit(this.#settings) || canFence === true) return []
+    return [`${id} would need a fencing method, and no rehearsal has proven one`]
+  }
+}

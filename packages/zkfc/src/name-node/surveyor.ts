@@ -1,0 +1,246 @@
+/** Fetches the facts of a survey. `core/survey/facts.ts` describes them. */
+import { ZooKeeperError } from '@baton/client'
+import type { ZooKeeper } from '@baton/client'
+import {
+  COMMON_KEYS,
+  HAServiceProtocol,
+  IpcError,
+  NamenodeProtocol,
+  RemoteException,
+} from '@baton/hadoop'
+import type { IpcClient, WebAccess } from '@baton/hadoop'
+import { fail, NetworkError, succeed, within } from '@baton/runtime'
+import type { Address, HttpAccess, Result, Runtime } from '@baton/runtime'
+import type { HaServiceTarget, Targets } from '../config/ha-service-target.ts'
+import { ControlClient } from '../control/control-client.ts'
+import type { JournalNodeState } from '../core/edit-log/roll-decision.ts'
+import { namedIn } from '../core/election/active-breadcrumb.ts'
+import { NO_FACTS } from '../core/readiness/readiness.ts'
+import type { ServingFacts } from '../core/readiness/readiness.ts'
+import { QUERY_MS } from '../core/survey/facts.ts'
+import type { Facts, Peer, Wanted } from '../core/survey/facts.ts'
+import { CRUMB_NAME } from '../zookeeper/zk-session-io.ts'
+import { readStaleIntervalMs } from './data-node-contact.ts'
+import { classifyCallError, fetchServiceStatus } from './ha-service-client.ts'
+import { pairChannels } from './journal-channels.ts'
+import {
+  fetchCheckpoint,
+  fetchNumber,
+  fetchText,
+  JOURNAL_STATUS,
+  LIVE_COUNT,
+  SAFE_MODE,
+} from './name-node-beans.ts'
+import {
+  fetchPendingReportCount,
+  fetchSafeModeByRpc,
+  revealBlocksFromFuture,
+} from './safe-mode-facts.ts'
+import { fetchServingFacts } from './serving-facts.ts'
+
+interface Limits {
+  readonly limitMs: number
+}
+
+export interface SurveyedQuorum {
+  readonly journalNodes: readonly Address[]
+  /** The addresses that a NameNode looks up again when it becomes active. */
+  readonly configured: readonly Address[]
+  /** Succeeds as soon as a majority of the JournalNodes has answered and reports no hung disk. */
+  awaitUsableMajority(ipc: IpcClient, limits: Limits): Promise<Result<unknown>>
+  /** Returns the state of each JournalNode, or undefined for one that does not report it. */
+  survey(
+    ipc: IpcClient,
+    web: HttpAccess,
+    limits: Limits,
+  ): Promise<readonly (JournalNodeState | undefined)[]>
+}
+
+export interface Sources extends Targets {
+  readonly runtime: Pick<Runtime, 'clock' | 'network'>
+  readonly ipc: IpcClient
+  readonly access: WebAccess
+  readonly journal: SurveyedQuorum | undefined
+  readonly parentPath: string
+  readonly checkpointPeriodMs: number
+  readonly client: () => ZooKeeper | undefined
+  readonly fencing: () => Promise<Facts['fencing']>
+  readonly hungPath: () => string | undefined
+}
+
+const CONNECT_MS = 1000
+
+/** Fetches the wanted facts in parallel. */
+export async function survey(sources: Sources, wanted: Wanted): Promise<Facts> {
+  const asked = Object.entries(wanted).map(async ([fact, ms]) => {
+    return [fact, await FETCHERS[fact as keyof Facts](sources, ms)]
+  })
+  return Object.fromEntries(await Promise.all(asked)) as Facts
+}
+
+type Fetcher<T> = (sources: Sources, limitMs: number) => Promise<T | undefined>
+
+/** Gives up a fact at its time limit, which a login or several requests in a row may exceed. */
+function strictly<T>(fetch: Fetcher<T>): Fetcher<T> {
+  return (s, limitMs) => within(s.runtime.clock, limitMs, fetch(s, limitMs))
+}
+
+const webOf = (s: Sources, { web: url } = s.local) => ({ access: s.access, url })
+const limitsOf = (limitMs: number) => ({ rpcTimeoutMs: limitMs, connectTimeoutMs: limitMs })
+
+const FETCHERS: { readonly [Fact in keyof Facts]-?: Fetcher<Facts[Fact]> } = {
+  status: strictly((s, limitMs) => fetchServiceStatus(s.ipc, s.local.address, limitMs)),
+  isResponsive: answersRequests,
+  protection: fetchProtection,
+  checkpoint: s => fetchCheckpoint(webOf(s), s.checkpointPeriodMs, s.runtime.clock),
+  editLog: fetchEditLog,
+  nameNodes: strictly(fetchNameNodes),
+  standbys: async (s, ms) =>
+    (await Promise.all(s.others.map(one => fetchStandby(s, one, ms)))).flat(),
+  peers: (s, limitMs) => Promise.all(s.others.map(target => askPeer(s, target, limitMs))),
+  firstPeers: askFirstPeers,
+  journalNodes: async ({ journal, ipc, access }, limitMs) => {
+    const states = await journal?.survey(ipc, access, { limitMs })
+    return journal?.journalNodes.map((address, at) => ({ address, state: states?.[at] }))
+  },
+  journalMajority: strictly(
+    async (s, limitMs) => s.journal?.awaitUsableMajority(s.ipc, { limitMs }) ?? succeed(undefined),
+  ),
+  unresolved: findUnresolved,
+  breadcrumb: strictly(readBreadcrumb),
+  fencing: strictly(s => s.fencing()),
+  hungPath: s => Promise.resolve(s.hungPath()),
+}
+
+async function answersRequests({ ipc, local }: Sources, limitMs: number): Promise<boolean> {
+  try {
+    await ipc.call(local.address, NamenodeProtocol.versionRequest, {}, limitsOf(limitMs))
+    return true
+  } catch (error) {
+    if (error instanceof IpcError) return false
+    if (!(error instanceof RemoteException)) throw error
+    // An overloaded NameNode may reject a call before it has tried to take the lock.
+    return !error.className.endsWith('RetriableException')
+  }
+}
+
+async function fetchProtection(s: Sources, limitMs: number): Promise<ServingFacts> {
+  const web = webOf(s)
+  const [message, liveCount] = await Promise.all([
+    fetchText(web, SAFE_MODE),
+    fetchNumber(web, LIVE_COUNT),
+  ])
+  const safeMode = await (message === undefined
+    ? fetchSafeModeByRpc(s.ipc, s.local.address, limitMs)
+    : revealBlocksFromFuture(web, message))
+  const dataNodes = liveCount === 0 ? { liveCount, heardCount: 0 } : undefined
+  return { ...NO_FACTS, id: s.local.ref.namenodeId, safeMode, dataNodes }
+}
+
+async function fetchEditLog(s: Sources): Promise<Facts['editLog']> {
+  const isOrdered = !s.local.conf.read(COMMON_KEYS.resolvesJournalNodes)
+  const locate = async ({ host, port }: Address) => ({
+    port,
+    ips: isOrdered ? undefined : await lookUp(s, host),
+  })
+  const [status = '', safeMode, journalNodes] = await Promise.all([
+    fetchText(webOf(s), JOURNAL_STATUS),
+    fetchText(webOf(s), SAFE_MODE),
+    Promise.all(s.journal?.journalNodes.map(locate) ?? []),
+  ])
+  return { channels: pairChannels(status, journalNodes), safeMode }
+}
+
+function fetchNameNodes(s: Sources): Promise<Facts['nameNodes']> {
+  const sourceOf = (target: HaServiceTarget) => ({
+    id: target.ref.namenodeId,
+    web: webOf(s, target),
+    fetchStatus: () => fetchServiceStatus(s.ipc, target.address, QUERY_MS),
+  })
+  return fetchServingFacts(
+    sourceOf(s.local),
+    s.others.map(sourceOf),
+    readStaleIntervalMs(s.local.conf),
+  )
+}
+
+/**
+ * A NameNode that is slow to answer may take over. One that is down, or whose controller is, may
+ * not. So stopping a whole cluster, the standbys first, leaves no pause behind.
+ */
+async function fetchStandby(
+  s: Sources,
+  target: HaServiceTarget,
+  limitMs: number,
+): Promise<readonly ServingFacts[]> {
+  const [{ status, isUp }, controller] = await Promise.all([
+    s.ipc.call(target.address, HAServiceProtocol.getServiceStatus, {}, limitsOf(limitMs)).then(
+      answer => ({ status: answer, isUp: answer.state !== 'observer' }),
+      (error: unknown) => ({ status: undefined, isUp: hasConnected(error) }),
+    ),
+    new ControlClient(s.ipc, limitsOf(limitMs)).getControllerStatus(target.zkfcAddress),
+  ])
+  if (!isUp || (controller.kind === 'silent' && !hasConnected(controller.error))) return []
+  const pendingReportCount = await fetchPendingReportCount(webOf(s, target))
+  return [{ ...NO_FACTS, id: target.ref.namenodeId, status, pendingReportCount }]
+}
+
+function hasConnected(error: unknown): boolean {
+  const outcome = classifyCallError(error)
+  return outcome.ok || (outcome.how !== 'refused' && outcome.how !== 'notConnected')
+}
+
+async function askPeer({ ipc }: Sources, target: HaServiceTarget, limitMs: number): Promise<Peer> {
+  const id = target.ref.namenodeId
+  const control = new ControlClient(ipc, { rpcTimeoutMs: limitMs, connectTimeoutMs: CONNECT_MS })
+  const answer = await control.getControllerStatus(target.zkfcAddress, { checksTakeover: true })
+  if (answer.kind === 'silent') return { id, controller: 'silent' }
+  const controller = answer.kind === 'answered' ? answer.value : undefined
+  if (controller?.takeover !== undefined) return { id, controller }
+  return { id, controller, status: await fetchServiceStatus(ipc, target.address, limitMs) }
+}
+
+/** With an answer that suffices for every purpose, a NameNode whose host is gone delays nothing. */
+function askFirstPeers(s: Sources, limitMs: number): Promise<readonly Peer[]> {
+  return new Promise((resolve, reject) => {
+    const asked = s.others.map(async target => {
+      const peer = await askPeer(s, target, limitMs)
+      const takeover = typeof peer.controller === 'object' ? peer.controller.takeover : undefined
+      if (takeover?.isPossible && takeover.canFence) resolve([peer])
+      return peer
+    })
+    Promise.all(asked).then(resolve, reject)
+  })
+}
+
+/** Baton goes on with a remembered address if the name servers fail, but a NameNode does not. */
+async function findUnresolved(s: Sources, limitMs: number): Promise<readonly string[]> {
+  const { clock, network } = s.runtime
+  const hosts = [...new Set(s.journal?.configured.map(({ host }) => host))]
+  const found = await Promise.all(hosts.map(host => within(clock, limitMs, lookUp(s, host))))
+  const failed = network.slowLookups().flatMap(({ name, hasFailed }) => (hasFailed ? name : []))
+  return hosts.filter((host, at) => found[at]?.length === 0 || failed.includes(host))
+}
+
+function lookUp({ runtime }: Sources, host: string): Promise<readonly string[]> {
+  return runtime.network.resolve(host).catch((error: unknown) => {
+    if (!(error instanceof NetworkError)) throw error
+    return []
+  })
+}
+
+/** Returns the ids of the NameNodes that the controller would have to fence in a takeover. */
+async function readBreadcrumb(s: Sources): Promise<Result<readonly string[]>> {
+  const client = s.client()
+  if (client === undefined) return fail('it has no session')
+  try {
+    const { data } = await client.getData(`${s.parentPath}/${CRUMB_NAME}`)
+    const ids = namedIn(data ?? new Uint8Array()).map(({ nameserviceId: of, namenodeId }) =>
+      of === s.local.ref.nameserviceId ? namenodeId : `${of}/${namenodeId}`,
+    )
+    return ids.length > 0 ? succeed(ids) : fail('it is not an ActiveNodeInfo')
+  } catch (error) {
+    if (!(error instanceof ZooKeeperError)) throw error
+    return error.codeName === 'noNode' ? succeed([]) : fail(error.message)
+  }
+}
