@@ -142,10 +142,10 @@ const imports = Object.keys(LAYERS).flatMap(layer => {
 const PARSERS = [
   'packages/cli/src/shared/command-line/help-format.ts',
   'packages/console/src/status/{answer-of,ask-coordination-server,ask-name-node}.ts',
+  'packages/hadoop/src/web/{journal-channels,name-node-beans,safe-mode}.ts',
   'packages/zkfc/src/core/history/older-formats.ts',
-  'packages/zkfc/src/core/readiness/readiness.ts',
   'packages/zkfc/src/fencing/ssh-fence-by-tcp-port.ts',
-  'packages/zkfc/src/name-node/{ha-service-client,journal-channels,name-node-beans}.ts',
+  'packages/zkfc/src/name-node/ha-service-client.ts',
   'packages/zkfc/src/process/{java-deadlock,process-sampler}.ts',
 ]
 

@@ -1,6 +1,6 @@
 export * from './conf/index.ts'
 export { confirm } from './confirm.ts'
 export * from './ipc/index.ts'
-export * from './jmx.ts'
 export * from './protocol/index.ts'
 export * from './security/index.ts'
+export * from './web/index.ts'

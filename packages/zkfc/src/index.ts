@@ -38,11 +38,4 @@ export type { RunZkfcOptions, StopSignal } from './daemon/run-zkfc.ts'
 export * from './core/readiness/readiness.ts'
 export * from './core/readiness/safe-mode-guard.ts'
 export * from './core/readiness/takeover.ts'
-export {
-  fetchPendingReportCount,
-  fetchSafeModeByRpc,
-  revealBlocksFromFuture,
-} from './name-node/safe-mode-facts.ts'
-export { fetchDataNodeContact, readStaleIntervalMs } from './name-node/data-node-contact.ts'
-export { isCheckpointOverdue, type Checkpoint } from './core/edit-log/checkpoint.ts'
-export { fetchCheckpoint } from './name-node/name-node-beans.ts'
+export { isCheckpointOverdue } from './core/edit-log/checkpoint.ts'

@@ -1,21 +1,20 @@
 /** Queries a NameNode through HAServiceProtocol and its web port. */
+import type { Checkpoint, DataNodeContact } from '@baton/hadoop'
 import {
   COMMON_KEYS,
-  HAServiceProtocol,
-  nameNodeAttribute,
-  RemoteException,
-  type IpcClient,
-} from '@baton/hadoop'
-import type { Clock, HttpAccess } from '@baton/runtime'
-import {
   fetchCheckpoint,
   fetchDataNodeContact,
   fetchPendingReportCount,
   fetchSafeModeByRpc,
+  HAServiceProtocol,
+  type IpcClient,
+  nameNodeAttribute,
   readStaleIntervalMs,
+  RemoteException,
   revealBlocksFromFuture,
-} from '@baton/zkfc'
-import type { Checkpoint, DataNodeContact, HaServiceTarget } from '@baton/zkfc'
+} from '@baton/hadoop'
+import type { Clock, HttpAccess } from '@baton/runtime'
+import type { HaServiceTarget } from '@baton/zkfc'
 import { toAnswer, CALL_LIMITS, NotInAnswer } from './answer-of.ts'
 import { askBean } from './ask-bean.ts'
 import { atMostEvery } from './at-most-every.ts'

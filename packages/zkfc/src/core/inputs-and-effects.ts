@@ -1,4 +1,4 @@
-import type { ServiceState, ServiceStatus } from '@baton/hadoop'
+import type { ProgressSample, ServiceState, ServiceStatus } from '@baton/hadoop'
 import type { Pause, PauseRecord, PauseRequest } from './pause-requests.ts'
 import type { EventDetails, EventKind } from './events.ts'
 import type { LeaseEffect, LeaseInput } from './lease/lease-messages.ts'
@@ -134,17 +134,6 @@ export interface Called {
   readonly kind: 'called'
   readonly id: number
   readonly outcome: CallOutcome
-}
-
-/** What the web port of our NameNode reports during a transition. */
-export interface ProgressSample {
-  /** True if a thread waits for a KDC. The field is absent if no thread dump was taken. */
-  readonly waitsForKdc?: boolean
-  readonly txid: number
-  /** The number of files and directories in the NameNode's namespace. */
-  readonly fileCount: number
-  /** Processor time since the process started. */
-  readonly cpuMs: number
 }
 
 export interface SessionChanged {

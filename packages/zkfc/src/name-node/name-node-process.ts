@@ -1,3 +1,4 @@
+import { fetchProgress, fetchTxid, fetchThreadDump } from '@baton/hadoop'
 import type { WebEndpoint } from '@baton/hadoop'
 import type { Runtime } from '@baton/runtime'
 import type { ZkfcConfig } from '../config/config.ts'
@@ -9,8 +10,6 @@ import type { EventSender } from '../history/event-sender.ts'
 import { FREEZE_PROBLEMS } from '../process/freeze-problems.ts'
 import type { HaServiceClient } from './ha-service-client.ts'
 import type { Inspection, LocalProcesses } from '../process/local-processes.ts'
-import { fetchProgress, fetchTxid } from './name-node-beans.ts'
-import { fetchThreadDump } from './thread-dump.ts'
 
 export interface NameNodeProcessOptions {
   readonly runtime: Pick<Runtime, 'clock' | 'network' | 'logger'>

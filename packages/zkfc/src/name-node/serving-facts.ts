@@ -1,12 +1,16 @@
 /** Queries the NameNodes for the facts from which their readiness follows. */
+import {
+  fetchDataNodeContact,
+  fetchPendingReportCount,
+  fetchText,
+  fetchTxid,
+  SAFE_MODE,
+} from '@baton/hadoop'
 import type { WebEndpoint } from '@baton/hadoop'
 import { NO_FACTS } from '../core/readiness/readiness.ts'
 import type { ServingFacts } from '../core/readiness/readiness.ts'
 import { mayProtectBlocks } from '../core/readiness/safe-mode-guard.ts'
 import type { Survey } from '../core/readiness/succession.ts'
-import { fetchDataNodeContact } from './data-node-contact.ts'
-import { fetchPendingReportCount } from './safe-mode-facts.ts'
-import { fetchText, fetchTxid, SAFE_MODE } from './name-node-beans.ts'
 
 export interface FactSource {
   readonly id: string

@@ -3,10 +3,21 @@ import { ZooKeeperError } from '@baton/client'
 import type { ZooKeeper } from '@baton/client'
 import {
   COMMON_KEYS,
+  fetchCheckpoint,
+  fetchNumber,
+  fetchPendingReportCount,
+  fetchSafeModeByRpc,
+  fetchText,
   HAServiceProtocol,
   IpcError,
+  JOURNAL_STATUS,
+  LIVE_COUNT,
   NamenodeProtocol,
+  pairChannels,
+  readStaleIntervalMs,
   RemoteException,
+  revealBlocksFromFuture,
+  SAFE_MODE,
 } from '@baton/hadoop'
 import type { IpcClient, WebAccess } from '@baton/hadoop'
 import { fail, NetworkError, succeed, within } from '@baton/runtime'
@@ -20,22 +31,7 @@ import type { ServingFacts } from '../core/readiness/readiness.ts'
 import { QUERY_MS } from '../core/survey/facts.ts'
 import type { Facts, Peer, Wanted } from '../core/survey/facts.ts'
 import { CRUMB_NAME } from '../zookeeper/zk-session-io.ts'
-import { readStaleIntervalMs } from './data-node-contact.ts'
 import { classifyCallError, fetchServiceStatus } from './ha-service-client.ts'
-import { pairChannels } from './journal-channels.ts'
-import {
-  fetchCheckpoint,
-  fetchNumber,
-  fetchText,
-  JOURNAL_STATUS,
-  LIVE_COUNT,
-  SAFE_MODE,
-} from './name-node-beans.ts'
-import {
-  fetchPendingReportCount,
-  fetchSafeModeByRpc,
-  revealBlocksFromFuture,
-} from './safe-mode-facts.ts'
 import { fetchServingFacts } from './serving-facts.ts'
 
 interface Limits {

@@ -1,7 +1,7 @@
 /** The answers of all components of one nameservice. The status is computed from them alone. */
-import type { ServiceStatus, WebRefusal } from '@baton/hadoop'
+import type { Checkpoint, DataNodeContact, ServiceStatus, WebRefusal } from '@baton/hadoop'
 import type { Address, SlowLookup } from '@baton/runtime'
-import type { Checkpoint, ControllerReport, DataNodeContact, Pause, Takeover } from '@baton/zkfc'
+import type { ControllerReport, Pause, Takeover } from '@baton/zkfc'
 
 export type Answer<T> =
   | { readonly kind: 'answered'; readonly value: T }

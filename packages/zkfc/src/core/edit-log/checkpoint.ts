@@ -1,11 +1,4 @@
-/** The newest image that the active NameNode has. JournalNodes keep all edits since then. */
-export interface Checkpoint {
-  readonly ageMs: number
-  /** The number of transactions since the checkpoint. */
-  readonly txnCount: number
-  /** The value of `dfs.namenode.checkpoint.period`. */
-  readonly periodMs: number
-}
+import type { Checkpoint } from '@baton/hadoop'
 
 /** As in Hadoop's `dfs.namenode.missing.checkpoint.periods.before.shutdown`. */
 const MISSED_PERIODS_MAX = 3

@@ -8,6 +8,7 @@
  * JournalNode does not know that the NameNode has given it up. Whatever is unknown counts as not
  * healthy. The standby's regular roll still follows then.
  */
+import type { Channel } from '@baton/hadoop'
 import { isUndisturbed } from '../survey/standing.ts'
 import type { Standing } from '../survey/standing.ts'
 
@@ -19,9 +20,6 @@ export interface JournalNodeState {
   readonly writerEpoch: number
   readonly isDiskFull: boolean
 }
-
-/** What the active NameNode says about a JournalNode. */
-export type Channel = 'inSync' | 'slow' | 'skipped'
 
 /** The rolls that were requested for one JournalNode since it was last stable. */
 export interface Rolls {

@@ -12,7 +12,8 @@
  * A fact that is unknown is never an obstacle. Contact with the DataNodes is judged by comparing
  * the NameNodes, so it is no obstacle in a cluster whose DataNodes are all down or do not exist.
  */
-import type { ServiceStatus } from '@baton/hadoop'
+import { classifySafeMode } from '@baton/hadoop'
+import type { DataNodeContact, ServiceStatus } from '@baton/hadoop'
 import { maxOf } from '@baton/runtime'
 
 /** What a NameNode reports about itself. A field is undefined if its query failed. */
@@ -32,17 +33,6 @@ export const NO_FACTS = {
   safeMode: undefined,
   dataNodes: undefined,
   lastTxid: undefined,
-}
-
-export interface DataNodeContact {
-  /** The DataNodes that the NameNode has not declared dead. By default that takes 10.5 minutes. */
-  readonly liveCount: number
-  /** The live DataNodes that are not stale, because they have sent a heartbeat recently. */
-  readonly heardCount: number
-  /** The names of the DataNodes in `heardCount`, if the NameNode was asked to list them. */
-  readonly heardNames?: readonly string[]
-  /** Set if no DataNode is heard: the DataNodes that the NameNode had before it lost the last one. */
-  readonly lostNames?: readonly string[]
 }
 
 export interface Obstacle {
@@ -68,34 +58,6 @@ export interface Obstacle {
  * tails in-progress edits, every standby lacks the edits since the last roll of the edit log.
  */
 export const LAG_TXNS_MAX = 1_000_000
-
-/**
- * Why a NameNode is in safe mode.
- * - `startup`: it has not left safe mode since its start, and waits for block reports.
- * - `blocksFromFuture`: DataNodes have blocks that are newer than the namespace, as after a start
- *   from an old image (`BlockManagerSafeMode.checkBlocksWithFutureGS`).
- * - `permanent`: an administrator has entered safe mode, or has set a threshold above 1.
- * - `other`: a full disk, or an unknown cause.
- */
-export type SafeModeCause = 'off' | 'startup' | 'blocksFromFuture' | 'permanent' | 'other'
-
-/**
- * Reads the cause from a safe mode message (`BlockManagerSafeMode.getSafeModeTip`). If an
- * administrator or a full disk has turned safe mode on as well, Hadoop reports only that cause.
- */
-export function classifySafeMode(message: string): SafeModeCause {
-  if (message === '') return 'off'
-  if (message.includes('generation stamps in future')) return 'blocksFromFuture'
-  if (message.includes('turned on manually') || hasUnreachableThreshold(message)) return 'permanent'
-  return /The reported blocks|The number of live datanodes/.test(message) ? 'startup' : 'other'
-}
-
-/** True if a safe mode message shows a `dfs.namenode.safemode.threshold-pct` above 1. */
-export function hasUnreachableThreshold(message: string): boolean {
-  // Java writes the number with the decimal separator of its locale.
-  const [, whole, fraction] = /to reach the threshold (\d+)[.,](\d+)/.exec(message) ?? []
-  return Number(`${whole}.${fraction}`) > 1
-}
 
 /** Returns why `node` is not ready, or undefined if it is. `all` are the NameNodes to compare. */
 export function findObstacle(

@@ -11,7 +11,8 @@
  * The queue alone proves nothing: every standby of a busy cluster has reports of blocks whose edits
  * it has not loaded yet. So the queue counts only while no client can be writing blocks.
  */
-import { classifySafeMode, safeModeMessage } from './readiness.ts'
+import { classifySafeMode } from '@baton/hadoop'
+import { safeModeMessage } from './readiness.ts'
 import type { ServingFacts } from './readiness.ts'
 
 export interface SafeModeRisk {

@@ -3,10 +3,9 @@
  * gets them back as one dated input. The driver, `src/name-node/surveyor.ts`, only fetches them: it
  * has no timer, remembers nothing and decides nothing.
  */
-import type { ServiceStatus } from '@baton/hadoop'
+import type { Channel, Checkpoint, ServiceStatus } from '@baton/hadoop'
 import type { Address, Result } from '@baton/runtime'
-import type { Checkpoint } from '../edit-log/checkpoint.ts'
-import type { Channel, JournalNodeState } from '../edit-log/roll-decision.ts'
+import type { JournalNodeState } from '../edit-log/roll-decision.ts'
 import type { ServingFacts } from '../readiness/readiness.ts'
 import type { Fencing, Takeover } from '../readiness/takeover.ts'
 import type { Standing } from './standing.ts'

@@ -1,6 +1,6 @@
+import type { Checkpoint } from '@baton/hadoop'
 import type { CedeRequests } from '../controller/cede-requests.ts'
 import { formatCallerContext } from '../controller/reason.ts'
-import type { Checkpoint } from '../edit-log/checkpoint.ts'
 import type { Called } from '../inputs-and-effects.ts'
 import { findObstacle } from '../readiness/readiness.ts'
 import { HandoverPolicy, isColdStart, isOutranked } from '../readiness/succession.ts'

@@ -1,5 +1,6 @@
 /** The rules for NameNodes that run, but cannot serve clients or would be slow to take over. */
-import { classifySafeMode, hasUnreachableThreshold, LAG_TXNS_MAX } from '@baton/zkfc'
+import { classifySafeMode, hasUnreachableThreshold } from '@baton/hadoop'
+import { LAG_TXNS_MAX } from '@baton/zkfc'
 import type { Obstacle } from '@baton/zkfc'
 import { reportOf, valueOf } from '../answers.ts'
 import { commandForLog, firewallOf, commandToRestart, startCommandFor } from '../commands.ts'

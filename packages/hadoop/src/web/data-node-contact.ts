@@ -1,8 +1,20 @@
 /** Finds out from a NameNode's JMX beans how many DataNodes send it heartbeats. */
-import { DATANODE_KEYS, nameNodeAttribute } from '@baton/hadoop'
-import type { Configuration, WebEndpoint } from '@baton/hadoop'
-import type { DataNodeContact } from '../core/readiness/readiness.ts'
+import { DATANODE_KEYS } from '../conf/index.ts'
+import type { Configuration } from '../conf/index.ts'
+import { nameNodeAttribute } from './jmx.ts'
+import type { WebEndpoint } from './jmx.ts'
 import { fetchNumber, fetchText, LIVE_COUNT } from './name-node-beans.ts'
+
+export interface DataNodeContact {
+  /** The DataNodes that the NameNode has not declared dead. By default that takes 10.5 minutes. */
+  readonly liveCount: number
+  /** The live DataNodes that are not stale, because they have sent a heartbeat recently. */
+  readonly heardCount: number
+  /** The names of the DataNodes in `heardCount`, if the NameNode was asked to list them. */
+  readonly heardNames?: readonly string[]
+  /** Set if no DataNode is heard: the DataNodes that the NameNode had before it lost the last one. */
+  readonly lostNames?: readonly string[]
+}
 
 /**
  * The attribute `LiveNodes` has about 700 bytes for each DataNode. Above this number of DataNodes,

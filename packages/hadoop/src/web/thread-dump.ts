@@ -1,10 +1,9 @@
-import type { WebEndpoint } from '@baton/hadoop'
 import { HttpError, requestHttp } from '@baton/runtime'
+import type { WebEndpoint } from './jmx.ts'
 
 /**
- * Fetches the NameNode's thread dump from `/stacks`, to help diagnose why it does not answer. This
- * runs in the background after the controller has left the election. At the time or size limit, it
- * returns the part that has arrived, or undefined if there is none.
+ * Fetches the NameNode's thread dump from `/stacks`, to help diagnose why it does not answer. At
+ * the time or size limit, it returns the part that has arrived, or undefined if there is none.
  */
 export async function fetchThreadDump(
   { access, url }: WebEndpoint,

@@ -1,5 +1,7 @@
 /** Reads what an active NameNode says about its JournalNodes. */
-import type { Channel } from '../core/edit-log/roll-decision.ts'
+
+/** What the active NameNode says about a JournalNode. */
+export type Channel = 'inSync' | 'slow' | 'skipped'
 
 /** One JournalNode in `NameJournalStatus` (Hadoop 3.4 `IPCLoggerChannel.appendReport`). */
 const CHANNEL =

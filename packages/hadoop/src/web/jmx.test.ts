@@ -1,7 +1,7 @@
 import { createServer } from 'node:https'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { authority, foreign, own } from '../../runtime/test/node/certificates.ts'
+import { authority, foreign, own } from '../../../runtime/test/node/certificates.ts'
 import { journalNodeBean, nameNodeAttribute, readBean } from './jmx.ts'
 
 const { clock, network } = createNodeRuntime()

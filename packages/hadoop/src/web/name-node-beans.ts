@@ -1,9 +1,27 @@
 /** Reads from `/jmx` of a NameNode, which works even when its RPC server does not answer. */
-import { nameNodeAttribute, readBean } from '@baton/hadoop'
-import type { BeanQuery, WebEndpoint } from '@baton/hadoop'
-import type { Checkpoint } from '../core/edit-log/checkpoint.ts'
-import type { ProgressSample } from '../core/inputs-and-effects.ts'
+import { nameNodeAttribute, readBean } from './jmx.ts'
+import type { BeanQuery, WebEndpoint } from './jmx.ts'
 import { fetchThreadDump } from './thread-dump.ts'
+
+/** The newest image that the active NameNode has. JournalNodes keep all edits since then. */
+export interface Checkpoint {
+  readonly ageMs: number
+  /** The number of transactions since the checkpoint. */
+  readonly txnCount: number
+  /** The value of `dfs.namenode.checkpoint.period`. */
+  readonly periodMs: number
+}
+
+/** What the web port of a NameNode reports during a transition. */
+export interface ProgressSample {
+  /** True if a thread waits for a KDC. The field is absent if no thread dump was taken. */
+  readonly waitsForKdc?: boolean
+  readonly txid: number
+  /** The number of files and directories in the NameNode's namespace. */
+  readonly fileCount: number
+  /** Processor time since the process started. */
+  readonly cpuMs: number
+}
 
 const READ_MS = 2000
 const TXID_MS = 500

@@ -1,0 +1,6 @@
+export * from './data-node-contact.ts'
+export * from './jmx.ts'
+export * from './journal-channels.ts'
+export * from './name-node-beans.ts'
+export * from './safe-mode.ts'
+export * from './thread-dump.ts'

@@ -1,0 +1,73 @@
+/** Finds out whether a NameNode is in safe mode, and why. */
+import type { Address } from '@baton/runtime'
+import { IpcError, RemoteException } from '../ipc/index.ts'
+import type { IpcClient } from '../ipc/index.ts'
+import { ClientProtocol, SAFEMODE_GET } from '../protocol/index.ts'
+import { nameNodeAttribute } from './jmx.ts'
+import type { WebEndpoint } from './jmx.ts'
+import { fetchNumber } from './name-node-beans.ts'
+
+/**
+ * Why a NameNode is in safe mode.
+ * - `startup`: it has not left safe mode since its start, and waits for block reports.
+ * - `blocksFromFuture`: DataNodes have blocks that are newer than the namespace, as after a start
+ *   from an old image (`BlockManagerSafeMode.checkBlocksWithFutureGS`).
+ * - `permanent`: an administrator has entered safe mode, or has set a threshold above 1.
+ * - `other`: a full disk, or an unknown cause.
+ */
+export type SafeModeCause = 'off' | 'startup' | 'blocksFromFuture' | 'permanent' | 'other'
+
+/**
+ * Reads the cause from a safe mode message (`BlockManagerSafeMode.getSafeModeTip`). If an
+ * administrator or a full disk has turned safe mode on as well, Hadoop reports only that cause.
+ */
+export function classifySafeMode(message: string): SafeModeCause {
+  if (message === '') return 'off'
+  if (message.includes('generation stamps in future')) return 'blocksFromFuture'
+  if (message.includes('turned on manually') || hasUnreachableThreshold(message)) return 'permanent'
+  return /The reported blocks|The number of live datanodes/.test(message) ? 'startup' : 'other'
+}
+
+/** True if a safe mode message shows a `dfs.namenode.safemode.threshold-pct` above 1. */
+export function hasUnreachableThreshold(message: string): boolean {
+  // Java writes the number with the decimal separator of its locale.
+  const [, whole, fraction] = /to reach the threshold (\d+)[.,](\d+)/.exec(message) ?? []
+  return Number(`${whole}.${fraction}`) > 1
+}
+
+/** Resolves to the number of block reports that a standby has queued, or undefined on a failure. */
+export function fetchPendingReportCount(web: WebEndpoint): Promise<number | undefined> {
+  return fetchNumber(web, nameNodeAttribute('FSNamesystem', 'PendingDataNodeMessageCount'))
+}
+
+/**
+ * Completes a safe mode message. Once an administrator or a full disk has turned safe mode on as
+ * well, Hadoop's message no longer mentions blocks that are newer than the namespace.
+ */
+export async function revealBlocksFromFuture(web: WebEndpoint, message: string): Promise<string> {
+  const cause = classifySafeMode(message)
+  if (cause !== 'permanent' && cause !== 'other') return message
+  const bytes = nameNodeAttribute('NameNodeStatus', 'BytesWithFutureGenerationStamps')
+  if (((await fetchNumber(web, bytes)) ?? 0) === 0) return message
+  return `${message} The NameNode has also detected blocks with generation stamps in future.`
+}
+
+/**
+ * Stands in for the safe mode message if `/jmx` cannot be read. The RPC does not give the cause of
+ * the safe mode. Resolves to undefined if it fails too.
+ */
+export async function fetchSafeModeByRpc(
+  ipc: IpcClient,
+  address: Address,
+  limitMs: number,
+): Promise<string | undefined> {
+  const limits = { rpcTimeoutMs: limitMs, connectTimeoutMs: limitMs }
+  try {
+    const request = { action: SAFEMODE_GET }
+    const { result } = await ipc.call(address, ClientProtocol.setSafeMode, request, limits)
+    return result ? 'Safe mode is ON. The cause is unknown, because /jmx cannot be read.' : ''
+  } catch (error) {
+    if (error instanceof IpcError || error instanceof RemoteException) return undefined
+    throw error
+  }
+}
