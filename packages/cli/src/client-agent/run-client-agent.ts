@@ -31,11 +31,6 @@ export async function runClientAgent(given: Invocation<Options>): Promise<number
   const level = conf.read(LOG_LEVEL)
   const logger = await createLogger({ level, fields: { component: 'client-agent' } })
   const runtime = await io.runtime(logger)
-  const sockets = await openSocketTable()
-  await testKernel(sockets, runtime.network).catch((error: unknown) => {
-    if (!isDryRun || !(error instanceof CommandFailure)) throw error
-    logger.warn({}, `without --dry-run, the agent would not start: ${error.message}`)
-  })
   const addresses = [...nameservices.values()].flatMap(each => [...each.values()])
   const { agentKeytab, agentPrincipal } = CLIENT_AGENT_KEYS
   const kerberos = await openKerberosService({
@@ -48,18 +43,26 @@ export async function runClientAgent(given: Invocation<Options>): Promise<number
   const who = { user: userName(io), ...(kerberos && { logIn: kerberos.logIn }) }
   const client = new IpcClient(runtime, { ...who, callerContext: 'baton-client-agent' })
   const warnings = new RepeatedWarnings(runtime.clock, logger)
-  const daemonPorts = readDaemonPorts(conf, nameservices)
-  const settings = { nameservices, daemonPorts, isDryRun }
-  const stop = await startClientAgent({ ...settings, runtime, client, warnings, sockets })
-  const stopped = untilSignal(io, INTERRUPTS)
-  const names = [...nameservices.keys()].join(', ')
-  logger.info({ isDryRun }, `watching the connections of this host to the NameNodes of ${names}`)
-  io.reportReady()
-  logger.info({ signal: await stopped }, 'stopping')
-  stop()
-  client.close()
-  warnings.stop()
-  kerberos?.close()
+  try {
+    // This must follow the login, which can configure koffi only while it has loaded no library.
+    const sockets = await openSocketTable()
+    await testKernel(sockets, runtime.network).catch((error: unknown) => {
+      if (!isDryRun || !(error instanceof CommandFailure)) throw error
+      logger.warn({}, `without --dry-run, the agent would not start: ${error.message}`)
+    })
+    const settings = { nameservices, daemonPorts: readDaemonPorts(conf, nameservices), isDryRun }
+    const stop = await startClientAgent({ ...settings, runtime, client, warnings, sockets })
+    const stopped = untilSignal(io, INTERRUPTS)
+    const names = [...nameservices.keys()].join(', ')
+    logger.info({ isDryRun }, `watching the connections of this host to the NameNodes of ${names}`)
+    io.reportReady()
+    logger.info({ signal: await stopped }, 'stopping')
+    stop()
+  } finally {
+    client.close()
+    warnings.stop()
+    kerberos?.close()
+  }
   return EXIT.ok
 }
 

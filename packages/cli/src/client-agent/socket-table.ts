@@ -68,12 +68,23 @@ export async function openSocketTable(): Promise<SocketTable> {
     connectedTo(ports) {
       const found = new Map<bigint, ListedSocket>()
       let ownFiles: ReadonlySet<string> | undefined
-      const isOwn = (inode: number): boolean => (ownFiles ??= openFiles()).has(`socket:[${inode}]`)
+      const owns = (inode: number): boolean => (ownFiles ??= openFiles()).has(`socket:[${inode}]`)
       const states = (1 << STATE.established) | (1 << STATE.synSent)
       list(listRequest(states, FILTER.destinationMatches, ports), message => {
         const cookie = message.readBigUInt64LE(AT.cookie)
-        const earlier = known.get(cookie) ?? parseSocket(message, isOwn)
-        found.set(cookie, { ...earlier, ...parseProgress(message) })
+        const { identity, local, remote, uid, isOwn } = known.get(cookie) ?? parse(message, owns)
+        const isConnecting = message[AT.state] === STATE.synSent
+        const receivedCount = parseReceivedCount(message)
+        found.set(cookie, {
+          cookie,
+          identity,
+          local,
+          remote,
+          uid,
+          isOwn,
+          isConnecting,
+          receivedCount,
+        })
       })
       known = found
       return [...found.values()]
@@ -164,19 +175,17 @@ function listRequest(states: number, comparison: number, ports: readonly number[
   return withHeader('list', [body, filter])
 }
 
-type Progress = Pick<ClientSocket, 'isConnecting' | 'receivedCount'>
-
-function parseSocket(
+/** Returns the fields of a socket that never change. */
+function parse(
   message: Buffer,
-  isOwn: (inode: number) => boolean,
-): Omit<ListedSocket, keyof Progress> {
+  owns: (inode: number) => boolean,
+): Omit<ListedSocket, 'cookie' | 'isConnecting' | 'receivedCount'> {
   return {
-    cookie: message.readBigUInt64LE(AT.cookie),
     identity: Buffer.from(message.subarray(0, AT.idEnd)),
     local: parseEnd(message, 0),
     remote: parseEnd(message, 1),
     uid: message.readUInt32LE(AT.uid),
-    isOwn: isOwn(message.readUInt32LE(AT.inode)),
+    isOwn: owns(message.readUInt32LE(AT.inode)),
   }
 }
 
@@ -190,12 +199,11 @@ function parseEnd(message: Buffer, end: 0 | 1): Address {
   return { host: host.startsWith('0:0:0:0:0:ffff:') ? bytes.subarray(12).join('.') : host, port }
 }
 
-function parseProgress(message: Buffer): Progress {
-  const isConnecting = message[AT.state] === STATE.synSent
+function parseReceivedCount(message: Buffer): number {
   for (let at = AT.attributes; at < message.length; at += aligned(message.readUInt16LE(at))) {
     const isInfo = message.readUInt16LE(at + 2) === INET_DIAG_INFO
     if (isInfo && message.readUInt16LE(at) > 4 + SEGMENTS_IN_AT) {
-      return { isConnecting, receivedCount: message.readUInt32LE(at + 4 + SEGMENTS_IN_AT) }
+      return message.readUInt32LE(at + 4 + SEGMENTS_IN_AT)
     }
   }
   throw new CommandFailure(`the kernel does not count the packets of a socket. ${OTHER_REMEDY}`)

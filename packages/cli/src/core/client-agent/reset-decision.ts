@@ -58,6 +58,7 @@ export interface Evidence<Socket = ClientSocket> {
 
 export const REASONS_TO_KEEP = {
   answers: 'its host answers',
+  ended: 'they have ended meanwhile',
   noActive: 'no other NameNode says that it is active',
   severalActive: 'two NameNodes say that they are active',
   safeModeUnknown: 'the active NameNode has not said whether it is in safe mode',
@@ -84,7 +85,8 @@ export function decideReset(
   if (rival !== undefined) return keep('severalActive')
   if (!evidence.silentAddresses.has(formatAddress(socket.remote))) return keep('answers')
   const current = evidence.current.find(({ cookie }) => cookie === socket.cookie)
-  if (current?.receivedCount !== socket.receivedCount) return keep('answers')
+  if (current === undefined) return keep('ended')
+  if (current.receivedCount !== socket.receivedCount) return keep('answers')
   if (!socket.isConnecting && hasOutlasted(nameNode, successor)) return keep('severalActive')
   if (evidence.isInSafeMode === undefined) return keep('safeModeUnknown')
   if (evidence.isInSafeMode) return keep('safeMode')
