@@ -5,6 +5,7 @@ import { cleanUpAfterUs } from '../harness/clean-up.ts'
 import { program, someOf, wholeNumber } from '../harness/program.ts'
 import { benchApplications } from './applications/applications.ts'
 import { MAIN_ROWS, ROW_NAMES } from './applications/rows.ts'
+import { benchClientAgent, SOCKET_COUNTS } from './client-agent.ts'
 import { benchClient, CLIENT_FIGURES } from './client.ts'
 import { benchEnsemble, ENSEMBLE_FIGURES } from './ensemble.ts'
 import { benchFailover, FAILOVER_FIGURES } from './failover.ts'
@@ -55,6 +56,10 @@ bench('applications', ROW_NAMES, benchApplications, 3, wholeNumber)
     'each result is appended to this file; the runs that it already has are not repeated',
     join(tmpdir(), `baton-applications-${Date.now()}.jsonl`),
   )
+
+bench('client-agent', SOCKET_COUNTS, benchClientAgent, 1).description(
+  'the processor time, requests and memory of the client agent, in one run; needs root',
+)
 
 bench('failover', FAILOVER_FIGURES, benchFailover, 10).description(
   'controllers that are restarted, stopped or queried, beside real NameNodes',

@@ -35,7 +35,7 @@ async function stage() {
   await fabric.useGateway()
   const old = fabric.clientAddress(OLD_HOST).host
   const nn2 = { state: 'standby', onSafeMode: () => {} }
-  const address = { host: old.replace(/1$/, '254'), port: 0 }
+  const address = { host: fabric.ownHost, port: 0 }
   const server = new IpcServer(createNodeRuntime(), { address })
   server.register(ClientProtocol.name, {
     getHAServiceState: implement(ClientProtocol.getHAServiceState, () => nn2.state),

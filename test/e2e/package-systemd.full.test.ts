@@ -68,7 +68,13 @@ describe.runIf(canBoot)('the .deb under systemd', () => {
     expect((await host.run('command -v node')).exitCode).not.toBe(0)
     const verify = 'systemd-analyze verify --man=no /usr/lib/systemd/system/baton-*'
     expect(await host.run(verify)).toMatchObject({ exitCode: 0, text: '' })
-    for (const unit of ['baton-server', 'baton-journalnode', 'baton-console', 'baton-zkfc']) {
+    for (const unit of [
+      'baton-server',
+      'baton-journalnode',
+      'baton-console',
+      'baton-client-agent',
+      'baton-zkfc',
+    ]) {
       const [page, file = ''] = (await host.property(unit, 'Documentation')).split(' ')
       expect(page).toContain('man:baton(1)')
       await host.mustRun(`ls /usr/share/man/man1/baton.1.gz ${file.replace('file:', '')}`)
@@ -76,6 +82,17 @@ describe.runIf(canBoot)('the .deb under systemd', () => {
       if (unit !== 'baton-zkfc')
         await host.mustRun(`systemd-analyze security --threshold=39 ${unit}`)
     }
+  })
+
+  test('the client agent passes its test of the kernel as the user baton, with only CAP_NET_ADMIN', async () => {
+    const host = await bootWithBaton()
+    await configureHadoop(host)
+    await host.mustRun(
+      'systemctl start baton-client-agent; ls /run/baton-client-agent.service/ready',
+    )
+    const pid = await host.property('baton-client-agent', 'MainPID')
+    const status = await host.mustRun(`stat -c %U /proc/${pid}; grep CapEff /proc/${pid}/status`)
+    expect(status).toBe('baton\nCapEff:\t0000000000001000\n')
   })
 
   test('a start ends when the daemon is ready or has failed, and never waits for other hosts', async () => {

@@ -9,8 +9,11 @@ type Change = 'directories' | 'creates' | 'renames' | 'deletes' | 'marks'
  * The kinds of work that an application does side by side, each with its rest between two steps in
  * milliseconds. `creates` makes empty files. `marks` makes directories in one that is shared with
  * other applications, and `reads` counts them. Only `files`, `log` and `appends` need DataNodes.
+ * `flushes` exists only in `HBaseApplication.java`.
  */
-type Works = Readonly<Partial<Record<Change | 'reads' | 'files' | 'log' | 'appends', number>>>
+type Works = Readonly<
+  Partial<Record<Change | 'reads' | 'files' | 'log' | 'appends' | 'flushes', number>>
+>
 
 const USUAL_WORKS: Works = {
   directories: 200,

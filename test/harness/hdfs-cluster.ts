@@ -12,15 +12,17 @@ const DATA_NODES = ['dn1', 'dn2', 'dn3'] as const
 export type HdfsClusterOptions = Omit<HostClusterOptions, 'spareHosts'>
 
 /**
- * A complete HDFS: a `HostCluster`, one more host with three DataNodes, and one more host for
+ * A complete HDFS: a `HostCluster`, one more host with three DataNodes, and two more hosts for
  * applications. Packets to a host that is off or cut off vanish, as they do behind a router.
  */
 export class HdfsCluster {
   readonly hosts: HostCluster
   readonly hadoop: HadoopCluster
-  /** The numbers of the two additional hosts. */
+  /** The numbers of the three additional hosts. */
   readonly dataNodeHost: number
   readonly applicationHost: number
+  /** The host for applications with `baton client-agent`, which `hosts.startClientAgent` starts. */
+  readonly agentHost: number
   /** The process that runs all DataNodes. */
   dataNodes: Child
 
@@ -29,6 +31,7 @@ export class HdfsCluster {
     this.hadoop = hosts.hadoop
     this.dataNodeHost = hosts.hosts.length + 1
     this.applicationHost = hosts.hosts.length + 2
+    this.agentHost = hosts.hosts.length + 3
     this.dataNodes = this.startDataNodes()
   }
 
@@ -43,7 +46,7 @@ export class HdfsCluster {
     const hosts = await HostCluster.start(teardown, controllers, {
       ...options,
       hdfs,
-      spareHosts: 2,
+      spareHosts: 3,
     })
     const cluster = new HdfsCluster(hosts)
     await cluster.untilHasDataNodes('nn1')

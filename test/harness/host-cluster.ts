@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { until } from './child.ts'
 import type { Child, Teardown } from './child.ts'
+import { startClientAgent } from './client-agent.ts'
 import { eventsIn } from './controller-events.ts'
 import { Ensemble, serversOf } from './ensemble.ts'
 import type { Fabric } from './ensemble.ts'
@@ -194,6 +195,17 @@ export class HostCluster {
       logFile: join(directory, 'logs', `${name}.log`),
       cwd: directory,
       stdin: 'pipe',
+    })
+  }
+
+  /** Starts `baton client-agent` on a spare host. */
+  startClientAgent(host: number): Promise<Child> {
+    const { configuration, directory } = this.hadoop
+    const onHost = (command: readonly string[]): readonly string[] => this.command(host, command)
+    return startClientAgent(this.#teardown, {
+      onHost,
+      configuration,
+      logs: join(directory, 'logs'),
     })
   }
 

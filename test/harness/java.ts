@@ -23,6 +23,7 @@ export type JavaPeer =
   | `hadoop@${string}`
   | 'hadoop-benchmark'
   | 'hadoop-keys'
+  | 'hbase'
   | 'zookeeper'
   | `zookeeper@${string}`
   | 'zookeeper-3.4'
@@ -99,12 +100,12 @@ export function jarsOf(peer: JavaPeer): string {
 }
 
 /**
- * Compiles a program in `test/peers/java` against Hadoop's jars, and returns the folder with its
- * classes. The classes are kept in the user's cache.
+ * Compiles a program in `test/peers/java` against the jars of `peer`, and returns the folder with
+ * its classes. The classes are kept in the user's cache.
  */
-export function classesOf(program: string): string {
+export function classesOf(program: string, peer: JavaPeer = 'hadoop'): string {
   const source = join(ROOT, 'test/peers/java', `${program}.java`)
-  const jars = `${jarsOf('hadoop')}/*`
+  const jars = `${jarsOf(peer)}/*`
   const version = createHash('sha256').update(readFileSync(source)).update(jars).digest('hex')
   return cached(`${program}-${version.slice(0, 12)}`, folder => {
     const quick = QUICK_JAVA.map(flag => `-J${flag}`)
@@ -136,5 +137,6 @@ export function peersCache(): string {
 /** Fetches the jars before any test starts, so that no test waits for a download. */
 export function fetchPeers(): void {
   const files = readdirSync(join(ROOT, 'test/peers/maven')).map(file => file.replace('.xml', ''))
-  for (const peer of files) if (peer !== 'hadoop-benchmark') jarsOf(peer as JavaPeer)
+  const rarelyNeeded = ['hadoop-benchmark', 'hbase']
+  for (const peer of files) if (!rarelyNeeded.includes(peer)) jarsOf(peer as JavaPeer)
 }

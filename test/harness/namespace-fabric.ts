@@ -64,6 +64,11 @@ export class NamespaceFabric implements CuttableFabric {
     }
   }
 
+  /** The IP address at which the hosts reach the test process. */
+  get ownHost(): string {
+    return this.#host(TESTS)
+  }
+
   clientAddress(sid: number): Address {
     return { host: this.#host(sid), port: CLIENT_PORT }
   }

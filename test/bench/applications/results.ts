@@ -31,6 +31,7 @@ interface Failover {
   readonly withDefaults: ApplicationReport
   readonly withClientConfig: ApplicationReport
   readonly withFast: ApplicationReport
+  readonly withAgent: ApplicationReport
 }
 
 export type Outcome =
@@ -58,6 +59,7 @@ const COLUMNS: Readonly<Record<string, (failover: Failover) => number>> = {
   'application with `baton client-config`': ({ withClientConfig }) =>
     withClientConfig.longestPause.durationMs,
   'application with `--fast`': ({ withFast }) => withFast.longestPause.durationMs,
+  'application with `baton client-agent`': ({ withAgent }) => withAgent.longestPause.durationMs,
 }
 
 const TWO_ACTIVE = 'two active NameNodes'
@@ -88,6 +90,7 @@ export function problemsOf(result: Result): readonly string[] {
     default: outcome.withDefaults,
     configured: outcome.withClientConfig,
     fast: outcome.withFast,
+    agent: outcome.withAgent,
   }
   const ofApplications = Object.entries(reports).flatMap(([name, { failed, lost }]) => [
     ...failed.map(line => `${nameOf(result)}: a call of the ${name} application failed: ${line}`),

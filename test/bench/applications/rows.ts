@@ -23,8 +23,8 @@ export interface Row {
 const powerOff: Row['harm'] = ({ hosts }, active) => hosts.powerOff(active)
 
 /** Only the benchmark can still reach the host, like a client on the same side of the partition. */
-const cutOff: Row['harm'] = ({ hosts, dataNodeHost, applicationHost }, active) => {
-  for (const other of [dataNodeHost, applicationHost]) {
+const cutOff: Row['harm'] = ({ hosts, dataNodeHost, applicationHost, agentHost }, active) => {
+  for (const other of [dataNodeHost, applicationHost, agentHost]) {
     hosts.fabric.cut(other, hosts.hostOf(active))
     hosts.fabric.cut(hosts.hostOf(active), other)
   }

@@ -24,7 +24,12 @@ const WRITE_TIMEOUT = { 'dfs.qjournal.write-txns.timeout.ms': '12000' }
 /** Hadoop's guide to the Quorum Journal Manager advises a last method that always succeeds. */
 const USUAL_FENCING = { 'dfs.ha.fencing.methods': 'sshfence\nshell(/bin/true)' }
 
-type Applications = readonly [standard: Application, configured: Application, fast: Application]
+type Applications = readonly [
+  standard: Application,
+  configured: Application,
+  fast: Application,
+  assisted: Application,
+]
 
 /** Formats a namespace that the clusters of all rows with the same `hasMillionFiles` can copy. */
 export function createTemplate(teardown: Teardown, row: Row): Promise<string> {
@@ -36,7 +41,7 @@ export function createTemplate(teardown: Teardown, row: Row): Promise<string> {
   })
 }
 
-/** One run of one row: a new cluster, whose three applications rest until just before the failure. */
+/** One run of one row: a new cluster, whose four applications rest until just before the failure. */
 export class Trial {
   readonly #row: Row
   readonly #kind: ControllerKind
@@ -69,7 +74,7 @@ export class Trial {
       template,
       javaFlags,
     })
-    // The sysctl of the fast variant applies to a whole host, so the other two run elsewhere.
+    // The sysctl of the fast variant and the agent affect a whole host, so the other two run elsewhere.
     const host = cluster.dataNodeHost
     const standard = await cluster.startApplication('default', {}, host)
     standard.rest()
@@ -81,7 +86,10 @@ export class Trial {
     configured.rest()
     const fast = await cluster.startApplication('fast', await cluster.fastClientConfig())
     fast.rest()
-    const trial = new Trial(row, kind, cluster, [standard, configured, fast])
+    await cluster.hosts.startClientAgent(cluster.agentHost)
+    const assisted = await cluster.startApplication('agent', {}, cluster.agentHost)
+    assisted.rest()
+    const trial = new Trial(row, kind, cluster, [standard, configured, fast, assisted])
     await trial.#prepare()
     return trial
   }
@@ -119,21 +127,22 @@ export class Trial {
     ])
     if (servesAt === undefined) return { kind: 'noFailover', waitedMs: FAILOVER_MS_MAX }
     const load = loadavg()[0] ?? 0
-    const [standard, configured, fast] = this.#applications
+    const [standard, configured, fast, assisted] = this.#applications
     const reports = [
       standard.report(faultAt),
       configured.report(faultAt),
       fast.report(faultAt).finally(() => fast.rest()),
+      assisted.report(faultAt).finally(() => assisted.rest()),
     ] as const
     const recovered = Promise.allSettled(this.#row.isHostLost ? reports.slice(2) : reports)
     void Promise.race([recovered, sleep(RECOVERY_MS_MAX, null, { ref: false })]).then(onTakenOver)
     const allReports = Promise.all(reports)
-    const [[withDefaults, withClientConfig, withFast], twoActive] = await Promise.all([
+    const [[withDefaults, withClientConfig, withFast, withAgent], twoActive] = await Promise.all([
       allReports,
       this.#watchOldNameNode(servesAt, allReports),
     ])
     const outage = this.#outage(faultAt, servesAt)
-    const applications = { withDefaults, withClientConfig, withFast }
+    const applications = { withDefaults, withClientConfig, withFast, withAgent }
     return { kind: 'failover', faultAt, load, outage, twoActive, ...applications }
   }
 

@@ -81,7 +81,7 @@ export async function startUnit(
  * Builds a Baton package for the playbooks to install. It has the layout of the released .tar.gz,
  * but runs the program of this checkout with the Node.js that runs the tests.
  */
-async function makePackage(folder: string): Promise<string> {
+export async function makePackage(folder: string): Promise<string> {
   const tree = join(folder, 'package/baton-ha')
   const program = join(tree, 'lib/baton-ha')
   mkdirSync(join(program, 'bin'), { recursive: true })

@@ -66,6 +66,9 @@ const ACTS = {
     for (const name of all('StateDirectory')) mkdirSync(`/var/lib/${name}`, { recursive: true })
     const log = openSync(`/var/log/${unit}.log`, 'a')
     const account = [`--reuid=${user}`, `--regid=${group}`, '--init-groups']
+    for (const name of all('AmbientCapabilities').map(each => each.slice(4).toLowerCase())) {
+      account.push(`--inh-caps=+${name}`, `--ambient-caps=+${name}`)
+    }
     const env = [
       '-i',
       `PATH=${process.env.PATH}`,
@@ -88,6 +91,7 @@ const ACTS = {
     process.kill(pid, settings.get('KillSignal')?.at(-1) ?? 'SIGTERM')
     while (pidOf(unit) !== undefined) await sleep(20)
   },
+  restart: (unit, settings) => ACTS.stop(unit, settings).then(() => ACTS.start(unit, settings)),
 }
 
 const [verb, ...words] = process.argv.slice(2)

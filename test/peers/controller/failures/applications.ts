@@ -7,12 +7,12 @@ import type { HostCluster } from '../../../harness/host-cluster.ts'
 /**
  * `default` has Hadoop's defaults, and `advised` the settings of `baton client-config`. `repeating`
  * sends pings from a host with `net.ipv4.tcp_retries2=5`, so it repeats its calls after a network
- * outage of 13 s.
+ * outage of 13 s. `agent` has Hadoop's defaults, and `baton client-agent` on its host.
  */
-export type ApplicationKind = 'default' | 'advised' | 'repeating'
+export type ApplicationKind = 'default' | 'advised' | 'repeating' | 'agent'
 
-/** The applications need this many spare hosts, because the sysctl applies to a whole host. */
-export const APPLICATION_HOSTS = 2
+/** The applications need this many spare hosts, because the sysctl and the agent affect a whole host. */
+export const APPLICATION_HOSTS = 3
 
 /** The applications work slowly, because many clusters share the machine. */
 const WORKS = { directories: 2_000, creates: 2_000, renames: 2_000, deletes: 2_000 }
@@ -52,7 +52,9 @@ export class Applications {
     cluster: HostCluster,
     kinds: readonly ApplicationKind[],
   ): Promise<Applications> {
-    const [host, otherHost] = [cluster.hosts.length + 1, cluster.hosts.length + 2]
+    const host = cluster.hosts.length + 1
+    const [otherHost, agentHost] = [host + 1, host + 2]
+    await cluster.startClientAgent(agentHost)
     await cluster.fabric.setSysctl(otherHost, 'net.ipv4.tcp_retries2', 5)
     const advice = await cluster.hadoop.baton('client-config', ['--json'])
     if (advice.exitCode !== 0) throw new Error(`baton client-config failed: ${advice.text}`)
@@ -60,8 +62,9 @@ export class Applications {
       default: { host, settings: {} },
       advised: { host, settings: JSON.parse(advice.stdout) as Record<string, string> },
       repeating: { host: otherHost, settings: REPEATING },
+      agent: { host: agentHost, settings: {} },
     }
-    const started = kinds.map(async name => {
+    const started = [...kinds, 'agent' as const].map(async name => {
       const application = await Application.start(cluster, { name, works: WORKS, ...options[name] })
       return [name, application] as const
     })
@@ -96,13 +99,14 @@ export class Applications {
   }
 
   /**
-   * Waits until all applications have worked since `time`. Returns without an error if their own
-   * timeouts pass first.
+   * Waits until all applications, or only the one of the kind `only`, have worked since `time`.
+   * Returns without an error if their own timeouts pass first.
    */
-  async waitForWorkSince(time: number): Promise<void> {
+  async waitForWorkSince(time: number, only?: ApplicationKind): Promise<void> {
+    const awaited = [...this.#all].filter(([kind]) => kind === (only ?? kind))
     const deadline = Date.now() + OWN_TIMEOUTS_MS
     const isOver = (): boolean =>
-      Date.now() > deadline || [...this.#all.values()].every(each => each.hasWorkedSince(time))
+      Date.now() > deadline || awaited.every(([, each]) => each.hasWorkedSince(time))
     await until('the applications work', isOver, { everyMs: 500 })
   }
 

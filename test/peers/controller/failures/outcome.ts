@@ -82,9 +82,10 @@ export async function observe(trial: Trial, row: Row): Promise<Outcome> {
   const longestPauseMs = writer.takeLongestGapMs()
   await writer.stop()
   const servedAt = Date.now() - QUIET_MS
-  // The applications wait 120 s for a host that stays silent, which most rows do not sit out.
+  // Without the agent, applications wait 120 s for a silent host, which most rows do not sit out.
   const hasAwaitedApplications = isServing && (trial.unplugged.size === 0 || row.isPatient === true)
-  if (hasAwaitedApplications) await applications.waitForWorkSince(servedAt)
+  if (isServing)
+    await applications.waitForWorkSince(servedAt, hasAwaitedApplications ? undefined : 'agent')
   const pauses = applications.pauses(startedAt, servedAt)
   await Promise.all([watches.nn1.stop(), watches.nn2.stop()])
 

@@ -28,6 +28,11 @@ const PAUSE_NOISE_MS = 8_000
  * controllers by this much.
  */
 const FAILOVER_MS = 25_000
+/**
+ * How much longer than the writer an application with the agent may wait. Hadoop's client sleeps for
+ * up to 23 s between two attempts, and one attempt to connect takes 20 s while no NameNode is active.
+ */
+const AGENT_EXTRA_MS = 45_000
 const TABLE_HEAD = `
 | failure: longest pause of the writer (and of the applications) | Hadoop's controllers | Baton's |
 | --- | --- | --- |
@@ -72,6 +77,18 @@ function expectNoWorse(
     soft(lost, `changes that the ${kind} application has lost`).toEqual([])
     soft(failed, `failed calls of the ${kind} application`).toEqual([])
     if (baton.hasAwaitedApplications) soft(longestPauseMs, `${kind} works again`).toBeDefined()
+  }
+  const withAgent = baton.applications.find(({ kind }) => kind === 'agent')
+  soft(withAgent?.longestPauseMs ?? Infinity, 'longest pause with the agent').toBeLessThan(
+    baton.hasAwaitedApplications ? Infinity : baton.longestPauseMs + AGENT_EXTRA_MS,
+  )
+  const failing = hadoop.applications
+    .filter(({ failed }) => failed.length > 0)
+    .map(({ kind }) => kind)
+  if (hadoop.isServing && !failing.includes('default')) {
+    soft(failing, "applications with failed calls under Hadoop's controllers").not.toContain(
+      'agent',
+    )
   }
   soft(baton.bothActiveMs, 'time with two active NameNodes').toBeLessThanOrEqual(bothActiveLimitMs)
 

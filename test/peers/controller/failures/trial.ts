@@ -32,7 +32,7 @@ export interface Setup extends Omit<HostClusterOptions, 'template' | 'launcher' 
   readonly disks?: readonly string[]
   /** The number of the writer's threads. Default 1. */
   readonly clients?: number
-  /** The kinds of applications. By default these are `default` and `advised`. */
+  /** The kinds of applications besides `agent`. By default these are `default` and `advised`. */
   readonly applications?: readonly ApplicationKind[]
   /** A command prefix, such as `unshare ...`, with which the NameNode nn1 is started. */
   readonly nameNodeLauncher?: readonly string[]
