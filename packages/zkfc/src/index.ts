@@ -21,6 +21,8 @@ export type {
 } from './core/controller/report.ts'
 export { LEASE_ADVICE, type LeaseFault } from './core/lease-faults.ts'
 export { znodeData } from './core/election/active-breadcrumb.ts'
+export { RECLAIM_ZNODE, SEPARATE_CLUSTERS } from './core/election/election-owner.ts'
+export { findOwner, LOCK_NAME } from './zookeeper/election-znodes.ts'
 export { createOtherTargets, createTarget } from './config/ha-service-target.ts'
 export type { HaServiceTarget } from './config/ha-service-target.ts'
 export * from './process/local-processes.ts'

@@ -1,8 +1,8 @@
 import { changedServers, listedServers, orAbsent, ZooKeeper, type Stat } from '@baton/client'
 import { decodeActiveNodeInfo } from '@baton/hadoop'
 import { formatAddress, type Runtime } from '@baton/runtime'
-import { PAUSES_ZNODE, pausesHolding, zooKeeperAccess } from '@baton/zkfc'
-import type { ZkfcConfig, ZooKeeperAccess } from '@baton/zkfc'
+import { findOwner, LOCK_NAME, PAUSES_ZNODE, pausesHolding, zooKeeperAccess } from '@baton/zkfc'
+import type { HaServiceTarget, ZkfcConfig, ZooKeeperAccess } from '@baton/zkfc'
 import { ANSWER_WITHIN_MS } from '../core/status/facts.ts'
 import type { Answer, ElectionFacts, EnsembleMembers, LockFacts } from '../core/status/facts.ts'
 import { toAnswer } from './answer-of.ts'
@@ -17,15 +17,21 @@ export class ElectionWatch {
   readonly #clock: Runtime['clock']
   readonly #parentPath: string
   readonly #isSecured: boolean
+  readonly #findOwner: (znode?: string) => ReturnType<typeof findOwner>
   #zookeeper: ZooKeeper
 
   constructor(
     runtime: Runtime,
-    config: ZooKeeperAccess & Pick<ZkfcConfig, 'parentPath' | 'sessionTimeoutMs'>,
+    config: ZooKeeperAccess & Pick<ZkfcConfig, 'parentPath' | 'sessionTimeoutMs' | 'sharedEdits'>,
+    targets: readonly HaServiceTarget[],
   ) {
     this.#clock = runtime.clock
     this.#parentPath = config.parentPath
     this.#isSecured = config.tls !== undefined
+    const ours = { nameNodes: targets.map(({ ref }) => ref), sharedEdits: config.sharedEdits }
+    const query = { parentPath: config.parentPath, ours, ...LIMITS }
+    this.#findOwner = znode =>
+      findOwner(runtime, this.#zookeeper, { ...query, ...(znode && { znode }) })
     this.#open = () =>
       new ZooKeeper({
         runtime,
@@ -45,12 +51,13 @@ export class ElectionWatch {
   }
 
   async #ask(): Promise<ElectionFacts> {
-    const [parent, lock, breadcrumb, pauses, members] = await Promise.all([
+    const [parent, lock, breadcrumb, pauses, members, foreign] = await Promise.all([
       this.#zookeeper.exists(this.#parentPath, LIMITS),
-      this.#read('ActiveStandbyElectorLock'),
+      this.#read(LOCK_NAME),
       this.#read('ActiveBreadCrumb'),
       this.#read(PAUSES_ZNODE),
       this.#members(),
+      this.#findForeign(),
     ])
     return {
       isFormatted: parent !== undefined,
@@ -58,8 +65,18 @@ export class ElectionWatch {
       breadcrumb: breadcrumb === undefined ? undefined : namenodeIn(breadcrumb),
       pauses: pauses === undefined ? [] : pausesHolding(pauses.data, this.#clock.wallTime()),
       members,
+      ...(foreign && { foreign }),
       sessionTimeoutMs: this.#zookeeper.negotiatedTimeoutMs,
     }
+  }
+
+  async #findForeign(): Promise<ElectionFacts['foreign']> {
+    const [ofLock, ofBreadcrumb] = await Promise.all([
+      this.#findOwner(LOCK_NAME),
+      this.#findOwner(),
+    ])
+    const node = (ofLock.named.length > 0 ? ofLock.foreign : undefined) ?? ofBreadcrumb.foreign
+    return node && { id: node.namenodeId, address: formatAddress(node), znode: this.#parentPath }
   }
 
   /** Reads the members from `/zookeeper/config`, which does not exist before ZooKeeper 3.5. */

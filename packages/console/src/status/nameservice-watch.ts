@@ -463,9 +463,9 @@ async function openHttpsNetwork({
 
 async function openCoordination(
   { conf, nameservice, runtime, logIn }: NameserviceWatchOptions,
-  [target]: readonly HaServiceTarget[],
+  targets: readonly HaServiceTarget[],
 ): Promise<Coordination> {
-  const own = target?.conf ?? conf
+  const own = targets[0]?.conf ?? conf
   const read = (from: Configuration) => readZkfcConfig(from, nameservice, runtime)
   try {
     // The current user may not be allowed to read the file in `ha.zookeeper.auth`. Continue without
@@ -477,7 +477,7 @@ async function openCoordination(
       throw error
     })
     const withLogin = logIn === undefined ? config : withTicketLogin(config)
-    const election = new ElectionWatch(runtime, withLogin)
+    const election = new ElectionWatch(runtime, withLogin, targets)
     const findPrincipals = async (): Promise<readonly string[]> => {
       const login = withLogin.sasl?.kerberos
       if (login === undefined || (login.credential ?? 'ticketCache') !== 'ticketCache') return []

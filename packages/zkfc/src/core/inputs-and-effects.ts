@@ -26,6 +26,14 @@ export interface NodeRef {
 
 export type { ProcessIdentity }
 
+/** Whose election this is (`election/election-owner.ts`). */
+export interface ElectionOwner {
+  /** The addresses of our cluster's NameNodes: the configured ones, and the recorded ones. */
+  readonly members: readonly NodeRef[]
+  /** A NameNode of another cluster that uses these znodes. */
+  readonly foreign: NodeRef | undefined
+}
+
 export type ZkPath = 'parent' | 'lock' | 'crumb'
 
 type Write<Path> =
@@ -210,6 +218,7 @@ export type InputBody =
   | ZooKeeperInput
   /** The watch on the breadcrumb has fired. */
   | { readonly kind: 'breadcrumbChanged' }
+  | { readonly kind: 'ownerRead'; readonly owner: ElectionOwner }
   | LeaseInput
   | Called
   | Fenced

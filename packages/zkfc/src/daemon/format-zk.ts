@@ -1,15 +1,16 @@
-import { ZooKeeper, ZooKeeperError } from '@baton/client'
+import { wasCreated, ZooKeeper, ZooKeeperError } from '@baton/client'
 import type { ACL } from '@baton/client'
 import { formatAddress, parentDirectory } from '@baton/runtime'
 import type { Runtime } from '@baton/runtime'
-import { decodeBreadcrumb } from '../core/election/active-breadcrumb.ts'
+import { namedIn } from '../core/election/active-breadcrumb.ts'
 import { zooKeeperAccess } from '../config/config.ts'
 import type { ZkfcConfig } from '../config/config.ts'
+import { describeForeign, SEPARATE_CLUSTERS } from '../core/election/election-owner.ts'
 import { ACL_REFUSALS } from '../core/election/zk-results.ts'
 import type { NodeRef } from '../core/inputs-and-effects.ts'
 import { EXIT_NO_SERVICE, zooKeeperUnreachable } from './start-checks.ts'
 import { StartError } from '../config/start-error.ts'
-import { CRUMB_NAME, LOCK_NAME } from '../zookeeper/zk-session-io.ts'
+import { CRUMB_NAME, findOwner, LOCK_NAME, readIfAllowed } from '../zookeeper/election-znodes.ts'
 import { isOneHost } from '../zookeeper/znode-spelling.ts'
 
 /*
@@ -24,7 +25,8 @@ import { isOneHost } from '../zookeeper/znode-spelling.ts'
  * Unlike Hadoop, the command warns and prompts again in two cases: a controller holds the lock, or
  * our NameNodes are recorded under another nameservice, which suggests that ours is misspelt.
  * -force continues in both cases. -nonInteractive stops in the second case, because the new znode
- * would start a second election for the same NameNodes.
+ * would start a second election for the same NameNodes. No option takes the lock away from a
+ * NameNode that may belong to another cluster.
  *
  * An ancestor that already exists gets the configured ACL if its ACL differs.
  */
@@ -46,10 +48,12 @@ export interface FormatOptions {
 
 export type FormatResult = 'formatted' | 'denied'
 
+type Io = Pick<Runtime, 'clock' | 'random' | 'network' | 'logger'>
+
 const ACL_TRIES_MAX = 3
 
 export async function formatZk(
-  runtime: Pick<Runtime, 'clock' | 'random' | 'network' | 'logger'>,
+  runtime: Io,
   config: ZkfcConfig,
   options: FormatOptions,
 ): Promise<FormatResult> {
@@ -57,7 +61,7 @@ export async function formatZk(
   try {
     const { parentPath } = config
     if ((await client.exists(parentPath)) !== undefined) {
-      if (!(await mayClear(client, parentPath, options))) return 'denied'
+      if (!(await mayClear(runtime, client, config, options))) return 'denied'
       await clearParent(client, parentPath)
     } else if (!(await mayBegin(runtime, client, parentPath, options))) return 'denied'
     await ensureParent(client, config)
@@ -80,7 +84,7 @@ export async function formatZk(
  * children.
  */
 export async function formatUnattended(
-  runtime: Pick<Runtime, 'clock' | 'random' | 'network' | 'logger'>,
+  runtime: Io,
   config: ZkfcConfig,
   nodes: readonly NodeRef[],
   signal: AbortSignal,
@@ -102,10 +106,7 @@ export async function formatUnattended(
 }
 
 /** Opens a session. Rejects with exit code 6 if it does not connect within the session timeout. */
-async function connect(
-  runtime: Pick<Runtime, 'clock' | 'random' | 'network' | 'logger'>,
-  config: ZkfcConfig,
-): Promise<ZooKeeper> {
+async function connect(runtime: Io, config: ZkfcConfig): Promise<ZooKeeper> {
   let client: ZooKeeper | undefined
   let cancel = (): void => {}
   try {
@@ -136,31 +137,46 @@ async function connect(
 }
 
 async function mayClear(
+  runtime: Io,
   client: ZooKeeper,
-  parentPath: string,
+  { parentPath, sharedEdits }: ZkfcConfig,
   options: FormatOptions,
 ): Promise<boolean> {
+  const lockPath = `${parentPath}/${LOCK_NAME}`
+  const isLocked = (await client.exists(lockPath)) !== undefined
+  const ours = { nameNodes: options.nodes, sharedEdits }
+  const query = { parentPath, ours, znode: isLocked ? LOCK_NAME : CRUMB_NAME }
+  const { named, foreign } = await findOwner(runtime, client, query)
+  const [node] = named
+  if (foreign)
+    options.tell?.(`WARNING: ${describeForeign(foreign, parentPath)}. ${SEPARATE_CLUSTERS}`)
+  if (foreign && isLocked) {
+    options.tell?.(
+      'Nothing was changed, because the controller of that NameNode holds the lock. If it belongs ' +
+        'to this cluster, stop it, wait until its session has expired, and try again',
+    )
+    return false
+  }
   if (!options.force && !options.interactive) {
     options.tell?.(`${parentPath} exists; nothing was changed; -force clears it`)
     return false
   }
-  const holder = await lockHolder(client, `${parentPath}/${LOCK_NAME}`)
-  if (holder !== undefined) {
+  const holder = node ? `${node.namenodeId} (${formatAddress(node)})` : 'an unknown NameNode'
+  if (isLocked) {
     options.tell?.(
-      `WARNING: the failover controller of ${holder} holds the lock ` +
-        `${parentPath}/${LOCK_NAME}. Clearing it takes the lock away: a failover may follow, and ` +
-        'the old active NameNode would not be fenced, because the breadcrumb is deleted too. ' +
-        'Stop the failover controllers first',
+      `WARNING: the failover controller of ${holder} holds the lock ${lockPath}. Clearing it ` +
+        'takes the lock away: a failover may follow, and the old active NameNode would not be ' +
+        'fenced, because the breadcrumb is deleted too. Stop the failover controllers first',
     )
   }
   if (options.force) return true
   if (!(await options.confirm(parentPath))) return false
-  return holder === undefined || options.ask(`Take the lock from the controller of ${holder}?`)
+  return !isLocked || options.ask(`Take the lock from the controller of ${holder}?`)
 }
 
 /** Asks for confirmation if another nameservice's breadcrumb names one of our NameNodes. */
 async function mayBegin(
-  runtime: Pick<Runtime, 'clock' | 'network'>,
+  runtime: Io,
   client: ZooKeeper,
   parentPath: string,
   options: FormatOptions,
@@ -170,13 +186,12 @@ async function mayBegin(
   const { children } = await client.getChildren(above)
   for (const nameservice of children) {
     const path = `${above === '/' ? '' : above}/${nameservice}/${CRUMB_NAME}`
-    const found = await readNode(client, path)
-    if (found.kind !== 'named') continue
-    const named = found.node
+    const [named] = namedIn((await readIfAllowed(client, path)).data)
+    if (named === undefined) continue
     const onPort = options.nodes.filter(({ port }) => port === named.port)
     const isOurs = await Promise.all(onPort.map(({ host }) => isOneHost(runtime, host, named.host)))
     if (!isOurs.includes(true)) continue
-    const address = formatAddress({ host: named.host, port: named.port })
+    const address = formatAddress(named)
     options.tell?.(
       `WARNING: ${address}, one of the NameNodes here, is or was last active under the nameservice ` +
         `${nameservice}, and ${parentPath} does not exist. Is dfs.nameservices misspelt? A second ` +
@@ -190,37 +205,6 @@ async function mayBegin(
   return true
 }
 
-/** Describes the NameNode in the lock, or returns undefined if there is no lock. */
-async function lockHolder(client: ZooKeeper, path: string): Promise<string | undefined> {
-  const found = await readNode(client, path)
-  if (found.kind === 'absent') return undefined
-  if (found.kind === 'unreadable') return found.description
-  const { namenodeId, host, port } = found.node
-  return `${namenodeId} (${formatAddress({ host, port })})`
-}
-
-type FoundNode =
-  | { readonly kind: 'named'; readonly node: NodeRef }
-  | { readonly kind: 'unreadable'; readonly description: string }
-  | { readonly kind: 'absent' }
-
-/** Reads the NameNode that a lock or breadcrumb znode names. */
-async function readNode(client: ZooKeeper, path: string): Promise<FoundNode> {
-  try {
-    const { data } = await client.getData(path)
-    const decoded = decodeBreadcrumb(data ?? new Uint8Array(0))
-    if (decoded.ok) return { kind: 'named', node: decoded.value[0] }
-    const description = `a NameNode whose name cannot be read from the lock (${decoded.reason})`
-    return { kind: 'unreadable', description }
-  } catch (error) {
-    if (!(error instanceof ZooKeeperError)) throw error
-    if (error.codeName === 'noNode') return { kind: 'absent' }
-    if (error.codeName !== 'noAuth') throw error
-    const description = 'an unknown NameNode (the ACL denies reading the lock)'
-    return { kind: 'unreadable', description }
-  }
-}
-
 async function clearParent(client: ZooKeeper, parentPath: string): Promise<void> {
   try {
     await client.deleteRecursive(parentPath)
@@ -230,18 +214,13 @@ async function clearParent(client: ZooKeeper, parentPath: string): Promise<void>
   }
 }
 
-async function ensureParent(client: ZooKeeper, config: ZkfcConfig): Promise<void> {
-  const parts = config.parentPath.split('/').filter(part => part !== '')
+async function ensureParent(client: ZooKeeper, { parentPath, acl }: ZkfcConfig): Promise<void> {
+  const parts = parentPath.split('/').filter(part => part !== '')
   let path = ''
   for (const part of parts) {
     path += `/${part}`
-    const acl = config.acl
-    try {
-      await client.create(path, new Uint8Array(0), { acl })
-    } catch (error) {
-      if (!(error instanceof ZooKeeperError) || error.codeName !== 'nodeExists') throw error
-      await ensureAcl(client, path, acl)
-    }
+    const isNew = await wasCreated(client.create(path, new Uint8Array(0), { acl }))
+    if (!isNew) await ensureAcl(client, path, acl)
   }
 }
 

@@ -118,7 +118,14 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
 
   // ZooKeeper.
   const { parentPath, acl } = config
-  const pauses = new PauseStore({ runtime, path: `${statePath}.pauses`, parentPath, acl, step })
+  const pauses = new PauseStore({
+    runtime,
+    path: `${statePath}.pauses`,
+    parentPath,
+    acl,
+    step,
+    mayShare: () => zk.owner.isOurs,
+  })
   const zk: ZkSessionIo = new ZkSessionIo(runtime, config, nodes, step, client => {
     pauses.follow(client)
     lease?.onConnected(client)

@@ -29,6 +29,8 @@ export interface PauseStoreOptions {
   readonly parentPath: string
   readonly acl: readonly ACL[]
   readonly step: (input: InputBody) => void
+  /** False while the znode may be that of another cluster, which our pauses must not affect. */
+  readonly mayShare: () => boolean
 }
 
 export class PauseStore {
@@ -141,6 +143,7 @@ export class PauseStore {
     const records = mergeRecords(shared.records, this.#records)
     if (sameRecords(records, shared.records)) return
     this.#shared = undefined
+    if (!this.#options.mayShare()) return this.#readLater(client)
     const path = this.#znode
     const data = encodeJson({ pauses: records })
     const { version } = shared

@@ -17,10 +17,11 @@ import type {
   ZkPath,
   ZkResult,
 } from '../core/inputs-and-effects.ts'
-import { ZnodeSpelling } from './znode-spelling.ts'
+import { CRUMB_NAME, LOCK_NAME } from './election-znodes.ts'
+import { OwnerWatch } from './owner-watch.ts'
+import { respellData } from './znode-spelling.ts'
 
-export const LOCK_NAME = 'ActiveStandbyElectorLock'
-export const CRUMB_NAME = 'ActiveBreadCrumb'
+export { CRUMB_NAME, LOCK_NAME }
 
 const FOLLOW_AFTER_MS = 10_000
 
@@ -31,9 +32,10 @@ export type SessionRuntime = Pick<Runtime, 'clock' | 'random' | 'network' | 'log
  * the core in the order in which they arrive.
  */
 export class ZkSessionIo {
+  readonly owner: OwnerWatch
   readonly #runtime: SessionRuntime
   readonly #config: ZkfcConfig
-  readonly #spelling: ZnodeSpelling
+  readonly #nodes: readonly NodeRef[]
   readonly #step: (input: InputBody) => void
   readonly #onConnected: (client: ZooKeeper) => void
   #client: ZooKeeper | undefined
@@ -41,9 +43,8 @@ export class ZkSessionIo {
   #stopFollowing: Cancel = () => {}
 
   /**
-   * `nodes` are all NameNodes of the nameservice. `onConnected` is called on each new connection to
-   * ZooKeeper before the election learns of it. Any requests that `onConnected` sends therefore
-   * reach ZooKeeper before the election's requests.
+   * `nodes` are all NameNodes of the nameservice, ours first. `onConnected` is called on each new
+   * connection before the election learns of it, so its requests precede those of the election.
    */
   constructor(
     runtime: SessionRuntime,
@@ -55,8 +56,11 @@ export class ZkSessionIo {
     this.#onConnected = onConnected
     this.#runtime = runtime
     this.#config = config
-    this.#spelling = new ZnodeSpelling(runtime, nodes)
+    this.#nodes = nodes
     this.#step = step
+    const { parentPath, sharedEdits } = config
+    const query = { parentPath, ours: { nameNodes: nodes, sharedEdits } }
+    this.owner = new OwnerWatch(runtime, query, owner => step({ kind: 'ownerRead', owner }))
   }
 
   /**
@@ -173,8 +177,10 @@ export class ZkSessionIo {
     if (client === undefined || handle !== this.#handle) return
     const step = (result: ZkResult): void => this.#step({ kind: 'zkReplied', handle, id, result })
     submitTo(client, this.#request(operation, handle), result => {
+      // The controller joins the election after this reply, and must know its owner by then.
+      if (operation.path === 'parent') return void this.owner.whenRead.then(() => step(result))
       if (!result.ok || result.data === undefined) return step(result)
-      const data = this.#spelling.ours(result.data)
+      const data = respellData(this.#runtime, result.data, this.#nodes)
       if (data instanceof Uint8Array) return step({ ...result, data })
       void data.then(found => step({ ...result, data: found }))
     })
@@ -238,14 +244,19 @@ export class ZkSessionIo {
   }
 
   #onState(handle: number, client: ZooKeeper, state: SessionState): void {
-    // Stop watching for reconfigurations of the ensemble. The timer for that would otherwise keep
-    // the process from exiting, and so delay its restart.
-    if (state === 'closed' && client === this.#client) this.#stopFollowing()
+    // Timers would keep the process from exiting, and so delay its restart.
+    if (state === 'closed' && client === this.#client) {
+      this.#stopFollowing()
+      this.owner.follow(undefined)
+    }
     // Two states are not passed on: `close()` reports `closed` itself, and the elector does not
     // need `connecting`.
     if (state === 'connecting' || state === 'closed' || handle !== this.#handle) return
     const session = client.session
-    if (state === 'connected') this.#onConnected(client)
+    if (state === 'connected') {
+      this.owner.follow(client)
+      this.#onConnected(client)
+    }
     this.#step({
       kind: 'session',
       handle,

@@ -8,7 +8,7 @@ import type {
 import type { FailoverSettings } from '../../src/core/settings.ts'
 import type { ZkResult } from '../../src/core/inputs-and-effects.ts'
 import { ZkFailoverController } from '../../src/core/controller/zk-failover-controller.ts'
-import { znodeData } from '../../src/core/election/active-breadcrumb.ts'
+import { namedIn, znodeData } from '../../src/core/election/active-breadcrumb.ts'
 import { printEffect } from './print-effect.ts'
 
 /*
@@ -279,6 +279,12 @@ const INPUTS: Readonly<Record<string, MakeInput>> = {
     id: core.graceful.state.read?.id ?? 0,
     result: zkResult(core, args),
   }),
+  /** The record in the parent znode lists the addresses of these data as our cluster's. */
+  members: (_core, args) => {
+    const recorded = args.flatMap(name => namedIn(DATA[name] ?? new Uint8Array(0)))
+    const members = [SETTINGS.local, ...SETTINGS.others, ...recorded]
+    return { kind: 'ownerRead', owner: { members, foreign: undefined } }
+  },
   watch: (core, args) => ({
     kind: 'watchFired',
     handle: Number(option(args, 'handle') ?? core.session.state.handle),

@@ -25,6 +25,10 @@ export interface WorldOptions {
   readonly onFence?: (target: string) => number
   /** Lets processes exit with an error, for tests of how the other processes react. */
   readonly mayCrash?: boolean
+  /** The simulation of another world, for a second cluster that uses its coordination server. */
+  readonly sim?: Simulation
+  /** The host of each NameNode. The default is its id. */
+  readonly hosts?: Partial<Record<NodeId, string>>
 }
 
 const NS = 'mycluster'
@@ -40,15 +44,17 @@ export class World {
   localProcesses: LocalProcesses = { ...noLocalProcesses, bootId: () => Promise.resolve('boot-1') }
   /** Starts the HTTP server of a controller. */
   startHttp: ((id: NodeId) => StartHttp) | undefined
+  readonly #hostOf: (id: NodeId) => string
   readonly #entries: readonly (readonly [string, string])[]
 
   constructor(options: WorldOptions = {}) {
     const failOnCrash = options.mayCrash !== true
-    this.sim = new Simulation({ seed: options.seed ?? 1, failOnCrash })
+    this.sim = options.sim ?? new Simulation({ seed: options.seed ?? 1, failOnCrash })
+    this.#hostOf = id => options.hosts?.[id] ?? id
     this.nodes = options.nodes ?? ['nn1', 'nn2']
     this.#entries = options.entries ?? []
     for (const id of this.nodes) {
-      const host = this.sim.host(id)
+      const host = this.sim.host(this.#hostOf(id))
       host.onExec((_command, { env }) => {
         const target = env['target_namenodeid'] ?? '?'
         this.fenced.push(target)
@@ -60,7 +66,7 @@ export class World {
 
   conf(id: NodeId): Configuration {
     const perNode = this.nodes.map(
-      node => [`dfs.namenode.rpc-address.${NS}.${node}`, `${node}:8020`] as const,
+      node => [`dfs.namenode.rpc-address.${NS}.${node}`, `${this.#hostOf(node)}:8020`] as const,
     )
     return Configuration.fromEntries([
       ['dfs.nameservices', NS],
@@ -116,7 +122,7 @@ export class World {
 
   startNameNode(id: NodeId): void {
     const entry: { process: SimProcess; node?: ReferenceNameNode } = {
-      process: this.sim.host(id).spawn(
+      process: this.sim.host(this.#hostOf(id)).spawn(
         'namenode',
         async (runtime, self) => {
           const node = await ReferenceNameNode.start({
@@ -136,7 +142,7 @@ export class World {
 
   startController(id: NodeId): Zkfc | undefined {
     const entry: { process: SimProcess; zkfc?: Zkfc } = {
-      process: this.sim.host(id).spawn('zkfc', async (runtime: Runtime, self) => {
+      process: this.sim.host(this.#hostOf(id)).spawn('zkfc', async (runtime: Runtime, self) => {
         const zkfc = new Zkfc({
           runtime,
           conf: this.conf(id),

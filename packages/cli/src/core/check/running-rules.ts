@@ -201,10 +201,21 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
     },
   },
   {
+    name: 'foreign-election',
+    severity: 'error',
+    find: ({ site, statuses }) =>
+      statuses
+        .flatMap(({ findings }) => findings)
+        .filter(({ rule }) => rule === 'foreign-election')
+        .map(({ why, remedy }) => about(site.conf, 'ha.zookeeper.parent-znode', why, remedy)),
+  },
+  {
     name: 'znode-of-others',
     severity: 'error',
-    find: ({ site: { conf }, namedNodes }) =>
+    find: ({ site: { conf }, namedNodes, statuses }) =>
       namedNodes.flatMap(({ znode, nameserviceId, namenodeId, port, zkfcPort }) => {
+        const { findings = [] } = statuses.find(one => one.nameservice === nameserviceId) ?? {}
+        if (findings.some(({ rule }) => rule === 'foreign-election')) return []
         const known = conf.getTrimmedStrings(suffixed('dfs.ha.namenodes', nameserviceId))
         const list = suffixed('dfs.ha.namenodes', nameserviceId)
         const remedy =

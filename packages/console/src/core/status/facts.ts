@@ -186,6 +186,8 @@ export interface ElectionFacts {
   readonly lock: LockFacts | undefined
   /** The id of the NameNode that must be fenced before another one becomes active. */
   readonly breadcrumb: string | undefined
+  /** A NameNode that uses the election's znodes, and is not known to belong to this cluster. */
+  readonly foreign?: { readonly id: string; readonly address: string; readonly znode: string }
   /**
    * The pauses of automatic failover that are stored in ZooKeeper. A controller that was down when
    * a pause began may not know about that pause.

@@ -2,6 +2,7 @@
 import { whyNot } from './answers.ts'
 import { ADVICE_ON_SILENT_PODS, runsInPods } from './pods.ts'
 import { RULES, SEVERITIES, type Found, type Severity } from './rules/index.ts'
+import { displacedRules } from './rules/foreign-election.ts'
 import { NAME_SERVER_RULE } from './rules/name-servers.ts'
 import { isEverythingDown } from './rules/outage.ts'
 import { listAnswers, adviseOnRefusal, type View } from './view.ts'
@@ -54,7 +55,9 @@ export function preventsFailover({ rule, severity, gist }: Finding): boolean {
 }
 
 function judge(view: View): readonly Finding[] {
+  const displaced = displacedRules(view)
   const found = RULES.flatMap(({ name: rule, severity, find }) => {
+    if (displaced.includes(rule)) return []
     const grade = typeof severity === 'string' ? severity : severity(view)
     return find(view).map(one => ({ rule, severity: grade, ...one }))
   })

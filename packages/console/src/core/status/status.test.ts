@@ -1529,3 +1529,25 @@ test.each([
   expect(findings.map(({ why }) => why.split(',')[0])).toEqual(expected)
   expect(verdict.outcome).toBe('ready')
 })
+
+const foreign = { id: 'nn1', address: 'prod1.example.com:8020', znode: '/hadoop-ha/mycluster' }
+
+test("another cluster's lock is not taken for ours, and its address is named with the remedy", () => {
+  const nameNodes = [nameNode('nn1', 'standby'), nn2]
+  const status = buildStatus({ ...well, nameNodes, election: tell({ ...election, foreign }) })
+  expect(status.verdict.text).toBe(
+    'NO NameNode is active: the election belongs to prod1.example.com:8020',
+  )
+  expect(status.findings.map(({ rule, remedy }) => [rule, remedy])).toEqual([
+    ['foreign-election', expect.stringContaining('ha.zookeeper.parent-znode')],
+  ])
+  expect(status.nameNodes[0]?.controller?.lock).toBeNull()
+})
+
+test('the active NameNode may have another name in the lock, unless a controller stays out', () => {
+  const facts = { ...well, election: tell({ ...election, foreign }) }
+  expect(buildStatus(facts).findings).toEqual([])
+  const heldBack = nameNode('nn2', 'standby', told('nn2', { task: 'heldBack' }))
+  const { findings } = buildStatus({ ...facts, nameNodes: [nn1, heldBack] })
+  expect(findings[0]).toMatchObject({ rule: 'foreign-election', severity: 'error' })
+})

@@ -8,6 +8,7 @@ import { pickBestProof, collectProofs, isLate, valueOf, whyNot } from './answers
 import { collectFindings, type Finding } from './findings.ts'
 import { predictLostMajority, type HostLoss } from './host-loss.ts'
 import { countMissingEdits, findRiskOfTakeover, takeoverBy, whyNotReady } from './readiness.ts'
+import { withoutForeignIds } from './rules/foreign-election.ts'
 import { explainSilentHosts } from './silent-hosts.ts'
 import { decideVerdict, type Verdict } from './verdict.ts'
 import { buildView, type View } from './view.ts'
@@ -105,7 +106,7 @@ export interface JournalNodeStatus {
 }
 
 export function buildStatus(facts: NameserviceFacts): NameserviceStatus {
-  const view = buildView(facts)
+  const view = buildView(withoutForeignIds(facts))
   const findings = collectFindings(view)
   const { verdict, allowsTakeover } = decideVerdict(view, findings)
   return {

@@ -2,7 +2,8 @@ import { enterPhase } from '@baton/runtime'
 import type { PhaseTable } from '@baton/runtime'
 import { reasonIn } from './reason.ts'
 import { describePause } from '../events.ts'
-import { configuredAs, namedIn } from '../election/active-breadcrumb.ts'
+import { configuredAs, includes, namedIn } from '../election/active-breadcrumb.ts'
+import type { Breadcrumb } from '../election/breadcrumb.ts'
 import type { Election } from '../election/election.ts'
 import type { AttemptResult } from '../election/session-user.ts'
 import { dataIn } from '../election/zk-results.ts'
@@ -101,6 +102,7 @@ interface Parts {
   readonly health: Pick<HealthMonitor, 'isHealthy'>
   readonly session: Pick<ZkSession, 'handle' | 'link' | 'isConnected'>
   readonly election: Pick<Election, 'failure'>
+  readonly breadcrumb: Pick<Breadcrumb, 'owner'>
   readonly nameNode: LocalNameNode
   readonly pauses: Pauses
 }
@@ -210,7 +212,8 @@ export class GracefulFailover {
     const s = this.state
     const { local, others } = this.#settings
     const [active] = namedIn(data)
-    const known = active && configuredAs(active, [local, ...others])
+    const isOurs = active !== undefined && includes(this.#parts.breadcrumb.owner.members, active)
+    const known = isOurs ? configuredAs(active, [local, ...others]) : undefined
     if (known === undefined) {
       return this.#end(failed('Active node does not match any known remote node'))
     }

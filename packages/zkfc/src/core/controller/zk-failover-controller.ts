@@ -222,6 +222,8 @@ export class ZkFailoverController implements Core<Input, Effect> {
       case 'session':
       case 'watchFired':
         return this.#onElectionNews(this.election.step(input))
+      case 'ownerRead':
+        return this.election.onOwnerRead(input.owner)
       case 'breadcrumbChanged':
         // A lease is valid for only one version of the breadcrumb.
         this.leaseZnode.onOutdated()

@@ -2,7 +2,7 @@ import { decodeActiveNodeInfo, encodeActiveNodeInfo, ProtocolError } from '@bato
 import type { ActiveNodeInfo } from '@baton/hadoop'
 import { fail, succeed } from '@baton/runtime'
 import type { Result } from '@baton/runtime'
-import type { NodeRef } from '../inputs-and-effects.ts'
+import type { ElectionOwner, NodeRef } from '../inputs-and-effects.ts'
 import type { NodeName } from '../events.ts'
 import type { FailoverSettings } from '../settings.ts'
 import type { Failure } from './retry-backoff.ts'
@@ -16,12 +16,11 @@ import type { Failure } from './retry-backoff.ts'
  * | our NameNode at another address              | fence only the stored address                |
  * | another NameNode at its configured address   | fence that address                           |
  * | another NameNode at a different address      | fence the stored address, then the new one   |
- * | another nameservice or an unknown NameNode,  | refuse: fence nothing and report the reason  |
- * |   or it cannot be decoded                    |                                              |
+ * | a NameNode that is unknown or foreign, or it | refuse: fence nothing and report the reason  |
+ * |   cannot be decoded                          |                                              |
  *
- * Hadoop's controller never gets past a different address ("Mismatched address stored in ZK").
- * Baton identifies a NameNode by its ids. After a move, an old process may still run at the old
- * address and a new process at the new address, so both are fenced.
+ * `election-owner.ts` tells a NameNode that has moved from a foreign one. After a move, an old
+ * process may still run at the old address and a new one at the new address, so both are fenced.
  *
  * A breadcrumb normally names one NameNode. If an operator activated a NameNode by hand while the
  * previous active was unreachable, it names the new active, and lists the previous one in the field
@@ -38,10 +37,14 @@ export function nodesToFence(
 }
 
 /** Returns the reason if the controller must neither act on this breadcrumb nor overwrite it. */
-export function judgeBreadcrumb(data: Uint8Array, settings: FailoverSettings): Failure | undefined {
-  const decoded = decodeBreadcrumb(data)
+export function judgeBreadcrumb(
+  data: Uint8Array | undefined,
+  settings: FailoverSettings,
+  { members, foreign }: ElectionOwner,
+): Failure | undefined {
+  const decoded = data === undefined ? succeed(foreign ? [foreign] : []) : decodeBreadcrumb(data)
   const reason = decoded.ok
-    ? decoded.value.map(node => whyUnknown(node, settings)).find(why => why !== undefined)
+    ? decoded.value.map(node => whyUnknown(node, settings, members)).find(why => why !== undefined)
     : `it is not an ActiveNodeInfo (${decoded.reason})`
   if (reason === undefined) return undefined
   const text =
@@ -58,12 +61,19 @@ export function configuredAs(stored: NodeRef, nodes: readonly NodeRef[]): NodeRe
   )
 }
 
-function whyUnknown(stored: NodeRef, { local, others }: FailoverSettings): string | undefined {
-  if (configuredAs(stored, [local, ...others]) !== undefined) return undefined
-  const said = `${stored.nameserviceId}/${stored.namenodeId} at ${stored.host}:${stored.port}`
-  return stored.nameserviceId === local.nameserviceId
-    ? `it names ${said}, which dfs.ha.namenodes.${local.nameserviceId} does not list. If it was added after this controller started, just restart the controller`
-    : `it names ${said}, a NameNode of another nameservice (ours is ${local.nameserviceId})`
+function whyUnknown(
+  stored: NodeRef,
+  { local, others }: FailoverSettings,
+  members: readonly NodeRef[],
+): string | undefined {
+  const named = `it names ${stored.nameserviceId}/${stored.namenodeId} at ${stored.host}:${stored.port}`
+  if (stored.nameserviceId !== local.nameserviceId) {
+    return `${named}, a NameNode of another nameservice (ours is ${local.nameserviceId})`
+  }
+  if (configuredAs(stored, [local, ...others]) === undefined) {
+    return `${named}, which dfs.ha.namenodes.${local.nameserviceId} does not list. If it was added after this controller started, just restart the controller`
+  }
+  return includes(members, stored) ? undefined : `${named}, which may belong to another cluster`
 }
 
 /**

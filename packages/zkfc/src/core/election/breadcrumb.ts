@@ -1,5 +1,5 @@
 import { sameBytes } from '@baton/runtime'
-import type { NodeRef, ZkOperation, ZkResult } from '../inputs-and-effects.ts'
+import type { ElectionOwner, NodeRef, ZkOperation, ZkResult } from '../inputs-and-effects.ts'
 import type { OfferedLease } from '../lease/offered-lease.ts'
 import type { FailoverSettings } from '../settings.ts'
 import type { StepContext } from '../step-context.ts'
@@ -54,6 +54,8 @@ interface Parts {
 }
 
 export class Breadcrumb {
+  /** Until the znodes have been read, only the configured addresses count as ours. */
+  owner: ElectionOwner
   private readonly state: BreadcrumbState = {
     found: NONE,
     write: null,
@@ -66,6 +68,7 @@ export class Breadcrumb {
   constructor(settings: FailoverSettings, parts: Parts) {
     this.#settings = settings
     this.#parts = parts
+    this.owner = { members: [settings.local, ...settings.others], foreign: undefined }
   }
 
   /** The `mzxid` of this controller's last write, if that named our NameNode as the active one. */
@@ -99,7 +102,11 @@ export class Breadcrumb {
     const version = (result.ok ? result.version : undefined) ?? NO_BREADCRUMB
     Object.assign(this.state, { found: NONE, write: null })
     if (!result.ok && !isAbsent(result)) return couldNot('read', result)
-    const refusal = result.ok ? judgeBreadcrumb(dataIn(result), this.#settings) : undefined
+    const refusal = judgeBreadcrumb(
+      result.ok ? dataIn(result) : undefined,
+      this.#settings,
+      this.owner,
+    )
     if (refusal !== undefined) return refusal
     const isUnchanged = this.#isOwnWrite(result) && this.#parts.session.hasOwnData(result)
     if (hasLeaseRunOut && !isUnchanged) return { text: MAY_BE_REPLACED }

@@ -1,6 +1,6 @@
 import { assert, enterPhase, unreachable } from '@baton/runtime'
 import type { PhaseTable } from '@baton/runtime'
-import type { Called, Fenced, ZooKeeperInput } from '../inputs-and-effects.ts'
+import type { Called, ElectionOwner, Fenced, ZooKeeperInput } from '../inputs-and-effects.ts'
 import type { LeaseKeeper } from '../lease/lease-keeper.ts'
 import type { ActiveProcess } from '../name-node/active-process.ts'
 import type { EndedCall, LocalNameNode } from '../name-node/local-name-node.ts'
@@ -13,6 +13,7 @@ import type { Breadcrumb } from './breadcrumb.ts'
 import type { SharedBreadcrumb } from './breadcrumb-readers.ts'
 import { BreadcrumbRemoval } from './breadcrumb-removal.ts'
 import type { InactivityProof } from './breadcrumb-removal.ts'
+import { describeForeign, RECLAIM_ZNODE, SEPARATE_CLUSTERS } from './election-owner.ts'
 import type { Pauses } from './pauses.ts'
 import { RetryBackoff } from './retry-backoff.ts'
 import type { FailedAttempt } from './retry-backoff.ts'
@@ -327,6 +328,31 @@ export class Election {
     }
   }
 
+  /** While another cluster uses the znodes, the controller neither takes the lock nor awaits it. */
+  onOwnerRead(owner: ElectionOwner): void {
+    const { breadcrumb, context } = this.#parts
+    const wasForeign = breadcrumb.owner.foreign !== undefined
+    breadcrumb.owner = owner
+    if (owner.foreign === undefined) {
+      if (wasForeign && this.elector.isHeldBack) this.#act(this.elector.contendAfter(0))
+      return
+    }
+    if (!wasForeign) {
+      const why = describeForeign(owner.foreign, this.#settings.parentPath)
+      context.event({ kind: 'decision', text: `stays out of the election: ${why}` })
+      context.emit({ kind: 'warn', text: `${why}. ${SEPARATE_CLUSTERS}. ${RECLAIM_ZNODE}` })
+    }
+    if (this.role !== 'standby' || !this.#isQuiet) return
+    this.elector.forgetHolder()
+    this.elector.holdBack()
+  }
+
+  /** An active NameNode's controller always contends, because a successor may hold the lock. */
+  get #mayContend(): boolean {
+    const { breadcrumb, nameNode } = this.#parts
+    return nameNode.isActive || (breadcrumb.owner.foreign === undefined && this.paused.mayContend)
+  }
+
   onTick(): ElectionNews | undefined {
     const { context, session } = this.#parts
     if (context.now < this.#dueMs) {
@@ -375,7 +401,7 @@ export class Election {
     const { nameNode, pauses } = this.#parts
     switch (outcome.kind) {
       case 'vacant':
-        if (!this.paused.mayContend) return this.elector.holdBack()
+        if (!this.#mayContend) return this.elector.holdBack()
         return this.elector.createLock()
       case 'won':
         return this.#useLock()

@@ -145,13 +145,12 @@ export class PausedElection implements SessionUser {
   }
 
   /**
-   * True if the controller may try to take the election lock. While automatic failover is paused,
-   * it may do so only if its NameNode has the active role, or if it has a failover to finish.
+   * True if the controller of a standby may try to take the election lock. During a pause, it may do
+   * so only if it has a failover to finish.
    */
   get mayContend(): boolean {
-    const { nameNode, pauses } = this.#parts
+    const { pauses } = this.#parts
     const { isFailoverOpen, leftTo } = this.state
-    if (nameNode.isActive) return true
     return pauses.ours === undefined ? pauses.of(leftTo) === undefined : isFailoverOpen
   }
 

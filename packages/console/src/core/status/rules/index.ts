@@ -3,6 +3,7 @@ import { CHECKPOINT_RULES } from './checkpoints.ts'
 import { CONTROLLER_RULES } from './controllers.ts'
 import { COORDINATION_SERVER_RULES, LOST_COORDINATION_RULES } from './coordination.ts'
 import { FENCING_RULES } from './fencing.ts'
+import { FOREIGN_ELECTION_RULE } from './foreign-election.ts'
 import { JOURNAL_NODE_RULES, LOST_JOURNAL_RULES } from './journal-nodes.ts'
 import { NAMENODE_RULES } from './name-nodes.ts'
 import { NAME_SERVER_RULE } from './name-servers.ts'
@@ -15,6 +16,7 @@ import { NOTICE_RULES, UNCLEAR_RULES } from './unclear.ts'
 
 export const RULES: readonly Rule[] = [
   ...DANGER_RULES,
+  FOREIGN_ELECTION_RULE,
   ...OUTAGE_RULES,
   ...PAUSE_RULES,
   ...LOST_JOURNAL_RULES,

@@ -1,0 +1,50 @@
+/** Another cluster with the same nameservice uses the znodes of the election. */
+import { RECLAIM_ZNODE, SEPARATE_CLUSTERS } from '@baton/zkfc'
+import { reportOf, valueOf } from '../answers.ts'
+import type { NameserviceFacts } from '../facts.ts'
+import type { View } from '../view.ts'
+import type { Rule } from './rule.ts'
+
+export const FOREIGN_ELECTION_RULE: Rule = {
+  name: 'foreign-election',
+  severity: ({ active }) => (active.length === 0 ? 'critical' : 'error'),
+  find: ({ electionState }) => {
+    if (electionState?.foreign === undefined) return []
+    const { id, address, znode } = electionState.foreign
+    return [
+      {
+        about: 'controllers',
+        why: `${znode} is used by ${id} at ${address}, which is not a known NameNode of this cluster. The controllers do not fence it, and make no NameNode active`,
+        remedy: `${SEPARATE_CLUSTERS}. ${RECLAIM_ZNODE}`,
+        never: `delete or format ${znode} while another cluster uses it: that cluster could get two active NameNodes`,
+        gist: `the election belongs to ${address}`,
+      },
+    ]
+  },
+}
+
+/** The rules whose advice assumes that the znodes are ours. */
+export function displacedRules({ electionState }: View): readonly string[] {
+  return electionState?.foreign ? ['no-active', 'no-lock', 'breadcrumb-of-other'] : []
+}
+
+/**
+ * Removes the lock and the breadcrumb from the facts if they are foreign, because their ids would be
+ * taken for ours. This host may know a NameNode under another name than its controller does, so the
+ * address counts as ours if a controller has it, or if that NameNode is active and none objects.
+ */
+export function withoutForeignIds(facts: NameserviceFacts): NameserviceFacts {
+  const { election, nameNodes } = facts
+  if (election?.kind !== 'answered' || election.value.foreign === undefined) return facts
+  const { foreign, ...state } = election.value
+  const reports = nameNodes.flatMap(({ controller }) => reportOf(controller) ?? [])
+  const places = reports.flatMap(({ places = [] }) => places)
+  const isActive = nameNodes.some(
+    ({ id, status }) => id === foreign.id && valueOf(status)?.state === 'active',
+  )
+  const isOurs =
+    reports.every(({ task }) => task !== 'heldBack') &&
+    (isActive || places.some(({ address }) => address === foreign.address))
+  const value = isOurs ? state : { ...state, foreign, lock: undefined, breadcrumb: undefined }
+  return { ...facts, election: { ...election, value } }
+}
