@@ -106,7 +106,7 @@ groups:
           summary: 'The coordination server at {{ $labels.instance }} does not accept clients'
           description: 'On that host, run systemctl status baton-server. If the server runs, its log says which other servers it cannot reach.'
       - alert: BatonCoordinationServerDiskHangs
-        expr: disk_hung{job="baton-server"} == 1
+        expr: baton_server_disk_hung == 1
         for: 1m
         labels: { severity: warning }
         annotations:

@@ -147,8 +147,8 @@ test('each Prometheus alert about a coordination server fires when the fault tha
   const link = new RawConnection({ host: '127.0.0.1', port: client }, { sessionTimeoutMs: 20_000 })
   teardown.add(() => link.destroy())
   await link.granted
-  // These 2,150 paths of 100 kB fill five sixths of the heap.
-  for (let at = 0; at < 2_150; at++) link.write(watchFrame(`/${at}${'x'.repeat(100_000)}`))
+  // These 21,500 paths of 10 kB fill five sixths of the heap.
+  for (let at = 0; at < 21_500; at++) link.write(watchFrame(`/${at}${'x'.repeat(10_000)}`))
   await expectAlert(prometheus, 'BatonCoordinationServerHeapNearlyFull')
   expect(readFileSync(join(directory, 'alone.log'), 'utf8')).toContain('the heap is nearly full')
   writeFileSync(hang, '')

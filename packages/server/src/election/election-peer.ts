@@ -369,6 +369,7 @@ export class ElectionPeer {
   adopt(connection: Connection): void {
     const before = this.#link
     this.#link = connection
+    this.#fault = undefined
     this.#linkedAt = this.#host.clock.now()
     this.hasAnswered = false
     this.endAnswerWait()

@@ -132,7 +132,6 @@ const STATE: readonly MetricRow[] = [
     'Time after which an unreachable leader is replaced; 0 if syncLimit applies',
     s => s.quorum?.hostTimeoutMs,
   ),
-  gauge('disk_hung', '1 if the disk does not answer, else 0', s => Number(s.isDiskHung)),
   gauge('open_file_descriptor_count', 'Open files', s => s.openFiles?.openCount),
   gauge('max_file_descriptor_count', 'Limit of open files', s => s.openFiles?.maxCount),
 ]

@@ -18,7 +18,7 @@ test('/metrics has the names and values of mntr, and /health/ready shows whether
     expect(text).toContain('baton_server_state{state="follower"} 1\n')
     const hung = () => ({ ...world.server.status(), isDiskHung: true })
     expect(answerWeb('/health/ready', hung).status).toBe(503)
-    expect(answerWeb('/metrics', hung).text).toContain('\ndisk_hung 1\n')
+    expect(answerWeb('/metrics', hung).text).toContain('\nbaton_server_disk_hung 1\n')
     expect(ask('/other').status).toBe(404)
   }))
 

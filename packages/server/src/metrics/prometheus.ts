@@ -34,7 +34,12 @@ export function answerWeb(path: string, status: () => ServerStatus): WebAnswer {
 function metricsText(status: ServerStatus): string {
   status.metrics.endEvent()
   const metrics = METRICS.flatMap(row => toPrometheusMetric(row, status) ?? [])
-  return prometheusText([...metrics, stateMetric(status), ...status.processMetrics])
+  return prometheusText([
+    ...metrics,
+    stateMetric(status),
+    diskMetric(status),
+    ...status.processMetrics,
+  ])
 }
 
 const STATES = ['leader', 'follower', 'observer', 'standalone', 'read-only', 'none']
@@ -47,6 +52,15 @@ function stateMetric({ isServing, serverState }: ServerStatus): Metric {
     help: 'Role of the server: 1 for the current role, 0 for the others',
     type: 'gauge',
     samples,
+  }
+}
+
+function diskMetric({ isDiskHung }: ServerStatus): Metric {
+  return {
+    name: 'baton_server_disk_hung',
+    help: '1 if the disk of dataDir or dataLogDir does not answer, else 0',
+    type: 'gauge',
+    samples: [{ value: Number(isDiskHung) }],
   }
 }
 
