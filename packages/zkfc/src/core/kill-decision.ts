@@ -18,17 +18,6 @@
  * but still runs can step down until its lease runs out.
  */
 export interface KillFacts {
-  readonly isPaused?: boolean
-  /**
-   * Present only if this controller has frozen the NameNode with SIGSTOP, because the controller
-   * could not renew its lease.
-   */
-  readonly frozen?: FrozenFacts
-  /** Present only if the NameNode is proven to hang. */
-  readonly hung?: { readonly proof: string; readonly hasSuccessor: boolean }
-}
-
-export interface FrozenFacts {
   /** An epoch above the NameNode's own that a majority of the JournalNodes has promised. */
   readonly newerEpoch?: number | undefined
   /**
@@ -38,17 +27,16 @@ export interface FrozenFacts {
   readonly successorId?: string | undefined
   /** True if the NameNode could confirm a change and then lose it, whenever it continued. */
   readonly cannotContinue?: boolean
+  /** Present only if the NameNode is proven to hang. All other facts are about a frozen NameNode. */
+  readonly hung?: { readonly proof: string; readonly hasSuccessor: boolean }
+  readonly isPaused?: boolean
 }
 
 /**
  * Returns the reason to kill the NameNode as a log message, or undefined if it must not be killed.
  */
-export function reasonToKill({
-  isPaused = false,
-  frozen = {},
-  hung,
-}: KillFacts): string | undefined {
-  const { newerEpoch, successorId, cannotContinue } = frozen
+export function reasonToKill(facts: KillFacts): string | undefined {
+  const { newerEpoch, successorId, cannotContinue, hung, isPaused = false } = facts
   if (newerEpoch !== undefined) {
     return `it was replaced: a majority of the JournalNodes has promised the newer epoch ${newerEpoch}`
   }

@@ -1,20 +1,23 @@
-import { fetchHasUnsyncedEdits } from '@baton/hadoop'
+import { fetchHasUnsyncedEdits, readCallPorts } from '@baton/hadoop'
 import type { CallPorts, IpcClient, WebEndpoint } from '@baton/hadoop'
-import { DiskError } from '@baton/runtime'
+import { DiskError, parentDirectory, readFile } from '@baton/runtime'
 import type { Cancel, Runtime } from '@baton/runtime'
+import type { ZkfcConfig } from '../config/config.ts'
+import type { Targets } from '../config/ha-service-target.ts'
 import type { InputBody, ProcessIdentity } from '../core/inputs-and-effects.ts'
 import type { LeaseEffect, LeaseRecord, LeaseSignal } from '../core/lease/lease-messages.ts'
 import type { LocalProcesses } from '../process/local-processes.ts'
+import { replaceExclusively } from '../storage/session-store.ts'
+import { decodeJson, encodeJson } from '../storage/stored-json.ts'
 import type { JournalQuorum } from './journal-quorum.ts'
-import { LeaseFile } from './lease-file.ts'
 import type { LeaseOffer } from './lease-znode.ts'
 
 export interface LeaseIoOptions {
-  readonly runtime: Pick<Runtime, 'clock' | 'disk' | 'logger'>
-  readonly leaseMs: number
+  readonly runtime: Runtime
+  readonly config: ZkfcConfig
+  readonly targets: Targets
   readonly web: WebEndpoint
-  readonly callPorts: CallPorts
-  /** The path of the lease file. */
+  /** The path of the state file, without its extension. */
   readonly path: string
   readonly quorum: JournalQuorum
   readonly processes: LocalProcesses
@@ -23,46 +26,43 @@ export interface LeaseIoOptions {
 }
 
 const RELOAD_MS = 5000
+const FILE_BYTES_MAX = 64 * 1024
 
 /** Performs the I/O for `core/lease/lease-keeper.ts`: requests, signals and the lease file. */
 export class LeaseIo {
   readonly offer: LeaseOffer
-  readonly #options: LeaseIoOptions
-  readonly #file: LeaseFile
+  readonly #options: LeaseIoOptions & { readonly leaseMs: number; readonly callPorts: CallPorts }
   #fileWritten: Promise<unknown> = Promise.resolve()
   #cancelReload: Cancel | undefined
   #isClosed = false
   #isCheckingFreeze = false
 
   constructor(options: LeaseIoOptions) {
-    this.#options = options
-    this.#file = new LeaseFile(options.runtime, options.path)
-    this.offer = { leaseMs: options.leaseMs, quorum: options.quorum.name, marksProbes: true }
+    const { leaseMs } = options.config
+    const callPorts = readCallPorts(options.targets.local.conf, options.targets.local)
+    this.#options = { ...options, leaseMs, callPorts, path: `${options.path}.lease` }
+    this.offer = { leaseMs, quorum: options.quorum.name, marksProbes: true }
   }
 
-  /** Reads the lease file after a restart, so that the core keeps the lease of the previous run. */
+  /**
+   * Reads the lease file after a restart, so that the core keeps the lease of the previous run. If
+   * the disk fails, this is repeated, because the NameNode may be frozen.
+   */
   async load(): Promise<void> {
-    const { processes, step } = this.#options
-    const record = await this.#readFile()
-    if (record === undefined || processes.signal(record.identity, 'probe') !== 'done') return
-    step({ kind: 'leaseRestored', record, isStopped: processes.isStopped(record.identity) })
-  }
-
-  /** If the disk fails, `load` is repeated, because the NameNode may be frozen. */
-  async #readFile(): Promise<LeaseRecord | undefined> {
-    const { runtime, path } = this.#options
-    try {
-      return await this.#file.read()
-    } catch (error) {
-      if (!(error instanceof DiskError)) throw error
-      if (this.#isClosed) return undefined
+    const { runtime, path, processes, step } = this.#options
+    const bytes = await readFile(runtime.disk, path, FILE_BYTES_MAX).catch(asDiskError)
+    if (bytes instanceof DiskError) {
+      if (this.#isClosed) return
       const text =
-        `${path} cannot be read (${error.message}). If the NameNode was frozen before this start, ` +
+        `${path} cannot be read (${bytes.message}). If the NameNode was frozen before this start, ` +
         'it stays frozen until the file can be read'
       if (this.#cancelReload === undefined) runtime.logger.warn({ path }, text)
       this.#cancelReload = runtime.clock.after(RELOAD_MS, () => void this.load())
-      return undefined
+      return
     }
+    const record = decodeRecord(bytes)
+    if (record === undefined || processes.signal(record.identity, 'probe') !== 'done') return
+    step({ kind: 'leaseRestored', record, isStopped: processes.isStopped(record.identity) })
   }
 
   async close(): Promise<void> {
@@ -75,11 +75,30 @@ export class LeaseIo {
   record(record: LeaseRecord | undefined): void {
     const { processes, step } = this.#options
     this.#fileWritten = this.#fileWritten.then(async () => {
-      if (record === undefined) return this.#file.remove()
-      const { identity } = record
-      const problem = processes.whyCannotFreeze(identity) ?? (await this.#file.write(record))
+      if (record === undefined) return this.#remove()
+      const problem = processes.whyCannotFreeze(record.identity) ?? (await this.#write(record))
       step({ kind: 'leaseRecorded', ...(problem !== undefined && { problem }) })
     })
+  }
+
+  /** Resolves to a message if the write has failed. */
+  async #write(record: LeaseRecord): Promise<string | undefined> {
+    const { path } = this.#options
+    const { disk } = this.#options.runtime
+    const error = await disk
+      .makeDirectory(parentDirectory(path))
+      .then(() => replaceExclusively(disk, path, encodeJson(record)))
+      .catch(asDiskError)
+    if (!(error instanceof DiskError)) return undefined
+    return `${path} cannot be written (${error.message}). Repair that directory, or set baton.zkfc.state-dir`
+  }
+
+  /** A failure is harmless, because a restarted controller first asks its NameNode for its state. */
+  async #remove(): Promise<void> {
+    const { runtime, path } = this.#options
+    const error = await runtime.disk.remove(path).catch(asDiskError)
+    if (!(error instanceof DiskError) || error.code === 'ENOENT') return
+    runtime.logger.warn({ path }, `${path} cannot be removed (${error.message})`)
   }
 
   askEpochs(id: number): void {
@@ -119,4 +138,17 @@ export class LeaseIo {
     this.#isCheckingFreeze = false
     step({ kind: 'freezeChecked', askedMs: effect.askedMs, check: { ...sockets, ...journals } })
   }
+}
+
+function decodeRecord(bytes: Uint8Array | undefined): LeaseRecord | undefined {
+  const { identity, epochs, ...stored } = decodeJson<LeaseRecord>(bytes) ?? {}
+  const isIdentity = typeof identity?.pid === 'number' && typeof identity.startTicks === 'string'
+  if (!isIdentity || !Array.isArray(epochs)) return undefined
+  const numbers = Object.entries(stored).filter(([, value]) => typeof value === 'number')
+  return { ...Object.fromEntries(numbers), identity, epochs }
+}
+
+function asDiskError(error: unknown): DiskError {
+  if (error instanceof DiskError) return error
+  throw error
 }

@@ -105,7 +105,7 @@ test('a pending renewal does not recreate a lease znode that the controller has 
 })
 
 test('a withdrawal is not confirmed while another controller holds the lock, because it may have read the lease', async () => {
-  expect(await openSession({ lock: [NN2] }).renew(undefined)).toEqual({ outcome: 'unknown' })
+  expect(await openSession({ lock: [NN2] }).renew(undefined)).toMatchObject({ outcome: 'unknown' })
 })
 
 test('renewals remember that the breadcrumb was written together with the lease, until it changes', async () => {

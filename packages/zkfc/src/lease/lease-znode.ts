@@ -63,6 +63,7 @@ export interface LeaseZnodeOptions {
 }
 
 const UNKNOWN: LeaseWriteResult = { outcome: 'unknown' }
+const TAKING_OVER: LeaseWriteResult = { outcome: 'unknown', hasSteppedDown: false }
 
 /** Sends the requests for the lease znodes. `core/lease/offered-lease.ts` decides on ours. */
 export class LeaseZnode {
@@ -168,7 +169,7 @@ export class LeaseZnode {
       const isOurs = (znode?: Znode): boolean =>
         names(znode).findIndex(node => isSameAddress(node, local)) === 0
       if (crumb !== undefined && isOurs(crumb)) {
-        if (lock !== undefined && !isOurs(lock)) return done(UNKNOWN, true)
+        if (lock !== undefined && !isOurs(lock)) return done(TAKING_OVER, true)
         const breadcrumbZxid = crumb.stat.mzxid
         const offer = decodeOffer(lease?.data ?? undefined)
         const isOwnCrumb =

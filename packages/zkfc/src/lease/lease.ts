@@ -1,27 +1,17 @@
 import type { ZooKeeper } from '@baton/client'
-import {
-  HAServiceProtocol,
-  IpcError,
-  NamenodeProtocol,
-  readCallPorts,
-  RemoteException,
-} from '@baton/hadoop'
-import type { IpcClient, NamespaceInfo, WebEndpoint } from '@baton/hadoop'
-import type { Result, Runtime } from '@baton/runtime'
+import { HAServiceProtocol, IpcError, NamenodeProtocol, RemoteException } from '@baton/hadoop'
+import type { IpcClient, NamespaceInfo } from '@baton/hadoop'
+import type { Result } from '@baton/runtime'
 import { fail, succeed } from '@baton/runtime'
-import type { ZkfcConfig } from '../config/config.ts'
-import type { InputBody } from '../core/inputs-and-effects.ts'
 import { LeaseFence } from './lease-fence.ts'
 import { addressOf } from '../config/ha-service-target.ts'
 import type { HaServiceTarget } from '../config/ha-service-target.ts'
 import { LeaseIo } from './lease-io.ts'
-import type { JournalQuorum } from './journal-quorum.ts'
+import type { LeaseIoOptions } from './lease-io.ts'
 import { LeaseWatch } from './lease-watch.ts'
 import { checkOldHost } from './old-host.ts'
 import { leasePath } from './lease-znode.ts'
 import type { LeaseZnode } from './lease-znode.ts'
-import type { LocalProcesses } from '../process/local-processes.ts'
-import type { Targets } from '../config/ha-service-target.ts'
 
 /** The I/O for both sides of the lease. `fence` waits for the lease of another controller. */
 export interface Lease {
@@ -31,29 +21,12 @@ export interface Lease {
   onConnected(client: ZooKeeper): void
 }
 
-export interface LeaseSurroundings {
-  readonly runtime: Runtime
-  readonly config: ZkfcConfig
-  readonly targets: Targets
-  readonly quorum: JournalQuorum
-  readonly processes: LocalProcesses
-  readonly web: WebEndpoint
-  readonly ipc: IpcClient
-  readonly znode: LeaseZnode
-  /** The path of the state file, without its extension. */
-  readonly path: string
-  readonly step: (input: InputBody) => void
-}
-
-export function createLease(surroundings: LeaseSurroundings): Lease {
-  const { runtime, config, targets, quorum, ipc, znode, path } = surroundings
-  const { parentPath, leaseMs } = config
-  const callPorts = readCallPorts(targets.local.conf, targets.local)
-  const own = new LeaseIo({ ...surroundings, callPorts, leaseMs, path: `${path}.lease` })
+export function createLease(surroundings: LeaseIoOptions & { readonly znode: LeaseZnode }): Lease {
+  const { runtime, config, targets, quorum, ipc, znode } = surroundings
   const watches = new Map(
     targets.others.map(({ ref: { namenodeId: id } }) => [
       id,
-      new LeaseWatch(runtime.clock, leasePath(parentPath, id)),
+      new LeaseWatch(runtime.clock, leasePath(config.parentPath, id)),
     ]),
   )
   const limitMs = config.getJournalStateMs
@@ -75,7 +48,7 @@ export function createLease(surroundings: LeaseSurroundings): Lease {
   const onConnected = (client: ZooKeeper): void => {
     for (const watch of watches.values()) watch.onConnected(client)
   }
-  return { own, fence, onConnected }
+  return { own: new LeaseIo(surroundings), fence, onConnected }
 }
 
 const OWN_NAMENODE_MS_MAX = 5000

@@ -173,7 +173,7 @@ export const SITE_RULES: readonly Rule<Site>[] = [
       checkFencing(conf, ({ methods }) => {
         const idle = methods.find(method => FENCES_NOTHING.test(method))
         if (idle === undefined) return undefined
-        const why = `${idle} always succeeds and fences nothing: the old active may keep answering reads with old data`
+        const why = `${idle} always succeeds and fences nothing: wherever the lease does not work, the old active may keep answering reads with old data`
         // Without such a method, a lost host is replaced only if the lease works.
         const remedy = methods.every(method => FENCES_NOTHING.test(method))
           ? 'put sshfence on a line before it, and keep it as the last method'

@@ -2,7 +2,7 @@ import { assert, enterPhase } from '@baton/runtime'
 import type { PhaseTable } from '@baton/runtime'
 import type { ProcessIdentity } from '../inputs-and-effects.ts'
 import { reasonToKill } from '../kill-decision.ts'
-import type { FrozenFacts } from '../kill-decision.ts'
+import type { KillFacts } from '../kill-decision.ts'
 import type { FailoverSettings } from '../settings.ts'
 import type { StepContext } from '../step-context.ts'
 import type { LeaseInput, LeaseSignal } from './lease-messages.ts'
@@ -120,14 +120,9 @@ export class Freezer {
   inspect(): void {
     const { phase, identity, hasUnsyncedEdits } = this.state
     if (phase === 'running') this.#signal('probe')
-    if (phase === 'frozen' && identity !== null) {
-      this.#context.emit({
-        kind: 'checkFreeze',
-        identity,
-        hasUnsyncedEdits,
-        askedMs: this.#context.now,
-      })
-    }
+    if (phase !== 'frozen' || identity === null) return
+    const askedMs = this.#context.now
+    this.#context.emit({ kind: 'checkFreeze', identity, hasUnsyncedEdits, askedMs })
   }
 
   /** `frozenInWriteAt` is from the lease file, if an earlier run has frozen the NameNode. */
@@ -198,11 +193,9 @@ export class Freezer {
   }
 
   /** Kills a frozen NameNode if `reasonToKill` finds a reason in these facts. */
-  killIfJustified(facts: FrozenFacts): void {
+  killIfJustified(facts: KillFacts): void {
     if (this.state.phase !== 'frozen') return
-    const reason = reasonToKill({
-      frozen: { ...facts, cannotContinue: this.#whenSafe === 'never' },
-    })
+    const reason = reasonToKill({ ...facts, cannotContinue: this.#whenSafe === 'never' })
     if (reason === undefined) return
     enterPhase(PHASES, this.state, 'killing')
     this.state.killReason = reason

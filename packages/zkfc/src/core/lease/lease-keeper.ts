@@ -61,8 +61,10 @@ interface LeaseKeeperState {
   roundMs: number
   /** The epochs that become the baseline if the pending write of the lease znode is confirmed. */
   nextBaseline: DatedEpochs | undefined
-  /** True if the NameNode was active with a known epoch until it was frozen. */
-  wasFrozenAsActive: boolean
+  /** True if the baseline was known to include our NameNode's own epoch when it was frozen. */
+  isOwnEpochKnown: boolean
+  /** True if it answered just before the freeze, or ZooKeeper has no step-down despite a new epoch. */
+  hasNotSteppedDown: boolean
   /** False until the lock is confirmed after a transitionToActive, which a step-down may overtake. */
   isActivationOver: boolean
   /** Why no lease is offered. Empty if one is offered, and null if that is not known yet. */
@@ -101,7 +103,8 @@ const initialState = (): LeaseKeeperState => ({
   answerDueMs: null,
   roundMs: Infinity,
   nextBaseline: undefined,
-  wasFrozenAsActive: false,
+  isOwnEpochKnown: false,
+  hasNotSteppedDown: false,
   isActivationOver: true,
   problem: null,
 })
@@ -312,6 +315,9 @@ export class LeaseKeeper {
     const result: LeaseWriteResult = isForeign && this.hasRunOut ? { outcome: 'unknown' } : found
     const write = znode.onWritten(id, result)
     if (write === undefined) return
+    if (result.hasSteppedDown !== undefined && this.epochs.newerEpoch !== undefined) {
+      s.hasNotSteppedDown = !result.hasSteppedDown
+    }
     if (result.hasSteppedDown === true && s.isActivationOver) {
       znode.onUnused()
       if (this.isFrozen) this.freezer.thaw('it had confirmed standby to its successor')
@@ -342,6 +348,7 @@ export class LeaseKeeper {
     // An answer that took so long that its own lease time has run out proves nothing about now.
     if (context.now >= askedMs + (this.#leaseMs * 7) / 8) return
     s.answerDueMs = null
+    if (!this.isFrozen) s.hasNotSteppedDown = false
     if (!this.freezer.onConfirmed(askedMs)) return
     const isUnchanged =
       breadcrumbZxid === undefined
@@ -380,7 +387,7 @@ export class LeaseKeeper {
     // Nobody can rely on a lease before it is offered, so its time is counted from then.
     if (!znode.isOffered) s.confirmedMs = now
     if (now >= this.#freezeAtMs) this.#freeze()
-    const newerEpoch = s.wasFrozenAsActive ? this.epochs.newerEpoch : undefined
+    const newerEpoch = s.isOwnEpochKnown && s.hasNotSteppedDown ? this.epochs.newerEpoch : undefined
     this.freezer.killIfJustified({ newerEpoch })
     this.freezer.advance()
     this.#updateFile()
@@ -439,9 +446,8 @@ export class LeaseKeeper {
     const { context, observed } = this.#parts
     // While the controller was away, the NameNode may have become active again with a newer epoch.
     const baselineMs = this.epochs.baseline?.askedMs ?? -Infinity
-    // A silent NameNode may have stepped down, which only ZooKeeper can tell.
-    const hasJustAnswered = observed.askedMs >= context.now - this.#roundIntervalMs
-    this.state.wasFrozenAsActive = hasJustAnswered && baselineMs >= observed.activeSinceMs
+    this.state.isOwnEpochKnown = baselineMs >= observed.activeSinceMs
+    this.state.hasNotSteppedDown ||= observed.askedMs >= context.now - this.#roundIntervalMs
     this.state.roundMs = context.now
     this.freezer.freeze()
   }

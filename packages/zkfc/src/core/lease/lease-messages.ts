@@ -21,7 +21,7 @@ export interface LeaseRecord {
 
 /** The result of a write of the lease znode, and of the reads of the lock and the breadcrumb after it. */
 export type LeaseWriteResult = LeaseWriteOutcome & {
-  /** True if a successor has recorded that our NameNode confirmed standby, and the lease is void. */
+  /** Present if the reads show a takeover: whether our NameNode has confirmed standby in it. */
   readonly hasSteppedDown?: boolean
 }
 
