@@ -39,6 +39,8 @@ const INITIAL = {
   /** True if the successor's record of a step-down is newer than the lease znode. */
   hasSteppedDown: false,
   suspendedTicks: 0,
+  /** The end of the lease after a step of the clock, less the size of that step. */
+  mustRunUntilMs: -Infinity,
   cut: 'none',
   late: null,
   controller: 'running',
@@ -120,6 +122,7 @@ export class LeaseWorld {
   save() {
     const { w } = this
     if (w.backMs <= -2 * TICK_MS) w.backMs = -Infinity
+    if (w.mustRunUntilMs <= 0 || w.controller !== 'running') w.mustRunUntilMs = -Infinity
     if (w.controller === 'crashed' || w.controller === 'stopped') return { w }
     const { keeper, znode, observed, context, breadcrumb } = this.#core
     const { state: watch, newest } = keeper.epochs
@@ -228,10 +231,10 @@ export class LeaseWorld {
   }
 
   stepClock() {
-    const { w } = this
-    const isFresh = w.process === 'running' && this.#core.keeper.state.confirmedMs >= -TICK_MS
-    this.#run(() => {}, { wallMs: 2 * TICK_MS })
-    if (isFresh && w.process === 'frozen') w.wrong = 'a step of the clock freezes the NameNode'
+    const stepMs = 2 * TICK_MS
+    this.w.mustRunUntilMs =
+      this.#core.keeper.state.confirmedMs + (SETTINGS.leaseMs * 7) / 8 - stepMs
+    this.#run(() => {}, { wallMs: stepMs })
   }
 
   exit(controller) {
@@ -360,6 +363,9 @@ export class LeaseWorld {
       const outcome = signal === 'stop' && w.process === 'frozen' ? 'stopped' : 'done'
       if (signal === 'continue' && w.isReplaced && w.state === 'active') {
         w.wrong = 'a NameNode that was replaced is continued'
+      }
+      if (signal === 'stop' && w.process === 'running' && w.mustRunUntilMs > 0) {
+        w.wrong = 'a step of the clock costs the lease more than its size'
       }
       if (signal === 'kill' && w.epoch === w.ownEpoch && w.crumb === 'ours') {
         w.wrong = 'a NameNode that was not replaced is killed'
