@@ -60,6 +60,30 @@ test.each([
   },
 )
 
+test('a standby cannot take over without a JournalNode whose disk hangs', async () => {
+  await start()
+  const [hung, other] = cluster.journalNodes.values()
+  const release = hung.host.disk.hang()
+  await cluster.sim.runFor(10_000)
+  expect(await kindsOf()).toEqual([])
+  cluster.sim.network.cut('nn2', other.host.name)
+  expect(await kindsOf()).toEqual(['journalNodes'])
+  release()
+  await cluster.sim.runFor(100)
+  expect(await kindsOf()).toEqual([])
+})
+
+test('the active NameNode is not frozen while the disks of all JournalNodes hang', async () => {
+  await start()
+  const { process } = cluster.nameNodes.get('nn1')
+  for (const { host } of cluster.journalNodes.values()) host.disk.hang()
+  for (let second = 0; second < 30; second += 1) {
+    await cluster.sim.runFor(1_000)
+    expect([process.alive, process.paused]).toEqual([true, false])
+  }
+  expect(await kindsOf()).toEqual(['journalNodes'])
+})
+
 const ON_NFS = { lease: false, entries: FILE_EDITS }
 const FENCES_DEAD = { fencesDead: true, isLeaseOff: true }
 
