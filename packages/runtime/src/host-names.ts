@@ -24,19 +24,21 @@ export interface LookupResult {
   readonly found: readonly string[]
   /** True if no name server answered. An answer that the name does not exist is no failure. */
   readonly hasFailed: boolean
+  /** True if the answer came only after a silent name server was left. */
+  readonly hasLeftServer?: boolean
 }
 
 interface Entry {
   /** The last answer. It is undefined until the first lookup has ended. */
   found?: readonly string[]
-  last?: { readonly endedMs: number; readonly tookMs: number; readonly hasFailed: boolean }
+  last?: Omit<SlowLookup, 'name'> & { readonly endedMs: number }
   running?: { readonly startedMs: number; readonly ended: Promise<unknown> } | undefined
 }
 
 /** How long a request waits for a lookup before it takes the previous answer. */
 const FRESH_ANSWER_MS = 100
-/** A lookup that takes this long has probably waited for a name server that did not answer. */
-export const SLOW_LOOKUP_MS = 900
+/** A lookup that takes this long has waited for a name server, even on an overloaded host. */
+const SLOW_LOOKUP_MS = 3_000
 /** A lookup that has run for this long counts as failed. glibc tries its second server after 5 s. */
 const FAILED_LOOKUP_MS = 6_000
 /** After a slow lookup, requests start no new lookup of that name for this long. */
@@ -87,7 +89,10 @@ export class HostNames {
       const runningMs = running === undefined ? 0 : this.#clock.now() - running.startedMs
       const tookMs = Math.max(runningMs, last?.tookMs ?? 0)
       const hasFailed = last?.hasFailed === true || runningMs >= FAILED_LOOKUP_MS
-      return hasFailed || tookMs >= FRESH_ANSWER_MS ? [{ name, tookMs, hasFailed }] : []
+      const isServerSlow = last?.isServerSlow === true || runningMs >= SLOW_LOOKUP_MS
+      return hasFailed || tookMs >= FRESH_ANSWER_MS
+        ? [{ name, tookMs, hasFailed, isServerSlow }]
+        : []
     })
   }
 
@@ -119,10 +124,12 @@ export class HostNames {
 
   #start(name: string, entry: Entry): NonNullable<Entry['running']> {
     const startedMs = this.#clock.now()
-    const ended = this.#lookUp(name, paceOf(entry)).then(({ found, hasFailed }) => {
+    const ended = this.#lookUp(name, paceOf(entry)).then(({ found, hasFailed, hasLeftServer }) => {
       const endedMs = this.#clock.now()
       entry.running = undefined
-      entry.last = { endedMs, tookMs: endedMs - startedMs, hasFailed }
+      const tookMs = endedMs - startedMs
+      const isServerSlow = hasLeftServer === true || tookMs >= SLOW_LOOKUP_MS
+      entry.last = { endedMs, tookMs, hasFailed, isServerSlow }
       entry.found = hasFailed ? (entry.found ?? []) : found
       this.#warnIfSlow(name, entry)
     })
@@ -146,7 +153,7 @@ export class HostNames {
   #warnIfSlow(name: string, { last, found = [] }: Entry): void {
     if (last === undefined || last.endedMs - this.#warnedMs < WARN_EVERY_MS) return
     const isLost = last.hasFailed && found.length > 0
-    if (last.tookMs < SLOW_LOOKUP_MS && !isLost) return
+    if (!last.isServerSlow && !isLost) return
     this.#warnedMs = last.endedMs
     const tookMs = Math.round(last.tookMs)
     const what = last.hasFailed ? 'got no answer from a name server' : `took ${tookMs} ms`
@@ -160,7 +167,7 @@ export class HostNames {
 
 function paceOf({ last }: Entry): 'none' | 'quick' | 'slow' {
   if (last === undefined) return 'none'
-  return last.tookMs < SLOW_LOOKUP_MS ? 'quick' : 'slow'
+  return last.isServerSlow ? 'slow' : 'quick'
 }
 
 /** An IP address often has no name, but a host name without an address is of no use. */

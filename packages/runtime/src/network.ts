@@ -51,6 +51,8 @@ export interface SlowLookup {
   readonly tookMs: number
   /** True if no name server has answered, so that a Java program cannot resolve the name. */
   readonly hasFailed: boolean
+  /** True if a name server has caused the delay. Otherwise this host may only be busy. */
+  readonly isServerSlow: boolean
 }
 
 export interface SecuredOptions {

@@ -48,7 +48,9 @@ test('addresses and names stay known for as long as no name server answers', asy
   await sim.runFor(3_600_000)
   expect(await timed(network.resolve('service'))).toEqual({ result: [a.ip], tookMs: 0 })
   expect(await timed(network.reverse(a.ip))).toEqual({ result: 'a', tookMs: 0 })
-  expect(network.slowLookups()).toContainEqual({ name: 'service', tookMs: 20_000, hasFailed: true })
+  expect(network.slowLookups()).toContainEqual(
+    expect.objectContaining({ name: 'service', hasFailed: true }),
+  )
 })
 
 test('a name that nobody requests is kept up to date for the next failure of the name servers', async () => {

@@ -16,7 +16,7 @@ import {
   type LogIn,
 } from '@baton/hadoop'
 import { resolveJournalNodes, peersOf, type JournalPeers } from '@baton/journal'
-import { assert, formatAddress, isIpLiteral, NetworkError, SLOW_LOOKUP_MS } from '@baton/runtime'
+import { assert, formatAddress, isIpLiteral, NetworkError } from '@baton/runtime'
 import type { Address, GetWebTicket, Network, Runtime, TlsSource } from '@baton/runtime'
 import {
   ControlClient,
@@ -217,8 +217,7 @@ export class NameserviceWatch {
       slowLookups: runtime.network
         .slowLookups()
         .filter(
-          ({ name, tookMs, hasFailed }) =>
-            tookMs >= SLOW_LOOKUP_MS || (hasFailed && !isIpLiteral(name)),
+          ({ name, isServerSlow, hasFailed }) => isServerSlow || (hasFailed && !isIpLiteral(name)),
         ),
       kubernetes: findKubernetes(this.#options.environment),
       misconfigured: this.#coordination?.misconfigured ?? '',

@@ -11,14 +11,18 @@
  * instead of 5 s. That one gives up too early for a slow name server, so only its success counts.
  */
 import { lookup, lookupService } from 'node:dns/promises'
-import { SLOW_LOOKUP_MS, type LookUp, type LookupResult } from '../host-names.ts'
+import type { LookUp, LookupResult } from '../host-names.ts'
 import { isIpLiteral, isLoopback } from '../ip-literal.ts'
 import { nameToLookUp } from './own-pod-name.ts'
 
 /** After this time, the second `getent` joins a lookup. */
 const JOIN_AFTER_MS = 150
+/** The shortest time for which the resolver can wait for a name server. */
+const SERVER_TIMEOUT_MS = 1_000
 /** Above this number of running programs, lookups wait for the pool. */
 const PROGRAMS_MAX = 64
+/** A command with Kerberos changes this variable later, for the lookups of that library. */
+const OPERATORS_OPTIONS = process.env['RES_OPTIONS'] ?? ''
 /** The codes with which the resolver says that a name or an address has no record. */
 const NO_RECORD: ReadonlySet<string> = new Set(['ENOTFOUND', 'ENODATA', 'EAI_NONAME', 'EAI_NODATA'])
 
@@ -40,8 +44,10 @@ export function systemResolver(first: 'pool' | 'getent'): LookUp {
     const ended = new AbortController()
     return new Promise<LookupResult>(resolve => {
       const timer = setTimeout(async () => {
+        const joinedMs = performance.now()
         const found = await runGetent(name, ended.signal, 'timeout:1')
-        if (found.length > 0) resolve({ found, hasFailed: false })
+        const hasLeftServer = performance.now() - joinedMs >= SERVER_TIMEOUT_MS
+        if (found.length > 0) resolve({ found, hasFailed: false, hasLeftServer })
       }, JOIN_AFTER_MS).unref()
       ended.signal.addEventListener('abort', () => clearTimeout(timer))
       void (usesPool ? askInPool(name) : askGetent(name, ended.signal)).then(resolve)
@@ -59,7 +65,7 @@ function askInPool(name: string): Promise<LookupResult> {
       return { found, hasFailed: false }
     } catch (error) {
       // If nsswitch.conf names another source after `dns`, a timeout also ends as "no record".
-      const isQuick = performance.now() - startedMs < SLOW_LOOKUP_MS
+      const isQuick = performance.now() - startedMs < SERVER_TIMEOUT_MS
       const { code = '' } = error as NodeJS.ErrnoException
       return { found: [], hasFailed: !(isQuick && NO_RECORD.has(code)) }
     } finally {
@@ -80,7 +86,7 @@ async function askGetent(name: string, signal: AbortSignal): Promise<LookupResul
   const startedMs = performance.now()
   const found = await runGetent(name, signal)
   if (found.length > 0) return { found, hasFailed: false }
-  const isQuick = performance.now() - startedMs < SLOW_LOOKUP_MS
+  const isQuick = performance.now() - startedMs < SERVER_TIMEOUT_MS
   return isQuick && !signal.aborted ? askInPool(name) : { found, hasFailed: true }
 }
 
@@ -94,7 +100,7 @@ async function runGetent(
   const { execFile } = await import('node:child_process')
   if (programCount >= PROGRAMS_MAX || signal.aborted) return []
   const isReverse = isIpLiteral(name)
-  const env = { ...process.env, RES_OPTIONS: `${process.env['RES_OPTIONS'] ?? ''} ${options}` }
+  const env = { ...process.env, RES_OPTIONS: `${OPERATORS_OPTIONS} ${options}` }
   const args = ['--', isReverse ? 'hosts' : 'ahosts', name]
   programCount++
   const output = await new Promise<string>(resolve => {
