@@ -2,8 +2,11 @@
  * Takes a snapshot when one is due, and purges old files (ZooKeeper 3.9 `SyncRequestProcessor`,
  * `DatadirCleanupManager`). A failed snapshot does no harm, because the log still has every txn and
  * the next snapshot tries again.
+ *
+ * Only one task runs at a time. If the disk of `dataDir` hangs, each waiting task occupies a thread,
+ * and the txn log in a separate `dataLogDir` would soon have none left.
  */
-import { DiskError } from '@baton/runtime'
+import { DiskError, oneByOne } from '@baton/runtime'
 import type { Cancel } from '@baton/runtime'
 import type { ServerConfig } from '../config/config.ts'
 import type { SnapshotInfo } from '../storage/snapshots/file-snap.ts'
@@ -18,6 +21,8 @@ export interface SnapshotKeeperOptions {
   readonly serving: ZooKeeperServer
 }
 
+type Chore = 'check' | 'purge'
+
 const SNAP_RETAIN_MIN = 3
 const HOUR_MS = 3_600_000
 const CHECK_FILES_INTERVAL_MS = 60_000
@@ -29,7 +34,9 @@ export class SnapshotKeeper {
   readonly #options: SnapshotKeeperOptions
   /** The snapshot that is being written. This promise never rejects. */
   #snapshot: Promise<void> | undefined
-  #purging: Promise<void> | undefined
+  /** The purge and the check of the files, while they run or wait for their turn. */
+  readonly #chores = new Map<Chore, Promise<void>>()
+  readonly #inTurn = oneByOne()
   #cancelPurge: Cancel = () => {}
   #cancelCheck: Cancel = () => {}
   #stopped = false
@@ -44,11 +51,9 @@ export class SnapshotKeeper {
    */
   start(): void {
     const { config, runtime } = this.#options
-    this.#cancelCheck = runtime.clock.every(CHECK_FILES_INTERVAL_MS, () => void this.#checkFiles())
+    this.#cancelCheck = runtime.clock.every(CHECK_FILES_INTERVAL_MS, () => this.#begin('check'))
     if (config.purgeIntervalHours <= 0) return
-    const purge = (): void => {
-      this.#purging ??= this.#purge().finally(() => (this.#purging = undefined))
-    }
+    const purge = (): void => this.#begin('purge')
     this.#cancelPurge = runtime.clock.every(config.purgeIntervalHours * HOUR_MS, purge)
     purge()
   }
@@ -58,7 +63,23 @@ export class SnapshotKeeper {
     this.#cancelPurge()
     this.#cancelCheck()
     await this.#snapshot
-    await this.#purging
+    await Promise.all(this.#chores.values())
+  }
+
+  #begin(chore: Chore): void {
+    if (this.#chores.has(chore)) return
+    const { store, serving } = this.#options
+    const run = async (): Promise<void> => {
+      await this.#snapshot
+      await (chore === 'purge' ? this.#purge() : this.#checkFiles())
+    }
+    const end = (): void => {
+      this.#chores.delete(chore)
+      // A snapshot that is due starts only at the end of a batch of requests. An idle server has no
+      // such batches.
+      if (store.snapshotDue && !this.#stopped) serving.endTurn()
+    }
+    this.#chores.set(chore, this.#inTurn(run).then(end))
   }
 
   /**
@@ -67,7 +88,7 @@ export class SnapshotKeeper {
   onTurnEnd(): void {
     const { store, serving } = this.#options
     if (!store.snapshotDue || this.#snapshot !== undefined || this.#stopped) return
-    if (serving.tree.lastProcessedZxid > store.syncedZxid) return
+    if (this.#chores.size > 0 || serving.tree.lastProcessedZxid > store.syncedZxid) return
     void this.#write().catch((error: Error) => {
       const fields = { error: error.message }
       this.#options.runtime.logger.error(fields, 'a snapshot could not be written')
@@ -96,7 +117,7 @@ export class SnapshotKeeper {
   }
 
   async #checkFiles(): Promise<void> {
-    const { store, serving, config, runtime } = this.#options
+    const { store, config, runtime } = this.#options
     try {
       if ((await store.checkFiles()) || this.#stopped) return
     } catch (error) {
@@ -104,9 +125,6 @@ export class SnapshotKeeper {
       return runtime.logger.error({ error: error.message }, 'the data files could not be listed')
     }
     runtime.logger.warn({ dataDir: config.dataDir }, FILES_DELETED)
-    // A snapshot that is due is started only at the end of a batch of requests (`endTurn`). An idle
-    // server has no such batches, so call `endTurn` here.
-    serving.endTurn()
   }
 
   async #purge(): Promise<void> {
