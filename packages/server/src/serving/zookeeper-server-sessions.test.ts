@@ -10,6 +10,7 @@ import {
   withServing,
 } from '../../test/support/serving-world.ts'
 import type { RawClient } from '../../test/support/raw-client.ts'
+import { settled, taken } from '../../test/support/held-client.ts'
 
 const TIMEOUT = { timeOut: 8000 }
 
@@ -240,4 +241,28 @@ test('an ACL entry whose scheme and id are null is invalid, and not malformed', 
     for (const value of [0, 1, 31, -1, -1, 0]) writer.int(value)
     const reply = await client.call(OpCode.create, writer.finish())
     expect(reply).toMatchObject({ err: ErrorCode.invalidACL })
+  }))
+
+test('a write that is in flight when its session moves does not get the result of the new handle', () =>
+  withServing(async world => {
+    const { client } = await settled(world)
+    const xid = 5
+    client.send(OpCode.create, createBody('/old'), xid)
+    await world.sleep(100)
+    world.elsewhere(OpCode.createSession, TIMEOUT, client.sessionId, 0)
+    world.elsewhere(OpCode.create, createRecord('/new'), client.sessionId, xid)
+    expect(await taken(world, client)).toEqual(['closed'])
+  }))
+
+test('a sync on the old connection is not answered by a failed write of the new handle', () =>
+  withServing(async world => {
+    const { client, role } = await settled(world)
+    world.elsewhere(OpCode.createSession, TIMEOUT, client.sessionId, 0)
+    const xid = 5
+    client.send(OpCode.sync, encode(jute.PathRequest, { path: '/' }), xid)
+    await world.sleep(100)
+    world.elsewhere(OpCode.create, createRecord('/no/parent'), client.sessionId, xid)
+    expect(await taken(world, client)).toEqual([])
+    world.answer(role.submitted.at(-1) as Request)
+    expect(await taken(world, client)).toEqual([`${xid}:0`])
   }))

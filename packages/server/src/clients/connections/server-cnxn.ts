@@ -178,8 +178,12 @@ export class ServerCnxn implements ClientCnxn {
    * Records that the session has moved to another server. As in ZooKeeper, the connection stays
    * open, because its client would otherwise reconnect at once and take the session back. Usually
    * the client has abandoned it, so it is closed after a session timeout without a request.
+   *
+   * A connection with a request in flight is closed at once. A learner matches txns with requests
+   * by their cxids, so the request could otherwise get the result of a write of the new handle.
    */
   onMoved(sessionTimeoutMs: number): void {
+    if ((this.queue?.length ?? 0) > 0) return this.close('its session moved to another server')
     let count = this.statistics.receivedCount
     this.#cancelSilenceCheck ??= this.#host.clock.every(sessionTimeoutMs, () => {
       if (count === this.statistics.receivedCount) this.close('its session moved to another server')

@@ -171,6 +171,8 @@ export class CommitProcessor {
  */
 function matchesTxn(head: Request, header: TxnHeader): boolean {
   if (head.header !== undefined) return head.header.zxid === header.zxid
+  // A sync has no txn. One with its cxid comes from another handle of the session.
+  if (head.type === OpCode.sync) return false
   if (head.xid !== header.cxid || header.zxid <= head.afterZxid) return false
   return header.type === OpCode.error || header.type === head.type
 }
