@@ -274,7 +274,9 @@ export class ProgressWatch {
   /** A dump halts all threads, so one is taken only after a third of the patience is used up. */
   #needsThreads({ to, timeoutMs, dumpedMs }: Transition): boolean {
     const idleMs = this.#context.now - Math.max(this.state.workedMs, dumpedMs)
-    return to === 'active' && timeoutMs === 0 && idleMs >= this.#settings.newActiveTimeoutMs / 3
+    const { newActiveTimeoutMs, busyLimitMs } = this.#settings
+    const mayWaitLonger = to === 'active' && timeoutMs === 0 && busyLimitMs > newActiveTimeoutMs
+    return mayWaitLonger && idleMs >= newActiveTimeoutMs / 3
   }
 
   transitionAt(now: number): TransitionProgress | null {
