@@ -27,7 +27,7 @@ import {
 } from './libgssapi-calls.ts'
 import { loadLibrary } from './libgssapi-functions.ts'
 import type { Functions, GssBuffer, Pointer } from './libgssapi-functions.ts'
-import { clientKeytab, firstPrincipal, keytabProblem } from './node/keytab-problem.ts'
+import { clientKeytab, keytabPrincipals, keytabProblem } from './node/keytab-problem.ts'
 import { hurryLookups } from './node/libkrb5.ts'
 
 /**
@@ -123,7 +123,7 @@ export class LibGssapi implements Gssapi {
   async userPrincipal(): Promise<string | undefined> {
     const keytab = clientKeytab()
     const cached = this.#localCalls.native.userPrincipal()
-    return cached ?? (keytab === undefined ? undefined : firstPrincipal(keytab))
+    return cached ?? (keytab === undefined ? undefined : (await keytabPrincipals(keytab))[0])
   }
 
   #findDefaultRealm(): string {

@@ -24,6 +24,7 @@ export async function askJournalBeans(
     batchCount: numberOf('BatchesWritten'),
     writerEpoch: numberOf('LastWriterEpoch'),
     isDiskFull: journal['DiskFull'] === 1,
+    isWebUnprotected: journal['WebUnprotected'] === 1,
   }
 }
 

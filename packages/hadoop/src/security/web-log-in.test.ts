@@ -1,7 +1,9 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { silentLogger, textAnswer } from '@baton/runtime'
 import type { AnswerHttp, HttpAnswer } from '@baton/runtime'
-import { expect, test, vi } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { LibGssapi } from '@baton/security'
 import { PlayedGssapi, TOKENS } from '../../../security/test/played-gssapi.ts'
 import { Configuration } from '../conf/index.ts'
@@ -19,7 +21,10 @@ type Ask = (
 ) => Promise<HttpAnswer & { readonly text: string }>
 
 /** Starts an authenticating web server that responds with the caller's user name and principal. */
-async function guarded(entries: Readonly<Record<string, string>> = {}): Promise<Ask> {
+async function guarded(
+  entries: Readonly<Record<string, string>> = {},
+  onUnprotected = () => {},
+): Promise<Ask> {
   vi.spyOn(LibGssapi, 'load').mockResolvedValue(new PlayedGssapi() as never)
   const runtime = { ...createNodeRuntime(), logger: silentLogger }
   const conf = Configuration.fromEntries(Object.entries(entries))
@@ -29,7 +34,7 @@ async function guarded(entries: Readonly<Record<string, string>> = {}): Promise<
       answer = given
       return { address, close: async () => {} }
     },
-    { conf, runtime, hostName: 'localhost', part: 'journalnode', trustKey: TRUST },
+    { conf, runtime, hostName: 'localhost', part: 'journalnode', trustKey: TRUST, onUnprotected },
   )
   await start({ host: 'localhost', port: 0 }, async (_target, { caller }) =>
     textAnswer(200, `${caller?.user} ${caller?.principal}`),
@@ -92,19 +97,48 @@ test('the web server rejects an invalid Kerberos ticket without telling the clie
   })
 })
 
+/** Returns the path of a keytab whose entries have no keys. Without principals, the file is missing. */
+function keytabWith(principals) {
+  const directory = mkdtempSync(`${tmpdir()}/keytab-`)
+  onTestFinished(() => rmSync(directory, { recursive: true }))
+  const entries = principals.flatMap(principal => {
+    const [service, host, realm] = principal.split(/[/@]/)
+    const names = [realm, service, host].flatMap(name => [0, name.length, ...Buffer.from(name)])
+    return [0, 0, 0, names.length + 2, 0, 2, ...names]
+  })
+  if (entries.length > 0) writeFileSync(`${directory}/keytab`, Uint8Array.of(5, 2, ...entries))
+  return `${directory}/keytab`
+}
+
+const PRINCIPAL = 'dfs.web.authentication.kerberos.principal'
+const SHARED = 'HTTP/cluster.svc@EXAMPLE.TEST'
+const LONG = 'HTTP/localhost.example.test@EXAMPLE.TEST'
+
 test.each([
-  [{}, 200],
-  [{ 'dfs.web.authentication.kerberos.principal': 'HTTP/localhost@EXAMPLE.TEST' }, 401],
-  [{ 'hadoop.http.authentication.type': 'kerberos' }, 401],
-  [{ [TRUST]: 'false' }, 401],
+  ['has no HTTP principal', [NN], {}, 200],
+  ['has one HTTP principal for the cluster', [NN, SHARED], { [PRINCIPAL]: SHARED }, 200],
+  ['has the principal of the host', ['HTTP/localhost@EXAMPLE.TEST'], {}, 401],
+  ['has that principal with a domain that no lookup gave', [LONG], { [PRINCIPAL]: LONG }, 401],
+  ['has the principal of another host', ['HTTP/other@EXAMPLE.TEST'], {}, 401],
+  ['has an alias, and all its principals count', [SHARED], { [PRINCIPAL]: '*' }, 401],
+  ['cannot be read', [], { [PRINCIPAL]: SHARED }, 401],
+  [
+    'has none, and the ports need SPNEGO',
+    [NN],
+    { 'hadoop.http.authentication.type': 'kerberos' },
+    401,
+  ],
+  ['has none, and trust is forbidden', [NN], { [TRUST]: 'false' }, 401],
 ])(
-  'with one HTTP principal for the whole cluster and %j, a request with only a user name gets %d',
-  async (entries, status) => {
-    const ask = await guarded({
+  'if the keytab %s, the port admits or refuses a mere user name',
+  async (_, keys, entries, status) => {
+    const onUnprotected = vi.fn()
+    const kerberos = {
       'hadoop.security.authentication': 'kerberos',
-      'dfs.web.authentication.kerberos.principal': 'HTTP/cluster.svc@EXAMPLE.TEST',
-      ...entries,
-    })
+      'dfs.journalnode.keytab.file': keytabWith(keys),
+    }
+    const ask = await guarded({ ...kerberos, ...entries }, onUnprotected)
     expect((await ask('GET', {}, `/getJournal?user.name=${NN}`)).status).toBe(status)
+    expect(onUnprotected).toHaveBeenCalledTimes(status === 200 ? 1 : 0)
   },
 )

@@ -5,7 +5,7 @@
 import { createHmac } from 'node:crypto'
 import { readFile, textAnswer } from '@baton/runtime'
 import type { HttpAnswer, HttpCaller, HttpRequest, Runtime, StartHttp } from '@baton/runtime'
-import { GssError, LibGssapi } from '@baton/security'
+import { GssError, keytabPrincipals, LibGssapi } from '@baton/security'
 import type { Gssapi } from '@baton/security'
 import { isKerberosOn } from '../conf/index.ts'
 import type { Configuration } from '../conf/index.ts'
@@ -55,9 +55,12 @@ export interface WebLogInOptions {
   /**
    * The configuration key of a boolean setting. If that setting is true, the server accepts the
    * user name in the query parameter `user.name` without authentication, as Hadoop does on a port
-   * without SPNEGO. If the setting has no value, see `mustTrustUserName`. If `trustKey` is absent, the server never trusts that parameter.
+   * without SPNEGO. If the setting has no value, see `lacksWebPrincipal`. If `trustKey` is absent,
+   * the server never trusts that parameter.
    */
   readonly trustKey?: string
+  /** Is called if the server trusts `user.name` although that setting has no value. */
+  readonly onUnprotected?: () => void
 }
 
 /** True if the configuration makes Hadoop's own web ports require SPNEGO. */
@@ -87,14 +90,10 @@ export async function guardHttp(start: StartHttp, options: WebLogInOptions): Pro
 
 /** Creates the authenticator for a web port. Rejects with `ConfigurationError`. */
 export async function openWebLogIn(options: WebLogInOptions): Promise<WebLogIn> {
-  const { conf, runtime, trustKey } = options
+  const { conf, runtime } = options
   const gssapi = await LibGssapi.load()
   const identity = readWebIdentity(options)
-  const trustsUserName =
-    trustKey !== undefined &&
-    (conf.getTrimmed(trustKey)
-      ? conf.getBoolean(trustKey, false)
-      : await mustTrustUserName(gssapi, identity, options))
+  const trustsUserName = await decideTrust(identity, options)
   if (!trustsUserName) await checkIdentity(gssapi, identity, options)
   const secret = await loadCookieSecret(conf, runtime)
   const names = authToLocal(conf, gssapi)
@@ -120,34 +119,40 @@ function readWebIdentity({ conf, hostName, part }: WebLogInOptions): WebIdentity
   return { keytab, principal: principal === ANY ? undefined : named }
 }
 
-/**
- * True if Hadoop's web ports require no ticket, and no client could get one for this port. A client
- * asks the KDC for `HTTP/` and the host in its URL. Some sites have no such principals, or only one
- * for the whole cluster. Their NameNodes could not download edits if the port demanded a ticket.
- */
-async function mustTrustUserName(
-  gssapi: Gssapi,
-  { keytab, principal }: WebIdentity,
-  { conf, hostName, otherNames = [], trustKey = '' }: WebLogInOptions,
-): Promise<boolean> {
-  if (asksForWebTicket(conf)) return false
-  const own = principal === undefined ? undefined : gssapi.principal(principal)
-  for (const host of new Set([hostName, ...otherNames])) {
-    const asked = `HTTP/${host.toLowerCase()}`
-    if (own?.startsWith(`${asked}@`) === false) continue
-    try {
-      await gssapi.checkKeytab(keytab, own ?? asked)
-      return false
-    } catch (error) {
-      if (!(error instanceof GssError)) throw error
-    }
-  }
+async function decideTrust(identity: WebIdentity, options: WebLogInOptions): Promise<boolean> {
+  const { conf, hostName, trustKey } = options
+  if (trustKey === undefined) return false
+  if (conf.getTrimmed(trustKey)) return conf.getBoolean(trustKey, false)
+  if (asksForWebTicket(conf) || !(await lacksWebPrincipal(identity, options))) return false
   conf.warn(
     trustKey,
     `the web port has no key for HTTP/${hostName.toLowerCase()}, so it trusts ?user.name= as Hadoop's does, and ` +
       `everybody who reaches it can read the edit log. Add that principal to ${KEYTAB}, or set this key to true`,
   )
+  options.onUnprotected?.()
   return true
+}
+
+/**
+ * True if the keytab shows that the site has no `HTTP/` principals, or one for the whole cluster. A
+ * client asks the KDC for `HTTP/` and the host in its URL, so the NameNodes of such a site could not
+ * download edits if the port demanded a ticket.
+ *
+ * A fault must not open the port. So an unreadable keytab shows nothing, and names are compared
+ * without their domain, which this host may not learn while the name servers are down.
+ */
+async function lacksWebPrincipal(
+  { keytab, principal }: WebIdentity,
+  { hostName, otherNames = [] }: WebLogInOptions,
+): Promise<boolean> {
+  const principals = keytab === undefined ? [] : await keytabPrincipals(keytab)
+  const ofWeb = principals.filter(name => name.startsWith('HTTP/'))
+  if (ofWeb.length === 0) return principals.length > 0
+  const withoutDomain = (name: string): string => name.replace(/[.@].*/, '').toLowerCase()
+  const own = new Set([hostName, ...otherNames].map(host => withoutDomain(`HTTP/${host}`)))
+  const isConfigured = (name: string): boolean =>
+    principal !== undefined && (name === principal || name.startsWith(`${principal}@`))
+  return ofWeb.some(isConfigured) && !ofWeb.some(name => own.has(withoutDomain(name)))
 }
 
 /**

@@ -117,4 +117,5 @@ test('a blank journal has a metric, unless only a request with a wrong id has op
   const metrics = await get('jn1', '/prom')
   expect(metrics).toMatch(/journal_node_blank\{.*"j".*\} 1/)
   expect(metrics).toMatch(/journal_node_blank\{.*"typo".*\} 0/)
+  expect(metrics).toMatch(/journal_node_web_unprotected\{.*\} 0/)
 })

@@ -29,6 +29,8 @@ export interface JournalNodeOptions extends JournalsOptions {
   readonly authorize?: IpcServerOptions['authorize'] | undefined
   /** Decides whether a caller may download edits over HTTP. By default, every caller may. */
   readonly mayFetch?: (caller: HttpCaller) => boolean
+  /** True if the web port trusts user names despite Kerberos, and the operator has not chosen that. */
+  readonly isWebUnprotected?: boolean
   /** The IP addresses of this machine, used to find this JournalNode in a quorum's address list. */
   readonly localAddresses: readonly string[]
   /** The version that `/jmx` reports. */

@@ -33,7 +33,7 @@ interface SecuringOptions {
 
 export interface SecuredParts extends Pick<
   JournalNodeOptions,
-  'authorize' | 'mayFetch' | 'startHttp'
+  'authorize' | 'mayFetch' | 'isWebUnprotected' | 'startHttp'
 > {
   /** The Kerberos service, if Kerberos is enabled. */
   readonly kerberos?: KerberosService
@@ -73,15 +73,19 @@ export async function secureJournalNode(options: SecuringOptions): Promise<Secur
 async function secureWeb(
   { conf, runtime, config, hostName, startHttp }: SecuringOptions,
   ownShortName: string,
-): Promise<Required<Pick<SecuredParts, 'startHttp' | 'mayFetch'>>> {
+): Promise<Required<Pick<SecuredParts, 'startHttp' | 'mayFetch' | 'isWebUnprotected'>>> {
   const named = ANY_HOST.has(config.httpHost) ? hostName : config.httpHost
   const webHost = await canonicalHostName(named, runtime.network)
   const whose = { part: 'journalnode', trustKey: TRUSTS_USER_NAME.key } as const
   const otherNames = [named, ...config.peers.flatMap(({ all }) => all.map(({ host }) => host))]
   const web = { conf, runtime, hostName: webHost, otherNames, ...whose }
   const nameNodes = await nameNodePrincipals(conf, runtime)
+  let isWebUnprotected = false
+  const onUnprotected = (): void => void (isWebUnprotected = true)
+  const guarded = await guardHttp(startHttp, { ...web, onUnprotected })
   return {
-    startHttp: await guardHttp(startHttp, web),
+    startHttp: guarded,
+    isWebUnprotected,
     mayFetch: ({ principal, user }: HttpCaller) =>
       nameNodes.has(principal) || user === ownShortName,
   }

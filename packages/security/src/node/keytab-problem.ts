@@ -30,11 +30,10 @@ export function clientKeytab(): string | undefined {
   return process.env['KRB5_CLIENT_KTNAME']
 }
 
-/** Returns the first principal in a keytab. A login explains why a keytab cannot be read. */
-export async function firstPrincipal(name: string): Promise<string | undefined> {
+/** Returns the principals in a keytab, or none if it cannot be read. A login explains why. */
+export async function keytabPrincipals(name: string): Promise<readonly string[]> {
   const bytes = await readFile(name.replace(/^(?:WR)?FILE:/, '')).catch(() => undefined)
-  const [first] = (bytes && listPrincipals(bytes)) ?? []
-  return first
+  return [...((bytes && listPrincipals(bytes)) ?? [])]
 }
 
 /** Lists the principals in a keytab. Returns undefined if the file is not in keytab format. */

@@ -269,6 +269,8 @@ export interface JournalFacts {
   readonly faults?: readonly JournalFault[]
   /** Why `/jmx` could not be read. Most faults cannot be seen without it. */
   readonly unchecked?: string | undefined
+  /** True if its web port trusts user names despite Kerberos, and the operator has not chosen that. */
+  readonly isWebUnprotected?: boolean
   /** True if the JournalNode reports the age of the last lease probe, as only Baton's does. */
   readonly reportsLeaseProbes?: boolean
 }

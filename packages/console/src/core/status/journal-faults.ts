@@ -67,6 +67,7 @@ export interface JournalBeans {
   readonly writerEpoch: number
   /** Always false for Hadoop's JournalNode, which does not report it. */
   readonly isDiskFull: boolean
+  readonly isWebUnprotected?: boolean
 }
 
 export interface SampledJournalNode {
@@ -120,11 +121,12 @@ export function judgeJournalNodes(
     const faults = (Object.keys(found) as JournalFault[]).filter(fault => found[fault])
     const isBehind = !found.otherCluster && lastTxid < (txids[0] ?? 0)
     const unchecked = beans.kind === 'answered' ? undefined : beans.why
+    const web = jmx?.isWebUnprotected === true && { isWebUnprotected: true }
     return {
       address,
       answer: {
         kind: 'answered',
-        value: { lastTxid, epoch, reportsLeaseProbes, isBehind, faults, unchecked },
+        value: { lastTxid, epoch, reportsLeaseProbes, isBehind, faults, unchecked, ...web },
       },
     }
   })

@@ -775,6 +775,17 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     says: SERVES,
     finding: 'warning journalnode-behind jn1.example.com:8485',
   },
+  'the web port of a JournalNode trusts user names': {
+    differs: {
+      journalNodes: [
+        ...journalNodes.slice(1),
+        journalNode(1, tell({ ...held, isWebUnprotected: true })),
+      ],
+    },
+    outcome: 'ready',
+    says: SERVES,
+    finding: 'warning journalnode-web-unprotected jn1.example.com:8485',
+  },
 
   // Notices.
   'a NameNode refuses to report its health': {

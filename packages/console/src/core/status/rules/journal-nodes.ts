@@ -127,6 +127,19 @@ export const JOURNAL_NODE_RULES: readonly Rule[] = [
         }
       }),
   },
+  {
+    name: 'journalnode-web-unprotected',
+    severity: 'warning',
+    find: ({ journalNodes = [] }) =>
+      journalNodes
+        .filter(({ answer }) => valueOf(answer)?.isWebUnprotected === true)
+        .map(({ address }) => ({
+          about: address,
+          why: 'this JournalNode has no HTTP/ principal for its host, so everybody who reaches its web port can read the edit log, as with Hadoop',
+          remedy:
+            'add that principal to dfs.web.authentication.kerberos.keytab, or accept this with baton.journalnode.http.trust-user-name=true. Either takes effect at its next start',
+        })),
+  },
 ]
 
 /** Returns the JournalNodes whose first fault is `fault`. Other faults wait until it is corrected. */
