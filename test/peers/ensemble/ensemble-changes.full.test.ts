@@ -34,10 +34,6 @@ interface Change {
   readonly what: string
   readonly make: (on: Stage) => Promise<unknown>
   readonly voters: (leader: number) => readonly number[]
-  /**
-   * The pause that is allowed under a Java leader. By default it is the same as for other changes.
-   */
-  readonly javaPauseMsMax?: number
 }
 
 const ALL = [1, 2, 3, 4]
@@ -106,9 +102,6 @@ const CHANGES: readonly Change[] = [
     make: async ({ admin, line, leader }) =>
       admin.reconfig({ joining: [line(leader, { ports: await freePorts(2) })] }),
     voters: () => [2, 3, 4],
-    // Java's servers follow the successor that their leader names, without an election. Baton asks
-    // them first.
-    javaPauseMsMax: 2_000,
   },
   {
     what: 'a server takes the place of the leader',
@@ -156,7 +149,7 @@ describe.each([
 
   test.each(CHANGES)(
     'clients keep working during a reconfig in which $what',
-    async ({ what, make, voters, javaPauseMsMax = 0 }) => {
+    async ({ what, make, voters }) => {
       const { sid: leader } = await ensemble.leader()
       const next = voters(leader)
       // The writer uses a server that the change does not affect.
@@ -177,9 +170,7 @@ describe.each([
       process.stdout.write(`${word}: ${what}: writes paused for ${pauseMs} ms at most\n`)
       if (word === 'jjjj') javaPauseMs = Math.max(javaPauseMs, pauseMs)
       const isOurs = ensemble.server(leader).kind === 'baton'
-      expect(pauseMs).toBeLessThanOrEqual(
-        isOurs ? PAUSE_MS_MAX : Math.max(javaPauseMs, javaPauseMsMax),
-      )
+      expect(pauseMs).toBeLessThanOrEqual(isOurs ? PAUSE_MS_MAX : javaPauseMs)
       expect(writer.violations).toEqual([])
       const text = Buffer.from((await admin.getConfig()).data ?? []).toString()
       const found = [...text.matchAll(/^server\.(\d+)=.*:participant/gm)].map(([, sid]) =>

@@ -209,6 +209,13 @@ describe('known ZooKeeper bugs', () => {
     expect(elected(hear(2, appointed))).toBeUndefined()
   })
 
+  test('a server follows a Java server that says that its leader has named it as the successor', () => {
+    const { hear } = looking(1, FIVE)
+    const appointed = { state: 'leading', leader: 2, electionEpoch: -1, peerEpoch: -1 } as const
+    expect(elected(hear(3, appointed))).toBeUndefined()
+    expect(elected(hear(2, appointed))).toMatchObject({ state: 'following', vote: { leader: 2 } })
+  })
+
   test('ZOOKEEPER-3537: a server joins a leader once a quorum confirms that leader in the current round', () => {
     const { core, hear } = looking(1)
     const round = core.state.round

@@ -336,6 +336,7 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
     const { voters } = this.#options.verifier
     const ballot = copyBallot(message)
     if (ballot.state === 'observing') return
+    if (this.#mayFollowSuccessor(from, ballot)) return this.#decide(ballot, false)
     // A server names itself as the leader exactly when it is LEADING. A Java server briefly breaks
     // this rule while it changes its state. Ignore such a message, because we will ask again.
     if ((ballot.state === 'leading') !== (ballot.leader === from)) return
@@ -404,6 +405,17 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
     if (!follows(ballot) || !this.#mayLead(sid)) return false
     if (abstaining || blank || !sameVote(proposal, own)) return false
     return verifier.containsQuorum(new Set([sid, ...selectSids(established, follows)]))
+  }
+
+  /**
+   * Returns true if the sender is a Java server that its leader has named as its successor. Java's
+   * followers join it without an election. A quorum may never name it before this server does,
+   * because the old leader leads on until it has missed its followers.
+   */
+  #mayFollowSuccessor(from: number, ballot: Ballot): boolean {
+    const { abstaining, blank } = this.state
+    if (!isAppointed(ballot) || ballot.leader !== from) return false
+    return this.#mayLead(from) && !abstaining && !blank
   }
 
   /**
