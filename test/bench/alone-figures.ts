@@ -1,7 +1,7 @@
 /** Benchmarks of a standalone server: a large tree, and many sessions. */
 import { Xid } from '@baton/jute'
 import { until } from '../harness/child.ts'
-import { getDataFrame, pingFrame, setDataFrame, setWatchesFrame } from '../harness/load/frames.ts'
+import { getDataFrame, pingFrame, setDataFrame, watchFrame } from '../harness/load/frames.ts'
 import { newSessionMs } from '../harness/load/new-session.ts'
 import { RawConnection } from '../harness/load/raw-connection.ts'
 import type { Figure } from './ensemble-figures.ts'
@@ -16,7 +16,7 @@ const FILLING_MAX = 256
 const READ_EVERY_MS = 1
 const SESSIONS = 10_000
 const CONNECTING_MAX = 200
-const MANY_WATCHES = { sessions: 100, paths: 100_000, batch: 1_000 }
+const MANY_WATCHES = { sessions: 100, paths: 100_000, batch: 1_000, batchesInFlight: 2 }
 const CHANGES = 5
 const SESSION_TIMEOUT_MS = 40_000
 const PING_EVERY_MS = 10_000
@@ -170,9 +170,9 @@ async function manyWatches(rig: EnsembleRig): Promise<readonly number[]> {
   const { sessions, paths, batch } = MANY_WATCHES
   for (const server of rig.ensemble.servers) server.start()
   await rig.ensemble.serving()
-  const names = Array.from({ length: paths }, (_, at) => `/services/orders/${at}`)
+  const frames = Array.from({ length: paths }, (_, at) => watchFrame(`/services/orders/${at}`, 1))
   const batches = Array.from({ length: paths / batch }, (_, at) =>
-    setWatchesFrame(names.slice(at * batch, (at + 1) * batch), 1),
+    Buffer.concat(frames.slice(at * batch, (at + 1) * batch)),
   )
   const links = await Promise.all(Array.from({ length: sessions }, () => connected(rig)))
   const pings = setInterval(() => links.forEach(link => link.write(pingFrame())), PING_EVERY_MS)
@@ -189,15 +189,17 @@ async function manyWatches(rig: EnsembleRig): Promise<readonly number[]> {
   }
 }
 
-async function sendBatches(link: RawConnection, batches: readonly Buffer[]): Promise<void> {
-  for (const batch of batches) {
-    await new Promise<void>((resolve, reject) => {
-      link.onClose = cause => reject(new Error(cause))
-      link.onReply = (xid, error) => {
-        if (error !== 0) reject(new Error(`setWatches failed with ${error}`))
-        else if (xid === 1) resolve()
-      }
-      link.write(batch)
-    })
-  }
+function sendBatches(link: RawConnection, batches: readonly Buffer[]): Promise<void> {
+  const { batch, batchesInFlight } = MANY_WATCHES
+  return new Promise((resolve, reject) => {
+    let answered = 0
+    link.onClose = cause => reject(new Error(cause))
+    link.onReply = xid => {
+      if (xid < 0 || ++answered % batch !== 0) return
+      const next = batches[answered / batch + batchesInFlight - 1]
+      if (next !== undefined) link.write(next)
+      if (answered === batch * batches.length) resolve()
+    }
+    for (const first of batches.slice(0, batchesInFlight)) link.write(first)
+  })
 }

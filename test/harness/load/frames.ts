@@ -9,7 +9,6 @@ import {
   PathRequest,
   RequestHeader,
   SetDataRequest,
-  SetWatches,
 } from '@baton/jute'
 
 /*
@@ -53,12 +52,6 @@ export const getDataFrame = (path: string, xid = 0, watch = false): Buffer =>
 
 export const watchFrame = (path: string, xid = 0): Buffer =>
   requestFrame(OpCode.exists, encode(PathAndWatchRequest, { path, watch: true }), xid)
-
-/** Watches znodes that do not exist, as a client does that restores its watches. */
-export function setWatchesFrame(existWatches: readonly string[], xid = 0): Buffer {
-  const record = { relativeZxid: 0, dataWatches: [], existWatches, childWatches: [] }
-  return requestFrame(OpCode.setWatches, encode(SetWatches, record), xid)
-}
 
 export const syncFrame = (path: string, xid = 0): Buffer =>
   requestFrame(OpCode.sync, encode(PathRequest, { path }), xid)
