@@ -120,10 +120,12 @@ test('after a writer downgrades to the read lock, other readers get the lock but
 test('a writer that has lost its session cannot get the read lock while another writer holds the lock', async () => {
   const world = new World()
   const log = []
+  let isCut = false
   world.run('a', async zk => {
     const lock = new InterProcessReadWriteLock(zk, '/l')
     const work = lock.writeLock.run(() => {
       world.sim.network.cut('a', 'zk')
+      isCut = true
       return lock.readLock.acquire()
     })
     await work.then(
@@ -132,7 +134,8 @@ test('a writer that has lost its session cannot get the read lock while another 
     )
   })
   world.run('b', async (zk, wait) => {
-    await wait(100)
+    // oxlint-disable-next-line no-unmodified-loop-condition -- the other program sets it
+    while (!isCut) await wait(100)
     await new InterProcessReadWriteLock(zk, '/l').writeLock.run(async () => {
       log.push('b writes')
       world.sim.network.healAll()

@@ -1,4 +1,4 @@
-import { NetworkError, sleep } from '@baton/runtime'
+import { sleep } from '@baton/runtime'
 import { Simulation } from '@baton/simulation'
 import { expect, test } from 'vitest'
 import { HostWatch } from './host-watch.ts'
@@ -12,20 +12,13 @@ test.each([
 ])('only a dead host is unreachable: the peer %s', async (_, { namesUntilMs, cutAtMs }, isDead) => {
   const sim = new Simulation({ seed: 1 })
   const [peer, own] = [sim.host('peer'), sim.host('own')]
-  peer.spawn('kernel', ({ network }) => void network.listen(PEER, () => {}))
+  peer.spawn('kernel', ({ network }) => void network.listen({ ...PEER, host: '0.0.0.0' }, () => {}))
   if (cutAtMs < Infinity) sim.schedule(cutAtMs, () => sim.network.cut(peer, own))
+  sim.network.lookupMs = namesUntilMs > 0 ? 1 : Infinity
+  sim.schedule(namesUntilMs, () => (sim.network.lookupMs = Infinity))
   let isUnreachable
   own.spawn('server', async runtime => {
-    const { clock, network } = runtime
-    const untilMs = clock.now() + namesUntilMs
-    const unlessDown = (host, call) =>
-      host === PEER.host && clock.now() >= untilMs
-        ? Promise.reject(new NetworkError('ENOTFOUND', PEER, 'the name server is down'))
-        : call()
-    const plainNetwork = {
-      resolve: host => unlessDown(host, () => network.resolve(host)),
-      connect: (to, options) => unlessDown(to.host, () => network.connect(to, options)),
-    }
+    const { clock, network: plainNetwork } = runtime
     const watch = new HostWatch(
       { runtime, plainNetwork },
       () => PEER,

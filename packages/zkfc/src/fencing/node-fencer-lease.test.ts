@@ -12,6 +12,7 @@ import { NodeFencer } from './index.ts'
 /** Simulates ssh to a dead host: it runs until it is canceled. Only the script `true` succeeds. */
 const deadHost = new FakeExec(({ command, options }) => {
   if (command[0] !== 'ssh') return { exitCode: command.at(-1) === 'true' ? 0 : 1 }
+  if (options.signal?.aborted) return { exitCode: 255 }
   return new Promise(resolve => {
     options.signal?.addEventListener('abort', () => resolve({ exitCode: 255 }))
   })

@@ -14,7 +14,7 @@ function started(disk) {
   }
   const runtime = { clock, disk, logger: silentLogger }
   const options = { runtime, path: '/state/x.pauses', parentPath: '/hadoop-ha/ns', acl: [] }
-  return { store: new PauseStore({ ...options, step: () => {} }), timers }
+  return { store: new PauseStore({ ...options, step: () => {}, mayShare: () => true }), timers }
 }
 
 test('a request to pause automatic failover is answered even if the disk hangs, with a warning that the pause is not stored', async () => {

@@ -155,6 +155,8 @@ export class Shutdown {
       this.#enter('outlasting', this.#takeoverMs)
     }
     // After a hand-over no controller may follow, so this one kills a NameNode that was replaced.
+    // It needs a session for that, because only ZooKeeper shows whether the NameNode stepped down.
+    if (s.phase === 'outlasting' && lease.isFrozen) election.ensureSession()
     if (isOver('outlasting', lease.isOwed || (lease.isFrozen && s.mode === 'handOver'))) {
       this.#withdraw('withdrawingLast')
     }
