@@ -535,7 +535,9 @@ export class Cluster {
   #addNode(id) {
     const host = this.sim.host(id)
     host.onExec((command, options, _host, context) =>
-      command.includes('-N') ? SSH_LOGIN : this.#fence(id, command, options, context),
+      command.includes('-N') || command.includes('-G')
+        ? SSH_LOGIN
+        : this.#fence(id, command, options, context),
     )
     this.nameNodes.set(
       id,

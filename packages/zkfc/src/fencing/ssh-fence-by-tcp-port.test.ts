@@ -56,17 +56,24 @@ test('sshfence runs ssh with the connect timeout, and without prompts or an agen
   expect(options?.timeoutMs).toBe(60_000)
 })
 
-test('while the lookup of a host is slow, ssh gets its known address and checks its key under its name', async () => {
-  const exec = new FakeExec(() => FENCED)
-  const network = {
-    ...closed,
-    slowLookups: () => [{ name: 'host1', tookMs: 5000, hasFailed: false }],
-  }
-  const conf = configuration({ 'dfs.ha.fencing.methods': 'sshfence(hdfs:2222)' })
-  await NodeFencer.create(conf, fencingRuntime(exec, [], network)).fence(NN1, { signal: never() })
-  const options = '-o HostName=192.0.2.1 -o HostKeyAlias=[host1]:2222 -- host1'
-  expect(exec.runs[0].command.join(' ')).toContain(options)
-})
+test.each([
+  ['hostname host1\nport 22', '-o HostName=192.0.2.1 -o HostKeyAlias=host1'],
+  ['hostname host1\nport 2222', '-o HostName=192.0.2.1 -o HostKeyAlias=[host1]:2222'],
+  ['hostname host1\nport 22\nhostkeyalias own', '-o HostName=192.0.2.1 -o HostKeyAlias=own'],
+  ['hostname host1-management\nport 22', '-l hdfs'],
+])(
+  'while a lookup is slow, ssh gets the known address and keeps its configuration %j',
+  async (stdout, options) => {
+    const exec = new FakeExec(({ command }) => (command.includes('-G') ? { stdout } : FENCED))
+    const network = {
+      ...closed,
+      slowLookups: () => [{ name: 'host1', tookMs: 5000, hasFailed: false }],
+    }
+    const conf = configuration({ 'dfs.ha.fencing.methods': 'sshfence(hdfs)' })
+    await NodeFencer.create(conf, fencingRuntime(exec, [], network)).fence(NN1, { signal: never() })
+    expect(exec.runs[1].command.join(' ')).toContain(`${options} -- host1`)
+  },
+)
 
 test.each([
   ['sshfence(hdfs)', '-l hdfs'],

@@ -77,6 +77,7 @@ export const SSH_FENCE_KEYS = {
 }
 
 const REMOTE_MARGIN_MS = 3_000
+const SHOW_CONFIG_TIMEOUT_MS = 1_000
 const SSH_OWN_EXIT_CODE = 255
 const MISSING_PROGRAM = 127
 /** Matches an absolute path without characters that ssh would expand. */
@@ -184,13 +185,22 @@ export class SshFenceByTcpPort implements FenceMethod {
   /**
    * Returns the arguments that name the host. While its lookups are slow, ssh gets the known address,
    * and checks the host key under the name, which has the form `[name]:port` for other ports than 22.
+   * These options would override ssh's configuration, so `ssh -G` first tells what that says.
    */
   async #destination({ host }: FenceTarget): Promise<readonly string[]> {
     const ip = preferredIp(await findAddresses(this.#runtime, host, 0))
     const isSlow = this.#runtime.network.slowLookups().some(({ name }) => name === host)
     if (ip === undefined || !isSlow) return ['--', host]
-    const { port = 22 } = this.#settings
-    const alias = port === 22 ? host : `[${host}]:${port}`
+    const options = { timeoutMs: SHOW_CONFIG_TIMEOUT_MS, env: this.#environment() }
+    const { stdout } = await this.#runtime.exec.run(
+      [...this.#command(false), '-G', '--', host],
+      options,
+    )
+    const value = (key: string): string | undefined =>
+      new RegExp(`^${key} (.+)`, 'm').exec(stdout)?.[1]
+    const [name, port] = [value('hostname'), value('port')]
+    if (name !== host.toLowerCase()) return ['--', host]
+    const alias = value('hostkeyalias') ?? (port === '22' ? name : `[${name}]:${port}`)
     return ['-o', `HostName=${ip}`, '-o', `HostKeyAlias=${alias}`, '--', host]
   }
 
