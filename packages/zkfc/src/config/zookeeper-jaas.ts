@@ -18,10 +18,7 @@ const OTHERS = [
   'server.principal',
 ]
 
-/**
- * Reads the ZooKeeper login from the JAAS file. Resolves to undefined if no such file is
- * configured, or if it has no client section.
- */
+/** Resolves to undefined if no JAAS file is configured, or if it has no client section. */
 export async function readJaasLogin(
   conf: Configuration,
   disk: Runtime['disk'],

@@ -10,8 +10,8 @@ import type { ControllerReport } from '../core/controller/report.ts'
 import type { Takeover } from '../core/readiness/takeover.ts'
 import type { EventSender } from '../history/event-sender.ts'
 import type {
+  ServiceAction,
   ServiceAnswerError,
-  ServiceCaller,
   ServiceRequest,
 } from '../core/inputs-and-effects.ts'
 
@@ -62,7 +62,7 @@ export class ZkfcRpcServer {
   readonly #waiting = new Map<number, (error: ServiceAnswerError | undefined) => void>()
   #lastRequest = 0
   /** The times of the refusals in the last minute. */
-  #refusedMs: readonly number[] = []
+  #refusedMs: number[] = []
   #readCount = 0
   /**
    * Makes reads of the event file run one at a time. On a hung disk, each read blocks one of Node's
@@ -79,14 +79,13 @@ export class ZkfcRpcServer {
     this.#server = new IpcServer(runtime, { address, ...guards })
     this.#server.register(ZKFCProtocol.name, {
       cedeActive: implement(ZKFCProtocol.cedeActive, ({ millisToCede }, context) =>
-        this.#serve('cedeActive', context, base => ({
+        this.#serve('cedeActive', context, () => ({
           kind: 'cedeRequested',
           periodMs: millisToCede,
-          ...base,
         })),
       ),
       gracefulFailover: implement(ZKFCProtocol.gracefulFailover, (_request, context) =>
-        this.#serve('gracefulFailover', context, base => ({ kind: 'failoverRequested', ...base })),
+        this.#serve('gracefulFailover', context, () => ({ kind: 'failoverRequested' })),
       ),
     })
     this.#server.register(ControlProtocol.name, {
@@ -98,34 +97,28 @@ export class ZkfcRpcServer {
       }),
       getEvents: implement(ControlProtocol.getEvents, request => this.#readEvents(request)),
       pause: implement(ControlProtocol.pause, (request, context) =>
-        this.#act('pause', context, base => {
+        this.#act('pause', context, () => {
           const owner = `${context.user.slice(0, USER_LENGTH_MAX)} at ${context.remote.host}`
           const subject = this.#subjectOf(request)
           const pause = checkedPause(request, options.runtime.clock.wallTime())
           const cause = request.cause === 'safeMode' && { cause: request.cause }
-          return {
-            kind: 'pauseRequested',
-            pause: { ...pause, ...subject, ...cause, owner },
-            ...base,
-          }
+          return { kind: 'pauseRequested', pause: { ...pause, ...subject, ...cause, owner } }
         }),
       ),
       resume: implement(ControlProtocol.resume, (request, context) =>
-        this.#act('resume', context, base => ({
+        this.#act('resume', context, () => ({
           kind: 'resumeRequested',
           ...this.#subjectOf(request),
-          ...base,
         })),
       ),
       announceSwitchover: implement(ControlProtocol.announceSwitchover, (request, context) =>
-        this.#serve('announceSwitchover', context, base => ({
+        this.#serve('announceSwitchover', context, () => ({
           kind: 'switchoverAnnounced',
           isExpected: request.isExpected === true,
-          ...base,
         })),
       ),
       retry: implement(ControlProtocol.retry, (_request, context) =>
-        this.#act('retry', context, base => ({ kind: 'retryRequested', ...base })),
+        this.#act('retry', context, () => ({ kind: 'retryRequested' })),
       ),
     })
   }
@@ -159,9 +152,9 @@ export class ZkfcRpcServer {
   async #act(
     name: string,
     context: CallContext,
-    makeInput: (base: ServiceCaller) => ServiceRequest,
+    readAction: () => ServiceAction,
   ): Promise<ControllerReport> {
-    await this.#serve(name, context, makeInput)
+    await this.#serve(name, context, readAction)
     await this.#options.whenPausesWritten()
     return this.#options.report()
   }
@@ -186,7 +179,7 @@ export class ZkfcRpcServer {
   async #serve(
     name: string,
     context: CallContext,
-    makeInput: (base: ServiceCaller) => ServiceRequest,
+    readAction: () => ServiceAction,
   ): Promise<Record<never, never>> {
     const user = context.user.slice(0, USER_LENGTH_MAX)
     const caller = `${user} at ${formatAddress(context.remote)}`
@@ -198,12 +191,8 @@ export class ZkfcRpcServer {
     }
     const { callerContext } = context
     const request = (this.#lastRequest += 1)
-    const base: ServiceCaller = {
-      request,
-      caller,
-      ...(callerContext === undefined ? {} : { callerContext }),
-    }
-    const error = await this.#ask(request, makeInput(base))
+    const from = { request, caller, ...(callerContext !== undefined && { callerContext }) }
+    const error = await this.#ask({ ...readAction(), ...from })
     if (error !== undefined) throw new ServiceException(error.className, error.message)
     return {}
   }
@@ -221,19 +210,18 @@ export class ZkfcRpcServer {
 
   #onRefused(request: string, caller: string, { message }: ServiceException): void {
     const now = this.#options.runtime.clock.now()
-    const recent = this.#refusedMs.filter(at => now - at < MINUTE_MS)
-    this.#refusedMs = recent
-    if (recent.length >= REFUSALS_MAX) return
-    this.#refusedMs = [...recent, now]
+    this.#refusedMs = this.#refusedMs.filter(at => now - at < MINUTE_MS)
+    if (this.#refusedMs.length >= REFUSALS_MAX) return
+    this.#refusedMs.push(now)
     const cause = message.slice(0, REASON_LENGTH_MAX)
     this.#options.events.send({ kind: 'requestRefused', request, caller, cause })
   }
 
-  #ask(request: number, input: ServiceRequest): Promise<ServiceAnswerError | undefined> {
+  #ask(input: ServiceRequest): Promise<ServiceAnswerError | undefined> {
     if (!this.#open) return Promise.resolve(NOT_STARTED)
     if (this.#waiting.size >= REQUESTS_MAX) return Promise.resolve(TOO_BUSY)
     return new Promise(resolve => {
-      this.#waiting.set(request, resolve)
+      this.#waiting.set(input.request, resolve)
       this.#options.step(input)
     })
   }

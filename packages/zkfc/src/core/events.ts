@@ -266,7 +266,6 @@ export function notifyAll(
 }
 
 const at = (node: NodeName): string => `${node.namenodeId} (${node.address})`
-const okOr = (ok: boolean, good: string, bad: string): string => (ok ? good : bad)
 
 const HEALTH_WORDS: Readonly<Record<HealthState, string>> = {
   initializing: 'not yet known',
@@ -352,19 +351,18 @@ const DESCRIPTIONS: { readonly [K in EventKind]: (event: EventOf<K>) => string }
   sessionChanged: e =>
     `ZooKeeper session ${e.state}` + (e.sessionId === undefined ? '' : ` (${e.sessionId})`),
   sessionReattach: e =>
-    `ZooKeeper session ${e.sessionId} ` + okOr(e.ok, 'was resumed', 'could not be resumed'),
+    `ZooKeeper session ${e.sessionId} ` + (e.ok ? 'was resumed' : 'could not be resumed'),
   electionZnodeMissing: e =>
     `the coordination service has no ${e.path}: run \`baton zkfc -formatZK\` on one host, and the ` +
     'controllers continue by themselves',
   electionJoined: () => 'joined the election',
   electionLeft: e =>
-    'left the election' +
-    okOr(e.needFence, '; the next active must fence this NameNode', ' cleanly'),
+    'left the election' + (e.needFence ? '; the next active must fence this NameNode' : ' cleanly'),
   lockAcquired: () => 'holds the lock',
   lockLost: () => 'lost the lock',
   lockHeldByOther: e =>
     `the lock is held by ${e.holder === undefined ? 'another controller' : at(e.holder)}`,
-  breadcrumbRead: e => describeBreadcrumb(e.names, e.own),
+  breadcrumbRead: describeBreadcrumb,
   breadcrumbWritten: () => 'wrote its breadcrumb',
   breadcrumbMisread: e =>
     `${e.names.join(' and ')} may be active, and the breadcrumb names them all. Hadoop's own controller ` +
@@ -378,30 +376,30 @@ const DESCRIPTIONS: { readonly [K in EventKind]: (event: EventOf<K>) => string }
       : 'left its breadcrumb in place: the next active will fence this NameNode',
   gracefulFenceStarted: e => `asks ${at(e.target)} to become standby`,
   gracefulFenceEnded: e =>
-    `${at(e.target)} ` + okOr(e.ok, 'is standby', 'did not confirm that it is standby'),
+    `${at(e.target)} ` + (e.ok ? 'is standby' : 'did not confirm that it is standby'),
   fencingStarted: e =>
     `begins to fence ${at(e.target)} by ${e.methodCount === 1 ? 'one method' : `${e.methodCount} methods`}`,
   fencingAttempt: e =>
     `fencing ${at(e.target)}, ${methodWord(e)}: ${attemptWord(e.attempt)}, ${e.attempt.cause}`,
-  fencingEnded: e => `${at(e.target)} ` + okOr(e.ok, 'is fenced', 'could not be fenced'),
+  fencingEnded: e => `${at(e.target)} ` + (e.ok ? 'is fenced' : 'could not be fenced'),
   fencingRehearsed: e =>
     `fencing ${at(e.target)} by ${e.method} ` +
     (fencesNothing(e.method) ? 'would do nothing' : REHEARSAL_WORDS[e.outcome]),
   activationStarted: () => 'asks its NameNode to become active',
   activationEnded: e => `its NameNode ${ACTIVATION_WORDS[e.outcome]}`,
   standbyStarted: () => 'asks its NameNode to become standby',
-  standbyEnded: e => `its NameNode ` + okOr(e.ok, 'is standby', 'did not confirm standby'),
-  failoverEnded: e => describeFailover(e.ok, e.from, e.steps),
+  standbyEnded: e => `its NameNode ` + (e.ok ? 'is standby' : 'did not confirm standby'),
+  failoverEnded: describeFailover,
   cedeRequested: e =>
     e.periodMs > 0
       ? `${e.caller} asks to cede the active role for ${e.periodMs} ms`
       : `${e.caller} ends the cede period`,
   cedeEnded: e =>
-    okOr(e.ok, 'ceded the active role', 'could not cede the active role') +
+    (e.ok ? 'ceded the active role' : 'could not cede the active role') +
     (e.needFence ? '; the next active must fence this NameNode' : ''),
   gracefulFailoverRequested: e =>
     `${e.caller} asks for a failover to this NameNode` + (e.reason ? ` (${e.reason})` : ''),
-  gracefulFailoverEnded: e => `the failover to this NameNode ${okOr(e.ok, 'is done', 'failed')}`,
+  gracefulFailoverEnded: e => `the failover to this NameNode ${e.ok ? 'is done' : 'failed'}`,
   requestRefused: e => `refused ${e.request} of ${e.caller}`,
   paused: e => describePause(e.pause),
   resumed: e => `the pause of ${e.of ?? 'the nameservice'} is over: failovers are possible again`,
@@ -490,17 +488,13 @@ export function describeSilence(
   return `${who}. ${SILENCE_WORDS[verdict](silence)}`
 }
 
-function describeBreadcrumb(names: NodeName | undefined, own: boolean): string {
+function describeBreadcrumb({ names, own }: EventOf<'breadcrumbRead'>): string {
   if (own) return 'the breadcrumb is its own: nobody to fence'
   if (names === undefined) return 'there is no breadcrumb: nobody to fence'
   return `the breadcrumb names ${at(names)} as the last active`
 }
 
-function describeFailover(
-  ok: boolean,
-  from: NodeName | undefined,
-  steps: readonly FailoverStep[],
-): string {
+function describeFailover({ ok, from, steps }: EventOf<'failoverEnded'>): string {
   const source = from === undefined ? '' : ` from ${at(from)}`
   const times = steps.map(step => `${step.name} ${Math.round(step.durationMs)} ms`).join(', ')
   return `failover${source} ${ok ? 'is done' : 'failed'}` + (times === '' ? '' : ` (${times})`)

@@ -179,20 +179,16 @@ export interface Fenced {
   readonly lacksTickets?: boolean
 }
 
-/**
- * The RPC requests that this controller serves. The state machine replies to each request by
- * emitting an `answer` effect.
- */
-export type ServiceRequest =
-  | (ServiceCaller & { readonly kind: 'cedeRequested'; readonly periodMs: number })
-  | (ServiceCaller & { readonly kind: 'failoverRequested' })
-  | (ServiceCaller & {
-      readonly kind: 'pauseRequested'
-      readonly pause: Omit<Pause, 'sinceMs'>
-    })
-  | (ServiceCaller & { readonly kind: 'resumeRequested'; readonly namenodeId?: string })
-  | (ServiceCaller & { readonly kind: 'retryRequested' })
-  | (ServiceCaller & { readonly kind: 'switchoverAnnounced'; readonly isExpected: boolean })
+/** An RPC request that this controller serves. The core replies with an `answer` effect. */
+export type ServiceRequest = ServiceCaller & ServiceAction
+
+export type ServiceAction =
+  | { readonly kind: 'cedeRequested'; readonly periodMs: number }
+  | { readonly kind: 'failoverRequested' }
+  | { readonly kind: 'pauseRequested'; readonly pause: Omit<Pause, 'sinceMs'> }
+  | { readonly kind: 'resumeRequested'; readonly namenodeId?: string }
+  | { readonly kind: 'retryRequested' }
+  | { readonly kind: 'switchoverAnnounced'; readonly isExpected: boolean }
 
 export interface ServiceCaller {
   readonly request: number

@@ -25,16 +25,8 @@ export interface PauseRecord extends Pause {
   readonly isSettled?: true
 }
 
-export interface PauseRequest {
-  readonly namenodeId?: string
-  readonly reason: string
-  readonly cause?: 'safeMode'
-  /**
-   * The time at which the pause of automatic failover ends: at most `PAUSE_MS_MAX` from now, so
-   * that a forgotten pause expires.
-   */
-  readonly untilMs: number
-}
+/** `untilMs` is at most `PAUSE_MS_MAX` from now, so that a forgotten pause expires. */
+export type PauseRequest = Omit<Pause, 'owner' | 'sinceMs'>
 
 export const PAUSE_MS_MAX = 7 * 24 * 3_600_000
 

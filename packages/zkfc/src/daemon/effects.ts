@@ -82,13 +82,13 @@ async function sharePause(p: ZkfcParts, pause: PauseRequest | undefined): Promis
 }
 
 async function storeSession({ options, start, zk }: ZkfcParts): Promise<boolean> {
-  const { session, timeoutMs } = zk
+  const session = zk.client?.session
   if (session === undefined) return false
   return start.store.save({
     ...start.key,
     sessionId: session.id,
     password: session.password,
-    sessionTimeoutMs: timeoutMs,
+    sessionTimeoutMs: zk.timeoutMs,
     savedAt: options.runtime.clock.wallTime(),
   })
 }

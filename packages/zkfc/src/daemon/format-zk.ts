@@ -1,6 +1,6 @@
 import { wasCreated, ZooKeeper, ZooKeeperError } from '@baton/client'
-import type { ACL } from '@baton/client'
-import { formatAddress, parentDirectory } from '@baton/runtime'
+import type { ACL, SessionState } from '@baton/client'
+import { formatAddress, parentDirectory, within } from '@baton/runtime'
 import type { Runtime } from '@baton/runtime'
 import { namedIn } from '../core/election/active-breadcrumb.ts'
 import { zooKeeperAccess } from '../config/config.ts'
@@ -107,33 +107,17 @@ export async function formatUnattended(
 
 /** Opens a session. Rejects with exit code 6 if it does not connect within the session timeout. */
 async function connect(runtime: Io, config: ZkfcConfig): Promise<ZooKeeper> {
-  let client: ZooKeeper | undefined
-  let cancel = (): void => {}
-  try {
-    return await new Promise<ZooKeeper>((resolve, reject) => {
-      const made = new ZooKeeper({
-        runtime,
-        ...zooKeeperAccess(config),
-        sessionTimeoutMs: config.sessionTimeoutMs,
-        onState: state => {
-          if (state === 'connected') resolve(made)
-          else if (state === 'authFailed') {
-            const what = config.sasl === undefined ? 'an entry of ha.zookeeper.auth' : 'the login'
-            reject(new StartError(1, `ZooKeeper refused ${what}`))
-          }
-        },
-      })
-      client = made
-      cancel = runtime.clock.after(config.sessionTimeoutMs, () =>
-        reject(zooKeeperUnreachable(config)),
-      )
-    })
-  } catch (error) {
-    client?.detach()
-    throw error
-  } finally {
-    cancel()
-  }
+  const { sessionTimeoutMs } = config
+  const client = new ZooKeeper({ runtime, ...zooKeeperAccess(config), sessionTimeoutMs })
+  const settled = new Promise<SessionState>(resolve => {
+    client.onState(state => (state === 'connected' || state === 'authFailed') && resolve(state))
+  })
+  const state = await within(runtime.clock, sessionTimeoutMs, settled)
+  if (state === 'connected') return client
+  client.detach()
+  if (state === undefined) throw zooKeeperUnreachable(config)
+  const what = config.sasl === undefined ? 'an entry of ha.zookeeper.auth' : 'the login'
+  throw new StartError(1, `ZooKeeper refused ${what}`)
 }
 
 async function mayClear(

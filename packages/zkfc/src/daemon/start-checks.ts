@@ -18,7 +18,8 @@ import { createOtherTargets, createTarget } from '../config/ha-service-target.ts
 import type { HaServiceTarget, Targets } from '../config/ha-service-target.ts'
 import type { FailoverSettings } from '../core/settings.ts'
 import type { ZkfcConfig } from '../config/config.ts'
-import { LOCK_NAME } from '../zookeeper/zk-session-io.ts'
+import { LOCK_NAME } from '../zookeeper/election-znodes.ts'
+import { SecondInstanceError } from '../storage/session-store.ts'
 import { StartError } from '../config/start-error.ts'
 
 /*
@@ -252,14 +253,12 @@ export function leaseWarning(
 /** Converts an error to a message with Hadoop's exit code. Rethrows programming errors. */
 export function asStartError(error: unknown): StartError {
   if (error instanceof StartError) return error
-  if (error instanceof ConfigurationError) return new StartError(1, error.message)
+  const hasMessage = error instanceof ConfigurationError || error instanceof SecondInstanceError
+  if (hasMessage) return new StartError(1, error.message)
   if (error instanceof NetworkError) {
     const { code, address, message } = error
     const why = BIND_FAILURES[code]?.(address) ?? message
     return new StartError(1, `Problem binding the RPC port: ${why}`)
-  }
-  if (error instanceof Error && error.name === 'SecondInstanceError') {
-    return new StartError(1, error.message)
   }
   throw error
 }

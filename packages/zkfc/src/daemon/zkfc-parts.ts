@@ -112,8 +112,12 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
   // Events and their listeners.
   const counts = new ControllerCounts()
   const eventFile = new EventFile(runtime, statePath)
-  const listeners = [eventFile.listener, counts.listener, ...(options.listeners ?? [])]
-  const events = new EventSender(runtime, identity, nodeIds, listeners)
+  const events: EventSender = new EventSender(runtime, identity, nodeIds, [
+    eventFile.listener,
+    event => counts.take(event),
+    ...(options.listeners ?? []),
+    event => reporter.take(event),
+  ])
   const heartbeat = new Heartbeat(runtime, statePath, identity)
 
   // ZooKeeper.
@@ -241,7 +245,6 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     freezeProblem: () => process.freezeProblem,
     activeAtMs: () => heartbeat.activeAtMs,
   })
-  events.addListener(reporter.listener)
   const awaitingTakeover: ((takeover: Takeover) => void)[] = []
   const judgeTakeover = (): Promise<Takeover> =>
     new Promise(resolve => {
@@ -271,7 +274,7 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
       runtime,
       startHttp,
       address,
-      nameNode: targets.local,
+      conf: targets.local.conf,
       answer: target =>
         answerWeb(target, {
           report: reporter.report(),

@@ -4,7 +4,7 @@ import { AssertionFailure } from '@baton/runtime'
 import { describe, expect, test, vi } from 'vitest'
 import { ZkFailoverController } from '../core/controller/zk-failover-controller.ts'
 import type { ProcessIdentity } from '../process/local-processes.ts'
-import { CRUMB_NAME, LOCK_NAME } from '../zookeeper/zk-session-io.ts'
+import { CRUMB_NAME, LOCK_NAME } from '../zookeeper/election-znodes.ts'
 import { World } from '../../test/support/world.ts'
 import type { NodeId } from '../../test/support/world.ts'
 

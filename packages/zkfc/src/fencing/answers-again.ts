@@ -1,8 +1,7 @@
-import { HAServiceProtocol } from '@baton/hadoop'
 import type { IpcClient, ServiceState } from '@baton/hadoop'
 import { sleep } from '@baton/runtime'
 import type { Address, Clock } from '@baton/runtime'
-import { classifyCallError } from '../name-node/ha-service-client.ts'
+import { fetchState } from '../name-node/ha-service-client.ts'
 
 export interface AnswerWatch {
   readonly clock: Pick<Clock, 'now' | 'after'>
@@ -29,20 +28,13 @@ export function whenAnswersAgain(watch: AnswerWatch): AbortSignal {
   return answered.signal
 }
 
-async function poll({
-  clock,
-  ipc,
-  address,
-  wasUnreachable,
-  signal,
-}: AnswerWatch): Promise<ServiceState | undefined> {
+async function poll(watch: AnswerWatch): Promise<ServiceState | undefined> {
+  const { clock, ipc, address, wasUnreachable, signal } = watch
   const limits = { rpcTimeoutMs: ANSWER_MS_MAX, connectTimeoutMs: POLL_MS, signal }
   for (;;) {
     await sleep(clock, POLL_MS, signal)
     if (signal.aborted) return undefined
-    const outcome = await ipc
-      .call(address, HAServiceProtocol.getServiceStatus, {}, limits)
-      .then(({ state }) => ({ ok: true, state }) as const, classifyCallError)
+    const outcome = await fetchState(ipc, address, limits)
     if (outcome.ok && (wasUnreachable() || outcome.state !== 'active')) return outcome.state
   }
 }

@@ -1,10 +1,10 @@
-import { HAServiceProtocol, IpcError, javaAddressText, RemoteException } from '@baton/hadoop'
+import { HAServiceProtocol, IpcError, javaAddressText } from '@baton/hadoop'
 import type { IpcClient } from '@baton/hadoop'
 import { assert, findAddresses, lookUpAhead, preferredIp } from '@baton/runtime'
 import type { Runtime } from '@baton/runtime'
-import type { InputBody, NodeRef } from '../core/inputs-and-effects.ts'
+import type { Fenced, InputBody, NodeRef } from '../core/inputs-and-effects.ts'
 import { nodeName } from '../core/election/active-breadcrumb.ts'
-import type { EventSender } from '../history/event-sender.ts'
+import { describeError } from '../name-node/ha-service-client.ts'
 import { whenAnswersAgain } from './answers-again.ts'
 import { summarizeAttempts } from './index.ts'
 import type { FenceTarget } from './index.ts'
@@ -13,11 +13,11 @@ import { addressOf } from '../config/ha-service-target.ts'
 import type { HaServiceTarget } from '../config/ha-service-target.ts'
 import { ANSWERS_AGAIN } from './node-fencer.ts'
 import { Rehearser } from './rehearser.ts'
+import type { RehearserOptions } from './rehearser.ts'
 import type { FencingProof } from '../core/fencing/rehearsals.ts'
 import type { Fencing } from '../core/readiness/takeover.ts'
-import type { ReloadedFencers } from './reloaded-fencers.ts'
 
-export interface FenceIoOptions {
+export interface FenceIoOptions extends RehearserOptions {
   readonly runtime: Pick<Runtime, 'clock' | 'network' | 'logger'>
   readonly ipc: IpcClient
   readonly connectTimeoutMs: number
@@ -28,14 +28,9 @@ export interface FenceIoOptions {
    * name in a znode, because that name is spelled as Java prints it and may not be reachable.
    */
   readonly targets: readonly HaServiceTarget[]
-  /** The NameNodes of `targets` that this controller may have to fence. */
-  readonly others: readonly NodeRef[]
-  readonly rehearsalIntervalMs: number
-  readonly fencers: Pick<ReloadedFencers, 'get' | 'refresh'>
   /** Undefined if the lease is turned off, or the shared edits are not on JournalNodes. */
   readonly lease: LeaseFence | undefined
   readonly step: (input: InputBody) => void
-  readonly events: Pick<EventSender, 'send'>
 }
 
 const UNREACHABLE: ReadonlySet<string> = new Set(['connectTimeout', 'unreachable'])
@@ -60,14 +55,7 @@ export class FenceIo {
 
   constructor(options: FenceIoOptions) {
     this.#options = options
-    this.#rehearser = new Rehearser({
-      clock: options.runtime.clock,
-      intervalMs: options.rehearsalIntervalMs,
-      others: options.others,
-      fencers: options.fencers,
-      resolveTarget: node => this.#resolveTarget(node),
-      events: options.events,
-    })
+    this.#rehearser = new Rehearser(options, node => this.#resolveTarget(node))
   }
 
   /**
@@ -236,14 +224,8 @@ export class FenceIo {
   }
 }
 
-function gracefulFailure(
-  error: unknown,
-  limitMs: number,
-): { ok: boolean; text: string; unresolved: boolean } {
-  if (error instanceof RemoteException) {
-    return { ok: false, text: `${error.className}: ${error.shortMessage}`, unresolved: false }
-  }
-  if (!(error instanceof IpcError)) throw error
-  const text = error.code === 'aborted' ? `no answer within ${limitMs} ms` : error.message
-  return { ok: false, text, unresolved: error.code === 'unknownHost' }
+function gracefulFailure(error: unknown, limitMs: number): Omit<Fenced, 'kind' | 'id'> {
+  const code = error instanceof IpcError ? error.code : undefined
+  const text = code === 'aborted' ? `no answer within ${limitMs} ms` : describeError(error)
+  return { ok: false, text, unresolved: code === 'unknownHost' }
 }

@@ -114,9 +114,6 @@ export function lineLogger(
   }
 }
 
-/**
- * Builds the result of a fencing method from `said` and from its program's output and exit status.
- */
 export function verdictOn(
   { stdout, stderr, exitCode, timedOut }: ExecResult,
   said: Pick<MethodVerdict, 'ok' | 'cause'>,

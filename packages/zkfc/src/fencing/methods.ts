@@ -15,7 +15,6 @@ export interface MethodRow {
   readonly create: (setup: MethodSetup) => FenceMethod
 }
 
-/** All fencing methods. */
 export const FENCING_METHODS: readonly MethodRow[] = [
   {
     name: 'shell',

@@ -8,8 +8,7 @@ import type {
   FencingRuntime,
   FencingSurroundings,
 } from './fence-method.ts'
-import type { FenceAttempt, FenceRole, FenceTarget } from '../core/fencing/fence-results.ts'
-
+import type { FenceAttempt, FenceRequest, FenceTarget } from '../core/fencing/fence-results.ts'
 import { LEASE_METHOD } from '../core/fencing/method-names.ts'
 import type { MethodRehearsal, MethodVerdict } from '../core/fencing/fence-results.ts'
 
@@ -44,6 +43,8 @@ export interface FenceOptions {
   /** Called when an attempt has ended. `number` is the method's position, starting at 1. */
   readonly onAttempt?: (attempt: FenceAttempt, number: number) => void
 }
+
+type Task = Omit<FenceRequest, 'signal'>
 
 export class NodeFencer {
   readonly #methods: readonly FenceMethod[]
@@ -248,9 +249,4 @@ export class NodeFencer {
 export function summarizeAttempts(attempts: readonly FenceAttempt[]): string {
   if (attempts.length === 0) return 'no fencing method was run'
   return attempts.map(({ method, cause }) => `${method}: ${cause}`).join('; ')
-}
-
-interface Task {
-  readonly target: FenceTarget
-  readonly role: FenceRole
 }

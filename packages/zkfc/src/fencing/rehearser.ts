@@ -1,5 +1,5 @@
 import { CoreRunner } from '@baton/runtime'
-import type { Clock } from '@baton/runtime'
+import type { Runtime } from '@baton/runtime'
 import { nodeName } from '../core/election/active-breadcrumb.ts'
 import type { NodeRef } from '../core/inputs-and-effects.ts'
 import type { EventSender } from '../history/event-sender.ts'
@@ -14,30 +14,30 @@ import type {
 } from '../core/fencing/rehearsals.ts'
 
 export interface RehearserOptions {
-  readonly clock: Clock
+  readonly runtime: Pick<Runtime, 'clock'>
   /** The time between dry runs of the fencing methods. With 0, they run only once, at startup. */
-  readonly intervalMs: number
+  readonly rehearsalIntervalMs: number
   /** The NameNodes that this controller may have to fence. */
   readonly others: readonly NodeRef[]
   readonly fencers: Pick<ReloadedFencers, 'get' | 'refresh'>
-  readonly resolveTarget: (node: NodeRef) => Promise<FenceTarget>
   readonly events: Pick<EventSender, 'send'>
 }
 
 /** Periodically tests every fencing method against every other NameNode, without harming it. */
 export class Rehearser {
   readonly #options: RehearserOptions
+  readonly #resolveTarget: (node: NodeRef) => Promise<FenceTarget>
   readonly #core: Rehearsals
   readonly #runner: CoreRunner<RehearsalInput, RehearsalEffect>
   #abort = new AbortController()
 
-  constructor(options: RehearserOptions) {
-    const { clock, intervalMs } = options
+  constructor(options: RehearserOptions, resolveTarget: (node: NodeRef) => Promise<FenceTarget>) {
+    this.#resolveTarget = resolveTarget
     this.#options = options
-    this.#core = new Rehearsals(intervalMs)
+    this.#core = new Rehearsals(options.rehearsalIntervalMs)
     this.#runner = new CoreRunner({
       core: this.#core,
-      clock,
+      clock: options.runtime.clock,
       carryOut: effect => this.#carryOut(effect),
       wake: () => this.#runner.step({ kind: 'tick' }),
     })
@@ -49,7 +49,7 @@ export class Rehearser {
    * sequence of random numbers that the rest of the controller gets.
    */
   start(): void {
-    this.#runner.step({ kind: 'begin', jitterSeed: this.#options.clock.wallTime() })
+    this.#runner.step({ kind: 'begin', jitterSeed: this.#options.runtime.clock.wallTime() })
   }
 
   stop(): void {
@@ -62,7 +62,7 @@ export class Rehearser {
   }
 
   proofs(): readonly FencingProof[] {
-    const { clock } = this.#options
+    const { clock } = this.#options.runtime
     const now = clock.now()
     const wall = (atMs: number): number => Math.round(clock.wallTime() - (now - atMs))
     return this.#core.proofs(now).map(({ atMs, sinceMs, workedAtMs, ...proof }) => ({
@@ -85,13 +85,13 @@ export class Rehearser {
   }
 
   async #rehearse(): Promise<void> {
-    const { others, fencers, resolveTarget } = this.#options
+    const { others, fencers } = this.#options
     this.#abort = new AbortController()
     const { signal } = this.#abort
     await fencers.refresh()
     const found = await Promise.all(
       others.map(async (node): Promise<readonly NodeRehearsal[]> => {
-        const target = await resolveTarget(node)
+        const target = await this.#resolveTarget(node)
         const said = (await fencers.get(node.namenodeId)?.rehearse(target, signal)) ?? []
         return said.map(one => ({ namenodeId: node.namenodeId, ...one }))
       }),

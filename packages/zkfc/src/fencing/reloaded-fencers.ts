@@ -106,10 +106,12 @@ export class ReloadedFencers {
       this.#seen = conf
       const changed = changedKeys(this.#used, conf)
       if (changed.length > 0) {
-        refuseMissingFile(this.#used, conf, changed.filter(isFencingKey))
+        const keys = changed.filter(isFencingKey)
+        refuseMissingFile(this.#used, conf, keys)
         this.#fencers = this.#createFencers(conf)
         this.#used = conf
-        this.#logChangedKeys(changed)
+        const text = `these changed fencing keys are now in use: ${keys.join(', ')}`
+        if (keys.length > 0) this.#options.runtime.logger.info({ keys }, text)
       }
       this.#waiting = changedKeys(this.#options.conf, conf).filter(key => READ_AT_START.test(key))
       this.#broken = ''
@@ -136,15 +138,6 @@ export class ReloadedFencers {
         if (fencer.methodCount > 0) return [namenodeId, fencer]
         throw new BadFencingConfigurationError(`${FENCING_METHODS_KEY} names no method any more`)
       }),
-    )
-  }
-
-  #logChangedKeys(changed: readonly string[]): void {
-    const keys = changed.filter(isFencingKey)
-    if (keys.length === 0) return
-    this.#options.runtime.logger.info(
-      { keys },
-      `these changed fencing keys are now in use: ${keys.join(', ')}`,
     )
   }
 }

@@ -162,16 +162,9 @@ export class SshFenceByTcpPort implements FenceMethod {
     const { connectTimeoutMs, commandTimeoutMs } = this.#settings
     const { logger } = this.#runtime
     const fields = logFields([target])
-    logger.info(
-      fields,
-      `Connecting to ${target.host} by ssh to kill the process on port ${target.port}`,
-    )
-    const remoteLimitMs = commandTimeoutMs - REMOTE_MARGIN_MS
-    const last = [
-      ...(await this.#destination(target)),
-      remoteCommand(target.port, Math.floor(remoteLimitMs / 1000)),
-    ]
-    const result = await this.#ssh(last, {
+    const text = `Connecting to ${target.host} by ssh to kill the process on port ${target.port}`
+    logger.info(fields, text)
+    const result = await this.#ssh(await this.#scriptArguments(target, commandTimeoutMs), {
       timeoutMs: connectTimeoutMs + commandTimeoutMs,
       stdin: REMOTE_SCRIPT,
       signal,
@@ -180,6 +173,11 @@ export class SshFenceByTcpPort implements FenceMethod {
     const said = judge(result, target, signal, connectTimeoutMs + commandTimeoutMs)
     const refuted = said.ok && (await this.#accepts(target, signal))
     return verdictOn(result, refuted ? { ok: false, cause: refutedCause(said.cause) } : said)
+  }
+
+  async #scriptArguments(target: FenceTarget, localLimitMs: number): Promise<readonly string[]> {
+    const limitSeconds = Math.floor((localLimitMs - REMOTE_MARGIN_MS) / 1000)
+    return [...(await this.#destination(target)), remoteCommand(target.port, limitSeconds)]
   }
 
   /**
@@ -269,21 +267,16 @@ export class SshFenceByTcpPort implements FenceMethod {
    * accepts connections but the script finds no process that holds it.
    */
   async #tryCommands(target: FenceTarget, signal: AbortSignal): Promise<RehearsalVerdict> {
-    const limitS = Math.floor((REHEARSAL_LIMIT_MS - REMOTE_MARGIN_MS) / 1000)
-    const result = await this.#ssh(
-      [...(await this.#destination(target)), remoteCommand(target.port, limitS)],
-      { timeoutMs: REHEARSAL_LIMIT_MS, stdin: REMOTE_REHEARSAL, signal },
-      silentLogger,
-    )
-    const { name, cause } = parseVerdict(result, target) ?? {}
-    if (name === 'able' && cause !== undefined) return { outcome: 'proven', text: cause }
-    if (name !== 'idle' || cause === undefined) {
-      return { outcome: 'failed', text: cause ?? loginCause(result, target) }
+    const last = await this.#scriptArguments(target, REHEARSAL_LIMIT_MS)
+    const options = { timeoutMs: REHEARSAL_LIMIT_MS, stdin: REMOTE_REHEARSAL, signal }
+    const result = await this.#ssh(last, options, silentLogger)
+    const said = parseVerdict(result, target)
+    if (said === undefined) return { outcome: 'failed', text: loginCause(result, target) }
+    const { name, cause } = said
+    if (name === 'idle' && (await this.#accepts(target, signal))) {
+      return { outcome: 'failed', text: refutedCause(cause) }
     }
-    const isElsewhere = await this.#accepts(target, signal)
-    return isElsewhere
-      ? { outcome: 'failed', text: refutedCause(cause) }
-      : { outcome: 'proven', text: cause }
+    return { outcome: name === 'able' || name === 'idle' ? 'proven' : 'failed', text: cause }
   }
 
   /**
@@ -343,7 +336,8 @@ export class SshFenceByTcpPort implements FenceMethod {
       'HostKeyAlgorithms=+ssh-rsa',
       'PubkeyAcceptedKeyTypes=+ssh-rsa',
       ...POLICY_OPTIONS[policy],
-      ...(knownHostsFile === undefined ? [] : [`UserKnownHostsFile=${quoted(knownHostsFile)}`]),
+      // ssh would split an unquoted path at spaces.
+      ...(knownHostsFile === undefined ? [] : [`UserKnownHostsFile="${knownHostsFile}"`]),
       ...(keyFiles.length === 0 ? [] : ['IdentitiesOnly=yes']),
     ]
     return [
@@ -363,12 +357,8 @@ function judge(
   signal: AbortSignal,
   limitMs: number,
 ): Pick<MethodVerdict, 'ok' | 'cause'> {
-  if (result.timedOut) {
-    return {
-      ok: false,
-      cause: `no answer from ${target.host} within ${limitMs} ms: ssh was killed`,
-    }
-  }
+  const tooLate = `no answer from ${target.host} within ${limitMs} ms: ssh was killed`
+  if (result.timedOut) return { ok: false, cause: tooLate }
   if (signal.aborted) return { ok: false, cause: 'killed because the failover was called off' }
   if (result.exitCode === SSH_OWN_EXIT_CODE) return { ok: false, cause: sshCause(result, target) }
   const said = parseVerdict(result, target)
@@ -479,9 +469,4 @@ function readSettings(conf: FencingConfiguration): Omit<SshSettings, 'user' | 'p
     commandTimeoutMs: read(SSH_FENCE_KEYS.commandTimeoutMs),
     rehearsal: read(SSH_FENCE_KEYS.rehearsal),
   }
-}
-
-/** Quotes a path for an ssh option, because ssh would split an unquoted value at spaces. */
-function quoted(path: string): string {
-  return `"${path}"`
 }

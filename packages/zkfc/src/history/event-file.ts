@@ -15,7 +15,7 @@ import { upgradeEvent } from '../core/history/older-formats.ts'
  */
 const BYTES_MAX = 8 * 1024 * 1024
 const QUEUE_LENGTH_MAX = 1000
-const NEWLINE = 10
+export const NEWLINE = 10
 
 /** The suffix of the rotated file. */
 export const OLDER = '.old'
@@ -55,6 +55,7 @@ export class EventFile {
   }
 
   async #writeAll(): Promise<void> {
+    const { logger } = this.#runtime
     this.#isWriting = true
     let lines: string[] = []
     try {
@@ -66,7 +67,8 @@ export class EventFile {
         // Subtract only the dropped events that this write reported, because more may have been
         // dropped while it was running.
         this.#droppedCount -= droppedCount
-        this.#worked()
+        if (this.#hasFailed) logger.info({ path: this.path }, `${this.path} is written again`)
+        this.#hasFailed = false
       }
     } catch (error) {
       this.#queue = [...lines, ...this.#queue]
@@ -96,13 +98,6 @@ export class EventFile {
     const { at, nameserviceId, namenodeId } = this.#last
     const count = this.#droppedCount
     return formatEventLine({ at, nameserviceId, namenodeId, kind: 'eventsDropped', count })
-  }
-
-  #worked(): void {
-    if (this.#hasFailed) {
-      this.#runtime.logger.info({ path: this.path }, `${this.path} is written again`)
-    }
-    this.#hasFailed = false
   }
 
   /**

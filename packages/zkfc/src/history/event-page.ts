@@ -1,7 +1,7 @@
 import { unlessMissing } from '@baton/runtime'
 import type { Disk, DiskFile } from '@baton/runtime'
 import type { ControllerEvent } from '../core/events.ts'
-import { parseEventLine, OLDER } from './event-file.ts'
+import { NEWLINE, OLDER, parseEventLine } from './event-file.ts'
 
 /*
  * Reads the event file in pages for remote clients, so that each request needs only one short read,
@@ -103,8 +103,6 @@ async function readFrom(parts: readonly Part[], request: EventsRequest): Promise
   }
 }
 
-const NEWLINE = 10
-
 /** Opens the rotated file and the current file, and returns them in that order. */
 async function openParts(disk: Pick<Disk, 'open'>, path: string): Promise<readonly Part[]> {
   // Open the current file before the rotated one. If a rotation happens between the two calls, the
@@ -126,9 +124,6 @@ async function openPart(disk: Pick<Disk, 'open'>, path: string): Promise<Part | 
   return { id, file, size }
 }
 
-/**
- * Returns the timestamp at the start of a line of the event file, or undefined if there is none.
- */
 function timeIn(line: string): number | undefined {
   const [, digits] = /^\{"at":(\d+)/.exec(line) ?? []
   return digits === undefined ? undefined : Number(digits)

@@ -35,7 +35,7 @@ export class EventSender {
   readonly #runtime: Pick<Runtime, 'clock'>
   readonly #logger: Logger
   readonly #identity: Identity
-  readonly #listeners: EventListener[]
+  readonly #listeners: readonly EventListener[]
   readonly #news: CoreRunner<ControllerEvent | 'tick', NewsLine>
 
   /** `nodes` are the ids of all NameNodes of the nameservice. */
@@ -55,10 +55,6 @@ export class EventSender {
       wake: () => this.#news.step('tick'),
     })
     this.#listeners = [...listeners, event => this.#news.step(event)]
-  }
-
-  addListener(listener: EventListener): void {
-    this.#listeners.push(listener)
   }
 
   /** Stops the timer that repeats log lines, such as the warning that no NameNode is active. */

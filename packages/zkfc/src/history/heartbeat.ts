@@ -77,11 +77,7 @@ export class Heartbeat {
     const { clock, disk } = this.#runtime
     this.#writingSinceMs = clock.now()
     try {
-      const activeAtMs = this.#activeAtMs
-      const seen = {
-        aliveAtMs: clock.wallTime(),
-        ...(activeAtMs === undefined ? {} : { activeAtMs }),
-      }
+      const seen = { aliveAtMs: clock.wallTime(), activeAtMs: this.#activeAtMs }
       const text = JSON.stringify({ version: VERSION, ...this.#owner, ...seen })
       const bytes = new TextEncoder().encode(`${text.padEnd(LENGTH)}\n`)
       await withFile(disk, this.#path, 'write', file => file.write(0, bytes))
@@ -109,10 +105,7 @@ export async function readHeartbeats(
   return found.flatMap(one => one ?? [])
 }
 
-/**
- * Reads one heartbeat file. Returns undefined if the file is missing, is invalid, or has another
- * format version.
- */
+/** Returns undefined if the file is missing, is invalid, or has another format version. */
 async function readOne(disk: Disk, path: string): Promise<HeartbeatRecord | undefined> {
   try {
     const bytes = await readFile(disk, path, BYTES_MAX)

@@ -1,5 +1,5 @@
 import type { IpcClient, NamespaceInfo } from '@baton/hadoop'
-import type { Address, HttpAccess, Result } from '@baton/runtime'
+import type { HttpAccess, Result } from '@baton/runtime'
 import type { WritableJournals } from '../core/lease/unsynced-edits.ts'
 import type { SurveyedQuorum } from '../name-node/surveyor.ts'
 
@@ -23,7 +23,6 @@ interface Limits {
 
 /** Access to the epochs of the JournalNodes that hold the shared edits. */
 export interface JournalQuorum extends SurveyedQuorum {
-  readonly journalNodes: readonly Address[]
   /** Identifies the set of JournalNodes. It is equal on all hosts that configure the same ones. */
   readonly name: string
   /** Returns why the last calls have reached no majority, if that is so. It sends no request. */

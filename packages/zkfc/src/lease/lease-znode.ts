@@ -6,7 +6,8 @@ import { decodeJson, encodeJson } from '../storage/stored-json.ts'
 import { isSameAddress, namedIn, znodeData } from '../core/election/active-breadcrumb.ts'
 import type { BreadcrumbWrite, NodeRef, ZkResult } from '../core/inputs-and-effects.ts'
 import type { LeaseWriteResult } from '../core/lease/lease-messages.ts'
-import { CRUMB_NAME, LOCK_NAME, submitTo } from '../zookeeper/zk-session-io.ts'
+import { CRUMB_NAME, LOCK_NAME } from '../zookeeper/election-znodes.ts'
+import { submitTo } from '../zookeeper/zk-session-io.ts'
 
 /*
  * The znode in which a controller offers its lease. Each NameNode has its own, because Hadoop's

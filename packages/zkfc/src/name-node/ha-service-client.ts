@@ -5,8 +5,8 @@ import {
   NamenodeProtocol,
   RemoteException,
 } from '@baton/hadoop'
-import type { IpcClient, IpcConnection, ServiceStatus } from '@baton/hadoop'
-import type { Address, CloseCause, Network } from '@baton/runtime'
+import type { CallOptions, IpcClient, IpcConnection, ServiceStatus } from '@baton/hadoop'
+import type { Address, Network } from '@baton/runtime'
 import type { Called, CallOutcome, ProgressInput, HealthInput } from '../core/inputs-and-effects.ts'
 
 const HEALTH_CHECK_FAILED = 'org.apache.hadoop.ha.HealthCheckFailedException'
@@ -61,10 +61,10 @@ export class HaServiceClient {
     // Report the new connection before setting `onClose`. If the connection has already closed, the
     // handler runs at once, and the close would otherwise be reported before the connect.
     this.#step({ kind: 'healthConnected', id })
-    connection.onClose = cause => {
+    connection.onClose = ({ kind }) => {
       if (this.#health !== connection) return
       this.#health = undefined
-      this.#step({ kind: 'healthConnectionEnded', id, how: endHow(cause) })
+      this.#step({ kind: 'healthConnectionEnded', id, how: kind === 'local' ? 'other' : kind })
     }
   }
 
@@ -197,6 +197,16 @@ const NOT_SENT: ReadonlySet<string> = new Set([
   'login',
 ])
 
+export function fetchState(
+  ipc: IpcClient,
+  address: Address,
+  options: CallOptions,
+): Promise<CallOutcome> {
+  return ipc
+    .call(address, HAServiceProtocol.getServiceStatus, {}, options)
+    .then(({ state }) => ({ ok: true, state }), classifyCallError)
+}
+
 /** Returns a NameNode's status, or undefined after an error or after `limitMs`. */
 export function fetchServiceStatus(
   ipc: IpcClient,
@@ -245,11 +255,7 @@ function connectHow(error: unknown): ConnectFailure {
   return CONNECT_FAILURES[error.code] ?? 'other'
 }
 
-function endHow(cause: CloseCause): 'end' | 'reset' | 'other' {
-  return cause.kind === 'local' ? 'other' : cause.kind
-}
-
-function describeError(error: unknown): string {
+export function describeError(error: unknown): string {
   if (error instanceof RemoteException) return `${error.className}: ${error.shortMessage}`
   if (error instanceof IpcError) return error.message
   throw error

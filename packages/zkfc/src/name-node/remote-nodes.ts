@@ -1,4 +1,4 @@
-import { HAServiceProtocol, NamenodeProtocol } from '@baton/hadoop'
+import { NamenodeProtocol } from '@baton/hadoop'
 import type { CallOptions, IpcClient } from '@baton/hadoop'
 import type { Address } from '@baton/runtime'
 import { ControlClient, type ControllerAnswer } from '../control/control-client.ts'
@@ -6,7 +6,7 @@ import type { CallOutcome, Effect, InputBody } from '../core/inputs-and-effects.
 import type { PauseRequest } from '../core/pause-requests.ts'
 import { addressOf } from '../config/ha-service-target.ts'
 import type { HaServiceTarget } from '../config/ha-service-target.ts'
-import { classifyCallError } from './ha-service-client.ts'
+import { classifyCallError, fetchState } from './ha-service-client.ts'
 
 /** How long to wait for the result of a handover. The controllers continue it after this time. */
 const HANDOVER_MS = 90_000
@@ -72,11 +72,7 @@ export class RemoteNodes {
 
   /** Queries the HA state of another NameNode. */
   askState({ id, node, limitMs }: Extract<Effect, { kind: 'askState' }>): void {
-    const address = addressOf(node, this.#targets)
-    const outcome = this.#ipc
-      .call(address, HAServiceProtocol.getServiceStatus, {}, this.#limits(limitMs))
-      .then(({ state }) => ({ ok: true, state }) as const, classifyCallError)
-    this.#report(id, outcome)
+    this.#report(id, fetchState(this.#ipc, addressOf(node, this.#targets), this.#limits(limitMs)))
   }
 
   /** Checks whether another NameNode's controller is Baton's. */

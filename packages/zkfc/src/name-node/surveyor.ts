@@ -30,7 +30,7 @@ import { NO_FACTS } from '../core/readiness/readiness.ts'
 import type { ServingFacts } from '../core/readiness/readiness.ts'
 import { QUERY_MS } from '../core/survey/facts.ts'
 import type { Facts, Peer, Wanted } from '../core/survey/facts.ts'
-import { CRUMB_NAME } from '../zookeeper/zk-session-io.ts'
+import { CRUMB_NAME } from '../zookeeper/election-znodes.ts'
 import { classifyCallError, fetchServiceStatus } from './ha-service-client.ts'
 import { fetchServingFacts } from './serving-facts.ts'
 

@@ -9,7 +9,7 @@ import {
 } from 'node:fs'
 import { readdir, readFile, readlink } from 'node:fs/promises'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { isMissing } from '../process/proc-files.ts'
+import { ifThere } from '../process/proc-files.ts'
 import type { Descriptor, ProcessSignal, ProcReader } from '../process/proc-files.ts'
 import { ProcessScan } from '../process/local-processes.ts'
 import type { LocalProcesses } from '../process/local-processes.ts'
@@ -57,12 +57,9 @@ async function* descriptors(folder: string): AsyncIterable<readonly Descriptor[]
   try {
     let batch: Descriptor[] = []
     for (let entry = entries.readSync(); entry !== null; entry = entries.readSync()) {
-      try {
-        batch.push({ name: entry.name, target: readlinkSync(`${folder}/${entry.name}`) })
-      } catch (error) {
-        // The process may have closed the file meanwhile.
-        if (!isMissing(error)) throw error
-      }
+      const { name } = entry
+      const target = ifThere(() => readlinkSync(`${folder}/${name}`))
+      if (target !== undefined) batch.push({ name, target })
       if (batch.length < DESCRIPTORS_PER_TURN) continue
       yield batch
       batch = []

@@ -5,7 +5,16 @@ import type { FreezeProblem } from '../core/controller/report.ts'
 import type { FrozenSockets } from '../core/lease/unsynced-edits.ts'
 import { isSameProcess } from '../core/name-node/process-identity.ts'
 import { explainUnseenOwner, FREEZE_PROBLEMS } from './freeze-problems.ts'
-import { codeOf, hasSignal, ifReadable, isMissing, numbersOf, parseStat } from './proc-files.ts'
+import {
+  codeOf,
+  hasSignal,
+  ifReadable,
+  ifReadableNow,
+  ifThere,
+  isMissing,
+  numbersOf,
+  parseStat,
+} from './proc-files.ts'
 import type { ProcessSignal, ProcReader, ProcStat } from './proc-files.ts'
 import { ProcessSampler } from './process-sampler.ts'
 import type { DumpJavaThreads, ProcessSample } from './process-sampler.ts'
@@ -220,7 +229,7 @@ export class ProcessScan implements LocalProcesses {
 
   isStopped(identity: ProcessIdentity): boolean {
     if (typeof this.#findNow(identity) === 'string') return false
-    const states = this.#attemptNow(() => this.#threadStatesNow(identity.pid)) ?? []
+    const states = ifReadableNow(() => this.#threadStatesNow(identity.pid)) ?? []
     if (states.length === 0 || !states.every(state => 'TtD'.includes(state))) return false
     // Once one thread has stopped for SIGSTOP (state T), the kernel has marked all others to stop
     // too. That does not hold for a thread that a debugger has stopped (state t).
@@ -234,13 +243,10 @@ export class ProcessScan implements LocalProcesses {
   /** The state letters of the threads that have not ended. */
   #threadStatesNow(pid: number): readonly string[] {
     return this.#proc.listNow(`/proc/${pid}/task`).flatMap(thread => {
-      try {
-        const state = parseStat(this.#proc.readNow(`/proc/${pid}/task/${thread}/stat`))?.state
-        return state === 'Z' || state === 'X' ? [] : (state ?? 'unknown')
-      } catch (error) {
-        if (isMissing(error)) return []
-        throw error
-      }
+      const stat = ifThere(() => this.#proc.readNow(`/proc/${pid}/task/${thread}/stat`))
+      if (stat === undefined) return []
+      const state = parseStat(stat)?.state ?? 'unknown'
+      return state === 'Z' || state === 'X' ? [] : state
     })
   }
 
@@ -271,16 +277,7 @@ export class ProcessScan implements LocalProcesses {
 
   /** The text of `/proc/PID/status`, or an empty text if it cannot be read. */
   #statusNow(pid: number | 'self'): string {
-    return this.#attemptNow(() => this.#proc.readNow(`/proc/${pid}/status`)) ?? ''
-  }
-
-  #attemptNow<T>(read: () => T): T | undefined {
-    try {
-      return read()
-    } catch (error) {
-      if (codeOf(error) !== undefined) return undefined
-      throw error
-    }
+    return ifReadableNow(() => this.#proc.readNow(`/proc/${pid}/status`)) ?? ''
   }
 
   /** Reads the stat of the process. Returns `gone` if it has exited or its pid has been reused. */

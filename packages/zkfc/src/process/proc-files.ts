@@ -76,6 +76,26 @@ export async function ifReadable<T>(read: () => Promise<T>): Promise<T | undefin
   }
 }
 
+/** Like `ifReadable`, for a synchronous read. */
+export function ifReadableNow<T>(read: () => T): T | undefined {
+  try {
+    return read()
+  } catch (error) {
+    if (codeOf(error) !== undefined) return undefined
+    throw error
+  }
+}
+
+/** Runs a read from /proc. Returns undefined if the thread or file no longer exists. */
+export function ifThere<T>(read: () => T): T | undefined {
+  try {
+    return read()
+  } catch (error) {
+    if (isMissing(error)) return undefined
+    throw error
+  }
+}
+
 /** True if the error means that the process, thread or file does not exist. */
 export function isMissing(error: unknown): boolean {
   const code = codeOf(error)

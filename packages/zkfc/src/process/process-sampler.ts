@@ -1,7 +1,7 @@
 import type { ProcessIdentity } from '../core/inputs-and-effects.ts'
 import type { NameNodeSample } from '../core/name-node/hang-verdict.ts'
 import { deadlockIn } from './java-deadlock.ts'
-import { codeOf, hasSignal, ifReadable, isMissing, parseStat } from './proc-files.ts'
+import { hasSignal, ifReadable, ifReadableNow, ifThere, parseStat } from './proc-files.ts'
 import type { ProcReader } from './proc-files.ts'
 
 /** One sample of the NameNode's process, read from /proc. */
@@ -79,10 +79,10 @@ export class ProcessSampler {
   #diskWaits(pid: number): readonly { readonly name: string; readonly isRequest: boolean }[] {
     return this.#proc.listNow(`/proc/${pid}/task`).flatMap(thread => {
       const path = `/proc/${pid}/task/${thread}`
-      const stat = this.#ifThere(() => this.#proc.readNow(`${path}/stat`)) ?? ''
+      const stat = ifThere(() => this.#proc.readNow(`${path}/stat`)) ?? ''
       const isRequest = REQUEST_THREAD.test(stat)
       if (parseStat(stat)?.state !== 'D' || !(isRequest || EDIT_LOG_THREAD.test(stat))) return []
-      const status = this.#ifThere(() => this.#proc.readNow(`${path}/status`))
+      const status = ifThere(() => this.#proc.readNow(`${path}/status`))
       if (status === undefined) return []
       // The thread's count of context switches changes whenever it wakes up. So the same thread id
       // and count in two samples mean that the thread is still in the same disk wait.
@@ -97,7 +97,7 @@ export class ProcessSampler {
     const disks = new Set<string>()
     for await (const descriptors of this.#proc.descriptors(`/proc/${pid}/fd`)) {
       for (const { name } of descriptors.filter(({ target }) => target.endsWith(STORAGE_LOCK))) {
-        const info = this.#ifThere(() => this.#proc.readNow(`/proc/${pid}/fdinfo/${name}`))
+        const info = ifThere(() => this.#proc.readNow(`/proc/${pid}/fdinfo/${name}`))
         const mount = numberAfter('mnt_id', info ?? '')
         const disk = new RegExp(`^${mount} \\d+ (\\d+:\\d+) `, 'm').exec(mounts)?.[1]
         if (disk !== undefined) disks.add(disk)
@@ -108,15 +108,10 @@ export class ProcessSampler {
   }
 
   async #deadlock(identity: ProcessIdentity): Promise<readonly string[] | undefined> {
-    if (this.#attempt(() => this.#isJavaWithDumps(identity.pid)) !== true) return undefined
-    try {
-      const dump = await this.#dumpJavaThreads(identity)
-      return dump === undefined ? undefined : deadlockIn(dump)
-    } catch (error) {
-      // The JVM may refuse to attach. The rest of the sample is still valid.
-      if (codeOf(error) === undefined) throw error
-      return undefined
-    }
+    if (ifReadableNow(() => this.#isJavaWithDumps(identity.pid)) !== true) return undefined
+    // The JVM may refuse to attach. The rest of the sample is still valid.
+    const dump = await ifReadable(() => this.#dumpJavaThreads(identity))
+    return dump === undefined ? undefined : deadlockIn(dump)
   }
 
   /**
@@ -127,26 +122,6 @@ export class ProcessSampler {
     // The kernel appends " (deleted)" to the path after a JDK update has replaced the executable.
     const isJava = /\/java( \(deleted\))?$/.test(this.#proc.linkNow(`/proc/${pid}/exe`))
     return isJava && hasSignal('SigCgt', SIGQUIT, this.#proc.readNow(`/proc/${pid}/status`))
-  }
-
-  /** Runs a read from /proc. Returns undefined if the read fails with any system error. */
-  #attempt<T>(read: () => T): T | undefined {
-    try {
-      return read()
-    } catch (error) {
-      if (codeOf(error) === undefined) throw error
-      return undefined
-    }
-  }
-
-  /** Runs a read from /proc. Returns undefined if the thread or file no longer exists. */
-  #ifThere<T>(read: () => T): T | undefined {
-    try {
-      return read()
-    } catch (error) {
-      if (!isMissing(error)) throw error
-      return undefined
-    }
   }
 }
 

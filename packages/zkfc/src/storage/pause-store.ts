@@ -1,5 +1,5 @@
 import { CreateMode } from '@baton/client'
-import type { ACL, WatchedEvent, ZooKeeper } from '@baton/client'
+import type { ACL, ZooKeeper } from '@baton/client'
 import { DiskError, parentDirectory, readFile, within } from '@baton/runtime'
 import type { Runtime } from '@baton/runtime'
 import { decodeJson, encodeJson } from './stored-json.ts'
@@ -52,21 +52,18 @@ export class PauseStore {
   /** Reads the records that the previous run stored. */
   async load(): Promise<readonly PauseRecord[]> {
     const { runtime, path } = this.#options
+    const ignore = (why: string): readonly PauseRecord[] => {
+      const text = `${path} ${why}: this controller will learn of pauses only from the coordination service`
+      runtime.logger.warn({ path }, text)
+      return []
+    }
     try {
       const bytes = await readFile(runtime.disk, path, FILE_BYTES_MAX)
-      if (bytes === undefined) return []
-      const records = decodePauses(bytes)
-      if (records !== undefined) return records
-      runtime.logger.warn(
-        { path },
-        `${path} is damaged: this controller will learn of pauses only from the coordination service`,
-      )
+      return bytes === undefined ? [] : (decodePauses(bytes) ?? ignore('is damaged'))
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      const text = `${path} cannot be read (${error.message}): this controller will learn of pauses only from the coordination service`
-      runtime.logger.warn({ path }, text)
+      return ignore(`cannot be read (${error.message})`)
     }
-    return []
   }
 
   keep(records: readonly PauseRecord[]): void {
@@ -108,7 +105,7 @@ export class PauseStore {
     this.#read(client)
   }
 
-  readonly #onChanged = (_event: WatchedEvent): void => {
+  readonly #onChanged = (): void => {
     if (this.#client !== undefined) this.#read(this.#client)
   }
 

@@ -68,6 +68,8 @@ export class SecondInstanceError extends Error {
   }
 }
 
+type Io = Pick<Runtime, 'disk' | 'logger'>
+
 const FORMAT = 'baton-session-1'
 const FILE_BYTES_MAX = 16 * 1024
 const PASSWORD_BYTES_MAX = 256
@@ -76,15 +78,11 @@ export class SessionStore {
   readonly path: string
   /** True if the state directory can be used. If false, no session is stored or loaded. */
   readonly usable: boolean
-  readonly #runtime: Pick<Runtime, 'disk' | 'logger'>
+  readonly #runtime: Io
   readonly #lock: DiskLock | undefined
   readonly #oneByOne = oneByOne()
 
-  private constructor(
-    runtime: Pick<Runtime, 'disk' | 'logger'>,
-    path: string,
-    lock: DiskLock | undefined,
-  ) {
+  private constructor(runtime: Io, path: string, lock: DiskLock | undefined) {
     this.#runtime = runtime
     this.path = path
     this.#lock = lock
@@ -95,11 +93,7 @@ export class SessionStore {
    * Creates the directory if necessary and takes the lock, or rejects with `SecondInstanceError`. A
    * file that an earlier version left at `formerPath` is moved to `path`.
    */
-  static async open(
-    runtime: Pick<Runtime, 'disk' | 'logger'>,
-    path: string,
-    formerPath = path,
-  ): Promise<SessionStore> {
+  static async open(runtime: Io, path: string, formerPath = path): Promise<SessionStore> {
     try {
       await runtime.disk.makeDirectory(parentDirectory(path))
       if (formerPath !== path) await moveFormer(runtime, formerPath, path)
@@ -134,28 +128,14 @@ export class SessionStore {
 
   /** Stores the session durably. After a disk error it logs a warning and resolves to false. */
   save(stored: StoredSession): Promise<boolean> {
-    return this.#oneByOne(async () => {
-      if (!this.usable) return false
-      try {
-        await replaceExclusively(this.#runtime.disk, this.path, encode(stored))
-        return true
-      } catch (error) {
-        return this.#failed('written', error)
-      }
-    })
+    return this.#change('written', disk => replaceExclusively(disk, this.path, encode(stored)))
   }
 
   /** Deletes the stored session durably. Resolves to false after a disk error. */
   clear(): Promise<boolean> {
-    return this.#oneByOne(async () => {
-      if (!this.usable) return false
-      try {
-        await removeIfThere(this.#runtime.disk, this.path)
-        await this.#runtime.disk.syncDirectory(parentDirectory(this.path))
-        return true
-      } catch (error) {
-        return this.#failed('removed', error)
-      }
+    return this.#change('removed', async disk => {
+      await removeIfThere(disk, this.path)
+      await disk.syncDirectory(parentDirectory(this.path))
     })
   }
 
@@ -198,14 +178,22 @@ export class SessionStore {
     return undefined
   }
 
-  #failed(what: string, error: unknown): false {
-    if (!(error instanceof DiskError)) throw error
-    this.#runtime.logger.warn(
-      { path: this.path, code: error.code },
-      `the state file ${this.path} could not be ${what} (${error.message}): ` +
-        'this controller might lose the lock when it restarts, which would cause a failover',
-    )
-    return false
+  #change(what: string, change: (disk: Disk) => Promise<void>): Promise<boolean> {
+    return this.#oneByOne(async () => {
+      if (!this.usable) return false
+      try {
+        await change(this.#runtime.disk)
+        return true
+      } catch (error) {
+        if (!(error instanceof DiskError)) throw error
+        this.#runtime.logger.warn(
+          { path: this.path, code: error.code },
+          `the state file ${this.path} could not be ${what} (${error.message}): ` +
+            'this controller might lose the lock when it restarts, which would cause a failover',
+        )
+        return false
+      }
+    })
   }
 }
 
@@ -238,11 +226,7 @@ const KEY_FIELDS = ['cluster', 'nameserviceId', 'namenodeId', 'quorum', 'bootId'
  * the earlier version ran last, for example after a rollback. Its file is then the newer one, and
  * overwrites the other.
  */
-async function moveFormer(
-  { disk, logger }: Pick<Runtime, 'disk' | 'logger'>,
-  from: string,
-  to: string,
-): Promise<void> {
+async function moveFormer({ disk, logger }: Io, from: string, to: string): Promise<void> {
   const content = await readFile(disk, from, FILE_BYTES_MAX)
   if (content === undefined) return
   // The earlier version may still be running, in which case it holds this lock.

@@ -1,4 +1,4 @@
-import type { ControllerEvent, EventListener, FailoverStep } from '../core/events.ts'
+import type { ControllerEvent, FailoverStep } from '../core/events.ts'
 
 export interface PhaseTime {
   count: number
@@ -7,8 +7,6 @@ export interface PhaseTime {
 
 /** Prometheus counters for the events since the controller started. */
 export class ControllerCounts {
-  /** Register this listener with the controller. It updates the counters from each event. */
-  readonly listener: EventListener = event => this.#take(event)
   /**
    * The number of failovers, by result and by cause. The cause `request` means a graceful failover
    * that somebody requested.
@@ -21,30 +19,20 @@ export class ControllerCounts {
   readonly phases = new Map<FailoverStep['name'], PhaseTime>()
   /** The results of running the fencing methods, by target NameNode. */
   readonly fences = new Map<string, { success: number; failure: number }>()
-  #isRequested = false
+  #cause: 'request' | 'automatic' = 'automatic'
 
-  #take(event: ControllerEvent): void {
-    switch (event.kind) {
-      case 'gracefulFailoverRequested':
-        this.#isRequested = true
-        return
-      case 'gracefulFailoverEnded':
-        this.#isRequested = false
-        return
-      case 'failoverEnded':
-        this.failovers[event.ok ? 'success' : 'failure'][
-          this.#isRequested ? 'request' : 'automatic'
-        ] += 1
-        if (event.ok) for (const step of event.steps) this.#addPhase(step)
-        return
-      case 'fencingEnded': {
-        const { namenodeId } = event.target
-        const counts = this.fences.get(namenodeId) ?? { success: 0, failure: 0 }
-        counts[event.ok ? 'success' : 'failure'] += 1
-        this.fences.set(namenodeId, counts)
-        return
-      }
-      default:
+  take(event: ControllerEvent): void {
+    if (event.kind === 'gracefulFailoverRequested') this.#cause = 'request'
+    if (event.kind === 'gracefulFailoverEnded') this.#cause = 'automatic'
+    if (event.kind === 'failoverEnded') {
+      this.failovers[event.ok ? 'success' : 'failure'][this.#cause] += 1
+      if (event.ok) for (const step of event.steps) this.#addPhase(step)
+    }
+    if (event.kind === 'fencingEnded') {
+      const { namenodeId } = event.target
+      const counts = this.fences.get(namenodeId) ?? { success: 0, failure: 0 }
+      counts[event.ok ? 'success' : 'failure'] += 1
+      this.fences.set(namenodeId, counts)
     }
   }
 

@@ -14,6 +14,9 @@ const HEALTH = ['initializing', 'healthy', 'unhealthy', 'notResponding', 'monito
 const ROLES = ['init', 'neutral', 'waiting', 'standby', 'active']
 const FAULTS = Object.keys({ ...LEASE_ADVICE, ...WEB_REFUSAL_ADVICE })
 
+/** A metric is a gauge unless its row names a type. */
+type Row = Omit<Metric, 'type'> & Partial<Pick<Metric, 'type'>>
+
 export interface MetricSources {
   readonly report: ControllerReport
   readonly counts: ControllerCounts
@@ -32,18 +35,9 @@ export function controllerMetrics(
   takeover: Takeover | undefined,
 ): string {
   const { nameserviceId: nameservice, namenodeId: namenode } = report
-  const own = { nameservice, namenode }
-  const one = (value: number | boolean): readonly Sample[] => [
-    { labels: own, value: Number(value) },
-  ]
-  const states = (all: readonly string[], now: string): readonly Sample[] =>
-    all.map(state => ({
-      labels: { ...own, state: snakeCase(state) },
-      value: Number(state === now),
-    }))
   const proofs = report.fencingProofs.map(({ namenodeId, method, ...proof }) => ({
     ...proof,
-    labels: { ...own, target: namenodeId, method },
+    labels: { target: namenodeId, method },
   }))
   const { lease, problemKinds = [] } = report
   const faults = {
@@ -51,80 +45,68 @@ export function controllerMetrics(
     cannotFreeze: lease?.freezeProblem !== undefined,
     leaseFailed: Boolean(lease?.problem) && lease?.freezeProblem === undefined,
   }
-  const metrics: readonly Metric[] = [
+  const rows: readonly Row[] = [
     {
       name: 'baton_zkfc_info',
       help: 'The version of the controller, as a label.',
-      type: 'gauge',
-      samples: [{ labels: { ...own, version: BUILD.version }, value: 1 }],
+      samples: [{ labels: { version: BUILD.version }, value: 1 }],
     },
     {
       name: 'baton_zkfc_start_time_seconds',
       help: 'When the controller started.',
-      type: 'gauge',
       samples: one(report.startedAtMs / 1000),
     },
     {
       name: 'baton_zkfc_namenode_active',
       help: 'Whether the NameNode reports that it is active, even if it should not be.',
-      type: 'gauge',
       samples: one(report.nameNode.reported === 'active' || isActive(report)),
     },
     {
       name: 'baton_zkfc_namenode_health',
       help: 'The health of the NameNode: 1 for the current state, 0 for the others.',
-      type: 'gauge',
       samples: states(HEALTH, report.health.state),
     },
     {
       name: 'baton_zkfc_election_role',
       help: 'The role of the controller in the election. standby means that another controller holds the lock.',
-      type: 'gauge',
       samples: states(ROLES, report.role),
     },
     {
       name: 'baton_zkfc_can_take_over',
       help: 'Whether the NameNode is a standby that can take over now. baton status gives the reason if not.',
-      type: 'gauge',
       samples: one(takeover?.isPossible === true),
     },
     {
       name: 'baton_zkfc_protection_off',
       help: 'Whether the lease or another protection is off for this cause. baton status gives the remedy.',
-      type: 'gauge',
       samples: Object.entries(faults).map(([cause, isOff]) => ({
-        labels: { ...own, cause: snakeCase(cause) },
+        labels: { cause: snakeCase(cause) },
         value: Number(isOff),
       })),
     },
     {
       name: 'baton_zkfc_lock_held',
       help: 'Whether the controller holds the lock of the election.',
-      type: 'gauge',
       samples: one(report.lockHolder === namenode),
     },
     {
       name: 'baton_zkfc_session_connected',
       help: 'Whether the controller is connected to the coordination service, which a failover needs.',
-      type: 'gauge',
       samples: one(report.session.state === 'connected'),
     },
     {
       name: 'baton_zkfc_paused',
       help: 'Whether failovers are paused.',
-      type: 'gauge',
       samples: one(report.pauses.length > 0),
     },
     {
       name: 'baton_zkfc_checkpoint_age_seconds',
       help: 'The age of the newest image of the active NameNode.',
-      type: 'gauge',
       samples: checkpoint === undefined ? [] : one(Math.round(checkpoint.ageMs / 1000)),
     },
     {
       name: 'baton_zkfc_checkpoint_overdue',
       help: 'Whether that image is older than three times dfs.namenode.checkpoint.period.',
-      type: 'gauge',
       samples: checkpoint === undefined ? [] : one(isCheckpointOverdue(checkpoint)),
     },
     {
@@ -133,7 +115,7 @@ export function controllerMetrics(
       type: 'counter',
       samples: (['success', 'failure'] as const).flatMap(result =>
         (['request', 'automatic'] as const).map(cause => ({
-          labels: { ...own, result, cause },
+          labels: { result, cause },
           value: counts.failovers[result][cause],
         })),
       ),
@@ -143,7 +125,7 @@ export function controllerMetrics(
       help: 'How long the phases of successful failovers took.',
       type: 'summary',
       samples: [...counts.phases].flatMap(([name, { count, totalMs }]) => {
-        const labels = { ...own, phase: snakeCase(name) }
+        const labels = { phase: snakeCase(name) }
         return [
           { labels, part: 'sum', value: totalMs / 1000 } as const,
           { labels, part: 'count', value: count } as const,
@@ -156,7 +138,7 @@ export function controllerMetrics(
       type: 'counter',
       samples: [...counts.fences].flatMap(([target, found]) =>
         (['success', 'failure'] as const).map(result => ({
-          labels: { ...own, target, result },
+          labels: { target, result },
           value: found[result],
         })),
       ),
@@ -164,7 +146,6 @@ export function controllerMetrics(
     {
       name: 'baton_zkfc_fencing_would_work',
       help: 'Whether a recent rehearsal showed that the method would fence the target NameNode.',
-      type: 'gauge',
       samples: proofs.map(({ labels, outcome, isOld }) => ({
         labels,
         value: Number(outcome !== 'failed' && !isOld && !fencesNothing(labels.method)),
@@ -173,7 +154,6 @@ export function controllerMetrics(
     {
       name: 'baton_zkfc_fencing_last_success_timestamp_seconds',
       help: 'When a rehearsal of the method last succeeded.',
-      type: 'gauge',
       samples: proofs.flatMap(({ labels, workedAtMs }) =>
         workedAtMs === null ? [] : [{ labels, value: workedAtMs / 1000 }],
       ),
@@ -182,13 +162,24 @@ export function controllerMetrics(
       name: 'baton_zkfc_events_dropped_total',
       help: 'Events that were dropped from a full queue and are missing from the history.',
       type: 'counter',
-      samples: Object.entries(droppedEvents).map(([sink, value]) => ({
-        labels: { ...own, sink },
-        value,
-      })),
+      samples: Object.entries(droppedEvents).map(([sink, value]) => ({ labels: { sink }, value })),
     },
   ]
-  return prometheusText(metrics)
+  const withOwnLabels = (sample: Sample): Sample => ({
+    ...sample,
+    labels: { nameservice, namenode, ...sample.labels },
+  })
+  return prometheusText(
+    rows.map(row => ({ type: 'gauge', ...row, samples: row.samples.map(withOwnLabels) })),
+  )
+}
+
+function one(value: number | boolean): readonly Sample[] {
+  return [{ value: Number(value) }]
+}
+
+function states(all: readonly string[], now: string): readonly Sample[] {
+  return all.map(state => ({ labels: { state: snakeCase(state) }, value: Number(state === now) }))
 }
 
 function snakeCase(name: string): string {

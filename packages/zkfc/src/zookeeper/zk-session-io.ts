@@ -10,20 +10,13 @@ import { parentDirectory, unreachable } from '@baton/runtime'
 import type { Cancel, Runtime } from '@baton/runtime'
 import { zooKeeperAccess } from '../config/config.ts'
 import type { ZkfcConfig } from '../config/config.ts'
-import type {
-  InputBody,
-  NodeRef,
-  ZkOperation,
-  ZkPath,
-  ZkResult,
-} from '../core/inputs-and-effects.ts'
+import type { InputBody, NodeRef, ZkOperation, ZkResult } from '../core/inputs-and-effects.ts'
 import { CRUMB_NAME, LOCK_NAME } from './election-znodes.ts'
 import { OwnerWatch } from './owner-watch.ts'
 import { respellData } from './znode-spelling.ts'
 
-export { CRUMB_NAME, LOCK_NAME }
-
 const FOLLOW_AFTER_MS = 10_000
+const BELOW_PARENT = { parent: '', lock: `/${LOCK_NAME}`, crumb: `/${CRUMB_NAME}` }
 
 export type SessionRuntime = Pick<Runtime, 'clock' | 'random' | 'network' | 'logger'>
 
@@ -41,6 +34,8 @@ export class ZkSessionIo {
   #client: ZooKeeper | undefined
   #handle = 0
   #stopFollowing: Cancel = () => {}
+  /** All watches of a session share this function, so that the client reports each event once. */
+  #onWatchFired: (event: WatchedEvent) => void = () => {}
 
   /**
    * `nodes` are all NameNodes of the nameservice, ours first. `onConnected` is called on each new
@@ -72,13 +67,8 @@ export class ZkSessionIo {
     return heard === undefined || heard === -Infinity ? undefined : heard
   }
 
-  /** The client of the current session. */
   get client(): ZooKeeper | undefined {
     return this.#client
-  }
-
-  get session(): SessionCredentials | undefined {
-    return this.#client?.session
   }
 
   get timeoutMs(): number {
@@ -87,6 +77,10 @@ export class ZkSessionIo {
 
   open(handle: number, session: SessionCredentials | undefined): void {
     this.#handle = handle
+    this.#onWatchFired = ({ type }) => {
+      const event = type === EventType.nodeDeleted ? 'nodeDeleted' : 'nodeChanged'
+      this.#step({ kind: 'watchFired', handle, event })
+    }
     const client: ZooKeeper = new ZooKeeper({
       runtime: this.#runtime,
       ...zooKeeperAccess(this.#config),
@@ -176,7 +170,7 @@ export class ZkSessionIo {
     const client = this.#client
     if (client === undefined || handle !== this.#handle) return
     const step = (result: ZkResult): void => this.#step({ kind: 'zkReplied', handle, id, result })
-    submitTo(client, this.#request(operation, handle), result => {
+    submitTo(client, this.#request(operation), result => {
       // The controller joins the election after this reply, and must know its owner by then.
       if (operation.path === 'parent') return void this.owner.whenRead.then(() => step(result))
       if (!result.ok || result.data === undefined) return step(result)
@@ -186,12 +180,12 @@ export class ZkSessionIo {
     })
   }
 
-  #request(operation: ZkOperation, handle: number): Request {
-    const path = this.#path(operation.path)
-    const { acl } = this.#config
+  #request(operation: ZkOperation): Request {
+    const { parentPath, acl } = this.#config
+    const path = parentPath + BELOW_PARENT[operation.path]
     switch (operation.op) {
       case 'exists': {
-        const watch = operation.path === 'crumb' ? this.#onBreadcrumbChanged : this.#watch(handle)
+        const watch = operation.path === 'crumb' ? this.#onBreadcrumbChanged : this.#onWatchFired
         return { kind: 'exists', path, watch: operation.watch ? watch : undefined }
       }
       case 'getData':
@@ -211,37 +205,7 @@ export class ZkSessionIo {
     }
   }
 
-  /**
-   * Returns the watcher for a session. It is the same function for all of the session's watches, so
-   * that the ZooKeeper client reports each event only once.
-   */
-  #watch(handle: number): (event: WatchedEvent) => void {
-    if (this.#watcher?.handle !== handle) {
-      const run = (event: WatchedEvent): void => {
-        const deleted = event.type === EventType.nodeDeleted
-        this.#step({
-          kind: 'watchFired',
-          handle,
-          event: deleted ? 'nodeDeleted' : 'nodeChanged',
-        })
-      }
-      this.#watcher = { handle, run }
-    }
-    return this.#watcher.run
-  }
-  #watcher: { handle: number; run: (event: WatchedEvent) => void } | undefined
-
   readonly #onBreadcrumbChanged = (): void => this.#step({ kind: 'breadcrumbChanged' })
-
-  #path(path: ZkPath): string {
-    const { parentPath } = this.#config
-    const names: Readonly<Record<ZkPath, string>> = {
-      parent: parentPath,
-      lock: `${parentPath}/${LOCK_NAME}`,
-      crumb: `${parentPath}/${CRUMB_NAME}`,
-    }
-    return names[path]
-  }
 
   #onState(handle: number, client: ZooKeeper, state: SessionState): void {
     // Timers would keep the process from exiting, and so delay its restart.

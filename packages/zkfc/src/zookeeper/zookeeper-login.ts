@@ -93,7 +93,7 @@ export function withZooKeeperLogin(
 ): ZkfcConfig {
   const begin = chooseLogin(config, kerberos)
   if (begin === undefined) return config
-  return { ...config, sasl: (server, own) => new PatientLogin(begin(server, own), runtime) }
+  return { ...config, sasl: (server, own) => patientLogin(begin(server, own), runtime) }
 }
 
 function chooseLogin(
@@ -145,30 +145,19 @@ export async function keepTickets(
  * fails, this login neither resolves nor rejects. The client times out and tries the next server,
  * and by then there may be new tickets.
  */
-class PatientLogin implements SaslLogin {
-  readonly #login: SaslLogin
-  readonly #runtime: Pick<Runtime, 'logger'>
-
-  constructor(login: SaslLogin, runtime: Pick<Runtime, 'logger'>) {
-    this.#login = login
-    this.#runtime = runtime
-  }
-
-  async evaluate(challenge?: Uint8Array): Promise<Uint8Array | undefined> {
+function patientLogin(login: SaslLogin, { logger }: Pick<Runtime, 'logger'>): SaslLogin {
+  const evaluate = async (challenge?: Uint8Array): Promise<Uint8Array | undefined> => {
     try {
-      return await this.#login.evaluate(challenge)
+      return await login.evaluate(challenge)
     } catch (error) {
       const isPassing =
         error instanceof NetworkError ||
         (error instanceof GssError && (error.lacksCredential || error.isKdcSilent))
       if (!isPassing) throw error
       const text = `cannot log in to ZooKeeper, and will try again: ${error.message}`
-      this.#runtime.logger.error({ error: error.message }, text)
+      logger.error({ error: error.message }, text)
       return new Promise(() => {})
     }
   }
-
-  release(): void {
-    this.#login.release()
-  }
+  return { evaluate, release: () => login.release() }
 }

@@ -143,22 +143,17 @@ export class GracefulFailover {
 
   onRequested(input: ServiceRequest): void {
     const s = this.state
-    const { caller, callerContext } = input
+    const { request, caller, callerContext } = input
     const reason = reasonIn(callerContext)
     this.#context.event({ kind: 'gracefulFailoverRequested', caller, ...reason })
     if (s.phase !== 'idle') {
-      if (s.requests.length < WAITERS_MAX) s.requests.push(input.request)
-      else
-        this.#context.emit({
-          kind: 'answer',
-          request: input.request,
-          error: failed('too many requests'),
-        })
+      if (s.requests.length < WAITERS_MAX) s.requests.push(request)
+      else this.#context.emit({ kind: 'answer', request, error: failed('too many requests') })
       return
     }
     this.#enter('reading')
-    s.requests = [input.request]
-    s.callerContext = input.callerContext ?? null
+    s.requests = [request]
+    s.callerContext = callerContext ?? null
     s.sinceMs = this.#context.now
     const name = this.#settings.localName
     if (!this.#parts.health.isHealthy) {
@@ -318,22 +313,13 @@ export class GracefulFailover {
     this.#end(failed(`${this.#settings.localName} ${NOT_CONFIRMED}`))
   }
 
-  #end(failure: ServiceAnswerError | null): void {
+  #end(error: ServiceAnswerError | null): void {
     const s = this.state
     const durationMs = this.#context.now - s.sinceMs
-    const cause = failure === null ? {} : { cause: failure.message }
-    this.#context.event({
-      kind: 'gracefulFailoverEnded',
-      ok: failure === null,
-      durationMs,
-      ...cause,
-    })
+    const cause = error && { cause: error.message }
+    this.#context.event({ kind: 'gracefulFailoverEnded', ok: error === null, durationMs, ...cause })
     for (const request of s.requests) {
-      this.#context.emit({
-        kind: 'answer',
-        request,
-        ...(failure === null ? {} : { error: failure }),
-      })
+      this.#context.emit({ kind: 'answer', request, ...(error && { error }) })
     }
     this.#enter('idle')
     Object.assign(s, idle())

@@ -10,16 +10,14 @@ import type {
   BreadcrumbReader,
   ControllerEvent,
   EventDetails,
-  EventListener,
   EventOf,
   FailoverStep,
   FailureKind,
   HealthState,
 } from '../events.ts'
 import type { FencingProof } from '../fencing/rehearsals.ts'
-import { updateView, createView } from '../history/controller-view.ts'
+import { updateView } from '../history/controller-view.ts'
 import type { ControllerView } from '../history/controller-view.ts'
-import { holderOf } from '../history/role-changes.ts'
 import { explainRole } from '../history/why-not.ts'
 import type { NodeRef } from '../inputs-and-effects.ts'
 
@@ -205,8 +203,6 @@ export interface ReportSources {
 
 /** Builds the report from the state of the controller's components and from its events. */
 export class Reporter {
-  /** Register this listener with the controller. It collects the events that the report needs. */
-  readonly listener: EventListener = event => this.#take(event)
   readonly #identity: Identity
   readonly #sources: ReportSources
   readonly #startedAtMs: number
@@ -219,13 +215,9 @@ export class Reporter {
     this.#startedAtMs = sources.wallTime()
   }
 
-  #take(event: ControllerEvent): void {
-    this.#view ??= createView(event)
-    updateView(this.#view, event)
-    if (event.kind === 'lockHeldByOther') {
-      const nodes = this.#sources.targets.map(({ ref }) => ref.namenodeId)
-      this.#view.holder = holderOf(event, { [event.nameserviceId]: nodes })
-    }
+  take(event: ControllerEvent): void {
+    const nodes = this.#sources.targets.map(({ ref }) => ref.namenodeId)
+    this.#view = updateView(this.#view, event, { [event.nameserviceId]: nodes })
     if (event.kind === 'failoverEnded') this.#lastFailover = reportLastFailover(event)
   }
 
@@ -242,8 +234,12 @@ export class Reporter {
     const { health, nameNode, election, session } = core
     const { role, task, sharedBreadcrumb: breadcrumb } = election
     const now = this.#sources.now()
+    const otherHolder = role === 'standby' ? this.#view?.holder : undefined
     const finding = this.#view && explainRole(this.#view)
-    const why = finding ?? { since: this.#startedAtMs, reason: 'its controller starts' }
+    const { since, ...why } = finding ?? {
+      since: this.#startedAtMs,
+      reason: 'its controller starts',
+    }
     return {
       nameserviceId,
       namenodeId,
@@ -259,12 +255,8 @@ export class Reporter {
       role,
       task,
       session: { state: session.link, id: session.isIdentified ? session.name : null },
-      lockHolder: election.isActive ? namenodeId : this.#otherHolder(role),
-      why: {
-        sinceMs: why.since,
-        reason: why.reason,
-        ...('advice' in why && why.advice !== undefined ? { advice: why.advice } : {}),
-      },
+      lockHolder: election.isActive ? namenodeId : (otherHolder ?? null),
+      why: { sinceMs: since, ...why },
       ...(breadcrumb && { breadcrumb }),
       pauses: core.pauses.holding.map(toPause),
       retryAtMs: WAITS.has(task) ? (this.#view?.failure?.nextTryAt ?? null) : null,
@@ -297,10 +289,6 @@ export class Reporter {
     const { isActive } = this.#sources.core.election
     const problem = isActive ? describeFreezeProblem(freezeProblem) : lease.problem
     return { ...lease, problem, freezeProblem }
-  }
-
-  #otherHolder(role: string): string | null {
-    return role === 'standby' ? (this.#view?.holder ?? null) : null
   }
 }
 

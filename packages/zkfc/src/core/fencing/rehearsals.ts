@@ -11,7 +11,6 @@
  */
 import { Effects, type Core } from '@baton/runtime'
 import { REHEARSAL_LIMIT_MS } from './fence-results.ts'
-import type { RehearsalOutcome } from './fence-results.ts'
 import type { MethodRehearsal } from './fence-results.ts'
 
 /**
@@ -34,15 +33,9 @@ const JITTER = 0.1
  */
 const ROUNDS_MISSED_MAX = 3
 
-/**
- * The result of the last rehearsal (dry run) of one fencing method against one NameNode. Times are
- * in ms since 1970.
- */
+/** A `Proof` as the status report shows it. Times are in ms since 1970. */
 export interface FencingProof extends Omit<Proof, 'workedAtMs'> {
-  /**
-   * The time at which a fencing rehearsal last passed. Null if none has passed since the controller
-   * started.
-   */
+  /** Null if no rehearsal has passed since the controller started. */
   readonly workedAtMs: number | null
 }
 
@@ -172,8 +165,7 @@ export class Rehearsals implements Core<RehearsalInput, RehearsalEffect> {
   }
 }
 
-const isFailed = ({ outcome }: { readonly outcome: RehearsalOutcome }): boolean =>
-  outcome === 'failed'
+const isFailed = ({ outcome }: NodeRehearsal): boolean => outcome === 'failed'
 
 const isSame =
   ({ namenodeId, method }: NodeRehearsal) =>

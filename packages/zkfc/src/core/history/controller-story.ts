@@ -1,5 +1,5 @@
 import type { ControllerEvent } from '../events.ts'
-import { updateView, createView } from './controller-view.ts'
+import { updateView } from './controller-view.ts'
 import type { ControllerView } from './controller-view.ts'
 import { roleChanges } from './role-changes.ts'
 import type { NameNodeIds, RoleChange } from './role-changes.ts'
@@ -23,8 +23,7 @@ export class ControllerStory {
 
   /** Applies an event. Returns the change of the active NameNode that it completes, if any. */
   take(event: ControllerEvent): RoleChange | undefined {
-    this.#view ??= createView(event)
-    updateView(this.#view, event)
+    this.#view = updateView(this.#view, event, this.#nodes)
     this.#events.push(event)
     if (this.#events.length > EVENTS_MAX) this.#events.shift()
     if (event.kind !== 'failoverEnded' || !event.ok) return undefined

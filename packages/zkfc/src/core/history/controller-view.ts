@@ -1,5 +1,8 @@
 import type { Pause } from '../pause-requests.ts'
 import type { ControllerEvent, EventOf, FailureKind, HealthState } from '../events.ts'
+import { fencingOutput } from './describe-change.ts'
+import { holderOf } from './role-changes.ts'
+import type { NameNodeIds } from './role-changes.ts'
 
 /** The state of one controller, derived from its events. All times are wall-clock times. */
 export interface ControllerView {
@@ -7,39 +10,39 @@ export interface ControllerView {
   readonly namenodeId: string
   /** The newest event. */
   last: ControllerEvent
-  stoppedAt: number | undefined
+  stoppedAt?: number | undefined
   /** True if the controller does not answer now, so that its events may be out of date. */
-  isSilent: boolean
-  health: { readonly state: HealthState; readonly at: number; readonly cause: string } | undefined
+  isSilent?: boolean
+  health?: { readonly state: HealthState; readonly at: number; readonly cause: string } | undefined
   /**
    * The controller's last judgment on whether its active NameNode is hung or only busy. Set only
    * while that NameNode does not answer.
    */
-  silence: EventOf<'silenceJudged'> | undefined
+  silence?: EventOf<'silenceJudged'> | undefined
   /**
    * The time since which the controller has kept its NameNode frozen (SIGSTOP) because the host is
    * cut off.
    */
-  frozenAt: number | undefined
+  frozenAt?: number | undefined
   /** The time since which the controller has had no connection to ZooKeeper. */
-  disconnectedAt: number | undefined
+  disconnectedAt?: number | undefined
   /** The election's parent znode, if ZooKeeper has lost it or it was deleted. */
-  missing: { readonly path: string; readonly at: number } | undefined
+  missing?: { readonly path: string; readonly at: number } | undefined
   role: 'out' | 'contending' | 'active' | 'standby'
   roleAt: number
   /** The time at which the controller last got the lock. */
-  lockedAt: number | undefined
+  lockedAt?: number | undefined
   /** The time since which the controller has stayed out of the election for an observer. */
-  observerAt: number | undefined
+  observerAt?: number | undefined
   /** The NameNode whose controller holds the lock, while this controller is standby. */
-  holder: string | undefined
+  holder?: string | undefined
   /** The time until which the controller stays out of the election after a cedeActive request. */
-  cededUntil: number | undefined
-  failure: ActivationFailure | undefined
+  cededUntil?: number | undefined
+  failure?: ActivationFailure | undefined
   /** The NameNode that the controller is fencing now. */
-  fencing: { readonly namenodeId: string; readonly at: number } | undefined
+  fencing?: { readonly namenodeId: string; readonly at: number } | undefined
   /** The NameNode that could not be fenced in the current attempt. */
-  unfenced: string | undefined
+  unfenced?: string | undefined
   fencingOutput: string
   /** The pauses of automatic failover that are in effect. */
   pauses: readonly Pause[]
@@ -59,40 +62,26 @@ export interface ActivationFailure {
   readonly output: string
 }
 
-export function createView(first: ControllerEvent): ControllerView {
-  return {
-    nameserviceId: first.nameserviceId,
-    namenodeId: first.namenodeId,
-    last: first,
-    stoppedAt: undefined,
-    isSilent: false,
-    health: undefined,
-    silence: undefined,
-    frozenAt: undefined,
-    disconnectedAt: undefined,
-    missing: undefined,
-    role: 'out',
-    roleAt: first.at,
-    lockedAt: undefined,
-    observerAt: undefined,
-    holder: undefined,
-    cededUntil: undefined,
-    failure: undefined,
-    fencing: undefined,
-    unfenced: undefined,
-    fencingOutput: '',
-    pauses: [],
-  }
+/** Brings a controller's view up to date with its next event. A start begins a new view. */
+export function updateView(
+  known: ControllerView | undefined,
+  event: ControllerEvent,
+  nodes: NameNodeIds,
+): ControllerView {
+  const view = known === undefined || event.kind === 'controllerStarted' ? createView(event) : known
+  apply(view, event, nodes)
+  view.last = event
+  return view
 }
 
-/** Brings `view` up to date with the next event of its controller. */
-export function updateView(view: ControllerView, event: ControllerEvent): void {
+function createView(last: ControllerEvent): ControllerView {
+  const { nameserviceId, namenodeId, at: roleAt } = last
+  return { nameserviceId, namenodeId, last, role: 'out', roleAt, fencingOutput: '', pauses: [] }
+}
+
+function apply(view: ControllerView, event: ControllerEvent, nodes: NameNodeIds): void {
   const { at } = event
-  const before = view.last
-  view.last = event
   switch (event.kind) {
-    case 'controllerStarted':
-      return void Object.assign(view, createView(event))
     case 'controllerStopped':
       view.stoppedAt = at
       return
@@ -127,7 +116,8 @@ export function updateView(view: ControllerView, event: ControllerEvent): void {
       view.fencingOutput = ''
       return enter(view, 'contending', at)
     case 'fencingAttempt':
-      view.fencingOutput = lastLineOf(event.attempt.output) || view.fencingOutput
+      view.fencingOutput =
+        fencingOutput(event).at(-1)?.slice(0, LINE_LENGTH_MAX) ?? view.fencingOutput
       return
     case 'fencingStarted':
       view.fencing = { namenodeId: event.target.namenodeId, at }
@@ -137,7 +127,7 @@ export function updateView(view: ControllerView, event: ControllerEvent): void {
       view.unfenced = event.ok ? undefined : event.target.namenodeId
       return
     case 'lockHeldByOther':
-      view.holder = event.holder?.namenodeId
+      view.holder = holderOf(event, nodes)
       view.failure = undefined
       return enter(view, 'standby', at)
     case 'sessionReattach':
@@ -154,7 +144,7 @@ export function updateView(view: ControllerView, event: ControllerEvent): void {
       if (event.isObserver === true) view.observerAt = at
       return
     case 'retryScheduled': {
-      const decided = before.kind === 'decision' ? before : undefined
+      const decided = view.last.kind === 'decision' ? view.last : undefined
       view.failure = {
         since: view.failure?.since ?? at,
         reason: decided?.text.replaceAll('\n', ': ') ?? view.failure?.reason ?? '',
@@ -166,11 +156,9 @@ export function updateView(view: ControllerView, event: ControllerEvent): void {
       }
       return
     }
-    case 'paused': {
-      const { pause } = event
-      view.pauses = [...withoutPause(view, pause.namenodeId), pause]
+    case 'paused':
+      view.pauses = [...withoutPause(view, event.pause.namenodeId), event.pause]
       return
-    }
     case 'resumed':
       view.pauses = withoutPause(view, event.of)
       return
@@ -188,11 +176,6 @@ export function updateView(view: ControllerView, event: ControllerEvent): void {
 }
 
 const LINE_LENGTH_MAX = 200
-
-function lastLineOf(output: string): string {
-  const lines = output.split('\n').filter(line => line.trim() !== '')
-  return (lines.at(-1) ?? '').slice(0, LINE_LENGTH_MAX)
-}
 
 function withoutPause({ pauses }: ControllerView, of: string | undefined): readonly Pause[] {
   return pauses.filter(({ namenodeId }) => namenodeId !== of)

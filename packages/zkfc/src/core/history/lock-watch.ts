@@ -32,23 +32,13 @@ export class LockWatch {
   #resumedAt = -Infinity
 
   take(event: ControllerEvent): void {
-    switch (event.kind) {
-      case 'lockHeldByOther':
-        this.#isWaiting = true
-        return
-      case 'controllerStarted':
-      case 'electionLeft':
-      case 'lockAcquired':
-        this.#isWaiting = false
-        this.#gaps = []
-        return
-      case 'resumed':
-        this.#resumedAt = event.at
-        return
-      case 'sessionChanged':
-        return this.#onSessionChanged(event)
-      default:
-        return
+    const { kind } = event
+    if (kind === 'lockHeldByOther') this.#isWaiting = true
+    if (kind === 'resumed') this.#resumedAt = event.at
+    if (kind === 'sessionChanged') this.#onSessionChanged(event)
+    if (kind === 'controllerStarted' || kind === 'electionLeft' || kind === 'lockAcquired') {
+      this.#isWaiting = false
+      this.#gaps = []
     }
   }
 

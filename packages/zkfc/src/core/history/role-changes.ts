@@ -1,5 +1,5 @@
 import { firstIndex } from '@baton/runtime'
-import type { ControllerEvent, EventKind } from '../events.ts'
+import type { ControllerEvent, EventKind, EventOf } from '../events.ts'
 import { LockWatch } from './lock-watch.ts'
 import type { BeforeLock } from './lock-watch.ts'
 
@@ -228,7 +228,7 @@ class ChangeFinder {
     this.#follow(event)
   }
 
-  /** Returns all changes of the active NameNode that were found, including an unfinished one. */
+  /** Returns all changes, including an unfinished one. */
   end(): readonly RoleChange[] {
     this.#close(undefined, undefined)
     return this.#changes
@@ -263,9 +263,7 @@ class ChangeFinder {
     this.#contender = isConfirmation ? namenodeId : undefined
   }
 
-  /**
-   * Handles a controller's event that arrives while no change of the active NameNode is under way.
-   */
+  /** Handles an event that arrives while no change is under way. */
   #onQuiet(event: ControllerEvent): void {
     const { kind, namenodeId } = event
     if (kind === 'lockAcquired') this.#wonAnew = [event]
@@ -350,7 +348,7 @@ class ChangeFinder {
     // Take the old active NameNode from the breadcrumb if possible. The breadcrumb is more reliable
     // than the list of events, which may have gaps. And a restarted controller that waits for the
     // lock of its own old session seems to wait for another controller.
-    const crumb = finderIn(events)('breadcrumbRead')
+    const crumb = find(events, 'breadcrumbRead')
     const isOwn = crumb?.own === true && draft.from !== undefined && !isJustWritten(events, crumb)
     const from = isOwn ? crumb.namenodeId : (crumb?.names?.namenodeId ?? draft.from)
     const fencedBy = findFencingMethod(events)
@@ -406,11 +404,11 @@ class ChangeFinder {
   }
 }
 
-type Started = Extract<ControllerEvent, { kind: 'controllerStarted' }>
+type Started = EventOf<'controllerStarted'>
 
 /** Returns the NameNode whose controller holds the lock, if that is known. */
 export function holderOf(
-  { nameserviceId, namenodeId, holder }: Extract<ControllerEvent, { kind: 'lockHeldByOther' }>,
+  { nameserviceId, namenodeId, holder }: EventOf<'lockHeldByOther'>,
   nodes: NameNodeIds,
 ): string | undefined {
   const others = (nodes[nameserviceId] ?? []).filter(id => id !== namenodeId)
@@ -429,17 +427,14 @@ function isFailedTry(event: ControllerEvent): boolean {
   return event.kind === 'retryScheduled'
 }
 
-type Find = <K extends EventKind>(
+/** Finds the first event of a kind. With `by`, only the controller of that NameNode counts. */
+function find<K extends EventKind>(
+  events: readonly ControllerEvent[],
   kind: K,
   by?: string,
-) => Extract<ControllerEvent, { kind: K }> | undefined
-
-function finderIn(events: readonly ControllerEvent[]): Find {
-  return <K extends EventKind>(kind: K, by?: string) =>
-    events.find(
-      (event): event is Extract<ControllerEvent, { kind: K }> =>
-        event.kind === kind && (by === undefined || event.namenodeId === by),
-    )
+): EventOf<K> | undefined {
+  const found = events.find(one => one.kind === kind && (by === undefined || one.namenodeId === by))
+  return found as EventOf<K> | undefined
 }
 
 /**
@@ -451,11 +446,10 @@ function describeCause(
   from: string | undefined,
   to: string | undefined,
 ): string {
-  const find = finderIn(events)
   const because = (cause: string | undefined): string => (cause === undefined ? '' : `: ${cause}`)
-  const request = find('gracefulFailoverRequested')
+  const request = find(events, 'gracefulFailoverRequested')
   if (request !== undefined) {
-    const ended = find('gracefulFailoverEnded')
+    const ended = find(events, 'gracefulFailoverEnded')
     // A failover request can time out while the old active is slow to step down. If the role moved
     // anyway, the request is not described as failed.
     const isMoved = to === request.namenodeId && !events.some(isFailedTry)
@@ -463,39 +457,35 @@ function describeCause(
     const reason = request.reason === undefined ? '' : ` (${request.reason})`
     return `${request.caller} asked for a failover to ${request.namenodeId}${reason}${failed}`
   }
-  const cede = find('cedeRequested')
+  const cede = find(events, 'cedeRequested')
   if (cede !== undefined) return `${cede.caller} asked ${cede.namenodeId} to step down`
-  const stop = find('controllerStopping')
+  const stop = find(events, 'controllerStopping')
   if (stop !== undefined) return `the controller of ${stop.namenodeId} was stopped`
   if (from === undefined) return 'no NameNode was active'
   const frozen = events.find(event => isFrozen(event) && event.namenodeId === from)
   if (frozen !== undefined) {
     return `the controller of ${from} froze it${because(frozen.cause)}`
   }
-  const health = find('healthChanged', from)
+  const health = find(events, 'healthChanged', from)
   if (health !== undefined && health.to !== 'healthy') {
     const word = health.to === 'unhealthy' ? 'said that it is unhealthy' : 'did not respond'
     return `${from} ${word}${because(health.cause)}`
   }
-  const mismatch = find('stateMismatch', from)
+  const mismatch = find(events, 'stateMismatch', from)
   if (mismatch !== undefined) return `${from} reported ${mismatch.reported} by itself`
-  const lost = find('lockLost', from)
+  const lost = find(events, 'lockLost', from)
   if (lost !== undefined) return `the controller of ${from} lost the lock${because(lost.cause)}`
-  return lockFree(events, { from, to })
+  return lockFree(events, from, to)
 }
 
-/**
- * Returns a note for the operator if a pause of automatic failover delayed this failover. Otherwise
- * returns an empty string.
- */
+/** Returns a note if a pause has delayed this failover, or else an empty string. */
 function heldBack(
   { events, isAfterPause }: Draft,
   from: string | undefined,
   to: string | undefined,
 ): string {
-  const find = finderIn(events)
-  if (to === undefined || (from === to && find('activationEnded') === undefined)) return ''
-  if (find('resumed') !== undefined) {
+  if (to === undefined || (from === to && find(events, 'activationEnded') === undefined)) return ''
+  if (find(events, 'resumed') !== undefined) {
     return from === to
       ? `; ${to} was not made active before the end of a pause`
       : '; nobody took over before the end of a pause'
@@ -509,10 +499,10 @@ function heldBack(
  */
 function lockFree(
   events: readonly ControllerEvent[],
-  { from, to }: { readonly from: string; readonly to: string | undefined },
+  from: string,
+  to: string | undefined,
 ): string {
-  const find = finderIn(events)
-  const crumb = find('breadcrumbRead')
+  const crumb = find(events, 'breadcrumbRead')
   if (crumb === undefined) {
     const away = `the controller of ${from} was away`
     if (to !== undefined && to !== from) return `another NameNode took over while ${away}`
@@ -528,7 +518,7 @@ function lockFree(
     return `the controller of ${from} was away, and ${from} had to become active again`
   const freed = `the controller of ${from} released the lock`
   if (crumb.names === undefined) return `${freed} after ${from} had exited or stepped down`
-  const asked = find('gracefulFenceEnded')
+  const asked = find(events, 'gracefulFenceEnded')
   const answer = asked?.ok === true ? 'did' : `did not: ${asked?.cause}`
   const answered = asked === undefined ? '' : `; ${from} was asked to step down, and ${answer}`
   return `${freed}, died or was cut off${answered}`
@@ -539,10 +529,6 @@ function findFencingMethod(events: readonly ControllerEvent[]): string | undefin
   return fenced?.kind === 'fencingAttempt' ? fenced.attempt.method : undefined
 }
 
-/**
- * True if the event says that a controller froze its NameNode with SIGSTOP, which it does when
- * another NameNode may be about to take over.
- */
 function isFrozen(event: ControllerEvent): boolean {
   return event.kind === 'leaseChanged' && event.what === 'frozen'
 }
@@ -573,7 +559,9 @@ function measureOutage(
   { from, to, seenAt, isUnseen }: Outage,
 ): WithoutActive | undefined {
   const end = events.findLast(isServingAgain)
-  const begin = isUnseen ? findFirstSign(events) : findOutageStart(events, from)
+  // After a restart of the whole cluster, for example, only the first event bounds the start.
+  const firstSign: OutageStart | undefined = events[0] && { at: events[0].at, precision: 'least' }
+  const begin = isUnseen ? firstSign : findOutageStart(events, from)
   if (end === undefined || end.namenodeId !== to || begin === undefined) return undefined
   const { precision } = begin
   const durationMs = Math.max(0, end.at - begin.at)
@@ -589,7 +577,7 @@ function measureOutage(
  * controller that has deleted its breadcrumb was running, so its host had not failed.
  */
 function withEstimate(outage: WithoutActive, { beforeLock, events }: Draft): WithoutActive {
-  const isAbandoned = finderIn(events)('breadcrumbRead')?.names !== undefined
+  const isAbandoned = find(events, 'breadcrumbRead')?.names !== undefined
   const isFromLock = outage.precision === 'least' && events[0]?.kind === 'lockAcquired'
   if (beforeLock === undefined || !isAbandoned || !isFromLock) return outage
   const { estimateMs, sessionTimeoutMs, disconnectedMs } = beforeLock
@@ -626,7 +614,6 @@ export function findOutageStart(
   from: string | undefined,
 ): OutageStart | undefined {
   if (from === undefined) return undefined
-  const find = finderIn(events)
   const frozen = events.find(event => isFrozen(event) && event.namenodeId === from)
   if (frozen !== undefined) {
     return { at: frozen.at, precision: 'least', earliestAt: frozen.at - (frozen.durationMs ?? 0) }
@@ -638,36 +625,27 @@ export function findOutageStart(
   // Ignore the first health result after a controller's start. It does not show when the NameNode
   // failed, which may have been long before the controller started.
   const health = events.find(
-    (event): event is Extract<ControllerEvent, { kind: 'healthChanged' }> =>
+    (event): event is EventOf<'healthChanged'> =>
       event.kind === 'healthChanged' && event.namenodeId === from && event.from !== 'initializing',
   )
   if (health?.to === 'notResponding') {
     if (health.silentMs !== undefined) return { at: health.at - health.silentMs, precision: 'most' }
-    const ended = find('healthConnectionEnded', from)
+    const ended = find(events, 'healthConnectionEnded', from)
     if (ended?.silentMs !== undefined) return { at: ended.at - ended.silentMs, precision: 'most' }
     if (ended !== undefined) return { at: ended.at, precision: 'exact' }
   }
-  const stepped = find('standbyEnded', from)
-  const asked = find('standbyStarted', from)
-  const free = find('lockAcquired')
+  const stepped = find(events, 'standbyEnded', from)
+  const asked = find(events, 'standbyStarted', from)
+  const free = find(events, 'lockAcquired')
   if (asked !== undefined && asked.at <= (free?.at ?? Infinity)) {
     return { at: asked.at, precision: stepped?.ok === true ? 'exact' : 'most' }
   }
-  const said = stepped?.ok === true ? stepped : find('gracefulFenceEnded')
+  const said = stepped?.ok === true ? stepped : find(events, 'gracefulFenceEnded')
   if (said?.ok === true) {
     return {
-      at: Math.min(said.at, find('gracefulFenceStarted')?.at ?? said.at),
+      at: Math.min(said.at, find(events, 'gracefulFenceStarted')?.at ?? said.at),
       precision: 'exact',
     }
   }
   return free && { at: free.at, precision: 'least' }
-}
-
-/**
- * Returns the time of the first event as the latest time at which the outage can have begun. It is
- * used if nothing better is known, for example after a restart of the whole cluster.
- */
-function findFirstSign(events: readonly ControllerEvent[]): OutageStart | undefined {
-  const [first] = events
-  return first && { at: first.at, precision: 'least' }
 }

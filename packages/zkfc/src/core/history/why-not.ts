@@ -1,8 +1,7 @@
 import { describeWithoutId, describePause, describeSilence, timeOfDay } from '../events.ts'
 import type { ControllerEvent, FailureKind } from '../events.ts'
-import { holderOf } from './role-changes.ts'
 import type { NameNodeIds } from './role-changes.ts'
-import { updateView, createView } from './controller-view.ts'
+import { updateView } from './controller-view.ts'
 import type { ControllerView } from './controller-view.ts'
 
 /** Explains why a controller's NameNode is active now, or why it is not. */
@@ -16,128 +15,104 @@ export interface Finding {
   readonly advice?: string
 }
 
-type Row = (
-  view: ControllerView,
-  others: readonly ControllerView[],
-) => Pick<Finding, 'since' | 'reason' | 'advice'> | undefined
+type Reason = Pick<Finding, 'since' | 'reason' | 'advice'>
+type Row = (view: ControllerView, others: readonly ControllerView[]) => Reason | false | undefined
 
 /** The possible reasons why a NameNode is or is not active. The first that applies is reported. */
 const ROWS: readonly Row[] = [
   ({ stoppedAt }) =>
-    stoppedAt === undefined
-      ? undefined
-      : {
-          since: stoppedAt,
-          reason: 'its controller does not run',
-          advice: 'start that controller. If it exits again, read its log',
-        },
+    stoppedAt !== undefined && {
+      since: stoppedAt,
+      reason: 'its controller does not run',
+      advice: 'start that controller. If it exits again, read its log',
+    },
   ({ isSilent, last }) =>
-    isSilent
-      ? {
-          since: last.at,
-          reason: 'its controller has recorded nothing more, and does not answer now',
-          advice: 'check that its host or pod is up, and that the controller runs there',
-        }
-      : undefined,
+    isSilent && {
+      since: last.at,
+      reason: 'its controller has recorded nothing more, and does not answer now',
+      advice: 'check that its host or pod is up, and that the controller runs there',
+    },
   ({ pauses, last, namenodeId, failure }) => {
     // Skip this reason if an activation has failed. The controller keeps trying in that case, and a
     // later entry of this list reports the failure.
     if (failure !== undefined) return undefined
     const pause = pauses.find(({ namenodeId: of = namenodeId }) => of === namenodeId)
-    return pause === undefined || pause.untilMs <= last.at
-      ? undefined
-      : { since: pause.sinceMs, reason: describePause(pause) }
+    if (pause === undefined || pause.untilMs <= last.at) return undefined
+    return { since: pause.sinceMs, reason: describePause(pause) }
   },
   ({ frozenAt }) =>
-    frozenAt === undefined
-      ? undefined
-      : {
-          since: frozenAt,
-          reason:
-            'its controller has frozen it, because it reaches neither the JournalNodes nor the ' +
-            'coordination service',
-          advice:
-            'repair the network, or start those services: the NameNode then continues, unless it has been replaced',
-        },
+    frozenAt !== undefined && {
+      since: frozenAt,
+      reason:
+        'its controller has frozen it, because it reaches neither the JournalNodes nor the ' +
+        'coordination service',
+      advice:
+        'repair the network, or start those services: the NameNode then continues, unless it has been replaced',
+    },
   ({ disconnectedAt }) =>
-    disconnectedAt === undefined
-      ? undefined
-      : {
-          since: disconnectedAt,
-          reason:
-            'its controller cannot reach the coordination service. Without it there is no failover, ' +
-            'and the active NameNode stays active',
-          advice: '`baton zkcli -server HOST:2181,… ls /` shows what is wrong with each server',
-        },
+    disconnectedAt !== undefined && {
+      since: disconnectedAt,
+      reason:
+        'its controller cannot reach the coordination service. Without it there is no failover, ' +
+        'and the active NameNode stays active',
+      advice: '`baton zkcli -server HOST:2181,… ls /` shows what is wrong with each server',
+    },
   ({ missing }) =>
-    missing === undefined
-      ? undefined
-      : {
-          since: missing.at,
-          reason:
-            `the coordination service has lost ${missing.path}, the znode of the election. Without it ` +
-            'there is no failover, and the active NameNode stays active',
-          advice:
-            '`baton zkfc -formatZK` on one host creates it again, and the controllers continue by themselves',
-        },
+    missing !== undefined && {
+      since: missing.at,
+      reason:
+        `the coordination service has lost ${missing.path}, the znode of the election. Without it ` +
+        'there is no failover, and the active NameNode stays active',
+      advice:
+        '`baton zkfc -formatZK` on one host creates it again, and the controllers continue by themselves',
+    },
   ({ health, namenodeId }) =>
-    health === undefined || health.state === 'healthy'
-      ? undefined
-      : {
-          since: health.at,
-          reason: `the NameNode is not healthy, so it cannot be active: ${health.cause}`,
-          advice: `read its log, or run \`baton haadmin -checkHealth ${namenodeId}\``,
-        },
+    health !== undefined &&
+    health.state !== 'healthy' && {
+      since: health.at,
+      reason: `the NameNode is not healthy, so it cannot be active: ${health.cause}`,
+      advice: `read its log, or run \`baton haadmin -checkHealth ${namenodeId}\``,
+    },
   ({ observerAt, namenodeId }) =>
-    observerAt === undefined
-      ? undefined
-      : {
-          since: observerAt,
-          reason: 'it is an observer, and an observer never takes over',
-          advice: `if it should, run \`baton haadmin -transitionToStandby --forcemanual ${namenodeId}\``,
-        },
+    observerAt !== undefined && {
+      since: observerAt,
+      reason: 'it is an observer, and an observer never takes over',
+      advice: `if it should, run \`baton haadmin -transitionToStandby --forcemanual ${namenodeId}\``,
+    },
   ({ failure }) =>
-    failure === undefined
-      ? undefined
-      : {
-          since: failure.since,
-          reason: `it cannot become active: ${failure.reason}. Next try: ${timeOfDay(failure.nextTryAt)}`,
-          advice: FAILURE_ADVICE[failure.kind],
-        },
+    failure !== undefined && {
+      since: failure.since,
+      reason: `it cannot become active: ${failure.reason}. Next try: ${timeOfDay(failure.nextTryAt)}`,
+      advice: FAILURE_ADVICE[failure.kind],
+    },
   // A killed controller logs no stop event, so its last known role may be out of date.
   ({ role, roleAt, last }, others) => {
     const next = others.find(({ lockedAt = -Infinity }) => lockedAt > roleAt)
-    return role !== 'active' || next === undefined
-      ? undefined
-      : {
-          since: last.at,
-          reason: `its controller has stopped reporting events, and the controller of ${next.namenodeId} got the lock`,
-          advice: 'check that this controller runs, and read its log',
-        }
+    if (role !== 'active' || next === undefined) return undefined
+    return {
+      since: last.at,
+      reason: `its controller has stopped reporting events, and the controller of ${next.namenodeId} got the lock`,
+      advice: 'check that this controller runs, and read its log',
+    }
   },
   ({ silence }) => {
     if (silence === undefined) return undefined
     const since = silence.at - silence.silentMs
     return { since, reason: describeSilence(silence, `since ${timeOfDay(since)}`) }
   },
-  ({ role, roleAt }) => (role === 'active' ? { since: roleAt, reason: 'it is active' } : undefined),
+  ({ role, roleAt }) => role === 'active' && { since: roleAt, reason: 'it is active' },
   ({ cededUntil, roleAt }) =>
-    cededUntil === undefined
-      ? undefined
-      : {
-          since: roleAt,
-          reason: `its controller was asked to cede, and stays out of the election until ${timeOfDay(cededUntil)}`,
-        },
+    cededUntil !== undefined && {
+      since: roleAt,
+      reason: `its controller was asked to cede, and stays out of the election until ${timeOfDay(cededUntil)}`,
+    },
   ({ role, roleAt, holder }) =>
-    role === 'standby'
-      ? {
-          since: roleAt,
-          reason:
-            `the controller of ${holder ?? 'another NameNode'} holds the lock. This controller takes over ` +
-            'once the lock is free',
-        }
-      : undefined,
-  ({ last }) => ({ since: last.at, reason: `under way: ${describeWithoutId(last)}` }),
+    role === 'standby' && {
+      since: roleAt,
+      reason:
+        `the controller of ${holder ?? 'another NameNode'} holds the lock. This controller takes over ` +
+        'once the lock is free',
+    },
 ]
 
 /** What the operator can do about a failed activation. */
@@ -172,35 +147,25 @@ export function whyNot(
   const views = new Map<string, ControllerView>()
   for (const event of events) {
     const name = `${event.nameserviceId} ${event.namenodeId}`
-    const view = views.get(name) ?? createView(event)
-    views.set(name, view)
-    updateView(view, event)
-    if (event.kind === 'lockHeldByOther') view.holder = holderOf(event, nodes)
+    views.set(name, updateView(views.get(name), event, nodes))
   }
   for (const [name, view] of views) {
     if (stopped.has(name)) view.stoppedAt ??= view.last.at
     view.isSilent = silent.has(name)
   }
   const all = [...views.values()]
-  return all.flatMap(view => {
-    const { nameserviceId } = view
+  return all.map(view => {
+    const { nameserviceId, namenodeId } = view
     const others = all.filter(other => other !== view && other.nameserviceId === nameserviceId)
-    return explainRole(view, others) ?? []
+    return { nameserviceId, namenodeId, ...explainRole(view, others) }
   })
 }
 
-/**
- * Explains why the NameNode of one controller is or is not active. `others` are the other
- * controllers of the same nameservice.
- */
-export function explainRole(
-  view: ControllerView,
-  others: readonly ControllerView[] = [],
-): Finding | undefined {
-  const { nameserviceId, namenodeId } = view
+/** `others` are the other controllers of the same nameservice. */
+export function explainRole(view: ControllerView, others: readonly ControllerView[] = []): Reason {
   for (const row of ROWS) {
     const found = row(view, others)
-    if (found !== undefined) return { nameserviceId, namenodeId, ...found }
+    if (found) return found
   }
-  return undefined
+  return { since: view.last.at, reason: `under way: ${describeWithoutId(view.last)}` }
 }

@@ -100,12 +100,8 @@ function seenThroughout(
   { nowMs, sinceMs, limitMs }: Silence,
 ): readonly NameNodeSample[] | undefined {
   const fromMs = nowMs - limitMs
-  const seen = samples.slice(
-    Math.max(
-      0,
-      samples.findLastIndex(({ atMs }) => atMs <= fromMs),
-    ),
-  )
+  const lastBefore = samples.findLastIndex(({ atMs }) => atMs <= fromMs)
+  const seen = samples.slice(Math.max(0, lastBefore))
   const [first] = seen
   // Sampling begins a little after the unanswered request was sent, so allow that much delay before
   // the first sample.

@@ -165,10 +165,7 @@ export class LocalNameNode {
     this.state.reported = 'unknown'
   }
 
-  /**
-   * Records that the NameNode has reported an unexpected state. Returns how many reports in a row
-   * were unexpected.
-   */
+  /** Returns how many reports in a row were unexpected, including this one. */
   countMismatch(): number {
     return (this.state.mismatchCount += 1)
   }
