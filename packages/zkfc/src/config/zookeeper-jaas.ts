@@ -47,9 +47,7 @@ export async function readJaasLogin(
  */
 const VARIABLES = ['HADOOP_OPTS', 'HADOOP_ZKFC_OPTS', 'HDFS_ZKFC_OPTS']
 
-/**
- * Extracts the `-D` properties for the ZooKeeper login from `HADOOP_OPTS` and similar variables.
- */
+/** Extracts the `-D` properties of the login from `VARIABLES`. */
 export function loginProperties(
   env: Readonly<Record<string, string | undefined>>,
 ): readonly (readonly [string, string])[] {

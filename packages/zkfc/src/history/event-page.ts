@@ -16,10 +16,7 @@ const PAGE_BYTES = 128 * 1024
  */
 const LINE_BYTES = 16 * 1024
 
-/**
- * A request for one page of a controller's events. If neither field is set, it returns the newest
- * page.
- */
+/** A request without a field returns the newest page. */
 export interface EventsRequest {
   /**
    * The field `next` of the previous page. If set, the events that follow that page are returned.

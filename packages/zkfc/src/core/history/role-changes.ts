@@ -385,10 +385,7 @@ class ChangeFinder {
     return start !== undefined && start.at <= at
   }
 
-  /**
-   * Finds the next start event of the controller of the NameNode `id`. That event says when the
-   * NameNode was last active.
-   */
+  /** The next start of a controller says when its NameNode was last active. */
   #nextStart({ at, nameserviceId }: ControllerEvent, id: string | undefined): Started | undefined {
     return this.#firstStart(at, one => one.namenodeId === id && one.nameserviceId === nameserviceId)
   }

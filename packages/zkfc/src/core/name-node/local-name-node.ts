@@ -302,10 +302,7 @@ export class LocalNameNode {
     return { kind: 'called', id, outcome: { ok: false, how: 'noAnswer', text } }
   }
 
-  /**
-   * Takes the result of a call to the NameNode, and returns the finished call. Returns undefined if
-   * `id` is not the id of the running call.
-   */
+  /** Returns the finished call, or undefined if `id` is not that of the running call. */
   end({ id, outcome }: Called): EndedCall | undefined {
     const s = this.state
     if (s.current === null || id !== s.currentId) return undefined
