@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { withEnsemble } from '../../../packages/server/test/support/ensemble-world.ts'
 import { Cluster } from './cluster.ts'
+import { HINDRANCES, TakeoverCluster } from './takeover-cluster.ts'
 
 /* The name servers fail at the same moment as a NameNode or the leader of the ensemble. */
 
@@ -64,3 +65,24 @@ test.each(LOOKUPS)(
     expect(await electionMs(lookupMs)).toBeLessThan((await electionMs(1)) + 1_000)
   },
 )
+
+test('a standby that cannot resolve the name of a JournalNode does not fence by the lease', async () => {
+  const cluster = new TakeoverCluster({
+    ...{ seed: 'names', nodes: ['nn1', 'nn2'], first: 'nn1', isQuiet: true },
+    fencing: 'visiblyBroken',
+  })
+  const { sim } = cluster
+  await cluster.start()
+  await sim.runFor(5_000)
+  const { process } = cluster.nameNodes.get('nn1')
+  HINDRANCES.journalNameLost(cluster, 'nn2')
+  const causes = []
+  const onEvent = cluster.onEvent.bind(cluster)
+  cluster.onEvent = event => (onEvent(event), causes.push(event.attempt?.cause))
+  sim.network.cut('nn1', 'zk')
+  sim.network.cut('nn1', 'nn2')
+  await sim.runFor(30_000)
+  cluster.dispose()
+  expect(causes).toContainEqual(expect.stringContaining('does not resolve'))
+  expect(cluster.killed.has(process.pid)).toBe(false)
+})

@@ -26,7 +26,7 @@ export class TakeoverCluster extends Cluster {
   lostNames = new Map()
   /** The NameNode that is missing from the configuration, by the host on which it is missing. */
   unknownIds = new Map()
-  /** The pids of the NameNodes that their own controllers have killed as hung. */
+  /** The pids of the NameNodes that their own controllers have killed. */
   killed = new Set()
 
   constructor({ fencing = 'untested', isLeaseOff = false, fencesDead = false, ...options }) {
@@ -66,14 +66,10 @@ export class TakeoverCluster extends Cluster {
   /** Hadoop's NameNode exits in its activation if the name of a JournalNode does not resolve. */
   observe(seen) {
     super.observe(seen)
+    if (seen.kind === 'nameNodeSignalled' && seen.signal === 'kill') this.killed.add(seen.pid)
     const isActivated = seen.kind === 'transitionReceived' && seen.call === 'transitionToActive'
     if (!isActivated || !this.lostNames.has(seen.node)) return
     this.sim.schedule(this.sim.now, () => this.nameNodes.get(seen.node).process?.kill())
-  }
-
-  onEvent(event) {
-    super.onEvent(event)
-    if (event.kind === 'silenceJudged' && event.isEnded) this.killed.add(event.pid)
   }
 
   /** Waits until one NameNode is active and the others are standbys. Returns the active one. */

@@ -10,7 +10,7 @@ const FAULTS = ['restartNameNode', 'restartController', 'stopHandOver', 'askFail
 /**
  * The simulation of a promise: whenever a controller says that its NameNode can take over and only
  * the active NameNode then fails, the takeover succeeds. A standby without a hindrance must say so.
- * And whatever the standbys say, a NameNode is killed as hung only if the takeover then succeeds.
+ * And whatever the standbys say, a stalled NameNode is killed only if the takeover then succeeds.
  */
 export const takeover = {
   faults: Object.fromEntries(FAULTS.map(kind => [kind, CONTROLLER_FAULTS[kind]])),

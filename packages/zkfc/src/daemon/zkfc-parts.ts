@@ -135,6 +135,7 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     lease?.onConnected(client)
   })
   const leaseZnode = new LeaseZnode({
+    runtime,
     parentPath,
     acl,
     local: targets.local.ref,
@@ -200,6 +201,7 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
           targets,
           ipc,
           step,
+          survey,
           znode: leaseZnode,
           quorum: journal,
           processes: localProcesses,

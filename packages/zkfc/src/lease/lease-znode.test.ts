@@ -9,6 +9,10 @@ const OFFER = { leaseMs: 4000, quorum: 'j1;j2;j3/ns' }
 const LOCK = '/ha/ActiveStandbyElectorLock'
 const CRUMB = '/ha/ActiveBreadCrumb'
 const LEASE = '/ha/BatonLease-nn1'
+const RUNTIME = {
+  clock: { now: () => 0, after: () => () => {} },
+  network: { resolve: async host => [host === 'h1' ? '192.0.2.1' : host] },
+}
 
 /**
  * Creates a fake ZooKeeper session for nn1's controller. Requests wait until the test calls
@@ -41,11 +45,14 @@ function openSession({ lock = [NN1], crumb = [NN1], isLeaseRefused = false } = {
     state: 'connected',
     submit: (request, reply) => waiting.push(() => reply(...run(request))),
   }
-  const answer = result => {
-    while (waiting.length > 0) waiting.shift()()
+  const answer = async result => {
+    while (waiting.length > 0) {
+      waiting.shift()()
+      if (waiting.length === 0) await new Promise(setImmediate)
+    }
     return result
   }
-  const options = { parentPath: '/ha', acl: [], local: NN1, client: () => client }
+  const options = { runtime: RUNTIME, parentPath: '/ha', acl: [], local: NN1, client: () => client }
   const znode = new LeaseZnode(options)
   const renew = offer => answer(new Promise(resolve => znode.write(offer, resolve)))
   const write = { op: 'setData', kind: 'setData', path: CRUMB, data: znodeData(NN1), version: 0 }
@@ -126,7 +133,7 @@ test.each([
   async (_, node, isOld, hasSteppedDown) => {
     const { znode, nodes, renew, writeBoth, answer } = openSession()
     await writeBoth()
-    answer(znode.recordStepDown(node))
+    await answer(znode.recordStepDown(node))
     if (isOld) await writeBoth()
     nodes.get(LOCK).data = znodeData(NN2)
     await renew(OFFER)
@@ -134,6 +141,14 @@ test.each([
     expect(await renew(OFFER)).toEqual({ outcome: 'replaced', successorId: 'nn2', hasSteppedDown })
   },
 )
+
+test('a lease is renewed and withdrawn although the znodes have another name for our host', async () => {
+  const byAddress = [{ ...NN1, host: '192.0.2.1' }]
+  const { nodes, renew } = openSession({ lock: byAddress, crumb: byAddress })
+  expect(await renew(OFFER)).toMatchObject({ outcome: 'confirmed' })
+  expect(await renew(undefined)).toMatchObject({ outcome: 'confirmed' })
+  expect(nodes.has(LEASE)).toBe(false)
+})
 
 test("a controller leaves the lease of another cluster's NameNode with the same id alone", async () => {
   const { nodes, renew } = openSession({ lock: [], crumb: [{ ...NN1, host: 'h3' }] })

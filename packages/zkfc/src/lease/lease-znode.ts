@@ -1,13 +1,14 @@
 import { CreateMode, MultiError, OpCode } from '@baton/client'
 import type { ACL, MultiOp, OperationOf, Stat, ZooKeeper, ZooKeeperError } from '@baton/client'
 import { fail, succeed } from '@baton/runtime'
-import type { Result } from '@baton/runtime'
+import type { Result, Runtime } from '@baton/runtime'
 import { decodeJson, encodeJson } from '../storage/stored-json.ts'
 import { isSameAddress, namedIn, znodeData } from '../core/election/active-breadcrumb.ts'
 import type { BreadcrumbWrite, NodeRef, ZkResult } from '../core/inputs-and-effects.ts'
 import type { LeaseWriteResult } from '../core/lease/lease-messages.ts'
 import { CRUMB_NAME, LOCK_NAME } from '../zookeeper/election-znodes.ts'
 import { submitTo } from '../zookeeper/zk-session-io.ts'
+import { respellData } from '../zookeeper/znode-spelling.ts'
 
 /*
  * The znode in which a controller offers its lease. Each NameNode has its own, because Hadoop's
@@ -56,6 +57,7 @@ interface StoredOffer extends LeaseOffer {
 }
 
 export interface LeaseZnodeOptions {
+  readonly runtime: Pick<Runtime, 'clock' | 'network'>
   readonly parentPath: string
   readonly acl: readonly ACL[]
   readonly local: NodeRef
@@ -163,7 +165,7 @@ export class LeaseZnode {
     const { parentPath, local } = this.#options
     const { namenodeId } = local
     const paths = [`${parentPath}/${LOCK_NAME}`, this.#crumbPath, this.#ownPath]
-    readAll(client, [...paths, stepDownPath(parentPath, namenodeId)], (error, znodes) => {
+    this.#readRespelt(client, [...paths, stepDownPath(parentPath, namenodeId)], (error, znodes) => {
       if (error !== undefined) return done(failure(error), false)
       const [lock, crumb, lease, stepDown] = znodes
       const names = (znode?: Znode): readonly NodeRef[] => namedIn(znode?.data ?? NO_DATA)
@@ -188,6 +190,18 @@ export class LeaseZnode {
       } else done({ outcome: 'replaced', successorId, hasSteppedDown }, false)
     })
   }
+
+  /** An earlier run or another controller may have written another name for our host. */
+  readonly #readRespelt: typeof readAll = (client, paths, done) =>
+    readAll(client, paths, (error, znodes) => {
+      const { runtime, local } = this.#options
+      const all = znodes.map(znode => respellData(runtime, znode?.data ?? NO_DATA, [local]))
+      if (all.every(data => data instanceof Uint8Array)) return done(error, znodes)
+      void Promise.all(all).then(found => {
+        const respelt = found.map((data, at) => znodes[at] && { ...znodes[at], data })
+        done(error, respelt)
+      })
+    })
 
   /** Nothing waits for the result: without the record, the other controller is only more cautious. */
   recordStepDown(node: NodeRef): void {

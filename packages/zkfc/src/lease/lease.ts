@@ -1,11 +1,11 @@
 import type { ZooKeeper } from '@baton/client'
 import { HAServiceProtocol, IpcError, NamenodeProtocol, RemoteException } from '@baton/hadoop'
-import type { IpcClient, NamespaceInfo } from '@baton/hadoop'
+import type { NamespaceInfo } from '@baton/hadoop'
 import type { Result } from '@baton/runtime'
 import { fail, succeed } from '@baton/runtime'
 import { LeaseFence } from './lease-fence.ts'
 import { addressOf } from '../config/ha-service-target.ts'
-import type { HaServiceTarget } from '../config/ha-service-target.ts'
+import type { Facts, Wanted } from '../core/survey/facts.ts'
 import { LeaseIo } from './lease-io.ts'
 import type { LeaseIoOptions } from './lease-io.ts'
 import { LeaseWatch } from './lease-watch.ts'
@@ -21,7 +21,12 @@ export interface Lease {
   onConnected(client: ZooKeeper): void
 }
 
-export function createLease(surroundings: LeaseIoOptions & { readonly znode: LeaseZnode }): Lease {
+interface Surroundings extends LeaseIoOptions {
+  readonly znode: LeaseZnode
+  readonly survey: (wanted: Wanted) => Promise<Facts>
+}
+
+export function createLease(surroundings: Surroundings): Lease {
   const { runtime, config, targets, quorum, ipc, znode } = surroundings
   const watches = new Map(
     targets.others.map(({ ref: { namenodeId: id } }) => [
@@ -35,7 +40,7 @@ export function createLease(surroundings: LeaseIoOptions & { readonly znode: Lea
     readLease: id => znode.read(id),
     recordStepDown: node => znode.recordStepDown(node),
     firstSeenMs: (id, zxid) => watches.get(id)?.firstSeenMs(zxid),
-    namespace: () => fetchNamespace(targets.local, ipc),
+    namespace: () => fetchNamespace(surroundings),
     quorumName: quorum.name,
     readProbeAges: signal => quorum.readProbeAges(ipc, { limitMs, signal }),
     raise: (namespace, signal) =>
@@ -52,12 +57,14 @@ export function createLease(surroundings: LeaseIoOptions & { readonly znode: Lea
 }
 
 const OWN_NAMENODE_MS_MAX = 5000
+const LOOKUP_MS_MAX = 200
 
 /** Returns the namespace of our NameNode. Fails if that NameNode cannot take over. */
-async function fetchNamespace(
-  { address }: HaServiceTarget,
-  ipc: IpcClient,
-): Promise<Result<NamespaceInfo>> {
+async function fetchNamespace(s: Surroundings): Promise<Result<NamespaceInfo>> {
+  const { ipc } = s
+  const { address } = s.targets.local
+  const [name] = (await s.survey({ unresolved: LOOKUP_MS_MAX })).unresolved ?? []
+  if (name !== undefined) return fail(`our own NameNode would exit, as ${name} does not resolve`)
   const limits = { rpcTimeoutMs: OWN_NAMENODE_MS_MAX, connectTimeoutMs: OWN_NAMENODE_MS_MAX }
   try {
     const status = await ipc.call(address, HAServiceProtocol.getServiceStatus, {}, limits)

@@ -8,7 +8,7 @@ import { listMembers } from '../core/election/election-owner.ts'
 import type { ClusterRecord } from '../core/election/election-owner.ts'
 import type { ElectionOwner, NodeRef } from '../core/inputs-and-effects.ts'
 import { decodeJson } from '../storage/stored-json.ts'
-import { respell } from './znode-spelling.ts'
+import { isOneHost, respell } from './znode-spelling.ts'
 
 export const LOCK_NAME = 'ActiveStandbyElectorLock'
 export const CRUMB_NAME = 'ActiveBreadCrumb'
@@ -59,6 +59,11 @@ export async function findOwner(io: Io, client: ZooKeeper, query: OwnerQuery): P
   const seen = previous?.parentZxid === parentZxid ? previous?.foreign : undefined
   const last = record?.nameNodes ?? (seen === undefined ? [] : [seen])
   if (named.length > 0 || last.some(isMember)) return found
+  // A cluster whose controller had the address of one of ours is this one, with other ports or ids.
+  const isShared = last.flatMap(({ host, zkfcPort }) =>
+    members.map(async node => node.zkfcPort === zkfcPort && isOneHost(io, node.host, host)),
+  )
+  if ((await Promise.all(isShared)).includes(true)) return found
   const running = await Promise.all(last.map(node => isRunning(io, node)))
   return { ...found, foreign: last[running.indexOf(true)] }
 }

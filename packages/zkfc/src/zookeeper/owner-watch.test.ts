@@ -143,6 +143,26 @@ test.each([
   },
 )
 
+test('a cluster on NFS does not take itself for another one after its ports have changed', async () => {
+  const world = new World({ entries: ON_NFS })
+  await world.startAll('nn1')
+  stop(world, 'nn2', 'nn1')
+  await world.sim.runFor(15_000)
+  await deleteBreadcrumb(world)
+  await zkcli(world, async zk => {
+    const record = Buffer.from((await zk.getData(PARENT)).data).toString()
+    expect(record).toContain('8020')
+    await zk.setData(PARENT, Buffer.from(record.replaceAll('8020', '9000')))
+  })
+  world.events.length = 0
+  world.startController('nn2')
+  await world.sim.runFor(2000)
+  world.startController('nn1')
+  await world.sim.runFor(10_000)
+  expect(decisions(world)).not.toContainEqual(expect.stringContaining('stays out'))
+  expect(world.isActive('nn1')).toBe(true)
+})
+
 test('a controller that has the former address of the active NameNode stays in the election', async () => {
   const stale = new World()
   await stale.startAll('nn1')
