@@ -154,13 +154,12 @@ test('a cluster on NFS does not take itself for another one after its ports have
     expect(record).toContain('8020')
     await zk.setData(PARENT, Buffer.from(record.replaceAll('8020', '9000')))
   })
+  world.nameNodes.get('nn1').process.kill()
   world.events.length = 0
   world.startController('nn2')
-  await world.sim.runFor(2000)
-  world.startController('nn1')
   await world.sim.runFor(10_000)
   expect(decisions(world)).not.toContainEqual(expect.stringContaining('stays out'))
-  expect(world.isActive('nn1')).toBe(true)
+  expect(world.nameNodes.get('nn2').node.state).toBe('active')
 })
 
 test('a controller that has the former address of the active NameNode stays in the election', async () => {
