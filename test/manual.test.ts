@@ -95,7 +95,11 @@ test('every command and long option in the manual exists', () => {
   expect(wrong).toEqual([])
 })
 
-test(`the manual has at most ${MANUAL_WORDS_MAX} words`, () => {
-  const words = MANUAL.flatMap(page => read(page).match(/\S+/g))
+test(`the manual has at most ${MANUAL_WORDS_MAX} words, without its generated lists of keys`, () => {
+  const words = MANUAL.flatMap(page =>
+    read(page)
+      .replaceAll(/<!--generated:.*?<!--end-->/gs, '')
+      .match(/\S+/g),
+  )
   expect(words.length).toBeLessThanOrEqual(MANUAL_WORDS_MAX)
 })
