@@ -59,7 +59,8 @@ asRoot(
     const before = await network.resolve('h1.test')
     delete zone['h1.test']
     let after
-    while (after === undefined) await network.resolve('h1.test').catch(error => (after = error.code))
+    const { setTimeout } = await import('node:timers/promises')
+    while (after === undefined) await network.resolve('h1.test').then(() => setTimeout(100), error => (after = error.code))
     first.delayMs = second.delayMs = 3000
     console.log(JSON.stringify([before, after, await network.resolve('h2.test')]))`)
     expect(found).toEqual([['127.0.1.1'], 'ENOTFOUND', ['127.0.1.2']])

@@ -3,8 +3,8 @@
  * glibc's defaults, each lookup takes 5 s while the first name server is dead. That is longer than
  * most of Baton's time limits, and the name server may well be on the host that has just failed.
  *
- * Every request for a name starts a lookup, so a changed address is followed at once while the name
- * servers work. If the lookup is slow or gets no answer, the request gets the previous answer, and
+ * A request starts a lookup unless the answer is younger than 2 s, so a changed address is followed
+ * while the name servers work. If the lookup is slow or gets no answer, the request gets the previous answer, and
  * the lookup continues in the background. A name has at most one lookup at a time.
  */
 import type { Cancel, Clock } from './clock.ts'
@@ -41,7 +41,7 @@ const FRESH_ANSWER_MS = 100
 const SLOW_LOOKUP_MS = 3_000
 /** A lookup that has run for this long counts as failed. glibc tries its second server after 5 s. */
 const FAILED_LOOKUP_MS = 6_000
-/** After a slow lookup, requests start no new lookup of that name for this long. */
+/** An answer is used for this long without a new lookup. Each Kerberos login needs three. */
 const PAUSE_MS = 2_000
 /** Names that nobody requests are looked up again after this time, one in each `PAUSE_MS`. */
 const REFRESH_MS = 30_000
@@ -101,7 +101,8 @@ export class HostNames {
     const entry = this.#entryOf(name)
     const nowMs = this.#clock.now()
     const wasSlow = paceOf(entry) === 'slow'
-    if (wasSlow && nowMs - (entry.last?.endedMs ?? 0) < PAUSE_MS) return entry
+    const isRecent = nowMs - (entry.last?.endedMs ?? -Infinity) < PAUSE_MS
+    if (isRecent && (wasSlow || hasAnswer(name, entry))) return entry
     const { startedMs, ended } = entry.running ?? this.#start(name, entry)
     const waitMs = wasSlow ? 0 : hasAnswer(name, entry) ? FRESH_ANSWER_MS : firstWaitMs
     const leftMs = startedMs + waitMs - nowMs

@@ -20,10 +20,11 @@ async function start() {
     return outcome
   }
   await timed(network.resolve('service'))
+  await sim.runFor(2_000)
   return { sim, a, b, network, timed, warnings }
 }
 
-test('a changed address is followed at once while the name servers work', async () => {
+test('a changed address is followed within 2 s while the name servers work', async () => {
   const { sim, b, network, timed } = await start()
   sim.network.alias('service', b)
   expect(await timed(network.resolve('service'))).toEqual({ result: [b.ip], tookMs: 1 })

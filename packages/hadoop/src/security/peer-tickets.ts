@@ -1,5 +1,5 @@
 /** Determines the tickets that a program will need, so that it can fetch them in advance. */
-import { within } from '@baton/runtime'
+import { oneByOne, within } from '@baton/runtime'
 import type { Address, Runtime } from '@baton/runtime'
 import { GssError, LibGssapi } from '@baton/security'
 import type { Gssapi } from '@baton/security'
@@ -31,6 +31,9 @@ export async function peerPrincipals(
   return [...new Set(found.filter(name => name !== undefined))]
 }
 
+/** The ticket cache belongs to the process, so the callers for all nameservices take turns. */
+const inTurn = oneByOne()
+
 /**
  * Puts the tickets for the peers and for `otherPrincipals` into the user's ticket cache, for at most
  * `limitMs`. Each ticket takes a second while the first KDC or name server is silent. A command that
@@ -52,7 +55,8 @@ export async function fetchUserTickets(
       ...(await peerPrincipals(options, gssapi)),
     ]
     // With a client keytab, the first request also creates the cache, and would empty another's.
-    if (first !== undefined) await fetch(first)
+    if (first === undefined) return
+    await inTurn(() => fetch(first))
     await Promise.all(rest.map(fetch))
   }
   await within(options.runtime.clock, limitMs, fetchAll().catch(leaveToLogIn))

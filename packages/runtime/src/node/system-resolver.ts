@@ -13,6 +13,8 @@
 import { lookup, lookupService } from 'node:dns/promises'
 import type { LookUp, LookupResult } from '../host-names.ts'
 import { isIpLiteral, isLoopback } from '../ip-literal.ts'
+import { within } from '../waiting.ts'
+import { nodeClock } from './node-clock.ts'
 import { nameToLookUp } from './own-pod-name.ts'
 
 /** After this time, the second `getent` joins a lookup. */
@@ -40,7 +42,6 @@ export function systemResolver(first: 'pool' | 'getent'): LookUp {
     const name = nameToLookUp(requested)
     const isLikelyQuick =
       previous === 'none' ? first === 'pool' || isLoopback(name) : previous === 'quick'
-    const usesPool = poolCount === 0 && isLikelyQuick
     const ended = new AbortController()
     return new Promise<LookupResult>(resolve => {
       const timer = setTimeout(async () => {
@@ -50,9 +51,19 @@ export function systemResolver(first: 'pool' | 'getent'): LookUp {
         if (found.length > 0) resolve({ found, hasFailed: false, hasLeftServer })
       }, JOIN_AFTER_MS).unref()
       ended.signal.addEventListener('abort', () => clearTimeout(timer))
-      void (usesPool ? askInPool(name) : askGetent(name, ended.signal)).then(resolve)
+      void (isLikelyQuick ? askInPoolIfFree : askGetent)(name, ended.signal).then(resolve)
     }).finally(() => ended.abort())
   }
+}
+
+/** Waits briefly for the pool, because several quick lookups often begin together. */
+async function askInPoolIfFree(name: string, signal: AbortSignal): Promise<LookupResult> {
+  const untilMs = performance.now() + JOIN_AFTER_MS
+  while (performance.now() < untilMs) {
+    if (poolCount === 0) return askInPool(name)
+    await within(nodeClock, untilMs - performance.now(), poolQueue)
+  }
+  return askGetent(name, signal)
 }
 
 function askInPool(name: string): Promise<LookupResult> {
