@@ -266,3 +266,14 @@ test('a sync on the old connection is not answered by a failed write of the new 
     world.answer(role.submitted.at(-1) as Request)
     expect(await taken(world, client)).toEqual([`${xid}:0`])
   }))
+
+test('a server without a role holds no client while its disk hangs', () =>
+  withServing(
+    async world => {
+      const { client } = await settled(world)
+      world.server.suspend('the leader has dropped this server')
+      client.send(OpCode.exists, readBody('/'))
+      expect(await taken(world, client, 50)).toEqual(['closed'])
+    },
+    { diskWatch: { isHung: true, isFull: false } },
+  ))

@@ -473,7 +473,7 @@ export class ZooKeeperServer implements Deliveries {
           answerFourLetterWord(word, config.fourLetterWords, () => this.words(), argument),
         lastZxid: () => this.tree.lastProcessedZxid,
         mustWait: cnxn => this.#mustWait(cnxn),
-        onHeld: cnxn => this.#held?.onActivity(cnxn),
+        onHeld: cnxn => this.#onHeld(cnxn),
         onClosed: cnxn => this.#onClosed(cnxn),
         onTurnEnd: () => this.#flush(),
       },
@@ -524,6 +524,13 @@ export class ZooKeeperServer implements Deliveries {
     if (this.#turn !== undefined) return this.#turn
     const { clock } = this.#options.runtime
     return (this.#turn = { nowMs: clock.now(), wallTimeMs: clock.wallTime() })
+  }
+
+  /** A server whose disk hangs cannot take a role, so its clients should move on at once. */
+  #onHeld(cnxn: ServerCnxn): void {
+    if (this.role === undefined && this.#options.diskWatch.isHung)
+      return cnxn.reject('the disk of this server does not answer')
+    this.#held?.onActivity(cnxn)
   }
 
   #onConnectRequest(cnxn: ServerCnxn, payload: Buffer): void {

@@ -180,14 +180,19 @@ const START_LIMIT_MS = 10_000
 /** Runs `body` as a program on the client's host, beside a server that has no role yet. */
 export async function withServing(
   body: (world: ServingWorld) => Promise<void>,
-  options: { seed?: number; config?: string; sessions?: ReadonlyMap<bigint, number> } = {},
+  options: {
+    seed?: number
+    config?: string
+    diskWatch?: { isHung: boolean; isFull: boolean }
+    sessions?: ReadonlyMap<bigint, number>
+  } = {},
 ): Promise<void> {
   const sim = new Simulation({ seed: options.seed ?? 1, failOnCrash: true })
   let made: ZooKeeperServer | undefined
   sim.host('server').spawn('server', async runtime => {
     const parsed = parseZooCfg(CONFIG + (options.config ?? ''), 'zoo.cfg')
     const server = new ZooKeeperServer({
-      diskWatch: { isHung: false, isFull: false },
+      diskWatch: options.diskWatch ?? { isHung: false, isFull: false },
       saslAcceptor: undefined,
       audit: undefined,
       facts: NO_FACTS,
