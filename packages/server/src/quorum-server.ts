@@ -282,6 +282,7 @@ export class EnsembleMember {
       abstaining: () => this.#peer.abstaining(),
       knowsHistory: () => this.#peer.knowsHistory,
       advice: () => this.#peer.membershipAdvice(),
+      isDiskHung: () => this.#parts.diskWatch.isHung,
     })
   }
 

@@ -8,6 +8,7 @@ test('a server without a quorum logs why it has none after 5 s, and then every m
   const said: string[] = []
   let abstaining: readonly number[] = []
   let knowsHistory = false
+  let isDiskHung = false
   let absent = [
     { sid: 2, address: { host: 'zk2', port: 3888 }, fault: 'ECONNREFUSED' },
     { sid: 3, address: { host: 'zk3', port: 3888 }, fault: 'ENOTFOUND' },
@@ -31,6 +32,7 @@ test('a server without a quorum logs why it has none after 5 s, and then every m
     abstaining: () => abstaining,
     knowsHistory: () => knowsHistory,
     advice: () => undefined,
+    isDiskHung: () => isDiskHung,
   })
   const at = (ms: number): string[] => {
     nowMs = ms
@@ -62,5 +64,10 @@ test('a server without a quorum logs why it has none after 5 s, and then every m
   absent = []
   expect(at(325_000)).toEqual([
     expect.stringMatching(/servers 1 and 3 .* too few to elect a leader.* `initialize` in dataDir/),
+  ])
+  abstaining = []
+  isDiskHung = true
+  expect(at(385_000)).toEqual([
+    expect.stringMatching(/3 of 3 servers reachable: the disk of this server does not answer/),
   ])
 })

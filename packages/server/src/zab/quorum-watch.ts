@@ -22,6 +22,7 @@ export interface QuorumWatchOptions {
   readonly knowsHistory: () => boolean
   /** Returns advice if the servers' configurations differ. */
   readonly advice: () => Advice | undefined
+  readonly isDiskHung: () => boolean
 }
 
 const CHECK_EVERY_MS = 1_000
@@ -34,6 +35,7 @@ const WORDS: Readonly<Record<string, string>> = {
   ETIMEDOUT: 'does not answer (check that the host is up and that no firewall blocks the port)',
 }
 
+const HUNG = 'the disk of this server does not answer, so the others may have a leader without it'
 const NEW =
   'cannot vote. A server has no vote if it is new in the list, or if it has no data while others do (start ' +
   'all servers; a server without a vote follows as soon as there is a leader)'
@@ -99,6 +101,7 @@ export class QuorumWatch {
         fault === undefined ? 'has not answered in this election' : (WORDS[fault] ?? fault)
       return `server ${sid} at ${formatAddress(address)} ${what}`
     })
+    if (this.#options.isDiskHung()) faults.push(HUNG)
     const blank = this.#options.abstaining()
     const areLost = missing.length === 0 && 2 * blank.length >= serverCount
     const why = this.#options.knowsHistory() ? (areLost ? LOST : NEW) : EMPTY
