@@ -59,7 +59,7 @@ export function renderClientWaits(all: readonly ClientAdvice[], page: Page): str
   const lines = [
     ...all.flatMap(advice => wrap(`ADVICE ${describe(advice)}`, page, '  ')),
     ...wrap(
-      '  -> run baton client-agent on the hosts of applications, or see baton client-config --fast for older kernels',
+      '  -> run baton client-agent on the hosts of applications (this check does not see whether it runs), or see baton client-config --fast for older kernels',
       page,
       '     ',
     ),

@@ -140,7 +140,7 @@ async function askAt(
   if (clients === undefined) {
     return {
       ...common,
-      problem: 'unknown address: list the client address of each server in --server',
+      problem: 'unknown address: it serves no clients, or --server does not list it',
     }
   }
   const answer = await askWord(runtime, clients, 'srvr')
