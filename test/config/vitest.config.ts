@@ -39,7 +39,7 @@ const SLOW = [
   'packages/zkfc/src/{control/pause,control/pause-by-hand,name-node/surveyor}.test.ts',
   'packages/zkfc/src/core/{controller/zk-failover-controller-fencing,lease/lease-keeper}.test.ts',
   'packages/zkfc/src/daemon/{run-zkfc,zkfc}.test.ts',
-  'packages/zkfc/src/zookeeper/owner-watch.test.ts',
+  'packages/zkfc/src/zookeeper/{disk-faults,owner-watch}.test.ts',
   'test/e2e/failover.test.ts',
   'test/fuzz/parsers.test.ts',
   'test/modelcheck/lease/lease-model.test.ts',

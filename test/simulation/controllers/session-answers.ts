@@ -22,6 +22,7 @@ export class SessionAnswers {
    */
   onSend(bytes, link) {
     if (link.remote.port !== ZOOKEEPER_PORT || this.#asked.has(link)) return
+    if (Buffer.from(bytes).toString('latin1').startsWith('srvr')) return
     const { sessionId } = ConnectRequest.read(new Reader(bytes.subarray(LENGTH_BYTES)))
     this.#asked.set(link, sessionId)
     this.#received.set(link, Buffer.alloc(0))

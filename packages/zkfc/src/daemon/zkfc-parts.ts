@@ -25,6 +25,7 @@ import { NameNodeProcess } from '../name-node/name-node-process.ts'
 import { PauseStore } from '../storage/pause-store.ts'
 import type { LocalProcesses } from '../process/local-processes.ts'
 import { RemoteNodes } from '../name-node/remote-nodes.ts'
+import { findBlockingDisks } from '../zookeeper/disk-faults.ts'
 import { survey as fetchFacts } from '../name-node/surveyor.ts'
 import type { Takeover } from '../core/readiness/takeover.ts'
 import type { Facts, Wanted } from '../core/survey/facts.ts'
@@ -178,6 +179,7 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     client: () => zk.client,
     fencing: () => fence.survey(),
     hungPath: () => heartbeat.hungPath,
+    blockingDisks: () => findBlockingDisks(runtime, config),
   }
   const survey = (wanted: Wanted): Promise<Facts> => fetchFacts(sources, wanted)
   const process = new NameNodeProcess({

@@ -62,6 +62,7 @@ export interface Sources extends Targets {
   readonly client: () => ZooKeeper | undefined
   readonly fencing: () => Promise<Facts['fencing']>
   readonly hungPath: () => string | undefined
+  readonly blockingDisks: () => Promise<readonly string[]>
 }
 
 const CONNECT_MS = 1000
@@ -106,6 +107,7 @@ const FETCHERS: { readonly [Fact in keyof Facts]-?: Fetcher<Facts[Fact]> } = {
   breadcrumb: strictly(readBreadcrumb),
   fencing: strictly(s => s.fencing()),
   hungPath: s => Promise.resolve(s.hungPath()),
+  blockingDisks: strictly(s => s.blockingDisks()),
 }
 
 async function answersRequests({ ipc, local }: Sources, limitMs: number): Promise<boolean> {

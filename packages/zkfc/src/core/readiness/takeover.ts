@@ -12,7 +12,8 @@
  * | unknownNameNode | the controller cannot fence a NameNode that it was started without        |
  * | fencing         | even a dead NameNode must be fenced, no lease does that, and every method |
  * |                 | has failed its rehearsal. A NameNode that steps down needs no fencing     |
- * | election        | the NameNode is no healthy standby whose controller waits for the lock    |
+ * | election        | the NameNode is no healthy standby whose controller waits for the lock,   |
+ * |                 | or the disks of the coordination servers cannot store a lock              |
  * | paused          | automatic failover is paused for this NameNode or for the active one      |
  *
  * `readiness.ts` adds the obstacles in the NameNode itself: safe mode, DataNodes and lag. An
@@ -42,6 +43,8 @@ export interface TakeoverFacts {
   readonly journal?: Result<unknown> | undefined
   /** A file of the controller to which a write hangs. */
   readonly hungPath?: string | undefined
+  /** The coordination servers whose disks hang or are full, if the others are no majority. */
+  readonly blockingDisks?: readonly string[] | undefined
   /** By the id of the NameNode to fence. Only the standby's own controller knows this. */
   readonly fencing?: Readonly<Record<string, Fencing>>
   /** True if a NameNode has to be fenced even after its process has exited. */
@@ -92,6 +95,7 @@ const CHECKS: readonly (readonly [Obstacle['kind'], Check])[] = [
   ['unknownNameNode', checkBreadcrumb],
   ['fencing', checkFencing],
   ['election', checkElection],
+  ['election', checkCoordinationDisks],
   ['paused', checkPauses],
 ]
 
@@ -141,6 +145,12 @@ function checkElection(facts: TakeoverFacts, id: string): string | undefined {
   if (controller.role !== 'standby') return `${subject} does not wait for the lock`
   if (controller.session.state !== 'connected') return `${subject} has no session`
   return breadcrumb.ok ? undefined : `${subject} cannot read the breadcrumb: ${breadcrumb.reason}`
+}
+
+function checkCoordinationDisks(facts: TakeoverFacts, id: string): string | undefined {
+  const servers = facts.blockingDisks?.join(' and of ')
+  if (!servers) return undefined
+  return `${id} cannot get the lock, because the disk of the coordination server ${servers} hangs or is full`
 }
 
 function checkPauses({ controller, breadcrumb }: TakeoverFacts, id: string): string | undefined {

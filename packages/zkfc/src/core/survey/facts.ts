@@ -40,6 +40,7 @@ export interface Facts {
   readonly breadcrumb?: Result<readonly string[]>
   readonly fencing?: Readonly<Record<string, Fencing>>
   readonly hungPath?: string
+  readonly blockingDisks?: readonly string[]
 }
 
 /** What the controller of another NameNode answers when it is asked about a takeover. */

@@ -52,7 +52,8 @@ export class Successors {
     const isFine = own?.status?.state === 'standby' && !findObstacle(own, [own, ...this.others])
     const ms = TAKEOVER_CHECK_MS
     const ofHost = { journalMajority: ms, unresolved: WEB_MS, fencing: ms, hungPath: ms }
-    return { status: ms, breadcrumb: ms, ...ofHost, ...(!isFine && { nameNodes: WEB_MS }) }
+    const ofElection = { breadcrumb: ms, blockingDisks: WEB_MS }
+    return { status: ms, ...ofElection, ...ofHost, ...(!isFine && { nameNodes: WEB_MS }) }
   }
 
   judgeOwn(facts: Facts, controller: Standing): Takeover {
@@ -71,6 +72,7 @@ export class Successors {
       journal,
       unresolved,
       hungPath,
+      blockingDisks: facts.blockingDisks,
       fencing,
       mustFence: !provesExit(this.#settings),
     }
