@@ -97,6 +97,22 @@ test('baton check reports a zoo.cfg whose server list is out of date after a rec
   expect(found.remedy).toContain('server.4=zk4.example.com:2888:3888:participant')
 })
 
+test.each([
+  ['hadoop.security.auth_to_local', 'RULE:[1:$1](a*+)s/a/b/', 'error', /possessive quantifier/],
+  ['hadoop.security.auth_to_local', 'RULE:[1:$1](\\Qa*+\\E)s/a/b/', undefined, undefined],
+  ['hadoop.security.sensitive-config-keys', '(?>a)', 'error', /regular expression/],
+  ['baton.zkfc.lease.ms', '13334', 'warning', /delays a takeover/],
+  ['baton.zkfc.lease.ms', '13333', undefined, undefined],
+])('baton check judges %s = %s as the controller does', async (key, value, severity, why) => {
+  const added = Object.entries({ 'hadoop.security.authentication': 'kerberos', [key]: value })
+  const xml = added.map(([k, v]) => `<property><name>${k}</name><value>${v}</value></property>`)
+  for (const host of ['nn1', 'nn2']) {
+    edit(`${host}/hdfs-site.xml`, '</configuration>', `${xml.join('')}</configuration>`)
+  }
+  const found = (await check()).findings.filter(one => one.key === key)
+  expect(found).toMatchObject(why ? [{ severity, why: expect.stringMatching(why) }] : [])
+})
+
 const MISTAKES: readonly (readonly [string, string | RegExp, string, number, string, RegExp])[] = [
   // Each row has the file, the original text, the mistaken text, the exit code, the key and the
   // reason.

@@ -1,4 +1,5 @@
 export { AccessList, type GroupSource } from './access-list.ts'
+export { authToLocal } from './auth-to-local.ts'
 export { GssError } from '@baton/security'
 export { openKerberosLogIn, openWebAccess, openWebTickets } from './kerberos-log-in.ts'
 export { openKerberosService } from './kerberos-service.ts'

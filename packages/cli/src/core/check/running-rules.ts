@@ -39,6 +39,16 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
     },
   },
   {
+    name: 'slow-lookups',
+    severity: 'warning',
+    // If no name resolves, `baton status` reports that under another rule, but about the same part.
+    find: ({ statuses }) =>
+      statuses
+        .flatMap(({ findings }) => findings)
+        .filter(({ about: part }) => part === 'name servers')
+        .map(({ why, remedy }) => ({ key: '', files: ['/etc/resolv.conf'], why, remedy })),
+  },
+  {
     name: 'no-answer',
     severity: 'warning',
     find: running => (answersAnything(running) ? findSilentDaemons(running) : []),

@@ -2,6 +2,7 @@
 import { parseConnectString } from '@baton/client'
 import {
   addressOf,
+  authToLocal,
   effectiveKey,
   getNameNodeIds,
   getNameServiceIds,
@@ -14,6 +15,8 @@ import {
   isLoopbackOrAny,
   misspeltNameService,
   ProblemCollector,
+  QJOURNAL_MAJORITY_KEYS,
+  requireOffered,
   SSH_KEYS,
   suffixed,
   zkfcAddress,
@@ -51,6 +54,11 @@ export const SITE_RULES: readonly Rule<Site>[] = [
       const views = [conf, ...nameNodesOf(conf).map(node => node.conf)]
       for (const one of [...SITE_SETTINGS, ...HADOOP_SETTINGS]) {
         for (const view of views) problems.read<unknown>(() => view.read(one), undefined)
+      }
+      // No daemon starts with these mistakes. The default realm does not affect the rules' syntax.
+      problems.read(() => requireOffered(conf, ['rpc']), undefined)
+      if (isKerberosOn(conf)) {
+        problems.read<unknown>(() => authToLocal(conf, { principal: name => name }), undefined)
       }
       problems.throwIfAny()
       return []
@@ -327,6 +335,12 @@ const TIME_OUTS: readonly {
     setting: CONTROLLER_KEYS.newActiveTimeoutMs,
     isWrong: ms => ms < 20_000,
     why: 'a standby that has many edits to read may need longer to become active',
+  },
+  {
+    setting: ZKFC_KEYS.leaseMs,
+    isWrong: (ms, conf) => ms > (conf.read(QJOURNAL_MAJORITY_KEYS.writeTxnsMs) * 2) / 3,
+    why: 'a NameNode that is cut off may exit before its lease ends, so this lease mostly delays a takeover',
+    remedy: '; choose at most two thirds of dfs.qjournal.write-txns.timeout.ms, or increase that',
   },
   {
     setting: SSH_KEYS.connectTimeoutMs,

@@ -198,7 +198,7 @@ test('a switchover targets the standby with the least lag, and is not blocked by
 })
 
 test('a switchover is refused unless exactly one NameNode is active', () => {
-  expect(preflight(status([nn2]), undefined, []).obstacle).toMatch(/^no NameNode is active/)
+  expect(preflight(status([nn2]), undefined, []).obstacle).toMatch(/^no NameNode answers as active/)
   expect(preflight(status([nn1, node('nn2', 'active')]), undefined, []).obstacle).toMatch(
     /^two NameNodes/,
   )

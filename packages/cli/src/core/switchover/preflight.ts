@@ -56,7 +56,7 @@ export function preflight(
     return { obstacle: `unknown NameNode ${to}; the NameNodes are ${ids}` }
   }
   if (from === undefined || active.length > 1) {
-    const many = from === undefined ? 'no NameNode is' : 'two NameNodes are'
+    const many = from === undefined ? 'no NameNode answers as' : 'two NameNodes are'
     return { obstacle: `${many} active, and a switchover needs exactly one` }
   }
   const target = nameNodes.find(({ id }) => id === to) ?? chooseStandby(nameNodes)
