@@ -4,8 +4,8 @@ export type LeaseFault = keyof typeof LEASE_ADVICE
 export const LEASE_ADVICE = {
   journalRefusal:
     "admit the controller's user and host in security.qjournal.service.protocol.acl and .hosts of the" +
-    ' JournalNodes (hadoop-policy.xml). With Kerberos, a KDC must answer, and the address from which' +
-    " the controller connects must resolve to the host name in the NameNode's principal",
+    ' JournalNodes (hadoop-policy.xml), and restart them one at a time. With Kerberos, a KDC must answer, and' +
+    " the address from which the controller connects must resolve to the host name in the NameNode's principal",
   journalSilence:
     "start the JournalNodes, or let the controller's host and user connect to those in dfs.namenode.shared.edits.dir",
   journalLookup: 'make that name resolve, and then restart the controller',

@@ -41,11 +41,10 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
   {
     name: 'slow-lookups',
     severity: 'warning',
-    // If no name resolves, `baton status` reports that under another rule, but about the same part.
     find: ({ statuses }) =>
       statuses
         .flatMap(({ findings }) => findings)
-        .filter(({ about: part }) => part === 'name servers')
+        .filter(({ rule }) => rule === 'slow-lookups')
         .map(({ why, remedy }) => ({ key: '', files: ['/etc/resolv.conf'], why, remedy })),
   },
   {

@@ -21,15 +21,10 @@ export function collectFindings(view: View): readonly Finding[] {
     )
   }
   if (isCutOff(view)) {
-    const [lookups] = NAME_SERVER_RULE.find(view)
-    if (lookups !== undefined && view.slowLookups?.some(({ hasFailed }) => hasFailed) === true) {
-      return [
-        {
-          ...CUT_OFF,
-          ...lookups,
-          why: `${lookups.why}, so no component could be asked. This host may also be cut off`,
-        },
-      ]
+    if (view.slowLookups?.some(({ hasFailed }) => hasFailed) === true) {
+      const remedy = 'correct the problem below, and check the network of this host'
+      const lookups = judge(view).filter(({ rule }) => rule === NAME_SERVER_RULE.name)
+      return [{ ...CUT_OFF, why: 'no component of the cluster could be asked', remedy }, ...lookups]
     }
     return [runsInPods(view) ? { ...CUT_OFF, remedy: ADVICE_ON_SILENT_PODS } : CUT_OFF]
   }
