@@ -125,10 +125,15 @@ export class OneActiveChecker {
     this.#named = after.crumb?.split('+') ?? []
     for (const process of this.#active.values()) {
       if (!this.#named.includes(process.node)) process.takeover ??= this.#describeTakeover(process)
-      else if (!this.#frozen.has(process.pid)) {
+      else if (!this.#frozen.has(process.pid) && !this.#isRivaled(process)) {
         Object.assign(process, { isUnrecorded: false, takeover: undefined, replacedBy: undefined })
       }
     }
+  }
+
+  /** True while the NameNode that took over is active too. A pause then only records them both. */
+  #isRivaled({ replacedBy }) {
+    return [...this.#active.values()].some(({ node }) => node === replacedBy)
   }
 
   /**
