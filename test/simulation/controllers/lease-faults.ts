@@ -1,3 +1,4 @@
+import { LEASE_MS } from './cluster-conf.ts'
 import { anyNode, sampleMs, stopController } from './controller-faults.ts'
 import { JOURNAL_HOSTS } from './journal-quorum.ts'
 
@@ -156,8 +157,13 @@ function stepDownUnseen({ world, random, undoAfter }, id) {
   )
 }
 
-/** Steps the wall clock forward, as NTP may do. The lease has enough time left for that. */
+/**
+ * Steps the wall clock forward, as NTP may do. The lease has enough time left for one such step.
+ * Two at once would be a step longer than the lease, which looks like a suspension.
+ */
 export const smallClockStep = onActive(({ world, random }, id) => {
+  if (world.sim.now < (world.clockSteppedMs ?? -Infinity) + LEASE_MS / 4) return
+  world.clockSteppedMs = world.sim.now
   world.endStrictPause()
   world.wasClockStepped = true
   world.sim.host(id).stepWallClock(random.between(500, 1500))
