@@ -92,7 +92,7 @@ describe.runIf(canBoot)('the .deb under systemd', () => {
     )
     const pid = await host.property('baton-client-agent', 'MainPID')
     const status = await host.mustRun(`stat -c %U /proc/${pid}; grep CapEff /proc/${pid}/status`)
-    expect(status).toBe('baton\nCapEff:\t0000000000001000\n')
+    expect(status).toBe('baton\nCapEff:\t0000000000001000')
   })
 
   test('a start ends when the daemon is ready or has failed, and never waits for other hosts', async () => {
