@@ -17,9 +17,10 @@ export async function settle(world) {
   const before = world.answerCount
   await sim.runUntil(() => world.answerCount > before + 5, CONVERGES)
   world.isLoadOver = true
-  // Wait until no server process is paused. A paused server still reports its old state, and
-  // notices its closed links only when it resumes.
-  const isStill = () => [...world.servers.values()].some(slot => slot.process?.paused)
+  // Wait until no process is paused. A paused server still reports its old state, and notices
+  // its closed links only when it resumes. A paused client has not learned that its session expired.
+  const slots = [...world.servers.values(), ...world.clients.values()]
+  const isStill = () => slots.some(slot => slot.process?.paused)
   await sim.runUntil(() => !isStill(), CONVERGES)
   // Run for two more session timeouts. By then, abandoned sessions have expired and every call has
   // been answered.
