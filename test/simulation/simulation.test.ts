@@ -7,7 +7,7 @@ const SEEDS = {
   controllers: [16, 30],
   takeover: [1, 2],
   ensemble: [20, 27],
-  journal: [6, 8, 9],
+  journal: [6, 8, 9, 7_200_593],
 }
 
 // Bundled into one file, the simulation takes half the time.

@@ -1,7 +1,7 @@
 /** Tracks the journals of a JournalNode by directory, and opens each one on first use. */
 import { INVALID_TXID } from '@baton/hadoop'
-import { DiskError, parentDirectory } from '@baton/runtime'
-import type { Disk, Runtime } from '@baton/runtime'
+import { DiskError } from '@baton/runtime'
+import type { Runtime } from '@baton/runtime'
 import type { JournalNodeConfig } from './journal-config.ts'
 import { JournalDriver } from './journal-driver.ts'
 import type { OpenedJournal } from './journal-driver.ts'
@@ -10,6 +10,7 @@ import { JournalMetrics } from './journal-metrics.ts'
 import { Journal } from '../core/journal-node/journal.ts'
 import { JournaledEditsCache } from '../core/journal-node/journaled-edits-cache.ts'
 import { DiskWatch } from './storage/disk-watch.ts'
+import { makeDurableDirectory } from './storage/durable-directory.ts'
 import { JNStorage, type JNStorageOptions } from './storage/jn-storage.ts'
 import { JournalDirectory } from './storage/journal-directory.ts'
 
@@ -257,15 +258,4 @@ function isJournalId(id: string): boolean {
   return (
     /^[^/.\x00-\x1f\x7f][^/\x00-\x1f\x7f]*$/.test(id) && Buffer.byteLength(id) <= NAME_BYTES_MAX
   )
-}
-
-/** Creates a directory and syncs its parents, so that a power loss cannot lose its journals. */
-async function makeDurableDirectory(disk: Disk, directory: string): Promise<void> {
-  const parents: string[] = []
-  for (let at = directory; at !== '/' && at !== '.'; at = parentDirectory(at)) {
-    if ((await disk.stat(at)) !== undefined) break
-    parents.push(parentDirectory(at))
-  }
-  await disk.makeDirectory(directory)
-  for (const parent of parents) await disk.syncDirectory(parent)
 }

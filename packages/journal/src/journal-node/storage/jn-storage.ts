@@ -19,6 +19,7 @@ import type {
 } from '../../core/journal-node/inputs-and-effects.ts'
 import { describeDiskError, DiskDoubt } from './disk-doubt.ts'
 import { DoubtMarker } from './doubt-marker.ts'
+import { makeDurableDirectory } from './durable-directory.ts'
 import { lockDirectory, type DirectoryLock } from './directory-lock.ts'
 import { EditLogSegment, GROWTH_BYTES } from './edit-log-segment.ts'
 import type { SegmentFetch } from '../../edit-log/http-get.ts'
@@ -488,6 +489,8 @@ export class JNStorage {
   /** Makes the directory if it is missing, and takes its lock. */
   async #makeRoot(): Promise<void> {
     const { disk, directory } = this.#options
+    // The directory of all journals may have been lost too, while this process was running.
+    await makeDurableDirectory(disk, parentDirectory(directory))
     await disk.makeDirectory(directory)
     await this.#directory.syncNames(parentDirectory(directory))
     if (this.#lock === undefined) await this.#takeLock()
