@@ -26,7 +26,7 @@ export interface NodeRef {
 
 export type { ProcessIdentity }
 
-/** Whose election this is (`election/election-owner.ts`). */
+/** The cluster to which the election belongs (`election/election-owner.ts`). */
 export interface ElectionOwner {
   /** The addresses of our cluster's NameNodes: the configured ones, and the recorded ones. */
   readonly members: readonly NodeRef[]
