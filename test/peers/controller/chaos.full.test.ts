@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import { Campaign } from '../../chaos/campaign.ts'
-import { parseSchedule } from '../../chaos/schedule.ts'
+import { Campaign } from '../../lab/campaign.ts'
+import { parseSchedule } from '../../lab/schedule.ts'
 import { ROOT, temporaryDirectory } from '../../harness/paths.ts'
 
 const { path, remove } = temporaryDirectory('results')
