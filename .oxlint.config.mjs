@@ -17,7 +17,9 @@ const LAYERS = {
   journal: ['runtime', 'hadoop', 'security'],
   zkfc: ['runtime', 'hadoop', 'client', 'jute', 'security'],
   'reference-namenode': ['runtime', 'hadoop', 'journal'],
-  console: ['runtime', 'hadoop', 'client', 'journal', 'zkfc'],
+  notifications: ['runtime', 'hadoop', 'zkfc'],
+  diagnosis: ['runtime', 'hadoop', 'server', 'client', 'journal', 'zkfc', 'notifications'],
+  console: ['runtime', 'zkfc', 'diagnosis'],
   cli: [
     'runtime',
     'jute',
@@ -28,6 +30,8 @@ const LAYERS = {
     'journal',
     'zkfc',
     'reference-namenode',
+    'notifications',
+    'diagnosis',
     'console',
   ],
 }
@@ -37,14 +41,16 @@ const LAYERS = {
  * folder that is not listed, such as that of a new command, comes last.
  */
 const FOLDERS = {
-  hadoop: 'conf protocol ipc',
+  hadoop: 'core conf protocol ipc',
   server: 'core config metrics network storage clients serving quorum-auth election zab admin',
   client: 'core',
   journal: 'core edit-log journal-node',
   zkfc: 'core config storage history zookeeper control process name-node lease fencing web',
   'reference-namenode': 'core gen',
-  console: 'core status web notify',
-  cli: 'core shared client-config haadmin status pause history server demo switchover',
+  notifications: 'core',
+  diagnosis: 'core status',
+  console: 'web',
+  cli: 'shared client-config haadmin status pause history server demo switchover',
 }
 
 /** The `core/` folders hold decision logic. It is synchronous, does no I/O and reads no clock. */
@@ -141,7 +147,7 @@ const imports = Object.keys(LAYERS).flatMap(layer => {
 /** These files recognize the messages of other programs, or of earlier releases, by their words. */
 const PARSERS = [
   'packages/cli/src/shared/command-line/help-format.ts',
-  'packages/console/src/status/{answer-of,ask-coordination-server,ask-name-node}.ts',
+  'packages/diagnosis/src/status/{answer-of,ask-coordination-server,ask-name-node}.ts',
   'packages/hadoop/src/web/{journal-channels,name-node-beans,safe-mode}.ts',
   'packages/zkfc/src/core/history/older-formats.ts',
   'packages/zkfc/src/fencing/ssh-fence-by-tcp-port.ts',
@@ -194,7 +200,10 @@ const config = {
       rules: { 'no-restricted-globals': ['error', ...IN_DRIVERS] },
     },
     {
-      files: ['packages/{zkfc,console,cli}/src/**', 'packages/console/page/**'],
+      files: [
+        'packages/{zkfc,notifications,diagnosis,console,cli}/src/**',
+        'packages/console/page/**',
+      ],
       excludeFiles: [...TESTS, ...PARSERS],
       rules: { 'baton/no-sentence-matching': 'error' },
     },

@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { SERVER_SETTINGS } from '@baton/server'
 import { expect, test } from 'vitest'
-import { SITE_SETTINGS } from '../packages/cli/src/core/known-keys.ts'
+import { SITE_SETTINGS } from '../packages/diagnosis/src/core/known-keys.ts'
 import { ROOT } from './harness/paths.ts'
 
 const MANUAL_WORDS_MAX = 20_000

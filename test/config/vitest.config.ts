@@ -23,7 +23,7 @@ const SLOW = [
   'packages/cli/src/{check/check,journal/journal,server/data/server-data}.test.ts',
   'packages/cli/src/client-agent/client-agent.test.ts',
   'packages/client/src/zookeeper-node.test.ts',
-  'packages/console/src/core/status/consistency.test.ts',
+  'packages/diagnosis/src/core/status/consistency.test.ts',
   'packages/hadoop/src/conf/credentials.test.ts',
   'packages/journal/src/{journal-node/sync/damaged-copies,writer/quorum-journal-upgrade}.test.ts',
   'packages/recipes/src/{caches,locks,shared}.test.ts',

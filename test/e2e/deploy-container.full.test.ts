@@ -9,7 +9,7 @@ import { globSync } from 'tinyglobby'
 import { expect, test } from 'vitest'
 import { parse, parseAllDocuments } from 'yaml'
 import { clientSettings } from '../../packages/cli/src/client-config/client-settings.ts'
-import { unknownKeyWarnings } from '../../packages/cli/src/core/known-keys.ts'
+import { unknownKeyWarnings } from '../../packages/diagnosis/src/core/known-keys.ts'
 import { ROOT } from '../harness/paths.ts'
 
 const MANIFESTS = join(ROOT, 'deploy/container/kubernetes')

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import type { NameserviceStatus } from '@baton/console/status'
+import type { NameserviceStatus } from '@baton/diagnosis/status'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { mustRun, until } from '../harness/child.ts'
 import { clientFile, REALM } from '../harness/kdc.ts'

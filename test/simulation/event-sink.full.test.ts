@@ -1,8 +1,8 @@
-import { RedisEventSink } from '@baton/console'
+import { RedisEventSink } from '@baton/notifications'
 import { SimRandom } from '@baton/simulation'
 import { Zkfc } from '@baton/zkfc'
 import { expect, test } from 'vitest'
-import { FakeStore } from '../../packages/console/test/fake-store.ts'
+import { FakeStore } from '../../packages/notifications/test/fake-store.ts'
 import { noLocalProcesses } from '../../packages/zkfc/test/support/no-local-processes.ts'
 import { World } from '../../packages/zkfc/test/support/world.ts'
 

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { NameserviceStatus } from '@baton/console/status'
+import type { NameserviceStatus } from '@baton/diagnosis/status'
 import type { WithoutActive } from '@baton/zkfc'
 import { until, type Teardown } from '../harness/child.ts'
 import { Client, type Gap } from './client.ts'

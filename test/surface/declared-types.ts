@@ -28,7 +28,7 @@ const JSON_SOURCES = {
   txnlog: 'cli/src/txnlog/',
   zkcli: 'cli/src/zkcli/',
   event: 'zkfc/src/history/event-file',
-  notification: 'console/src/notify/',
+  notification: 'notifications/src/notify/',
 }
 
 /**
@@ -36,9 +36,9 @@ const JSON_SOURCES = {
  * findings.
  */
 const RULE_SOURCES = {
-  check: 'cli/src/core/check/',
-  status: 'console/src/core/status/',
-  switchover: 'cli/src/core/switchover/',
+  check: 'diagnosis/src/core/check/',
+  status: 'diagnosis/src/core/status/',
+  switchover: 'diagnosis/src/core/switchover/',
 }
 
 const VAGUE_RETURN_TYPE = '): object {'

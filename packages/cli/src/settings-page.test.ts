@@ -8,7 +8,7 @@ import { SERVER_SETTINGS } from '@baton/server'
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
-import { SITE_SETTINGS } from './core/known-keys.ts'
+import { SITE_SETTINGS } from '@baton/diagnosis/settings'
 
 const PAGE = fileURLToPath(new URL('../../../deploy/settings.md', import.meta.url))
 const isOwn = ({ key }: Setting): boolean => key.startsWith('baton.')

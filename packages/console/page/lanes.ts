@@ -1,5 +1,5 @@
 /** Renders a timeline with one lane per NameNode that shows when it was active. */
-import type { NameserviceStatus } from '@baton/console/status'
+import type { NameserviceStatus } from '@baton/diagnosis/status'
 import type { ActivePeriod } from '@baton/console/web'
 import { drawing, element } from './dom.ts'
 

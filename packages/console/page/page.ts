@@ -1,5 +1,5 @@
 /** Renders each update from the console's event stream, and warns if the updates stop. */
-import type { NameserviceStatus } from '@baton/console/status'
+import type { NameserviceStatus } from '@baton/diagnosis/status'
 import type { ConsoleHistory, HeardNameservice } from '@baton/console/web'
 import { ageText, visibleText } from '@baton/runtime'
 import { element, update, type Child } from './dom.ts'

@@ -3,7 +3,7 @@
  *
  *     JournalNodes <- NameNodes <- controllers -> coordination servers
  */
-import type { NameNodeStatus, NameserviceStatus } from '@baton/console/status'
+import type { NameNodeStatus, NameserviceStatus } from '@baton/diagnosis/status'
 import { ageText, maxOf, minOf } from '@baton/runtime'
 import { drawing, element, type Child } from './dom.ts'
 import { numberText } from './words.ts'

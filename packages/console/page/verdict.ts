@@ -2,7 +2,7 @@
  * Renders the top of the page: whether HDFS is available, which problems exist, and how to fix
  * them.
  */
-import type { NameserviceStatus } from '@baton/console/status'
+import type { NameserviceStatus } from '@baton/diagnosis/status'
 import type { HeardNameservice } from '@baton/console/web'
 import { element, type Child } from './dom.ts'
 import { sentence } from './words.ts'

@@ -1,4 +1,4 @@
-import type { NameserviceStatus } from '@baton/console/status'
+import type { NameserviceStatus } from '@baton/diagnosis/status'
 import { until } from '../child.ts'
 import type { SystemdHost } from './host.ts'
 

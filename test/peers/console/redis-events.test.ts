@@ -1,5 +1,9 @@
-import { createRedisEventSink, createSharedEventReader, readSharedEvents } from '@baton/console'
-import type { RedisEventSink } from '@baton/console'
+import {
+  createRedisEventSink,
+  createSharedEventReader,
+  readSharedEvents,
+} from '@baton/notifications'
+import type { RedisEventSink } from '@baton/notifications'
 import type { Logger } from '@baton/runtime'
 import { createNodeRuntime, nodeClock } from '@baton/runtime/node'
 import { afterEach, beforeEach, expect, test } from 'vitest'

@@ -11,9 +11,7 @@ import {
 } from '@baton/hadoop'
 import { askHttp, formatAddress, HttpError } from '@baton/runtime'
 import type { HttpAccess, Runtime } from '@baton/runtime'
-import type { Running } from '../core/check/facts.ts'
-import { nameNodesOf } from '../core/check/name-nodes.ts'
-import { listQuorums } from '../core/check/site-rules.ts'
+import { listQuorums, nameNodesOf, type Running } from '@baton/diagnosis/check'
 
 const ANSWER_WITHIN_MS = 2_000
 

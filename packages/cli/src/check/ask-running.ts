@@ -10,8 +10,14 @@ import type { ZkfcConfig } from '@baton/zkfc'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { queryStatuses, withWatches } from '../status/watches.ts'
 import { askClocks } from './ask-clocks.ts'
-import type { NamedNode, Running, RunningServer, Site } from '../core/check/facts.ts'
-import { nameNodesOf, nameservicesOf } from '../core/check/name-nodes.ts'
+import {
+  nameNodesOf,
+  nameservicesOf,
+  type NamedNode,
+  type Running,
+  type RunningServer,
+  type Site,
+} from '@baton/diagnosis/check'
 
 const ANSWER_WITHIN_MS = 2_000
 const ELECTION = ['ActiveStandbyElectorLock', 'ActiveBreadCrumb']

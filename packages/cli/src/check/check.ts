@@ -10,19 +10,25 @@ import { InputError } from '../shared/command-line/errors.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import { printJson } from '../shared/io/print.ts'
 import { detectPage } from '../shared/io/text-page.ts'
-import { differences } from '../core/check/difference-rules.ts'
-import type { Files } from '../core/check/facts.ts'
-import { toFound, applyRules, merged, type Finding, type Severity } from '../core/check/findings.ts'
+import {
+  applyRules,
+  differences,
+  merged,
+  nameNodesOf,
+  RUNNING_RULES,
+  SERVER_RULES,
+  SITE_RULES,
+  toFound,
+  type Files,
+  type Finding,
+  type Severity,
+} from '@baton/diagnosis/check'
 import { clientFindings, clientWaits, renderClientWaits } from './client-advice.ts'
 import { KDC_RULES, readKdcWait } from './kdc-wait.ts'
 import { keytabFindings } from './keytabs.ts'
 import { readFiles } from './read-files.ts'
-import { nameNodesOf } from '../core/check/name-nodes.ts'
 import { render } from './render.ts'
 import { findSensitiveFiles, RIGHTS_RULES } from './rights.ts'
-import { RUNNING_RULES } from '../core/check/running-rules.ts'
-import { SERVER_RULES } from '../core/check/server-rules.ts'
-import { SITE_RULES } from '../core/check/site-rules.ts'
 import { nameNodeUnits, UNIT_RULES } from './units.ts'
 
 const EXIT: Readonly<Record<Severity, number>> = { notice: 0, warning: 1, error: 2 }

@@ -5,11 +5,16 @@
 import { readFile } from 'node:fs/promises'
 import { ConfigurationError, getNameNodeIds } from '@baton/hadoop'
 import { durationText } from '@baton/runtime'
-import { CLIENT_RULES } from '../core/check/client-rules.ts'
-import { applyRules, type Finding } from '../core/check/findings.ts'
-import { clientWait, TCP_RETRIES_DEFAULT, type ClientWait } from '../core/client-wait.ts'
-import type { Files } from '../core/check/facts.ts'
-import { nameservicesOf } from '../core/check/name-nodes.ts'
+import {
+  applyRules,
+  CLIENT_RULES,
+  clientWait,
+  nameservicesOf,
+  TCP_RETRIES_DEFAULT,
+  type ClientWait,
+  type Files,
+  type Finding,
+} from '@baton/diagnosis/check'
 import { linesText } from '../shared/io/print.ts'
 import { wrap, type Page } from '../shared/io/text-page.ts'
 

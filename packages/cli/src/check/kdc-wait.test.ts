@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Configuration } from '@baton/hadoop'
 import { afterAll, expect, test } from 'vitest'
-import { applyRules } from '../core/check/findings.ts'
+import { applyRules } from '@baton/diagnosis/check'
 import { KDC_RULES, readKdcWait } from './kdc-wait.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'baton-krb5-'))

@@ -5,7 +5,7 @@
  */
 import { join } from 'node:path'
 import { isKerberosOn, type Configuration } from '@baton/hadoop'
-import type { Rule } from '../core/check/findings.ts'
+import type { Rule } from '@baton/diagnosis/check'
 import { list, read } from './readable-files.ts'
 
 const JAVA_TIMEOUT_MS = 30_000

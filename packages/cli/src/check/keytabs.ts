@@ -4,9 +4,7 @@ import { isKerberosOn, nameNodeIdentity, ownPrincipal } from '@baton/hadoop'
 import { peersOf } from '@baton/journal'
 import { keytabProblem } from '@baton/security'
 import type { CliIo } from '../shared/io/cli-io.ts'
-import type { Site } from '../core/check/facts.ts'
-import type { Finding } from '../core/check/findings.ts'
-import { findFilesThatSet, nameNodesOf } from '../core/check/name-nodes.ts'
+import { findFilesThatSet, nameNodesOf, type Finding, type Site } from '@baton/diagnosis/check'
 
 const NAMENODE_KEYTAB = 'dfs.namenode.keytab.file'
 const JOURNALNODE_LOGIN_KEYS = {

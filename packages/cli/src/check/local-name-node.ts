@@ -7,7 +7,7 @@ import {
 } from '@baton/hadoop'
 import { NetworkError } from '@baton/runtime'
 import type { CliIo } from '../shared/io/cli-io.ts'
-import { nameNodesOf } from '../core/check/name-nodes.ts'
+import { nameNodesOf } from '@baton/diagnosis/check'
 
 /** Returns false only if the address of every NameNode is known to belong to another host. */
 export async function mayRunNameNode(io: CliIo, conf: Configuration): Promise<boolean> {

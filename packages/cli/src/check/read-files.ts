@@ -8,8 +8,7 @@ import type { CliIo } from '../shared/io/cli-io.ts'
 import type { GenericOptions } from '../shared/command-line/generic-options.ts'
 import { loadConfiguration, findConfiguration } from '../shared/cluster/load-configuration.ts'
 import { InputError } from '../shared/command-line/errors.ts'
-import type { Files, Server, Site } from '../core/check/facts.ts'
-import { toFound, type Found } from '../core/check/findings.ts'
+import { toFound, type Files, type Found, type Server, type Site } from '@baton/diagnosis/check'
 
 const SITE_FILES = ['core-site.xml', 'hdfs-site.xml']
 const ZOO_CFG = 'zoo.cfg'

@@ -4,8 +4,7 @@
  */
 import { linesText } from '../shared/io/print.ts'
 import { findingLines, wrap, type Colour, type Page } from '../shared/io/text-page.ts'
-import type { Files } from '../core/check/facts.ts'
-import { SEVERITIES, type Finding, type Severity } from '../core/check/findings.ts'
+import { SEVERITIES, type Files, type Finding, type Severity } from '@baton/diagnosis/check'
 
 const COLOURS: Readonly<Record<Severity, Colour>> = {
   error: 'red',

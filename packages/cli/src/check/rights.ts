@@ -4,9 +4,13 @@ import { isKerberosOn, isSecretKey, type Configuration } from '@baton/hadoop'
 import { parentDirectory } from '@baton/runtime'
 import type { ServerConfig } from '@baton/server'
 import { FENCING_METHODS_KEY, stateDirectories } from '@baton/zkfc'
-import type { Files, SensitiveFile, Site } from '../core/check/facts.ts'
-import type { Rule } from '../core/check/findings.ts'
-import { nameNodesOf } from '../core/check/name-nodes.ts'
+import {
+  nameNodesOf,
+  type Files,
+  type Rule,
+  type SensitiveFile,
+  type Site,
+} from '@baton/diagnosis/check'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { mayRunNameNode } from './local-name-node.ts'
 

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { applyRules } from '../core/check/findings.ts'
+import { applyRules } from '@baton/diagnosis/check'
 import { nameNodeUnits, UNIT_RULES } from './units.ts'
 
 let root = ''

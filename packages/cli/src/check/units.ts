@@ -4,7 +4,7 @@
  * cluster has a standby again.
  */
 import { join } from 'node:path'
-import type { Rule } from '../core/check/findings.ts'
+import type { Rule } from '@baton/diagnosis/check'
 import { list, read } from './readable-files.ts'
 
 /** The unit directories in systemd's order of precedence. */

@@ -7,8 +7,8 @@
  */
 import type { ServiceState } from '@baton/hadoop'
 import { formatAddress, NetworkError, within, type Address, type Cancel } from '@baton/runtime'
-import { decideReset, REASONS_TO_KEEP } from '../core/client-agent/reset-decision.ts'
-import type { Evidence } from '../core/client-agent/reset-decision.ts'
+import { decideReset, REASONS_TO_KEEP } from '@baton/hadoop/reset-decision'
+import type { Evidence } from '@baton/hadoop/reset-decision'
 import type { ListedSocket, SocketTable } from './socket-table.ts'
 import { WatchedNameNode, type Surroundings } from './watched-name-node.ts'
 

@@ -4,7 +4,7 @@ import { getNameNodeIds, getNameServiceIds, IpcClient, openKerberosService } fro
 import { requireOffered, suffixed, zkfcAddress, type Configuration } from '@baton/hadoop'
 import { RepeatedWarnings, type Address, type Network } from '@baton/runtime'
 import { createLogger } from '@baton/runtime/node'
-import { CLIENT_AGENT_KEYS, LOG_LEVEL } from '../core/known-keys.ts'
+import { CLIENT_AGENT_KEYS, LOG_LEVEL } from '@baton/diagnosis/settings'
 import { loadConfiguration } from '../shared/cluster/load-configuration.ts'
 import { problemOfNameservice } from '../shared/cluster/named-nameservice.ts'
 import { CommandFailure } from '../shared/command-line/errors.ts'

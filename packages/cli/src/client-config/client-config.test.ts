@@ -4,9 +4,7 @@ import { join } from 'node:path'
 import { Configuration } from '@baton/hadoop'
 import { expect, onTestFinished, test } from 'vitest'
 import { run } from '../../test/test-io.ts'
-import { CLIENT_RULES } from '../core/check/client-rules.ts'
-import { applyRules } from '../core/check/findings.ts'
-import { clientWait } from '../core/client-wait.ts'
+import { applyRules, CLIENT_RULES, clientWait } from '@baton/diagnosis/check'
 
 const DEPLOY = join(import.meta.dirname, '../../../../deploy')
 const PROVIDER = 'dfs.client.failover.proxy.provider.mycluster'

@@ -10,7 +10,7 @@ import {
   takeoverMs,
   TCP_RETRIES_DEFAULT,
   WRITE_TIMEOUT,
-} from '../core/client-wait.ts'
+} from '@baton/diagnosis/check'
 
 /** With fewer retransmissions, a few lost packets would end a connection. */
 const TCP_RETRIES_MIN = 4

@@ -1,7 +1,7 @@
-import type { SharedEventReader } from '@baton/console'
-import { atMostEvery, type NameserviceWatch } from '@baton/console/status'
+import type { SharedEventReader } from '@baton/notifications'
+import { atMostEvery, type NameserviceWatch } from '@baton/diagnosis/status'
 import { EventTail, buildConsoleHistory, type ConsoleHistory } from '@baton/console/web'
-import { REDIS_URL } from '@baton/console/settings'
+import { REDIS_URL } from '@baton/notifications/settings'
 import type { Configuration } from '@baton/hadoop'
 import type { Runtime } from '@baton/runtime'
 import { mergeEvents, type ControllerEvent } from '@baton/zkfc'
@@ -56,7 +56,7 @@ export class HistoryReader {
   static async create(options: HistoryReaderOptions): Promise<HistoryReader> {
     const { conf, runtime } = options
     if (conf.read(REDIS_URL) === undefined) return new HistoryReader(options, undefined)
-    const { createSharedEventReader } = await import('@baton/console')
+    const { createSharedEventReader } = await import('@baton/notifications')
     return new HistoryReader(options, createSharedEventReader(conf, runtime))
   }
 

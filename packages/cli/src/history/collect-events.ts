@@ -1,4 +1,4 @@
-import { REDIS_URL } from '@baton/console/settings'
+import { REDIS_URL } from '@baton/notifications/settings'
 import { getNameNodeIds, getNameServiceIds, type Configuration } from '@baton/hadoop'
 import { DiskError, NetworkError, parseAddress, type Runtime } from '@baton/runtime'
 import { mergeEvents, readEventFiles, stateDirectories } from '@baton/zkfc'
@@ -66,7 +66,7 @@ async function readShared(
   problems: string[],
 ): Promise<readonly ControllerEvent[]> {
   if (conf.read(REDIS_URL) === undefined) return []
-  const { readSharedEvents } = await import('@baton/console')
+  const { readSharedEvents } = await import('@baton/notifications')
   try {
     const found = await Promise.all(nameservices.map(id => readSharedEvents(conf, runtime, id)))
     return found.flatMap(events => events ?? [])

@@ -8,14 +8,8 @@ import {
   isPurged,
   compareSegmentLists,
   silentProblems,
-} from '../core/journal/journal-differences.ts'
-import type {
-  Compared,
-  Overview,
-  Part,
-  Problem,
-  Range,
-} from '../core/journal/journal-differences.ts'
+} from '@baton/journal/differences'
+import type { Compared, Overview, Part, Problem, Range } from '@baton/journal/differences'
 import { printJson, table } from '../shared/io/print.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { askAll, selectJournal, withTools } from './journal-run.ts'

@@ -1,4 +1,4 @@
-import type { Finding } from '@baton/console/status'
+import type { Finding } from '@baton/diagnosis/status'
 import { webUrlOf } from '@baton/journal'
 import type { PeerJournal } from '@baton/journal'
 import { openWebAccess } from '@baton/hadoop'

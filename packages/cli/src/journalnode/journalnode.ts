@@ -17,7 +17,7 @@ import {
   missingConfigurationHint,
   loadConfiguration,
 } from '../shared/cluster/load-configuration.ts'
-import { LOG_LEVEL } from '../core/known-keys.ts'
+import { LOG_LEVEL } from '@baton/diagnosis/settings'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { logStateOnQuit } from '../shared/processes/state-report.ts'
 

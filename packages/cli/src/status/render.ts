@@ -2,15 +2,15 @@
  * Formats the output of `baton status` as text. It shows the verdict (whether a failover would
  * work), the problems that were found with advice, and the state of each daemon.
  */
-import type {
-  Finding,
-  NameNodeStatus,
-  NameserviceStatus,
-  Severity,
-  Verdict,
-} from '@baton/console/status'
+import {
+  FENCES_NOTHING,
+  type Finding,
+  type NameNodeStatus,
+  type NameserviceStatus,
+  type Severity,
+  type Verdict,
+} from '@baton/diagnosis/status'
 import { ageText, maxOf } from '@baton/runtime'
-import { FENCES_NOTHING } from '../core/fencing-words.ts'
 import {
   findingLines,
   paint,

@@ -1,7 +1,7 @@
 /**
  * `baton status`: shows the active NameNode, whether a failover would work, and what to do if not.
  */
-import { EXIT_CODES, type NameserviceStatus, type NameserviceWatch } from '@baton/console/status'
+import { EXIT_CODES, type NameserviceStatus, type NameserviceWatch } from '@baton/diagnosis/status'
 import { requireOffered } from '@baton/hadoop'
 import { sleep } from '@baton/runtime'
 import { INTERRUPTS, type CliIo } from '../shared/io/cli-io.ts'

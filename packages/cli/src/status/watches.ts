@@ -1,4 +1,4 @@
-import { NameserviceWatch, type NameserviceStatus } from '@baton/console/status'
+import { NameserviceWatch, type NameserviceStatus } from '@baton/diagnosis/status'
 import {
   ConfigurationError,
   getNameNodeIds,

@@ -1,5 +1,5 @@
 /** Asks the controllers for a failover, and waits until they have finished. */
-import type { NameserviceStatus } from '@baton/console/status'
+import type { NameserviceStatus } from '@baton/diagnosis/status'
 import { CONTROLLER_KEYS, HAADMIN_KEYS, zkfcAddress } from '@baton/hadoop'
 import { durationText, sleep } from '@baton/runtime'
 import { ControlClient } from '@baton/zkfc'

@@ -1,7 +1,7 @@
 import { maxOf } from '@baton/runtime'
 import { renderFinding } from '../status/render.ts'
 import { paint, plain, type Page } from '../shared/io/text-page.ts'
-import type { Check, Preflight } from '../core/switchover/preflight.ts'
+import type { Check, Preflight } from '@baton/diagnosis/switchover'
 
 const WORDS = { true: ['ok  ', 'green'], false: ['NO  ', 'red'] } as const
 

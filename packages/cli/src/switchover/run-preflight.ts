@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { NameserviceStatus } from '@baton/console/status'
+import type { NameserviceStatus } from '@baton/diagnosis/status'
 import { PENDING_COUNT_AGE_MS_MAX, type ControllerEvent } from '@baton/zkfc'
 import {
   preflight,
@@ -7,7 +7,7 @@ import {
   withStepDownCheck,
   type NoSwitchover,
   type Preflight,
-} from '../core/switchover/preflight.ts'
+} from '@baton/diagnosis/switchover'
 import { fetchAllEvents, isActive, probeAccess, type Tools } from './tools.ts'
 
 /**

@@ -1,5 +1,5 @@
 /** The connections that a switchover or a drill uses to query and command the controllers. */
-import type { NameserviceStatus, NameserviceWatch } from '@baton/console/status'
+import type { NameserviceStatus, NameserviceWatch } from '@baton/diagnosis/status'
 import { requireOffered, zkfcAddress, type Configuration, type IpcClient } from '@baton/hadoop'
 import { assert, type Runtime } from '@baton/runtime'
 import { formatCallerContext, ControlClient, type ControllerEvent } from '@baton/zkfc'

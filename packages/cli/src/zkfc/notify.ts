@@ -1,6 +1,6 @@
 /** Sets up a controller's notifications from `baton.zkfc.notify`. */
-import type { Deliver, Notifier } from '@baton/console/node'
-import type { NameserviceStatus } from '@baton/console/status'
+import type { Deliver, Notifier } from '@baton/notifications/notify'
+import type { NameserviceStatus } from '@baton/diagnosis/status'
 import {
   ConfigurationError,
   getIndirect,
@@ -12,7 +12,7 @@ import {
 import type { Runtime } from '@baton/runtime'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import type { GenericOptions } from '../shared/command-line/generic-options.ts'
-import { NOTIFY } from '../core/known-keys.ts'
+import { NOTIFY } from '@baton/diagnosis/settings'
 
 const { key: KEY } = NOTIFY
 const STATUS_TIMEOUT_MS = 30_000
@@ -44,7 +44,7 @@ async function buildNotifier(
   destination: string,
   { io, generic, conf, runtime, nameservice }: Notifying,
 ): Promise<Notifier> {
-  const { byHttp, byProgram, Notifier } = await import('@baton/console/node')
+  const { byHttp, byProgram, Notifier } = await import('@baton/notifications/notify')
   const environment = Object.fromEntries(
     Object.entries(io.env).flatMap(([name, value]) => (value === undefined ? [] : [[name, value]])),
   )

@@ -1,4 +1,4 @@
-import { REDIS_URL } from '@baton/console/settings'
+import { REDIS_URL } from '@baton/notifications/settings'
 import { Configuration, ConfigurationError, localIdentity, promoteKeys } from '@baton/hadoop'
 import { JournalEpochs } from '@baton/journal'
 import { createLogger, loadExec, nodeHttp } from '@baton/runtime/node'
@@ -12,7 +12,7 @@ import {
   loadConfiguration,
   readConfiguration,
 } from '../shared/cluster/load-configuration.ts'
-import { LOG_LEVEL } from '../core/known-keys.ts'
+import { LOG_LEVEL } from '@baton/diagnosis/settings'
 import { createNotifier } from './notify.ts'
 import { logStateOnQuit } from '../shared/processes/state-report.ts'
 
@@ -52,7 +52,7 @@ async function runWith(io: CliIo, generic: GenericOptions): Promise<number> {
   const sink =
     own.read(REDIS_URL) === undefined
       ? undefined
-      : (await import('@baton/console')).createRedisEventSink(own, runtime)
+      : (await import('@baton/notifications')).createRedisEventSink(own, runtime)
   const isController = generic.rest.length === 0 && nameservice !== undefined
   const notifier = isController
     ? await createNotifier({ io, generic, conf: own, runtime, nameservice })

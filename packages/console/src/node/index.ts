@@ -1,5 +1,3 @@
 export { isLocalWebHost, serveConsole } from './console-server.ts'
 export type { ConsoleAccess } from './console-server.ts'
 export { PasswordLogIn } from './password-log-in.ts'
-export { byHttp, byProgram, type Deliver } from '../notify/delivery.ts'
-export { Notifier } from '../notify/notifier.ts'

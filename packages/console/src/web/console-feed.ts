@@ -1,5 +1,5 @@
 import type { Cancel, Clock } from '@baton/runtime'
-import type { NameserviceStatus } from '../status/index.ts'
+import type { NameserviceStatus } from '@baton/diagnosis/status'
 import type { ConsoleHistory } from './failovers.ts'
 
 const POLL_EVERY_MS = 1_000

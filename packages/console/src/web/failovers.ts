@@ -9,7 +9,7 @@ import {
   withoutActiveText,
 } from '@baton/zkfc'
 import type { ControllerEvent, NameNodeIds, RoleChange } from '@baton/zkfc'
-import { toActivePeriods, type ActivePeriod } from '../status/active-periods.ts'
+import { toActivePeriods, type ActivePeriod } from '@baton/diagnosis/status'
 
 /** How many failovers are shown per nameservice. `baton history` lists the older ones. */
 const FAILOVERS_MAX = 30

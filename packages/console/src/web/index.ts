@@ -1,4 +1,4 @@
-export type { ActivePeriod } from '../status/active-periods.ts'
+export type { ActivePeriod } from '@baton/diagnosis/status'
 export { ConsoleFeed, type ConsoleSource, type Message, type Viewer } from './console-feed.ts'
 export { EventStream } from './event-stream.ts'
 export { EventTail } from './event-tail.ts'

@@ -1,6 +1,6 @@
 /** Exports the verdict and findings of `baton status` as metrics, so that alerts agree with it. */
 import { prometheusText } from '@baton/runtime'
-import type { NameserviceStatus, Outcome } from '../status/index.ts'
+import type { NameserviceStatus, Outcome } from '@baton/diagnosis/status'
 
 const OUTCOMES: Readonly<Record<Outcome, string>> = {
   ready: 'ready',

@@ -3,7 +3,7 @@ import type { Disk } from '@baton/runtime'
 import { tmpdir } from 'node:os'
 import { userName, type CliIo } from '../io/cli-io.ts'
 import type { GenericOptions } from '../command-line/generic-options.ts'
-import { unknownKeyWarnings } from '../../core/known-keys.ts'
+import { unknownKeyWarnings } from '@baton/diagnosis/settings'
 
 type Named = Pick<GenericOptions, 'conf' | 'overrides'>
 type Warn = (text: string, problem: ConfigurationProblem) => void

@@ -1,7 +1,7 @@
 /** The checks that must pass before a switchover. This module does no I/O. */
-import type { Finding, NameNodeStatus, NameserviceStatus } from '@baton/console/status'
+import type { Finding, NameNodeStatus, NameserviceStatus } from '../../status/index.ts'
 import { causeOfPause, LAG_TXNS_MAX, type Pause } from '@baton/zkfc'
-import { FENCES_NOTHING } from '../fencing-words.ts'
+import { FENCES_NOTHING } from '../status/fencing-words.ts'
 
 export interface Check {
   readonly name: string

@@ -1,7 +1,7 @@
 import { Configuration, promoteKeys } from '@baton/hadoop'
 import { expect, test } from 'vitest'
-import { unknownKeyWarnings } from './known-keys.ts'
-import { run } from '../../test/test-io.ts'
+import { unknownKeyWarnings } from '@baton/diagnosis/settings'
+import { run } from '../test/test-io.ts'
 
 test('the warning for an unknown key names its file and suggests a similar key', () => {
   const conf = Configuration.fromEntries([

@@ -8,8 +8,8 @@
  * log, and every call on a listed socket is either in that log or will never be. The old NameNode
  * could accept a call later, after getting the role back, but then the socket receives a packet.
  */
-import type { ServiceState } from '@baton/hadoop'
 import { formatAddress, type Address } from '@baton/runtime'
+import type { ServiceState } from '../protocol/index.ts'
 
 /** Answers count for this long after they were requested. An agent that has stalled asks again. */
 const EVIDENCE_MS_MAX = 2_000

@@ -10,7 +10,7 @@ import {
   safeWriteTimeoutMs,
   TCP_RETRIES_DEFAULT,
   WRITE_TIMEOUT,
-} from '../client-wait.ts'
+} from './client-wait.ts'
 import type { Rule } from './findings.ts'
 import { about, isSet } from './name-nodes.ts'
 

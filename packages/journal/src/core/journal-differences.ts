@@ -2,9 +2,9 @@
  * Compares the segment lists of JournalNodes: finds the ranges of edits to compare, and the
  * segments that are missing. This module does no I/O.
  */
-import { majorityOf } from '@baton/journal'
-import type { PeerJournal, SilentPeer } from '@baton/journal'
 import { formatAddress, maxOf, minOf } from '@baton/runtime'
+import type { PeerJournal, SilentPeer } from '../journal-node/sync/journal-peers.ts'
+import { majorityOf } from './writer/quorum-call.ts'
 
 /** A problem with a JournalNode or one of its segments, and advice for the operator. */
 export interface Problem {

@@ -1,5 +1,5 @@
 /** Lists all `baton.*` keys of the site files, and warns about unknown ones. */
-import { REDIS_KEYS, REDIS_URL } from '@baton/console/settings'
+import { REDIS_KEYS, REDIS_URL } from '@baton/notifications/settings'
 import {
   getNameNodeIds,
   getNameServiceIds,

@@ -10,7 +10,7 @@ import {
   type Configuration,
 } from '@baton/hadoop'
 import { maxOf } from '@baton/runtime'
-import { isSet } from './check/name-nodes.ts'
+import { isSet } from './name-nodes.ts'
 
 /** How long the active NameNode waits for the JournalNodes before it exits. */
 export const WRITE_TIMEOUT = QJOURNAL_MAJORITY_KEYS.writeTxnsMs

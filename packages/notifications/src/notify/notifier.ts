@@ -1,19 +1,19 @@
 import { CoreRunner, sleep } from '@baton/runtime'
 import type { Clock, Logger } from '@baton/runtime'
 import type { EventListener, NameNodeIds } from '@baton/zkfc'
-import type { NameserviceStatus } from '../status/index.ts'
 import {
   NotificationCore,
   type Notification,
   type NotificationEffect,
   type NotificationInput,
-} from '../core/notify/notification-core.ts'
+  type PolledStatus,
+} from '../core/notification-core.ts'
 
 export interface NotifierOptions {
   readonly runtime: { readonly clock: Clock; readonly logger: Logger }
   readonly nodes: NameNodeIds
   /** Resolves with the nameservice's status, or undefined if the poll failed. Never rejects. */
-  readonly poll: () => Promise<NameserviceStatus | undefined>
+  readonly poll: () => Promise<PolledStatus | undefined>
   /** Resolves with undefined on success, or with the reason for the failure. Never rejects. */
   readonly send: (notification: Notification) => Promise<string | undefined>
 }

@@ -1,4 +1,5 @@
-import type { Finding, NameserviceStatus } from '@baton/console/status'
+import type { Finding } from './findings.ts'
+import type { NameserviceStatus } from './status.ts'
 
 /**
  * Returns the findings of `baton status` about JournalNodes that answer but do not count for a

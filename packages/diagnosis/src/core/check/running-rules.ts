@@ -1,6 +1,6 @@
 /** The rules that compare the configuration files with the running daemons. */
 import { CONTROLLER_KEYS, effectiveKey, suffixed } from '@baton/hadoop'
-import { findUnusableJournalNodes } from '../unusable-members.ts'
+import { findUnusableJournalNodes } from '../status/unusable-members.ts'
 import type { Running, Server } from './facts.ts'
 import type { Found, Rule } from './findings.ts'
 import { about } from './name-nodes.ts'

@@ -1,6 +1,6 @@
 /** Delivers notifications by running the operator's program or by posting to a URL. */
 import { HttpError, requestHttp, type Exec, type Runtime } from '@baton/runtime'
-import type { Notification } from '../core/notify/notification-core.ts'
+import type { Notification } from '../core/notification-core.ts'
 
 const WITHIN_MS = 30_000
 const HTTP_WITHIN_MS = 10_000

@@ -6,7 +6,16 @@
 import { Effects, type Core } from '@baton/runtime'
 import { FAILURE_ADVICE, ControllerStory, describeChange } from '@baton/zkfc'
 import type { ControllerEvent, NameNodeIds } from '@baton/zkfc'
-import type { NameserviceStatus } from '../../status/index.ts'
+
+/** The fields of `baton status --json` that decide about a notification. */
+export interface PolledStatus {
+  readonly nameservice: string
+  readonly atMs: number
+  readonly verdict: { readonly outcome: string; readonly text: string }
+  /** The most severe finding comes first. */
+  readonly findings: readonly Readonly<Record<'rule' | 'about' | 'remedy', string>>[]
+  readonly nameNodes: readonly { readonly id: string; readonly state: string | null }[]
+}
 
 export interface Notification {
   /** Stays the same when a notification is sent again, so the receiver can drop duplicates. */
@@ -25,7 +34,7 @@ export type NotificationInput =
   | { readonly kind: 'event'; readonly event: ControllerEvent }
   | { readonly kind: 'tick' }
   /** The result of a status poll. `status` is undefined if the poll failed. */
-  | { readonly kind: 'polled'; readonly status: NameserviceStatus | undefined }
+  | { readonly kind: 'polled'; readonly status: PolledStatus | undefined }
 
 export type NotificationEffect =
   | { readonly kind: 'send'; readonly notification: Notification }
@@ -97,7 +106,7 @@ export class NotificationCore implements Core<NotificationInput, NotificationEff
     this.#send('failoverFailed', event, text)
   }
 
-  #onPolled(status: NameserviceStatus | undefined, now: number): void {
+  #onPolled(status: PolledStatus | undefined, now: number): void {
     if (status === undefined || status.verdict.outcome === 'cannotTell') return
     const { verdict, findings, nameservice, atMs, nameNodes } = status
     const [worst] = findings

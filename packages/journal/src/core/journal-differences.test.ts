@@ -1,4 +1,4 @@
-import type { PeerJournal } from '@baton/journal'
+import type { PeerJournal } from '../journal-node/sync/journal-peers.ts'
 import { expect, test } from 'vitest'
 import { compareSegmentLists, findDifferences } from './journal-differences.ts'
 
