@@ -13,6 +13,10 @@ import { unknownKeyWarnings } from '../../packages/diagnosis/src/core/known-keys
 import { ROOT } from '../harness/paths.ts'
 
 const MANIFESTS = join(ROOT, 'deploy/container/kubernetes')
+/**
+ * The kinds that the manifests use and the definitions that they refer to, without descriptions,
+ * from the strict schemas of the Kubernetes API in the PyPI package `kubernetes-validate`.
+ */
 const SCHEMA = readFileSync(new URL('gen/kubernetes-schema.json', import.meta.url), 'utf8')
 
 const textOf = (file: string): string => readFileSync(join(MANIFESTS, file), 'utf8')

@@ -1,7 +1,7 @@
 /*
  * A model of the successor's decisions. It runs the real `decideTakeover` against every behavior of
  * the old host, and checks that the old NameNode runs beside the new one only in the cases of
- * `packages/zkfc/README.md`. It relies on two other models: `takeover-model.ts` shows that the old
+ * `deploy/failover.md`. It relies on two other models: `takeover-model.ts` shows that the old
  * controller has no valid evidence after the expiry, and `lease-model.ts` that a running controller
  * has then frozen its NameNode.
  *

@@ -1,39 +1,38 @@
 import { BACK_MS, SESSION_TIMEOUT_MS } from './cluster-conf.ts'
 
 /**
- * The cases of `packages/zkfc/README.md` in which two NameNodes may be active, as far as the
- * simulation can produce them. `situation` quotes the page. `applies` gets the facts about the old
- * NameNode (see `#factsOf`), and `untilMs` returns the time by which it must be frozen, a standby
- * or dead.
+ * The cases of deploy/failover.md, "Two active NameNodes", as far as the simulation can produce
+ * them. `situation` quotes the page. `applies` gets the facts about the old NameNode (see
+ * `#factsOf`), and `untilMs` returns the time by which it must be frozen, a standby or dead.
  */
 export const LIMITS = [
   {
-    situation: 'A script reports a false success, and the log says that the lease is not awaited',
+    situation: 'A script such as `shell(/bin/true)` reports a false success while the lease is off',
     applies: old => old.wasLeaseSkipped,
     untilMs: () => Infinity,
   },
   {
-    situation: 'The controller crashes or stalls, and its host is cut off',
+    situation: 'The old controller has crashed or stalls, and its host is cut off',
     applies: old => old.wasCutOff && !old.wasStopped,
     untilMs: old => old.controllerBackMs + BACK_MS,
   },
   {
-    situation: 'The controller stalls or is just restarting, and every fencing method fails',
+    situation: 'has crashed or stalls, and its host is cut off or every fencing method fails',
     applies: old => old.haveMethodsFailed && !old.wasStopped,
     untilMs: old => old.controllerBackMs + BACK_MS,
   },
   {
-    situation: 'You stop a controller that cannot withdraw its lease, which its log says',
+    situation: 'You stop a controller whose log says that it cannot withdraw its lease',
     applies: old => (old.wasCutOff || old.haveMethodsFailed) && old.hasWarned,
     untilMs: old => old.controllerBackMs + BACK_MS,
   },
   {
-    situation: 'One of these, and the controller has lost its state directory or cannot read it',
+    situation: 'cannot resume its lease: it lacks its state directory',
     applies: old => (old.wasCutOff || old.haveMethodsFailed) && old.hasLostState,
     untilMs: old => old.inContactMs + 2 * SESSION_TIMEOUT_MS,
   },
   {
-    situation: 'You make a NameNode active by hand during a pause',
+    situation: 'You make a NameNode active by hand, and its host is cut off',
     applies: old => old.isUnrecorded && old.wasCutOff,
     untilMs: old => old.inContactMs + 2 * SESSION_TIMEOUT_MS,
   },

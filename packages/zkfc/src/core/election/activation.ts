@@ -51,7 +51,7 @@ import type { ZkSession } from './zk-session.ts'
  *
  * If the old NameNode's host is cut off, it counts as fenced in point 3 once its controller must
  * have frozen it (`src/lease/lease-fence.ts`). After a pause, or if ZooKeeper has lost the
- * breadcrumb, `PausedElection` first restores point 2. `packages/zkfc/README.md` lists the cases
+ * breadcrumb, `PausedElection` first restores point 2. `deploy/failover.md` lists the cases
  * that remain.
  *
  * After a failure the controller releases the lock, so that another controller can try, and backs
