@@ -1,6 +1,6 @@
 import { SimRandom } from '@baton/simulation'
 import { LOSSES, NOTICE_SECONDS, STATUS_AHEAD_SECONDS } from './check.ts'
-import { SETUPS } from './schedule.ts'
+import { PLAIN_SETUP, SETUPS } from './schedule.ts'
 import type { Action, Schedule, Setup, Step } from './schedule.ts'
 
 /** This many consecutive seeds have the same hosts, so that one cluster can run them all. */
@@ -53,6 +53,7 @@ export function generate(seed: number): Schedule {
   const cluster = new SimRandom(`cluster ${Math.floor(seed / SEEDS_PER_CLUSTER)}`)
   const random = new SimRandom(`schedule ${seed}`)
   const setup: Setup = {
+    ...PLAIN_SETUP,
     namenodes: cluster.chance(0.3) ? '3' : '2',
     servers: cluster.pick(SETUPS.servers),
     fencing: random.pick(SETUPS.fencing),

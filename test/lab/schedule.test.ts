@@ -17,8 +17,8 @@ test('the seeds cover every action and setup, with one to three failures', () =>
   )
   expect(steps.some(({ at }) => at === 'failover')).toBe(true)
   expect(new Set(SCHEDULES.map(schedule => schedule.steps.length))).toEqual(new Set([1, 2, 3]))
-  for (const [key, values] of Object.entries(SETUPS)) {
-    expect(new Set(SCHEDULES.map(({ setup }) => setup[key]))).toEqual(new Set(values))
+  for (const key of ['namenodes', 'servers', 'fencing']) {
+    expect(new Set(SCHEDULES.map(({ setup }) => setup[key]))).toEqual(new Set(SETUPS[key]))
   }
 })
 
@@ -33,7 +33,10 @@ test('consecutive seeds fit one cluster, and name only the NameNodes that it has
 test.for([
   ['at 0s for 5s: kill nn1', 'must begin with a setup line'],
   ['setup namenodes=4', '4 is none of 2, 3'],
-  ['setup\nkill nn1', 'a step must read like'],
+  ['setup\nsoon: kill nn1', 'a step must read like'],
+  ['setup\nlimits within=soon', 'soon is no number'],
+  ['setup\nfor 5s: kill nn1\nundo kill nn1', 'no such step comes before'],
+  ['setup\ndeadlock nn1', 'this step needs variant=own-jdk'],
   ['setup\nat 0s for 5s: burn nn1', 'burn is none of kill'],
   ['setup\nat 0s for 5s: cut host1', 'cut takes 2 arguments, as in cut host1 host2'],
   ['setup\nat 0s for 5s: kill nn3', 'this step needs namenodes=3'],
@@ -51,7 +54,5 @@ test('shortening keeps only the steps and the time that the violation needs', as
   const shortest = await shorten(schedule, async ({ steps }) =>
     steps.some(({ action, seconds }) => action === 'stop' && seconds >= 12),
   )
-  expect(formatSchedule(shortest)).toBe(
-    'setup namenodes=2 servers=apart fencing=true clients=write\nat 3s for 12s: stop nn1',
-  )
+  expect(formatSchedule(shortest)).toBe('setup fencing=true\nat 3s for 12s: stop nn1')
 })

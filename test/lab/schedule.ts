@@ -1,11 +1,19 @@
 /*
- * A schedule says which cluster to start and which failures to cause. This is its text:
+ * A schedule says which cluster to start, which failures to cause, and perhaps which limits the
+ * outcome must keep. At the start, nn1 is active. This is the text of a schedule:
  *
- *   setup namenodes=2 servers=apart fencing=sshfence clients=write
- *   at 0s for 25s: cut host1 all
- *   on failover for 12s: stop jn2
+ *   setup servers=shared fencing=true       choices from SETUPS; the others have their first value
+ *   limits failover=required within=25      choices from LIMITS; this line may be missing
+ *   at 0s for 25s: cut host1 all            a step from ACTIONS, which is repaired after 25 s
+ *   on failover for 12s: stop jn2           begins when another NameNode begins to become active,
+ *                                           or else when the steps with `at` end
+ *   for 5s: stop zk1                        begins when the step before it has been repaired
+ *   kill zkfc1                              lasts until `undo`, or until the limits are measured.
+ *                                           The next step begins as soon as it has taken effect
  *
- * "Random failures" in `test/bench/README.md` explains its words.
+ * `host1` to `host3` are the hosts of the NameNodes (`nn1`), with their controllers (`zkfc1`) and ssh
+ * servers (`sshd1`). `server1` to `server3` are the hosts of the JournalNodes (`jn1`) and coordination
+ * servers (`zk1`). A `#` begins a comment.
  */
 
 /** The choices of the setup line. The first value of each is the simplest. */
@@ -15,9 +23,48 @@ export const SETUPS = {
   servers: ['apart', 'shared'],
   /** `true` stands for `shell(/bin/true)`. */
   fencing: ['sshfence', 'sshfence,true', 'true'],
-  /** A write ends a NameNode that has lost its JournalNodes, which can hide what controllers do. */
-  clients: ['write', 'read'],
+  /**
+   * Behind a router, packets to a dead host vanish, and TCP backs off. On a switch, ARP fails after a
+   * while, and the sender gets "No route to host".
+   */
+  network: ['router', 'switch'],
+  /** The applications and their work, from `clients.ts`. */
+  clients: ['write', 'read', 'changes', 'repeats', 'crowd', 'timed'],
+  /** A special cluster from `variants.ts`. */
+  variant: [
+    'none',
+    'dead-bmc',
+    'own-jdk',
+    'long-collections',
+    'rare-tailing',
+    'slow-image',
+    'metrics-disk',
+    'shared-container',
+    'own-container',
+    'other-user',
+    'other-group',
+    'short-write-timeout',
+    'short-timeouts',
+    'million-files',
+  ],
 } as const
+
+/** The choices of the limits line, with their defaults. The numbers are seconds. */
+const LIMITS = {
+  /** Unless a failover is `allowed` or `required`, every NameNode must keep running. */
+  failover: 'none',
+  /** The time from the last fault until the standby begins a required transition to active. */
+  within: 25,
+  /** How much longer than with Hadoop's controllers a completed failover may make the pause. */
+  extra: 25,
+  /** How long two NameNodes may be active. Set it only for a limit in `packages/zkfc/README.md`. */
+  both: 0,
+  /** How long the cluster may take to serve clients again after the last step. */
+  watch: 45,
+  /** While a host stays silent, the run waits only for the `agent`, or 120 s for `all` applications. */
+  awaits: 'agent',
+}
+const LIMIT_WORDS = { failover: ['none', 'allowed', 'required'], awaits: ['agent', 'all'] }
 
 const numbered = (...names: string[]): string[] =>
   names.flatMap(name => [1, 2, 3].map(number => name + number))
@@ -26,6 +73,9 @@ const HOSTS = numbered('host', 'server')
 const PLACES = [...HOSTS, 'namenodes', 'servers', 'datanodes', 'clients', 'all']
 /** One process, all processes of a kind, or all processes of a host. */
 const PARTS = [...numbered('nn', 'zkfc', 'sshd', 'jn', 'zk'), 'jn', 'zk', 'datanodes', ...HOSTS]
+const NAME_NODES = numbered('nn')
+/** Stands for a number, or for numbers with commas between them. */
+const SECONDS = ['SECONDS']
 
 export const PORTS = {
   rpc: 8020,
@@ -43,10 +93,15 @@ const ACTIONS = {
   kill: [PARTS],
   /** SIGSTOP. */
   stop: [PARTS],
+  /** SIGCONT, as somebody may send it to a NameNode that its controller has frozen. */
+  continue: [PARTS],
   /** Leaves 2 % of a processor. */
   slow: [PARTS],
   /** SIGTERM. */
   restart: [PARTS],
+  /** The signal of `systemctl stop`, which is SIGUSR2 for Baton's controller. */
+  'shut-down': [numbered('zkfc')],
+  /** The host's packets vanish, and its processes die. */
   'power-off': [HOSTS],
   /** Drops the packets between two places. */
   cut: [PLACES, PLACES],
@@ -59,74 +114,159 @@ const ACTIONS = {
   /** These two strike the disk that holds the data of all daemons of a host. */
   fill: [HOSTS],
   freeze: [HOSTS],
-  switchover: [numbered('nn')],
+  /** The controller of this host finds its state directory read-only when it next starts. */
+  'read-only': [numbered('host')],
+
+  /* The operator's actions. */
+  /** The command may refuse. With a duration, the step lasts at least until the command ends. */
+  switchover: [NAME_NODES],
+  /** `haadmin -failover`, which must succeed. */
+  'fail-over': [NAME_NODES],
   /** Does nothing under Hadoop's controllers, which have no pause. */
   pause: [],
+  'roll-edits': [NAME_NODES],
+  'delete-breadcrumb': [],
+  /** Restarts the leader of the coordination service until this server leads. */
+  elect: [['zk2', 'zk3']],
+
+  /* These need the variant that NEEDS names. The repair of the first three restarts the NameNode. */
+  deadlock: [NAME_NODES],
+  /** Garbage collections of these lengths, 2 s apart. The step ends early after a failover. */
+  collect: [NAME_NODES, SECONDS],
+  /** The NameNode will need this long to replay the edits that it lacks. */
+  lag: [NAME_NODES, SECONDS],
+  /** Enters safe mode, and begins a saveNamespace of this length. The repair waits for its end. */
+  save: [NAME_NODES, SECONDS],
+  'delete-jdk': [],
+  'freeze-metrics': [],
+
+  /* These only order the other steps. */
+  /** Repairs an earlier step that has no duration, as in `undo kill jn3`. */
+  undo: [],
+  wait: [],
+  /** The applications rest, and the writer only reads. */
+  quiet: [],
+  /** Pauses before this step do not count for the limits. */
+  measure: [],
+  /** Gives up after 40 s, because Hadoop's controllers may never fail over. */
+  'until-active': [NAME_NODES],
+  'until-exited': [numbered('zkfc')],
+  'until-listening': [numbered('jn')],
+  /** Waits for this many seconds' worth of the writer's changes. */
+  'until-written': [SECONDS],
+  /** Waits until nn1 has taken a change of each kind from each application since `undo quiet`. */
+  'until-changed': [],
+  /** Waits until the hosts of the JournalNodes have acknowledged all bytes that host1 has sent. */
+  'until-sent': [],
+  /** Waits until `baton status` exits with 0. */
+  'until-ready': [],
 } satisfies Record<string, readonly (readonly string[])[]>
+
+const NEEDS = {
+  deadlock: 'own-jdk',
+  'delete-jdk': 'own-jdk',
+  collect: 'long-collections',
+  lag: 'rare-tailing',
+  save: 'slow-image',
+  'freeze-metrics': 'metrics-disk',
+}
 
 export type Action = keyof typeof ACTIONS
 export type Setup = { readonly [Key in keyof typeof SETUPS]: (typeof SETUPS)[Key][number] }
+export type Limits = Readonly<typeof LIMITS>
+
+export const PLAIN_SETUP = Object.fromEntries(
+  Object.entries(SETUPS).map(([key, [value]]) => [key, value]),
+) as Setup
 
 export interface Step {
-  /** Seconds since the start. */
-  readonly at: number | 'failover'
-  readonly seconds: number
+  /** Seconds since the start. A step without a time follows the step before it. */
+  readonly at?: number | 'failover'
+  readonly seconds?: number
   readonly action: Action
   readonly args: readonly string[]
 }
 
 export interface Schedule {
   readonly setup: Setup
+  readonly limits?: Limits
   readonly steps: readonly Step[]
 }
 
 export const failureOf = ({ action, args }: Step): string => [action, ...args].join(' ')
 
-export function formatSchedule({ setup, steps }: Schedule): string {
-  const choices = Object.keys(SETUPS).map(key => `${key}=${setup[key]}`)
+export function formatSchedule({ setup, limits, steps }: Schedule): string {
+  const choices = (word: string, chosen: object, defaults: object): string => {
+    const keys = Object.keys(defaults).filter(key => chosen[key] !== defaults[key])
+    return [word, ...keys.map(key => `${key}=${chosen[key]}`)].join(' ')
+  }
   const lines = steps.map(step => {
-    const when = step.at === 'failover' ? 'on failover' : `at ${step.at}s`
-    return `${when} for ${step.seconds}s: ${failureOf(step)}`
+    const { at, seconds } = step
+    const when = [
+      ...(at === undefined ? [] : [at === 'failover' ? 'on failover' : `at ${at}s`]),
+      ...(seconds === undefined ? [] : [`for ${seconds}s`]),
+    ]
+    return when.length === 0 ? failureOf(step) : `${when.join(' ')}: ${failureOf(step)}`
   })
-  return [`setup ${choices.join(' ')}`, ...lines].join('\n')
+  const head = limits === undefined ? [] : [choices('limits', limits, LIMITS)]
+  return [choices('setup', setup, PLAIN_SETUP), ...head, ...lines].join('\n')
 }
 
-/** Parses the text of a schedule. A `#` begins a comment. Throws if a line is wrong. */
+/** Parses the text of a schedule. Throws if a line is wrong. */
 export function parseSchedule(text: string): Schedule {
   const lines = text.split('\n').map(line => line.replace(/#.*/, '').trim())
   const [first = '', ...others] = lines.filter(line => line !== '')
-  const [word, ...pairs] = first.split(/\s+/)
-  if (word !== 'setup') throw new Error(`"${first}": a schedule must begin with a setup line`)
-  const setup = Object.fromEntries(Object.entries(SETUPS).map(([key, [value]]) => [key, value]))
-  for (const [key = '', value = ''] of pairs.map(pair => pair.split('='))) {
-    expectOneOf(first, key, Object.keys(SETUPS))
-    expectOneOf(first, value, SETUPS[key])
-    setup[key] = value
-  }
-  const third = setup['servers'] === 'apart' ? /(nn|zkfc|sshd|host)3/ : /(nn|zkfc|sshd)3/
-  const lacking = setup['namenodes'] === '2' && others.find(line => third.test(line))
+  if (!/^setup\b/.test(first))
+    throw new Error(`"${first}": a schedule must begin with a setup line`)
+  const setup = parseChoices(first, PLAIN_SETUP, SETUPS)
+  const hasLimits = /^limits\b/.test(others[0] ?? '')
+  const limits = hasLimits && { limits: parseChoices(others.shift(), LIMITS, LIMIT_WORDS) }
+  const third = setup.servers === 'apart' ? /(nn|zkfc|sshd|host)3/ : /(nn|zkfc|sshd)3/
+  const lacking = setup.namenodes === '2' && others.find(line => third.test(line))
   if (lacking) throw new Error(`"${lacking}": this step needs namenodes=3`)
-  return { setup: setup as Setup, steps: others.map(parseStep) }
+  const steps = others.map((line, index) => parseStep(line, setup, others.slice(0, index)))
+  return { setup, ...limits, steps }
 }
 
-function parseStep(line: string): Step {
-  const match = /^(?:at (\d+)s|on failover) for (\d+)s: (.+)$/.exec(line)
+/** Parses the `key=value` pairs of a line. A key without a list of `words` takes a number. */
+function parseChoices<T extends object>(line: string, defaults: T, words: object): T {
+  const [, ...pairs] = line.split(/\s+/).map(pair => pair.split('='))
+  const chosen = pairs.map(([key = '', value = '']) => {
+    expectOneOf(line, key, Object.keys(defaults))
+    expectOneOf(line, value, words[key] ?? SECONDS)
+    return [key, key in words ? value : Number(value)]
+  })
+  return { ...defaults, ...Object.fromEntries(chosen) }
+}
+
+function parseStep(line: string, setup: Setup, earlier: readonly string[]): Step {
+  const match = /^(?:(?:at (\d+)s|on (failover))? ?(?:for (\d+)s)?: )?([^:]+)$/.exec(line)
   if (match === null) throw new Error(`"${line}": a step must read like "at 0s for 9s: kill nn1"`)
-  const [, at, seconds, failure = ''] = match
+  const [, time, event, seconds, failure = ''] = match
   const [action = '', ...args] = failure.split(/\s+/)
   expectOneOf(line, action, Object.keys(ACTIONS))
+  const at = time === undefined ? (event as 'failover' | undefined) : Number(time)
+  const step = { at, seconds: seconds && Number(seconds), action: action as Action, args }
+  if (action === 'undo') {
+    if (!earlier.includes(args.join(' '))) throw new Error(`"${line}": no such step comes before`)
+    return step
+  }
   const expected: readonly (readonly string[])[] = ACTIONS[action]
   if (args.length !== expected.length) {
-    const example = [action, ...expected.map((words, index) => words[index])].join(' ')
+    const example = [action, ...expected.map((words, index) => words[index] ?? words[0])].join(' ')
     throw new Error(`"${line}": ${action} takes ${expected.length} arguments, as in ${example}`)
   }
   for (const [index, words] of expected.entries()) expectOneOf(line, args[index] ?? '', words)
-  const when = at === undefined ? 'failover' : Number(at)
-  return { at: when, seconds: Number(seconds), action: action as Action, args }
+  if (action in NEEDS && NEEDS[action] !== setup.variant) {
+    throw new Error(`"${line}": this step needs variant=${NEEDS[action]}`)
+  }
+  return step
 }
 
 function expectOneOf(line: string, word: string, words: readonly string[]): void {
-  if (!words.includes(word)) throw new Error(`"${line}": ${word} is none of ${words.join(', ')}`)
+  if (words === SECONDS ? /^\d+([.,]\d+)*$/.test(word) : words.includes(word)) return
+  const expected = words === SECONDS ? 'no number' : `none of ${words.join(', ')}`
+  throw new Error(`"${line}": ${word} is ${expected}`)
 }
 
 /** Removes steps and halves their durations, for as long as the schedule `stillFails`. */
@@ -134,12 +274,12 @@ export async function shorten(
   schedule: Schedule,
   stillFails: (schedule: Schedule) => Promise<boolean>,
 ): Promise<Schedule> {
-  const { setup, steps } = schedule
+  const { steps } = schedule
   const fewer = steps.length > 1 ? steps.map((_, index) => steps.toSpliced(index, 1)) : []
   const briefer = steps.flatMap((step, index) =>
     step.seconds > 5 ? [steps.with(index, { ...step, seconds: Math.ceil(step.seconds / 2) })] : [],
   )
-  for (const candidate of [...fewer, ...briefer].map(each => ({ setup, steps: each }))) {
+  for (const candidate of [...fewer, ...briefer].map(each => ({ ...schedule, steps: each }))) {
     if (await stillFails(candidate)) return shorten(candidate, stillFails)
   }
   return schedule
