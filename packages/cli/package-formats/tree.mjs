@@ -110,7 +110,7 @@ function keepNativeParts(program, processor) {
 const processorOf = file => readFileSync(file).readUInt16LE(18)
 
 /** Adds the unmodified Node binary, so that it matches the checksum published on nodejs.org. */
-async function addNode(program, processor, fetched) {
+export async function addNode(program, processor, fetched) {
   const name = `node-linux-${processor}`
   const pinned = { name, version: NODE.version, integrity: NODE.integrity[name] }
   const file = fetchPackage(pinned, fetched)
