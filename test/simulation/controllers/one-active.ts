@@ -56,6 +56,11 @@ export class OneActiveChecker {
   #attempt = newAttempt(undefined)
   /** How the last process of each controller has ended, by NameNode id. */
   #ends = new Map()
+  /**
+   * The ids of the stalled NameNodes that a script has only pretended to fence. Such a NameNode may
+   * have a queued `transitionToActive`, and then becomes active after its successor.
+   */
+  #falselyFenced = new Set()
 
   constructor(violation, cluster) {
     this.#violation = violation
@@ -71,26 +76,27 @@ export class OneActiveChecker {
         if (seen.signal === 'continue') this.#onContinued(seen.pid)
         return
       case 'nameNodeState':
-        if (seen.state !== 'active') return void this.#active.delete(seen.pid)
-        return this.#onActivated(seen)
+        return seen.state === 'active' ? this.#onActivated(seen) : this.#onDeactivated(seen)
       case 'nameNodeEnded':
-        return void this.#active.delete(seen.pid)
+        return this.#onDeactivated(seen)
       case 'controllerEnded':
         return void this.#ends.set(seen.node, { ...seen, atMs: now })
       case 'fenceStarted':
-        if (seen.by === this.#attempt.by) this.#attempt.methodStartsMs.push(now)
+        if (seen.by !== this.#attempt.by) return
+        this.#attempt.methodStartsMs.push(now)
+        this.#attempt.target = seen.target
         return
       case 'leaseSkipped':
-        this.#attempt.wasLeaseSkipped = true
-        return
+        return this.#onLeaseSkipped()
       case 'fenceCanceled':
         if (seen.by === this.#attempt.by) this.#attempt.isCanceled = true
         return
       case 'treeChanged':
         return this.#onTree(seen)
       case 'transitionSent':
-        if (seen.call === 'transitionToActive') this.#judge(seen.to, 'was told to be active')
-        return
+        if (seen.call !== 'transitionToActive') return
+        this.#falselyFenced.delete(seen.to)
+        return this.#judge(seen.to, 'was told to be active')
       case 'polled':
         return this.#onPolled()
       default:
@@ -110,6 +116,17 @@ export class OneActiveChecker {
     this.#active.set(pid, { pid, node, isUnrecorded, outOfContactMs: -Infinity })
     for (const other of this.#active.values()) if (other.node !== node) other.replacedBy = node
     this.#judge(node, 'became active')
+  }
+
+  #onDeactivated({ pid, node }) {
+    this.#active.delete(pid)
+    this.#falselyFenced.delete(node)
+  }
+
+  #onLeaseSkipped() {
+    const { target } = this.#attempt
+    this.#attempt.wasLeaseSkipped = true
+    if (this.#cluster.nameNodes.get(target)?.process?.paused) this.#falselyFenced.add(target)
   }
 
   #onContinued(pid) {
@@ -186,6 +203,7 @@ export class OneActiveChecker {
     for (const other of this.#active.values()) {
       if (other.node === node || this.#frozen.has(other.pid)) continue
       const facts = this.#factsOf(other)
+      facts.wasLeaseSkipped ||= this.#falselyFenced.has(node)
       const limit = LIMITS.find(row => row.applies(facts) && cluster.sim.now < row.untilMs(facts))
       if (limit !== undefined) cluster.count(`known limit: ${limit.situation}`)
       else {
