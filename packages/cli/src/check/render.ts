@@ -2,6 +2,7 @@
  * Formats the findings of `baton check` as text, most severe first. Each finding is shown with the
  * files that it concerns and with advice.
  */
+import { listCauses } from '@baton/diagnosis/findings'
 import { linesText } from '../shared/io/print.ts'
 import { findingLines, wrap, type Colour, type Page } from '../shared/io/text-page.ts'
 import { SEVERITIES, type Files, type Finding, type Severity } from '@baton/diagnosis/check'
@@ -21,10 +22,11 @@ export function render(
     ...sites.map(({ name, directory }) => formatSource(name, directory)),
     ...servers.map(({ name, config }) => formatSource(name, config.file)),
   ]
+  const causes = listCauses(findings)
   const lines = [
-    ...findings.flatMap(finding => [...renderFinding(finding, page), '']),
+    ...causes.flatMap(finding => [...renderFinding(finding, page), '']),
     ...wrap(`checked: ${checked.join(', ')}`, page, '  '),
-    countBySeverity(findings),
+    countBySeverity(causes),
   ]
   return linesText(lines)
 }

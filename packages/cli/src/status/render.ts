@@ -2,6 +2,7 @@
  * Formats the output of `baton status` as text. It shows the verdict (whether a failover would
  * work), the problems that were found with advice, and the state of each daemon.
  */
+import { listCauses } from '@baton/diagnosis/findings'
 import {
   FENCES_NOTHING,
   type Finding,
@@ -55,7 +56,7 @@ function renderVerdict({ nameservice, verdict }: NameserviceStatus, page: Page):
  * table of daemons.
  */
 export function renderJudgement(status: NameserviceStatus, page: Page): readonly string[] {
-  const findings = status.findings.flatMap(finding => renderFinding(finding, page))
+  const findings = listCauses(status.findings).flatMap(finding => renderFinding(finding, page))
   return [...renderVerdict(status, page), ...(findings.length === 0 ? [] : ['', ...findings])]
 }
 

@@ -1,3 +1,4 @@
+import { listCauses } from '@baton/diagnosis/findings'
 import { maxOf } from '@baton/runtime'
 import { renderFinding } from '../status/render.ts'
 import { paint, plain, type Page } from '../shared/io/text-page.ts'
@@ -30,6 +31,6 @@ export function renderPreflight(
   return [
     `${nameservice}: from ${from.id} to ${to.id}`,
     ...checks.map(line),
-    ...findings.flatMap(finding => renderFinding(finding, page)),
+    ...listCauses(findings).flatMap(finding => renderFinding(finding, page)),
   ]
 }

@@ -1,44 +1,29 @@
-/**
- * The types for the rules of `baton check` and their findings, and the code that runs the rules.
- */
+/** Runs the rules of `baton check`. Their findings name a key and the files that set it. */
 import { ConfigurationError, type ConfigurationProblem } from '@baton/hadoop'
+import { applyRule, findCause, sortBySeverity } from '../findings.ts'
+import type * as shared from '../findings.ts'
 
-/**
- * The severities, most severe first:
- * - `error`: a failover would not work, or two NameNodes could be active.
- * - `warning`: a failover would work, but with less margin or not as intended.
- * - `notice`: for information only.
- */
+/** The severities that `baton check` uses, the most severe first. */
 export const SEVERITIES = ['error', 'warning', 'notice'] as const
 export type Severity = (typeof SEVERITIES)[number]
 
-export interface Found {
+export interface Found extends shared.Found {
   /** The key that the finding is about, or '' if it concerns a whole file. */
   readonly key: string
   readonly files: readonly string[]
-  readonly why: string
-  readonly remedy: string
 }
 
-export interface Finding extends Found {
-  readonly rule: string
-  readonly severity: Severity
-}
-
-export interface Rule<Facts> {
-  readonly name: string
-  readonly severity: Severity
-  readonly find: (facts: Facts) => readonly Found[]
-}
+export type Finding = shared.Finding<Found, Severity>
+export type Rule<Facts> = shared.Rule<Facts, Found, Severity>
 
 /**
  * Runs the rules and returns their findings. If a rule throws because a configuration value is
  * invalid, that error is reported in place of the rule's findings.
  */
 export function applyRules<Facts>(rules: readonly Rule<Facts>[], facts: Facts): readonly Finding[] {
-  return rules.flatMap(({ name, severity, find }): readonly Finding[] => {
+  return rules.flatMap((rule): readonly Finding[] => {
     try {
-      return find(facts).map(found => ({ rule: name, severity, ...found }))
+      return applyRule(rule, facts)
     } catch (error) {
       if (!(error instanceof ConfigurationError)) throw error
       return error.details.map(problem => ({
@@ -61,7 +46,9 @@ export function merged(findings: readonly Finding[]): readonly Finding[] {
     each.set(name, { ...finding, files: [...new Set(files)] })
   }
   const all = [...each.values()]
-  return SEVERITIES.flatMap(grade => all.filter(({ severity }) => severity === grade))
+  // `baton check` repeats only some findings of `baton status`, so a cause may be missing here.
+  const withoutCause = ({ causedBy: _, ...finding }: Finding): Finding => finding
+  return sortBySeverity(all.map(one => (findCause(all, one) ? one : withoutCause(one))))
 }
 
 /** Converts a mistake in the configuration into a finding of `baton check`. */

@@ -1,5 +1,7 @@
 /** The rules that compare the configuration files with the running daemons. */
 import { CONTROLLER_KEYS, effectiveKey, suffixed } from '@baton/hadoop'
+import { controllerName, hostOf } from '../status/answers.ts'
+import type { Finding as StatusFinding } from '../status/rules/rule.ts'
 import { findUnusableJournalNodes } from '../status/unusable-members.ts'
 import type { Running, Server } from './facts.ts'
 import type { Found, Rule } from './findings.ts'
@@ -19,6 +21,8 @@ const SESSION = CONTROLLER_KEYS.sessionTimeoutMs
  * resolution of the HTTP Date header and for the duration of the request.
  */
 const CLOCK_MS_MAX = 2_000
+/** The rules of `baton status` that explain why all daemons of a host are silent. */
+const HOST_RULES = ['host-cut-off', 'host-silent', 'host-stopped']
 
 export const RUNNING_RULES: readonly Rule<Compared>[] = [
   {
@@ -47,6 +51,11 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
         .filter(({ rule }) => rule === 'slow-lookups')
         .map(({ why, remedy }) => ({ key: '', files: ['/etc/resolv.conf'], why, remedy })),
   },
+  ...HOST_RULES.map((name): Rule<Compared> => ({
+    name,
+    severity: 'warning',
+    find: running => repeatStatusFindings(running, name),
+  })),
   {
     name: 'no-answer',
     severity: 'warning',
@@ -283,23 +292,30 @@ function findUnusableMembers(
       ...status.findings.filter(({ rule }) => rule.startsWith('coordination-disk-')),
     ])
     .filter(({ severity }) => severities.includes(severity))
-    .map(({ about: part, why, remedy }) => ({ key: '', files: [], why: `${part}: ${why}`, remedy }))
+    .map(repeat)
+}
+
+function repeat({ rule, about: part, why, remedy, causedBy }: StatusFinding): Found {
+  // The text of a finding names only its own component, so it cannot stand for a similar one.
+  const cause = causedBy !== undefined && causedBy.rule !== rule && { causedBy }
+  return { key: '', files: [], about: part, why: `${part}: ${why}`, remedy, ...cause }
 }
 
 function repeatStatusFindings({ statuses }: Running, name: string): readonly Found[] {
   return statuses
     .flatMap(({ findings }) => findings)
     .filter(({ rule }) => rule === name)
-    .map(({ about: part, why, remedy }) => ({ key: '', files: [], why: `${part}: ${why}`, remedy }))
+    .map(repeat)
 }
 
 function fencingFindings({ site, statuses }: Running, rules: readonly string[]): readonly Found[] {
   return statuses.flatMap(({ nameservice, findings }) =>
     findings
       .filter(({ rule }) => rules.includes(rule))
-      .map(({ about: part, why, remedy }) => {
+      .map(repeat)
+      .map(found => {
         const key = effectiveKey(site.conf, FENCING, nameservice)
-        return about(site.conf, key, `${part}: ${why}`, remedy)
+        return { ...found, ...about(site.conf, key, found.why, found.remedy) }
       }),
   )
 }
@@ -317,13 +333,15 @@ interface Daemon {
   readonly key: string
   readonly address: string
   readonly what: string
+  /** The name by which the findings of `baton status` refer to the daemon. */
+  readonly part: string
   readonly silence: string | undefined
 }
 
 function listDaemons({ site: { conf }, statuses }: Running): readonly Daemon[] {
   return statuses.flatMap(({ nameservice, nameNodes, coordinationServers, journalNodes }) => [
     ...nameNodes.flatMap(({ id, address, silence, controller }): readonly Daemon[] => [
-      { key: portKey(conf, nameservice, id), address, what: `NameNode ${id}`, silence },
+      { key: portKey(conf, nameservice, id), address, what: `NameNode ${id}`, part: id, silence },
       ...(controller === null
         ? []
         : [
@@ -331,16 +349,17 @@ function listDaemons({ site: { conf }, statuses }: Running): readonly Daemon[] {
               key: effectiveKey(conf, 'dfs.ha.zkfc.port', nameservice, id),
               address: controller.address,
               what: `the controller of ${id}`,
+              part: controllerName(id),
               silence: controller.isAlive ? undefined : 'no answer',
             },
           ]),
     ]),
     ...coordinationServers.map(({ address, silence }) => {
-      return { key: QUORUM, address, what: 'this coordination server', silence }
+      return { key: QUORUM, address, what: 'this coordination server', part: address, silence }
     }),
     ...journalNodes.map(({ address, silence }) => {
       const key = effectiveKey(conf, 'dfs.namenode.shared.edits.dir', nameservice)
-      return { key, address, what: 'this JournalNode', silence }
+      return { key, address, what: 'this JournalNode', part: address, silence }
     }),
   ])
 }
@@ -350,10 +369,10 @@ function answersAnything(running: Running): boolean {
 }
 
 function findSilentDaemons(running: Running): readonly Found[] {
-  const refusing = running.statuses
-    .flatMap(({ findings }) => findings)
-    .filter(({ rule }) => rule === 'service-not-told')
-  return listDaemons(running).flatMap(({ key, address, what, silence }) => {
+  const findings = running.statuses.flatMap(status => status.findings)
+  const refusing = findings.filter(({ rule }) => rule === 'service-not-told')
+  return listDaemons(running).flatMap(daemon => {
+    const { key, address, what, silence } = daemon
     if (silence === undefined) return []
     if (refusing.some(finding => finding.about === address)) {
       const why = `${what} runs at ${address}, but refuses this command: ${silence}`
@@ -362,6 +381,19 @@ function findSilentDaemons(running: Running): readonly Found[] {
     }
     const why = `${what} cannot be reached at ${address}: ${silence}`
     const remedy = 'start it, or correct the address; baton status has details'
-    return [about(running.site.conf, key, why, remedy)]
+    return [{ ...about(running.site.conf, key, why, remedy), ...blameHost(findings, daemon) }]
   })
+}
+
+/** Names the finding about the daemon's host as the cause, if there is one. */
+function blameHost(
+  findings: readonly StatusFinding[],
+  { part, address }: Daemon,
+): Pick<Found, 'causedBy'> {
+  const own = findings.filter(one => one.about === part)
+  const whole = findings.filter(one => one.about === hostOf(address) || one.rule === 'host-cut-off')
+  // A daemon that is part of a lost majority has no finding of its own.
+  const causes = own.length > 0 ? own.flatMap(({ causedBy }) => causedBy ?? []) : whole
+  const cause = causes.find(({ rule }) => HOST_RULES.includes(rule))
+  return cause === undefined ? {} : { causedBy: { rule: cause.rule, about: cause.about } }
 }

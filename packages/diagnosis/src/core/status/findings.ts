@@ -1,17 +1,13 @@
 /** Applies the status rules to a nameservice. Returns the problems found, the most severe first. */
+import { applyRule, sortBySeverity } from '../findings.ts'
 import { whyNot } from './answers.ts'
 import { ADVICE_ON_SILENT_PODS, runsInPods } from './pods.ts'
-import { RULES, SEVERITIES, type Found, type Severity } from './rules/index.ts'
+import { RULES } from './rules/index.ts'
 import { displacedRules } from './rules/foreign-election.ts'
 import { NAME_SERVER_RULE } from './rules/name-servers.ts'
 import { isEverythingDown } from './rules/outage.ts'
+import type { Finding } from './rules/rule.ts'
 import { listAnswers, adviseOnRefusal, type View } from './view.ts'
-
-export interface Finding extends Found {
-  /** The name of the status rule that produced this finding. */
-  readonly rule: string
-  readonly severity: Severity
-}
 
 export function collectFindings(view: View): readonly Finding[] {
   // If all components are down, report that as one problem, and not once for each component.
@@ -24,7 +20,8 @@ export function collectFindings(view: View): readonly Finding[] {
     if (view.slowLookups?.some(({ hasFailed }) => hasFailed) === true) {
       const remedy = 'correct the problem below, and check the network of this host'
       const lookups = judge(view).filter(({ rule }) => rule === NAME_SERVER_RULE.name)
-      return [{ ...CUT_OFF, why: 'no component of the cluster could be asked', remedy }, ...lookups]
+      const why = 'no component of the cluster could be asked'
+      return [{ ...CUT_OFF, why, remedy }, ...lookups]
     }
     return [runsInPods(view) ? { ...CUT_OFF, remedy: ADVICE_ON_SILENT_PODS } : CUT_OFF]
   }
@@ -51,17 +48,14 @@ export function preventsFailover({ rule, severity, gist }: Finding): boolean {
 
 function judge(view: View): readonly Finding[] {
   const displaced = displacedRules(view)
-  const found = RULES.flatMap(({ name: rule, severity, find }) => {
-    if (displaced.includes(rule)) return []
-    const grade = typeof severity === 'string' ? severity : severity(view)
-    return find(view).map(one => ({ rule, severity: grade, ...one }))
-  })
+  const rules = RULES.filter(({ name }) => !displaced.includes(name))
+  const found = rules.flatMap(rule => applyRule(rule, view))
   const isBlocked = view.candidates.length > 0 && found.some(preventsFailover)
   const remedy = 'correct the problems below, so that a standby can take over'
   const advised = found.map(one =>
     isBlocked && SOLVED_BY_FAILOVER.has(one.rule) ? { ...one, remedy } : one,
   )
-  return SEVERITIES.flatMap(grade => advised.filter(({ severity }) => severity === grade))
+  return sortBySeverity(advised)
 }
 
 export const CUT_OFF: Finding = {

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { listCauses } from '../findings.ts'
 import { NO_ANSWER, REFUSED } from './facts.ts'
 import type { ControllerReport } from '@baton/zkfc'
 import type { Answer, NameNodeFacts, NameserviceFacts } from './facts.ts'
@@ -1225,6 +1226,8 @@ function seenFromFirstHost(lost: readonly number[], answer, differs = {}) {
   expect(rules).toEqual(expect.arrayContaining(plain.findings.map(({ rule }) => rule)))
   return {
     rules,
+    status,
+    shown: listCauses(status.findings),
     first: status.findings[0],
     advice: status.findings.map(({ remedy }) => remedy).join('\n'),
   }
@@ -1233,8 +1236,9 @@ function seenFromFirstHost(lost: readonly number[], answer, differs = {}) {
 test.each([NO_ANSWER, { kind: 'silent', cause: 'unreachable', why: 'its host cannot be reached' }])(
   'a host that is cut off says so first, and advises no restart elsewhere ($cause)',
   answer => {
-    const { first, advice } = seenFromFirstHost([2, 3], answer, { election: silent })
+    const { first, advice, shown } = seenFromFirstHost([2, 3], answer, { election: silent })
     expect(first).toMatchObject({ rule: 'host-cut-off', severity: 'critical' })
+    expect(shown).toHaveLength(1)
     expect(advice).toMatch(/^run baton status on another host/)
     expect(advice).not.toMatch(/kill|start/)
   },
@@ -1245,6 +1249,76 @@ test('a silent host is named once, in place of the advice to restart each of its
   expect(first).toMatchObject({ rule: 'host-silent', severity: 'error', about: 'nn2.example.com' })
   expect(rules.filter(rule => rule.startsWith('host-'))).toHaveLength(1)
   expect(advice).not.toMatch(/kill|start/)
+})
+
+test('a dead host is one finding on the screen, also with the rehearsals of fencing that need it', () => {
+  const failures = { kind: 'withheld', cause: 'wrongHost', why: 'only from another host' }
+  const proof = { namenodeId: 'nn2', method: 'sshfence', outcome: 'failed', text: 'timeout' }
+  const active = nameNode('nn1', 'active', {
+    fencing: { ...notTried, failures },
+    ...told('nn1', { fencingProofs: [{ ...proof, atMs: SINCE }] }),
+  })
+  const lost = { ...nn2, status: NO_ANSWER, controller: { ...nn2.controller, answer: NO_ANSWER } }
+  const { shown, status } = seenFromFirstHost([2], NO_ANSWER, { nameNodes: [active, lost] })
+  expect(shown.map(({ why }) => why)).toEqual([
+    'that host is down or cut off: none of its 4 daemons answers (nn2, its controller, a coordination server, a JournalNode)',
+  ])
+  const causedBy = { rule: 'host-silent', about: 'nn2.example.com' }
+  expect(status.findings.slice(1)).toMatchObject(Array(6).fill({ causedBy }))
+})
+
+test('the finding about the dead host of the active NameNode reports the outage, and says to wait', () => {
+  const { shown } = seenFromFirstHost([2], NO_ANSWER, {
+    nameNodes: [
+      nameNode('nn1', 'standby'),
+      { ...nn2, status: NO_ANSWER, controller: { ...nn2.controller, answer: NO_ANSWER } },
+    ],
+    election: tell({
+      ...election,
+      lock: { ...lock, namenodeId: 'nn2', controllerAddress: 'nn2.example.com:8019' },
+      breadcrumb: 'nn2',
+    }),
+  })
+  expect(shown).toMatchObject([{ rule: 'host-silent', severity: 'critical' }])
+  expect(shown[0]?.remedy).toMatch(/^wait: nn1 takes over by itself.*Then check the power/)
+  expect(shown[0]?.never).toMatch(FORCE)
+})
+
+test('a host on which nothing runs is one finding, which starts the daemons in order', () => {
+  const { shown } = seenFromFirstHost([2], REFUSED)
+  expect(shown).toMatchObject([{ rule: 'host-stopped', severity: 'error' }])
+  expect(shown[0]?.remedy).toMatch(/start baton-server.*journalnode.*start namenode.*baton-zkfc/)
+})
+
+const inSafeMode = { safeMode: tell('Safe mode is ON. It was turned on manually.') }
+const cannotFreeze = {
+  lease: { ...LEASE, freezeProblem: { cause: 'no rights', remedy: 'allow it' } },
+}
+test.each([
+  [
+    'an administrator has put both NameNodes into safe mode',
+    { nameNodes: [nn1, nn2].map(node => ({ ...node, ...inSafeMode })) },
+    'error active-in-safe-mode nn1',
+  ],
+  [
+    'neither controller can freeze its NameNode, so the loss of a host is not covered',
+    { nameNodes: [nn1, nn2].map(node => ({ ...node, ...told(node.id, cannotFreeze) })) },
+    'warning cannot-freeze nn1, nn2',
+  ],
+  [
+    'no NameNode is active, because the coordination service is down',
+    {
+      nameNodes: [nameNode('nn1', 'standby'), nn2],
+      election: silent,
+      coordinationServers: [1, 2, 3].map(id => server(id, silent)),
+    },
+    'critical coordination-down coordination service',
+  ],
+])('the screen shows only the cause if %s', (_, differs, expected) => {
+  const { findings } = buildStatus({ ...well, ...differs })
+  const shown = listCauses(findings).map(one => `${one.severity} ${one.rule} ${one.about}`)
+  expect(shown).toEqual([expected])
+  expect(findings.length).toBeGreaterThan(1)
 })
 
 test('hosts that refuse connections are up, so the advice is to start their daemons', () => {

@@ -5,11 +5,13 @@ import { fencesNothing } from '@baton/zkfc'
 import type { ControllerReport, FencingProof, Obstacle, SafeModeRisk, Takeover } from '@baton/zkfc'
 import type { Answer, JournalFault, LastActive, NameNodeFacts, NameserviceFacts } from './facts.ts'
 import { pickBestProof, collectProofs, isLate, valueOf, whyNot } from './answers.ts'
-import { collectFindings, type Finding } from './findings.ts'
+import { markConsequences } from './consequences.ts'
+import { collectFindings } from './findings.ts'
 import { predictLostMajority, type HostLoss } from './host-loss.ts'
+import { explainHosts } from './hosts.ts'
 import { countMissingEdits, findRiskOfTakeover, takeoverBy, whyNotReady } from './readiness.ts'
 import { withoutForeignIds } from './rules/foreign-election.ts'
-import { explainSilentHosts } from './silent-hosts.ts'
+import type { Finding } from './rules/rule.ts'
 import { decideVerdict, type Verdict } from './verdict.ts'
 import { buildView, type View } from './view.ts'
 
@@ -18,7 +20,7 @@ export interface NameserviceStatus {
   /** The time at which the components were queried, in ms since 1970. */
   readonly atMs: number
   readonly verdict: Verdict
-  /** Sorted by severity, the most severe first. */
+  /** Sorted by severity, the most severe first. A screen shows only `listCauses` of them. */
   readonly findings: readonly Finding[]
   /** What happens if the active NameNode's host is lost. Null if no failover is possible now. */
   readonly hostLoss: HostLoss | null
@@ -113,7 +115,7 @@ export function buildStatus(facts: NameserviceFacts): NameserviceStatus {
     nameservice: facts.nameservice,
     atMs: facts.atMs,
     verdict,
-    findings: explainSilentHosts(view, findings),
+    findings: markConsequences(view, explainHosts(view, findings)),
     hostLoss: allowsTakeover ? hostLossStatus(view) : null,
     lastActive: lastActiveStatus(view),
     nameNodes: view.nameNodes.map(node => nameNodeStatus(view, node)),

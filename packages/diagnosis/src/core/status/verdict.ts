@@ -1,10 +1,11 @@
 /** The verdict answers two questions: is HDFS available, and would it survive a failure? */
 import { ageText, durationText } from '@baton/runtime'
 import { timeOfDay } from '@baton/zkfc'
+import type { Severity } from '../findings.ts'
 import { joinIds, reportOf, valueOf } from './answers.ts'
-import { NOT_BLOCKING_FAILOVER, preventsFailover, type Finding } from './findings.ts'
+import { NOT_BLOCKING_FAILOVER, preventsFailover } from './findings.ts'
 import { describeLostDataNodes, takeoverBy } from './readiness.ts'
-import type { Severity } from './rules/index.ts'
+import type { Finding } from './rules/rule.ts'
 import { isJournalUnsure, type View } from './view.ts'
 
 /**

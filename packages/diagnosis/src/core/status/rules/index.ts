@@ -34,6 +34,3 @@ export const RULES: readonly Rule[] = [
   ...CHECKPOINT_RULES,
   ...NOTICE_RULES,
 ]
-
-export { SEVERITIES } from './rule.ts'
-export type { Found, Severity } from './rule.ts'

@@ -19,7 +19,7 @@ import { listAnswers, type View } from '../view.ts'
 import { adviseOnFailure, failuresIn, type Failing } from './failed-activation.ts'
 import { adviseOnObserver } from './observers.ts'
 import { adviseOnSafeModePause } from './pauses.ts'
-import type { Found, Rule } from './rule.ts'
+import type { Finding, Found, Rule } from './rule.ts'
 import { adviseOnSilence, answersItsController } from './silent-name-node.ts'
 
 export const FORCED =
@@ -104,7 +104,10 @@ export const OUTAGE_RULES: readonly Rule[] = [
       const silent = nameNodes.filter(({ status }) => status.kind !== 'answered')
       const hidden = silent.length === 0 ? '' : ` (${joinIds(silent)} did not report a state)`
       const why = `no NameNode says that it is active, so clients cannot write${hidden}`
-      return [{ about: nameservice, why, remedy: adviseOnOutage(view), never: FORCED }]
+      const then =
+        view.election === undefined ? ', then check again' : '; a controller then acts by itself'
+      const remedy = adviseOnOutage(view) ?? `correct the problems below${then}`
+      return [{ about: nameservice, why, remedy, never: FORCED }]
     },
   },
 ]
@@ -326,28 +329,53 @@ function describeEndOfWait(view: View, node: NameNodeFacts): string {
   return `${id} is proven to hang, or has neither answered nor written an edit for another ${ageText(leftMs)}`
 }
 
-/** Returns the advice on how to end an outage. It uses the first case below that applies. */
-function adviseOnOutage(view: View): string {
+/** True if nothing can be done about an outage but to correct the other findings. */
+export function waitsForOtherProblems(view: View): boolean {
+  return adviseOnOutage(view) === undefined
+}
+
+/** Returns the finding that reports the outage, if a standby is about to replace one of `lost`. */
+export function findWaitForTakeover(
+  view: View,
+  lost: readonly NameNodeFacts[],
+  findings: readonly Finding[],
+): Finding | undefined {
+  const { candidates, electionState, isJournalLost } = view
+  const old = lost.find(({ id }) => id === electionState?.breadcrumb)
+  const isUnderWay = candidates.length > 0 || isBeingReplaced(view, old?.id ?? '')
+  const isHeldUp = isJournalLost || view.pauses.length > 0 || failuresIn(view).length > 0
+  if (old === undefined || !isUnderWay || isHeldUp) return undefined
+  return findings.find(
+    ({ rule, about, fencingOf }) =>
+      (rule === 'no-active' && !waitsForOtherProblems(view)) ||
+      (rule === 'active-hangs' && about === old.id) ||
+      (rule === 'fencing-runs' && fencingOf === old.id),
+  )
+}
+
+/**
+ * Returns the advice on how to end an outage. It uses the first case below that applies. Undefined
+ * if other rules have the advice.
+ */
+function adviseOnOutage(view: View): string | undefined {
   const { pauses, election, electionState: asked, candidates, nameNodes, isJournalLost } = view
   const candidate = candidates[0] ?? nameNodes.find(node => isAboutToJoin(view, node))
   const [failing] = failuresIn(view)
   const log = ({ host }: NameNodeFacts): string =>
     `check again in a few seconds. If nothing has changed: ${commandForLog(view, 'zkfc', [host])}`
-  const then = election === undefined ? ', then check again' : '; a controller then acts by itself'
-  const next = `correct the problems below${then}`
   if (pauses.length > 0) {
     const isThere = nameNodes.some(({ status }) => status.kind === 'answered')
     const first = isThere ? '' : 'start a NameNode as described below. Then '
     const end = 'end the pause, so that a NameNode becomes active: baton resume'
     return first + (adviseOnSafeModePause(view)?.remedy ?? end)
   }
-  if (election?.kind === 'silent' || isJournalLost || asked?.isFormatted === false) return next
+  if (election?.kind === 'silent' || isJournalLost || asked?.isFormatted === false) return undefined
   if (failing !== undefined) return adviseOnFailure(view, failing)
   const owner = nameNodes.find(({ id }) => id === asked?.lock?.namenodeId)
   if (owner?.status.kind === 'answered') {
     return `${owner.id} holds the lock and takes over: ${log(owner)}`
   }
-  if (candidate === undefined) return adviseOnObserver(view) ?? next
+  if (candidate === undefined) return adviseOnObserver(view)
   if (election === undefined) return adviseManualFailover(view, candidate)
   if (owner === undefined) return log(candidate)
   return `${candidate.id} takes over once ${describeExpiry(view, owner)}. Check again then`

@@ -1,0 +1,89 @@
+/** The rules and findings that `baton status`, `baton check` and `baton switchover` share. */
+
+/**
+ * - `critical`: HDFS is unavailable, or its data is in danger.
+ * - `error`: HDFS would not survive the next failure.
+ * - `unclear`: the state could not be determined.
+ * - `warning`: a failover would work, but with less margin or not as intended.
+ * - `notice`: for information only.
+ */
+export const SEVERITIES = ['critical', 'error', 'unclear', 'warning', 'notice'] as const
+export type Severity = (typeof SEVERITIES)[number]
+
+/** Identifies another finding of the same report. */
+export interface Cause {
+  readonly rule: string
+  readonly about: string
+}
+
+/** What a rule says about a problem. A command adds the fields that locate the problem. */
+export interface Found {
+  /** The affected component or host, as an id or an address. */
+  readonly about?: string
+  readonly why: string
+  /** What the operator should do. It must be safe in every situation that matches the rule. */
+  readonly remedy: string
+  /** A harmful action that an operator may be tempted to take, and its consequence. */
+  readonly never?: string
+  /** Set if this finding is a consequence of another one, which is no consequence itself. */
+  readonly causedBy?: Cause
+}
+
+export type Finding<F extends Found = Found, S extends Severity = Severity> = F & {
+  /** The name of the rule that produced this finding. */
+  readonly rule: string
+  readonly severity: S
+}
+
+export interface Rule<Facts, F extends Found, S extends Severity = Severity> {
+  readonly name: string
+  readonly severity: S | ((facts: Facts) => S)
+  readonly find: (facts: Facts) => readonly F[]
+}
+
+export function applyRule<Facts, F extends Found, S extends Severity>(
+  { name: rule, severity, find }: Rule<Facts, F, S>,
+  facts: Facts,
+): readonly Finding<F, S>[] {
+  const grade = typeof severity === 'string' ? severity : severity(facts)
+  return find(facts).map(found => ({ rule, severity: grade, ...found }))
+}
+
+/** Puts the most severe findings first, and keeps the order within a severity. */
+export function sortBySeverity<F extends Finding>(findings: readonly F[]): readonly F[] {
+  return SEVERITIES.flatMap(grade => findings.filter(({ severity }) => severity === grade))
+}
+
+export function findCause<F extends Finding>(
+  findings: readonly F[],
+  { causedBy }: Found,
+): F | undefined {
+  return (
+    causedBy &&
+    findings.find(({ rule, about }) => rule === causedBy.rule && about === causedBy.about)
+  )
+}
+
+/**
+ * Returns the findings that a screen shows: one for each cause. A cause takes over the highest
+ * severity and the warnings of its consequences, so that hiding them hides no danger.
+ */
+export function listCauses<F extends Finding>(findings: readonly F[]): readonly F[] {
+  const groups = new Map<F, F[]>()
+  for (const finding of findings) {
+    const cause = findCause(findings, finding) ?? finding
+    groups.set(cause, [...(groups.get(cause) ?? []), finding])
+  }
+  return [...groups].map(([cause, group]) => {
+    if (group.length === 1) return cause
+    const [{ severity } = cause] = sortBySeverity(group)
+    const warnings = new Set([cause, ...group].flatMap(({ never }) => never ?? []))
+    const alike = group.filter(({ rule }) => rule === cause.rule)
+    return {
+      ...cause,
+      severity,
+      about: [...new Set(alike.map(({ about }) => about))].join(', '),
+      ...(warnings.size > 0 && { never: [...warnings].join('. Never ') }),
+    }
+  })
+}

@@ -1,0 +1,119 @@
+/**
+ * Marks the findings that are consequences of another finding. A finding counts as a consequence
+ * only if the advice for its cause is all that the operator needs for now. If it has a second cause,
+ * it appears when the first one is gone. `hosts.ts` marks the consequences of a lost host.
+ */
+import { findCause } from '../findings.ts'
+import { controllerName, listProblems } from './answers.ts'
+import { takeoverBy } from './readiness.ts'
+import { waitsForOtherProblems } from './rules/outage.ts'
+import type { Finding } from './rules/rule.ts'
+import type { View } from './view.ts'
+
+interface Link {
+  /** The rules of the findings that may be the cause. */
+  readonly causes: readonly string[]
+  readonly applies?: (effect: Finding, cause: Finding, view: View) => boolean
+}
+
+const hasSameRemedy = (effect: Finding, cause: Finding): boolean => effect.remedy === cause.remedy
+
+/** The possible causes of a finding, by the name of its rule. */
+const LINKS: Readonly<Record<string, readonly Link[]>> = {
+  'nothing-answers': [{ causes: ['slow-lookups'] }],
+  'host-loss': [
+    { causes: ['fencing-by-people', 'active-without-controller'] },
+    { causes: ['cannot-freeze', 'no-lease'], applies: concernsSameNameNode },
+  ],
+  'no-lease': [{ causes: ['not-ready'], applies: hasSameRemedy }],
+  'not-ready': [{ causes: ['active-in-safe-mode'], applies: hasSameRemedy }],
+  'standby-lags': [
+    { causes: ['journal-majority'] },
+    { causes: ['not-ready'], applies: lagsWithoutJournalNodes },
+  ],
+  'controller-problem': [{ causes: ['namenode-unknown'], applies: needsSameRestart }],
+}
+
+/** These rules report a mistake in the setup, which usually affects several components alike. */
+const SETUP_RULES: ReadonlySet<string> = new Set([
+  'cannot-freeze',
+  'no-lease',
+  'jmx-locked',
+  'journalnode-web-unprotected',
+  'journalnode-not-checked',
+  'not-told',
+  'service-not-told',
+])
+
+export function markConsequences(view: View, findings: readonly Finding[]): readonly Finding[] {
+  const marked = findings.map(one =>
+    withCause(one, findLinked(view, findings, one) ?? findTwin(findings, one)),
+  )
+  return markOutage(view, marked).map((one, _, all) => {
+    const root = findRoot(all, one)
+    return root === one ? one : { ...one, causedBy: { rule: root.rule, about: root.about } }
+  })
+}
+
+/** Marks `effect` as a consequence of `cause`, unless it already has a cause. */
+export function withCause(effect: Finding, cause: Finding | undefined): Finding {
+  if (cause === undefined || effect.causedBy !== undefined) return effect
+  return { ...effect, causedBy: { rule: cause.rule, about: cause.about } }
+}
+
+/** The links form no cycle, so the search ends. */
+function findRoot(findings: readonly Finding[], finding: Finding): Finding {
+  const cause = findCause(findings, finding)
+  return cause === undefined ? finding : findRoot(findings, cause)
+}
+
+function findLinked(view: View, findings: readonly Finding[], effect: Finding) {
+  return LINKS[effect.rule]?.flatMap(({ causes, applies = () => true }) =>
+    findings.filter(
+      one => causes.includes(one.rule) && isUnique(findings, one) && applies(effect, one, view),
+    ),
+  )[0]
+}
+
+/** Returns an earlier finding that says the same about another component. */
+function findTwin(findings: readonly Finding[], effect: Finding): Finding | undefined {
+  if (!SETUP_RULES.has(effect.rule)) return undefined
+  const first = findings.find(
+    one => one.rule === effect.rule && one.why === effect.why && hasSameRemedy(effect, one),
+  )
+  return first?.about === effect.about ? undefined : first
+}
+
+/** An outage without advice of its own is a consequence, if only one problem can be its cause. */
+function markOutage(view: View, findings: readonly Finding[]): readonly Finding[] {
+  const outage = findings.find(({ rule }) => rule === 'no-active')
+  if (outage === undefined || !waitsForOtherProblems(view)) return findings
+  const blocking = findings.filter(
+    one => one !== outage && (one.severity === 'critical' || one.severity === 'error'),
+  )
+  const [cause, second] = new Set(blocking.map(one => findRoot(findings, one)))
+  if (cause === undefined || second !== undefined || !isUnique(findings, cause)) return findings
+  return findings.map(one => (one === outage ? withCause(one, cause) : one))
+}
+
+/** True if the rule and the component identify the finding, as `causedBy` requires. */
+function isUnique(findings: readonly Finding[], { rule, about }: Finding): boolean {
+  return findings.filter(one => one.rule === rule && one.about === about).length === 1
+}
+
+function concernsSameNameNode({ about }: Finding, cause: Finding): boolean {
+  return cause.about === about || cause.about === controllerName(about)
+}
+
+function lagsWithoutJournalNodes({ about }: Finding, cause: Finding, view: View): boolean {
+  const node = view.nameNodes.find(({ id }) => id === about && id === cause.about)
+  const obstacles = (node && takeoverBy(node, view)?.obstacles) ?? []
+  return obstacles.some(({ kind }) => kind === 'journalNodes')
+}
+
+function needsSameRestart({ about, why }: Finding, cause: Finding, { nameNodes }: View): boolean {
+  const node = nameNodes.find(({ id }) => controllerName(id) === about && about === cause.about)
+  return listProblems(node?.controller).some(
+    ({ kind, text }) => kind === 'needsRestart' && text === why,
+  )
+}

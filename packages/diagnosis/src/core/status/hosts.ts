@@ -1,0 +1,191 @@
+/**
+ * Adds one finding for a host on which no daemon answers, and marks the findings about its daemons
+ * as consequences. Each rule sees only its own components, and would advise restarting daemons that
+ * cannot be reached, or that are working.
+ */
+import { causeOf, controllerName, hostOf, isLate, isRefused } from './answers.ts'
+import { withCause } from './consequences.ts'
+import type { Answer, HostFacts, NameNodeFacts } from './facts.ts'
+import { CUT_OFF } from './findings.ts'
+import { ADVICE_ON_SILENT_PODS, adviseOnUnreachedPod, podOf, runsInPods } from './pods.ts'
+import { findWaitForTakeover } from './rules/outage.ts'
+import type { Finding } from './rules/rule.ts'
+import type { View } from './view.ts'
+
+interface Component {
+  /** The name by which findings refer to the component. */
+  readonly about: string
+  /** The name in a list of a host's daemons. */
+  readonly name: string
+  readonly address: string
+  readonly answer: Answer<unknown>
+}
+
+/** The rules that advise starting one silent component, in the order in which daemons start. */
+const RESTART_RULES: readonly string[] = [
+  'coordination-server-down',
+  'journalnode-down',
+  'namenode-down',
+  'active-without-controller',
+  'controller-down',
+]
+
+/** The rules that report a failed rehearsal of fencing. */
+const REHEARSAL_RULES: readonly string[] = ['fencing-of-standby', 'fencing-method-fails']
+
+/** Keeps every finding and its severity, so that the verdict stays true. */
+export function explainHosts(view: View, findings: readonly Finding[]): readonly Finding[] {
+  const { hosts = [] } = view
+  if (findings[0]?.rule === CUT_OFF.rule) return findings
+  const others = hosts.filter(({ isLocal }) => !isLocal)
+  const silent = others.filter(host => listComponents(view, host).every(isUnreached))
+  if (silent.length > 0 && silent.length === others.length)
+    return explainCutOff(view, silent, findings)
+  return hosts.reduce((all, host) => {
+    const explain = silent.includes(host) ? explainSilentHost : explainStoppedHost
+    return explain(view, host, all)
+  }, findings)
+}
+
+function explainCutOff(
+  view: View,
+  silent: readonly HostFacts[],
+  findings: readonly Finding[],
+): readonly Finding[] {
+  const [worst] = findings
+  if (worst === undefined) return findings
+  const local = (view.hosts ?? [])
+    .filter(({ isLocal }) => isLocal)
+    .flatMap(host => listComponents(view, host))
+  const names = silent.map(host => host.names[0]).join(', ')
+  const cutOff: Finding = {
+    rule: 'host-cut-off',
+    severity: worst.severity,
+    about: 'this host',
+    why: `it is probably cut off from the network${silent.length === 1 ? ', or the other host is down' : ''}: nothing answers on ${names}`,
+    remedy: runsInPods(view)
+      ? ADVICE_ON_SILENT_PODS
+      : `run baton status on another host, and check the network of this one. If you cannot log in to ${names} from elsewhere either, check the power and the network there`,
+    never:
+      'kill or restart anything on another host because of this report: it may be serving clients',
+  }
+  const isSafe = (finding: Finding): boolean =>
+    finding.rule === 'frozen' || advisesRestart(finding, local)
+  const remedy = `first run baton status ${runsInPods(view) ? 'in another pod' : 'on another host'}`
+  return [
+    cutOff,
+    ...findings.map(one => (isSafe(one) ? one : withCause({ ...one, remedy }, cutOff))),
+  ]
+}
+
+function explainSilentHost(
+  view: View,
+  host: HostFacts,
+  findings: readonly Finding[],
+): readonly Finding[] {
+  const components = listComponents(view, host)
+  const first = findings.find(one => advisesRestart(one, components))
+  // A single silent daemon says nothing about its host, because it may just hang.
+  if (first === undefined || components.length < 2) return findings
+  const [name = ''] = host.names
+  const pod = podOf(view, name)
+  const lost = view.nameNodes.filter(({ id }) => components.some(({ about }) => about === id))
+  const wait = findWaitForTakeover(view, lost, findings)
+  const check = pod
+    ? adviseOnUnreachedPod(pod)
+    : `check the power and the network of ${name}. If both work, check that its name resolves here, and run baton status there`
+  const silent: Finding = {
+    rule: 'host-silent',
+    severity: first.severity,
+    about: name,
+    why: `that ${pod ? 'pod' : 'host'} is down or cut off: none of its ${components.length} daemons answers (${listNames(components)})`,
+    remedy: wait === undefined ? check : `${wait.remedy}. Then ${check}`,
+  }
+  const remedy = `first bring ${name} back`
+  return findings.flatMap(one => {
+    if (one === wait) return [withCause(one, silent)]
+    if (!advisesRestart(one, components) && !needsHostForRehearsal(view, one, lost)) return [one]
+    return [...(one === first ? [silent] : []), withCause({ ...one, remedy }, silent)]
+  })
+}
+
+/** True if a rehearsal of fencing cannot succeed, because it goes to or from a lost NameNode. */
+function needsHostForRehearsal(
+  { nameNodes }: View,
+  { rule, fencingOf, why }: Finding,
+  lost: readonly NameNodeFacts[],
+): boolean {
+  if (rule === 'fencing-not-tried')
+    return nameNodes.every(node => node.id === fencingOf || lost.includes(node))
+  const target = lost.find(({ id }) => id === fencingOf)
+  return REHEARSAL_RULES.includes(rule) && target?.fencing.mistakes.includes(why) === false
+}
+
+/** Joins the advice for a host that is up but runs none of its daemons, as after a reboot. */
+function explainStoppedHost(
+  view: View,
+  host: HostFacts,
+  findings: readonly Finding[],
+): readonly Finding[] {
+  const components = listComponents(view, host)
+  const stopped = findings.filter(one => advisesRestart(one, components))
+  const [first, second] = stopped
+  const isStopped =
+    stopped.length === components.length && components.every(({ answer }) => isRefused(answer))
+  if (first === undefined || second === undefined || !isStopped) return findings
+  const [name = ''] = host.names
+  const steps = RESTART_RULES.flatMap(rule => stopped.filter(one => one.rule === rule))
+  const cause: Finding = {
+    rule: 'host-stopped',
+    severity: first.severity,
+    about: name,
+    why: `that ${podOf(view, name) ? 'pod' : 'host'} is up, but none of its ${components.length} daemons listens (${listNames(components)})`,
+    remedy: [...new Set(steps.map(({ remedy }) => remedy))].join('. Then '),
+  }
+  return findings.flatMap(one => {
+    if (!stopped.includes(one)) return [one]
+    return [withCause(one, cause), ...(one === first ? [cause] : [])]
+  })
+}
+
+function listNames(components: readonly Component[]): string {
+  return components.map(({ name }) => name).join(', ')
+}
+
+function advisesRestart({ rule, about }: Finding, components: readonly Component[]): boolean {
+  return RESTART_RULES.includes(rule) && components.some(one => one.about === about)
+}
+
+/** True if nothing came back from the host of a component, not even a refusal. */
+function isUnreached({ answer }: Component): boolean {
+  return isLate(answer) || causeOf(answer) === 'unreachable'
+}
+
+function listComponents(view: View, { names }: HostFacts): readonly Component[] {
+  const { nameNodes, coordinationServers, journalNodes = [] } = view
+  const member =
+    (name: string) =>
+    ({ address, answer }: Pick<Component, 'address' | 'answer'>) => ({
+      about: address,
+      name,
+      address,
+      answer,
+    })
+  return [
+    ...nameNodes.flatMap(({ id, address, status, controller }) => [
+      { about: id, name: id, address, answer: status },
+      ...(controller
+        ? [
+            {
+              about: controllerName(id),
+              name: 'its controller',
+              address,
+              answer: controller.answer,
+            },
+          ]
+        : []),
+    ]),
+    ...coordinationServers.map(member('a coordination server')),
+    ...journalNodes.map(member('a JournalNode')),
+  ].filter(({ address }) => names.includes(hostOf(address)))
+}
