@@ -147,7 +147,7 @@ const imports = Object.keys(LAYERS).flatMap(layer => {
 /** These files recognize the messages of other programs, or of earlier releases, by their words. */
 const PARSERS = [
   'packages/cli/src/shared/command-line/help-format.ts',
-  'packages/diagnosis/src/status/{answer-of,ask-coordination-server,ask-name-node}.ts',
+  'packages/diagnosis/src/status/{answer-of,ask-controller,ask-coordination-server,ask-name-node}.ts',
   'packages/hadoop/src/web/{journal-channels,name-node-beans,safe-mode}.ts',
   'packages/zkfc/src/core/history/older-formats.ts',
   'packages/zkfc/src/fencing/ssh-fence-by-tcp-port.ts',

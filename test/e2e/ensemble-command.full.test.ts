@@ -107,6 +107,6 @@ test('baton ensemble exits with 0 for a healthy single server, unless several se
   const { connectString } = await Ensemble.start({ directory, servers: servers('b'), teardown })
   const show = async (server: string) => run([...BATON, 'ensemble', '--server', server])
   const { text, exitCode } = await show(connectString)
-  expect([exitCode, text]).toEqual([0, expect.stringMatching(/standalone +up to date/)])
+  expect([exitCode, text]).toEqual([0, expect.stringMatching(/standalone +up to date +Baton \d/)])
   expect((await show(`${connectString},${connectString}`)).exitCode).toBe(1)
 })

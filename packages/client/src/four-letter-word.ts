@@ -1,4 +1,5 @@
-import { NetworkError, type Address, type Runtime } from '@baton/runtime'
+import { NetworkError, UNKNOWN_SOFTWARE } from '@baton/runtime'
+import type { Address, Runtime, Software } from '@baton/runtime'
 
 const ANSWER_WITHIN_MS = 1000
 const ANSWER_CHARS_MAX = 64 * 1024
@@ -32,6 +33,8 @@ export interface Srvr {
   readonly isDiskHung: boolean
   /** True if the server is not serving and has no data. Only Baton's server reports this. */
   readonly isBlank: boolean
+  /** Unknown while the server is not serving, because it then reports no version. */
+  readonly software: Software
 }
 
 export function readSrvr(text: string): Srvr {
@@ -43,7 +46,17 @@ export function readSrvr(text: string): Srvr {
     isDiskFull: /^Disk: full$/m.test(text),
     isDiskHung: /^Disk: hung$/m.test(text),
     isBlank: /^Data: none$/m.test(text),
+    software: readSoftware(text),
   }
+}
+
+/** Baton reports `3.9.5-baton-RELEASE`, and ZooKeeper `RELEASE-REVISION`, whose revision may be -1. */
+function readSoftware(text: string): Software {
+  const full = /^Zookeeper version: ([^\s,]{1,120}), built on /.exec(text)?.[1]
+  if (full === undefined) return UNKNOWN_SOFTWARE
+  const own = /^[\d.]+-baton-(.+)/.exec(full)?.[1]
+  if (own !== undefined) return { implementation: 'baton', version: own }
+  return { implementation: 'java', version: full.replace(/--?[^-]+(?:-dirty)?$/, '') }
 }
 
 /** Sends a four-letter word to a client port. Connecting and answering may each take one second. */

@@ -4,6 +4,8 @@ import type { HttpAnswer } from '@baton/runtime'
 /** The attributes of Hadoop's JMX beans that the reference NameNode reports, by bean. */
 export interface NameNodeBeans {
   readonly NameNodeInfo: {
+    /** The release of Baton. */
+    readonly Version: string
     /** The reason for safe mode, or an empty string if safe mode is off. */
     readonly Safemode: string
     /** A JSON text with the field `LastAppliedOrWrittenTxId`. */

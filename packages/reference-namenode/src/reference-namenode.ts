@@ -27,6 +27,7 @@ import {
 } from '@baton/hadoop'
 import {
   assert,
+  BUILD,
   formatAddress,
   messageOf,
   NetworkError,
@@ -431,6 +432,7 @@ export class ReferenceNameNode {
     const { safeModeTip } = this.#facts
     return {
       NameNodeInfo: {
+        Version: BUILD.version,
         Safemode: safeModeTip === undefined ? '' : `Safe mode is ON. ${safeModeTip}`,
         JournalTransactionInfo: JSON.stringify({ LastAppliedOrWrittenTxId: txid }),
         NameJournalStatus: JSON.stringify([{ stream: this.#writer?.report ?? 'open for read' }]),

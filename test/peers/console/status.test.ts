@@ -59,6 +59,22 @@ test("baton status reports the states, txids and epochs of Hadoop's daemons", as
   await expect.poll(async () => (await readStatus()).journalNodes).toMatchObject([held, held, held])
 })
 
+test("baton status, journal ls and ensemble show that Hadoop's and ZooKeeper's daemons are Java", async () => {
+  const java = version => ({ software: { implementation: 'java', version } })
+  const hadoop = java(expect.stringMatching(/^[23]\.\d+\.\d+$/))
+  const zooKeeper = java(expect.stringMatching(/^3\.\d+\.\d+$/))
+  const nameNode = { ...hadoop, controller: java(null) }
+  const journalNodes = [hadoop, hadoop, hadoop]
+  expect(await readStatus()).toMatchObject({
+    nameNodes: [nameNode, nameNode],
+    journalNodes,
+    coordinationServers: [zooKeeper],
+  })
+  const read = async (command, args) => JSON.parse((await cluster.baton(command, args)).stdout)
+  expect(await read('journal', ['ls', '--json'])).toMatchObject({ journalNodes })
+  expect(await read('ensemble', ['--json'])).toMatchObject({ servers: [zooKeeper] })
+})
+
 test('baton check finds no error in a working Hadoop cluster', async () => {
   const { stdout } = await cluster.baton('check', ['--json'])
   const { findings } = JSON.parse(stdout)

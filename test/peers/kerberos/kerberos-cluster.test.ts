@@ -132,6 +132,21 @@ describe.skipIf(!hasKdc())('with Kerberos', () => {
     expect(stdout).not.toContain('does not say who holds the lock')
   })
 
+  test('baton status shows which daemons are Java and which are Baton', async () => {
+    const read = async () =>
+      JSON.parse((await parts.cluster.baton('status', ['--json'])).stdout).nameservices[0]
+    const version = expect.stringMatching(/^\d+\.\d+\.\d+$/)
+    const baton = { software: { implementation: 'baton', version } }
+    const java = { software: { implementation: 'java', version } }
+    await expect.poll(read, { timeout: 60_000 }).toMatchObject({
+      nameNodes: [
+        { ...java, controller: baton },
+        { ...java, controller: { software: { implementation: 'java', version: null } } },
+      ],
+      journalNodes: [baton, java, baton],
+    })
+  })
+
   /**
    * The callers to test. The principal `jn` maps to the same user as `nn`, and `HTTP` is a service
    * with another user. Each call goes to the Java daemon first, whose answer is the expected one.

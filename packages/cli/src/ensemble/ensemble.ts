@@ -1,7 +1,7 @@
 /** `baton ensemble`: shows the membership of an ensemble, and changes it without downtime. */
 import { parseConnectString, ZooKeeperError } from '@baton/client'
 import type { ZooKeeper } from '@baton/client'
-import { sleep } from '@baton/runtime'
+import { sleep, softwareText } from '@baton/runtime'
 import { changedMembership, readQuorumText } from '@baton/server'
 import type { QuorumVerifier, QuorumServer } from '@baton/server'
 import { printJson, table } from '../shared/io/print.ts'
@@ -101,6 +101,7 @@ function printMembers(
         mode: member.mode ?? null,
         writesBehind: behindBy(member, members) ?? null,
         problem: member.problem ?? null,
+        software: member.software,
       })),
     })
   }
@@ -110,8 +111,9 @@ function printMembers(
     member.votes ? 'votes' : 'observes',
     member.mode ?? (member.clients === undefined ? 'unknown' : 'down'),
     member.problem ?? behindText(behindBy(member, members)),
+    softwareText(member.software),
   ])
-  io.stdout(table([['SERVER', 'CLIENTS', 'VOTE', 'STATE', 'DATA'], ...rows]))
+  io.stdout(table([['SERVER', 'CLIENTS', 'VOTE', 'STATE', 'DATA', 'SOFTWARE'], ...rows]))
   io.stdout(`\n${summary}\n`)
 }
 

@@ -1,6 +1,7 @@
 /** Reads the membership of an ensemble from `/zookeeper/config`, and the state of each server. */
 import { askWord, DEFAULT_PORT, readSrvr, ZooKeeper, ZooKeeperError } from '@baton/client'
-import { formatAddress, maxOf, type Address, type Runtime } from '@baton/runtime'
+import { formatAddress, maxOf, UNKNOWN_SOFTWARE } from '@baton/runtime'
+import type { Address, Runtime, Software } from '@baton/runtime'
 import { readQuorumText } from '@baton/server'
 import type { QuorumVerifier, QuorumServer } from '@baton/server'
 import { CommandFailure } from '../shared/command-line/errors.ts'
@@ -20,6 +21,7 @@ export interface Member {
   /** Why the server does not count for a majority, or undefined if it counts. */
   readonly problem: string | undefined
   readonly isSilent?: true
+  readonly software: Software
 }
 
 export interface Ensemble {
@@ -136,7 +138,7 @@ async function askAt(
   known: Pick<Member, 'sid' | 'votes' | 'clients'>,
 ): Promise<Member> {
   const { clients } = known
-  const common = { ...known, mode: undefined, zxid: undefined }
+  const common = { ...known, mode: undefined, zxid: undefined, software: UNKNOWN_SOFTWARE }
   if (clients === undefined) {
     return {
       ...common,
@@ -146,9 +148,9 @@ async function askAt(
   const answer = await askWord(runtime, clients, 'srvr')
   if (answer.kind !== 'text') return { ...common, problem: 'it does not answer', isSilent: true }
   const srvr = readSrvr(answer.text)
-  const { mode, zxid } = srvr
+  const { mode, zxid, software } = srvr
   const problem = PROBLEMS.find(([applies]) => applies(srvr))?.[1]
-  return { ...common, mode, zxid: mode === undefined ? undefined : Number(zxid), problem }
+  return { ...common, mode, zxid: mode === undefined ? undefined : Number(zxid), problem, software }
 }
 
 const PROBLEMS: readonly (readonly [(srvr: ReturnType<typeof readSrvr>) => boolean, string])[] = [

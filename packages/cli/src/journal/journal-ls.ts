@@ -1,9 +1,10 @@
 import type { PeerJournal, SilentPeer } from '@baton/journal'
-import { formatAddress, maxOf } from '@baton/runtime'
+import { formatAddress, maxOf, softwareText, UNKNOWN_SOFTWARE, type Software } from '@baton/runtime'
 import { printJson, table } from '../shared/io/print.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { findUnusableJournalNodes } from '@baton/diagnosis/status'
 import { queryStatusOnce } from '../status/watches.ts'
+import { askSoftware } from './ask-software.ts'
 import { askJournal } from './journal-run.ts'
 import type { JournalRun } from './journal-run.ts'
 import { findUnready } from './unready-nodes.ts'
@@ -15,17 +16,28 @@ import { findUnready } from './unready-nodes.ts'
 export async function ls(run: JournalRun): Promise<number> {
   const { io, options } = run
   const { peers, answers, answered } = await askJournal(run)
-  const statuses = await queryStatusOnce(io, run.conf, peers.nameServiceId)
+  const [statuses, reported] = await Promise.all([
+    queryStatusOnce(io, run.conf, peers.nameServiceId),
+    askSoftware(run, answered),
+  ])
+  // The status recognizes Baton's JournalNodes without `/jmx`, but needs the NameNodes' settings.
+  const inStatus = statuses.flatMap(({ journalNodes }) => journalNodes)
+  const softwareOf = (answer: PeerJournal | SilentPeer): Software => {
+    const address = formatAddress(answer.address)
+    const seen = inStatus.find(node => node.address === address)
+    return reported.get(address) ?? seen?.software ?? UNKNOWN_SOFTWARE
+  }
   const unusable = statuses.flatMap(findUnusableJournalNodes)
   const problems = unusable.length > 0 ? unusable : await findUnready(run, answered)
   if (options.json) {
-    printJson(io, { journal: peers.journalId, journalNodes: answers.map(asData), problems })
+    const journalNodes = answers.map(one => ({ ...asData(one), software: softwareOf(one) }))
+    printJson(io, { journal: peers.journalId, journalNodes, problems })
   } else {
     // An unformatted ("blank") JournalNode normally waits to restore its edits from the others. But
     // if all JournalNodes are blank, the journal is simply new, so none is shown as waiting.
     const isNew = answers.every(answer => 'why' in answer && answer.isBlank)
     const waiting = isNew ? [] : answers.filter(isToBeRestored)
-    const rows = answers.map(answer => formatRow(answer, !isNew && isToBeRestored(answer)))
+    const rows = answers.map(one => formatRow(one, softwareOf(one), !isNew && isToBeRestored(one)))
     io.stdout(table([HEAD, ...rows]) + waiting.map(describeWait).join(''))
     const failed = answers.filter(answer => 'why' in answer).filter(hasLongReason)
     io.stdout(failed.map(({ why }) => `${why}\n`).join(''))
@@ -43,6 +55,7 @@ const HEAD = [
   'WRITER EPOCH',
   'SEGMENTS',
   'BEING WRITTEN',
+  'SOFTWARE',
 ]
 
 /** A longer reason would make the table too wide, and is printed below it. */
@@ -52,11 +65,15 @@ function hasLongReason({ why }: SilentPeer): boolean {
   return why.length > REASON_LENGTH_MAX
 }
 
-function formatRow(answer: PeerJournal | SilentPeer, isWaiting: boolean): readonly string[] {
+function formatRow(
+  answer: PeerJournal | SilentPeer,
+  software: Software,
+  isWaiting: boolean,
+): readonly string[] {
   const address = formatAddress(answer.address)
   if ('why' in answer) {
     const why = isWaiting ? 'blank, to be restored' : answer.why.replace(`${address}: `, '')
-    return [address, hasLongReason(answer) ? 'error, see below' : why, '', '', '', '', '']
+    return [address, hasLongReason(answer) ? 'error, see below' : why]
   }
   const { logs, committedTxid, promisedEpoch, writerEpoch } = answer
   // Show only the newest in-progress segment. Older ones were left behind by writers that died.
@@ -70,6 +87,7 @@ function formatRow(answer: PeerJournal | SilentPeer, isWaiting: boolean): readon
     String(writerEpoch),
     String(logs.length),
     open === undefined ? '-' : `from ${open.startTxId}`,
+    softwareText(software),
   ]
 }
 

@@ -60,7 +60,7 @@ describe('baton journal', () => {
     expect(rc).toBe(0)
     const lines = stdout.split('\n')
     expect(lines[0]).toMatch(/^JOURNALNODE +LAST TXID +COMMITTED +PROMISED EPOCH/)
-    expect(lines[1]).toMatch(/^127\.0\.0\.1:\d+ +9 +[89] +1 +1 +3 +from 8$/)
+    expect(lines[1]).toMatch(/^127\.0\.0\.1:\d+ +9 +[89] +1 +1 +3 +from 8 +Baton 0\.0\.0$/)
     expect(stdout).toMatch(/\n8 +to 9, in progress +to 9, in progress +to 9, in progress\n/)
   })
 
@@ -82,7 +82,7 @@ describe('baton journal', () => {
     const [{ rpcAddress } = { rpcAddress: { host: '', port: 0 } }] = nodes
     const uri = `qjournal://${formatAddress(rpcAddress)}/left`
     const { stdout } = await run(['-D', `dfs.namenode.shared.edits.dir=${uri}`, 'journal', 'ls'])
-    expect(stdout).toMatch(/ 3 +from 8$/m)
+    expect(stdout).toMatch(/ 3 +from 8 /)
   })
 
   test('ls warns the operator not to format an empty JournalNode that is waiting to copy its edits from the others', async () => {

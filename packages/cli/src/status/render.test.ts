@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { renderServices } from './render.ts'
+import { renderServices, renderSoftware } from './render.ts'
 
 test('a JournalNode without data counts as answering, and a silent one does not', () => {
   const blank = { lastTxid: null, epoch: null, faults: [] }
@@ -10,5 +10,29 @@ test('a JournalNode without data counts as answering, and a silent one does not'
   ]
   expect(renderServices({ coordinationServers: [], journalNodes, hostLoss: null })).toEqual([
     'JournalNodes: 2 of 3 answer, 1 without data, up to txid 9, epoch 2',
+  ])
+})
+
+test('in the middle of a migration, the status shows which members are Java and which are Baton', () => {
+  const baton = { implementation: 'baton', version: '0.4.0' }
+  const java = version => ({ implementation: 'java', version })
+  const at = (port, ...all) =>
+    all.map((software, n) => ({ address: `m${n + 1}:${port}`, software }))
+  const status = {
+    nameNodes: [
+      { id: 'nn1', software: java('3.4.3'), controller: { software: baton } },
+      { id: 'nn2', software: java('3.4.3'), controller: { software: java(null) } },
+    ],
+    journalNodes: at(8485, baton, { implementation: null, version: null }, baton),
+    coordinationServers: at(2181, java('3.9.5'), java('3.9.5'), java('3.9.5')),
+  }
+  expect(renderSoftware(status, { columns: 80 })).toEqual([
+    'DAEMON               SOFTWARE               MEMBERS',
+    'NameNode             Java 3.4.3             nn1, nn2',
+    'controller           Baton 0.4.0            nn1',
+    'controller           Java, version unknown  nn2',
+    'JournalNode          Baton 0.4.0            m1:8485, m3:8485',
+    'JournalNode          unknown                m2:8485',
+    'coordination server  Java 3.9.5             all 3',
   ])
 })

@@ -11,7 +11,7 @@ import {
   type Severity,
   type Verdict,
 } from '@baton/diagnosis/status'
-import { ageText, maxOf } from '@baton/runtime'
+import { ageText, maxOf, softwareText, type Software } from '@baton/runtime'
 import {
   findingLines,
   paint,
@@ -66,6 +66,8 @@ function renderOne(status: NameserviceStatus, page: Page): readonly string[] {
     '',
     ...renderNameNodes(status, page),
     ...renderServices(status).flatMap(line => wrap(line, page, '  ')),
+    '',
+    ...renderSoftware(status, page),
   ]
 }
 
@@ -191,4 +193,33 @@ export function renderServices(status: NameserviceStatus): readonly string[] {
     lines.push(`if the host of ${active} loses power or network: ${hostLoss.text}`)
   }
   return lines
+}
+
+type Member = readonly [name: string, software: Software]
+
+/** Formats which software each daemon runs. Daemons of one kind with the same software share a row. */
+export function renderSoftware(status: NameserviceStatus, page: Page): readonly string[] {
+  const { nameNodes, journalNodes, coordinationServers } = status
+  const kinds: Readonly<Record<string, readonly Member[]>> = {
+    NameNode: nameNodes.map(({ id, software }) => [id, software]),
+    controller: nameNodes.flatMap(({ id, controller: own }) => (own ? [[id, own.software]] : [])),
+    JournalNode: journalNodes.map(({ address, software }) => [address, software]),
+    'coordination server': coordinationServers.map(({ address, software }) => [address, software]),
+  }
+  const rows = Object.entries(kinds).flatMap(([kind, members]) => {
+    const texts = new Set(members.map(([, software]) => softwareText(software)))
+    return [...texts].map(text => {
+      const names = members.flatMap(([name, one]) => (softwareText(one) === text ? [name] : []))
+      const isAll = names.length > 2 && texts.size === 1
+      return [kind, text, isAll ? `all ${names.length}` : names.join(', ')]
+    })
+  })
+  const [head = '', ...lines] = tableLines([['DAEMON', 'SOFTWARE', 'MEMBERS'], ...rows])
+  const { columns = Infinity } = page
+  const membersAt = head.indexOf('MEMBERS')
+  const indent = ' '.repeat(membersAt < columns * 0.7 ? membersAt : 2)
+  return [
+    paint(head.slice(0, columns), 'dim', page),
+    ...lines.flatMap(line => wrap(line, page, indent)),
+  ]
 }

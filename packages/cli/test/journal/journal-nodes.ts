@@ -32,7 +32,7 @@ async function startNode(directory: string, index: number): Promise<JournalNode>
     fetch: httpFetch(runtime),
     lockText: '1@host',
     hostName: 'host',
-    version: 'test',
+    version: '0.0.0',
     user: 'hdfs',
     localAddresses: [],
   })

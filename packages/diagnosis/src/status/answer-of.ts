@@ -63,10 +63,7 @@ export async function toAnswer<T>(asked: Promise<T>): Promise<Answer<T>> {
  * Turns a controller's reply into an `Answer`. The value is null if the controller is running but
  * gives no report: Hadoop's controller has no such call, and Kerberos may have refused the login.
  */
-export async function toControllerAnswer<T>(
-  asked: Promise<ControllerAnswer<T>>,
-): Promise<Answer<T | null>> {
-  const answer = await asked
+export function toControllerAnswer<T>(answer: ControllerAnswer<T>): Answer<T | null> {
   if (answer.kind === 'answered') return answer
   const silence = answer.kind === 'silent' ? ipcErrorToAnswer(answer.error) : undefined
   return silence?.kind === 'silent' ? silence : { kind: 'answered', value: null }

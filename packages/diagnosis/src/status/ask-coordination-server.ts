@@ -17,13 +17,16 @@ export async function askCoordinationServer(
   address: Address,
 ): Promise<CoordinationServerFacts> {
   const word = await askWord(runtime, address, 'srvr')
-  const { isDiskFull, isDiskHung, isBlank } = readSrvr(word.kind === 'text' ? word.text : '')
+  const { isDiskFull, isDiskHung, isBlank, software } = readSrvr(
+    word.kind === 'text' ? word.text : '',
+  )
   return {
     address: formatAddress(address),
     answer: toServerAnswer(word),
     isDiskFull,
     isDiskHung,
     isBlank,
+    software,
   }
 }
 
@@ -47,9 +50,9 @@ function toServerAnswer(answer: Awaited<ReturnType<typeof askWord>>): ServerAnsw
 }
 
 function answerIn(text: string): ServerAnswer {
-  const { mode, zxid, isNotServing, isForbidden } = readSrvr(text)
+  const { mode, zxid, isNotServing, isForbidden, software } = readSrvr(text)
   if (mode !== undefined && zxid !== undefined) {
-    const isBaton = /^Zookeeper version: [\d.]+-baton-/.test(text)
+    const isBaton = software.implementation === 'baton'
     const hostTimeoutMs = Number(/^Host timeout: (\d+) ms/m.exec(text)?.[1] ?? 0)
     return { kind: 'answered', value: { mode, zxid, isBaton, hostTimeoutMs } }
   }

@@ -1,5 +1,5 @@
 /** Reads the values of a journal that only the JournalNode's `/jmx` has. */
-import { journalNodeBean } from '@baton/hadoop'
+import { journalNodeBean, journalNodeSoftware } from '@baton/hadoop'
 import type { HttpAccess } from '@baton/runtime'
 import type { JournalBeans, Namespace } from '../core/status/journal-faults.ts'
 import { NotInAnswer } from './answer-of.ts'
@@ -20,6 +20,7 @@ export async function askJournalBeans(
   }
   return {
     namespaces: namespacesIn(info),
+    software: journalNodeSoftware(info),
     lastWrittenTxid: numberOf('LastWrittenTxId'),
     batchCount: numberOf('BatchesWritten'),
     writerEpoch: numberOf('LastWriterEpoch'),

@@ -4,6 +4,7 @@ import {
   COMMON_KEYS,
   fetchCheckpoint,
   fetchDataNodeContact,
+  fetchNameNodeSoftware,
   fetchPendingReportCount,
   fetchSafeModeByRpc,
   HAServiceProtocol,
@@ -33,16 +34,18 @@ const UNHEALTHY = 'org.apache.hadoop.ha.HealthCheckFailedException'
 export async function askNameNode(
   tools: NameNodeTools,
   target: HaServiceTarget,
-): Promise<Pick<NameNodeFacts, 'status' | 'health' | 'lastTxid' | 'safeMode'>> {
+): Promise<Pick<NameNodeFacts, 'status' | 'health' | 'lastTxid' | 'safeMode' | 'software'>> {
   const { lastAnswers } = tools
   const { namenodeId: id } = target.ref
-  const [status, health, lastTxid, safeMode] = await Promise.all([
+  const web = { access: tools.web, url: target.web }
+  const [status, health, lastTxid, safeMode, software] = await Promise.all([
     lastAnswers.orLastSilence(`state of ${id}`, askState(tools, target)),
     lastAnswers.orLastSilence(`health of ${id}`, toAnswer(askHealth(tools, target))),
     lastAnswers.orLastSilence(`txid of ${id}`, toAnswer(askLastTxid(tools, target))),
     lastAnswers.orLastSilence(`safe mode of ${id}`, askSafeMode(tools, target)),
+    lastAnswers.orLast(`software of ${id}`, fetchNameNodeSoftware(web), () => true),
   ])
-  return { status, health, lastTxid, safeMode }
+  return { status, health, lastTxid, safeMode, software }
 }
 
 /** Asks by RPC if the web port refuses. After a timeout, the status does not wait a second time. */

@@ -28,7 +28,8 @@ import {
   withTicketLogin,
 } from '@baton/zkfc'
 import type { EventsPage, EventsRequest, HaServiceTarget, Takeover } from '@baton/zkfc'
-import { toControllerAnswer, CALL_LIMITS } from './answer-of.ts'
+import { CALL_LIMITS } from './answer-of.ts'
+import { askController } from './ask-controller.ts'
 import { askCoordinationServer } from './ask-coordination-server.ts'
 import { askJournalNodes, askNamespace } from './ask-journal-nodes.ts'
 import {
@@ -342,24 +343,26 @@ export class NameserviceWatch {
     const [own, controller] = await Promise.all([
       askNameNode(this.#tools, target),
       this.#coordination &&
-        lastAnswers.orLastSilence(
+        lastAnswers.orLast(
           `controller of ${id}`,
-          toControllerAnswer(this.#control.getControllerStatus(target.zkfcAddress)),
+          askController(this.#control, target.zkfcAddress),
+          ({ answer }) => answer.kind !== 'answered',
         ),
     ])
     const address = formatAddress(target.zkfcAddress)
     const mayTakeOver = !isLate(own.status) && valueOf(own.status)?.state !== 'active'
     const takeover =
-      mayTakeOver && controller && valueOf(controller)
+      mayTakeOver && controller && valueOf(controller.answer)
         ? await lastAnswers.orLast(`takeover by ${id}`, this.#askTakeover(target), () => true)
         : undefined
     return {
       id,
       address: formatAddress(target.address),
       host: target.address.host,
+      webUrl: target.web,
       startCommand: this.#options.startCommand?.(id),
       ...own,
-      controller: controller === undefined ? undefined : { address, answer: controller, takeover },
+      controller: controller === undefined ? undefined : { address, ...controller, takeover },
     }
   }
 

@@ -11,6 +11,8 @@ export interface StatusRequest {
 
 export interface StatusReply extends ControllerReport {
   readonly takeover?: Takeover
+  /** The controller's release. Releases before 0.4 do not report it. */
+  readonly version?: string
 }
 
 /**

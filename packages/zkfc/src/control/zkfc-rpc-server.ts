@@ -1,6 +1,6 @@
 import { implement, IpcServer, ServiceException, ZKFCProtocol } from '@baton/hadoop'
 import type { CallContext, IpcServerOptions } from '@baton/hadoop'
-import { DiskError, formatAddress, oneByOne } from '@baton/runtime'
+import { BUILD, DiskError, formatAddress, oneByOne } from '@baton/runtime'
 import type { Address, Runtime } from '@baton/runtime'
 import { ControlProtocol } from './control-protocol.ts'
 import { PAUSE_MS_MAX } from '../core/pause-requests.ts'
@@ -93,7 +93,7 @@ export class ZkfcRpcServer {
         const checked = request.checksTakeover === true && {
           takeover: await options.judgeTakeover(),
         }
-        return { ...options.report(), ...checked }
+        return { ...options.report(), version: BUILD.version, ...checked }
       }),
       getEvents: implement(ControlProtocol.getEvents, request => this.#readEvents(request)),
       pause: implement(ControlProtocol.pause, (request, context) =>

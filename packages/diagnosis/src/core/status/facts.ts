@@ -1,6 +1,6 @@
 /** The answers of all components of one nameservice. The status is computed from them alone. */
 import type { Checkpoint, DataNodeContact, ServiceStatus, WebRefusal } from '@baton/hadoop'
-import type { Address, SlowLookup } from '@baton/runtime'
+import type { Address, SlowLookup, Software } from '@baton/runtime'
 import type { ControllerReport, Pause, Takeover } from '@baton/zkfc'
 
 export type Answer<T> =
@@ -135,6 +135,9 @@ export interface NameNodeFacts {
   /** `host:port`, like all addresses in this file. */
   readonly address: string
   readonly host: string
+  /** The NameNode's web page, as `scheme://host:port`. */
+  readonly webUrl?: string | undefined
+  readonly software?: Software | undefined
   /** The command that starts the NameNode on its host. `commands.ts` has the default. */
   readonly startCommand?: string | undefined
   readonly status: Answer<ServiceStatus>
@@ -156,6 +159,7 @@ export interface NameNodeFacts {
 
 export interface ControllerFacts {
   readonly address: string
+  readonly software?: Software | undefined
   /**
    * The controller's status report. The value is null if the controller is running but gives no
    * report. Hadoop's own controller never gives one.
@@ -215,6 +219,7 @@ export interface LockFacts {
 
 export interface CoordinationServerFacts {
   readonly address: string
+  readonly software?: Software | undefined
   readonly isDiskFull?: boolean
   readonly isDiskHung?: boolean
   /** True if the server has neither a leader nor any data. */
@@ -239,6 +244,7 @@ export interface ServingServerFacts {
 
 export interface JournalNodeFacts {
   readonly address: string
+  readonly software?: Software | undefined
   /**
    * The state of the journal on this JournalNode. The value is null if the JournalNode is not
    * formatted, for example because its disk is new.

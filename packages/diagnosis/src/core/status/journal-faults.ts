@@ -4,7 +4,7 @@
  * `journal ls` all use this definition.
  */
 import { majorityOf } from '@baton/journal'
-import { maxOf } from '@baton/runtime'
+import { maxOf, type Software } from '@baton/runtime'
 import { valueOf } from './answers.ts'
 import type { Answer, JournalFacts, JournalFault, JournalNodeFacts } from './facts.ts'
 
@@ -68,6 +68,7 @@ export interface JournalBeans {
   /** Always false for Hadoop's JournalNode, which does not report it. */
   readonly isDiskFull: boolean
   readonly isWebUnprotected?: boolean
+  readonly software?: Software
 }
 
 export interface SampledJournalNode {
@@ -124,6 +125,10 @@ export function judgeJournalNodes(
     const web = jmx?.isWebUnprotected === true && { isWebUnprotected: true }
     return {
       address,
+      software: jmx?.software ?? {
+        implementation: reportsLeaseProbes ? 'baton' : null,
+        version: null,
+      },
       answer: {
         kind: 'answered',
         value: { lastTxid, epoch, reportsLeaseProbes, isBehind, faults, unchecked, ...web },

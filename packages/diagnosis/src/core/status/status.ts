@@ -1,6 +1,6 @@
 /** The status of a nameservice. `baton status`, the web page and the metrics all show it. */
 import type { ServiceState } from '@baton/hadoop'
-import { durationText, maxOf } from '@baton/runtime'
+import { durationText, maxOf, UNKNOWN_SOFTWARE, type Software } from '@baton/runtime'
 import { fencesNothing } from '@baton/zkfc'
 import type { ControllerReport, FencingProof, Obstacle, SafeModeRisk, Takeover } from '@baton/zkfc'
 import type { Answer, JournalFault, LastActive, NameNodeFacts, NameserviceFacts } from './facts.ts'
@@ -40,6 +40,9 @@ export interface LastActiveStatus extends LastActive {
 export interface NameNodeStatus {
   readonly id: string
   readonly address: string
+  /** The NameNode's web page, as `scheme://host:port`. */
+  readonly webUrl: string | null
+  readonly software: Software
   readonly state: ServiceState | null
   /** False if the NameNode refuses to become active, or is a standby with an `obstacle`. */
   readonly isReady: boolean | null
@@ -51,6 +54,8 @@ export interface NameNodeStatus {
   readonly safeModeRisk: SafeModeRisk | null
   /** The number of DataNodes that have sent this NameNode a heartbeat recently. */
   readonly dataNodeCount: number | null
+  /** The number of DataNodes that have fallen silent, but that the NameNode has not declared dead. */
+  readonly staleDataNodeCount: number | null
   readonly isHealthy: boolean | null
   readonly isInSafeMode: boolean | null
   readonly lastTxid: number | null
@@ -76,6 +81,7 @@ export interface FencingStatus {
 
 export interface ControllerStatus {
   readonly address: string
+  readonly software: Software
   readonly isAlive: boolean
   /** The election lock, if this controller holds it. */
   readonly lock: { readonly session: string; readonly sinceMs: number } | null
@@ -85,6 +91,7 @@ export interface ControllerStatus {
 
 export interface CoordinationServerStatus {
   readonly address: string
+  readonly software: Software
   readonly mode: string | null
   readonly zxid: string | null
   /** True if the server does not count for a majority, because its disk is full. */
@@ -98,6 +105,7 @@ export interface CoordinationServerStatus {
 
 export interface JournalNodeStatus {
   readonly address: string
+  readonly software: Software
   readonly lastTxid: number | null
   /** The JournalNode's `lastPromisedEpoch`. */
   readonly epoch: number | null
@@ -120,10 +128,17 @@ export function buildStatus(facts: NameserviceFacts): NameserviceStatus {
     lastActive: lastActiveStatus(view),
     nameNodes: view.nameNodes.map(node => nameNodeStatus(view, node)),
     coordinationServers: facts.coordinationServers.map(
-      ({ address, answer, isDiskFull = false, isDiskHung = false }) => {
+      ({
+        address,
+        answer,
+        software = UNKNOWN_SOFTWARE,
+        isDiskFull = false,
+        isDiskHung = false,
+      }) => {
         const { mode, zxid } = valueOf(answer) ?? { mode: null, zxid: null }
         return {
           address,
+          software,
           mode,
           zxid,
           isDiskFull,
@@ -133,10 +148,12 @@ export function buildStatus(facts: NameserviceFacts): NameserviceStatus {
         }
       },
     ),
-    journalNodes: (facts.journalNodes ?? []).map(({ address, answer }) => {
-      const { lastTxid, epoch, isBehind, faults = [] } = valueOf(answer) ?? NO_JOURNAL
-      return { address, lastTxid, epoch, isBehind, faults, ...silenceField(answer) }
-    }),
+    journalNodes: (facts.journalNodes ?? []).map(
+      ({ address, answer, software = UNKNOWN_SOFTWARE }) => {
+        const { lastTxid, epoch, isBehind, faults = [] } = valueOf(answer) ?? NO_JOURNAL
+        return { address, software, lastTxid, epoch, isBehind, faults, ...silenceField(answer) }
+      },
+    ),
   }
 }
 
@@ -157,7 +174,7 @@ function lastActiveStatus({ lastActive, atMs }: View): LastActiveStatus | null {
 const NO_JOURNAL = { lastTxid: null, epoch: null, isBehind: null, faults: [] }
 
 function nameNodeStatus(view: View, node: NameNodeFacts): NameNodeStatus {
-  const { id, address, status, health, safeMode, lastTxid, controller } = node
+  const { id, address, status, health, safeMode, lastTxid, controller, dataNodes } = node
   const [active, second] = view.active
   const obstacle = whyNotReady(node, view) ?? null
   const isUnfit = valueOf(status)?.state === 'standby' && obstacle !== null
@@ -166,12 +183,15 @@ function nameNodeStatus(view: View, node: NameNodeFacts): NameNodeStatus {
   return {
     id,
     address,
+    webUrl: node.webUrl ?? null,
+    software: node.software ?? UNKNOWN_SOFTWARE,
     state: valueOf(status)?.state ?? null,
     isReady: isUnfit ? false : (valueOf(status)?.readyToBecomeActive ?? null),
     obstacle,
     takeover: takeoverBy(node, view) ?? null,
     safeModeRisk: findRiskOfTakeover(node, view.nameNodes) ?? null,
-    dataNodeCount: node.dataNodes?.heardCount ?? null,
+    dataNodeCount: dataNodes?.heardCount ?? null,
+    staleDataNodeCount: dataNodes ? dataNodes.liveCount - dataNodes.heardCount : null,
     isHealthy: isNone(health),
     isInSafeMode: not(isNone(safeMode)),
     lastTxid: valueOf(lastTxid) ?? null,
@@ -181,6 +201,7 @@ function nameNodeStatus(view: View, node: NameNodeFacts): NameNodeStatus {
         ? null
         : {
             address: controller.address,
+            software: controller.software ?? UNKNOWN_SOFTWARE,
             isAlive: controller.answer.kind === 'answered',
             report: valueOf(controller.answer) ?? null,
             lock: isOwner ? { session: lock.session, sinceMs: lock.sinceMs } : null,

@@ -1,0 +1,30 @@
+import { expect, test } from 'vitest'
+import { askController } from './ask-controller.ts'
+
+const UNKNOWN = 'Unknown protocol: org.baton.zkfc.ControlProtocol'
+const foreign = message => ({
+  kind: 'foreign',
+  error: { className: 'org.apache.hadoop.ipc.RpcNoSuchProtocolException', message },
+})
+const refused = message => ({
+  kind: 'refused',
+  error: { className: 'org.apache.hadoop.security.authorize.AuthorizationException', message },
+})
+
+test.each([
+  ['this release', { kind: 'answered', value: { version: '0.4.0' } }, 'baton', '0.4.0'],
+  ['release 0.3', { kind: 'answered', value: {} }, 'baton', null],
+  ['Hadoop', foreign(`${UNKNOWN}\n\tat org.apache.hadoop.ipc.Server.run`), 'java', null],
+  ['Hadoop with service authorization', refused(UNKNOWN), 'java', null],
+  ['a build without the control protocol', foreign(UNKNOWN), null, null],
+  ['a controller that refuses the user', refused('User bob is not authorized'), null, null],
+  [
+    'a controller that refuses the login',
+    { kind: 'silent', error: { code: 'login', message: '' } },
+    null,
+    null,
+  ],
+])('the reply of %s shows only what it proves', async (_, reply, implementation, version) => {
+  const { software } = await askController({ getControllerStatus: async () => reply }, {})
+  expect(software).toEqual({ implementation, version })
+})

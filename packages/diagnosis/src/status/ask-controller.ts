@@ -1,0 +1,34 @@
+import type { RemoteException } from '@baton/hadoop'
+import { UNKNOWN_SOFTWARE, type Address, type Software } from '@baton/runtime'
+import type { ControlClient } from '@baton/zkfc'
+import type { ControllerFacts } from '../core/status/facts.ts'
+import { toControllerAnswer } from './answer-of.ts'
+
+type Reply = Awaited<ReturnType<ControlClient['getControllerStatus']>>
+
+/** Queries a controller's report. The same reply shows which software the controller runs. */
+export async function askController(
+  control: Pick<ControlClient, 'getControllerStatus'>,
+  address: Address,
+): Promise<Pick<ControllerFacts, 'answer' | 'software'>> {
+  const reply = await control.getControllerStatus(address)
+  return { answer: toControllerAnswer(reply), software: softwareIn(reply) }
+}
+
+/** Hadoop's controller has no call and no web port that would report its version. */
+function softwareIn(reply: Reply): Software {
+  if (reply.kind === 'answered')
+    return { implementation: 'baton', version: reply.value.version ?? null }
+  const isJava = reply.kind !== 'silent' && isFromJava(reply.error)
+  return isJava ? { implementation: 'java', version: null } : UNKNOWN_SOFTWARE
+}
+
+/**
+ * Baton's first builds do not know the control protocol either, but only Java adds a stack trace.
+ * With `hadoop.security.authorization`, Hadoop refuses the connection instead, because it finds no
+ * class for the protocol (Hadoop 3.4 `Server.authorize`).
+ */
+function isFromJava({ className, message }: RemoteException): boolean {
+  if (className.endsWith('.AuthorizationException')) return message.startsWith('Unknown protocol')
+  return message.includes('\n\tat org.apache.hadoop.')
+}
