@@ -7,7 +7,7 @@ import { ConfigurationError, GssError } from '@baton/hadoop'
 import { DiskError, NetworkError } from '@baton/runtime'
 import { ConfigError, PersistenceError } from '@baton/server'
 import { missingConfigurationHint } from './shared/cluster/load-configuration.ts'
-import { ArgumentError } from './shared/zookeeper/errors.ts'
+import { ArgumentError, CommandError } from './shared/zookeeper/errors.ts'
 import { NoServerError } from './shared/zookeeper/session.ts'
 import { EXIT } from './shared/command-line/exit-codes.ts'
 import type { Context, FailedCommand } from './shared/command-line/baton-command.ts'
@@ -19,6 +19,7 @@ const FAILURES = [
   ZooKeeperError,
   NoServerError,
   ArgumentError,
+  CommandError,
 ]
 
 /** Prints the error and returns the exit code. Throws the error again if it is not expected. */

@@ -267,8 +267,8 @@ async function withClient(
   task: (zk: ZooKeeper, reach: ServerAccess) => Promise<number>,
 ): Promise<number> {
   const { server = (await configuredServers(given)) || FALLBACK, authFile } = given.options
-  return withSession({ ...given, server, authFile }, (zk, runtime) =>
-    task(zk, { runtime, named: parseConnectString(server).servers }),
+  return withSession({ ...given, server, authFile }, (zk, runtime, sasl) =>
+    task(zk, { runtime, sasl, named: parseConnectString(server).servers }),
   )
 }
 

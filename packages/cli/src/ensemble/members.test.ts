@@ -1,6 +1,7 @@
+import { formatAddress, parseAddress } from '@baton/runtime'
 import { readQuorumText } from '@baton/server'
 import { expect, test } from 'vitest'
-import { describeQuorum } from './members.ts'
+import { describeQuorum, findClientAddresses } from './members.ts'
 
 test.each([
   [3, 3, 'any one of them'],
@@ -12,3 +13,48 @@ test.each([
   const list = readQuorumText(ids.map(id => `server.${id}=zk${id}:2888:3888`).join('\n'))
   expect(describeQuorum(list, new Set(ids.slice(0, up)))).toContain(text)
 })
+
+const lines = (hosts, end = '') =>
+  hosts.map((host, at) => `server.${at + 1}=${host}:288${at}:388${at}${end}`).join('\n')
+const inContainer = (sid, end) => lines(['zk1', 'zk2', 'zk3'].with(sid - 1, '0.0.0.0'), end)
+const ALL = ['zk1:2181', 'zk2:2181', 'zk3:2181']
+
+test.each([
+  ['0.0.0.0 in its own line', inContainer, ALL, ALL, ALL],
+  [
+    '0.0.0.0 in its own line, with the client port',
+    sid => inContainer(sid, ';2181'),
+    ALL,
+    ALL,
+    ['zk1:2181'],
+  ],
+  [
+    '0.0.0.0 in its own line, and only the other lines name it',
+    inContainer,
+    ['zk2:2181'],
+    [undefined, 'zk2:2181', 'zk3:2181'],
+    ALL,
+  ],
+  [
+    'a name for the same host as another line, and is down',
+    () => lines(['127.0.0.1', 'localhost']),
+    ['localhost:1', 'localhost:2'],
+    ['localhost:1'],
+    ['localhost:1'],
+  ],
+])(
+  'baton ensemble asks the right address if a server has %s',
+  async (_, configOf, named, running, expected) => {
+    const ask = async address => {
+      const sid = running.indexOf(formatAddress(address)) + 1
+      return sid === 0 ? undefined : { sid, config: configOf(sid) }
+    }
+    const servers = [...readQuorumText(configOf(1)).servers.values()]
+    const found = await findClientAddresses(
+      servers,
+      named.map(one => parseAddress(one)),
+      ask,
+    )
+    expect([...found.values()].map(formatAddress)).toEqual(expected)
+  },
+)

@@ -1,8 +1,9 @@
 /** Reads the membership of an ensemble from `/zookeeper/config`, and the state of each server. */
 import { askWord, DEFAULT_PORT, readSrvr, ZooKeeper, ZooKeeperError } from '@baton/client'
+import type { BeginSaslLogin } from '@baton/client'
 import { formatAddress, maxOf, UNKNOWN_SOFTWARE } from '@baton/runtime'
 import type { Address, Runtime, Software } from '@baton/runtime'
-import { readQuorumText } from '@baton/server'
+import { isWildcard, readQuorumText } from '@baton/server'
 import type { QuorumVerifier, QuorumServer } from '@baton/server'
 import { CommandFailure } from '../shared/command-line/errors.ts'
 
@@ -35,6 +36,7 @@ export interface Ensemble {
  */
 export interface ServerAccess {
   readonly runtime: Runtime
+  readonly sasl?: BeginSaslLogin | undefined
   readonly named: readonly Address[]
 }
 
@@ -57,33 +59,51 @@ async function queryMembers(access: ServerAccess, config: string): Promise<Ensem
     throw new CommandFailure('the server is standalone, so it has no membership to change')
   }
   const servers = [...list.servers.values()].sort((one, other) => one.sid - other.sid)
-  const addresses = await findClientAddresses(access, servers)
+  const addresses = await findClientAddresses(servers, access.named, address =>
+    readConfigFrom(access, address),
+  )
   const members = servers.map(server => askMember(access, server, addresses.get(server.sid)))
   return { list, members: await Promise.all(members) }
 }
 
-/** Finds the client addresses of servers whose configuration lines do not include one. */
-async function findClientAddresses(
-  access: ServerAccess,
+/**
+ * Finds the client addresses of servers whose lines do not show one. A line may lack the client
+ * port, and a server in a container often has 0.0.0.0 as the host in its own line.
+ */
+export async function findClientAddresses(
   servers: readonly QuorumServer[],
+  named: readonly Address[],
+  ask: (address: Address) => ReturnType<typeof readConfigFrom>,
 ): Promise<ReadonlyMap<number, Address>> {
-  const addresses = new Map<number, Address>()
-  const silent = servers.filter(({ clientAddress }) => clientAddress === undefined)
-  const [{ port } = { port: DEFAULT_PORT }] = access.named
-  for (const { sid, quorumAddress } of silent) {
-    const isAlone = servers.every(
-      other => other.sid === sid || other.quorumAddress.host !== quorumAddress.host,
+  const [{ port } = { port: DEFAULT_PORT }] = named
+  const guess = (server: QuorumServer): Address | undefined => {
+    const { host } = server.quorumAddress
+    const isAlone = servers.every(one => one.sid === server.sid || one.quorumAddress.host !== host)
+    return (
+      configuredClientAddress(server) ?? (isAlone && !isWildcard(host) ? { host, port } : undefined)
     )
-    if (isAlone) addresses.set(sid, { host: quorumAddress.host, port })
   }
-  if (addresses.size === silent.length) return addresses
-  const reported = await Promise.all(access.named.map(address => readConfigFrom(access, address)))
-  for (const [at, answer] of reported.entries()) {
-    const server = silent.find(({ sid }) => sid % SIDS_IN_SESSIONS === answer?.sid)
-    const address = access.named[at]
-    if (server !== undefined && address !== undefined) addresses.set(server.sid, address)
+  const unlisted = servers.filter(server => configuredClientAddress(server) === undefined)
+  const mayGuess = named.every(one => one.port === port) && unlisted.every(one => guess(one))
+  const asked =
+    mayGuess || unlisted.length === 0 ? [] : [...named, ...servers.flatMap(one => guess(one) ?? [])]
+  const distinct = [...new Map(asked.map(one => [formatAddress(one), one])).values()]
+  const answers = await Promise.all(distinct.map(ask))
+  const answering = distinct.filter((_, at) => answers[at]).map(formatAddress)
+  const find = (server: QuorumServer): Address | undefined => {
+    const { sid } = server
+    const own = distinct[answers.findIndex(answer => answer?.sid === sid % SIDS_IN_SESSIONS)]
+    // The lines that the other servers have for this one may show its host.
+    const lines = answers.flatMap(one => readQuorumText(one?.config ?? '')?.servers.get(sid) ?? [])
+    const guesses = [server, ...lines].flatMap(line => guess(line) ?? [])
+    return own ?? guesses.find(one => !answering.includes(formatAddress(one)))
   }
-  return addresses
+  return new Map(
+    unlisted.flatMap(server => {
+      const address = find(server)
+      return address === undefined ? [] : [[server.sid, address] as const]
+    }),
+  )
 }
 
 /**
@@ -95,13 +115,14 @@ const SIDS_IN_SESSIONS = 256
 const ANSWER_MS_MAX = 3000
 
 async function readConfigFrom(
-  { runtime }: ServerAccess,
+  { runtime, sasl }: ServerAccess,
   address: Address,
 ): Promise<{ readonly sid: number; readonly config: string } | undefined> {
   const zk = new ZooKeeper({
     runtime,
     connectString: formatAddress(address),
     closeTimeoutMs: ANSWER_MS_MAX,
+    ...(sasl && { sasl }),
   })
   try {
     const { data } = await zk.getConfig({ timeoutMs: ANSWER_MS_MAX })
@@ -162,15 +183,15 @@ const PROBLEMS: readonly (readonly [(srvr: ReturnType<typeof readSrvr>) => boole
 
 /**
  * Returns the client address from a server's `server.N` line. A wildcard host such as 0.0.0.0 is
- * replaced with the host of the server's quorum address.
+ * replaced with the host of the server's quorum address, unless that is a wildcard too.
  */
 function configuredClientAddress({
   clientAddress,
   quorumAddress,
 }: QuorumServer): Address | undefined {
   if (clientAddress === undefined) return undefined
-  const isAny = /^(?:0\.0\.0\.0|[0:]+)$/.test(clientAddress.host)
-  return isAny ? { host: quorumAddress.host, port: clientAddress.port } : clientAddress
+  const host = [clientAddress.host, quorumAddress.host].find(one => !isWildcard(one))
+  return host === undefined ? undefined : { host, port: clientAddress.port }
 }
 
 const COUNTER_RANGE = 2 ** 32

@@ -11,7 +11,7 @@ import { complete } from './complete.ts'
 import { FRONT_FLAGS, FRONT_USAGE, isFrontOption, readFront } from './front-options.ts'
 import { NoServerError } from '../shared/zookeeper/session.ts'
 import { ZKCLI_EXIT, ZkShell } from './shell.ts'
-import { ArgumentError } from '../shared/zookeeper/errors.ts'
+import { ArgumentError, CommandError } from '../shared/zookeeper/errors.ts'
 import { splitLine } from './arguments.ts'
 
 const DEFAULT_WAS_ASKED =
@@ -28,8 +28,12 @@ export async function runZkCli(io: CliIo, generic: GenericOptions): Promise<numb
       ? runShell(io, makeShell)
       : runOne(makeShell, command, argv))
   } catch (error) {
-    if (!(error instanceof ArgumentError) && !(error instanceof NoServerError)) throw error
-    io.stderr(`${error.message}\n`)
+    const isExpected = [ArgumentError, CommandError, NoServerError].some(
+      kind => error instanceof kind,
+    )
+    if (!isExpected) throw error
+    io.stderr(`${(error as Error).message}\n`)
+    if (error instanceof CommandError) return ZKCLI_EXIT.failed
     if (error instanceof ArgumentError) return ZKCLI_EXIT.usage
     if (!generic.rest.some(arg => /^--?server$/.test(arg))) io.stderr(`${DEFAULT_WAS_ASKED}\n`)
     return ZKCLI_EXIT.noServer

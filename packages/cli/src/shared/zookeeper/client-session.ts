@@ -36,7 +36,7 @@ interface SessionRequest extends Pick<GenericOptions, 'overrides'> {
 /** Opens a session, runs `task`, and closes the session. */
 export async function withSession<T>(
   { io, server, authFile, clientConfiguration, ...generic }: SessionRequest,
-  task: (zk: ZooKeeper, runtime: Runtime) => Promise<T>,
+  task: (zk: ZooKeeper, runtime: Runtime, sasl: BeginSaslLogin | undefined) => Promise<T>,
 ): Promise<T> {
   const { runtime, sasl } = await clientSetup(io, generic, clientConfiguration)
   const options = { server, sessionTimeoutMs: SESSION_TIMEOUT_MS, readOnly: false, sasl }
@@ -46,7 +46,7 @@ export async function withSession<T>(
     for (const [scheme, id] of await identitiesIn(runtime.disk, authFile)) {
       await session.zk.addAuth(scheme, Buffer.from(id))
     }
-    return await task(session.zk, runtime)
+    return await task(session.zk, runtime, sasl)
   } finally {
     await session.close()
   }

@@ -46,6 +46,9 @@ export class NoServerError extends Error {
   override readonly name = 'NoServerError'
 }
 
+const LOGIN_REMEDY =
+  'Check the section Client of the JAAS file that -Djava.security.auth.login.config names in CLIENT_JVMFLAGS.'
+
 /** The messages that are printed when the session's state changes. */
 const STATE_MESSAGES: Partial<Record<SessionState, (server: string) => string>> = {
   disconnected: server => `The connection to ${server} is lost; looking for a server.`,
@@ -62,6 +65,7 @@ export class ZkSession {
   #zk: ZooKeeper | undefined
   #server = ''
   #isLost = false
+  #isOpening = false
 
   /** `report` receives a message for the user whenever the state of the connection changes. */
   constructor(runtime: Runtime, options: SessionOptions, report: (text: string) => void) {
@@ -97,7 +101,7 @@ export class ZkSession {
 
   /**
    * Closes the current session and opens a new one, by default with the same servers. Rejects with
-   * `ArgumentError` or `NoServerError`.
+   * `ArgumentError`, `NoServerError`, or `CommandError` if the login fails.
    */
   async open(connectString = this.#connectString, signal?: AbortSignal): Promise<void> {
     try {
@@ -121,12 +125,15 @@ export class ZkSession {
       onState: state => this.#changed(state),
     })
     this.#zk = zk
+    this.#isOpening = true
     try {
       await this.#connected(zk, 'No server granted a session', signal)
     } catch (error) {
       zk.detach()
       this.#zk = undefined
       throw error
+    } finally {
+      this.#isOpening = false
     }
   }
 
@@ -144,6 +151,8 @@ export class ZkSession {
   #changed(state: SessionState): void {
     const server = this.#zk?.server ?? ''
     if (server !== '') this.#server = server
+    // `open` reports a failed login with its cause.
+    if (state === 'authFailed' && this.#isOpening) return
     // Tell the user about each change of the connection's state. The state `connected` is reported
     // only after a lost connection, and not when the session first connects.
     if (state !== 'connected' || this.#isLost) {
@@ -158,6 +167,11 @@ export class ZkSession {
     const state = await this.#settled(zk, limitMs, signal)
     signal?.throwIfAborted()
     if (state === 'connected') return
+    if (state === 'authFailed') {
+      throw new CommandError(
+        `The session with ${this.#connectString} was refused: ${zk.stateReason}\n${LOGIN_REMEDY}`,
+      )
+    }
     if (state !== undefined) throw new CommandError(`The session is ${state}: ${zk.stateReason}`)
     const { servers } = parseConnectString(this.#connectString)
     const lines = await explainServers(this.#runtime, servers, this.#options.readOnly)
