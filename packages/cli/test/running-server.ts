@@ -1,5 +1,5 @@
 import { createNodeRuntime } from '@baton/runtime/node'
-import { parseZooCfg, startServer as start } from '@baton/server'
+import { parseZooCfg, startServer as start, type ServerConfig } from '@baton/server'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -10,11 +10,15 @@ export interface RunningServer {
   stop(): Promise<void>
 }
 
-/** Starts a coordination server on a free loopback port, with a temporary data directory. */
-export async function startServer(): Promise<RunningServer> {
+/**
+ * Starts a coordination server on a free loopback port, with a temporary data directory. `sasl` has
+ * the users that may log in.
+ */
+export async function startServer(sasl?: ServerConfig['auth']['sasl']): Promise<RunningServer> {
   const directory = await mkdtemp(join(tmpdir(), 'baton-cli-server-'))
   const lines = [`dataDir=${directory}`, 'clientPort=0', 'clientPortAddress=127.0.0.1']
-  const config = parseZooCfg(`tickTime=2000\n${lines.join('\n')}\n`, 'zoo.cfg')
+  const parsed = parseZooCfg(`tickTime=2000\n${lines.join('\n')}\n`, 'zoo.cfg')
+  const config = { ...parsed, auth: { ...parsed.auth, sasl } }
   const server = await start({ runtime: createNodeRuntime(), config })
   return {
     address: `127.0.0.1:${server.clientAddress.port}`,

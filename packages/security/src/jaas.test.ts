@@ -70,3 +70,13 @@ test('serializing a JaasFile does not reveal passwords', () => {
   const text = 'Client { x.DigestLoginModule required username=bob password=hunter2; };'
   expect(JSON.stringify(new JaasFile(text, 'jaas.conf'))).not.toContain('hunter2')
 })
+
+test('a placeholder without a property is refused only in a section that is used, and no password is quoted', () => {
+  const text = `Client { x.DigestLoginModule required username=bob password="a\${hunter2}"; };
+    Server { x.Krb5LoginModule required principal="\${who}"; };
+    Other { x.DigestLoginModule required user_bob="\${known}"; };`
+  const file = new JaasFile(text, 'jaas.conf', name => (name === 'known' ? 'secret' : undefined))
+  expect(file.server('Other').passwords.get('bob')).toBe('secret')
+  expect(() => file.server('Server')).toThrow('add -Dwho=VALUE')
+  expect(() => file.client('Client')).toThrow(/^(?!.*hunter2).*the value of password contains/)
+})

@@ -6,9 +6,14 @@
  *       com.sun.security.auth.module.Krb5LoginModule required
  *       useKeyTab=true keyTab="/etc/zookeeper.keytab" principal="zookeeper/host1@EXAMPLE.ORG";
  *     };
+ *
+ * `${name}` in the value of an option stands for a system property, as in the JDK's `ConfigFile`.
+ * Java expands the whole file. Baton expands only the sections that it uses, because another
+ * program's section may name a property that only a JVM has.
  */
 import type { DigestIdentity } from './digest-md5.ts'
 import type { InitiatorCredential } from './gssapi.ts'
+import { jvmProperty } from './node/jvm-properties.ts'
 import { plainText } from './text-file.ts'
 
 /** An error in a JAAS file. The message names the file, and the section or line. */
@@ -39,7 +44,13 @@ interface Module {
   readonly options: ReadonlyMap<string, string>
 }
 
+/** Returns the value of a `-D` flag of the JVM that Baton replaces. */
+export type SystemProperties = (name: string) => string | undefined
+
 const USER_PREFIX = 'user_'
+
+/** Matches `${name}`, or `${{…}}`, which is no placeholder (the JDK's `PropertyExpander`). */
+const PLACEHOLDER = /\$\{\{[^]*?(?:\}\}|$)|\$\{([^}]*)\}/g
 
 /**
  * Matches the next token of a JAAS file. The alternatives are, in order: white space, a comment, a
@@ -65,6 +76,7 @@ function readable(text: string, name: string): string {
 
 export class JaasFile {
   readonly #name: string
+  readonly #properties: SystemProperties
   /**
    * The login modules of each section. The field is private so that logging this object cannot
    * reveal the passwords in the modules' options.
@@ -72,8 +84,9 @@ export class JaasFile {
   readonly #sections = new Map<string, readonly Module[]>()
 
   /** Parses `text`, using `name` in error messages. Throws `JaasError` on a syntax error. */
-  constructor(text: string, name: string) {
+  constructor(text: string, name: string, properties: SystemProperties = () => undefined) {
     this.#name = name
+    this.#properties = properties
     const tokens = tokenize(readable(text, name), name)
     const next = (what: string, sign?: string): string => {
       const token = tokens.shift()
@@ -99,9 +112,7 @@ export class JaasFile {
         while (!isNext(';')) {
           const option = next('an option, or the ; after the last option,')
           next('=', '=')
-          // Java replaces `${name}` in an option's value with a system property. Baton replaces
-          // only `${/}`, which stands for the path separator.
-          options.set(option, next(`the value of ${option}`).replaceAll('${/}', '/'))
+          options.set(option, next(`the value of ${option}`))
         }
         next(';', ';')
         modules.push({ className, options })
@@ -161,7 +172,10 @@ export class JaasFile {
    * Kerberos module and a DIGEST-MD5 module, the Kerberos module is used, as in ZooKeeper.
    */
   #module(section: string): Module & { readonly isKerberos: boolean } {
-    const modules = this.#sections.get(section)
+    const modules = this.#sections.get(section)?.map(({ className, options }) => ({
+      className,
+      options: new Map([...options].map(([key, text]) => [key, this.#expand(section, key, text)])),
+    }))
     if (modules === undefined) throw new JaasError(`${this.#name} has no section "${section}"`)
     const kerberos = modules.find(({ className }) => className.endsWith('Krb5LoginModule'))
     if (kerberos !== undefined) return { ...kerberos, isKerberos: true }
@@ -175,6 +189,22 @@ export class JaasFile {
     }
     const options = new Map(digest.flatMap(each => [...each.options]))
     return { className: first.className, options, isKerberos: false }
+  }
+
+  #expand(section: string, option: string, text: string): string {
+    const where = `${this.#name}: "${section}": the value of ${option}`
+    const value = text.replace(PLACEHOLDER, (all, name?: string) => {
+      if (name === undefined) return all
+      const found = name === '/' ? '/' : (this.#properties(name) ?? jvmProperty(name))
+      if (found !== undefined) return found
+      // A password may contain `${…}` by chance, so the message must not quote it.
+      const shown = option === 'password' || option.startsWith(USER_PREFIX) ? 'NAME' : name
+      throw new JaasError(
+        `${where} contains \${${shown}}, but that property is not set: add -D${shown}=VALUE to the JVM flags`,
+      )
+    })
+    if (value === '' && text !== '') throw new JaasError(`${where} is empty after its expansion`)
+    return value
   }
 
   #lacks(section: string, className: string, option: string): JaasError {

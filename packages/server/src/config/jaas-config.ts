@@ -7,8 +7,15 @@ import type { ServerConfig } from './config.ts'
 const FILE_BYTES_MAX = 1_048_576
 const SECTION = 'Server'
 
-/** Adds the SASL credentials to the configuration. Throws `ConfigError` if the file is invalid. */
-export async function resolveJaas(disk: Disk, config: ServerConfig): Promise<ServerConfig> {
+/**
+ * Adds the SASL credentials to the configuration. `properties` has the values for the placeholders
+ * in the file. Throws `ConfigError` if the file is invalid.
+ */
+export async function resolveJaas(
+  disk: Disk,
+  config: ServerConfig,
+  properties: ReadonlyMap<string, string>,
+): Promise<ServerConfig> {
   const { auth } = config
   const { jaasFile = '' } = auth
   const logsInToPeers = auth.quorumSasl && config.quorum !== undefined
@@ -23,7 +30,9 @@ export async function resolveJaas(disk: Disk, config: ServerConfig): Promise<Ser
     throw new ConfigError(config.file, [what])
   }
   try {
-    const file = new JaasFile(new TextDecoder().decode(bytes), jaasFile)
+    const file = new JaasFile(new TextDecoder().decode(bytes), jaasFile, name =>
+      properties.get(name),
+    )
     const peers = logsInToPeers
       ? { accepts: file.server(auth.serverSection), logsInAs: file.client(auth.learnerSection) }
       : undefined

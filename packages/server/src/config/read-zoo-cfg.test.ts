@@ -128,3 +128,15 @@ test('a file named environment that belongs to another program does not stop the
     expect.stringContaining('environment cannot be read (EACCES)'),
   ])
 })
+
+test('a placeholder in the JAAS file stands for a JVM flag, a line of zoo.cfg, or a -D option', async () => {
+  const flags = `-Djava.security.auth.login.config=${join(directory, 'jaas.conf')} -Da=1 -Dc=0`
+  await write('zoo.cfg', 'dataDir=/data\nclientPort=2181\nb=2')
+  await write(
+    'jaas.conf',
+    'Server { x.DigestLoginModule required user_bob="${a}${zookeeper.b}${c}"; };',
+  )
+  const options = { environment: { SERVER_JVMFLAGS: flags }, overrides: [['c', '3']] }
+  const { auth } = await readZooCfg(disk, join(directory, 'zoo.cfg'), options)
+  expect(auth.sasl.passwords.get('bob')).toBe('123')
+})

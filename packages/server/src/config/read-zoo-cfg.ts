@@ -61,7 +61,12 @@ export async function readZooCfg(
     warnings: [...skipped, ...flags.warnings, ...unread, ...parsed.warnings],
   }
   if (isCopy) return config
-  return resolveQuorum(disk, flags.isExact ? await resolveJaas(disk, config) : config)
+  // ZooKeeper turns the lines of zoo.cfg into system properties, which replace the JVM's flags.
+  const lines = parseProperties(text).map(
+    ({ key, value }) => [`zookeeper.${key}`, value.trim()] as const,
+  )
+  const properties = new Map([...flags.properties, ...lines, ...overrides])
+  return resolveQuorum(disk, flags.isExact ? await resolveJaas(disk, config, properties) : config)
 }
 
 async function readFlagFiles(

@@ -32,3 +32,12 @@ test('ZooKeeper login properties are read from the JVM options, and the ZKFC opt
     ['zookeeper.sasl.client.username', 'zk'],
   ])
 })
+
+test("a placeholder in the controller's JAAS file stands for a JVM option or a -D option", async () => {
+  const jaas = CLIENT.replace('hunter2', '${pw}')
+  await expect(read({ [FILE]: '/jaas.conf' }, jaas)).rejects.toThrow('that property is not set')
+  expect(await read({ [FILE]: '/jaas.conf', pw: 'x' }, jaas)).toBeDefined()
+  const surroundings = { env: { HDFS_ZKFC_OPTS: '-Dpw=x' }, systemProperties: {}, warn() {} }
+  const conf = new Configuration(new Map(), surroundings).with([[FILE, '/jaas.conf']])
+  expect(await readJaasLogin(conf, filesDisk({ '/jaas.conf': jaas }))).toBeDefined()
+})

@@ -33,8 +33,12 @@ export async function readJaasLogin(
     const value = conf.getTrimmed(`zookeeper.${key}`) ?? ''
     return value === '' ? [] : [[key, value] as const]
   })
+  const flags = new Map(readFlags(name => conf.environment(name)))
+  const property = (name: string): string | undefined =>
+    conf.sourceOf(name) === '-D' ? conf.getRaw(name) : flags.get(name)
   try {
-    return jaasLogin(new JaasFile(new TextDecoder().decode(bytes), file), new Map(properties))
+    const jaas = new JaasFile(new TextDecoder().decode(bytes), file, property)
+    return jaasLogin(jaas, new Map(properties))
   } catch (error) {
     if (error instanceof JaasError) throw conf.problem(FILE, error.message)
     throw error
@@ -52,9 +56,15 @@ export function loginProperties(
   env: Readonly<Record<string, string | undefined>>,
 ): readonly (readonly [string, string])[] {
   const known = new Set([FILE, ...OTHERS.map(key => `zookeeper.${key}`)])
-  const words = VARIABLES.flatMap(name => (env[name] ?? '').split(/\s+/))
+  return readFlags(name => env[name]).filter(([key]) => known.has(key))
+}
+
+function readFlags(
+  variable: (name: string) => string | undefined,
+): readonly (readonly [string, string])[] {
+  const words = VARIABLES.flatMap(name => (variable(name) ?? '').split(/\s+/))
   return words.flatMap(word => {
-    const [, key = '', value = ''] = /^-D([^=]+)=["']?(.*?)["']?$/.exec(word) ?? []
-    return known.has(key) ? [[key, value] as const] : []
+    const [, key, value = ''] = /^-D([^=]+)=["']?(.*?)["']?$/.exec(word) ?? []
+    return key === undefined ? [] : [[key, value] as const]
   })
 }

@@ -26,7 +26,8 @@ export async function readSaslLogin(
   const bytes = await readFile(disk, file, BYTES_MAX)
   if (bytes === undefined) throw new ArgumentError(`${JAAS_FILE}=${file}: no such file`)
   try {
-    return jaasLogin(new JaasFile(new TextDecoder().decode(bytes), file), properties)
+    const property = (name: string) => properties.get(name.replace(/^zookeeper\./, ''))
+    return jaasLogin(new JaasFile(new TextDecoder().decode(bytes), file, property), properties)
   } catch (error) {
     if (error instanceof JaasError) throw new ArgumentError(error.message)
     throw error
