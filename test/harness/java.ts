@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import {
+  chmodSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -114,9 +115,15 @@ export function classesOf(program: string, peer: JavaPeer = 'hadoop'): string {
 }
 
 /** Returns the folder `name` in the user's cache. If it is missing, `fill` creates its content. */
-function cached(name: string, fill: (folder: string) => void): string {
+export function cached(name: string, fill: (folder: string) => void): string {
   const folder = join(peersCache(), name)
-  if (existsSync(folder)) return folder
+  if (!existsSync(folder)) create(folder, fill)
+  // Some tests run Java as another user.
+  chmodSync(folder, 0o755)
+  return folder
+}
+
+function create(folder: string, fill: (folder: string) => void): void {
   mkdirSync(peersCache(), { recursive: true })
   const aside = mkdtempSync(`${folder}.`)
   try {
@@ -126,7 +133,6 @@ function cached(name: string, fill: (folder: string) => void): string {
   } finally {
     rmSync(aside, { recursive: true, force: true })
   }
-  return folder
 }
 
 /** Returns the cache folder for the third-party programs that the tests compare Baton with. */

@@ -202,6 +202,11 @@ export class NameNodeProbe {
     await this.#ask(id, HAServiceProtocol.transitionToStandby, { source: 'userForced' })
   }
 
+  /** Does what `haadmin -transitionToObserver --forcemanual` does. */
+  async forceObserver(id: string): Promise<void> {
+    await this.#ask(id, HAServiceProtocol.transitionToObserver, { source: 'userForced' })
+  }
+
   #ask<Request, Response>(
     id: string,
     method: Method<Request, Response>,

@@ -1,99 +1,95 @@
-import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Application } from '../harness/application.ts'
 import { canConnect, run, until } from '../harness/child.ts'
-import type { Child, Ended, Teardown } from '../harness/child.ts'
-import type { Fabric } from '../harness/ensemble.ts'
+import type { Child, ChildOptions, Ended, Teardown } from '../harness/child.ts'
 import { fourLetterWord } from '../harness/four-letter-word.ts'
 import { MAIN } from '../harness/hadoop-cluster.ts'
 import type { ControllerKind } from '../harness/hadoop-cluster.ts'
-import { withNames } from '../harness/host-cluster.ts'
-import { classesOf, javaCommand, quickestHadoop } from '../harness/java.ts'
-import { nameNodeBean } from '../harness/name-node-beans.ts'
 import { NameNodeProbe } from '../harness/name-node-probe.ts'
-import { NamespaceFabric } from '../harness/namespace-fabric.ts'
-import { temporaryDirectory } from '../harness/paths.ts'
+import type { NamespaceFabric } from '../harness/namespace-fabric.ts'
 import { startRelay } from '../harness/relay.ts'
-import { writeSite } from '../harness/site.ts'
-import { createSshKey, sshServerCommand } from '../harness/ssh-server.ts'
 import { unitEnvironment } from '../harness/systemd-unit.ts'
-import { SERVER_LINES } from '../harness/zookeeper.ts'
-import { hold } from './hold.ts'
+import { DATA_NODES, daemonsOf, emptyCoordinationData } from './daemons.ts'
+import { jaasFlags, java, writeData } from './daemons.ts'
+import type { Daemon } from './daemons.ts'
+import { CLIENT_HOST, Hosts } from './hosts.ts'
 import { Part } from './part.ts'
+import { logIn, readBean } from './probes.ts'
 import { PORTS } from './schedule.ts'
 import type { Setup } from './schedule.ts'
+import { writeSecrets } from './secrets.ts'
+import { configuration, nameNodesOf, NAMESERVICE, parentZnode } from './site-files.ts'
+import { serverAddresses, stateDirectory, writeSiteFiles } from './site-files.ts'
+import type { Site, Special } from './site-files.ts'
 
-const DATA_NODE_HOST = 7
-const CLIENT_HOST = 8
-const ALL_HOSTS = [1, 2, 3, 4, 5, 6, DATA_NODE_HOST, CLIENT_HOST]
-const DATA_NODES = ['dn1', 'dn2', 'dn3']
-const FENCING = { sshfence: 'sshfence', true: 'shell(/bin/true)' }
-const CHEAP_JAVA = ['-Xms48m', '-Xmx256m', '-XX:CICompilerCount=1']
+/** The choices of a setup that `reset` can change on a running cluster. */
+const CHANGEABLE = ['fencing', 'clients', 'journal', 'zookeeper']
+const OBSERVER = 'nn-observer'
 
-/**
- * A complete HDFS that runs one schedule after another. Hosts 1 to 3 are for the NameNodes, and hosts
- * 4 to 6 for the servers if these run apart. Each of them has its own disk.
- */
+/** A complete HDFS that runs one schedule after another. */
 export class Cluster {
   readonly parts: Part[] = []
   readonly applications = new Map<string, Application>()
+  readonly hosts: Hosts
   readonly fabric: NamespaceFabric
+  /** The NameNodes' `hadoop.log.dir`. */
+  readonly directory: string
   readonly logs: string
   controllers: ControllerKind = 'baton'
-  /** Asks each NameNode from its own host, which no failure of the network hinders. */
+  /** Asks nn1 to nn3, each from its own host, which no failure of the network hinders. */
   probe = new NameNodeProbe({})
-  #setup: Setup
-  #runCount = 0
+  /** Asks nn1 to nn3 through the network, as a client does. */
+  clientProbe = new NameNodeProbe({})
+  /** Is like `probe`, but also knows the Observer and the second nameservice. */
+  #probeOfAll = new NameNodeProbe({})
+  #site: Site
   readonly #teardown: Teardown
   readonly #program: readonly string[]
-  readonly #directory: string
-  readonly #named: Fabric
 
-  private constructor(
-    teardown: Teardown,
-    program: readonly string[],
-    setup: Setup,
-    fabric: NamespaceFabric,
-    directory: string,
-  ) {
+  private constructor(teardown: Teardown, program: readonly string[], site: Site) {
     this.#teardown = teardown
     this.#program = program
-    this.#setup = setup
-    this.fabric = fabric
-    this.#directory = directory
-    this.#named = withNames(fabric, ALL_HOSTS.length, directory)
-    this.logs = join(directory, 'logs')
+    this.#site = site
+    this.hosts = site.hosts
+    this.fabric = site.hosts.fabric
+    this.directory = site.hosts.directory
+    this.logs = join(this.directory, 'logs')
     mkdirSync(this.logs)
   }
 
-  /** Starts all but the controllers and applications. `program` is the command that runs Baton. */
-  static async start(teardown: Teardown, program: readonly string[], setup: Setup) {
-    const { path, remove } = temporaryDirectory('chaos')
-    teardown.add(remove)
-    const fabric = await NamespaceFabric.create(ALL_HOSTS.length)
-    teardown.add(() => fabric.close())
-    await fabric.useGateway()
-    const cluster = new Cluster(teardown, program, setup, fabric, path)
-    await cluster.#mountDisks()
-    cluster.#configure()
-    await cluster.#startServers()
-    await cluster.#startHdfs()
+  /** Starts all but the controllers. `program` is Node and the bundle of Baton in a checkout. */
+  static async start(
+    teardown: Teardown,
+    program: readonly string[],
+    setup: Setup,
+    special: Special = {},
+  ): Promise<Cluster> {
+    const hosts = await Hosts.create(teardown, setup, join(program[1], '../../../../..'))
+    const site = { hosts, setup, special, run: 0 }
+    await writeSecrets(hosts, setup.kerberos !== 'none' || setup.web === 'https')
+    writeSiteFiles(site)
+    await writeData(site)
+    const cluster = new Cluster(teardown, program, site)
+    await cluster.#start()
     return cluster
   }
 
-  /** True if the cluster has the hosts that this setup needs. */
-  fits({ namenodes, servers }: Setup): boolean {
-    return namenodes === this.#setup.namenodes && servers === this.#setup.servers
+  /** True if `reset` can give the cluster this setup. */
+  fits(setup: Setup): boolean {
+    const isFine = (key: string) => CHANGEABLE.includes(key) || setup[key] === this.#site.setup[key]
+    return Object.keys(setup).every(isFine)
   }
 
   /** Returns the numbers of the hosts that a word of a schedule names. */
   hostsOf(place: string): readonly number[] {
-    const servers = this.#setup.servers === 'apart' ? [4, 5, 6] : [1, 2, 3]
-    const [, kind, number] = /^(host|server)(\d)$/.exec(place) ?? []
-    if (kind !== undefined) return [Number(number) + (kind === 'host' ? 0 : servers[0] - 1)]
-    const namenodes = ALL_HOSTS.slice(0, Number(this.#setup.namenodes))
-    const others = { datanodes: [DATA_NODE_HOST], clients: [CLIENT_HOST], all: ALL_HOSTS }
-    return { namenodes, servers, ...others }[place] ?? []
+    return this.hosts.of(place)
+  }
+
+  /** Returns all addresses of a place. This process counts as a client. */
+  addressesOf(place: string): string[] {
+    const own = ['clients', 'all'].includes(place) ? [this.fabric.ownHost] : []
+    return [...this.hostsOf(place).flatMap(host => this.hosts.addresses(host)), ...own]
   }
 
   /** Returns the daemons that a word names: `jn1`, all `jn`, or all on `host1`. */
@@ -105,91 +101,139 @@ export class Cluster {
   }
 
   address(host: number): string {
-    return this.fabric.clientAddress(host).host
+    return this.hosts.address(host)
   }
 
   disk(host: number): string {
-    return join(this.#directory, `disk${host}`)
+    return this.hosts.disk(host)
+  }
+
+  stateDirectory(host: number): string {
+    return stateDirectory(this.#site, host)
+  }
+
+  /** The parent of this run's lock and breadcrumb. */
+  get znode(): string {
+    return `${parentZnode(this.#site)}/${NAMESERVICE}`
   }
 
   baton(host: number, args: readonly string[]): Promise<Ended> {
     return this.#run(host, [...this.#program, ...args])
   }
 
-  hadoop(host: number, tool: keyof typeof MAIN, args: readonly string[]): Promise<Ended> {
-    return this.#run(host, [...this.#java(host, MAIN[tool]), ...args])
+  /** Runs `baton zkcli` on a NameNode's host, with the login of its controller. */
+  zkcli(host: number, args: readonly string[]): Promise<Ended> {
+    const servers = serverAddresses(this.hosts, PORTS.zookeeper).join(',')
+    const login = `CLIENT_JVMFLAGS=${jaasFlags(this.#site, host)}`
+    return this.#run(host, ['env', login, ...this.#program, 'zkcli', '-server', servers, ...args])
   }
 
-  /**
-   * Makes nn1 active under new controllers. These get a new znode and a new state directory, so that
-   * they know nothing of earlier schedules.
-   */
-  async reset(setup: Setup, controllers: ControllerKind): Promise<void> {
-    const [first, ...others] = this.partsOf('zkfc')
+  hadoop(host: number, tool: keyof typeof MAIN, args: readonly string[]): Promise<Ended> {
+    return this.#run(host, [...java(this.hosts, host, MAIN[tool]), ...args])
+  }
+
+  /** Fetches a JMX bean from the NameNode on a host. */
+  bean(host: number, name: string): Promise<Record<string, unknown>> {
+    return readBean(this.#site, host, name)
+  }
+
+  /** Starts a program of `test/peers/java` as the site's user. */
+  startJava(program: string, name: string, host: number, args: readonly string[]): Child {
+    const command = [...java(this.hosts, host, program), ...args]
+    return this.#teardown.start({ name, ...this.#options({ name, host, command }), stdin: 'pipe' })
+  }
+
+  /** Adds `baton client-agent`, which has only the capability that its unit grants. */
+  addAgent(host: number): Part {
+    const command = [...this.#program, 'client-agent']
+    return this.#add(() => ({ name: 'agent', host, command, unit: 'baton-client-agent.service' }))
+  }
+
+  /** Makes nn1 active under new controllers, and replaces the servers if the setup has others. */
+  async reset(setup: Setup, controllers: ControllerKind, special = this.#site.special) {
     await this.#deactivate()
-    this.#setup = setup
+    const { setup: earlier, run: count } = this.#site
+    this.#site = { hosts: this.hosts, setup, special, run: count + 1 }
     this.controllers = controllers
-    this.#runCount += 1
-    this.#configure()
-    succeeded(await this.baton(1, ['zkfc', '-formatZK', '-nonInteractive']))
-    first.start()
-    const isActive = async (): Promise<boolean> => (await this.probe.state('nn1')) === 'active'
-    await until('nn1 is active', isActive, { everyMs: 250, watch: [first.child] })
+    writeSiteFiles(this.#site)
+    await this.#replaceServers(earlier)
+
+    const nameNodes = nameNodesOf(this.#site)
+    const firsts = nameNodes.filter(({ suffix }) => suffix.endsWith('1'))
+    const controllerOf = ({ suffix }): Part => this.partsOf(`zkfc${suffix}`)[0]
+    // The second format needs the parent znode that the first one creates.
+    for (const first of firsts) {
+      succeeded(await this.baton(first.host, ['zkfc', '-formatZK', '-nonInteractive']))
+      controllerOf(first).start()
+    }
+    for (const first of firsts) {
+      const isActive = async () => (await this.#probeOfAll.state(first.id)) === 'active'
+      const options = { everyMs: 250, watch: [controllerOf(first).child] }
+      await until(`${first.id} is active`, isActive, options)
+    }
+    if (setup.observer === 'yes') await this.#probeOfAll.forceObserver(OBSERVER)
+    const others = nameNodes.filter(each => !firsts.includes(each)).map(controllerOf)
     for (const part of others) part.start()
     if (this.applications.size === 0) await this.#startApplications()
-    for (const { name, child } of others) {
+    // The controller of an Observer stays out of the election.
+    for (const { name, child } of others.filter(part => part.name !== 'zkfc-observer')) {
       const watches = (): boolean => /should become standby|lockHeldByOther/.test(child.log)
       await until(`${name} watches the lock`, watches, { everyMs: 250, watch: [child] })
     }
   }
 
   /**
-   * Ends the controllers and makes a standby active. The active NameNode would answer from memory,
-   * and so hide an edit that the JournalNodes have lost.
+   * Ends the controllers and makes a standby active. The active NameNode and the Observer would answer
+   * from memory, and so hide an edit that the JournalNodes have lost.
    */
   async activateAnother(): Promise<void> {
-    const wereActive = await this.#deactivate()
-    const [{ name }] = this.partsOf('nn').filter(part => !wereActive.includes(part.name))
+    const served = await this.#deactivate()
+    const [{ name }] = this.partsOf('nn').filter(part => !served.includes(part.name))
     await this.probe.forceActive(name)
   }
 
-  /** Ends the controllers, sends the active NameNodes to standby, and returns their names. */
+  /** Ends the controllers, sends the NameNodes that serve clients to standby, and returns their names. */
   async #deactivate(): Promise<readonly string[]> {
-    for (const part of this.partsOf('zkfc')) {
-      const release = part.holdDown('SIGKILL')
-      await part.child?.exited
-      release()
+    await end(this.parts.filter(({ name }) => name.startsWith('zkfc')))
+    const served: string[] = []
+    for (const { id } of nameNodesOf(this.#site)) {
+      const state = await this.#probeOfAll.state(id, 60_000)
+      if (state !== 'active' && state !== 'observer') continue
+      await this.#probeOfAll.forceStandby(id)
+      served.push(id)
     }
-    const active = await this.probe.active(60_000)
-    for (const id of active) await this.probe.forceStandby(id)
-    return active
+    return served
   }
 
   /** Returns what does not work yet, or undefined if the cluster is whole. */
   async problem(): Promise<string | undefined> {
     const dead = this.parts.find(part => part.child !== undefined && part.running === undefined)
     if (dead !== undefined) return `${dead.name} does not run`
+    const ofServers = await this.#problemOfServers()
+    if (ofServers !== undefined) return ofServers
+    for (const { id, host } of nameNodesOf(this.#site)) {
+      const state = await this.#probeOfAll.state(id)
+      if (!['active', 'standby', 'observer'].includes(state)) return `${id} does not answer`
+      // A NameNode that exits during the request is found by the next call.
+      const read = (bean: string) =>
+        this.bean(host, bean).catch((error: unknown) => ({ FSState: String(error) }))
+      const { FSState } = await read('FSNamesystemState')
+      if (FSState !== 'Operational') return `the state of ${id} is ${FSState}`
+      // After a cut, TCP may hold back the DataNodes' reports of new blocks for many seconds.
+      const { LiveNodes = '{}' } = await read('NameNodeInfo')
+      const heard = Object.values(JSON.parse(LiveNodes)).filter(one => one.lastContact <= 3)
+      if (heard.length !== DATA_NODES.length) return `${id} lacks DataNodes`
+    }
+    return undefined
+  }
+
+  async #problemOfServers(): Promise<string | undefined> {
     for (const { name, host } of this.partsOf('zk')) {
       const answer = await fourLetterWord(this.fabric.clientAddress(host), 'srvr')
       if (!answer.includes('Mode: ')) return `${name} does not serve`
     }
     for (const { name, host } of this.partsOf('jn')) {
       if (!(await canConnect(this.address(host), PORTS.journal))) return `${name} does not listen`
-    }
-    for (const { name, host } of this.partsOf('nn')) {
-      const state = await this.probe.state(name)
-      if (state !== 'active' && state !== 'standby') return `${name} does not answer`
-      // A NameNode that exits during the request is found by the next call.
-      const read = (bean: string) =>
-        nameNodeBean(PORTS.http, bean, this.address(host)).catch((error: unknown) => ({
-          FSState: String(error),
-        }))
-      const { FSState } = await read('FSNamesystemState')
-      if (FSState !== 'Operational') return `the state of ${name} is ${FSState}`
-      // After a cut, TCP may hold back the DataNodes' reports of new blocks for many seconds.
-      const { LiveNodes = '{}' } = await read('NameNodeInfo')
-      const heard = Object.values(JSON.parse(LiveNodes)).filter(one => one.lastContact <= 3)
-      if (heard.length !== DATA_NODES.length) return `${name} lacks DataNodes`
     }
     return undefined
   }
@@ -205,102 +249,19 @@ export class Cluster {
     return ticks.reduce((total, each) => total + 10 * Number(each), 0)
   }
 
-  async #mountDisks(): Promise<void> {
-    for (const host of new Set([...this.hostsOf('namenodes'), ...this.hostsOf('servers')])) {
-      const path = this.disk(host)
-      const unmount = await hold(
-        `mkdir '${path}'; truncate -s 256M '${path}.img'; mkfs.ext4 -q '${path}.img'
-        mount -o loop '${path}.img' '${path}'`,
-        `fsfreeze -u '${path}' 2>/dev/null || :; umount -l '${path}'`,
-      )
-      this.#teardown.add(unmount)
-    }
-  }
-
-  /** Writes the site files of each host. All timeouts have their defaults. */
-  #configure(): void {
-    const servers = (port: number): string[] =>
-      this.hostsOf('servers').map(host => `${this.address(host)}:${port}`)
-    const nameNodes = this.hostsOf('namenodes')
-    const addresses = nameNodes.flatMap(host => [
-      [`dfs.namenode.rpc-address.mycluster.nn${host}`, `${this.address(host)}:${PORTS.rpc}`],
-      [`dfs.namenode.http-address.mycluster.nn${host}`, `${this.address(host)}:${PORTS.http}`],
-      [`dfs.namenode.name.dir.mycluster.nn${host}`, `file://${this.disk(host)}/name`],
-    ])
-    const methods = this.#setup.fencing.split(',').map(method => FENCING[method])
-    for (const host of ALL_HOSTS) {
-      const core = {
-        'ha.zookeeper.quorum': servers(PORTS.zookeeper).join(','),
-        'ha.zookeeper.parent-znode': `/run-${this.#runCount}`,
-        'hadoop.tmp.dir': join(this.#directory, 'tmp'),
+  async #start(): Promise<void> {
+    const daemons = (): readonly Daemon[] => daemonsOf(this.#site, this.#program, this.controllers)
+    for (const at of daemons().keys()) this.#add(() => daemons()[at])
+    for (const [kind, port] of Object.entries({ dns: 53, kdc: 88 })) {
+      for (const part of this.partsOf(kind)) {
+        part.start()
+        const listens = () => canConnect(this.address(part.host), port)
+        await until(`${part.name} listens`, listens, { watch: [part.child] })
       }
-      const hdfs = {
-        ...Object.fromEntries(addresses),
-        'dfs.ha.namenodes.mycluster': nameNodes.map(each => `nn${each}`).join(','),
-        'dfs.ha.namenode.id': nameNodes.includes(host) ? `nn${host}` : undefined,
-        'dfs.namenode.shared.edits.dir': `qjournal://${servers(PORTS.journal).join(';')}/mycluster`,
-        'dfs.journalnode.edits.dir': join(this.disk(host), 'journal'),
-        'dfs.namenode.resource.du.reserved': '1048576',
-        'dfs.namenode.safemode.extension': '0',
-        'dfs.ha.fencing.methods': methods.join('\n'),
-        'dfs.ha.fencing.ssh.private-key-files': join(this.#directory, 'key'),
-        'baton.zkfc.state-dir': join(this.disk(host), `state-${this.#runCount}`),
-      }
-      writeSite(this.#configuration(host), { core, hdfs })
     }
-  }
-
-  async #startServers(): Promise<void> {
-    const hosts = this.hostsOf('servers')
-    const peers = hosts.map((host, at) => `server.${at + 1}=${this.address(host)}:2888:3888`)
-    for (const [at, host] of hosts.entries()) {
-      const data = join(this.disk(host), 'zookeeper')
-      mkdirSync(data)
-      writeFileSync(join(data, 'myid'), `${at + 1}\n`)
-      const file = join(this.#configuration(host), 'zoo.cfg')
-      const own = [`dataDir=${data}`, `clientPort=${PORTS.zookeeper}`, 'preAllocSize=1024']
-      const lines = [...SERVER_LINES, 'initLimit=10', 'syncLimit=5', ...own, ...peers]
-      writeFileSync(file, `${lines.join('\n')}\n`)
-      const server = (): string[] => [...this.#program, 'server', file]
-      this.#add(`zk${at + 1}`, host, server, 'baton-server.service').start()
-      const journalNode = (): string[] => [...this.#program, 'journalnode']
-      this.#add(`jn${at + 1}`, host, journalNode, 'baton-journalnode.service').start()
-    }
-    await this.#untilWhole()
-  }
-
-  async #startHdfs(): Promise<void> {
-    const key = join(this.#directory, 'key')
-    await createSshKey(key)
-    succeeded(await this.hadoop(1, 'nn', ['-format', '-nonInteractive']))
-    const [, ...standbys] = this.hostsOf('namenodes')
-    for (const host of standbys) {
-      cpSync(join(this.disk(1), 'name'), join(this.disk(host), 'name'), { recursive: true })
-    }
-    const relays = {}
-    for (const host of this.hostsOf('namenodes')) {
-      const address = this.address(host)
-      const sshd = sshServerCommand(join(this.#configuration(host), 'sshd'), { address, key })
-      this.#add(`sshd${host}`, host, () => sshd).start()
-      this.#add(`nn${host}`, host, () => this.#java(host, MAIN.nn)).start()
-      this.#add(`zkfc${host}`, host, () =>
-        this.controllers === 'baton' ? [...this.#program, 'zkfc'] : this.#java(host, MAIN.zkfc),
-      )
-      const rpc = await startRelay(this.#teardown, {
-        path: join(this.#directory, `nn${host}.sock`),
-        target: { host: address, port: PORTS.rpc },
-        wrap: command => this.fabric.command(host, command),
-      })
-      relays[`nn${host}`] = { rpc }
-    }
-    this.probe = new NameNodeProbe(relays)
-    this.#teardown.add(() => this.probe.close())
-    this.#add('datanodes', DATA_NODE_HOST, () => [
-      ...this.#java(DATA_NODE_HOST, 'DataNodes', [classesOf('DataNodes')]),
-      this.address(DATA_NODE_HOST),
-      ...DATA_NODES.map(name => join(this.#directory, name)),
-    ]).start()
-    await this.#untilWhole()
+    await this.#connectProbes()
+    for (const part of this.parts) if (!part.name.startsWith('zkfc')) part.start()
+    await this.#untilNo(() => this.problem())
   }
 
   async #startApplications(): Promise<void> {
@@ -315,53 +276,80 @@ export class Cluster {
     await Promise.all(started)
   }
 
-  startJava(program: string, name: string, host: number, args: readonly string[]): Child {
-    return this.#teardown.start({
-      name,
-      command: this.#named.command(host, [
-        ...this.#java(host, program, [classesOf(program)]),
-        ...args,
-      ]),
-      logFile: join(this.logs, `${name}.log`),
-      stdin: 'pipe',
+  async #connectProbes(): Promise<void> {
+    const login = await logIn(this.#site)
+    const [relays, own, direct] = [{}, {}, {}]
+    for (const { id, host } of nameNodesOf(this.#site)) {
+      const target = { host: this.address(host), port: PORTS.rpc }
+      const wrap = (command: readonly string[]) => this.fabric.command(host, command)
+      const path = join(this.directory, `${id}.sock`)
+      relays[id] = { rpc: await startRelay(this.#teardown, { path, target, wrap }) }
+      if (!this.hostsOf('namenodes').includes(host)) continue
+      own[id] = relays[id]
+      direct[id] = { host: target.host, rpc: target.port }
+    }
+    const probes = [relays, own, direct].map(ports => new NameNodeProbe(ports, login))
+    this.#teardown.add(() => probes.forEach(probe => probe.close()))
+    ;[this.#probeOfAll, this.probe, this.clientProbe] = probes
+  }
+
+  /** The journals keep their data, as in a migration. The coordination service starts afresh. */
+  async #replaceServers(earlier: Setup): Promise<void> {
+    const { journal, zookeeper } = this.#site.setup
+    const journalNodes = journal === earlier.journal ? [] : this.partsOf('jn')
+    const servers = zookeeper === earlier.zookeeper ? [] : this.partsOf('zk')
+    await end([...journalNodes, ...servers])
+    if (servers.length > 0) await emptyCoordinationData(this.hosts)
+    for (const part of [...journalNodes, ...servers]) part.start()
+    await this.#untilNo(() => this.#problemOfServers())
+  }
+
+  async #untilNo(problem: () => Promise<string | undefined>): Promise<void> {
+    let last: string | undefined
+    const isOver = async (): Promise<boolean> => (last = await problem()) === undefined
+    const watch = this.parts.flatMap(({ running }) => running ?? [])
+    await until('the cluster starts', isOver, { everyMs: 1000, watch }).catch((cause: unknown) => {
+      throw new Error(`the cluster did not start: ${last}`, { cause })
     })
   }
 
-  async #untilWhole(): Promise<void> {
-    const isWhole = async (): Promise<boolean> => (await this.problem()) === undefined
-    const watch = this.parts.flatMap(({ child }) => child ?? [])
-    await until('the cluster has started', isWhole, { everyMs: 500, watch })
-  }
-
-  #add(name: string, host: number, command: () => readonly string[], unit?: string): Part {
-    const part = new Part(this.#teardown, name, host, () => ({
-      command: this.#named.command(host, command()),
-      logFile: join(this.logs, `${name}.log`),
-      env: { ...(unit && unitEnvironment(unit)), HADOOP_CONF_DIR: this.#configuration(host) },
-      cwd: this.#directory,
-    }))
+  #add(daemon: () => Daemon): Part {
+    const { name, host } = daemon()
+    const part = new Part(this.#teardown, name, host, () => this.#options(daemon()))
     this.parts.push(part)
     return part
   }
 
+  #options({ name, host, command, unit, isSystem }: Daemon): Omit<ChildOptions, 'name'> {
+    const launched = [...(this.#site.special.launcher?.(name) ?? []), ...command]
+    return {
+      command: isSystem
+        ? this.hosts.asRoot(host, launched)
+        : this.hosts.asUser(host, launched, name === 'agent' ? 'net_admin' : undefined),
+      logFile: join(this.logs, `${name}.log`),
+      env: {
+        ...(unit && unitEnvironment(unit)),
+        HADOOP_CONF_DIR: configuration(this.hosts, host),
+        SERVER_JVMFLAGS: jaasFlags(this.#site, host).join(' '),
+      },
+    }
+  }
+
   #run(host: number, command: readonly string[]): Promise<Ended> {
-    const env = { HADOOP_CONF_DIR: this.#configuration(host) }
-    return run(this.#named.command(host, command), { env })
-  }
-
-  #java(host: number, main: string, classes: readonly string[] = []): string[] {
-    return javaCommand('hadoop', main, {
-      flags: [...CHEAP_JAVA, ...quickestHadoop(), `-Dhadoop.log.dir=${this.#directory}`],
-      classPath: [this.#configuration(host), ...classes],
-    })
-  }
-
-  #configuration(host: number): string {
-    return join(this.#directory, `conf${host}`)
+    const env = { HADOOP_CONF_DIR: configuration(this.hosts, host) }
+    return run(this.hosts.asUser(host, command), { env })
   }
 }
 
-function succeeded(ended: Ended): Ended {
+async function end(parts: readonly Part[]): Promise<void> {
+  for (const part of parts) {
+    const release = part.holdDown('SIGKILL')
+    await part.child?.exited
+    release()
+  }
+}
+
+export function succeeded(ended: Ended): Ended {
   if (ended.exitCode !== 0)
     throw new Error(`a command exited with ${ended.exitCode}: ${ended.text}`)
   return ended

@@ -39,9 +39,9 @@ export class Part {
     })
   }
 
-  /** Does what systemd would. A NameNode that the schedule did not end waits for the operator. */
+  /** Does what systemd would. If nn1, nn2 or nn3 ends unasked, it waits for the operator. */
   supervise(): void {
-    if (this.#wasEndedOnPurpose || !this.name.startsWith('nn')) this.start()
+    if (this.#wasEndedOnPurpose || !/^nn\d/.test(this.name)) this.start()
   }
 
   /** Ends the process, and keeps it from starting until the returned function is called. */

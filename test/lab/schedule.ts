@@ -13,8 +13,9 @@
  *
  * `host1` to `host3` are the hosts of the NameNodes (`nn1`), with their controllers (`zkfc1`) and ssh
  * servers (`sshd1`). `server1` to `server3` are the hosts of the JournalNodes (`jn1`) and coordination
- * servers (`zk1`). A `#` begins a comment.
+ * servers (`zk1`). A `#` begins a comment. `traits.ts` has the words for sites and their surroundings.
  */
+import { missingTrait, SERVICES, surroundingActions, TRAITS } from './traits.ts'
 
 /** The choices of the setup line. The first value of each is the simplest. */
 export const SETUPS = {
@@ -47,6 +48,7 @@ export const SETUPS = {
     'short-timeouts',
     'million-files',
   ],
+  ...TRAITS,
 } as const
 
 /** The choices of the limits line, with their defaults. The numbers are seconds. */
@@ -90,9 +92,9 @@ export const PORTS = {
 /** The actions, with the words that each of their arguments can be. */
 const ACTIONS = {
   /** SIGKILL. */
-  kill: [PARTS],
+  kill: [[...PARTS, ...SERVICES]],
   /** SIGSTOP. */
-  stop: [PARTS],
+  stop: [[...PARTS, ...SERVICES]],
   /** SIGCONT, as somebody may send it to a NameNode that its controller has frozen. */
   continue: [PARTS],
   /** Leaves 2 % of a processor. */
@@ -111,9 +113,7 @@ const ACTIONS = {
   block: [PLACES, PLACES, Object.keys(PORTS)],
   /** Drops a share of the packets to and from a place. */
   lose: [PLACES, ['10%', '25%', '50%']],
-  /** These two strike the disk that holds the data of all daemons of a host. */
-  fill: [HOSTS],
-  freeze: [HOSTS],
+  ...surroundingActions(HOSTS, PLACES),
   /** The controller of this host finds its state directory read-only when it next starts. */
   'read-only': [numbered('host')],
 
@@ -260,6 +260,8 @@ function parseStep(line: string, setup: Setup, earlier: readonly string[]): Step
   if (action in NEEDS && NEEDS[action] !== setup.variant) {
     throw new Error(`"${line}": this step needs variant=${NEEDS[action]}`)
   }
+  const trait = missingTrait(setup, step)
+  if (trait) throw new Error(`"${line}": this step needs ${trait}=${TRAITS[trait][1]}`)
   return step
 }
 
