@@ -13,35 +13,35 @@ import { SITE_SETTINGS } from '@baton/diagnosis/settings'
 const PAGE = fileURLToPath(new URL('../../../deploy/settings.md', import.meta.url))
 const isOwn = ({ key }: Setting): boolean => key.startsWith('baton.')
 
-function table(settings: readonly Setting[]): string {
-  const head = ['key', 'unit', 'default', 'since', 'reason']
-  const rows = settings.map(one => {
-    const usual = one.default ? `\`${one.default}\`` : 'unset'
-    return [`\`${one.key}\``, one.unit, usual, one.since, one.reason]
-  })
+/** Sorts the keys by name. A key that several commands read has one row. */
+function table(settings: readonly Setting[], columns: Record<string, (one: Setting) => string>) {
+  const byKey = new Map(settings.map(one => [one.key, one]))
+  const sorted = [...byKey.values()].sort((a, b) => a.key.localeCompare(b.key, 'en'))
+  const head = Object.keys(columns)
+  const rows = sorted.map(one => Object.values(columns).map(cell => cell(one)))
   return [head, head.map(() => '---'), ...rows].map(cells => `| ${cells.join(' | ')} |`).join('\n')
 }
 
-/** Lists the keys by the release that first read them. */
-function names(settings: readonly Setting[]): string {
-  const releases = [...new Set(settings.map(({ since }) => since))].sort()
-  const lines = releases.map(release => {
-    const keys = settings.filter(({ since }) => since === release).map(({ key }) => `\`${key}\``)
-    return `- **Since ${release}:** ${[...new Set(keys)].sort().join(', ')}`
-  })
-  return lines.join('\n')
-}
+const key = (one: Setting) => `\`${one.key}\``
+const usual = (one: Setting) => (one.default ? `\`${one.default}\`` : 'unset')
+const since = (one: Setting) => one.since
+const reason = (one: Setting) => one.reason ?? ''
+const OWN = { key, unit: (one: Setting) => one.unit, default: usual, since, meaning: reason }
+const FOREIGN = { key, default: usual, since, 'in Baton': reason }
 
 const PARTS = {
-  site: table(SITE_SETTINGS),
-  server: table(SERVER_SETTINGS.filter(isOwn)),
-  hadoop: names(HADOOP_SETTINGS),
-  zookeeper: names(SERVER_SETTINGS.filter(one => !isOwn(one))),
+  site: table(SITE_SETTINGS, OWN),
+  server: table(SERVER_SETTINGS.filter(isOwn), OWN),
+  hadoop: table(HADOOP_SETTINGS, FOREIGN),
+  zookeeper: table(
+    SERVER_SETTINGS.filter(one => !isOwn(one)),
+    FOREIGN,
+  ),
 }
 
 test("each of Baton's own keys has a unit and a reason", () => {
   const own = [...SITE_SETTINGS, ...SERVER_SETTINGS.filter(isOwn)]
-  expect(own.filter(({ unit, reason }) => !unit || !reason).map(({ key }) => key)).toEqual([])
+  expect(own.filter(one => !one.unit || !one.reason).map(key)).toEqual([])
 })
 
 test('deploy/settings.md shows the keys that the code defines', async () => {

@@ -29,7 +29,10 @@ export interface Setting<T = unknown> {
   readonly unit: string
   /** The first release of Baton that reads this key. */
   readonly since: string
-  /** What the key does and why an operator would change it, in Markdown. Baton's keys have one. */
+  /**
+   * The manual's text, in Markdown. Each of Baton's own keys says what it does. A key of Hadoop or
+   * ZooKeeper has a text only if Baton treats it differently.
+   */
   readonly reason: string | undefined
   /** True for a ZooKeeper key that can be set only in zoo.cfg, not as a Java system property. */
   readonly fileOnly: boolean
@@ -58,6 +61,11 @@ export function row(
   const { unit = type.unit, since = '0.1', reason, fileOnly = false } = more
   const text = usual === undefined ? undefined : String(usual)
   return { key, type, default: text, unit, since, reason, fileOnly }
+}
+
+/** Returns a key of Hadoop or ZooKeeper with the manual's note on how Baton treats it. */
+export function noted<T>(setting: Setting<T>, reason: string): Setting<T> {
+  return { ...setting, reason }
 }
 
 /** A table of settings, indexed by the name that the code uses for each value. */

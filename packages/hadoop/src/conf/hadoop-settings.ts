@@ -3,7 +3,7 @@
  * meaning as in Hadoop. It also has Hadoop's default, unless its definition below gives another.
  */
 import { assert, parseAddress, type Address } from '@baton/runtime'
-import { bytes, lenientFlag, ms, row, text, whole } from '@baton/runtime/settings'
+import { bytes, lenientFlag, ms, noted, row, text, whole } from '@baton/runtime/settings'
 import type { Setting, Settings, ValueType } from '@baton/runtime/settings'
 import { hadoopDefault } from './defaults.ts'
 import { CORE, HDFS } from './gen/hadoop-tables.ts'
@@ -78,19 +78,27 @@ export const CONTROLLER_KEYS = {
   connectRetryIntervalMs: hadoop('ha.health-monitor.connect-retry-interval.ms', ms(1)),
   sleepAfterDisconnectMs: hadoop('ha.health-monitor.sleep-after-disconnect.ms', ms(1)),
   /** How long to wait for the NameNode's response to each of the two health check calls. */
-  healthTimeoutMs: hadoop('ha.health-monitor.rpc-timeout.ms', ms(1)),
+  healthTimeoutMs: noted(
+    hadoop('ha.health-monitor.rpc-timeout.ms', ms(1)),
+    'A hung NameNode is replaced sooner, and a busy one [later](failover.md#when-the-active-namenode-fails)',
+  ),
   connectTimeoutMs: hadoop('ipc.client.connect.timeout', ms(1)),
-  newActiveTimeoutMs: hadoop('ha.failover-controller.new-active.rpc-timeout.ms', ms(1)),
-  gracefulFenceTimeoutMs: hadoop('ha.failover-controller.graceful-fence.rpc-timeout.ms', ms(1)),
-  threadDumpTimeoutMs: hadoop('dfs.ha.zkfc.nn.http.timeout.ms', ms()),
+  newActiveTimeoutMs: noted(
+    hadoop('ha.failover-controller.new-active.rpc-timeout.ms', ms(1)),
+    'If unset, it counts from the last progress. If set, it limits the whole activation',
+  ),
+  gracefulFenceTimeoutMs: noted(
+    hadoop('ha.failover-controller.graceful-fence.rpc-timeout.ms', ms(1)),
+    '`baton switchover` waits longer',
+  ),
+  threadDumpTimeoutMs: noted(hadoop('dfs.ha.zkfc.nn.http.timeout.ms', ms()), '0: no thread dump'),
 }
 
 /** The keys that decide when a NameNode counts a DataNode as stale. */
 export const DATANODE_KEYS = {
-  staleIntervalMs: hadoop(
-    'dfs.namenode.stale.datanode.interval',
-    whole(1, Number.MAX_SAFE_INTEGER, 'ms'),
-    '0.2',
+  staleIntervalMs: noted(
+    hadoop('dfs.namenode.stale.datanode.interval', whole(1, Number.MAX_SAFE_INTEGER, 'ms'), '0.2'),
+    'After this time and three missed heartbeats, a DataNode no longer counts as reaching a NameNode',
   ),
   heartbeatIntervalMs: hadoop('dfs.heartbeat.interval', seconds, '0.2'),
 }
@@ -98,11 +106,17 @@ export const DATANODE_KEYS = {
 /** The keys that only the reference NameNode reads. */
 export const STAND_IN_KEYS = {
   dataNodesMin: hadoop('dfs.namenode.safemode.min.datanodes', whole(), '0.2'),
-  tailPeriodMs: hadoop('dfs.ha.tail-edits.period', seconds, '0.2'),
+  tailPeriodMs: noted(
+    hadoop('dfs.ha.tail-edits.period', seconds, '0.2'),
+    'If unset, `baton reference-namenode` reads new edits every 500 ms',
+  ),
 }
 
 export const COMMON_KEYS = {
-  checkpointPeriodMs: hadoop('dfs.namenode.checkpoint.period', seconds, '0.3'),
+  checkpointPeriodMs: noted(
+    hadoop('dfs.namenode.checkpoint.period', seconds, '0.3'),
+    'A checkpoint is overdue after three periods',
+  ),
   /**
    * The controller's RPC port. The key can end in `.<nameservice>` or `.<nameservice>.<namenode>`.
    */
@@ -135,7 +149,10 @@ export const HAADMIN_KEYS = {
 }
 
 export const SSH_KEYS = {
-  connectTimeoutMs: hadoop('dfs.ha.fencing.ssh.connect-timeout', ms(1)),
+  connectTimeoutMs: noted(
+    hadoop('dfs.ha.fencing.ssh.connect-timeout', ms(1)),
+    'It is rounded up to seconds',
+  ),
   keyFiles: row('dfs.ha.fencing.ssh.private-key-files', text),
 }
 
@@ -148,9 +165,18 @@ export const QJOURNAL_MAJORITY_KEYS = {
   acceptRecoveryMs: hadoop('dfs.qjournal.accept-recovery.timeout.ms', duration),
   finalizeSegmentMs: hadoop('dfs.qjournal.finalize-segment.timeout.ms', duration),
   selectInputStreamsMs: hadoop('dfs.qjournal.select-input-streams.timeout.ms', duration),
-  getJournalStateMs: hadoop('dfs.qjournal.get-journal-state.timeout.ms', duration),
-  newEpochMs: hadoop('dfs.qjournal.new-epoch.timeout.ms', duration),
-  writeTxnsMs: hadoop('dfs.qjournal.write-txns.timeout.ms', duration),
+  getJournalStateMs: noted(
+    hadoop('dfs.qjournal.get-journal-state.timeout.ms', duration),
+    'It also limits a takeover by the lease',
+  ),
+  newEpochMs: noted(
+    hadoop('dfs.qjournal.new-epoch.timeout.ms', duration),
+    'It also limits a takeover by the lease',
+  ),
+  writeTxnsMs: noted(
+    hadoop('dfs.qjournal.write-txns.timeout.ms', duration),
+    'It also limits a freeze during a write',
+  ),
 }
 
 export const QJOURNAL_TIMEOUT_KEYS = {
@@ -176,27 +202,42 @@ export const JOURNALNODE_KEYS = {
   httpsBindHost: row('dfs.journalnode.https-bind-host', text, undefined, { since: '0.2' }),
   editsDirectory: hadoop('dfs.journalnode.edits.dir', path),
   /** The permissions with which new journal directories are created (HDFS-2470). */
-  directoryMode: hadoop('dfs.journalnode.edits.dir.perm', permissions, '0.2'),
+  directoryMode: noted(
+    hadoop('dfs.journalnode.edits.dir.perm', permissions, '0.2'),
+    'It applies, less the umask, only to new directories and files',
+  ),
   /**
    * The size of the JournalNode's cache of recent edits. Java's default is half of its heap,
    * several hundred MB. Baton's default is smaller. A standby NameNode that tails in-progress edits
    * polls several times a second, so it asks only for recent edits, and a cache that holds about a
    * minute of edits is enough.
    */
-  cacheBytes: row('dfs.journalnode.edit-cache-size.bytes', largeBytes, 32 * MIB),
+  cacheBytes: noted(
+    row('dfs.journalnode.edit-cache-size.bytes', largeBytes, 32 * MIB),
+    "Hadoop's default is half of the heap",
+  ),
   isSynced: hadoop('dfs.journalnode.enable.sync', lenientFlag),
   /**
    * If true, an unformatted JournalNode formats itself with the storage information of the other
    * JournalNodes. Baton's default is true, and Java's is false (HDFS-16690).
    */
-  isRestored: row('dfs.journalnode.enable.sync.format', lenientFlag, true, { since: '0.2' }),
+  isRestored: noted(
+    row('dfs.journalnode.enable.sync.format', lenientFlag, true, { since: '0.2' }),
+    "Hadoop's default is `false`. Restoring a lost disk also needs `dfs.journalnode.enable.sync`",
+  ),
   /**
    * The rate limit for each `/getJournal` response. Java's default is 50 MiB/s; Baton's is no
    * limit.
    */
-  sentBytesPerSecMax: row('dfs.image.transfer.bandwidthPerSec', byteRate),
+  sentBytesPerSecMax: noted(
+    row('dfs.image.transfer.bandwidthPerSec', byteRate),
+    "Unset: no limit. Hadoop's default is 50 MiB/s",
+  ),
   /** The rate limit for each segment that a JournalNode downloads from a peer to fill a gap. */
-  syncedBytesPerSecMax: hadoop('dfs.edit.log.transfer.bandwidthPerSec', byteRate),
+  syncedBytesPerSecMax: noted(
+    hadoop('dfs.edit.log.transfer.bandwidthPerSec', byteRate),
+    'With 0, a JournalNode copies missed edits at the full speed of the network',
+  ),
   idleTimeoutMs: hadoop('hadoop.http.idle_timeout.ms', ms(1), '0.2'),
 }
 
@@ -236,9 +277,7 @@ const SECURITY = [
 const SECURITY_WITHOUT_DEFAULT = [
   'hadoop.security.credential.provider.path',
   'hadoop.security.credstore.java-keystore-provider.password-file',
-  'hadoop.security.sensitive-config-keys',
   'hadoop.ssl.client.conf',
-  'hadoop.ssl.enabled.protocols',
   'hadoop.ssl.hostname.verifier',
   'hadoop.zk.ssl.keystore.location',
   'hadoop.zk.ssl.keystore.password',
@@ -267,6 +306,14 @@ export const NAMED_SETTINGS: readonly Setting[] = [
   ...WITHOUT_DEFAULT,
   ...SECURITY,
   ...SECURITY_WITHOUT_DEFAULT,
+  noted(
+    row('hadoop.security.sensitive-config-keys', text, undefined, { since: '0.2' }),
+    'It names more keys that are neither shown nor passed to a fencing script',
+  ),
+  noted(
+    row('hadoop.ssl.enabled.protocols', text, undefined, { since: '0.2' }),
+    "Hadoop's default, `TLSv1.2`, also allows 1.3",
+  ),
   hadoop('hadoop.ssl.require.client.cert', text, '0.4'),
   row('dfs.namenode.rpc-address.auxiliary-ports', text, undefined, { since: '0.4' }),
 ]

@@ -2,7 +2,7 @@
  * The table of all keys that the server reads from zoo.cfg. ZooKeeper's other keys are in
  * `zookeeper-keys.ts`. A key without `fileOnly` may also be given as a JVM flag.
  */
-import { bytes, each, flag, ms, row, text, whole, word } from '@baton/runtime/settings'
+import { bytes, each, flag, ms, noted, row, text, whole, word } from '@baton/runtime/settings'
 import type { Setting, ValuesOf, ValueType } from '@baton/runtime/settings'
 import {
   booleanProperty,
@@ -65,8 +65,11 @@ export const SERVER_KEYS = {
     {
       dataDir: row('dataDir', text),
       dataLogDir: row('dataLogDir', text),
-      clientPort: row('clientPort', PORT),
-      clientPortAddress: row('clientPortAddress', text),
+      clientPort: noted(row('clientPort', PORT), '`;2181` at the end of `server.N` means the same'),
+      clientPortAddress: noted(
+        row('clientPortAddress', text),
+        'If unset, [fewer addresses](install.md#addresses-of-a-coordination-server) are open than in ZooKeeper',
+      ),
       tickTimeMs: row('tickTime', ms(1), 3000),
       minSessionTimeoutMs: row('minSessionTimeout', parsedInt(-1, 'ms'), -1),
       maxSessionTimeoutMs: row('maxSessionTimeout', parsedInt(-1, 'ms'), -1),
@@ -91,7 +94,10 @@ export const SERVER_KEYS = {
        * The host of the metrics port as written in zoo.cfg. The address that the server actually
        * uses is `ServerConfig.metricsAddress`.
        */
-      metricsHost: row('metricsProvider.httpHost', text),
+      metricsHost: noted(
+        row('metricsProvider.httpHost', text),
+        'If unset, [fewer addresses](install.md#addresses-of-a-coordination-server) are open than in ZooKeeper',
+      ),
       metricsPort: row('metricsProvider.httpPort', PORT, 7000),
       /** Whether Prometheus also gets metrics of the process, such as memory and threads. */
       metricsOfProcess: row('metricsProvider.exportJvmInfo', booleanProperty, true),
@@ -109,7 +115,10 @@ export const SERVER_KEYS = {
    */
   globalOutstandingMax: row('globalOutstandingLimit', intProperty(1), 1000),
   /** The largest size of a request. The upper bound keeps a single buffer reasonably small. */
-  frameBytesMax: row('jute.maxbuffer', bytesProperty(1024, 256 * MIB), 0xfffff),
+  frameBytesMax: noted(
+    row('jute.maxbuffer', bytesProperty(1024, 256 * MIB), 0xfffff),
+    'It works only as a JVM flag. Servers with different values can lose their leader',
+  ),
   snapCount: row('snapCount', intProperty(2), 100_000),
   snapSizeBytesMax: row('snapSizeLimitInKb', inBytes(intProperty(-1)), 4_194_304),
   preAllocBytes: row('preAllocSize', inBytes(orDefault(whole())), 65_536),
@@ -126,13 +135,16 @@ export const SERVER_KEYS = {
       'A client with more unread output is disconnected. All clients together get eight times' +
       ' this, then the largest are disconnected',
   }),
-  fsync: row('forceSync', forceSync, 'yes'),
+  fsync: noted(row('forceSync', forceSync, 'yes'), '`no` is ignored: every server syncs its log'),
   extendedTypesEnabled: row('extendedTypesEnabled', booleanProperty, false),
   skipAcl: row('skipACL', yesOrNo('no'), 'no'),
   snapshotCompression: row('snapshot.compression.method', compression, 'none', { since: '0.2' }),
   trustEmptySnapshot: row('snapshot.trust.empty', booleanProperty, false),
   /** Whether snapshots contain a digest. ZooKeeper needs the same setting to read them. */
-  treeDigestEnabled: row('digest.enabled', booleanProperty, true, { since: '0.2' }),
+  treeDigestEnabled: noted(
+    row('digest.enabled', booleanProperty, true, { since: '0.2' }),
+    "Followers compare their tree with the leader's every minute, and log a difference",
+  ),
   auditEnabled: row('audit.enable', booleanProperty, false, { since: '0.2' }),
   auditLogFile: row('baton.server.auditLogFile', text, '', {
     unit: 'file',
@@ -148,7 +160,10 @@ export const SERVER_KEYS = {
     { since: '0.2' },
     {
       adminEnabled: row('admin.enableServer', exactFlag('false'), true),
-      adminHost: row('admin.serverAddress', text, '127.0.0.1'),
+      adminHost: noted(
+        row('admin.serverAddress', text, '127.0.0.1'),
+        "ZooKeeper's default is every interface",
+      ),
       adminPort: row('admin.serverPort', orDefault(intProperty(0, 65_535)), 8080),
       /** The URL prefix of the AdminServer's commands. */
       adminUrl: row('admin.commandURL', text, '/commands'),
@@ -199,16 +214,25 @@ export const REQUEST_THROTTLE_KEYS = each(
   { since: '0.2' },
   {
     /** The limit of requests in progress. 0 means no limit. */
-    requestsMax: row('request_throttle_max_requests', intProperty(), 0),
+    requestsMax: noted(
+      row('request_throttle_max_requests', intProperty(), 0),
+      'It limits the writes in progress, and further writes wait',
+    ),
     /** How long a throttled request may wait. 0 means no limit. */
-    waitMsMax: row('throttled_op_wait_time', msProperty(), 0),
+    waitMsMax: noted(
+      row('throttled_op_wait_time', msProperty(), 0),
+      'After this many ms, a waiting write fails with `ThrottledOp` and is not carried out. 0: never',
+    ),
     /**
      * A request above this size counts toward `largeRequestMaxBytes`. If the value is below 1, no
      * request counts.
      */
     largeBytesMin: row('largeRequestThreshold', bytesProperty(-1), -1),
     /** The limit for the total size of all large requests in progress. */
-    largeBytesMax: row('largeRequestMaxBytes', orDefault(bytesProperty(1)), 100 * MIB),
+    largeBytesMax: noted(
+      row('largeRequestMaxBytes', orDefault(bytesProperty(1)), 100 * MIB),
+      'Further large writes wait. ZooKeeper closes their connection',
+    ),
   },
 )
 
@@ -218,15 +242,24 @@ export const QUORUM_KEYS = {
     {
       initLimit: row('initLimit', TICKS),
       syncLimit: row('syncLimit', TICKS),
-      peerType: row('peerType', word('participant', 'observer')),
+      peerType: noted(
+        row('peerType', word('participant', 'observer')),
+        'The line `server.N` overrides it',
+      ),
       standaloneEnabled: row('standaloneEnabled', flag, true),
       quorumListenOnAllIPs: row('quorumListenOnAllIPs', flag, false),
       localSessionsEnabled: row('localSessionsEnabled', flag, false),
       localSessionsUpgradingEnabled: row('localSessionsUpgradingEnabled', flag, false),
-      syncEnabled: row('syncEnabled', flag, true),
+      syncEnabled: noted(
+        row('syncEnabled', flag, true),
+        '`false` is ignored: every server syncs its log',
+      ),
     },
   ),
-  multiAddressEnabled: row('multiAddress.enabled', booleanProperty, false, { since: '0.2' }),
+  multiAddressEnabled: noted(
+    row('multiAddress.enabled', booleanProperty, false, { since: '0.2' }),
+    'Servers use the first address that they reach. ZooKeeper needs 3.6 for it',
+  ),
   /** Whether the kernel probes idle connections between servers (SO_KEEPALIVE). */
   tcpKeepAlive: row('tcpKeepAlive', booleanProperty, false, { since: '0.4' }),
   readOnlyModeEnabled: row('readonlymode.enabled', booleanProperty, false),
@@ -240,7 +273,10 @@ export const QUORUM_KEYS = {
   cnxTimeoutMs: row('cnxTimeout', orDefault(ms(1)), 5000),
   minNotificationIntervalMs: row('fastleader.minNotificationInterval', msProperty(1), 200),
   maxNotificationIntervalMs: row('fastleader.maxNotificationInterval', msProperty(1), 60_000),
-  leaderConnectRetryMs: row('leaderConnectDelayDuringRetryMs', msProperty(1), 10),
+  leaderConnectRetryMs: noted(
+    row('leaderConnectDelayDuringRetryMs', msProperty(1), 10),
+    "ZooKeeper's default is 100",
+  ),
   finalizeWaitMs: row('baton.server.finalizeWaitMs', ms(), 200, {
     reason: "How long an election waits for a silent server's better vote",
   }),
@@ -314,7 +350,10 @@ export const TLS_KEYS = {
     { fileOnly: true, since: '0.2' },
     {
       secureClientPort: row('secureClientPort', whole(-1, 65_535), -1),
-      secureClientHost: row('secureClientPortAddress', text),
+      secureClientHost: noted(
+        row('secureClientPortAddress', text),
+        'If unset, [fewer addresses](install.md#addresses-of-a-coordination-server) are open than in ZooKeeper',
+      ),
       sslQuorum: row('sslQuorum', flag, false),
       unifiesPeerPorts: row('portUnification', flag, false),
     },
