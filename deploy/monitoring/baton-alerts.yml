@@ -91,6 +91,34 @@ groups:
         annotations:
           summary: 'NameNode {{ $labels.namenode }} of {{ $labels.nameservice }} has taken over automatically'
           description: 'baton explain says why. Then check the NameNode that was active before.'
+      - alert: BatonNameNodeFrozen
+        expr: baton_zkfc_namenode_frozen == 1
+        labels: { severity: critical }
+        annotations:
+          summary: 'NameNode {{ $labels.namenode }} of {{ $labels.nameservice }} is frozen: its controller reaches neither the JournalNodes nor the coordination service'
+          description: 'Restore the network of that host, or start those services. Never continue the NameNode by hand.'
+      - alert: BatonNameNodeWasFrozen
+        # Prometheus cannot scrape a host that is cut off. The times show afterwards what happened.
+        expr: >-
+          time() - max without (action) (baton_zkfc_last_action_timestamp_seconds{action=~"freeze|continue"}) < 1800
+          unless baton_zkfc_namenode_frozen == 1
+        labels: { severity: warning }
+        annotations:
+          summary: 'The controller of {{ $labels.namenode }} in {{ $labels.nameservice }} has had to freeze its NameNode'
+          description: 'baton history says when and for how long. Check the network and the load of that host.'
+      - alert: BatonNameNodeKilled
+        expr: time() - baton_zkfc_last_action_timestamp_seconds{action="kill"} < 1800
+        labels: { severity: warning }
+        annotations:
+          summary: 'The controller of {{ $labels.namenode }} in {{ $labels.nameservice }} has killed its NameNode'
+          description: 'baton status says why; the log of the NameNode does not. Correct the cause, and start the NameNode unless it runs again.'
+      - alert: BatonProtectionOff
+        expr: baton_zkfc_protection_off == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The lease or another protection of {{ $labels.namenode }} in {{ $labels.nameservice }} is not in force: {{ $labels.cause }}'
+          description: 'Without the lease, a failover after the loss of that host needs a fencing method. Run baton status, and follow its advice.'
       - alert: BatonCheckpointOverdue
         expr: baton_zkfc_checkpoint_age_seconds and baton_zkfc_checkpoint_overdue == 1
         for: 10m

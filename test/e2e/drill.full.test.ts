@@ -31,11 +31,23 @@ test('when baton drill makes the active NameNode hang, the standby takes over an
   const row = { from: 'nn1', to: 'nn2', kept: true, falseFailoverCount: 0 }
   const result = JSON.parse(stdout)
   expect(result).toMatchObject({ rows: [row], lostCount: 0, twoActiveCount: 0, broken: [] })
+  expect(text).toMatch(/The controller of nn1 will kill it after about \d+ s/)
   expect(result.rows[0].writeOutageMs).toBeGreaterThan(2_000)
   expect(text).toMatch(/nn1 is down\. Start it again/)
   // The hung NameNode's own controller kills it. On a busy host, the other controller may run the
   // fencing method before it learns of that kill.
   expect(['', 'nn1']).toContain(rig.fenced.join())
+})
+
+test('baton status and baton history name the kill, also after the controller has restarted', async () => {
+  const KILL = 'the controller of nn1 killed its NameNode: it had hung for'
+  const finding = new RegExp(`^ERROR nn1: at [\\d:]+ UTC, .* ago, ${KILL}`, 'm')
+  const status = async () => (await rig.baton(['status'])).stdout
+  expect(await status()).toMatch(finding)
+  await rig.controller('nn1').kill()
+  rig.startController('nn1')
+  await expect.poll(status, { timeout: 60_000 }).toMatch(finding)
+  expect((await rig.baton(['history'])).stdout).toContain(KILL)
 })
 
 test('baton drill refuses to kill the last healthy NameNode', async () => {

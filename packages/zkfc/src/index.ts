@@ -9,16 +9,7 @@ export type { FailoverSettings } from './core/settings.ts'
 export * from './core/events.ts'
 export * from './fencing/index.ts'
 export * from './history/index.ts'
-export type {
-  ControllerProblem,
-  ControllerReport,
-  FailureReport,
-  FencingReport,
-  TransitionReport,
-  LastFailover,
-  LeaseReport,
-  AddressReport,
-} from './core/controller/report.ts'
+export type * from './core/controller/report.ts'
 export { LEASE_ADVICE, type LeaseFault } from './core/lease-faults.ts'
 export { znodeData } from './core/election/active-breadcrumb.ts'
 export { RECLAIM_ZNODE, SEPARATE_CLUSTERS } from './core/election/election-owner.ts'
@@ -41,3 +32,4 @@ export * from './core/readiness/readiness.ts'
 export * from './core/readiness/safe-mode-guard.ts'
 export * from './core/readiness/takeover.ts'
 export { isCheckpointOverdue } from './core/edit-log/checkpoint.ts'
+export { CONTROLLER_METRICS } from './web/controller-metrics.ts'

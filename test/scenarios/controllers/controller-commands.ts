@@ -152,7 +152,7 @@ async function asOperator(cluster, change) {
  */
 function inWords(event) {
   return describeEvent(event)
-    .replace(/ (in|after) \d+ ms/g, '')
+    .replace(/ (in|after) \d+ ms| \([^(]* \d+ ms earlier\)/g, '')
     .replace(/ \(((graceful|fencing|activation)[^)]*)\)/, '')
     .replace(/0x[0-9a-f]{6,}/g, '0x…')
     .replace(/hdfs at [\d.]+:\d+/, 'hdfs')

@@ -14,7 +14,7 @@ export type ClusterDrillKind = Exclude<DrillKind, 'power-off'>
 const ISOLATE: TourStep = {
   name: "active NameNode's host cut off",
   announcement: active =>
-    `The NameNode ${active} and its controller are frozen. To the others, their host seems cut off.`,
+    `The NameNode ${active} and its controller are frozen. To the others, their host seems cut off. ${active} will be killed.`,
   moves: true,
   fault: ({ cluster }, active) => {
     cluster.signal(`zkfc-${active}`, 'SIGSTOP')
@@ -34,7 +34,7 @@ const POWER_OFF: TourStep = {
   name: "active NameNode's host without power",
   announcement: active =>
     `The host of ${active} loses power: its NameNode, its controller, a JournalNode and a coordination ` +
-    'server are frozen (SIGSTOP). No connection is closed, and no fencing method reaches them.',
+    'server are frozen (SIGSTOP). No connection is closed, and no fencing method reaches them. They will be killed.',
   moves: true,
   prepare: actions => actions.untilLeaseHeld(),
   fault: (actions, active) => actions.powerOff(active),

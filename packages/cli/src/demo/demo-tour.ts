@@ -40,7 +40,8 @@ export const KILL: TourStep = {
 
 export const HANG: TourStep = {
   name: 'active NameNode hangs (SIGSTOP)',
-  announcement: active => `Now ${active} hangs: its sockets stay open, but it does not answer.`,
+  announcement: active =>
+    `Now ${active} hangs: its sockets stay open, but it does not answer. It will be killed.`,
   moves: true,
   fault: ({ cluster }, active) => void cluster.signal(active, 'SIGSTOP'),
   repair: ({ cluster }, old) => cluster.restart(old),

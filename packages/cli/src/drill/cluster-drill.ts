@@ -13,8 +13,7 @@ import {
   serviceRpcAddress,
   zkfcAddress,
 } from '@baton/hadoop'
-import type { Setting } from '@baton/runtime/settings'
-import { FENCING_METHODS_KEY, parseFencingMethods } from '@baton/zkfc'
+import type { NameserviceStatus } from '@baton/diagnosis/status'
 import { unlessInterrupted, userName } from '../shared/io/cli-io.ts'
 import type { ClusterDrillKind } from '../demo/demo-drills.ts'
 import { stamped, printResult, type TourResult } from '../demo/demo-report.ts'
@@ -31,6 +30,7 @@ import { formatDrillResult } from './card.ts'
 import { Gauge, type Fault } from '../demo/measure/gauge.ts'
 import { openNamespace, type OpenedNamespace } from './open-namespace.ts'
 import { DrillLock } from './only-drill.ts'
+import { buildQuestion } from './question.ts'
 import { Refusal } from './refusal.ts'
 import { StateWatch } from '../demo/measure/state-watch.ts'
 import { findVictim, Freeze, type Victim } from './victim.ts'
@@ -59,11 +59,12 @@ export async function drillCluster(
   const { io } = tools
   const say = (text: string): void => (json ? io.stderr : io.stdout)(`${text}\n`)
   try {
-    const first = await checkReadiness(tools, say)
-    const scene = { tools, kind, plan: first, say }
+    const { plan, status } = await checkReadiness(tools, say)
+    const scene = { tools, kind, plan, say }
     const victims = await findVictims(scene)
-    const namespace = await openNamespace(tools, first.from.id)
-    if (!(await confirm(io, buildPrompt(scene, victims)))) throw new Refusal('you did not agree')
+    const namespace = await openNamespace(tools, plan.from.id)
+    if (!(await confirm(io, toQuestion(scene, status, victims))))
+      throw new Refusal('you did not agree')
     const result = await withDrillLock(scene, () => measure(scene, namespace))
     return result === undefined
       ? EXIT.interrupted
@@ -76,7 +77,10 @@ export async function drillCluster(
   }
 }
 
-async function checkReadiness(tools: Tools, say: (text: string) => void): Promise<Preflight> {
+async function checkReadiness(
+  tools: Tools,
+  say: (text: string) => void,
+): Promise<{ readonly plan: Preflight; readonly status: NameserviceStatus }> {
   const { io, nameservice } = tools
   const { status, plan } = await runPreflight(tools, undefined)
   if ('obstacle' in plan) throw new Refusal(plan.obstacle)
@@ -98,7 +102,7 @@ async function checkReadiness(tools: Tools, say: (text: string) => void): Promis
       `${id} does not report that it is a healthy standby; run this as the NameNodes' user`,
     )
   }
-  return plan
+  return { plan, status }
 }
 
 /**
@@ -129,29 +133,18 @@ async function findVictims({ tools, kind, plan }: Scene): Promise<readonly Victi
   )
 }
 
-function buildPrompt({ tools, kind, plan }: Scene, victims: readonly Victim[]): string {
-  const { conf, nameservice } = tools
-  const { from, to } = plan
-  const own = promoteKeys(conf, nameservice, from.id)
-  const whom = victims.map(({ what, pid }) => `${what} (process ${pid})`).join(' and ')
-  const seconds = (limit: Setting<number>): string =>
-    `about ${Math.ceil(own.read(limit) / 1_000)} s or longer (${limit.key})`
-  const actions: Readonly<Record<ClusterDrillKind, readonly [string, string]>> = {
-    kill: [`kill ${whom}. The drill does not restart it`, 'some seconds'],
-    hang: [`freeze ${whom}`, seconds(CONTROLLER_KEYS.healthTimeoutMs)],
-    isolate: [`freeze ${whom}`, seconds(CONTROLLER_KEYS.sessionTimeoutMs)],
-    switchover: [`make ${to.id} active`, 'less than a second, usually'],
-  }
-  const [action, outage] = actions[kind]
-  const methods = parseFencingMethods(own.get(FENCING_METHODS_KEY) ?? '').map(({ text }) => text)
-  const fence =
-    victims.length === 0
-      ? ''
-      : `${from.id} may then be fenced by ${methods.join(', then ')}: if fencing switches this host off, the drill ends without a result.\n`
-  return (
-    `\nThis is the running cluster ${nameservice}. The drill will ${action}.\n` +
-    `Clients cannot write for ${outage}.\n${fence}Go on?`
+function toQuestion(
+  { tools, kind, plan: { from, to } }: Scene,
+  { nameNodes }: NameserviceStatus,
+  victims: readonly Victim[],
+): string {
+  const { nameservice } = tools
+  const [own, next] = [from, to].map(
+    ({ id }) => nameNodes.find(node => node.id === id)?.controller?.report,
   )
+  const killsOnHang = Boolean(own && next) && own?.lease?.freezeProblem === undefined
+  const conf = promoteKeys(tools.conf, nameservice, from.id)
+  return buildQuestion({ kind, nameservice, conf, from: from.id, to: to.id, victims, killsOnHang })
 }
 
 /**
@@ -164,7 +157,7 @@ async function withDrillLock<T>({ tools, plan, say }: Scene, run: () => Promise<
   const who = `${userName(io)} at ${io.process.host}`
   const only = await DrillLock.begin(tools, { namenodeId: plan.from.id, who, say })
   try {
-    const again = await checkReadiness(tools, () => {})
+    const { plan: again } = await checkReadiness(tools, () => {})
     if (again.from.id !== plan.from.id)
       throw new Refusal(`${again.from.id} has become active in the meantime`)
     say('')

@@ -31,6 +31,9 @@ The drill uses the cluster that baton demo --keep has left running on this machi
 removes it afterwards. It causes the failure while a client writes. Then it reports how long no write was
 possible and why, unnecessary failovers, and acknowledged writes that were lost.
 
+Every drill except switchover usually ends with a killed NameNode. With -ns, the drill says so before it
+asks, and does not start that NameNode again.
+
 -ns: run it on the host of the active NameNode, as the NameNode's user. It begins only if a failover
 would work, and only one drill can run at a time. It writes with WebHDFS below /tmp. Processes that it
 freezes are always resumed, even if the drill is killed. The next drill then waits for 15 s, or for the

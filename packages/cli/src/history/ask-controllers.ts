@@ -16,46 +16,73 @@ import { ipcClients } from '../shared/cluster/ipc-clients.ts'
 const ANSWER_WITHIN_MS = 2_000
 const LIMITS = { rpcTimeoutMs: ANSWER_WITHIN_MS, connectTimeoutMs: ANSWER_WITHIN_MS }
 
-/**
- * Fetches the stored events of every failover controller over RPC, and returns one list of events
- * per controller. A controller that does not answer is skipped, so its events may be missing from
- * the failover history.
- */
+export interface Asked {
+  readonly nameserviceId: string
+  readonly namenodeId: string
+  readonly events: readonly ControllerEvent[]
+  /** Present if the controller did not return all its events. */
+  readonly gap?: { readonly isHadoops: boolean; readonly why: string }
+}
+
+/** Fetches the stored events of every failover controller over RPC. */
 export async function askControllers(
   io: CliIo,
   conf: Configuration,
   nameservice: string | undefined,
-): Promise<readonly (readonly ControllerEvent[])[]> {
+): Promise<readonly Asked[]> {
   const nameservices = nameservice === undefined ? getNameServiceIds(conf) : [nameservice]
   try {
-    const addresses = nameservices
+    const controllers = nameservices
       .filter(id => isAutomaticFailoverEnabled(conf, id))
-      .flatMap(id => getNameNodeIds(conf, id).map(node => zkfcAddress(conf, id, node)))
-    if (addresses.length === 0) return []
+      .flatMap(nameserviceId =>
+        getNameNodeIds(conf, nameserviceId).map(namenodeId => ({
+          nameserviceId,
+          namenodeId,
+          address: zkfcAddress(conf, nameserviceId, namenodeId),
+        })),
+      )
+    if (controllers.length === 0) return []
     requireOffered(conf, ['rpc'])
     const makeClient = await ipcClients(io, conf)
     const client = makeClient()
     const control = new ControlClient(client, LIMITS)
-    const events = await Promise.all(addresses.map(address => fetchEvents(control, address)))
+    const asked = await Promise.all(
+      controllers.map(async ({ address, ...ids }) => ({
+        ...ids,
+        ...(await fetchEvents(control, address)),
+      })),
+    )
     client.close()
-    return events
+    return asked
   } catch (error) {
     if (error instanceof ConfigurationError || error instanceof GssError) return []
     throw error
   }
 }
 
+/** Says for each controller that did not return its events why they may be missing. */
+export function describeGaps(asked: readonly Asked[]): readonly string[] {
+  const hasSeveral = new Set(asked.map(({ nameserviceId }) => nameserviceId)).size > 1
+  return asked.flatMap(({ nameserviceId, namenodeId, gap }) => {
+    if (gap === undefined) return []
+    const who = `the controller of ${namenodeId}${hasSeveral ? ` in ${nameserviceId}` : ''}`
+    return gap.isHadoops
+      ? `${who} is Hadoop's own, which keeps no history. Its log has its failovers`
+      : `${who} could not be asked, so a freeze, a kill or a reason may be missing (${gap.why})`
+  })
+}
+
 async function fetchEvents(
   control: ControlClient,
   address: Address,
-): Promise<readonly ControllerEvent[]> {
+): Promise<Pick<Asked, 'events' | 'gap'>> {
   const pages: (readonly ControllerEvent[])[] = []
   let answer = await control.getEvents(address, { sinceMs: 0 })
   while (answer.kind === 'answered') {
     const { events, next, hasMore } = answer.value
     pages.push(events)
-    if (!hasMore) break
+    if (!hasMore) return { events: pages.flat() }
     answer = await control.getEvents(address, { after: next })
   }
-  return pages.flat()
+  return { events: pages.flat(), gap: { isHadoops: answer.kind === 'foreign', why: answer.why } }
 }

@@ -21,6 +21,8 @@ export function historyCommand(): BatonCommand {
       ['baton history --json', 'as JSON'],
     )
     .notes(`
+Below each change, it lists when a controller froze, continued or killed a NameNode, or fenced it by the lease.
+
 It reads the events that the controller of this host has stored, and asks the other controllers for
 theirs. With baton.events.redis.url it also has the events of controllers that are down.
 Each controller keeps at most 16 MiB of events. Hadoop's controller keeps none.

@@ -7,9 +7,10 @@ import { loadNearest } from '../shared/cluster/load-nearest.ts'
 import { problemOfNameservice } from '../shared/cluster/named-nameservice.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import type { Handler, Invocation } from '../shared/command-line/invocation.ts'
-import { printJson } from '../shared/io/print.ts'
+import { linesText, printJson } from '../shared/io/print.ts'
 import { queryStatusOnce } from '../status/watches.ts'
-import { askControllers } from './ask-controllers.ts'
+import { adviseAfter } from './advice.ts'
+import { askControllers, describeGaps, type Asked } from './ask-controllers.ts'
 import { collectEvents, type Collected } from './collect-events.ts'
 import { renderChange, renderHistory, timeText, type Numbered } from './render-history.ts'
 import { explainWhyNot } from './why-not-now.ts'
@@ -40,7 +41,8 @@ function toQuery(options: Options, [number = '1']: readonly string[], nowMs: num
   return { ns, json, since, limit, isWhyNot: whyNot, number: Number(number) }
 }
 
-type Show = (given: Query, collected: Collected, io: CliIo, conf: Configuration) => Promise<number>
+type Known = Collected & { readonly asked: readonly Asked[] }
+type Show = (given: Query, collected: Known, io: CliIo, conf: Configuration) => Promise<number>
 
 export const runHistory: Handler<Options> = invocation => runWithEvents(invocation, list)
 export const runExplain: Handler<Options> = invocation => runWithEvents(invocation, explain)
@@ -54,13 +56,20 @@ async function runWithEvents(
   const unknown = problemOfNameservice(conf, given.ns)
   if (unknown !== undefined) throw unknown
   const asked = await askControllers(io, conf, given.ns)
-  const collected = await collectEvents(conf, runtime, given.ns, asked)
+  const collected = await collectEvents(
+    conf,
+    runtime,
+    given.ns,
+    asked.map(({ events }) => events),
+  )
   const isExplained = given.isWhyNot && (await explainWhyNot(io, conf, given, collected))
   const isEmpty = !isExplained && collected.events.length === 0
   for (const problem of collected.problems) io.stderr(`${isEmpty ? '' : 'WARN: '}${problem}\n`)
   if (isExplained) return EXIT.ok
-  if (!isEmpty) return show(given, collected, io, conf)
-  if (collected.problems.length === 0) {
+  if (!isEmpty) return show(given, { ...collected, asked }, io, conf)
+  io.stderr(linesText(describeGaps(asked)))
+  const hasHadoops = asked.some(({ gap }) => gap?.isHadoops === true)
+  if (collected.problems.length === 0 && !hasHadoops) {
     const whose = given.ns === undefined ? '' : ` for ${given.ns}`
     io.stderr(
       `no controller of this host has stored any events${whose} in ${collected.directories.join(' or ')}. Run ` +
@@ -79,12 +88,13 @@ function numbered({ events, nodes }: Collected): readonly Numbered[] {
 
 async function list(
   { since, limit, json }: Query,
-  collected: Collected,
+  collected: Known,
   io: CliIo,
   conf: Configuration,
 ): Promise<number> {
+  for (const gap of describeGaps(collected.asked)) io.stderr(`WARN: ${gap}\n`)
   const all = numbered(collected)
-  const found = all.filter(({ change }) => change.at >= since)
+  const found = all.filter(({ change }) => (change.actions.at(-1)?.atMs ?? change.at) >= since)
   const shown = found.slice(0, limit)
   if (json) {
     const changes = shown.map(({ number, change: { events: _, ...change } }) => ({
@@ -127,7 +137,7 @@ async function withOutage(
   return status?.lastActive ? { ...one, outage: status.lastActive.outage } : one
 }
 
-async function explain(given: Query, collected: Collected, io: CliIo): Promise<number> {
+async function explain(given: Query, collected: Known, io: CliIo): Promise<number> {
   const { number } = given
   const changes = numbered(collected)
   const found = changes[number - 1]
@@ -141,7 +151,12 @@ async function explain(given: Query, collected: Collected, io: CliIo): Promise<n
       .filter(({ nameserviceId }) => nameserviceId === change.nameserviceId)
       .map(({ namenodeId }) => namenodeId),
   )
-  if (given.json) printJson(io, { number, ...change })
-  else io.stdout(renderChange(change, controllerIds.size === 1))
+  const asked = collected.asked.filter(one => one.nameserviceId === change.nameserviceId)
+  const unanswered = asked.flatMap(({ namenodeId, gap }) => (gap === undefined ? [] : namenodeId))
+  const advice = adviseAfter(change, collected.events, unanswered)
+  const alone = `these are only the events of the controller of ${change.events[0]?.namenodeId}. For those of the others, run \`baton explain\` on their hosts`
+  const gaps = unanswered.length === 0 && controllerIds.size === 1 ? [alone] : describeGaps(asked)
+  if (given.json) printJson(io, { number, ...change, advice })
+  else io.stdout(renderChange(change, { advice, gaps }))
   return EXIT.ok
 }

@@ -1,7 +1,7 @@
 import { durationText } from '@baton/runtime'
 import { describeChange, describeWithoutId, fencingOutput, withoutActiveText } from '@baton/zkfc'
-import type { ControllerEvent, Finding, RoleChange } from '@baton/zkfc'
-import { table } from '../shared/io/print.ts'
+import type { AutomaticAction, ControllerEvent, Finding, RoleChange } from '@baton/zkfc'
+import { linesText, table } from '../shared/io/print.ts'
 import { plain } from '../shared/io/text-page.ts'
 
 export interface Numbered {
@@ -28,14 +28,21 @@ export function renderHistory(
   hasSeveral: boolean,
   now: number,
 ): string {
-  const rows = changes.map(({ number, change, outage }) => [
-    String(number),
-    timeText(change.at),
-    ...(hasSeveral ? [change.nameserviceId] : []),
-    moveText(change),
-    noneForText(change, now, outage),
-    change.why,
-  ])
+  const rows = changes.flatMap(({ number, change, outage }) => {
+    const nameservice = hasSeveral ? [change.nameserviceId] : []
+    const summary = [moveText(change), noneForText(change, now, outage), change.why]
+    return [
+      [String(number), timeText(change.at), ...nameservice, ...summary],
+      ...change.actions.map(one => [
+        '',
+        timeText(one.atMs),
+        ...nameservice,
+        '',
+        '',
+        actionText(one),
+      ]),
+    ]
+  })
   const head = [
     'N',
     'TIME (UTC)',
@@ -62,22 +69,31 @@ function moveText({ from, to, withoutActive }: RoleChange): string {
   return `${from ?? 'none'} -> ${to ?? 'none known'}`
 }
 
+function actionText({ text, namenodeId, restartedAtMs }: AutomaticAction): string {
+  if (restartedAtMs === undefined) return text
+  return `${text}. ${namenodeId} ran again at ${timeText(restartedAtMs)}`
+}
+
 /**
- * Describes one change of the active NameNode step by step. `isAlone` is true if the events of only
- * one controller are known.
+ * Describes one change of the active NameNode: a summary, the automatic actions, what is left to do,
+ * and each step. `gaps` say whose events may be missing.
  */
-export function renderChange(change: RoleChange, isAlone: boolean): string {
-  const { at, endedAt, events } = change
+export function renderChange(
+  change: RoleChange,
+  { advice, gaps }: Readonly<Record<'advice' | 'gaps', readonly string[]>>,
+): string {
+  const { at, endedAt, events, actions } = change
   const took = endedAt === undefined ? '' : `, ${durationText(endedAt - at)} in all`
-  const controllerId = events[0]?.namenodeId
-  const more = `These are only the events of the controller of ${controllerId}. For those of the others, run \`baton explain\` on their hosts.\n`
+  const actionRows = actions.map(one => [timeText(one.atMs), actionText(one)])
   return [
-    `${timeText(at)} UTC${took}`,
-    `${describeChange(change)}.`,
-    '',
+    linesText([`${timeText(at)} UTC${took}`, plain(`${describeChange(change)}.`)]),
+    actions.length === 0 ? '' : table([['TIME (UTC)', 'AUTOMATIC ACTION'], ...actionRows]),
+    linesText(advice.map(text => plain(`-> ${text}`))),
     table([['TIME (UTC)', 'WHO', 'WHAT'], ...buildStepRows(events)]),
-    ...(isAlone ? [more] : []),
-  ].join('\n')
+    linesText(gaps.map(text => plain(`Note: ${text}.`))),
+  ]
+    .filter(part => part !== '')
+    .join('\n')
 }
 
 /**

@@ -12,6 +12,7 @@ import {
   type Verdict,
 } from '@baton/diagnosis/status'
 import { ageText, maxOf, softwareText, type Software } from '@baton/runtime'
+import { timeOfDay } from '@baton/zkfc'
 import {
   findingLines,
   paint,
@@ -66,9 +67,24 @@ function renderOne(status: NameserviceStatus, page: Page): readonly string[] {
     '',
     ...renderNameNodes(status, page),
     ...renderServices(status).flatMap(line => wrap(line, page, '  ')),
+    ...renderActions(status).flatMap(line => wrap(line, page, '    ')),
     '',
     ...renderSoftware(status, page),
   ]
+}
+
+const ACTIONS_MAX = 5
+
+/** Lists the newest freezes, kills and takeovers by the lease. */
+function renderActions({ actions, atMs: nowMs }: NameserviceStatus): readonly string[] {
+  if (actions.length === 0) return []
+  const lines = actions
+    .slice(-ACTIONS_MAX)
+    .map(
+      ({ atMs, text }) =>
+        `  ${timeOfDay(atMs)}, ${ageText(Math.max(0, nowMs - atMs))} ago: ${text}`,
+    )
+  return ['', 'recent automatic actions (baton explain says more):', ...lines]
 }
 
 export function renderFinding(

@@ -3,12 +3,13 @@ import { durationText } from '@baton/runtime'
 import {
   describeChange,
   describeWithoutId,
+  fencedText,
   fencingOutput,
   roleChanges,
   whyNot,
   withoutActiveText,
 } from '@baton/zkfc'
-import type { ControllerEvent, NameNodeIds, RoleChange } from '@baton/zkfc'
+import type { AutomaticAction, ControllerEvent, NameNodeIds, RoleChange } from '@baton/zkfc'
 import { toActivePeriods, type ActivePeriod } from '@baton/diagnosis/status'
 
 /** How many failovers are shown per nameservice. `baton history` lists the older ones. */
@@ -63,6 +64,12 @@ export interface Failover {
   readonly why: string
   /** The method that fenced the old active NameNode. Null if none was needed or none succeeded. */
   readonly fencedBy: string | null
+  /** A sentence that says what fenced the old active NameNode. Null if `fencedBy` is null. */
+  readonly fencing: string | null
+  /** The freezes, kills and takeovers by the lease, the oldest first. A kill may come much later. */
+  readonly actions: readonly AutomaticAction[]
+  /** True for a requested handover of the role that has needed no fencing and has not failed. */
+  readonly isPlanned: boolean
   /** The number of failed attempts to make a NameNode active. */
   readonly failedCount: number
   readonly isOver: boolean
@@ -146,7 +153,8 @@ function summarizeOtherClusters(
 
 function toFailover(change: RoleChange): Failover {
   const { nameserviceId, at, from = null, to = null, endedAt, events } = change
-  const { why, fencedBy = null, failedCount } = change
+  const { why, fencedBy = null, failedCount, actions } = change
+  const isSmooth = failedCount === 0 && actions.length === 0 && !events.some(isTrouble)
   const shown = events.length <= STEPS_MAX ? events : keepFirstAndLast(events)
   return {
     nameservice: nameserviceId,
@@ -156,6 +164,9 @@ function toFailover(change: RoleChange): Failover {
     text: describeChange(change),
     why,
     fencedBy,
+    fencing: fencedBy === null ? null : fencedText(change.from, fencedBy),
+    actions,
+    isPlanned: isSmooth && events.some(isRequest),
     failedCount,
     isOver: to !== null || endedAt !== undefined,
     outage: toOutage(change),
@@ -168,6 +179,16 @@ function toFailover(change: RoleChange): Failover {
     })),
     omittedCount: events.length - shown.length,
   }
+}
+
+function isTrouble(event: ControllerEvent): boolean {
+  if (event.kind === 'gracefulFailoverEnded') return !event.ok
+  return event.kind === 'fencingStarted' || event.kind === 'fencingAttempt'
+}
+
+function isRequest(event: ControllerEvent): boolean {
+  if (event.kind === 'controllerStopping') return event.mode === 'handOver'
+  return event.kind === 'gracefulFailoverRequested'
 }
 
 function toOutage({ withoutActive }: RoleChange): Outage | null {

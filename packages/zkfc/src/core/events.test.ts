@@ -1,11 +1,15 @@
 import { expect, test } from 'vitest'
-import { describeEvent, notifyAll } from './events.ts'
+import { describeEvent } from './events.ts'
 import type { ControllerEvent } from './events.ts'
 
 const base = { at: 1_700_000_000_000, nameserviceId: 'mycluster', namenodeId: 'nn2' }
 const target = { namenodeId: 'nn1', address: 'host1:8020' }
 
 const examples: readonly (readonly [ControllerEvent, string])[] = [
+  [
+    { ...base, kind: 'leaseChanged', what: 'ended', cause: 'it was replaced', durationMs: 41_348 },
+    'nn2: its frozen NameNode was killed and has to be started again: it was replaced (it was frozen 41348 ms earlier)',
+  ],
   [
     { ...base, kind: 'healthChanged', from: 'healthy', to: 'notResponding', cause: 'refused' },
     'nn2: health is not responding (was healthy): refused',
@@ -102,23 +106,4 @@ const examples: readonly (readonly [ControllerEvent, string])[] = [
 
 test.each(examples)('example event %# is described with the expected text', (event, text) => {
   expect(describeEvent(event)).toBe(text)
-})
-
-test('a listener that throws does not keep the event from the other listeners', () => {
-  const seen: string[] = []
-  const errors: unknown[] = []
-  const event: ControllerEvent = { ...base, kind: 'lockAcquired' }
-  const broken = new Error('full')
-  notifyAll(
-    [
-      () => {
-        throw broken
-      },
-      ({ kind }) => seen.push(kind),
-    ],
-    event,
-    error => errors.push(error),
-  )
-  expect(seen).toEqual(['lockAcquired'])
-  expect(errors).toEqual([broken])
 })

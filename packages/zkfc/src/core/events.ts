@@ -5,7 +5,7 @@ import { fencesNothing, LEASE_METHOD } from './fencing/method-names.ts'
 /*
  * The events of a controller: one for every state change, decision, fencing attempt and failover
  * step. A listener gets each event once and in order. It must return at once, and an error that it
- * throws does not affect the controller (see `notifyAll`). Logs, the demo's live view and the
+ * throws does not affect the controller (see `EventSender`). Logs, the demo's live view and the
  * shared history are all built from events, so an event contains only plain JSON values and no
  * secrets.
  *
@@ -193,6 +193,8 @@ export interface EventDetails {
     readonly isAlreadyActive?: true
     /** Present if the NameNode is an observer, so that its controller stays out of the election. */
     readonly isObserver?: true
+    /** Present if the kill that `silenceJudged` has just announced was not permitted. */
+    readonly isKillRefused?: true
     /** Present if the message says why an activation has failed. */
     readonly failure?: FailureKind
   }
@@ -250,21 +252,6 @@ export type EventOf<K extends EventKind> = EventBase & { readonly kind: K } & Ev
 export type ControllerEvent = { [K in EventKind]: EventOf<K> }[EventKind]
 export type EventListener = (event: ControllerEvent) => void
 
-/** Passes `event` to every listener. If one throws, `onError` is called and the rest still run. */
-export function notifyAll(
-  listeners: readonly EventListener[],
-  event: ControllerEvent,
-  onError: (error: unknown) => void,
-): void {
-  for (const listener of listeners) {
-    try {
-      listener(event)
-    } catch (error) {
-      onError(error)
-    }
-  }
-}
-
 const at = (node: NodeName): string => `${node.namenodeId} (${node.address})`
 
 const HEALTH_WORDS: Readonly<Record<HealthState, string>> = {
@@ -316,9 +303,9 @@ const EVIDENCE_WORDS = {
   unknown: 'it is not known whether the process still exists',
 } as const
 
-function attemptWord({ ok, method }: FenceAttempt): string {
-  if (!ok) return 'failed'
-  return fencesNothing(method) ? 'counts as fenced, though this method does nothing' : 'fenced'
+function describeAttempt({ ok, method, cause, isCanceled }: FenceAttempt): string {
+  if (!ok) return isCanceled ? cause : `failed, ${cause}`
+  return `${fencesNothing(method) ? 'reports success, but does nothing' : 'fenced'}, ${cause}`
 }
 
 /**
@@ -379,8 +366,7 @@ const DESCRIPTIONS: { readonly [K in EventKind]: (event: EventOf<K>) => string }
     `${at(e.target)} ` + (e.ok ? 'is standby' : 'did not confirm that it is standby'),
   fencingStarted: e =>
     `begins to fence ${at(e.target)} by ${e.methodCount === 1 ? 'one method' : `${e.methodCount} methods`}`,
-  fencingAttempt: e =>
-    `fencing ${at(e.target)}, ${methodWord(e)}: ${attemptWord(e.attempt)}, ${e.attempt.cause}`,
+  fencingAttempt: e => `fencing ${at(e.target)}, ${methodWord(e)}: ${describeAttempt(e.attempt)}`,
   fencingEnded: e => `${at(e.target)} ` + (e.ok ? 'is fenced' : 'could not be fenced'),
   fencingRehearsed: e =>
     `fencing ${at(e.target)} by ${e.method} ` +
@@ -511,8 +497,9 @@ export function describeWithoutId(event: ControllerEvent): string {
   // Omit the duration of a `retryScheduled` event. It is the duration of the failed attempt, and
   // would make the line confusing: "retries in 600 ms in 24 ms".
   const timed = event.durationMs !== undefined && event.kind !== 'retryScheduled'
-  const word = event.kind === 'leaseChanged' ? 'after' : 'in'
-  const took = timed ? ` ${word} ${Math.round(event.durationMs)} ms` : ''
+  const ms = timed ? `${Math.round(event.durationMs)} ms` : ''
   const why = event.cause === undefined ? '' : `: ${event.cause}`
-  return `${describe(event)}${took}${why}`
+  if (event.kind !== 'leaseChanged') return `${describe(event)}${ms && ` in ${ms}`}${why}`
+  const since = event.what === 'frozen' ? 'its lease was last renewed' : 'it was frozen'
+  return `${describe(event)}${why}${ms && ` (${since} ${ms} earlier)`}`
 }

@@ -113,3 +113,8 @@ export const HTTP_ADDRESS = row('baton.zkfc.http-address', text, undefined, {
   reason:
     'Where the controller serves metrics and health. The default host is that of its RPC' + ' port',
 })
+
+/** A hung NameNode is killed well before the health timeout expires, so that it needs no fencing. */
+export function limitOfHangMs(keys: Record<'hungLimitMs' | 'healthTimeoutMs', number>): number {
+  return Math.min(keys.hungLimitMs, keys.healthTimeoutMs * 0.8)
+}

@@ -20,6 +20,7 @@ import type { FailoverSettings } from '../core/settings.ts'
 import type { ZkfcConfig } from '../config/config.ts'
 import { LOCK_NAME } from '../zookeeper/election-znodes.ts'
 import { SecondInstanceError } from '../storage/session-store.ts'
+import { limitOfHangMs } from '../core/zkfc-keys.ts'
 import { StartError } from '../config/start-error.ts'
 
 /*
@@ -152,11 +153,6 @@ export function createFencers(
 }
 
 const HADOOP_HEALTH_TIMEOUT_MS = 45_000
-/**
- * A hang must be proven within this fraction of the health timeout. The NameNode is then killed
- * before the timeout expires, and needs no fencing.
- */
-const PROOF_SHARE = 0.8
 
 export function buildFailoverSettings(
   config: ZkfcConfig,
@@ -171,7 +167,7 @@ export function buildFailoverSettings(
     others: others.map(target => target.ref),
     // If the operator has set a health timeout below Hadoop's default, it applies even to a
     // NameNode that is busy. So the limits for hung and busy NameNodes are shortened to fit.
-    hungLimitMs: Math.min(config.hungLimitMs, config.healthTimeoutMs * PROOF_SHARE),
+    hungLimitMs: limitOfHangMs(config),
     busyLimitMs: config.healthTimeoutMs < HADOOP_HEALTH_TIMEOUT_MS ? 0 : config.busyLimitMs,
     leaseMs: journalNodeCount === 0 ? 0 : config.leaseMs,
     journalNodeCount,

@@ -176,14 +176,11 @@ export class Zkfc {
     parts.rpc.start()
     parts.web?.open()
     controller.step({ kind: 'beginSurveys', hasMetrics: parts.web !== undefined })
-    void this.#rememberLastFailover(parts)
+    void this.#rememberEvents(parts)
   }
 
-  /**
-   * Reads the last failover from the event file in the background, so that the status report can
-   * show a failover from before the controller's restart.
-   */
-  async #rememberLastFailover({ reporter, eventFile }: ZkfcParts): Promise<void> {
+  /** Reads the newest events, so that the report shows a failover or kill from before a restart. */
+  async #rememberEvents({ reporter, eventFile }: ZkfcParts): Promise<void> {
     const { disk, logger } = this.#options.runtime
     try {
       reporter.remember((await readEventPage(disk, eventFile.path, {})).events)

@@ -14,6 +14,7 @@ import type { HaServiceTarget } from '../config/ha-service-target.ts'
 import { ANSWERS_AGAIN } from './node-fencer.ts'
 import { Rehearser } from './rehearser.ts'
 import type { RehearserOptions } from './rehearser.ts'
+import { HOST_IS_SILENT } from '../core/fencing/fence-results.ts'
 import type { FencingProof } from '../core/fencing/rehearsals.ts'
 import type { Fencing } from '../core/readiness/takeover.ts'
 
@@ -34,11 +35,7 @@ export interface FenceIoOptions extends RehearserOptions {
 }
 
 const UNREACHABLE: ReadonlySet<string> = new Set(['connectTimeout', 'unreachable'])
-const HOST_IS_GONE = {
-  ok: false,
-  text: 'its host does not answer, and its lease has run out',
-  unresolved: false,
-}
+const HOST_IS_GONE = { ok: false, text: HOST_IS_SILENT, unresolved: false }
 
 /**
  * Performs the two stages of fencing for the controller: graceful fencing (transitionToStandby) and

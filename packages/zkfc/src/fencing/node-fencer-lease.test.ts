@@ -56,6 +56,17 @@ test.each([
   expect(await fence(methods, lease(true))).toEqual([ok, order])
 })
 
+test('sshfence is recorded as canceled by the lease, and not as a failover that was called off', async () => {
+  const conf = configuration({ 'dfs.ha.fencing.methods': 'sshfence\nshell(true)' })
+  const fencer = NodeFencer.create(conf, fencingRuntime(deadHost))
+  const { attempts } = await fencer.fence(NN1, { signal: never(), lease: lease(true) })
+  expect(attempts).toMatchObject([
+    { isCanceled: true, cause: 'canceled, because the lease had already fenced the NameNode' },
+    { method: 'shell(true)', ok: true },
+    { method: 'lease', ok: true },
+  ])
+})
+
 test('after a script has succeeded, the lease is awaited but not required', async () => {
   expect(await fence('shell(true)', lease(true))).toEqual([true, ['shell(true)', 'lease']])
   expect(await fence('shell(true)', lease(false))).toEqual([true, ['shell(true)']])
@@ -98,7 +109,8 @@ test('if the old active NameNode answers again during fencing, sshfence is cance
     answersAgain: answered.signal,
   })
   await expect.poll(() => deadHost.runs.length).toBeGreaterThan(runCount)
-  answered.abort()
+  answered.abort('standby')
   const { ok, attempts } = await fenced
   expect([ok, attempts.map(({ method }) => method)]).toEqual([false, ['sshfence']])
+  expect(attempts[0]?.cause).toMatch(/^canceled, because the NameNode answers again/)
 })

@@ -8,6 +8,7 @@ import type {
   FencingRuntime,
   FencingSurroundings,
 } from './fence-method.ts'
+import { LEASE_WAS_FIRST } from '../core/fencing/fence-results.ts'
 import type { FenceAttempt, FenceRequest, FenceTarget } from '../core/fencing/fence-results.ts'
 import { LEASE_METHOD } from '../core/fencing/method-names.ts'
 import type { MethodRehearsal, MethodVerdict } from '../core/fencing/fence-results.ts'
@@ -162,7 +163,7 @@ export class NodeFencer {
         if ((isReplaceable ? raced : needless).aborted) break
         const trying = `Trying method ${number}/${this.methodCount}: ${method.javaText}`
         logger.info(logFields([task.target]), trying)
-        if (isReplaceable) void tryLease?.().then(({ ok }) => ok && fenced.abort())
+        if (isReplaceable) void tryLease?.().then(({ ok }) => ok && fenced.abort(LEASE_METHOD))
         const attempt = await this.#tryMethod(method, task, isReplaceable ? raced : canceled)
         note(attempt, number)
         if (!attempt.ok) {
@@ -233,16 +234,21 @@ export class NodeFencer {
     const verdict = await method.tryFence({ ...task, signal })
     // A method that succeeds after the fencing was aborted counts as failed. Otherwise the canceled
     // failover would continue.
-    const late = verdict.ok && signal.aborted
+    const said = verdict.ok ? ` (the method itself said: ${verdict.cause})` : ''
     return {
       ...verdict,
-      ok: verdict.ok && !late,
-      cause: late ? `called off (the method itself said: ${verdict.cause})` : verdict.cause,
+      ...(signal.aborted && { ok: false, isCanceled: true, cause: whyCanceled(signal) + said }),
       method: method.text,
       target: task.target.addressText,
       durationMs: clock.now() - startedAt,
     }
   }
+}
+
+/** The reason of the signal is the lease, the state of a NameNode that answers, or an error. */
+function whyCanceled({ reason }: AbortSignal): string {
+  if (reason === LEASE_METHOD) return LEASE_WAS_FIRST
+  return `canceled, because ${typeof reason === 'string' ? ANSWERS_AGAIN : 'the failover was called off'}`
 }
 
 /** Lists each attempted method with its result. */

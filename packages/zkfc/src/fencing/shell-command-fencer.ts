@@ -217,7 +217,7 @@ export class ShellCommandFencer implements FenceMethod {
     if (timedOut) {
       return `killed after ${this.#timeoutMs} ms (${SHELL_KEYS.timeoutMs.key}): it is unknown whether the NameNode was fenced`
     }
-    if (signal.aborted) return 'killed because the failover was called off'
+    if (signal.aborted) return 'the command was canceled'
     if (exitCode === 0) return 'the command ended with exit code 0'
     if (exitCode === 127) return 'exit code 127: bash, or a program it calls, was not found'
     if (exitCode === 126) return 'exit code 126: the program may not be executed'

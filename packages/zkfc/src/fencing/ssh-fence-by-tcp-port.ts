@@ -359,7 +359,7 @@ function judge(
 ): Pick<MethodVerdict, 'ok' | 'cause'> {
   const tooLate = `no answer from ${target.host} within ${limitMs} ms: ssh was killed`
   if (result.timedOut) return { ok: false, cause: tooLate }
-  if (signal.aborted) return { ok: false, cause: 'killed because the failover was called off' }
+  if (signal.aborted) return { ok: false, cause: 'ssh was canceled' }
   if (result.exitCode === SSH_OWN_EXIT_CODE) return { ok: false, cause: sshCause(result, target) }
   const said = parseVerdict(result, target)
   if (said === undefined) return { ok: false, cause: noVerdictCause(result.exitCode, target) }

@@ -2,8 +2,9 @@ import type { Identity } from '@baton/hadoop'
 import { CoreRunner, messageOf } from '@baton/runtime'
 import type { Logger, Runtime } from '@baton/runtime'
 import type { CoreEvent } from '../core/inputs-and-effects.ts'
-import { describeEvent, notifyAll } from '../core/events.ts'
-import type { ControllerEvent, EventDetails, EventKind, EventListener } from '../core/events.ts'
+import { describeEvent } from '../core/events.ts'
+import type { ControllerEvent, EventKind, EventListener } from '../core/events.ts'
+import { actionIn } from '../core/history/automatic-actions.ts'
 import { RoleNews } from '../core/history/role-news.ts'
 import type { NewsLine } from '../core/history/role-news.ts'
 
@@ -20,14 +21,6 @@ const LEVELS: Readonly<Partial<Record<EventKind, Level>>> = {
   paused: 'warn',
   retryScheduled: 'warn',
   eventsDropped: 'warn',
-}
-
-const LEASE_LEVELS: Readonly<Record<EventDetails['leaseChanged']['what'], Level>> = {
-  kept: 'info',
-  problem: 'warn',
-  frozen: 'error',
-  thawed: 'info',
-  ended: 'error',
 }
 
 /** Adds the time and the NameNode's id to each event, logs it, and passes it to the listeners. */
@@ -67,10 +60,13 @@ export class EventSender {
     const at = this.#runtime.clock.wallTime()
     const event: ControllerEvent = { at, nameserviceId, namenodeId, ...details }
     this.#logger[logLevelOf(event)]({ event }, describeEvent(event))
-    notifyAll(this.#listeners, event, error => {
-      const text = messageOf(error)
-      this.#logger.error({ kind: event.kind, error: text }, 'an event listener threw')
-    })
+    for (const listener of this.#listeners) {
+      try {
+        listener(event)
+      } catch (error) {
+        this.#logger.error({ kind: event.kind, error: messageOf(error) }, 'an event listener threw')
+      }
+    }
   }
 }
 
@@ -79,6 +75,7 @@ function logLevelOf(event: ControllerEvent): Level {
   if (event.kind === 'fencingRehearsed' && event.outcome === 'failed') return 'warn'
   if (event.kind === 'activationEnded' && event.outcome !== 'active') return 'error'
   if (event.kind === 'healthChanged' && event.to !== 'healthy') return 'warn'
-  if (event.kind === 'leaseChanged') return LEASE_LEVELS[event.what]
+  if (event.kind === 'leaseChanged' && event.what === 'problem') return 'warn'
+  if (['freeze', 'kill'].includes(actionIn(event)?.kind ?? '')) return 'error'
   return LEVELS[event.kind] ?? 'info'
 }

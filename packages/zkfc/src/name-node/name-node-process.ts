@@ -161,7 +161,7 @@ export class NameNodeProcess {
     const { localProcesses, events } = this.#options
     if (localProcesses.signal(identity, 'kill') !== 'refused') return
     const text = `process ${identity.pid} hangs, but this controller cannot kill it, so it has to be fenced`
-    events.send({ kind: 'decision', text })
+    events.send({ kind: 'decision', text, isKillRefused: true })
   }
 
   async sampleProgress({ id, withThreads }: { id: number; withThreads?: true }): Promise<void> {

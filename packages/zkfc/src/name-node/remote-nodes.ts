@@ -112,14 +112,6 @@ function outcomeOf(answer: ControllerAnswer<unknown>): CallOutcome {
  * for example for lack of a Kerberos ticket, leaves that unknown.
  */
 function whoseController(answer: ControllerAnswer<unknown>): CallOutcome {
-  switch (answer.kind) {
-    case 'answered':
-      return { ok: true }
-    case 'foreign':
-      return { ok: false, how: 'remote', text: answer.why }
-    case 'refused':
-      return { ok: false, how: 'noAnswer', text: answer.why }
-    case 'silent':
-      return classifyCallError(answer.error)
-  }
+  if (answer.kind === 'answered' || answer.kind === 'silent') return outcomeOf(answer)
+  return { ok: false, how: answer.kind === 'foreign' ? 'remote' : 'noAnswer', text: answer.why }
 }

@@ -1,27 +1,25 @@
 import type { ControllerEvent, FailoverStep } from '../core/events.ts'
-
-export interface PhaseTime {
-  count: number
-  totalMs: number
-}
+import { actionIn } from '../core/history/automatic-actions.ts'
 
 /** Prometheus counters for the events since the controller started. */
 export class ControllerCounts {
-  /**
-   * The number of failovers, by result and by cause. The cause `request` means a graceful failover
-   * that somebody requested.
-   */
+  /** The number of failovers, by result and by cause. `request` means a graceful failover. */
   readonly failovers = {
     success: { request: 0, automatic: 0 },
     failure: { request: 0, automatic: 0 },
   }
   /** The time spent in each phase of the successful failovers. */
-  readonly phases = new Map<FailoverStep['name'], PhaseTime>()
+  readonly phases = new Map<FailoverStep['name'], { count: number; totalMs: number }>()
   /** The results of running the fencing methods, by target NameNode. */
   readonly fences = new Map<string, { success: number; failure: number }>()
+  readonly actions = { freeze: 0, continue: 0, kill: 0, leaseTakeover: 0 }
   #cause: 'request' | 'automatic' = 'automatic'
 
   take(event: ControllerEvent): void {
+    const action = actionIn(event)
+    if (action !== undefined) this.actions[action.kind] += 1
+    // The refusal follows in the same turn, so no scrape sees the counter go down.
+    if (event.kind === 'decision' && event.isKillRefused === true) this.actions.kill -= 1
     if (event.kind === 'gracefulFailoverRequested') this.#cause = 'request'
     if (event.kind === 'gracefulFailoverEnded') this.#cause = 'automatic'
     if (event.kind === 'failoverEnded') {

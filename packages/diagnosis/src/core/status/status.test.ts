@@ -1636,3 +1636,21 @@ test('the active NameNode may have another name in the lock, unless a controller
   const { findings } = buildStatus({ ...facts, nameNodes: [nn1, heldBack] })
   expect(findings[0]).toMatchObject({ rule: 'foreign-election', severity: 'error' })
 })
+
+test('a kill explains why a NameNode is down until it has run again, and is listed for a day', () => {
+  const text = 'the controller of nn2 killed its NameNode: it was replaced'
+  const statusAfter = more => {
+    const actions = [{ kind: 'kill', namenodeId: 'nn2', atMs: SINCE - 60_000, text, ...more }]
+    const killed = { ...nn2, status: silent, ...told('nn2', { actions }) }
+    const status = buildStatus({ ...well, nameNodes: [nn1, killed] })
+    const { why } = status.findings.find(({ rule }) => rule === 'namenode-down')
+    return { why, listedCount: status.actions.length }
+  }
+  const named = expect.stringContaining(text)
+  expect(statusAfter({}).why).toMatch(/^at 02:59:00 UTC, .* ago, the controller of nn2 killed/)
+  expect(statusAfter({ atMs: SINCE - 25 * 3_600_000 })).toEqual({ why: named, listedCount: 0 })
+  expect(statusAfter({ restartedAtMs: SINCE })).toEqual({
+    why: expect.not.stringContaining('killed'),
+    listedCount: 1,
+  })
+})

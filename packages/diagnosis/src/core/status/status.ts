@@ -2,7 +2,15 @@
 import type { ServiceState } from '@baton/hadoop'
 import { durationText, maxOf, UNKNOWN_SOFTWARE, type Software } from '@baton/runtime'
 import { fencesNothing } from '@baton/zkfc'
-import type { ControllerReport, FencingProof, Obstacle, SafeModeRisk, Takeover } from '@baton/zkfc'
+import type {
+  AutomaticAction,
+  ControllerReport,
+  FencingProof,
+  Obstacle,
+  SafeModeRisk,
+  Takeover,
+} from '@baton/zkfc'
+import { listRecentActions } from './actions.ts'
 import type { Answer, JournalFault, LastActive, NameNodeFacts, NameserviceFacts } from './facts.ts'
 import { pickBestProof, collectProofs, isLate, valueOf, whyNot } from './answers.ts'
 import { markConsequences } from './consequences.ts'
@@ -26,6 +34,8 @@ export interface NameserviceStatus {
   readonly hostLoss: HostLoss | null
   /** The last active NameNode during an outage. Null if there is no outage, or it is unknown. */
   readonly lastActive: LastActiveStatus | null
+  /** The freezes, kills and takeovers by the lease in the last 24 hours, the oldest first. */
+  readonly actions: readonly AutomaticAction[]
   readonly nameNodes: readonly NameNodeStatus[]
   readonly coordinationServers: readonly CoordinationServerStatus[]
   readonly journalNodes: readonly JournalNodeStatus[]
@@ -126,6 +136,7 @@ export function buildStatus(facts: NameserviceFacts): NameserviceStatus {
     findings: markConsequences(view, explainHosts(view, findings)),
     hostLoss: allowsTakeover ? hostLossStatus(view) : null,
     lastActive: lastActiveStatus(view),
+    actions: listRecentActions(view.nameNodes),
     nameNodes: view.nameNodes.map(node => nameNodeStatus(view, node)),
     coordinationServers: facts.coordinationServers.map(
       ({

@@ -12,12 +12,13 @@ import type {
   EventDetails,
   EventOf,
   FailoverStep,
-  FailureKind,
   HealthState,
 } from '../events.ts'
 import type { FencingProof } from '../fencing/rehearsals.ts'
+import { updateActions, type AutomaticAction } from '../history/automatic-actions.ts'
+import { creditLease } from '../history/older-formats.ts'
 import { updateView } from '../history/controller-view.ts'
-import type { ControllerView } from '../history/controller-view.ts'
+import type { ActivationFailure, ControllerView } from '../history/controller-view.ts'
 import { explainRole } from '../history/why-not.ts'
 import type { NodeRef } from '../inputs-and-effects.ts'
 
@@ -84,6 +85,8 @@ export interface ControllerReport {
   readonly problemKinds?: readonly ControllerProblem['kind'][]
   /** The last failover that this controller carried out or attempted. */
   readonly lastFailover: LastFailover | null
+  /** The newest automatic actions, also of earlier runs, the oldest first. Since 0.4. */
+  readonly actions?: readonly AutomaticAction[]
   /** The rehearsal result of each fencing method against each other NameNode. */
   readonly fencingProofs: readonly FencingProof[]
   /** The state of the lease. Null if it is disabled or the shared edits are not on JournalNodes. */
@@ -99,25 +102,10 @@ export interface ControllerProblem {
   readonly text: string
 }
 
-export interface FailureReport {
-  readonly kind: FailureKind
-  /** The time of the first failed attempt. */
-  readonly sinceMs: number
-  readonly triedCount: number
-  readonly reason: string
-  /** The NameNode that could not be fenced, if that was the cause. */
-  readonly unfenced: string | null
-  /** The last line that a fencing method wrote. */
-  readonly output: string
-}
-
+export type FailureReport = Omit<ActivationFailure, 'nextTryAt'>
 export type TransitionReport = TransitionProgress
 
-export interface FencingReport {
-  /** The NameNode that is being fenced. */
-  readonly namenodeId: string
-  readonly sinceMs: number
-}
+export type FencingReport = NonNullable<ControllerView['fencing']>
 
 export interface SilenceReport {
   readonly sinceMs: number
@@ -201,6 +189,8 @@ export interface ReportSources {
   readonly activeAtMs: () => number | undefined
 }
 
+const ACTIONS_MAX = 10
+
 /** Builds the report from the state of the controller's components and from its events. */
 export class Reporter {
   readonly #identity: Identity
@@ -208,6 +198,7 @@ export class Reporter {
   readonly #startedAtMs: number
   #view: ControllerView | undefined
   #lastFailover: LastFailover | null = null
+  #actions: AutomaticAction[] = []
 
   constructor(identity: Identity, sources: ReportSources) {
     this.#identity = identity
@@ -219,10 +210,18 @@ export class Reporter {
     const nodes = this.#sources.targets.map(({ ref }) => ref.namenodeId)
     this.#view = updateView(this.#view, event, { [event.nameserviceId]: nodes })
     if (event.kind === 'failoverEnded') this.#lastFailover = reportLastFailover(event)
+    updateActions(this.#actions, event)
+    if (this.#actions.length > ACTIONS_MAX) this.#actions.shift()
   }
 
-  /** Restores the last failover from the events of earlier runs, which are ordered by time. */
+  /** Restores the last failover and actions from the stored events, which are ordered by time. */
   remember(events: readonly ControllerEvent[]): void {
+    const stored: AutomaticAction[] = []
+    for (const event of creditLease(events)) updateActions(stored, event)
+    const earlier = stored.filter(({ atMs }) => !this.#actions.some(one => one.atMs === atMs))
+    // The NameNode may have answered while the file was being read.
+    if (this.#view?.health !== undefined) updateActions(earlier, this.#view.health)
+    this.#actions = [...earlier, ...this.#actions].slice(-ACTIONS_MAX)
     const last = events.findLast(event => event.kind === 'failoverEnded')
     if (last !== undefined) this.#lastFailover ??= reportLastFailover(last)
   }
@@ -260,8 +259,8 @@ export class Reporter {
       ...(breadcrumb && { breadcrumb }),
       pauses: core.pauses.holding.map(toPause),
       retryAtMs: WAITS.has(task) ? (this.#view?.failure?.nextTryAt ?? null) : null,
-      failure: reportFailure(this.#view),
-      fencing: reportFencing(this.#view),
+      failure: this.#view?.failure ? reportFailure(this.#view.failure) : null,
+      fencing: this.#view?.fencing ?? null,
       silence: reportSilence(health.watch.silenceAt(now), wallTime()),
       transition: health.watch.transitionAt(now),
       places: this.#sources.targets.map(({ ref, address, zkfcAddress }) => ({
@@ -272,6 +271,7 @@ export class Reporter {
       problems: problems.map(({ text }) => text),
       problemKinds: problems.map(({ kind }) => kind),
       lastFailover: this.#lastFailover,
+      actions: [...this.#actions],
       fencingProofs: fencingProofs(),
       lease: this.#lease(),
     }
@@ -295,16 +295,8 @@ export class Reporter {
 /** The tasks in which the elector waits after a failed activation. */
 const WAITS: ReadonlySet<string> = new Set(['backoff', 'fenceAgain'])
 
-function reportFailure(view: ControllerView | undefined): FailureReport | null {
-  if (view?.failure === undefined) return null
-  const { since: sinceMs, kind, triedCount, reason, unfenced = null, output } = view.failure
-  return { kind, sinceMs, triedCount, reason, unfenced, output }
-}
-
-function reportFencing(view: ControllerView | undefined): FencingReport | null {
-  if (view?.fencing === undefined) return null
-  const { namenodeId, at: sinceMs } = view.fencing
-  return { namenodeId, sinceMs }
+function reportFailure({ nextTryAt: _, ...failure }: ActivationFailure): FailureReport {
+  return failure
 }
 
 function reportSilence(

@@ -39,7 +39,12 @@ export interface FenceAttempt {
   readonly durationMs: number
   readonly exitCode?: number
   readonly timedOut: boolean
+  /** Present if the controller ended the method early, for the reason in `cause`. Since 0.4. */
+  readonly isCanceled?: true
 }
+
+export const LEASE_WAS_FIRST = 'canceled, because the lease had already fenced the NameNode'
+export const HOST_IS_SILENT = 'its host does not answer, and its lease has run out'
 
 /** The result of a method. `NodeFencer` adds the method's name, the target and the duration. */
 export type MethodVerdict = Pick<FenceAttempt, 'ok' | 'cause' | 'output' | 'exitCode' | 'timedOut'>

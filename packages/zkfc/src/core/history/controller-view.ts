@@ -1,5 +1,5 @@
 import type { Pause } from '../pause-requests.ts'
-import type { ControllerEvent, EventOf, FailureKind, HealthState } from '../events.ts'
+import type { ControllerEvent, EventOf, FailureKind } from '../events.ts'
 import { fencingOutput } from './describe-change.ts'
 import { holderOf } from './role-changes.ts'
 import type { NameNodeIds } from './role-changes.ts'
@@ -13,7 +13,7 @@ export interface ControllerView {
   stoppedAt?: number | undefined
   /** True if the controller does not answer now, so that its events may be out of date. */
   isSilent?: boolean
-  health?: { readonly state: HealthState; readonly at: number; readonly cause: string } | undefined
+  health?: EventOf<'healthChanged'>
   /**
    * The controller's last judgment on whether its active NameNode is hung or only busy. Set only
    * while that NameNode does not answer.
@@ -40,7 +40,7 @@ export interface ControllerView {
   cededUntil?: number | undefined
   failure?: ActivationFailure | undefined
   /** The NameNode that the controller is fencing now. */
-  fencing?: { readonly namenodeId: string; readonly at: number } | undefined
+  fencing?: { readonly namenodeId: string; readonly sinceMs: number } | undefined
   /** The NameNode that could not be fenced in the current attempt. */
   unfenced?: string | undefined
   fencingOutput: string
@@ -51,13 +51,13 @@ export interface ControllerView {
 /** Describes a controller that keeps winning the lock but cannot activate its NameNode. */
 export interface ActivationFailure {
   /** The time of the first failed attempt. */
-  readonly since: number
+  readonly sinceMs: number
   readonly reason: string
   readonly kind: FailureKind
   readonly nextTryAt: number
   readonly triedCount: number
   /** The NameNode that could not be fenced, if that was the cause. */
-  readonly unfenced: string | undefined
+  readonly unfenced: string | null
   /** The last line that a fencing method wrote. */
   readonly output: string
 }
@@ -95,8 +95,9 @@ function apply(view: ControllerView, event: ControllerEvent, nodes: NameNodeIds)
       view.frozenAt = event.what === 'frozen' ? at : undefined
       return
     case 'healthChanged':
+      if (event.to === 'healthy') view.frozenAt = undefined
       view.silence = undefined
-      view.health = { state: event.to, at, cause: event.cause ?? '' }
+      view.health = event
       return
     case 'sessionChanged': {
       const isAway = event.state === 'disconnected' || event.state === 'expired'
@@ -120,7 +121,7 @@ function apply(view: ControllerView, event: ControllerEvent, nodes: NameNodeIds)
         fencingOutput(event).at(-1)?.slice(0, LINE_LENGTH_MAX) ?? view.fencingOutput
       return
     case 'fencingStarted':
-      view.fencing = { namenodeId: event.target.namenodeId, at }
+      view.fencing = { namenodeId: event.target.namenodeId, sinceMs: at }
       return
     case 'fencingEnded':
       view.fencing = undefined
@@ -146,12 +147,12 @@ function apply(view: ControllerView, event: ControllerEvent, nodes: NameNodeIds)
     case 'retryScheduled': {
       const decided = view.last.kind === 'decision' ? view.last : undefined
       view.failure = {
-        since: view.failure?.since ?? at,
+        sinceMs: view.failure?.sinceMs ?? at,
         reason: decided?.text.replaceAll('\n', ': ') ?? view.failure?.reason ?? '',
         kind: (decided === undefined ? view.failure?.kind : decided.failure) ?? 'other',
         nextTryAt: at + event.delayMs,
         triedCount: (view.failure?.triedCount ?? 0) + 1,
-        unfenced: view.unfenced,
+        unfenced: view.unfenced ?? null,
         output: view.fencingOutput,
       }
       return

@@ -30,7 +30,7 @@ function explainEstimate({ from, events, withoutActive }: RoleChange): readonly 
   ]
 }
 
-function fencedText(from = 'it', method: string): string {
+export function fencedText(from = 'it', method: string): string {
   if (fencesNothing(method)) return `Nothing fenced ${from}: ${method} does nothing`
   if (method === LEASE_METHOD) return `${from} was fenced by the lease of its own controller`
   return `${from} was fenced by ${method}`

@@ -6,7 +6,11 @@
  * the messages that contain these words must keep them.
  */
 import type { ControllerEvent, FailureKind } from '../events.ts'
+import { LEASE_WAS_FIRST } from '../fencing/fence-results.ts'
+import { LEASE_METHOD } from '../fencing/method-names.ts'
 import type { Pause } from '../pause-requests.ts'
+
+const CALLED_OFF = 'killed because the failover was called off'
 
 /** The first match wins. */
 const FAILURES: readonly (readonly [RegExp, FailureKind])[] = [
@@ -27,8 +31,32 @@ export function upgradeEvent(event: ControllerEvent): ControllerEvent {
   if (event.kind === 'decision' && text?.endsWith('is active already: it is not told again')) {
     return { ...event, isAlreadyActive: true }
   }
+  if (event.kind === 'decision' && text?.includes('hangs, but this controller cannot kill it')) {
+    return { ...event, isKillRefused: true }
+  }
   const failure = event.failure ?? failureIn(text)
   return failure === undefined ? event : { ...event, failure }
+}
+
+/**
+ * Release 0.3 said that the failover was called off when the lease won against `sshfence`, and did
+ * not record the lease if a later script succeeded. After any other cancellation, no attempt follows.
+ */
+export function creditLease(events: readonly ControllerEvent[]): readonly ControllerEvent[] {
+  return events.flatMap((event, at): readonly ControllerEvent[] => {
+    if (event.kind !== 'fencingAttempt' || event.attempt.cause !== CALLED_OFF) return [event]
+    const later = events.slice(at + 1).filter(one => one.namenodeId === event.namenodeId)
+    const end = later.findIndex(({ kind }) => kind === 'fencingEnded' || kind === 'fencingStarted')
+    const rest = (end < 0 ? later : later.slice(0, end)).filter(
+      one => one.kind === 'fencingAttempt',
+    )
+    if (rest.length === 0) return [event]
+    const canceled = { ...event.attempt, cause: LEASE_WAS_FIRST, isCanceled: true } as const
+    const cause = 'its lease has expired, so it is frozen or down'
+    const lease = { ...event.attempt, method: LEASE_METHOD, ok: true, cause, output: '' }
+    const isRecorded = rest.some(one => one.attempt.method === LEASE_METHOD)
+    return (isRecorded ? [canceled] : [lease, canceled]).map(attempt => ({ ...event, attempt }))
+  })
 }
 
 /** An older controller drops the cause of a pause that it records, and its record may be the newest. */

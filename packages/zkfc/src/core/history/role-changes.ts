@@ -1,5 +1,9 @@
 import { firstIndex } from '@baton/runtime'
 import type { ControllerEvent, EventKind, EventOf } from '../events.ts'
+import { HOST_IS_SILENT } from '../fencing/fence-results.ts'
+import { LEASE_METHOD } from '../fencing/method-names.ts'
+import { updateActions, type AutomaticAction } from './automatic-actions.ts'
+import { creditLease } from './older-formats.ts'
 import { LockWatch } from './lock-watch.ts'
 import type { BeforeLock } from './lock-watch.ts'
 
@@ -33,6 +37,8 @@ export interface RoleChange {
   readonly failedCount: number
   /** The method that fenced the old active. Absent if it was not fenced. */
   readonly fencedBy?: string
+  /** The freezes, kills and takeovers by the lease. A kill may come long after the change. */
+  readonly actions: readonly AutomaticAction[]
   /** All events during the change, the oldest first. */
   readonly events: readonly ControllerEvent[]
 }
@@ -83,14 +89,18 @@ interface Draft {
   readonly isAfterPause?: boolean
 }
 
-/** Events by which a controller shows that its own NameNode is ceasing to be active. */
-const LEAVING: Readonly<Partial<Record<EventKind, (event: ControllerEvent) => boolean>>> = {
-  healthChanged: event => event.kind === 'healthChanged' && event.to !== 'healthy',
-  cedeRequested: event => event.kind === 'cedeRequested' && event.periodMs > 0,
-  controllerStopping: event => event.kind === 'controllerStopping' && event.mode === 'handOver',
-  lockLost: () => true,
-  electionLeft: () => true,
-  leaseChanged: isFrozen,
+/** True if a controller shows by this event that its own NameNode is ceasing to be active. */
+function isLeaving(event: ControllerEvent): boolean {
+  if (event.kind === 'healthChanged') return event.to !== 'healthy'
+  if (event.kind === 'cedeRequested') return event.periodMs > 0
+  if (event.kind === 'controllerStopping') return event.mode === 'handOver'
+  return event.kind === 'electionLeft' || showsWasActive(event)
+}
+
+/** True for an event that only the controller of an active NameNode records. */
+function showsWasActive(event: ControllerEvent): boolean {
+  const isKill = event.kind === 'silenceJudged' && event.isEnded
+  return event.kind === 'lockLost' || isFrozen(event) || isKill
 }
 
 /**
@@ -106,14 +116,13 @@ const FORERUNNER_MS_MAX = 10_000
 
 /**
  * The controller of the active NameNode may win the lock again, for example after a restart or a
- * pause. That alone is not a change of the active NameNode. It becomes one if an event in this
- * table follows. These events show that another NameNode was active meanwhile, or that the NameNode
+ * pause. That alone is not a change of the active NameNode. It becomes one if one of these
+ * events follows. They show that another NameNode was active meanwhile, or that the NameNode
  * has to be activated again.
  */
-const CONFIRMING: Readonly<Partial<Record<EventKind, (event: ControllerEvent) => boolean>>> = {
-  breadcrumbRead: event => event.kind === 'breadcrumbRead' && event.names !== undefined,
-  activationStarted: () => true,
-  activationEnded: () => true,
+function isConfirming(event: ControllerEvent): boolean {
+  if (event.kind === 'breadcrumbRead') return event.names !== undefined
+  return event.kind === 'activationStarted' || event.kind === 'activationEnded'
 }
 
 /**
@@ -127,7 +136,7 @@ export function roleChanges(
   const finders = new Map<string, ChangeFinder>()
   const starts = events.filter(event => event.kind === 'controllerStarted')
   const staleLocks = staleLocksIn(events, nodes)
-  for (const event of events) {
+  for (const event of creditLease(events)) {
     if (staleLocks.has(event)) continue
     const { nameserviceId } = event
     const finder = finders.get(nameserviceId) ?? new ChangeFinder(nodes, starts)
@@ -178,7 +187,8 @@ function staleLocksIn(
 /** Finds the changes of the active NameNode in the events of one nameservice. */
 class ChangeFinder {
   readonly #nodes: NameNodeIds
-  readonly #changes: RoleChange[] = []
+  readonly #changes: (RoleChange & { actions: AutomaticAction[] })[] = []
+  readonly #actions: AutomaticAction[] = []
   #active: string | undefined
   #draft: Draft | undefined
   #forerunners: ControllerEvent[] = []
@@ -211,6 +221,7 @@ class ChangeFinder {
     this.#watches.set(event.namenodeId, watch)
     this.#assign(event, watch)
     watch.take(event)
+    updateActions(this.#actions, event)
   }
 
   #assign(event: ControllerEvent, watch: LockWatch): void {
@@ -218,11 +229,8 @@ class ChangeFinder {
       this.#unseen ??= event
     }
     if (this.#draft === undefined) {
-      if (FORERUNNERS.has(event.kind) && event.namenodeId === this.#active) {
-        this.#forerunners.push(event)
-      }
-      if (this.#begins(event)) this.#open(event, watch)
-      else return this.#onQuiet(event)
+      if (!this.#begins(event)) return this.#onQuiet(event)
+      this.#open(event, watch)
     }
     this.#draft?.events.push(event)
     this.#follow(event)
@@ -231,6 +239,14 @@ class ChangeFinder {
   /** Returns all changes, including an unfinished one. */
   end(): readonly RoleChange[] {
     this.#close(undefined, undefined)
+    for (const action of this.#actions) {
+      const begun = this.#changes.filter(({ at }) => at <= action.atMs)
+      const isOf = ({ from, events }: RoleChange): boolean =>
+        from === action.namenodeId || find(events, 'lockAcquired', action.namenodeId) !== undefined
+      const change = action.kind === 'leaseTakeover' ? undefined : begun.findLast(isOf)
+      const owner = change ?? begun.at(-1)
+      owner?.actions.push(action)
+    }
     return this.#changes
   }
 
@@ -238,18 +254,17 @@ class ChangeFinder {
     const isOfActive = event.namenodeId === this.#active
     if (event.kind === 'gracefulFailoverRequested') return true
     if (event.kind === 'lockAcquired') return !isOfActive
-    const isConfirmed = CONFIRMING[event.kind]?.(event) === true
-    if (isOfActive && this.#wonAnew.length > 0 && isConfirmed) return true
+    if (isOfActive && this.#wonAnew.length > 0 && isConfirming(event)) return true
     // A stalled controller reports late that it lost the lock. If another NameNode is already
     // active, that event does not begin a new change.
-    const isKnown = isOfActive || (event.kind === 'lockLost' && this.#active === undefined)
-    return isKnown && LEAVING[event.kind]?.(event) === true
+    const isKnown = isOfActive || (showsWasActive(event) && this.#active === undefined)
+    return isKnown && isLeaving(event)
   }
 
   #open(event: ControllerEvent, watch: LockWatch): void {
     const { at, kind, namenodeId } = event
-    if (kind === 'lockLost') this.#active = namenodeId
-    const isConfirmation = CONFIRMING[kind] !== undefined
+    if (showsWasActive(event)) this.#active = namenodeId
+    const isConfirmation = isConfirming(event)
     const events = isConfirmation
       ? this.#wonAnew
       : this.#forerunners.filter(before => at - before.at <= FORERUNNER_MS_MAX)
@@ -266,6 +281,7 @@ class ChangeFinder {
   /** Handles an event that arrives while no change is under way. */
   #onQuiet(event: ControllerEvent): void {
     const { kind, namenodeId } = event
+    if (FORERUNNERS.has(kind) && namenodeId === this.#active) this.#forerunners.push(event)
     if (kind === 'lockAcquired') this.#wonAnew = [event]
     if (kind === 'breadcrumbRead' && this.#wonAnew.length > 0) this.#wonAnew.push(event)
     const isKept = kind === 'sessionReattach' || kind === 'failoverEnded'
@@ -336,7 +352,7 @@ class ChangeFinder {
   /** True if any controller has released or taken the lock since the change began. */
   #hasMoved(): boolean {
     const events = this.#draft?.events ?? []
-    return events.some(event => event.kind === 'lockAcquired' || LEAVING[event.kind]?.(event))
+    return events.some(event => event.kind === 'lockAcquired' || isLeaving(event))
   }
 
   #close(to: string | undefined, endedAt: number | undefined): void {
@@ -351,7 +367,7 @@ class ChangeFinder {
     const crumb = find(events, 'breadcrumbRead')
     const isOwn = crumb?.own === true && draft.from !== undefined && !isJustWritten(events, crumb)
     const from = isOwn ? crumb.namenodeId : (crumb?.names?.namenodeId ?? draft.from)
-    const fencedBy = findFencingMethod(events)
+    const fencedBy = findFencingMethod(events, from)
     const start = draft.unseen ?? this.#nextStart(first, from)
     const seenAt = start?.earlier?.activeAtMs
     const isUnseen = draft.unseen !== undefined || this.#wasUnwatched(seenAt, first.at, to)
@@ -368,6 +384,7 @@ class ChangeFinder {
       ...(withoutActive === undefined ? {} : { withoutActive }),
       failedCount: events.filter(isFailedTry).length,
       ...(fencedBy === undefined ? {} : { fencedBy }),
+      actions: [],
       events,
     })
     this.#active = to
@@ -460,9 +477,7 @@ function describeCause(
   if (stop !== undefined) return `the controller of ${stop.namenodeId} was stopped`
   if (from === undefined) return 'no NameNode was active'
   const frozen = events.find(event => isFrozen(event) && event.namenodeId === from)
-  if (frozen !== undefined) {
-    return `the controller of ${from} froze it${because(frozen.cause)}`
-  }
+  if (frozen !== undefined) return `the controller of ${from} froze it${because(frozen.cause)}`
   const health = find(events, 'healthChanged', from)
   if (health !== undefined && health.to !== 'healthy') {
     const word = health.to === 'unhealthy' ? 'said that it is unhealthy' : 'did not respond'
@@ -516,14 +531,18 @@ function lockFree(
   const freed = `the controller of ${from} released the lock`
   if (crumb.names === undefined) return `${freed} after ${from} had exited or stepped down`
   const asked = find(events, 'gracefulFenceEnded')
+  if (asked?.cause === HOST_IS_SILENT) return `the host of ${from} was down or cut off`
   const answer = asked?.ok === true ? 'did' : `did not: ${asked?.cause}`
   const answered = asked === undefined ? '' : `; ${from} was asked to step down, and ${answer}`
   return `${freed}, died or was cut off${answered}`
 }
 
-function findFencingMethod(events: readonly ControllerEvent[]): string | undefined {
-  const fenced = events.findLast(event => event.kind === 'fencingAttempt' && event.attempt.ok)
-  return fenced?.kind === 'fencingAttempt' ? fenced.attempt.method : undefined
+/** A script that succeeds after the lease has expired does not get the credit. */
+function findFencingMethod(events: readonly ControllerEvent[], of?: string): string | undefined {
+  const attempts = events.filter(event => event.kind === 'fencingAttempt')
+  const fenced = attempts.filter(({ attempt, target }) => attempt.ok && target.namenodeId === of)
+  const methods = fenced.map(({ attempt }) => attempt.method)
+  return methods.includes(LEASE_METHOD) ? LEASE_METHOD : methods.at(-1)
 }
 
 function isFrozen(event: ControllerEvent): boolean {

@@ -68,9 +68,9 @@ const ROWS: readonly Row[] = [
     },
   ({ health, namenodeId }) =>
     health !== undefined &&
-    health.state !== 'healthy' && {
+    health.to !== 'healthy' && {
       since: health.at,
-      reason: `the NameNode is not healthy, so it cannot be active: ${health.cause}`,
+      reason: `the NameNode is not healthy, so it cannot be active: ${health.cause ?? ''}`,
       advice: `read its log, or run \`baton haadmin -checkHealth ${namenodeId}\``,
     },
   ({ observerAt, namenodeId }) =>
@@ -81,7 +81,7 @@ const ROWS: readonly Row[] = [
     },
   ({ failure }) =>
     failure !== undefined && {
-      since: failure.since,
+      since: failure.sinceMs,
       reason: `it cannot become active: ${failure.reason}. Next try: ${timeOfDay(failure.nextTryAt)}`,
       advice: FAILURE_ADVICE[failure.kind],
     },

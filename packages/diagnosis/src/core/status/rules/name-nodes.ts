@@ -1,3 +1,4 @@
+import { findOwnAction } from '../actions.ts'
 import { isRefused, valueOf, whyNot } from '../answers.ts'
 import { startCommandFor } from '../commands.ts'
 import type { NameNodeFacts } from '../facts.ts'
@@ -16,7 +17,7 @@ export const NAMENODE_RULES: readonly Rule[] = [
         .filter(({ id, status }) => status.kind !== 'answered' && !isExplained(view, id))
         .map(node => ({
           about: node.id,
-          why: `the NameNode at ${node.address} does not report its state: ${whyNot(node.status)}`,
+          why: describeSilence(node),
           remedy: adviseRecovery(view, node),
           gist: `${node.id} ${isRefused(node.status) && !answersItsController(node) ? 'is down' : 'does not answer'}`,
         })),
@@ -44,6 +45,13 @@ export const NAMENODE_RULES: readonly Rule[] = [
       })),
   },
 ]
+
+function describeSilence(node: NameNodeFacts): string {
+  const silence = `the NameNode at ${node.address} does not report its state: ${whyNot(node.status)}`
+  const kill = findOwnAction(node, 'kill')
+  if (kill === undefined) return silence
+  return `${kill.when}, ${kill.text}. The log of ${node.id} has no trace of that. Now ${silence}`
+}
 
 function adviseRecovery(view: View, node: NameNodeFacts): string {
   const { id, host, address, status } = node

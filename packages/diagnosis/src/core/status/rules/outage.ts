@@ -1,6 +1,7 @@
 /** Rules that explain why no NameNode is serving clients. */
 import { ageText, maxOf } from '@baton/runtime'
 import { isFault, type FencingReport, type TransitionReport } from '@baton/zkfc'
+import { findOwnAction } from '../actions.ts'
 import {
   aboutFencing,
   isRefused,
@@ -78,13 +79,13 @@ export const OUTAGE_RULES: readonly Rule[] = [
     name: 'frozen',
     severity: 'critical',
     find: view =>
-      frozen(view).map(({ id, host }) => ({
-        about: id,
-        why: 'its own controller has frozen it. The controller reaches neither the JournalNodes nor the coordination service, so another NameNode may be active by now',
-        remedy: `restore the network of ${host}. Follow the advice below only if another host reports the same problems: from a host that is cut off, working daemons seem to be down. The NameNode then continues, or is killed if another one has taken over`,
+      frozen(view).map(node => ({
+        about: node.id,
+        why: `its own controller froze it ${findOwnAction(node, 'freeze')?.when ?? 'and keeps it frozen'}. The controller reaches neither the JournalNodes nor the coordination service, so another NameNode may be active by now`,
+        remedy: `restore the network of ${node.host}. Start JournalNodes or coordination servers only if another host finds them down too: from a host that is cut off, working daemons seem to be down. The NameNode then continues, or is killed if another one has taken over`,
         never:
           'resume it by hand (kill -CONT): clients could read old data from it, or lose a change that it confirms',
-        gist: `${id} is frozen`,
+        gist: `${node.id} is frozen`,
       })),
   },
   {

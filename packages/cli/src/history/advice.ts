@@ -1,0 +1,50 @@
+/** What is left for the operator to do after the automatic actions of a change. */
+import type { AutomaticAction, ControllerEvent, RoleChange } from '@baton/zkfc'
+
+const NEVER_CONTINUE = 'Never continue it by hand (kill -CONT)'
+
+/**
+ * Returns one piece of advice for each NameNode that is not known to run again. `events` are all
+ * events, and `unanswered` are the ids of the NameNodes whose controllers gave none just now.
+ */
+export function adviseAfter(
+  { nameserviceId, actions }: RoleChange,
+  events: readonly ControllerEvent[],
+  unanswered: readonly string[],
+): readonly string[] {
+  const advise = ({ kind, namenodeId: id, atMs, restartedAtMs }: AutomaticAction): string[] => {
+    if (kind === 'kill' && restartedAtMs === undefined) {
+      return [
+        `${id} has not answered its controller since it was killed, and its own log has no trace of the kill. ` +
+          `Correct the cause, and start ${id} unless that happens by itself: baton status says how.`,
+      ]
+    }
+    const isOutdated = events.some(
+      one =>
+        one.kind === 'healthChanged' &&
+        one.at > atMs &&
+        one.namenodeId === id &&
+        one.nameserviceId === nameserviceId,
+    )
+    if (isOutdated) return []
+    if (kind === 'freeze') {
+      return [
+        `Restore the network of the host of ${id}. Its controller then continues ${id}, or kills it if ` +
+          `another NameNode has taken over. ${NEVER_CONTINUE}.`,
+      ]
+    }
+    if (kind !== 'leaseTakeover' || !unanswered.includes(id)) return []
+    return [
+      `Check the power and the network of the host of ${id}. If it is only cut off, its controller keeps ` +
+        `${id} frozen, and kills it when the network is back. ${NEVER_CONTINUE}. Afterwards, start ${id} ` +
+        'unless that happens by itself. It becomes a standby.',
+    ]
+  }
+  // A kill stays the last word, even if the clock of the successor dates its takeover later.
+  const ids = new Set(actions.map(({ namenodeId }) => namenodeId))
+  return [...ids].flatMap(id => {
+    const own = actions.filter(({ namenodeId }) => namenodeId === id)
+    const last = own.findLast(({ kind }) => kind === 'kill') ?? own.at(-1)
+    return last === undefined ? [] : advise(last)
+  })
+}
