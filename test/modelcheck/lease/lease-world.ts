@@ -96,7 +96,7 @@ export class LeaseWorld {
       // The NameNode of a hand-over does not step down, which is the case that needs the lease.
       nameNode: { expected: 'active', has: () => false },
       election: {
-        get isSettled() {
+        get onlyWatchesLock() {
           return w.holdsRole && this.isKept
         },
         get isActive() {

@@ -1,5 +1,5 @@
 /*
- * A model of the successor's decisions. It runs the real `decideTakeover` against every behavior of
+ * A model of the successor's decisions. It runs the real `decideLeaseFence` against every behavior of
  * the old host, and checks that the old NameNode runs beside the new one only in the cases of
  * `deploy/failover.md`. It relies on two other models: `takeover-model.ts` shows that the old
  * controller has no valid evidence after the expiry, and `lease-model.ts` that a running controller
@@ -8,7 +8,7 @@
  * Times are stored as ages. The host may change at any moment, also between the check of its ports
  * and the answer of its controller, and any step of the successor may be late.
  */
-import { decideTakeover } from '../../../packages/zkfc/src/core/lease/lease-takeover.ts'
+import { decideLeaseFence } from '../../../packages/zkfc/src/core/lease/lease-as-fence.ts'
 import { Interner } from '../actors/interner.ts'
 
 const TICK_MS = 250
@@ -68,7 +68,7 @@ export class OldHostModel {
   #states = new Interner()
 
   /** A test can replace the decision with a wrong one, to show that the model notices that. */
-  constructor({ starts, decide = decideTakeover }) {
+  constructor({ starts, decide = decideLeaseFence }) {
     this.#starts = starts
     this.#decide = decide
   }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { remainingLeaseMs } from '../../../packages/zkfc/src/core/lease/lease-expiry.ts'
-import { decideTakeover } from '../../../packages/zkfc/src/core/lease/lease-takeover.ts'
+import { decideLeaseFence } from '../../../packages/zkfc/src/core/lease/lease-as-fence.ts'
 import { explorationInWords, explore } from '../engine/explore.ts'
 import { OLD_HOST_STARTS, OldHostModel } from './old-host-model.ts'
 import { TAKEOVER_STARTS, TakeoverModel } from './takeover-model.ts'
@@ -51,7 +51,7 @@ test.each([
     'can be asked again',
   ],
 ])('the model finds the mistake of a successor that %s', (_mistake, change, text) => {
-  const decide = facts => decideTakeover(change(facts))
+  const decide = facts => decideLeaseFence(change(facts))
   const model = new OldHostModel({ starts: OLD_HOST_STARTS, decide })
   const found = explore(model, { statesMax: 3_000_000, timeMsMax: 600_000 })
   expect(explorationInWords(found)).toContain(text)

@@ -189,7 +189,7 @@ async function loadCookieSecret(
   throw conf.problem(SECRET_FILE, 'the file does not exist or is empty')
 }
 
-interface Known {
+interface Identified {
   /** The caller, or undefined for an anonymous request. */
   readonly caller: HttpCaller | undefined
   readonly headers: Readonly<Record<string, string>>
@@ -212,7 +212,7 @@ export class WebLogIn {
     this.#options = options
   }
 
-  async identify(target: string, request: HttpRequest): Promise<Known | HttpAnswer> {
+  async identify(target: string, request: HttpRequest): Promise<Identified | HttpAnswer> {
     const caller = this.#fromCookie(request.header('cookie') ?? '')
     if (caller !== undefined) return { caller, headers: {} }
     const [, token] = NEGOTIATE.exec(request.header('authorization') ?? '') ?? []
@@ -222,7 +222,7 @@ export class WebLogIn {
     return name === '' ? { caller: undefined, headers: {} } : this.#onName(decode(name), request)
   }
 
-  async #onTicket(token: string, request: HttpRequest): Promise<Known | HttpAnswer> {
+  async #onTicket(token: string, request: HttpRequest): Promise<Identified | HttpAnswer> {
     const { gssapi, identity, runtime } = this.#options
     const context = gssapi.accept(identity.keytab, identity.principal, 'spnego')
     try {
@@ -247,7 +247,7 @@ export class WebLogIn {
     }
   }
 
-  #onName(name: string, request: HttpRequest): Known {
+  #onName(name: string, request: HttpRequest): Identified {
     const [user = ''] = name.split(/[/@]/)
     const caller = { principal: name, user: this.#shortName(name) ?? user }
     return { caller, headers: this.#cookie(caller, 'simple', request) }

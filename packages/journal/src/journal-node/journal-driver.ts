@@ -68,7 +68,7 @@ export class JournalDriver {
   #leaseProbedMs = -Infinity
   /** The epoch of the last stored edit, unless the writer has skipped this journal since. */
   #writtenEpoch: number | undefined
-  #skippedMs = -Infinity
+  #missedWriteAtMs = -Infinity
   readonly #waiting = new Map<number, Waiting>()
   #ticket = 0
   #idle: (() => void) | undefined
@@ -143,8 +143,8 @@ export class JournalDriver {
     return this.#writtenEpoch === this.state.promisedEpoch && this.outOfUse === undefined
   }
   /** The time of the last call that showed a writer whose edits are not stored here. */
-  get skippedMs(): number {
-    return this.#skippedMs
+  get missedWriteAtMs(): number {
+    return this.#missedWriteAtMs
   }
   get clock(): Clock {
     return this.#parts.clock
@@ -179,7 +179,7 @@ export class JournalDriver {
   call(call: JournalCall, client: string): Promise<object> {
     if (showsSkipping(call, this.state)) {
       this.#writtenEpoch = undefined
-      this.#skippedMs = this.#parts.clock.now()
+      this.#missedWriteAtMs = this.#parts.clock.now()
     }
     const ticket = this.#ticket++
     return new Promise((resolve, reject) => {

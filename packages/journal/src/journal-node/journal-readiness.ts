@@ -7,7 +7,7 @@ import type { IpcClient } from '@baton/hadoop'
 import { DiskError, within } from '@baton/runtime'
 import type { Runtime } from '@baton/runtime'
 import { hasWriter } from '../core/journal-node/awaited-writer.ts'
-import type { Known } from '../core/journal-node/awaited-writer.ts'
+import type { YesNoUnknown } from '../core/journal-node/awaited-writer.ts'
 import { JournalError } from '../core/journal-node/journal-error.ts'
 import type { SegmentFetch } from '../edit-log/http-get.ts'
 import type { JournalNodeConfig } from './journal-config.ts'
@@ -33,7 +33,7 @@ const ROLL =
   'It does so from the next segment on. None begins in safe mode; otherwise baton status says how to begin one'
 const NEWER_EPOCH =
   '. If that does not help, it has promised a newer epoch to an abandoned takeover, and needs a new writer: baton switchover'
-const WAITS: Readonly<Record<Known, string | undefined>> = {
+const WAITS: Readonly<Record<YesNoUnknown, string | undefined>> = {
   yes: `the active NameNode does not write to this JournalNode yet. ${ROLL}`,
   unknown: `a NameNode that cannot be asked may be active, and does not write to this JournalNode yet. ${ROLL}`,
   no: undefined,
@@ -101,7 +101,7 @@ export class JournalReadiness {
     journal: JournalDriver,
     quorum: Quorum | undefined,
     isOurs: boolean,
-  ): Promise<Known> {
+  ): Promise<YesNoUnknown> {
     const { runtime, config, client, fetch } = this.#options
     const { clock } = runtime
     const abort = new AbortController()
@@ -113,7 +113,7 @@ export class JournalReadiness {
       Promise.all(quorum?.others.map(address => askIsWritten(tools, address, quorum.peers)) ?? []),
     ]).finally(cancel)
     if (activeNameNodes.includes('yes')) this.#activeMs.set(journal.id, clock.now())
-    const seenMs = Math.max(journal.skippedMs, this.#activeMs.get(journal.id) ?? -Infinity)
+    const seenMs = Math.max(journal.missedWriteAtMs, this.#activeMs.get(journal.id) ?? -Infinity)
     return hasWriter({
       isBlank: journal.state.info === undefined,
       activeNameNodes,

@@ -22,7 +22,7 @@ import type { MethodRehearsal, MethodVerdict } from '../core/fencing/fence-resul
  * its session, kills the running method and starts no other.
  *
  * Fencing by lease runs in parallel with `sshfence`, which takes 30 s to give up on a dead host.
- * `core/lease/lease-takeover.ts` decides whether it may succeed before the methods have failed. A
+ * `core/lease/lease-as-fence.ts` decides whether it may succeed before the methods have failed. A
  * script always runs to its end, because it may do more than fence. It may also do less, as
  * `shell(/bin/true)` does, so its success does not shorten the wait for a valid lease. If
  * `always-fail.sh` is in the list, the lease is not used, because a person is to decide.

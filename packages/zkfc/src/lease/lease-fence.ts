@@ -2,15 +2,15 @@ import type { NamespaceInfo } from '@baton/hadoop'
 import { fail, sleep, succeed } from '@baton/runtime'
 import type { Clock, Result } from '@baton/runtime'
 import { LEASE_MARGIN_MS, remainingLeaseMs } from '../core/lease/lease-expiry.ts'
-import { decideTakeover, isSilent, SILENCE_CHECK_MS } from '../core/lease/lease-takeover.ts'
-import type { OldHost } from '../core/lease/lease-takeover.ts'
+import { decideLeaseFence, isSilent, SILENCE_CHECK_MS } from '../core/lease/lease-as-fence.ts'
+import type { OldHost } from '../core/lease/lease-as-fence.ts'
 import type { NodeRef } from '../core/inputs-and-effects.ts'
 import type { ProbeAges, RaisedEpoch } from './journal-quorum.ts'
 import type { FoundLease } from './lease-znode.ts'
 
 /*
  * Fences a NameNode by the lease of its controller: it raises the epoch, so that this controller
- * gets no new confirmation, and waits until the last one has expired. `core/lease/lease-takeover.ts`
+ * gets no new confirmation, and waits until the last one has expired. `core/lease/lease-as-fence.ts`
  * decides each step. As after any fence, the core goes on only if it still holds the lock.
  */
 export interface LeaseFenceOptions {
@@ -99,7 +99,7 @@ export class LeaseFence {
     let expiryMs: number | undefined
     while (!signal.aborted) {
       const methods = { methodsEndedMs, hasScriptSucceeded: methodsEnded.reason === true }
-      const step = decideTakeover({
+      const step = decideLeaseFence({
         nowMs: clock.now(),
         host,
         wasUnreachable,

@@ -1,7 +1,7 @@
 import { NetworkError } from '@baton/runtime'
 import { Simulation } from '@baton/simulation'
 import { expect, test } from 'vitest'
-import { isSilent } from '../core/lease/lease-takeover.ts'
+import { isSilent } from '../core/lease/lease-as-fence.ts'
 import { checkOldHost } from './old-host.ts'
 
 test.each([

@@ -2,8 +2,8 @@ import type { IpcClient } from '@baton/hadoop'
 import { findAddresses, NetworkError, sleep } from '@baton/runtime'
 import type { Address, Runtime } from '@baton/runtime'
 import { ControlClient } from '../control/control-client.ts'
-import { SILENCE_CHECK_MS } from '../core/lease/lease-takeover.ts'
-import type { OldHost, PortState } from '../core/lease/lease-takeover.ts'
+import { SILENCE_CHECK_MS } from '../core/lease/lease-as-fence.ts'
+import type { OldHost, PortState } from '../core/lease/lease-as-fence.ts'
 
 const ROUNDS = 3
 const STATUS_MS_MAX = 1000

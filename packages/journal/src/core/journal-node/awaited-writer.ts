@@ -11,13 +11,13 @@ import type { JournalCall } from './inputs-and-effects.ts'
 import type { JournalState } from './journal-state.ts'
 
 /** `no` includes a process that is not running. */
-export type Known = 'yes' | 'no' | 'unknown'
+export type YesNoUnknown = 'yes' | 'no' | 'unknown'
 
 export interface WriterFacts {
   /** For each configured NameNode, whether it is active. */
-  readonly activeNameNodes: readonly Known[]
+  readonly activeNameNodes: readonly YesNoUnknown[]
   /** For each of the other JournalNodes, whether it has taken edits since its start. */
-  readonly writtenPeers: readonly Known[]
+  readonly writtenPeers: readonly YesNoUnknown[]
   /** True if the newest segment of this journal is in progress. */
   readonly hasOpenSegment: boolean
   readonly isBlank: boolean
@@ -47,7 +47,7 @@ export function showsSkipping({ method, request }: JournalCall, state: JournalSt
 }
 
 /** Returns whether there is a writer that this journal has to wait for. */
-export function hasWriter(facts: WriterFacts): Known {
+export function hasWriter(facts: WriterFacts): YesNoUnknown {
   const { activeNameNodes, writtenPeers, calledAgoMs } = facts
   if (calledAgoMs < JUST_CALLED_MS || activeNameNodes.includes('yes')) return 'yes'
   const majority = majorityOf(writtenPeers.length + 1)

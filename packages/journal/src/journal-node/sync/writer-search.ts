@@ -2,7 +2,7 @@
 import { HAServiceProtocol, IpcError, RemoteException } from '@baton/hadoop'
 import type { Address } from '@baton/runtime'
 import { webUrlOf } from '../../core/edit-log/segment-url.ts'
-import type { Known } from '../../core/journal-node/awaited-writer.ts'
+import type { YesNoUnknown } from '../../core/journal-node/awaited-writer.ts'
 import { JAVA_CLASSES } from '../../core/journal-node/journal-error.ts'
 import { FetchError } from '../../edit-log/http-get.ts'
 import { fetchBean, manifestOf } from './journal-peers.ts'
@@ -13,7 +13,10 @@ import type { JournalPeers } from './quorum-members.ts'
 const LIMITS = { rpcTimeoutMs: 10_000, connectTimeoutMs: 10_000 }
 
 /** Hadoop 3.4 tells every user the state. A refusal of another release counts as unknown. */
-export function askIsActive({ client, signal }: PeerTools, nameNode: Address): Promise<Known> {
+export function askIsActive(
+  { client, signal }: PeerTools,
+  nameNode: Address,
+): Promise<YesNoUnknown> {
   const asked = client.call(nameNode, HAServiceProtocol.getServiceStatus, {}, { ...LIMITS, signal })
   return asked.then(({ state }) => (state === 'active' ? 'yes' : 'no'), fromError)
 }
@@ -23,7 +26,7 @@ export async function askIsWritten(
   tools: PeerTools,
   address: Address,
   { journalId, nameServiceId }: JournalPeers,
-): Promise<Known> {
+): Promise<YesNoUnknown> {
   const { client, signal } = tools
   // This list of segments is empty. The answer is needed for the address of the web port.
   const none = { sinceTxId: Number.MAX_SAFE_INTEGER, inProgressOk: false }
@@ -39,7 +42,7 @@ export async function askIsWritten(
   }
 }
 
-function fromError(error: unknown): Known {
+function fromError(error: unknown): YesNoUnknown {
   if (error instanceof IpcError) return error.code === 'refused' ? 'no' : 'unknown'
   if (error instanceof RemoteException) {
     return error.className === JAVA_CLASSES.notFormatted ? 'no' : 'unknown'

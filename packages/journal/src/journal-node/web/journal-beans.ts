@@ -160,8 +160,8 @@ function journalBean(node: JournalNodeView, journal: JournalDriver): Bean {
 }
 
 /** Any request with a wrong id opens an unformatted journal, which nobody needs to repair. */
-function isExpected(node: JournalNodeView, { id, skippedMs }: JournalDriver): boolean {
-  return skippedMs > -Infinity || node.options.config.peers.some(one => one.journalId === id)
+function isExpected(node: JournalNodeView, { id, missedWriteAtMs }: JournalDriver): boolean {
+  return missedWriteAtMs > -Infinity || node.options.config.peers.some(one => one.journalId === id)
 }
 
 /** A bean that only Baton has. It reports the restoration of a journal whose disk was lost. */

@@ -92,7 +92,10 @@ interface Parts {
   readonly session: Pick<ZkSession, 'handle'>
   readonly process: Pick<ActiveProcess, 'isProving'>
   readonly pauses: Pick<Pauses, 'ours'>
-  readonly election: Pick<Election, 'isActive' | 'isSettled' | 'activationStage' | 'ensureSession'>
+  readonly election: Pick<
+    Election,
+    'isActive' | 'onlyWatchesLock' | 'activationStage' | 'ensureSession'
+  >
   readonly lease: Pick<LeaseKeeper, 'isOwed' | 'isFrozen'>
   readonly leaseZnode: Pick<OfferedLease, 'onOutdated'>
   readonly surveys: Surveys
@@ -179,14 +182,14 @@ export class Shutdown {
   }
 
   /** True if the NameNode has the active role, and nothing is about to change that. */
-  get #isSettled(): boolean {
-    return this.#parts.election.isSettled && !this.#parts.process.isProving
+  get #keepsRole(): boolean {
+    return this.#parts.election.onlyWatchesLock && !this.#parts.process.isProving
   }
 
   #begin(): void {
     const { surveys, pauses } = this.#parts
     if (this.state.mode === 'keep' || pauses.ours !== undefined) return this.#keepRole()
-    if (!this.#isSettled) return this.#handOver()
+    if (!this.#keepsRole) return this.#handOver()
     this.#enter('findingSuccessor')
     surveys.ask('successor', { firstPeers: TAKEOVER_ANSWER_MS, unresolved: QUERY_MS })
   }
@@ -194,7 +197,7 @@ export class Shutdown {
   onSuccessorFound(isReady: boolean): void {
     const { context, pauses } = this.#parts
     if (pauses.ours !== undefined) return this.#keepRole()
-    if (isReady || !this.#isSettled) return this.#handOver()
+    if (isReady || !this.#keepsRole) return this.#handOver()
     const text = 'no other NameNode is ready to take over, so this NameNode stays active'
     context.event({ kind: 'decision', text })
     this.#keepRole()
@@ -205,7 +208,7 @@ export class Shutdown {
     this.#enter('leaving')
     const hasRole = (election.isActive || nameNode.isActive) && !process.isProving
     if (hasRole) context.event({ kind: 'controllerStopping', mode: 'handOver' })
-    if (this.#isSettled) nameNode.call({ call: 'standby', purpose: 'handOver' })
+    if (this.#keepsRole) nameNode.call({ call: 'standby', purpose: 'handOver' })
     else candidacy.quit({ reason: 'stop' })
   }
 
@@ -227,7 +230,7 @@ export class Shutdown {
   #leaveRole(): void {
     const { context, health, session, nameNode, candidacy } = this.#parts
     const isHealthyActive = health.isHealthy && nameNode.expected === 'active'
-    if (this.#isSettled && isHealthyActive && !nameNode.isBusy) {
+    if (this.#keepsRole && isHealthyActive && !nameNode.isBusy) {
       this.#enter('keepingSession')
       this.state.id = context.nextId()
       return context.emit({ kind: 'keepSession', id: this.state.id, handle: session.handle })

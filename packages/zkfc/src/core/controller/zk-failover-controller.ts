@@ -415,8 +415,8 @@ export class ZkFailoverController implements Core<Input, Effect> {
   /** True if our NameNode is active, and the election is not about to change the breadcrumb. */
   get #needsBreadcrumb(): boolean {
     const { election, session, nameNode, lease } = this
-    const isSettled = election.isSettled && session.isConnected && !lease.hasRunOut
-    return isSettled && nameNode.isActive && !nameNode.observed.isInactive
+    const holdsRole = election.onlyWatchesLock && session.isConnected && !lease.hasRunOut
+    return holdsRole && nameNode.isActive && !nameNode.observed.isInactive
   }
 
   /**

@@ -139,7 +139,7 @@ export class Election {
   }
 
   /** True if `isActive`, and the controller only watches the lock, so that nothing will change. */
-  get isSettled(): boolean {
+  get onlyWatchesLock(): boolean {
     return this.isActive && this.#isQuiet
   }
 
@@ -183,7 +183,7 @@ export class Election {
     return Math.min(
       this.#dueMs,
       this.#parts.session.deadline,
-      this.paused.nextPollMs(this.isSettled),
+      this.paused.nextPollMs(this.onlyWatchesLock),
     )
   }
 
@@ -366,12 +366,12 @@ export class Election {
 
   /** Sends the periodic queries to the other NameNodes and their controllers that are due. */
   poll(): void {
-    this.paused.poll(this.isSettled)
+    this.paused.poll(this.onlyWatchesLock)
   }
 
   /** Handles the result of a query to another NameNode or controller. Ignores other results. */
   onAnswered(input: Called): void {
-    this.#act(this.paused.onAnswered(input, this.#facts, this.isSettled))
+    this.#act(this.paused.onAnswered(input, this.#facts, this.onlyWatchesLock))
   }
 
   /** Handles the end of a call to our NameNode that an activation has made. */

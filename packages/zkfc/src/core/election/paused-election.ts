@@ -237,16 +237,13 @@ export class PausedElection implements SessionUser {
     return [...(isHeld ? named : []), ...(isUnnamedAsked ? unnamed : [])]
   }
 
-  /**
-   * Handles the result of a query to another NameNode or controller. `isSettled` is true if the
-   * controller holds the role and only watches the lock.
-   */
-  onAnswered(input: Called, facts: ElectionFacts, isSettled: boolean): Outcome | undefined {
+  /** Handles the result of a query to another NameNode or controller. */
+  onAnswered(input: Called, facts: ElectionFacts, onlyWatchesLock: boolean): Outcome | undefined {
     this.readers.onCalled(input)
     const answers = this.inquiry.onCalled(input)
     if (answers === undefined) return undefined
     if (this.state.phase === 'ask') return this.#onAnswers(answers, facts)
-    if (!this.#isPolling(isSettled) || !answers.some(saysActive)) return undefined
+    if (!this.#isPolling(onlyWatchesLock) || !answers.some(saysActive)) return undefined
     this.state.heard = answers
     return { kind: 'pass', to: 'pausedElection' }
   }
@@ -364,19 +361,19 @@ export class PausedElection implements SessionUser {
 
   // Polling: our NameNode is no longer active, and an operator may activate another one
 
-  #isPolling(isSettled: boolean): boolean {
+  #isPolling(onlyWatchesLock: boolean): boolean {
     const { nameNode, session, pauses } = this.#parts
-    return isSettled && session.isConnected && !nameNode.isActive && pauses.ours !== undefined
+    return onlyWatchesLock && session.isConnected && !nameNode.isActive && pauses.ours !== undefined
   }
 
-  nextPollMs(isSettled: boolean): number {
-    const pollAtMs = this.#isPolling(isSettled) ? this.state.pollAtMs : Infinity
+  nextPollMs(onlyWatchesLock: boolean): number {
+    const pollAtMs = this.#isPolling(onlyWatchesLock) ? this.state.pollAtMs : Infinity
     return Math.min(pollAtMs, this.readers.deadline)
   }
 
-  poll(isSettled: boolean): void {
+  poll(onlyWatchesLock: boolean): void {
     const { now } = this.#parts.context
-    if (this.#isPolling(isSettled) && now >= this.state.pollAtMs) {
+    if (this.#isPolling(onlyWatchesLock) && now >= this.state.pollAtMs) {
       this.state.pollAtMs = now + POLL_EVERY_MS
       if (!this.inquiry.isUnderWay) this.inquiry.ask(this.#settings.others)
     }

@@ -216,7 +216,7 @@ export class LeaseKeeper {
 
   // Inputs
 
-  /** Called before an input is handled, so that no answer from before a gap is taken for news. */
+  /** Runs before each input. After a stall or a suspension, earlier answers count as outdated. */
   beforeInput(): void {
     const s = this.state
     const { context, znode } = this.#parts
@@ -228,9 +228,9 @@ export class LeaseKeeper {
       this.epochs.dropProbes()
       znode.onOutdated()
     } else if (context.stalledMs === 0) return
-    const hasExpired = context.now > s.confirmedMs + this.#leaseMs + LEASE_MARGIN_MS
-    if (hasExpired || s.answerDueMs !== null) this.#awaitAnswer()
-    if (hasExpired) s.roundMs = context.now
+    const mayBeReplaced = context.now > s.confirmedMs + this.#leaseMs + LEASE_MARGIN_MS
+    if (mayBeReplaced || s.answerDueMs !== null) this.#awaitAnswer()
+    if (mayBeReplaced) s.roundMs = context.now
   }
 
   /** Called when a query for the NameNode's state has ended. */

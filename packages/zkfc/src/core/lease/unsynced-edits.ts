@@ -33,7 +33,7 @@ export interface FrozenSockets {
 
 export interface WritableJournals {
   readonly answeredCount: number
-  /** Of those that answered. A restarted JournalNode refuses writes until a new segment begins. */
+  /** How many of the answering JournalNodes accept writes. A restarted one needs a new segment. */
   readonly writableCount: number
 }
 

@@ -12,7 +12,7 @@ import type { Facts, Peer, Wanted } from './facts.ts'
 /** How long a check waits for the web ports before it uses their last answer. */
 const WEB_MS = 400
 /** A NameNode's DataNodes and txid are remembered for longer than a hung one keeps its role. */
-const REMEMBERED_MS = 120_000
+const FACT_AGE_MS_MAX = 120_000
 /** While a NameNode hangs, its successor is checked every few seconds, but logged only once. */
 const LOG_AGAIN_MS = 10_000
 const LATE = `no answer within ${TAKEOVER_CHECK_MS} ms`
@@ -36,7 +36,7 @@ export class Successors {
 
   /** The other NameNodes, as their web ports have last described them. */
   get others(): readonly ServingFacts[] {
-    return [...this.#seen.values()].filter(({ atMs }) => this.#context.now - atMs < REMEMBERED_MS)
+    return [...this.#seen.values()].filter(({ atMs }) => this.#context.now - atMs < FACT_AGE_MS_MAX)
   }
 
   remember({ nameNodes }: Facts, atMs: number): void {

@@ -54,7 +54,7 @@ export const READINESS_RULES: readonly Rule[] = [
       if (findRiskOfTakeover(to, view.nameNodes) !== undefined) {
         const wait = 'wait until the DataNodes have reported their blocks to it'
         const remedy = reason.kind === 'noDataNodes' ? adviseConnection(view, from) : wait
-        return [{ about: from.id, why, remedy, ...warnOfFailover(view) }]
+        return [{ about: from.id, why, remedy, ...forbidRiskyFailover(view) }]
       }
       const share = view.dueHandover.isPartial ? 'only some of them' : 'them'
       const remedy = adviseHandover(view, view.dueHandover)
@@ -100,7 +100,10 @@ export const ACTIVE_SERVICE_RULES: readonly Rule[] = [
         const why = valueOf(safeMode) ?? ''
         if (why === '' || view.dueHandover !== undefined) return []
         const remedy = `wait: after a start it leaves safe mode once enough DataNodes have reported their blocks. ${LEAVE_BY_HAND}`
-        const advice = { ...warnOfFailover(view), ...(adviseOnLastingSafeMode(why) ?? { remedy }) }
+        const advice = {
+          ...forbidRiskyFailover(view),
+          ...(adviseOnLastingSafeMode(why) ?? { remedy }),
+        }
         return [{ about: id, why: `clients cannot write: ${why}`, ...advice }]
       }),
   },
@@ -116,7 +119,7 @@ export const ACTIVE_SERVICE_RULES: readonly Rule[] = [
         )
         const why = `${lost}, so clients miss blocks. DataNodes that send heartbeats: ${counts.join(', ')}`
         const remedy = `start the DataNodes if they are down. Otherwise ${adviseConnection(view, node)}`
-        return [{ about: node.id, why, remedy, ...warnOfFailover(view) }]
+        return [{ about: node.id, why, remedy, ...forbidRiskyFailover(view) }]
       }),
   },
 ]
@@ -230,7 +233,7 @@ function adviseOnLastingSafeMode(message: string): Pick<Found, 'remedy' | 'never
   return hasUnreachableThreshold(message) ? ADVICE_ON_THRESHOLD : ADVICE_ON_MANUAL_SAFE_MODE
 }
 
-function warnOfFailover({ nameNodes }: View): Pick<Found, 'never'> {
+function forbidRiskyFailover({ nameNodes }: View): Pick<Found, 'never'> {
   const [risk] = nameNodes.flatMap(node => findRiskOfTakeover(node, nameNodes) ?? [])
   return risk === undefined ? {} : { never: `fail over, or stop the active NameNode: ${risk.text}` }
 }

@@ -87,8 +87,8 @@ export const ROLE_RULES: readonly Rule[] = [
     name: 'breadcrumb-of-other',
     severity: 'error',
     find: ({ electionState: election, active: [active, second] }) => {
-      const isSettled = election?.lock !== undefined && election.lock.namenodeId === active?.id
-      if (active === undefined || second !== undefined || !isSettled) return []
+      const holdsLock = election?.lock !== undefined && election.lock.namenodeId === active?.id
+      if (active === undefined || second !== undefined || !holdsLock) return []
       const named = election.breadcrumb
       if (named === active.id) return []
       const what = named === undefined ? 'nobody' : named

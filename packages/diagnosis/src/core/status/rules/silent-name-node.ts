@@ -11,7 +11,7 @@ import type { NameNodeFacts } from '../facts.ts'
 import { describePod, podOf } from '../pods.ts'
 import type { View } from '../view.ts'
 
-/** True if the NameNode answers its own controller in time, and only not this host. */
+/** True if the NameNode does not answer this host, although it answers its own controller. */
 export function answersItsController({ status, controller }: NameNodeFacts): boolean {
   const report = reportOf(controller)
   if (status.kind !== 'silent' || report === undefined || report.silence) return false

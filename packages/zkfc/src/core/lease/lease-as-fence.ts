@@ -35,7 +35,7 @@ export interface OldHost {
   readonly controller?: 'hasFrozen' | 'hasNotFrozen' | 'hasNoLease' | undefined
 }
 
-export interface TakeoverFacts {
+export interface LeaseFenceFacts {
   readonly nowMs: number
   readonly host: OldHost
   /** True if the request to step down failed to connect, so that the NameNode never received it. */
@@ -47,7 +47,7 @@ export interface TakeoverFacts {
   readonly expiryMs: number | undefined
 }
 
-export type TakeoverStep =
+export type LeaseFenceStep =
   | { readonly kind: 'raiseEpoch' }
   | { readonly kind: 'checkHost' | 'fenced'; readonly afterMs: number }
   | { readonly kind: 'refused'; readonly why: Objection }
@@ -58,7 +58,7 @@ export function isSilent({ nameNodePort, controllerPort }: OldHost): boolean {
   return nameNodePort === 'silent' && controllerPort === 'silent'
 }
 
-export function decideTakeover(facts: TakeoverFacts): TakeoverStep {
+export function decideLeaseFence(facts: LeaseFenceFacts): LeaseFenceStep {
   const { nowMs, host, methodsEndedMs, expiryMs } = facts
   if (isSilent(host)) return decideForSilentHost(facts)
   const haveMethodsEnded = host.atMs >= methodsEndedMs
@@ -73,7 +73,7 @@ export function decideTakeover(facts: TakeoverFacts): TakeoverStep {
   return isStopped || haveMethodsEnded ? { kind: 'fenced', afterMs: 0 } : poll
 }
 
-function decideForSilentHost({ nowMs, host, expiryMs }: TakeoverFacts): TakeoverStep {
+function decideForSilentHost({ nowMs, host, expiryMs }: LeaseFenceFacts): LeaseFenceStep {
   const dueMs = Math.max(nowMs, expiryMs ?? nowMs)
   if (dueMs - host.atMs >= SILENCE_VALID_MS) {
     return { kind: 'checkHost', afterMs: Math.max(0, dueMs - nowMs - SILENCE_CHECK_MS) }
@@ -82,7 +82,7 @@ function decideForSilentHost({ nowMs, host, expiryMs }: TakeoverFacts): Takeover
   return { kind: 'fenced', afterMs: dueMs - nowMs }
 }
 
-function findObjection(facts: TakeoverFacts): Objection | undefined {
+function findObjection(facts: LeaseFenceFacts): Objection | undefined {
   const { nameNodePort, controllerPort, controller } = facts.host
   // The port of a stalled NameNode is silent once its queue of connections is full.
   const hasNoKeeper = controllerPort === 'refuses' || controller === 'hasNoLease'
