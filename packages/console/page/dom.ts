@@ -18,6 +18,23 @@ export function drawing(name: string, attributes: Attributes, ...children: Child
   return filled(document.createElementNS(SVG, name), attributes, children)
 }
 
+/** The sections that the user has opened or closed, by element id. */
+export type Toggled = ReadonlyMap<string, boolean>
+
+/** Renders a section that is closed until the user opens it. */
+export function folded(
+  {
+    id,
+    title,
+    toggled,
+  }: { readonly id: string; readonly title: string; readonly toggled: Toggled },
+  content: Child,
+): Element {
+  const isOpen = toggled.get(id) === true
+  const summary = element('summary', {}, title)
+  return element('details', { id, class: 'folded', open: isOpen }, summary, isOpen ? content : [])
+}
+
 function filled(made: Element, attributes: Attributes, children: readonly Child[]): Element {
   for (const [name, value] of Object.entries(attributes)) {
     if (value !== undefined && value !== false)

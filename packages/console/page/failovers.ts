@@ -2,14 +2,14 @@
 import type { Failover, Phase } from '@baton/console/web'
 import { durationText, maxOf } from '@baton/runtime'
 import { drawing, element, type Child } from './dom.ts'
-import { capital, dayOf, sentence, timeOfDay } from './words.ts'
+import { capital, countText, dayOf, sentence, timeOfDay, unbroken } from './words.ts'
 
 const PHASES: Readonly<Record<Phase['name'], string>> = {
-  seen: 'failure detected',
-  locked: 'lock acquired',
-  steppedDown: 'old active stepped down',
-  fenced: 'old active fenced',
-  activated: 'standby became active',
+  seen: 'detecting the failure',
+  locked: 'acquiring the lock',
+  steppedDown: 'stepping down',
+  fenced: 'fencing',
+  activated: 'becoming active',
 }
 
 /** The shortest span of the time axis, so that a short outage does not fill the whole width. */
@@ -119,7 +119,7 @@ function moveText({ from, to, isOver }: Failover): string {
 function whyText({ why, from, fencedBy, failedCount }: Failover): string {
   const more = [
     fencedBy === null ? '' : `${from} was fenced by ${fencedBy}`,
-    failedCount === 0 ? '' : `${failedCount} ${failedCount === 1 ? 'attempt' : 'attempts'} failed`,
+    failedCount === 0 ? '' : `${countText(failedCount, 'attempt')} failed`,
   ]
   return [why, ...more]
     .filter(text => text !== '')
@@ -127,12 +127,13 @@ function whyText({ why, from, fencedBy, failedCount }: Failover): string {
     .join(' ')
 }
 
+const LIST = new Intl.ListFormat('en')
+
 function phasesText(phases: readonly Phase[]): string {
   const texts = phases
     .filter(({ durationMs }) => durationMs > 0)
-    // No-break spaces keep each phase on one line.
-    .map(({ name, text }) => `${PHASES[name]} ${text}`.replaceAll(' ', '\u00A0'))
-  return texts.length === 0 ? '' : `Time until: ${texts.join(' · ')}`
+    .map(({ name, text }) => `${PHASES[name]} took ${unbroken(text)}`)
+  return texts.length === 0 ? '' : sentence(LIST.format(texts))
 }
 
 /**

@@ -4,11 +4,11 @@ import type { ConsoleHistory, HeardNameservice } from '@baton/console/web'
 import { ageText, visibleText } from '@baton/runtime'
 import { element, update, type Child } from './dom.ts'
 import { failovers } from './failovers.ts'
+import { findings, withConsequences, type ShownFinding } from './findings.ts'
 import { lanes } from './lanes.ts'
 import { topology } from './topology.ts'
 import {
   sortByUrgency,
-  findings,
   summarize,
   summarizeOtherCluster,
   verdict,
@@ -16,11 +16,10 @@ import {
 } from './verdict.ts'
 import { dayOf, sentence, timeOfDay } from './words.ts'
 
-/**
- * The page warns after this long without an update. Updates come once a second, but a hung server
- * in the cluster can delay one by a few seconds.
- */
+/** The console counts as lost after this long without a message. It sends one at least every 2 s. */
 const SILENT_AFTER_MS = 6_000
+/** A status of this age is marked as old. A lost host delays one status by a little over 2 s. */
+const OLD_AFTER_MS = 5_000
 /**
  * The poll interval of a hidden browser tab. It is long because only the tab's title is visible,
  * and browsers limit the number of open connections.
@@ -35,9 +34,9 @@ interface Update {
 let nameservices: readonly NameserviceStatus[] = []
 let history: ConsoleHistory | undefined
 let heardAt = performance.now()
+let statusAt = heardAt
 let isBroken = false
 let stream: EventSource | undefined
-/** The sections that the user has opened or closed, by element id. */
 const toggled = new Map<string, boolean>()
 
 const page = document.querySelector('#page') as Element
@@ -51,6 +50,7 @@ function connect(): void {
   stream.addEventListener('history', ({ data }: MessageEvent<string>) => {
     take({ history: JSON.parse(data) as ConsoleHistory })
   })
+  stream.addEventListener('waiting', () => take({}))
   stream.addEventListener('error', onBroken)
 }
 
@@ -58,9 +58,10 @@ function take(received: Update): void {
   history = received.history ?? history
   if (received.nameservices !== undefined) {
     nameservices = received.nameservices
-    heardAt = performance.now()
-    isBroken = false
+    statusAt = performance.now()
   }
+  heardAt = performance.now()
+  isBroken = false
   show()
 }
 
@@ -71,6 +72,10 @@ function onBroken(): void {
 
 function isLost(): boolean {
   return isBroken || (!document.hidden && performance.now() - heardAt > SILENT_AFTER_MS)
+}
+
+function isOld(): boolean {
+  return !document.hidden && performance.now() - statusAt > OLD_AFTER_MS
 }
 
 connect()
@@ -115,8 +120,8 @@ function buildParts(): readonly Part[] {
         ? undefined
         : { durationMs: atMs - lastActive.untilMs, text: lastActive.outage }
     const content = (): Child => [
-      findings(status.findings),
       topology(status),
+      findings(withConsequences(status), toggled),
       history && [
         lanes(status, turns),
         failovers({ failovers: past, problems: history.problems, open: toggled, soFar }),
@@ -126,7 +131,7 @@ function buildParts(): readonly Part[] {
   })
   const heard = (history?.heard ?? []).map(one => {
     const content = (): Child => [
-      findings(one.nameNodes.map(heardFinding)),
+      findings(one.nameNodes.map(heardFinding), toggled),
       failovers({
         failovers: historyFor(one.nameservice).failovers,
         problems: [],
@@ -139,9 +144,7 @@ function buildParts(): readonly Part[] {
   return [...asked, ...heard]
 }
 
-function heardFinding(
-  node: HeardNameservice['nameNodes'][number],
-): Parameters<typeof findings>[0][number] {
+function heardFinding(node: HeardNameservice['nameNodes'][number]): ShownFinding {
   const { id, sinceMs, reason, advice } = node
   const severity = `since ${dayOf(sinceMs)} ${timeOfDay(sinceMs)}`
   return { severity, about: id, why: reason, remedy: advice }
@@ -158,17 +161,18 @@ function show(): void {
   const parts = buildParts()
   const [only, another] = parts
   const [first] = nameservices
+  const warning = isLost() ? lost() : isOld() ? waiting() : undefined
   const wanted = element(
     'main',
-    { id: 'page', class: isLost() ? 'lost' : undefined },
-    isLost() ? lost() : undefined,
+    { id: 'page', class: warning && 'outdated' },
+    warning,
     first === undefined ? undefined : [clock(first.atMs), verdict(parts)],
     only !== undefined && another === undefined
       ? only.content()
       : sortByUrgency(parts).map(oneOfMany),
   )
   update(page, wanted)
-  const text = isLost() ? 'The console does not answer' : visibleText(titleText(parts))
+  const text = warning?.firstChild?.textContent ?? visibleText(titleText(parts))
   // Screen readers announce this element on every write, so write it only if the text changed.
   if (news.textContent !== text) news.textContent = text
   document.title = text
@@ -183,16 +187,24 @@ function titleText(parts: readonly Summary[]): string {
 
 function lost(): Element {
   const [first] = nameservices
-  const silentMs = performance.now() - heardAt
   return element(
     'p',
     { class: 'connection' },
     element('b', {}, 'The console does not answer.'),
-    first && ` What you see here is ${ageText(silentMs)} old.`,
+    first && ageSentence(),
     ' This page tries again every second. Meanwhile, run ',
     element('code', {}, 'baton status'),
     ' on the host of a NameNode.',
   )
+}
+
+function waiting(): Element {
+  const news = element('b', {}, 'The console is waiting for answers from the cluster.')
+  return element('p', { class: 'connection' }, news, ageSentence())
+}
+
+function ageSentence(): string {
+  return ` What you see here is ${ageText(performance.now() - statusAt)} old.`
 }
 
 function clock(atMs: number): Element {

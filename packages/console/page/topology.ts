@@ -4,9 +4,9 @@
  *     JournalNodes <- NameNodes <- controllers -> coordination servers
  */
 import type { NameNodeStatus, NameserviceStatus } from '@baton/diagnosis/status'
-import { ageText, maxOf, minOf } from '@baton/runtime'
+import { ageText, maxOf, minOf, softwareText, type Software } from '@baton/runtime'
 import { drawing, element, type Child } from './dom.ts'
-import { numberText } from './words.ts'
+import { countText, numberText, unbroken } from './words.ts'
 
 /**
  * How a component is highlighted in the diagram. `active` marks the active NameNode and the lock
@@ -16,7 +16,10 @@ type Grade = 'active' | 'well' | 'missing' | 'unknown'
 
 interface Part {
   readonly grade: Grade
-  readonly name?: Child
+  readonly name?: string
+  /** The component's own web page. */
+  readonly webUrl?: string | null
+  readonly software: Software
   readonly state: string
   readonly address: string
   readonly facts: readonly Child[]
@@ -42,7 +45,7 @@ export function topology(status: NameserviceStatus): Element {
   }
   const controllers: Column = {
     title: 'Controllers',
-    task: 'elect the active NameNode',
+    task: 'run the election',
     parts: status.nameNodes.flatMap(node => controller(node, status.atMs) ?? []),
   }
   const servers: Column = {
@@ -53,7 +56,7 @@ export function topology(status: NameserviceStatus): Element {
   return element(
     'section',
     { class: 'topology' },
-    element('h2', {}, 'Components and their connections'),
+    element('h2', { class: 'unseen' }, 'Components and their connections'),
     element(
       'div',
       { class: 'picture' },
@@ -78,19 +81,29 @@ function column({ title, task, parts }: Column): Child {
   )
 }
 
-function part({ grade, name, state, address, facts }: Part): Element {
+function part({ grade, name, webUrl, state, address, software, facts }: Part): Element {
+  // A component that does not answer would only repeat that in other words.
+  const isShown = software.implementation !== null || grade !== 'missing'
+  const runs = software.implementation === null ? 'software unknown' : softwareText(software)
   return element(
     'li',
     { class: `part ${grade}` },
     element(
       'p',
       { class: 'state' },
-      name && [element('b', {}, name), ' '],
+      name && [element('b', {}, linked(name, webUrl)), ' '],
       element('span', {}, state),
     ),
     element('p', { class: 'address' }, breakable(address)),
     facts.map(fact => fact && element('p', { class: 'fact' }, fact)),
+    isShown ? element('p', { class: 'software' }, runs) : undefined,
   )
+}
+
+function linked(name: string, url: string | null | undefined): Child {
+  if (!url || !/^https?:\/\//.test(url)) return name
+  const title = `Open the web page of ${name}`
+  return element('a', { href: url, title, target: '_blank', rel: 'noreferrer' }, name)
 }
 
 /** Lets a long address wrap after a dot, colon or hyphen instead of inside a word. */
@@ -132,9 +145,11 @@ function talk(to: 'left' | 'right', what: string, left: Column, right: Column): 
 }
 
 function nameNode(node: NameNodeStatus): Part {
-  const { id: name, address, state, silence, isHealthy, isInSafeMode, obstacle } = node
+  const { id: name, address, webUrl, software, state, silence } = node
+  const { isHealthy, isInSafeMode, obstacle } = node
+  const known = { name, address, webUrl, software }
   if (state === null) {
-    return { grade: 'missing', name, state: 'no answer', address, facts: [silence] }
+    return { ...known, grade: 'missing', state: 'no answer', facts: [silence] }
   }
   const isServing = isHealthy !== false && !obstacle && node.takeover?.isPossible !== false
   const { lastTxid, behindTxns } = node
@@ -142,34 +157,44 @@ function nameNode(node: NameNodeStatus): Part {
     isHealthy === false ? 'not healthy' : undefined,
     isInSafeMode === true ? 'in safe mode' : undefined,
     isInSafeMode === true || obstacle?.kind === 'lag' ? undefined : obstacle?.text,
-    lastTxid === null ? undefined : `txid ${txidText(lastTxid, behindTxns ?? 0)}`,
+    dataNodesText(node),
+    lastTxid === null ? undefined : `txid ${numberText(lastTxid)}`,
+    lagText(behindTxns ?? 0),
     fencingText(node),
   ]
   const grade = state === 'active' ? 'active' : isServing ? 'well' : 'missing'
-  return { grade, name, state, address, facts }
+  return { ...known, grade, state, facts }
+}
+
+function dataNodesText({ dataNodeCount, staleDataNodeCount }: NameNodeStatus): string | undefined {
+  if (dataNodeCount === null) return undefined
+  const stale = staleDataNodeCount ? `, and ${numberText(staleDataNodeCount)} stale` : ''
+  return countText(dataNodeCount, 'DataNode') + stale
 }
 
 const FENCING: Readonly<Record<string, string>> = {
-  proven: 'can be fenced, tested',
-  partly: 'can be fenced, partly tested',
-  failed: 'can NOT be fenced, tested',
-  nothing: 'its fencing does nothing, tested',
+  proven: 'fencing proven',
+  partly: 'fencing partly tried',
+  failed: 'fencing WOULD FAIL, tried',
+  nothing: 'fencing does nothing, tried',
 }
 
 /** Describes whether the other controllers could fence this NameNode in their last dry run. */
 function fencingText({ fencing }: NameNodeStatus): string | undefined {
   const proof = fencing === null ? undefined : FENCING[fencing.outcome]
-  return fencing && proof ? `${proof} ${ageText(fencing.ageMs)} ago` : undefined
+  return fencing && proof ? `${proof} ${unbroken(ageText(fencing.ageMs))} ago` : undefined
 }
 
 /** Describes a NameNode's controller for the diagram. Undefined if automatic failover is off. */
 function controller({ id, controller: own }: NameNodeStatus, atMs: number): Part | undefined {
   if (own === null) return undefined
-  const { address, isAlive, lock } = own
-  const name = `of ${id}`
+  const { address, software, isAlive, lock } = own
+  const name = `${id}’s controller`
   const grade = isAlive ? (lock === null ? 'well' : 'active') : 'missing'
-  const held = lock === null ? undefined : `has held the lock for ${ageText(atMs - lock.sinceMs)}`
-  return { grade, name, state: isAlive ? 'running' : 'no answer', address, facts: [held] }
+  const held =
+    lock === null ? undefined : `has held the lock for ${unbroken(ageText(atMs - lock.sinceMs))}`
+  const state = isAlive ? 'running' : 'no answer'
+  return { grade, name, state, address, software, facts: [held] }
 }
 
 const FAULTS = {
@@ -182,28 +207,30 @@ const FAULTS = {
 } as const
 
 function coordinationServers({ coordinationServers: all }: NameserviceStatus): readonly Part[] {
-  return all.map(({ address, mode, isDiskFull, silence }) => ({
-    grade: mode === null || isDiskFull ? 'missing' : 'well',
+  return all.map(({ address, software, mode, isDiskFull, isDiskHung, silence }) => ({
+    grade: mode === null || isDiskFull || isDiskHung ? 'missing' : 'well',
     state: mode ?? (silence === undefined ? 'has no leader' : 'no answer'),
     address,
-    facts: [isDiskFull ? FAULTS.diskFull : silence],
+    software,
+    facts: [isDiskHung ? FAULTS.diskHung : isDiskFull ? FAULTS.diskFull : silence],
   }))
 }
 
 function journalNodes({ journalNodes: all }: NameserviceStatus): readonly Part[] {
   const newest = Math.max(0, maxOf(all.map(({ lastTxid }) => lastTxid ?? 0)))
-  return all.map(({ address, lastTxid, isBehind, faults, silence }) => {
+  return all.map(({ address, software, lastTxid, isBehind, faults, silence }) => {
     const isHere = lastTxid !== null
     const behind = isBehind === true && isHere ? newest - lastTxid : 0
     return {
       grade: isHere && behind === 0 && faults.length === 0 ? 'well' : 'missing',
-      state: isHere ? `txid ${txidText(lastTxid, behind)}` : silence ? 'no answer' : 'has no data',
+      state: isHere ? `txid ${numberText(lastTxid)}` : silence ? 'no answer' : 'has no data',
       address,
-      facts: [silence, ...faults.slice(0, 1).map(fault => FAULTS[fault])],
+      software,
+      facts: [silence, lagText(behind), ...faults.slice(0, 1).map(fault => FAULTS[fault])],
     }
   })
 }
 
-function txidText(lastTxid: number, behind: number): string {
-  return numberText(lastTxid) + (behind === 0 ? '' : `, ${numberText(behind)} behind`)
+function lagText(count: number): string | undefined {
+  return count === 0 ? undefined : `${countText(count, 'edit')} behind`
 }

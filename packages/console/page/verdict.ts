@@ -1,10 +1,7 @@
-/**
- * Renders the top of the page: whether HDFS is available, which problems exist, and how to fix
- * them.
- */
+/** Renders the top of the page: whether HDFS is available, and whether a failover would work. */
 import type { NameserviceStatus } from '@baton/diagnosis/status'
 import type { HeardNameservice } from '@baton/console/web'
-import { element, type Child } from './dom.ts'
+import { element } from './dom.ts'
 import { sentence } from './words.ts'
 
 /**
@@ -80,47 +77,4 @@ function header({ name, tone, says, more, hostLoss }: Summary): Element {
     [reason && sentence(reason), more].map(text => text && element('p', { class: 'more' }, text)),
     hostLoss && element('p', { class: 'host' }, sentence(hostLoss)),
   )
-}
-
-interface Finding {
-  readonly severity: string
-  readonly about: string
-  readonly why: string
-  readonly remedy: string | null
-  /** A warning about an action that the operator must not take, because it would do harm. */
-  readonly never?: string | undefined
-}
-
-export function findings(all: readonly Finding[]): Child {
-  if (all.length === 0) return undefined
-  return element(
-    'section',
-    { class: 'findings' },
-    element('h2', {}, 'What is wrong, and what to do'),
-    element(
-      'ol',
-      {},
-      all.map(({ severity, about, why, remedy, never }) =>
-        element(
-          'li',
-          { class: severity },
-          element('p', { class: 'about' }, element('span', {}, severity), ' ', about),
-          element('p', { class: 'why' }, withOptions(sentence(why))),
-          remedy === null
-            ? undefined
-            : element('p', { class: 'remedy' }, withOptions(`→ ${remedy}`)),
-          never === undefined
-            ? undefined
-            : element('p', { class: 'never' }, withOptions(`Never: ${never}`)),
-        ),
-      ),
-    ),
-  )
-}
-
-/** Keeps an option such as `--json` on one line, so that a command can be copied correctly. */
-function withOptions(text: string): Child {
-  return text
-    .split(/(?<= )(--?[a-zA-Z]{1,20})/)
-    .map((piece, at) => (at % 2 === 0 ? piece : element('span', { class: 'option' }, piece)))
 }

@@ -15,9 +15,18 @@ export function numberText(value: number): string {
   return NUMBER.format(value)
 }
 
-/** Capitalizes the first word, unless it is a name such as `nn1`, `hdfs@ops` or `root at ops`. */
+/** Keeps a number and its unit on one line. */
+export function unbroken(text: string): string {
+  return text.replaceAll(' ', '\u00A0')
+}
+
+export function countText(count: number, noun: string): string {
+  return `${numberText(count)} ${noun}${count === 1 ? '' : 's'}`
+}
+
+/** Capitalizes the first word, unless it is a name, as in `nn1`, `root at ops` or `shell(…)`. */
 export function capital(text: string): string {
-  return /^[a-z]+(?![\w.@/-]|:\d| at )/.test(text)
+  return /^(?!sshfence|systemd)[a-z]+(?![\w.@/(-]|:\d| at )/.test(text)
     ? text.slice(0, 1).toUpperCase() + text.slice(1)
     : text
 }

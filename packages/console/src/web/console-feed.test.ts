@@ -95,3 +95,15 @@ test('the console polls the cluster faster during a failover, and once a second 
     },
     number => (number <= 10 ? 'active' : 'standby'),
   ))
+
+test('while no poll ends, for example because a name server is slow, viewers hear that the console is waiting', () =>
+  withFeed(
+    number => (number === 1 ? 10 : 20_000),
+    async ({ feed, sleep }) => {
+      const one = viewer()
+      feed.join(one)
+      await sleep(10_000)
+      expect(numbersIn(one)).toEqual(['1'])
+      expect(one.shown.filter(text => text === 'waiting {}')).toHaveLength(6)
+    },
+  ))

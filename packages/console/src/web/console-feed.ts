@@ -11,8 +11,11 @@ const MOVING_MS = 5_000
  * waits 2 s for that server.
  */
 const POLLS_MAX = 3
+/** The longest time for which viewers get no message while a poll is waiting for answers. */
+const QUIET_MS_MAX = 1_500
 
-export type Message = 'status' | 'history'
+/** `waiting` has no content. It shows that the console runs, although the next status is late. */
+export type Message = 'status' | 'history' | 'waiting'
 
 /** A client that receives every update. */
 export interface Viewer {
@@ -46,6 +49,7 @@ export class ConsoleFeed {
   #statuses: readonly NameserviceStatus[] = []
   #roles = ''
   #movedAt = -Infinity
+  #sentAt = -Infinity
   #begun = 0
   #shownPoll = 0
   #underWay = 0
@@ -64,6 +68,7 @@ export class ConsoleFeed {
     const status = this.#shown.get('status')
     // Send the cached status only if it is fresh. An old one could show a dead NameNode as active.
     if (status !== undefined && this.#isFresh) viewer.show('status', status)
+    if (this.#cancel === undefined) this.#sentAt = this.#clock.now()
     this.#cancel ??= this.#clock.every(FAST_POLL_MS, () => this.#onTick())
     this.#onTick()
     return () => {
@@ -98,6 +103,7 @@ export class ConsoleFeed {
   }
 
   #onTick(): void {
+    if (this.#clock.now() - this.#sentAt >= QUIET_MS_MAX) this.#show('waiting', {})
     if (this.#isFresh || this.#underWay >= POLLS_MAX) return
     if ([...this.#viewers].every(({ isBehind }) => isBehind)) return
     this.#current = this.#pollNow()
@@ -140,6 +146,7 @@ export class ConsoleFeed {
   #show(message: Message, value: object): void {
     const text = JSON.stringify(value)
     this.#shown.set(message, text)
+    this.#sentAt = this.#clock.now()
     for (const viewer of this.#viewers) viewer.show(message, text)
   }
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { findLastActive } from './last-active.ts'
+import { findLastActive, lastActiveReader } from './last-active.ts'
 
 const NODES = { ns: ['nn1', 'nn2'] }
 const event = (at, namenodeId, kind, more = {}) => ({
@@ -89,3 +89,13 @@ test.each([
     expect(findLastActive(events, heartbeats, NODES, 10_000)).toEqual(expected)
   },
 )
+
+test('during an outage, the status does not wait a second time for a controller that is silent', async () => {
+  const read = lastActiveReader({
+    ...{ runtime: { clock: { now: () => 0 } }, directories: [], sessionTimeoutMs: 10_000 },
+    ...{ nameservice: 'ns', nodes: ['nn1', 'nn2'] },
+    askEvents: id => (id === 'nn1' ? new Promise(() => {}) : Promise.resolve([])),
+  })
+  const report = { nameserviceId: 'ns', namenodeId: 'nn2', atMs: 9_000, activeAtMs: 2_000 }
+  expect(await read([report])).toMatchObject({ namenodeId: 'nn2', untilMs: 2_000 })
+})

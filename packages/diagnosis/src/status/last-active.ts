@@ -54,7 +54,8 @@ async function read(
   const { disk } = runtime
   const [kept, fetched, stored] = await Promise.all([
     Promise.all(directories.map(path => readEventFiles(disk, path).catch(notReadable))),
-    Promise.all(nodes.map(askEvents)),
+    // A controller without a report has no events to give, and a silent one would delay the status.
+    Promise.all(reports.map(({ namenodeId }) => askEvents(namenodeId))),
     Promise.all(directories.map(path => readHeartbeats(disk, path))),
   ])
   const reported = reports.map(({ nameserviceId, namenodeId, atMs, activeAtMs = null }) => {

@@ -1,0 +1,70 @@
+/** Renders the problems and their remedies. The consequences of a problem are folded under it. */
+import { listCauses } from '@baton/diagnosis/findings'
+import type { NameserviceStatus } from '@baton/diagnosis/status'
+import { element, folded, type Child, type Toggled } from './dom.ts'
+import { countText, sentence } from './words.ts'
+
+export interface ShownFinding {
+  readonly severity: string
+  readonly about: string
+  readonly why: string
+  readonly remedy: string | null
+  /** A warning about an action that the operator must not take, because it would do harm. */
+  readonly never?: string | undefined
+  readonly consequences?: { readonly id: string; readonly all: readonly ShownFinding[] }
+}
+
+export function withConsequences(status: NameserviceStatus): readonly ShownFinding[] {
+  const { nameservice, findings: found } = status
+  return listCauses(found).map(cause => {
+    // A cause may name several components of one kind.
+    const names = [cause.about, ...cause.about.split(', ')]
+    const all = found.filter(
+      ({ causedBy }) => causedBy?.rule === cause.rule && names.includes(causedBy.about),
+    )
+    const id = `${nameservice}-${cause.rule}-${cause.about}`
+    return all.length === 0 ? cause : { ...cause, consequences: { id, all } }
+  })
+}
+
+export function findings(all: readonly ShownFinding[], toggled: Toggled): Child {
+  if (all.length === 0) return undefined
+  return element(
+    'section',
+    { class: 'findings' },
+    element('h2', {}, 'What is wrong, and what to do'),
+    element(
+      'ol',
+      {},
+      all.map(one => finding(one, toggled)),
+    ),
+  )
+}
+
+function finding(one: ShownFinding, toggled: Toggled): Element {
+  const { severity, about, why, remedy, never, consequences } = one
+  return element(
+    'li',
+    { class: severity },
+    element('p', { class: 'about' }, element('span', {}, severity), ' ', about),
+    element('p', { class: 'why' }, withOptions(sentence(why))),
+    remedy === null ? undefined : element('p', { class: 'remedy' }, withOptions(`→ ${remedy}`)),
+    never && element('p', { class: 'never' }, withOptions(`Never: ${never}`)),
+    consequences &&
+      folded(
+        { id: consequences.id, title: countText(consequences.all.length, 'consequence'), toggled },
+        element('ul', {}, consequences.all.map(consequence)),
+      ),
+  )
+}
+
+function consequence({ about, why }: ShownFinding): Element {
+  return element('li', {}, element('b', {}, `${about}: `), withOptions(why))
+}
+
+/** Keeps an option such as `--json` on one line, so that a command can be copied correctly. */
+function withOptions(text: string): Child {
+  return text
+    .split(/(?<= )(--?[a-zA-Z]{1,20})/)
+    .map((piece, at) => (at % 2 === 0 ? piece : element('span', { class: 'option' }, piece)))
+}
