@@ -87,7 +87,7 @@ function failover(
   const time = `${dayOf(atMs)} ${timeOfDay(atMs)}`
   return element(
     'li',
-    { id: `at-${id}` },
+    { id: `at-${id}`, class: one.isPlanned ? 'planned' : undefined },
     element(
       'details',
       { id, open: isOpen },
@@ -116,9 +116,9 @@ function moveText({ from, to, isOver }: Failover): string {
   return `${from ?? 'none'} → ${to ?? (isOver ? 'none' : '…')}`
 }
 
-function whyText({ why, from, fencedBy, failedCount }: Failover): string {
+function whyText({ why, fencing, failedCount }: Failover): string {
   const more = [
-    fencedBy === null ? '' : `${from} was fenced by ${fencedBy}`,
+    fencing ?? '',
     failedCount === 0 ? '' : `${countText(failedCount, 'attempt')} failed`,
   ]
   return [why, ...more]

@@ -2,6 +2,7 @@
 import type { NameserviceStatus } from '@baton/diagnosis/status'
 import type { ConsoleHistory, HeardNameservice } from '@baton/console/web'
 import { ageText, visibleText } from '@baton/runtime'
+import { actions } from './actions.ts'
 import { element, update, type Child } from './dom.ts'
 import { failovers } from './failovers.ts'
 import { findings, withConsequences, type ShownFinding } from './findings.ts'
@@ -122,18 +123,29 @@ function buildParts(): readonly Part[] {
     const content = (): Child => [
       topology(status),
       findings(withConsequences(status), toggled),
+      actions(
+        status.nameservice,
+        [...status.actions, ...past.flatMap(one => one.actions)],
+        toggled,
+      ),
       history && [
         lanes(status, turns),
         failovers({ failovers: past, problems: history.problems, open: toggled, soFar }),
       ],
     ]
-    return { ...summarize(status), content }
+    return { ...summarize(status, past[0]), content }
   })
   const heard = (history?.heard ?? []).map(one => {
+    const { failovers: past } = historyFor(one.nameservice)
     const content = (): Child => [
       findings(one.nameNodes.map(heardFinding), toggled),
+      actions(
+        one.nameservice,
+        past.flatMap(failover => failover.actions),
+        toggled,
+      ),
       failovers({
-        failovers: historyFor(one.nameservice).failovers,
+        failovers: past,
         problems: [],
         open: toggled,
         soFar: undefined,

@@ -1,6 +1,6 @@
 /** Renders the top of the page: whether HDFS is available, and whether a failover would work. */
 import type { NameserviceStatus } from '@baton/diagnosis/status'
-import type { HeardNameservice } from '@baton/console/web'
+import type { Failover, HeardNameservice } from '@baton/console/web'
 import { element } from './dom.ts'
 import { sentence } from './words.ts'
 
@@ -23,15 +23,28 @@ export interface Summary {
   readonly hostLoss?: string | undefined
 }
 
-export function summarize(status: NameserviceStatus): Summary {
+export function summarize(status: NameserviceStatus, newest: Failover | undefined): Summary {
   const { nameservice: name, verdict: judged, hostLoss, nameNodes } = status
   const { outcome, severity, serving, survival } = judged
+  if (isSwitchingOver(status, newest)) {
+    const more = 'Clients wait until the next NameNode is active.'
+    return { name, tone: 'wary', says: 'a planned switchover is under way', more }
+  }
   const isCalm = outcome === 'ready' && severity !== 'error'
   const tone = severity === 'critical' ? 'alarm' : isCalm ? 'calm' : 'wary'
   const more = survival === '' ? undefined : sentence(survival)
   const active = nameNodes.find(({ state }) => state === 'active')?.id
   const lost = hostLoss === null ? undefined : `if the host of ${active} is gone, ${hostLoss.text}`
   return { name, tone, says: serving, more, hostLoss: lost }
+}
+
+/** A planned switchover that takes longer than this is shown like any other outage. */
+const SWITCHOVER_MS_MAX = 20_000
+
+/** True if no NameNode is active only because a planned switchover is under way. */
+function isSwitchingOver(status: NameserviceStatus, newest: Failover | undefined): boolean {
+  if (status.verdict.outcome !== 'noneActive' || newest?.isPlanned !== true) return false
+  return !newest.isOver && status.atMs - newest.atMs < SWITCHOVER_MS_MAX
 }
 
 /**

@@ -44,6 +44,10 @@ test('the console page shows a failover live, and then lists it with its cause',
   const next = otherThan(old)
   await page.locator('.part.active', { hasText: `${old} active` }).waitFor()
   await page.getByText('There has been no failover yet.').waitFor()
+  await page
+    .locator('.part', { hasText: `${old}’s controller` })
+    .getByText(/^Baton \d/)
+    .waitFor()
 
   await rig.nameNode(old).kill()
   await rig.untilActive(next)
@@ -66,20 +70,22 @@ test('the console page shows a failover live, and then lists it with its cause',
 
 test("the console's web page escapes text from servers, fits every window width, and reports when it loses its connection to the console process", async () => {
   const says = '\u202e<img src=x onerror="document.title=1">'.repeat(9)
+  const software = { implementation: 'java', version: says }
   const nameNode = { id: says, address: says, silence: says, state: null, controller: null }
   const status = {
     ...{ nameservice: says, atMs: Date.now() },
     verdict: { outcome: 'noneActive', severity: 'critical', serving: says, survival: says },
     hostLoss: { text: says },
+    actions: [{ kind: 'kill', atMs: 0, text: says }],
     lastActive: { namenodeId: says, untilMs: Date.now(), outage: says },
     findings: [{ severity: 'critical', about: says, why: says, remedy: says }],
-    nameNodes: [{ ...nameNode, fencing: null }],
-    coordinationServers: [{ address: says, mode: says }],
-    journalNodes: [{ address: says, lastTxid: null, faults: [], silence: says }],
+    nameNodes: [{ ...nameNode, software, webUrl: 'javascript:1', fencing: null }],
+    coordinationServers: [{ address: says, software, mode: says }],
+    journalNodes: [{ address: says, software, lastTxid: null, faults: [], silence: says }],
   }
   const page = await openWith([status], [failover({ from: says, to: says, why: says })], [says])
   await page.locator('.problem', { hasText: '<img' }).waitFor()
-  expect(await page.locator('img').count()).toBe(0)
+  expect(await page.locator('img, a').count()).toBe(0)
   // Unescaped, U+202E would reverse the text that follows it.
   const text = await page.evaluate(() => document.title + document.body.textContent)
   expect(text).toContain('\\u202e<img')
@@ -94,7 +100,7 @@ test("the console's web page escapes text from servers, fits every window width,
 
 test('the console draws each failover as a bar whose length is proportional to the time without an active NameNode', async () => {
   const status = {
-    ...{ nameservice: 'ns', atMs: Date.now(), findings: [], nameNodes: [] },
+    ...{ nameservice: 'ns', atMs: Date.now(), findings: [], nameNodes: [], actions: [] },
     ...{ coordinationServers: [], journalNodes: [], hostLoss: null, lastActive: null },
     verdict: { outcome: 'ready', severity: null, serving: 'it is well', survival: 'it stays so' },
   }
@@ -113,9 +119,113 @@ test('the console draws each failover as a bar whose length is proportional to t
   expect(widths.map(width => Math.round(width / pixelsPerMs / 100) * 100)).toEqual(lengthsMs)
 })
 
+test('with a lost host, the page shows the whole diagram on the first screen, one finding, and what the controllers did', async () => {
+  const action = (kind, atMs) => ({ kind, atMs, namenodeId: 'nn1', text: `the reason of ${kind}` })
+  const [freeze, lease] = [action('freeze', 1_000), action('leaseTakeover', 9_000)]
+  const status = { ...hostLost(), actions: [lease] }
+  const fencing = 'shell(/bin/true) fenced nothing'
+  const page = await openWith([status], [failover({ actions: [freeze, lease], fencing })])
+  await page.getByText(`It died. ${fencing}.`, { exact: true }).waitFor()
+  await page.locator('.topology').waitFor()
+  expect(await page.locator('.actions li').allTextContents()).toEqual([
+    '1 Jan 00:00:09The reason of leaseTakeover.',
+    '1 Jan 00:00:01The reason of freeze.',
+  ])
+  for (const size of [
+    { width: 390, height: 844 },
+    { width: 1366, height: 660 },
+  ]) {
+    await page.setViewportSize(size)
+    const { y, height } = await page.locator('.topology').boundingBox()
+    expect(y + height, `at ${size.width} pixels`).toBeLessThan(size.height)
+  }
+  expect(await page.locator('.findings .remedy').allTextContents()).toEqual(['→ check the power'])
+  await page.getByText('2 consequences').click()
+  await page.getByText('controller of nn1: it does not answer').waitFor()
+  expect(await page.getByRole('link', { name: 'nn2' }).getAttribute('href')).toBe('http://m2:9870')
+  await page.getByText('12 DataNodes, and 1 stale').waitFor()
+  await page.close()
+})
+
+test('a planned switchover is not red, unless it takes too long', async () => {
+  const status = hostLost()
+  const outage = { durationMs: 900, seenMs: 900, text: '0.9 s' }
+  const page = await openWith(
+    [status],
+    [
+      failover({ atMs: status.atMs, to: null, isOver: false, isPlanned: true }),
+      failover({ atMs: 2, outage, isPlanned: true }),
+      failover({ atMs: 1, outage }),
+    ],
+  )
+  await page.locator('.verdict.wary', { hasText: 'A planned switchover is under way' }).waitFor()
+  const [planned, failed] = await page
+    .locator('.bar .sure')
+    .evaluateAll(bars => bars.map(bar => getComputedStyle(bar).fill))
+  expect(failed).toBe('rgb(179, 38, 26)')
+  expect(planned).not.toBe(failed)
+  status.atMs += 60_000
+  await page.locator('.verdict.alarm').waitFor()
+  await page.close()
+})
+
+test('while the status is late, the page marks it as old, and does not blame the console', async () => {
+  let answers = Promise.resolve([hostLost()])
+  const page = await openWith([hostLost()], [], [], () => answers)
+  await page.locator('.topology').waitFor()
+  const late = Promise.withResolvers()
+  answers = late.promise
+  // Without any message, the page would give up after 6 s.
+  const text = /^The console is waiting for answers .* is ([7-9]|\d\d) s old/
+  await page.locator('.outdated .connection', { hasText: text }).waitFor()
+  late.resolve([hostLost()])
+  await page.locator('.connection').waitFor({ state: 'detached' })
+})
+
+/** The status just after the host m1 was lost, with the active NameNode nn1. */
+function hostLost() {
+  const atMs = Date.now()
+  const member = (n, port, more) => ({
+    address: `m${n}.example.com:${port}`,
+    software: { implementation: n === 1 ? null : 'baton', version: '0.4.0' },
+    ...(n === 1 && { silence: 'no answer in 2 s' }),
+    ...more,
+  })
+  const nameNode = (n, state, lock) =>
+    member(n, 8020, {
+      ...{ id: `nn${n}`, state, webUrl: `http://m${n}:9870`, lastTxid: 1_868, behindTxns: 833 },
+      ...{ dataNodeCount: 12, staleDataNodeCount: 1, fencing: { outcome: 'partly', ageMs: 9_000 } },
+      controller: member(n, 8019, { isAlive: n !== 1, lock }),
+    })
+  const cause = { rule: 'host-silent', about: 'm1.example.com' }
+  const consequence = about => ({
+    ...{ rule: 'down', severity: 'error', about, why: 'it does not answer' },
+    ...{ remedy: 'first bring it back', causedBy: cause },
+  })
+  return {
+    ...{ nameservice: 'prod', atMs, hostLoss: null, lastActive: null, actions: [] },
+    verdict: {
+      ...{ outcome: 'noneActive', severity: 'critical' },
+      serving: 'NO NameNode says that it is active: nn1 does not answer',
+      survival: 'nn1 was the last active NameNode, until 04:25:45 UTC, 4 s ago',
+    },
+    findings: [
+      { ...cause, severity: 'error', why: 'that host is down', remedy: 'check the power' },
+      ...['nn1', 'controller of nn1'].map(consequence),
+    ],
+    nameNodes: [nameNode(1, null, { sinceMs: atMs - 15_000 }), nameNode(2, 'standby', null)],
+    coordinationServers: [null, 'leader', 'follower'].map((mode, n) =>
+      member(n + 1, 2181, { mode }),
+    ),
+    journalNodes: [null, 2_701, 2_701].map((lastTxid, n) =>
+      member(n + 1, 8485, { lastTxid, faults: [] }),
+    ),
+  }
+}
+
 const failover = more => ({
   ...{ nameservice: 'ns', atMs: 0, from: 'nn1', to: 'nn2', text: '', why: 'it died' },
-  ...{ fencedBy: null, failedCount: 0, isOver: true, outage: null },
+  ...{ fencing: null, actions: [], isPlanned: false, failedCount: 0, isOver: true, outage: null },
   ...{ phases: [], steps: [], omittedCount: 0 },
   ...more,
 })
@@ -123,11 +233,11 @@ const failover = more => ({
 let served: { close(): Promise<void> } | undefined
 
 /** Opens the page on a console that serves the given statuses and failovers. */
-async function openWith(statuses, failovers, problems = []) {
+async function openWith(statuses, failovers, problems = [], poll = async () => statuses) {
   const nameservice = statuses[0]?.nameservice
   const past = failovers.map(one => ({ ...one, nameservice }))
   const history = { problems, failovers: past, turns: [], heard: [] }
-  const source = { poll: async () => statuses, history: async () => history }
+  const source = { poll, history: async () => history }
   const feed = new ConsoleFeed(nodeClock, source)
   const server = await serveConsole({ host: '127.0.0.1', port: 0 }, feed, PAGE_DIRECTORY)
   served = server
