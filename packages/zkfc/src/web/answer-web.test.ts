@@ -113,13 +113,17 @@ test.each([
   [{ session: { state: 'disconnected' } }, false, 'no session'],
   [{ role: 'init' }, false, 'it waits'],
   [{ role: 'neutral', transition: { to: 'active' } }, false, 'becoming active'],
-  [{ nameNode: { reported: 'observer' }, session: { state: 'none' } }, false, 'an observer'],
-])('a controller is ready only if it takes part in the election: %o', (difference, ok, text) => {
-  expect(readiness({ ...well, ...difference }, undefined, [])).toEqual({
-    ok,
-    text: expect.stringContaining(text),
-  })
-})
+  [{ nameNode: { reported: 'observer' }, session: { state: 'none' } }, true, 'observer'],
+  [{ nameNode: { reported: 'observer' }, health: { state: 'unhealthy' } }, false, 'unhealthy'],
+])(
+  'a controller is ready only in the election or beside an observer: %o',
+  (difference, ok, text) => {
+    expect(readiness({ ...well, ...difference }, undefined, [])).toEqual({
+      ok,
+      text: expect.stringContaining(text),
+    })
+  },
+)
 
 test.each([
   ['startupSafeMode', '', false],

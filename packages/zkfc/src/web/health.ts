@@ -21,10 +21,10 @@ export function isActive({ health, nameNode, role, session }: ControllerReport):
 }
 
 /**
- * The controller is ready if its NameNode is healthy, and is active or can take over. A rolling
- * update waits for that before it stops the active NameNode. So some obstacles do not count,
- * because the update would never end: a pause, fencing, which a NameNode that steps down does not
- * need, and a safe mode in which the active NameNode is too.
+ * The controller is ready if its NameNode is healthy, and is active, is an observer or can take
+ * over. A rolling update waits for that before it stops the active NameNode. So some obstacles do
+ * not count, because the update would never end: a pause, fencing, which a NameNode that steps down
+ * does not need, and a safe mode in which the active NameNode is too.
  */
 export function readiness(
   { health, nameNode, role, session, transition, why }: ControllerReport,
@@ -33,9 +33,7 @@ export function readiness(
 ): HealthAnswer {
   if (transition?.to === 'active') return { ok: false, text: 'its NameNode is becoming active' }
   if (health.state !== 'healthy') return { ok: false, text: `its NameNode is ${health.state}` }
-  if (nameNode.reported === 'observer') {
-    return { ok: false, text: 'its NameNode is an observer, which never takes over' }
-  }
+  if (nameNode.reported === 'observer') return { ok: true, text: 'observer' }
   if (session.state !== 'connected') {
     return { ok: false, text: 'it has no session with the coordination service' }
   }
