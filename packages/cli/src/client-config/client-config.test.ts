@@ -43,6 +43,22 @@ test('client-config prints the addresses of the nameservice and no key of the se
   expect(Object.keys(settings).filter(key => /fencing|zookeeper|edits/.test(key))).toEqual([])
 })
 
+test('the settings of one nameservice do not hide the others from a client', async () => {
+  const { stdout } = await baton('client-config -ns mycluster --json', [
+    'dfs.nameservices=other,mycluster',
+  ])
+  expect(JSON.parse(stdout)['dfs.nameservices']).toBe('other,mycluster')
+})
+
+test('no reason promises an order of the NameNodes, which Hadoop 3.4 shuffles', async () => {
+  expect((await baton('client-config')).stdout).not.toMatch(/\border\b/)
+})
+
+test('--fast says what pods need before its first step', async () => {
+  const { stderr } = await baton('client-config --fast')
+  expect(stderr).toMatch(/allowedUnsafeSysctls[^]*^1\. /m)
+})
+
 test('the XML is a site file with the same settings as the JSON, and a reason for each', async () => {
   const keys = ['hadoop.security.authentication=kerberos', 'dfs.namenode.kerberos.principal=a&<b>']
   const { stdout } = await baton('client-config', keys)

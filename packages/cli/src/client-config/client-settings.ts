@@ -6,7 +6,8 @@
  * waits for its edit log confirms a repeated call before the change is safe. The settings only
  * shorten the time that a client spends between two attempts.
  */
-import { getNameNodeIds, isKerberosOn, suffixed, type Configuration } from '@baton/hadoop'
+import { getNameNodeIds, getNameServiceIds, isKerberosOn, suffixed } from '@baton/hadoop'
+import type { Configuration } from '@baton/hadoop'
 import type { FastVariant } from './fast-variant.ts'
 
 export interface ClientSetting {
@@ -102,8 +103,12 @@ function addressSettings(conf: Configuration, nameservice: string): readonly Cli
     ...copied(conf, 'dfs.data.transfer.protection', 'The protection that the DataNodes require.'),
   ]
   return [
-    setting('dfs.nameservices', nameservice, 'Add any other nameservices that the client uses.'),
-    setting(listKey, ids.join(','), 'The NameNodes, in the order in which a client tries them.'),
+    setting(
+      'dfs.nameservices',
+      getNameServiceIds(conf).join(','),
+      'A client finds only the nameservices in this list. Add any others that it uses.',
+    ),
+    setting(listKey, ids.join(','), 'The NameNodes of this nameservice.'),
     ...addresses,
     proxyProvider(conf, nameservice),
     ...(isKerberosOn(conf) ? kerberos : []),

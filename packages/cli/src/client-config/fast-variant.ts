@@ -68,7 +68,7 @@ export function explainFastVariant(conf: Configuration, variant: FastVariant): r
     writeTimeoutMs === undefined
       ? 'Copy the settings to the applications.'
       : 'Copy the settings to the applications, and that key too, so that baton check knows of it.',
-    `Run "sysctl net.ipv4.tcp_retries2=${tcpRetries}" on the hosts or in the pods of the applications, and ` +
+    `Run "sysctl net.ipv4.tcp_retries2=${tcpRetries}" on the hosts of the applications, and ` +
       `add it to /etc/sysctl.d. Without this step, clients wait for ${DEFAULT_WAIT}.`,
   ].filter(step => step !== false)
   const risks = [
@@ -85,6 +85,9 @@ export function explainFastVariant(conf: Configuration, variant: FastVariant): r
       'nameservice, but elsewhere the call can fail.',
   ].filter(risk => risk !== false)
   return [
+    'For applications in Kubernetes, take none of these steps unless their pods can set the sysctl in ' +
+      'securityContext.sysctls. That needs allowedUnsafeSysctls on each kubelet, and the Pod Security ' +
+      'level baseline forbids it. A pod does not inherit the value of its node.',
     `After these steps, a client leaves a dead host after about ${waitSeconds} s:`,
     ...steps.map((step, at) => `${at + 1}. ${step}`),
     ...risks.map(risk => `RISK: ${risk}`),
