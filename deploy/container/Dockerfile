@@ -9,8 +9,8 @@ ARG VERSION=*
 # Set by docker and podman: amd64 or arm64.
 ARG TARGETARCH
 
-# A controller can see its NameNode's process only if both run as the same user. Apache's image of
-# Hadoop uses user 1000. Kerberos needs the system's library.
+# A controller can see its NameNode's process only if both run as the same user. The manifests run
+# both as user 1000. Kerberos needs the system's library.
 RUN --mount=type=bind,target=/packages \
     groupadd --gid 1000 hadoop \
  && useradd --uid 1000 --gid hadoop --home-dir /var/lib/hadoop --shell /usr/sbin/nologin hadoop \

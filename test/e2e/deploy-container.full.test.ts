@@ -20,9 +20,20 @@ const MANIFESTS = join(ROOT, 'deploy/container/kubernetes')
 const SCHEMA = readFileSync(new URL('gen/kubernetes-schema.json', import.meta.url), 'utf8')
 
 const textOf = (file: string): string => readFileSync(join(MANIFESTS, file), 'utf8')
-const objects = globSync('**/*.yaml', { cwd: MANIFESTS, ignore: ['**/kustomization.yaml'] })
-  .flatMap(file => parseAllDocuments(textOf(file)))
-  .map(document => document.toJS())
+const KERBEROS = 'components/kerberos'
+const read = (file: string) => parseAllDocuments(textOf(file)).map(document => document.toJS())
+const objects = globSync('**/*.yaml', {
+  cwd: MANIFESTS,
+  ignore: ['**/kustomization.yaml', KERBEROS],
+}).flatMap(read)
+const patches = parse(textOf(`${KERBEROS}/kustomization.yaml`)).patches.flatMap(({ path }) =>
+  read(`${KERBEROS}/${path}`),
+)
+const containersOf = ({ spec }) => [
+  ...(spec.template?.spec.initContainers ?? []),
+  ...(spec.template?.spec.containers ?? []),
+]
+const variablesOf = ({ env = [] }) => Object.fromEntries(env.map(one => [one.name, one.value]))
 const find = (kind: string, name: string) =>
   objects.find(object => object.kind === kind && object.metadata.name === name)
 
@@ -58,7 +69,12 @@ test('each object in the Kubernetes manifests is valid according to the Kubernet
   const ajv = new Ajv({ strict: false, allErrors: true, validateFormats: false })
   const schema = JSON.parse(SCHEMA) as { $defs: Record<string, unknown> }
   ajv.addSchema(schema, 'kubernetes')
-  for (const object of objects) {
+  // A patch lacks only the fields that its object already has.
+  const completed = patches.map(patch => ({
+    ...patch,
+    spec: { ...find(patch.kind, patch.metadata.name).spec, ...patch.spec },
+  }))
+  for (const object of [...objects, ...completed]) {
     const name = Object.keys(schema.$defs).find(key => key.endsWith(`.${object.kind}`))
     ajv.validate(`kubernetes#/$defs/${name}`, object)
     expect(ajv.errors ?? [], `${object.kind} ${object.metadata.name}`).toEqual([])
@@ -101,6 +117,57 @@ test('the ConfigMap for clients has the settings of baton client-config', async 
   const groups = clientSettings(await readSite('.'), 'mycluster', undefined)
   for (const { key, value } of groups.flatMap(({ settings }) => settings)) {
     expect(client.get(key), key).toBe(value.replace(':8020', '.hdfs.svc:8020'))
+  }
+})
+
+test("Hadoop's containers have the version of the tests, and do not depend on the name of user 1000", () => {
+  const { images } = parse(textOf('kustomization.yaml'))
+  const pom = readFileSync(join(ROOT, 'test/peers/maven/hadoop.xml'), 'utf8')
+  const [, version] = /<hadoop.version>(.+)</.exec(pom)
+  expect(images).toContainEqual({ name: 'apache/hadoop', newTag: version })
+  const containers = objects.flatMap(containersOf).filter(({ image }) => image === 'apache/hadoop')
+  const users = containers.map(one => [one.name, variablesOf(one).HADOOP_USER_NAME])
+  expect(Object.fromEntries(users)).toEqual({
+    format: 'hadoop',
+    namenode: 'hadoop',
+    datanode: 'hadoop',
+  })
+})
+
+test.each(['namenode', 'datanode'])('the heap of a %s leaves room in its memory request', name => {
+  const container = containersOf(find('StatefulSet', name)).at(-1)
+  const [, heapMiB] = /^(\d+)m$/.exec(variablesOf(container).HADOOP_HEAPSIZE_MAX)
+  const [, requestGiB] = /^(\d+)Gi$/.exec(container.resources.requests.memory)
+  expect(Number(heapMiB)).toBeLessThanOrEqual(0.75 * 1024 * requestGiB)
+})
+
+test('the component kerberos gives each container of Baton and Hadoop its files, and keeps their order', () => {
+  const isOurs = ({ image }) => ['baton-ha', 'apache/hadoop'].includes(image)
+  for (const object of objects.filter(one => containersOf(one).some(isOurs))) {
+    const patched = containersOf(patches.find(one => one.metadata.name === object.metadata.name))
+    expect(patched.map(({ name }) => name)).toEqual(containersOf(object).map(({ name }) => name))
+    for (const { volumeMounts } of patched) {
+      const paths = volumeMounts.map(({ mountPath }) => mountPath)
+      expect(paths).toEqual(['/etc/keytabs', '/etc/kerberos', '/etc/krb5.conf'])
+    }
+  }
+})
+
+test("each pod's keytab begins with its configured principal, and has a web principal for each Service", async () => {
+  const conf = await readSite(KERBEROS)
+  const lines = [...textOf(`${KERBEROS}/create-keytabs.sh`).matchAll(/^keytab (\w+) (.+)/gm)]
+  const keytabs = new Map(lines.map(([, name, list]) => [`${name}.keytab`, list.split(' ')]))
+  const web = (name: string) => hostsOf(name).map(host => `HTTP/${host}`)
+  for (const [name, key, others] of [
+    ['namenode', 'dfs.namenode.kerberos.principal', web('namenode')],
+    ['baton-console', 'dfs.namenode.kerberos.principal', web('namenode')],
+    ['baton-journalnode', 'dfs.journalnode.kerberos.principal', web('baton-journalnode')],
+    ['datanode', 'dfs.datanode.kerberos.principal', ['HTTP/datanode']],
+    ['baton-server', 'zookeeper.server.principal', []],
+  ]) {
+    const { volumes } = patches.find(({ metadata }) => metadata.name === name).spec.template.spec
+    const [item] = volumes.find(({ secret }) => secret).secret.items
+    expect(keytabs.get(item.key), name).toEqual([conf.get(key).split('@')[0], ...others])
   }
 })
 

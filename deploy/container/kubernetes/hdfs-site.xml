@@ -1,6 +1,6 @@
 <?xml version="1.0"?>
 <!-- For NameNodes, controllers, JournalNodes and DataNodes. Each NameNode has the name of its pod. -->
-<configuration>
+<configuration xmlns:xi="http://www.w3.org/2001/XInclude">
   <property>
     <name>dfs.nameservices</name>
     <value>mycluster</value>
@@ -94,4 +94,6 @@
     <name>baton.zkfc.http-address</name>
     <value>9872</value>
   </property>
+  <!-- This file exists only with the component kerberos. -->
+  <xi:include href="/etc/kerberos/hdfs-site.xml"><xi:fallback/></xi:include>
 </configuration>

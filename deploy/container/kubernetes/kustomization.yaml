@@ -12,6 +12,7 @@ components:
   # - components/datanodes
   # - components/network-policy
   # - components/monitoring
+  # - components/kerberos # It changes the pods of the others, so it must be the last.
 
 # A change of these files restarts the pods that read them.
 configMapGenerator:
@@ -26,4 +27,4 @@ images:
     newName: registry.example.com/baton-ha
     newTag: 0.4.0
   - name: apache/hadoop
-    newTag: 3.4.1
+    newTag: 3.4.3

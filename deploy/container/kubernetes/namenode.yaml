@@ -125,6 +125,7 @@ spec:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - { name: HADOOP_CONF_DIR, value: /opt/hadoop/etc/hadoop }
+            - { name: HADOOP_USER_NAME, value: hadoop }
           securityContext:
             allowPrivilegeEscalation: false
             capabilities: { drop: [ALL] }
@@ -144,6 +145,11 @@ spec:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - { name: HADOOP_CONF_DIR, value: /opt/hadoop/etc/hadoop }
+            # The superuser, as whom the controller calls. In the image of Hadoop 3.5, user 1000 has
+            # another name.
+            - { name: HADOOP_USER_NAME, value: hadoop }
+            # Enough for about a million blocks. Keep it a quarter below the memory request.
+            - { name: HADOOP_HEAPSIZE_MAX, value: 1536m }
           # Delays the NameNode's SIGTERM until the switchover is over.
           lifecycle:
             preStop:

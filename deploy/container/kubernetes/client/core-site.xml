@@ -4,4 +4,10 @@
     <name>fs.defaultFS</name>
     <value>hdfs://mycluster</value>
   </property>
+  <!-- With Kerberos, move this property out of the comment.
+  <property>
+    <name>hadoop.security.authentication</name>
+    <value>kerberos</value>
+  </property>
+  -->
 </configuration>

@@ -63,4 +63,14 @@
     <name>dfs.client.block.write.replace-datanode-on-failure.min-replication</name>
     <value>2</value>
   </property>
+  <!-- With Kerberos, move these properties out of the comment, and write your realm.
+  <property>
+    <name>dfs.namenode.kerberos.principal</name>
+    <value>nn/namenode@EXAMPLE.COM</value>
+  </property>
+  <property>
+    <name>dfs.data.transfer.protection</name>
+    <value>authentication</value>
+  </property>
+  -->
 </configuration>

@@ -56,6 +56,8 @@ spec:
           command: [hdfs, datanode]
           env:
             - { name: HADOOP_CONF_DIR, value: /opt/hadoop/etc/hadoop }
+            - { name: HADOOP_USER_NAME, value: hadoop }
+            - { name: HADOOP_HEAPSIZE_MAX, value: 768m }
           ports:
             - { name: data, containerPort: 9866 }
             - { name: http, containerPort: 9864 }

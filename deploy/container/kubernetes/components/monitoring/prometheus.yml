@@ -22,6 +22,7 @@ scrape_configs:
   - job_name: baton-server
     static_configs:
       - targets: ['baton-server-1:7000', 'baton-server-2:7000', 'baton-server-3:7000']
+  # With Kerberos, remove this job: a JournalNode requires a ticket. The console still watches them.
   - job_name: baton-journalnode
     static_configs:
       - targets:
