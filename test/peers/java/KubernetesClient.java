@@ -15,7 +15,7 @@ import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.ZooKeeper;
 
 /**
- * KubernetesClient QUORUM files|directories: writes to HDFS and to the
+ * KubernetesClient QUORUM: writes to HDFS and to the
  * coordination service, several times a second. It answers each line of input with a line of JSON.
  * "wait" waits for the next write, and "roll" begins a new log. "check" also reports the errors and
  * the longest pauses since the previous check, and looks for every write that HDFS has ever
@@ -77,18 +77,17 @@ public class KubernetesClient {
 
   static FileSystem fs;
   static ZooKeeper zooKeeper;
-  static boolean writesFiles;
   /** This file stays open, like the log of a database. */
   static FSDataOutputStream log;
   static final List<Path> logs = new ArrayList<>();
   static final Path ROOT = new Path("/written-" + System.nanoTime());
 
   static boolean isFile(int number) {
-    return writesFiles && number % 8 == 0;
+    return number % 8 == 0;
   }
 
   static boolean isInLog(int number) {
-    return writesFiles && number % 8 == 4;
+    return number % 8 == 4;
   }
 
   static void write(int number) throws IOException {
@@ -152,8 +151,7 @@ public class KubernetesClient {
 
   public static void main(String[] args) throws Exception {
     fs = FileSystem.get(new Configuration());
-    writesFiles = args[1].equals("files");
-    if (writesFiles) beginLog();
+    beginLog();
     Loop hdfs = new Loop(KubernetesClient::write);
     Loop coordination = new Loop(number -> coordinate(args[0]));
     BufferedReader input = new BufferedReader(new InputStreamReader(System.in));

@@ -19,8 +19,14 @@ export interface Report {
   readonly coordination: Calls
 }
 
+const LOGIN_VARIABLES = [
+  { name: 'JAVA_TOOL_OPTIONS', value: '-Djava.security.krb5.conf=/etc/login/krb5.conf' },
+  { name: 'KRB5KEYTAB', value: '/etc/login/keytab' },
+  { name: 'KRB5PRINCIPAL', value: 'hadoop' },
+]
+
 /** The pod is on the control host, where no drain and no failure of a node reaches it. */
-const POD = {
+const clientPod = (hasLogin: boolean) => ({
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: { name: 'client', namespace: CLIENT_NAMESPACE },
@@ -30,24 +36,27 @@ const POD = {
     containers: [
       {
         name: 'client',
-        image: 'apache/hadoop:3.4.1',
+        image: 'apache/hadoop:3.4.3',
         command: ['sleep', 'infinity'],
         env: [
           { name: 'HADOOP_CONF_DIR', value: '/etc/hdfs-client' },
           { name: 'HADOOP_CLASSPATH', value: '/classes' },
+          ...(hasLogin ? LOGIN_VARIABLES : []),
         ],
         volumeMounts: [
+          { name: 'login', mountPath: '/etc/login' },
           { name: 'hdfs-client', mountPath: '/etc/hdfs-client' },
           { name: 'classes', mountPath: '/classes' },
         ],
       },
     ],
     volumes: [
+      { name: 'login', secret: { secretName: 'login', optional: true } },
       { name: 'hdfs-client', configMap: { name: 'hdfs-client' } },
       { name: 'classes', hostPath: { path: '/var/tmp/classes' } },
     ],
   },
-}
+})
 
 /** Runs `KubernetesClient.java` in a pod of another namespace, with the shipped ConfigMap. */
 export class Client {
@@ -57,23 +66,28 @@ export class Client {
     this.#child = child
   }
 
-  /** `settings` is the folder `client` of the manifests, and `serverOf` names a server's host. */
-  static async start(
-    cluster: Cluster,
-    settings: string,
-    serverOf: (id: number) => string,
-    kind: 'files' | 'directories',
-  ): Promise<Client> {
+  /** `settings` is the folder `client` of the manifests, and `login` has a keytab and krb5.conf. */
+  static async start(cluster: Cluster, settings: string, login?: string): Promise<Client> {
     const here = ['--namespace', CLIENT_NAMESPACE]
     await cluster.control.run(`cp -rT ${classesOf('KubernetesClient')} /var/tmp/classes
       chmod -R a+rX /var/tmp/classes`)
     await cluster.kubectl(['create', 'namespace', CLIENT_NAMESPACE])
     await cluster.kubectl(['apply', '--kustomize', settings, ...here])
+    if (login !== undefined) {
+      await cluster.kubectl([
+        'create',
+        'secret',
+        'generic',
+        'login',
+        `--from-file=${login}`,
+        ...here,
+      ])
+    }
     await cluster.kubectl(['wait', '--for=create', 'serviceaccount/default', ...here])
-    await cluster.apply(POD)
+    await cluster.apply(clientPod(login !== undefined))
     await cluster.kubectl(['wait', '--for=condition=Ready', 'pod/client', '--timeout=5m', ...here])
-    const quorum = [1, 2, 3].map(id => `${serverOf(id)}.${NAMESPACE}.svc:2181`).join()
-    const program = ['hdfs', 'KubernetesClient', quorum, kind]
+    const quorum = [1, 2, 3].map(id => `baton-server-${id}.${NAMESPACE}.svc:2181`).join()
+    const program = ['hdfs', 'KubernetesClient', quorum]
     const command = cluster.control.command([
       'kubectl',
       'exec',

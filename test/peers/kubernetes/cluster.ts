@@ -2,7 +2,7 @@
  * A real Kubernetes on one machine. Its hosts share one switch, which has no link to the outside.
  *
  * | host    | address    | runs                                                                  |
- * | control | 192.0.2.10 | etcd, the control plane, CoreDNS, a registry, and a node with a taint |
+ * | control | 192.0.2.10 | etcd, the control plane, CoreDNS, a registry, a KDC, a tainted node   |
  * | nodeN   | 192.0.2.1N | containerd, the kubelet and kube-proxy. Its pods are in 10.244.N.0/24 |
  *
  * Volumes are local, so their pods cannot move. Nothing enforces NetworkPolicies. A power loss ends
@@ -17,7 +17,7 @@ import { Host } from './host.ts'
 import { kubernetesPrograms } from './programs.ts'
 
 export const REGISTRY = 'registry.example.com'
-const CONTROL = '192.0.2.10'
+export const CONTROL = '192.0.2.10'
 const SERVICES = '10.96.0.0/24'
 const NODES_MAX = 5
 const VOLUMES_PER_NODE = 24

@@ -7,11 +7,13 @@ import { jarsOf } from '../../harness/java.ts'
 import { REGISTRY } from './cluster.ts'
 import type { Cluster } from './cluster.ts'
 
-/** The name of each stage of `images/Dockerfile` in the registry, which stands in for Docker Hub. */
+/** The names of each stage of `images/Dockerfile` in the registry, which stands in for Docker Hub. */
 const STAND_INS = {
-  pause: 'library/pause:latest',
-  hadoop: 'apache/hadoop:3.4.1',
-  prometheus: 'prom/prometheus:v3.5.0',
+  pause: ['library/pause:latest'],
+  // The manifests of the previous release name 3.4.1.
+  hadoop: ['apache/hadoop:3.4.3', 'apache/hadoop:3.4.1'],
+  'hadoop-user-1001': ['apache/hadoop:3.5.0'],
+  prometheus: ['prom/prometheus:v3.5.0'],
 }
 const JAVA_MODULES = 'java.se,jdk.crypto.ec,jdk.management,jdk.security.auth,jdk.unsupported'
 
@@ -28,9 +30,12 @@ export async function pushStandIns({ control }: Cluster): Promise<void> {
     cp "$(command -v catatonit)" "$(command -v prometheus)" .
     tar -C ${debian} ${unneeded.map(path => `--exclude='./${path}'`).join(' ')} -c . |
       podman import --change 'ENV PATH=${PATH}' - docker.io/library/debian:bookworm-slim`)
-  for (const [stage, name] of Object.entries(STAND_INS)) {
-    await control.run(`podman build --layers=false --target ${stage} -t ${REGISTRY}/${name} ${context}
-      podman push ${REGISTRY}/${name}`)
+  for (const [stage, names] of Object.entries(STAND_INS)) {
+    await control.run(
+      `podman build --layers=false --target ${stage} -t localhost/stage-${stage} ${context}`,
+    )
+    for (const name of names)
+      await control.run(`podman push localhost/stage-${stage} ${REGISTRY}/${name}`)
   }
 }
 

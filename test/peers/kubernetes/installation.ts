@@ -54,6 +54,16 @@ export class Installation {
     this.edit('kustomization.yaml', /(baton-ha\n +newTag:).*/, `$1 ${tag}`)
   }
 
+  useHadoop(tag: string): void {
+    this.edit('kustomization.yaml', /(apache\/hadoop\n +newTag:).*/, `$1 ${tag}`)
+  }
+
+  enable(...components: string[]): void {
+    for (const name of components) {
+      this.edit('kustomization.yaml', `# - components/${name}`, `- components/${name}`)
+    }
+  }
+
   async apply(): Promise<void> {
     await this.kubectl('apply', '--kustomize', this.folder)
   }

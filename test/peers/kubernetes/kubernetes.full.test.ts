@@ -1,6 +1,6 @@
 /*
  * Follows deploy/container/README.md on a real Kubernetes, while a client writes. It takes about
- * half an hour. With BATON_KUBERNETES=FOLDER, it uses a cluster of `npm run kubernetes -- up FOLDER`,
+ * 40 minutes. With BATON_KUBERNETES=FOLDER, it uses a cluster of `npm run kubernetes -- up FOLDER`,
  * and leaves its last installation running.
  */
 import { cpSync, mkdirSync } from 'node:fs'
@@ -8,16 +8,15 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { mustRun, Teardown, until } from '../../harness/child.ts'
 import { ROOT, temporaryDirectory } from '../../harness/paths.ts'
-import { buildDeb, debOfCommit } from '../../harness/systemd/packages.ts'
+import { buildDeb, debOfCommit, PREVIOUS_RELEASE } from '../../harness/systemd/packages.ts'
 import { Client, CLIENT_NAMESPACE } from './client.ts'
 import { Cluster } from './cluster.ts'
 import { pushBaton, pushStandIns } from './images.ts'
 import { Installation, NAMENODES, NAMESPACE, PATIENCE } from './installation.ts'
+import { prepareKerberos } from './kerberos.ts'
 import { enforcePolicies } from './network-policies.ts'
 import { findObstacle } from './programs.ts'
 
-/** The last commit whose manifests address the pods through headless Services. */
-const OLDER_COMMIT = '9e73966f'
 const NODES = ['node1', 'node2', 'node3']
 const LIMIT_MS = 1_800_000
 /** The controllers' sessions expire if the coordination service has no quorum for this long. */
@@ -27,6 +26,7 @@ const obstacle = findObstacle()
 const teardown = new Teardown()
 /** Each run has its own tags, because a node does not pull a tag that it already has. */
 const tag = `run-${Date.now()}`
+const previousTag = `commit-${PREVIOUS_RELEASE}`
 let scratch: string
 let cluster: Cluster
 let hdfs: Installation
@@ -110,48 +110,109 @@ test('no host of the cluster has a route to the outside', async () => {
   expect(ports).toMatch(/^(node\d\n)+$/)
 })
 
+/** Runs a command in the container of a NameNode. */
+const inNameNode = (pod: string, line: string) =>
+  hdfs.kubectl('exec', pod, '--container=namenode', '--', 'sh', '-ec', line)
+
+const asClient = (line: string) =>
+  cluster.kubectl(['exec', 'client', '--namespace', CLIENT_NAMESPACE, '--', 'sh', '-ec', line])
+
+/** Applies the manifests to a namespace that refuses pods below the level `restricted`. */
+async function installAndStoreFile(): Promise<void> {
+  const levels = ['enforce', 'warn'].map(mode => `pod-security.kubernetes.io/${mode}=restricted`)
+  await hdfs.kubectl('label', 'namespace', NAMESPACE, ...levels)
+  await hdfs.kubectl('apply', '--kustomize', hdfs.folder, '--warnings-as-errors')
+  await hdfs.kubectl('rollout', 'status', 'statefulset', '--timeout=15m')
+  await inNameNode('namenode-0', 'hdfs dfs -put /etc/hostname /first-file')
+}
+
+const askPrometheus = (path: string) =>
+  inController('namenode-0', 'curl', '-fsS', `baton-prometheus:9090/api/v1/${path}`)
+
+const countScraped = async () =>
+  JSON.parse(await askPrometheus('query?query=sum(up)')).data.result[0]?.value[1]
+
+async function expectPlannedSwitchover(): Promise<void> {
+  const { active, standby } = await hdfs.roles()
+  await expectRoutine(() => hdfs.kubectl('delete', 'pod', active))
+  const history = await inController(standby, 'baton', 'history')
+  expect(history).toContain(`a failover to ${standby} (planned stop of the pod ${active})`)
+}
+
+async function expectTakeoverAfterPowerLoss(): Promise<void> {
+  const { active, standby } = await hdfs.roles()
+  const node = await hdfs.nodeOf(active)
+  await cluster.switchOff(node)
+  await untilActive(standby)
+  await client.untilWrites()
+  await cluster.switchOn(node)
+  await hdfs.settle()
+  await expectNothingLost()
+}
+
 test(
-  'an installation from older manifests is updated in place',
+  'an installation of the previous release is updated in place, to the image in which hadoop is user 1001',
   { timeout: LIMIT_MS },
   async () => {
     const older = join(scratch, 'older')
     mkdirSync(older)
-    await mustRun([
-      'sh',
-      '-ec',
-      `git -C "$0" archive ${OLDER_COMMIT} deploy | tar -xC "$1"`,
-      ROOT,
-      older,
-    ])
+    const unpack = `git -C "$0" archive ${PREVIOUS_RELEASE} deploy | tar -xC "$1"`
+    await mustRun(['sh', '-ec', unpack, ROOT, older])
     const packages = join(older, 'packages')
-    cpSync(await debOfCommit(OLDER_COMMIT), join(packages, 'baton-ha_0.2.0_amd64.deb'))
+    cpSync(await debOfCommit(PREVIOUS_RELEASE), join(packages, 'baton-ha_previous_amd64.deb'))
     const dockerfile = join(older, 'deploy/container/Dockerfile')
-    await pushBaton(cluster, { dockerfile, packages, tag: '0.2.0' })
+    await pushBaton(cluster, { dockerfile, packages, tag: previousTag })
     const newer = await copyManifests('updated')
     await emptyNamespace()
     hdfs = new Installation(cluster, join(older, 'deploy'))
-    await hdfs.apply()
+    hdfs.useImage(previousTag)
+    hdfs.enable('datanodes')
+    await installAndStoreFile()
     await hdfs.settle()
-    // The clients of such an installation use the headless Services, and it has no DataNodes.
-    newer.edit('client/hdfs-site.xml', /\.hdfs\.svc/g, '.namenode.hdfs.svc')
-    const serverOf = (id: number) => `baton-server-${id}.baton-server`
-    client = await Client.start(cluster, join(newer.folder, 'client'), serverOf, 'directories')
+    client = await Client.start(cluster, join(hdfs.folder, 'client'))
 
-    if (!(await hdfs.isActive('namenode-0')))
-      await inController('namenode-0', 'baton', 'switchover')
     hdfs = newer
-    const crashes = await hdfs.crashesDuring(async () => {
-      await hdfs.apply()
-      await hdfs.settle()
-    })
-    await expectNothingLost()
-    expect(crashes).toEqual([])
-    await inController('namenode-0', 'baton', 'switchover')
-    await expectNothingLost()
+    hdfs.enable('datanodes')
+    hdfs.useHadoop('3.5.0')
+    await expectRoutine(() => hdfs.apply())
+    expect(await inNameNode('namenode-0', 'id -un; id -u hadoop')).toBe('ubuntu\n1001\n')
+    expect(await inNameNode('namenode-0', 'hdfs dfs -cat /first-file')).toBe('namenode-0\n')
+    await expectRoutine(() => inController('namenode-0', 'baton', 'switchover'))
   },
 )
 
-describe('a new installation with all components', { timeout: LIMIT_MS }, () => {
+describe('a new installation with Kerberos', { timeout: LIMIT_MS }, () => {
+  beforeAll(async () => {
+    if (obstacle !== undefined) return
+    hdfs = await copyManifests('kerberos')
+    await emptyNamespace()
+    hdfs.enable('datanodes', 'monitoring')
+    const login = await prepareKerberos(cluster, hdfs)
+    await installAndStoreFile()
+    await hdfs.settle()
+    client = await Client.start(cluster, join(hdfs.folder, 'client'), login)
+  }, LIMIT_MS)
+
+  test('only a client with a ticket reads a file, the image or the edit log', async () => {
+    expect(await asClient('hdfs dfs -cat /first-file')).toBe('namenode-0\n')
+    await expect(
+      asClient('unset KRB5KEYTAB KRB5PRINCIPAL; hdfs dfs -cat /first-file'),
+    ).rejects.toThrow('Client cannot authenticate')
+    for (const url of ['namenode-1:9870/imagetransfer', 'baton-journalnode-0:8480/getJournal']) {
+      const curl = ['curl', '-s', '-o', '/dev/null', '-w', '%{http_code}']
+      expect(await inController('namenode-0', ...curl, `${url}?user.name=hadoop`)).toBe('401')
+    }
+  })
+
+  test('Prometheus reaches the controllers, the servers and the console', () =>
+    expect.poll(countScraped, { interval: 5000 }).toBe('6'))
+
+  test("deleting the active NameNode's pod is a planned switchover", expectPlannedSwitchover)
+
+  test('the standby takes over from a node that has lost its power', expectTakeoverAfterPowerLoss)
+})
+
+describe('a new installation without Kerberos', { timeout: LIMIT_MS }, () => {
   let firstFileMs: number
 
   beforeAll(async () => {
@@ -159,43 +220,54 @@ describe('a new installation with all components', { timeout: LIMIT_MS }, () => 
     hdfs = await copyManifests('new')
     await emptyNamespace()
     const beganMs = performance.now()
-    const levels = ['enforce', 'warn'].map(mode => `pod-security.kubernetes.io/${mode}=restricted`)
-    await hdfs.kubectl('label', 'namespace', NAMESPACE, ...levels)
-    hdfs.edit('kustomization.yaml', /# (- components)/g, '$1')
-    await hdfs.kubectl('apply', '--kustomize', hdfs.folder, '--warnings-as-errors')
-    await hdfs.kubectl('rollout', 'status', 'statefulset', '--timeout=15m')
-    const put = 'hdfs dfs -put /etc/hostname /first-file'
-    await hdfs.kubectl('exec', 'namenode-0', '--container=namenode', '--', ...put.split(' '))
+    hdfs.enable('datanodes', 'network-policy', 'monitoring')
+    await installAndStoreFile()
     firstFileMs = performance.now() - beganMs
     await hdfs.settle()
-    const serverOf = (id: number) => `baton-server-${id}`
-    client = await Client.start(cluster, join(hdfs.folder, 'client'), serverOf, 'files')
+    client = await Client.start(cluster, join(hdfs.folder, 'client'))
   }, LIMIT_MS)
 
   test('stores a file within ten minutes, which another namespace can read', async () => {
     process.stdout.write(`the first file took ${Math.round(firstFileMs / 1000)} s\n`)
     expect(firstFileMs).toBeLessThan(600_000)
-    const cat = [
-      'exec',
-      'client',
-      '-n',
-      CLIENT_NAMESPACE,
-      '--',
-      'hdfs',
-      'dfs',
-      '-cat',
-      '/first-file',
-    ]
-    expect(await cluster.kubectl(cat)).toBe('namenode-0\n')
+    expect(await asClient('hdfs dfs -cat /first-file')).toBe('namenode-0\n')
   })
 
   test('Prometheus reaches every part, and has the alert rules', async () => {
-    const ask = (path: string) =>
-      inController('namenode-0', 'curl', '-fsS', `baton-prometheus:9090/api/v1/${path}`)
-    const countUp = async () =>
-      JSON.parse(await ask('query?query=sum(up)')).data.result[0]?.value[1]
-    await expect.poll(countUp, { interval: 5000 }).toBe('9')
-    expect(await ask('rules')).toContain('BatonNoActiveNameNode')
+    await expect.poll(countScraped, { interval: 5000 }).toBe('9')
+    expect(await askPrometheus('rules')).toContain('BatonNoActiveNameNode')
+  })
+
+  test("an Observer's pod becomes ready", async () => {
+    const { standby } = await hdfs.roles()
+    const moveTo = (state: string) =>
+      inController(
+        standby,
+        'sh',
+        '-c',
+        `echo Y | baton haadmin -transitionTo${state} --forcemanual ${standby}`,
+      )
+    const waitFor = (field: string, value: string) =>
+      hdfs.kubectl(
+        'wait',
+        `pod/${standby}`,
+        `--for=jsonpath={.status.${field}}=${value}`,
+        '--timeout=5m',
+      )
+    await moveTo('Observer')
+    // A restarted container is not ready until its probe succeeds. The NameNode keeps its state.
+    const count = 'initContainerStatuses[0].restartCount'
+    const before = await hdfs.kubectl('get', 'pod', standby, `--output=jsonpath={.status.${count}}`)
+    await hdfs.exec(standby, 'sh', '-c', 'kill $(pidof tini)')
+    await waitFor(count, String(Number(before) + 1))
+    await waitFor('initContainerStatuses[0].ready', 'true')
+    await hdfs.kubectl('wait', `pod/${standby}`, '--for=condition=Ready', '--timeout=5m')
+    expect(await inController(standby, 'curl', '-fs', 'localhost:9872/health/ready')).toBe(
+      'observer\n',
+    )
+    await moveTo('Standby')
+    await hdfs.settle()
+    await expectNothingLost()
   })
 
   test('the NetworkPolicies keep other pods out, and let HDFS work', async () => {
@@ -221,12 +293,7 @@ describe('a new installation with all components', { timeout: LIMIT_MS }, () => 
     await expectNothingLost()
   })
 
-  test("deleting the active NameNode's pod is a planned switchover", async () => {
-    const { active, standby } = await hdfs.roles()
-    await expectRoutine(() => hdfs.kubectl('delete', 'pod', active))
-    const history = await inController(standby, 'baton', 'history')
-    expect(history).toContain(`a failover to ${standby} (planned stop of the pod ${active})`)
-  })
+  test("deleting the active NameNode's pod is a planned switchover", expectPlannedSwitchover)
 
   test('a new image', () =>
     expectRoutine(async () => {
@@ -316,16 +383,7 @@ describe('a new installation with all components', { timeout: LIMIT_MS }, () => 
     expect(state, 'the old NameNode is frozen').toBe('T\n')
   })
 
-  test('the standby takes over from a node that has lost its power', async () => {
-    const { active, standby } = await hdfs.roles()
-    const node = await hdfs.nodeOf(active)
-    await cluster.switchOff(node)
-    await untilActive(standby)
-    await client.untilWrites()
-    await cluster.switchOn(node)
-    await hdfs.settle()
-    await expectNothingLost()
-  })
+  test('the standby takes over from a node that has lost its power', expectTakeoverAfterPowerLoss)
 
   test('the ensemble grows to five servers', async () => {
     await Promise.all(['node4', 'node5'].map(node => cluster.switchOn(node)))

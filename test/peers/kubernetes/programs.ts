@@ -14,6 +14,8 @@ const PACKAGES = {
   'docker-registry': 'docker-registry',
   ip: 'iproute2',
   jlink: 'default-jdk-headless',
+  'kadmin.local': 'krb5-admin-server',
+  krb5kdc: 'krb5-kdc',
   nft: 'nftables',
   openssl: 'openssl',
   podman: 'podman',

@@ -11,7 +11,13 @@ COPY lib /opt/hadoop/lib
 COPY hdfs /usr/local/bin/
 COPY log4j.properties /opt/hadoop/etc/hadoop/
 RUN useradd --uid 1000 --gid users --home-dir /opt/hadoop hadoop && /opt/java/bin/java -Xshare:dump
-ENV HADOOP_CONF_DIR=/opt/hadoop/etc/hadoop
+ENV HADOOP_CONF_DIR=/opt/hadoop/etc/hadoop PATH=$PATH:/opt/java/bin
+USER hadoop
+
+# Has the same jars, and the users of the image for Hadoop 3.5 (HADOOP-19814).
+FROM hadoop AS hadoop-user-1001
+USER root
+RUN sed -i s/^hadoop:x:1000:/hadoop:x:1001:/ /etc/passwd && useradd --uid 1000 ubuntu
 USER hadoop
 
 FROM debian:bookworm-slim AS prometheus
