@@ -50,6 +50,8 @@ test.runIf(canBoot).each(FORMATS)(
     await configureHadoop(host, { core: LONG_SESSION })
     await startCluster(host)
     await zkcli('create /previous old')
+    const previousVersion = await baton('--version')
+    expect(previousVersion).not.toContain(`${version} (`)
 
     await expectRestart(host, () => host.mustRun(`${upgrade} ${current}`))
     expect(await baton('--version')).toContain(`${version} (`)
@@ -63,10 +65,12 @@ test.runIf(canBoot).each(FORMATS)(
       .poll(() => host.run(switchBack), { interval: 1_000 })
       .toMatchObject({ exitCode: 0 })
     expect(await untilLease(host)).toBe('nn1')
+    // The previous release must also accept what only this one stores.
+    expect(await zkcli('get /hadoop-ha/mycluster')).toContain('nn2.example.com')
 
     await expectRestart(host, () => host.mustRun(`${downgrade} ${previous}`))
-    expect(await baton('--version')).not.toContain(`${version} (`)
-    expect(await zkcli('get /current')).toBe('new')
+    expect(await baton('--version')).toBe(previousVersion)
+    expect([await zkcli('get /previous'), await zkcli('get /current')]).toEqual(['old', 'new'])
     expect(await baton('history')).toContain('after the upgrade')
     await failOver()
   },
