@@ -73,18 +73,13 @@ export class EditWriter {
   }
 
   /**
-   * Suspends all edits while `action` runs. Meanwhile the writer threads send read requests instead
-   * of edits. An outage of the NameNodes during that time is therefore still measured as a gap
-   * between two answers.
+   * Suspends all edits until the returned function is called. Meanwhile the writer reads, so an outage
+   * of the NameNodes is still measured as a gap between two answers.
    */
-  async whileReading(action: () => Promise<unknown>): Promise<void> {
+  async readOnly(): Promise<() => void> {
     this.#isReadOnly = true
-    try {
-      await until('no edit is under way', () => this.#pendingEdits === 0)
-      await action()
-    } finally {
-      this.#isReadOnly = false
-    }
+    await until('no edit is under way', () => this.#pendingEdits === 0)
+    return () => void (this.#isReadOnly = false)
   }
 
   /** Returns whether the NameNode acknowledged the request. */

@@ -1,6 +1,5 @@
 import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { Configuration, openKerberosLogIn } from '@baton/hadoop'
 import type { LogIn } from '@baton/hadoop'
 import { createNodeRuntime } from '@baton/runtime/node'
@@ -91,7 +90,7 @@ export interface ClusterOptions {
   /**
    * Returns a wrapper command, such as `setpriv …`, with which a NameNode or controller is started.
    */
-  readonly launcher?: (name: DaemonName, cluster: HadoopCluster) => readonly string[]
+  readonly launcher?: (name: DaemonName) => readonly string[]
   /** Additional folders for the Java class path. */
   readonly classPath?: readonly string[]
   /** A Java class or source file whose `main` runs a NameNode. The default is Hadoop's NameNode. */
@@ -186,19 +185,11 @@ export class HadoopCluster {
 
   /**
    * Formats a namespace on Baton's JournalNodes. Returns a folder that later clusters can copy
-   * through the option `template`. `formatter` selects the program that formats.
+   * through the option `template`.
    */
-  static async createTemplate(
-    teardown: Teardown,
-    formatter: Pick<ClusterOptions, 'nameNodeProgram' | 'classPath' | 'javaFlags'> = {},
-  ): Promise<string> {
+  static async createTemplate(teardown: Teardown): Promise<string> {
     const journalNodes = ['baton', 'baton', 'baton'] as const
-    const cluster = await HadoopCluster.#create({
-      ...formatter,
-      teardown,
-      journalNodes,
-      connectString: '',
-    })
+    const cluster = await HadoopCluster.#create({ teardown, journalNodes, connectString: '' })
     await cluster.#format()
     await Promise.all([...cluster.journalNodes.values()].map(node => node.stop()))
     return cluster.directory
@@ -248,9 +239,7 @@ export class HadoopCluster {
       cpSync(join(template, `jn${index + 1}`, 'edits'), node.edits, { recursive: true })
     }
     for (const id of IDS) {
-      const url = this.#options.hdfs?.[`dfs.namenode.name.dir.${NAMESERVICE}.${id}`]
-      const target = url === undefined ? join(this.directory, 'data', id) : fileURLToPath(url)
-      cpSync(join(template, 'data', 'nn1'), target, { recursive: true })
+      cpSync(join(template, 'data', 'nn1'), join(this.directory, 'data', id), { recursive: true })
     }
   }
 
@@ -510,7 +499,7 @@ export class HadoopCluster {
   #spawn(name: DaemonName, id: NameNodeId, command: readonly string[]): Child {
     mkdirSync(join(this.directory, 'logs'), { recursive: true })
     this.#starts += 1
-    const launcher = this.#options.launcher?.(name, this) ?? []
+    const launcher = this.#options.launcher?.(name) ?? []
     return this.#options.teardown.start({
       name,
       command: this.#command(IDS.indexOf(id) + 1, [...launcher, ...command]),

@@ -31,35 +31,18 @@ export interface Takeover {
 
 export interface HostClusterOptions extends Pick<
   ClusterOptions,
-  | 'hdfs'
-  | 'morePorts'
-  | 'core'
-  | 'files'
-  | 'nameNodeProgram'
-  | 'classPath'
-  | 'template'
-  | 'launcher'
-  | 'javaFlags'
+  'hdfs' | 'morePorts' | 'core' | 'nameNodeProgram' | 'classPath' | 'javaFlags'
 > {
   /**
    * If true, the coordination servers and JournalNodes run on hosts 3 to 5 instead of sharing hosts
    * with the NameNodes.
    */
   readonly hasServerHosts?: boolean
-  /** The number of further hosts, on which the cluster itself starts nothing. */
+  /**
+   * The number of further hosts, on which the cluster itself starts nothing. If there are any, all
+   * hosts are behind a gateway (see `NamespaceFabric.useGateway`).
+   */
   readonly spareHosts?: number
-  /**
-   * Whether all hosts are behind a gateway (see `NamespaceFabric.useGateway`). By default they are if
-   * there are spare hosts.
-   */
-  readonly hasGateway?: boolean
-  /** Additional lines for the zoo.cfg of the coordination servers. */
-  readonly serverLines?: readonly string[]
-  /**
-   * If true, nn2 becomes active and its host leads the ensemble. By default nn1 becomes active and
-   * another host leads the ensemble.
-   */
-  readonly isLeaderBesideActive?: boolean
 }
 
 /**
@@ -103,21 +86,14 @@ export class HostCluster {
   static async start(
     teardown: Teardown,
     controllers: ControllerKind,
-    {
-      hasServerHosts = false,
-      spareHosts = 0,
-      hasGateway = spareHosts > 0,
-      serverLines = [],
-      isLeaderBesideActive = false,
-      ...options
-    }: HostClusterOptions = {},
+    { hasServerHosts = false, spareHosts = 0, ...options }: HostClusterOptions = {},
   ): Promise<HostCluster> {
     const { path: directory, remove } = temporaryDirectory('hosts')
     teardown.add(remove)
     const hosts = hasServerHosts ? [1, 2, 3, 4, 5] : [1, 2, 3]
     const fabric = await NamespaceFabric.create(hosts.length + spareHosts)
     teardown.add(() => fabric.close())
-    if (hasGateway) await fabric.useGateway()
+    if (spareHosts > 0) await fabric.useGateway()
     const named = withNames(fabric, hosts.length + spareHosts, directory)
     const serverFabric = hasServerHosts ? shifted(named, IDS.length) : named
     const ensemble = await Ensemble.start({
@@ -125,7 +101,6 @@ export class HostCluster {
       teardown,
       fabric: serverFabric,
       directory: join(directory, 'ensemble'),
-      extra: serverLines,
     })
     const ssh = await SshServers.create(teardown, fabric, directory)
     for (const id of IDS) await ssh.start(id)
@@ -149,10 +124,8 @@ export class HostCluster {
       ssh,
       controllers,
     )
-    // The server with the lowest id rarely wins an election, so the leader cannot be beside nn1.
-    const active = isLeaderBesideActive ? 'nn2' : 'nn1'
-    await cluster.haveLeader(active, isLeaderBesideActive)
-    await hadoop.startControllers({ nn1: controllers, nn2: controllers }, active)
+    await cluster.haveLeader('nn1', false)
+    await hadoop.startControllers({ nn1: controllers, nn2: controllers }, 'nn1')
     return cluster
   }
 
@@ -261,10 +234,6 @@ export class HostCluster {
     this.hadoop.startController(this.#controllers, id)
     await this.ensemble.serving()
     await this.hadoop.untilWatches(id)
-  }
-
-  signalSshServer(id: NameNodeId, signal: NodeJS.Signals): void {
-    this.#ssh.signal(id, signal)
   }
 
   async startNameNode(id: NameNodeId): Promise<void> {
@@ -400,10 +369,6 @@ class SshServers {
     this.#children.set(id, child)
     const listens = (): boolean => readFileSync(child.logFile, 'utf8').includes('Server listening')
     await until(`sshd of ${id} listens`, listens, { watch: [child] })
-  }
-
-  signal(id: NameNodeId, signal: NodeJS.Signals): void {
-    this.#children.get(id)?.signal(signal)
   }
 
   async kill(id: NameNodeId): Promise<void> {

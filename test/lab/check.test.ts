@@ -4,7 +4,7 @@ import type { History } from './history.ts'
 import { formatPrices, formatTable, formatViolations } from './results.ts'
 import { parseSchedule } from './schedule.ts'
 
-const { setup } = parseSchedule('setup fencing=sshfence')
+const schedule = parseSchedule('setup fencing=sshfence')
 
 /* These helpers take times in seconds. */
 function strike(from, to, failure, statusExitCode?) {
@@ -12,8 +12,13 @@ function strike(from, to, failure, statusExitCode?) {
   const status = { at: (from - 4) * 1000, exitCode: statusExitCode, text: 'nn2 can take over' }
   return { step, from: from * 1000, to: to * 1000, status }
 }
-const active = (nameNode, from, to) => ({ nameNode, from: from * 1000, to: to * 1000 })
-const ended = (part, at) => ({ part, at: at * 1000, exitCode: 1 })
+const active = (nameNode, from, to) => ({
+  nameNode,
+  state: 'active',
+  from: from * 1000,
+  to: to * 1000,
+})
+const ended = (part, at, isKilled = false) => ({ part, at: at * 1000, exitCode: 1, isKilled })
 const application = more => ({
   applications: [
     { name: 'default', waits: [], marks: [], reads: [], failed: [], lost: [], ...more },
@@ -24,7 +29,8 @@ const waits = (...pairs) =>
 
 const history = (more): History => ({
   strikes: [],
-  active: [active('nn1', -4, 60)],
+  transitions: [],
+  periods: [active('nn1', -4, 60)],
   endings: [],
   repairedAt: 50_000,
   servedAt: 51_000,
@@ -35,6 +41,7 @@ const history = (more): History => ({
 const FAILOVER = [active('nn1', -4, 0), active('nn2', 12, 60)]
 const BOTH = [active('nn1', -4, 30), active('nn2', 12, 60)]
 const STALE = application({ marks: [1_000, 15_000], reads: [[20_000, 1]] })
+const CONTENT = { at: 0, exitCode: 0, text: 'nn2 can take over', hasLease: true }
 const UNFENCED = [strike(0, 25, 'kill zkfc1'), strike(1, 50, 'cut host1 all')]
 
 test.for([
@@ -46,27 +53,27 @@ test.for([
   ],
   ['a read that misses an acknowledged change', ['stale'], STALE],
   ['a read during a change', [], application({ marks: [20_100], reads: [[20_000, 0]] })],
-  ['two active NameNodes', ['twoActive'], { active: BOTH }],
-  ['two active NameNodes within a limit', [], { active: BOTH, strikes: UNFENCED, ...STALE }],
+  ['two active NameNodes', ['twoActive'], { periods: BOTH }],
+  ['two active NameNodes within a limit', [], { periods: BOTH, strikes: UNFENCED, ...STALE }],
   [
     'two active NameNodes long after the controller is back',
     ['twoActive'],
-    { active: [active('nn1', -4, 45), active('nn2', 12, 60)], strikes: UNFENCED },
+    { periods: [active('nn1', -4, 45), active('nn2', 12, 60)], strikes: UNFENCED },
   ],
   [
     'two active NameNodes although sshfence could work',
     ['twoActive'],
-    { active: BOTH, strikes: [strike(0, 40, 'kill zkfc1'), strike(0, 25, 'stop sshd1')] },
+    { periods: BOTH, strikes: [strike(0, 40, 'kill zkfc1'), strike(0, 25, 'stop sshd1')] },
   ],
   [
     "two active NameNodes while only the new one's controller is down",
     ['twoActive'],
-    { active: BOTH, strikes: [strike(0, 40, 'kill zkfc2'), strike(1, 50, 'cut host1 all')] },
+    { periods: BOTH, strikes: [strike(0, 40, 'kill zkfc2'), strike(1, 50, 'cut host1 all')] },
   ],
   ['a late recovery', ['noRecovery'], { servedAt: 150_000 }],
   ['no recovery', ['noRecovery'], { unsettled: 'nn1 does not answer' }],
   ['a promise without a takeover', ['brokenPromise'], { strikes: [strike(0, 20, 'kill nn1', 0)] }],
-  ['a promise that is kept', [], { strikes: [strike(0, 20, 'kill nn1', 0)], active: FAILOVER }],
+  ['a promise that is kept', [], { strikes: [strike(0, 20, 'kill nn1', 0)], periods: FAILOVER }],
   ['no promise and no takeover', [], { strikes: [strike(0, 20, 'kill nn1', 1)] }],
   ['a promise and a short failure', [], { strikes: [strike(0, 8, 'stop nn1', 0)] }],
   [
@@ -78,6 +85,37 @@ test.for([
     'a promise despite an old problem',
     ['brokenPromise'],
     { strikes: [strike(0, 40, 'block host2 servers journal'), strike(17, 37, 'kill nn1', 0)] },
+  ],
+  [
+    'a content status that is right',
+    [],
+    { before: CONTENT, after: { ...CONTENT, hasSuccessor: true } },
+  ],
+  [
+    'a content status without a lease',
+    ['silentlyOff'],
+    { before: { ...CONTENT, hasLease: false } },
+  ],
+  [
+    'a content status without a lease during a failure',
+    ['silentlyOff'],
+    { strikes: [{ ...strike(0, 8, 'stop nn1'), status: { ...CONTENT, hasLease: false } }] },
+  ],
+  [
+    'a content status and a standby that fails',
+    ['silentlyOff'],
+    { after: { ...CONTENT, hasSuccessor: false } },
+  ],
+  [
+    'a status that reports a missing lease',
+    [],
+    { after: { ...CONTENT, exitCode: 1, hasLease: false } },
+  ],
+  ['a status that is never content', ['falseAlarm'], { before: { ...CONTENT, exitCode: 1 } }],
+  [
+    'a call that fails only with the agent',
+    ['agentHarm'],
+    application({ name: 'agent', failed: ['marks'] }),
   ],
   ['a daemon that exits', ['crash'], { endings: [ended('jn1', 5)] }],
   [
@@ -92,7 +130,7 @@ test.for([
   ],
   ['a NameNode that ends for nothing', ['needlessEnd'], { endings: [ended('nn1', 12)] }],
   ['a standby that ends', ['needlessEnd'], { endings: [ended('nn2', 12)] }],
-  ['a NameNode that ends and is replaced', [], { endings: [ended('nn1', 11)], active: FAILOVER }],
+  ['a NameNode that ends and is replaced', [], { endings: [ended('nn1', 11)], periods: FAILOVER }],
   [
     'a NameNode that ends under Hadoop too',
     [],
@@ -103,13 +141,67 @@ test.for([
   ['a slightly longer wait', [], waits([0, 30], [1, 30]), waits([0, 20])],
   ['a longer wait during a pause', [], { ...waits([0, 40]), strikes: [strike(0, 40, 'pause')] }],
 ])('the checker judges %s as %j', ([, kinds, baton, hadoop = {}]) => {
-  expect(check(setup, history(baton), history(hadoop)).map(({ kind }) => kind)).toEqual(kinds)
+  expect(check(schedule, history(baton), history(hadoop)).map(({ kind }) => kind)).toEqual(kinds)
 })
 
+const limited = (more, measured = {}) =>
+  history({
+    periods: FAILOVER,
+    strikes: [strike(0, 60, 'power-off host1')],
+    transitions: [{ nameNode: 'nn2', kind: 'activating', at: 11_000 }],
+    measurement: {
+      ...{ from: -2_000, to: 45_000, isServing: true, pauseMs: 12_000, leftFrozen: [] },
+      ...{ pausesMs: { default: null, agent: 13_000 }, hasAwaitedAll: false, ...measured },
+    },
+    ...more,
+  })
+const NO_FAILOVER = { periods: [active('nn1', -4, 60)], transitions: [] }
+const AGAIN = [3_000, 11_000].map(at => ({ nameNode: 'nn2', kind: 'activating', at }))
+const KILLED = { endings: [ended('nn1', 9, true)] }
+
+test.for([
+  ['failover=required', '', limited(KILLED)],
+  ['failover=required', 'no NameNode took over', limited(NO_FAILOVER)],
+  ['failover=required', 'began 2 transitions', limited({ transitions: AGAIN })],
+  ['failover=required within=10', 'began after 11.0 s', limited({})],
+  ['', 'nn1 was healthy', limited(KILLED), limited({ endings: [ended('nn1', 9)] })],
+  ['failover=allowed', 'nn1 was healthy', limited({ ...NO_FAILOVER, ...KILLED }), limited(KILLED)],
+  [
+    'failover=allowed',
+    '',
+    limited({ ...NO_FAILOVER, ...KILLED }),
+    limited({ endings: [ended('nn1', 9)] }),
+  ],
+  ['', 'nn1 stays frozen', limited({}, { leftFrozen: ['nn1'] })],
+  ['', 'active for 0.2 s', limited({ periods: [active('nn1', -4, 12.2), FAILOVER[1]] })],
+  ['', 'is not served', limited({}, { isServing: false })],
+  ['', 'the writer waited 20.0 s', limited({}, { pauseMs: 20_000 })],
+  ['failover=allowed', '', limited({}, { pauseMs: 36_000 })],
+  ['failover=allowed', 'the writer waited 37.0 s', limited({}, { pauseMs: 37_000 })],
+  ['', 'a call of default failed', limited(application({ failed: ['marks'] }))],
+  ['', 'default application did not work', limited({}, { hasAwaitedAll: true })],
+  ['', 'agent application did not work', limited({}, { pausesMs: { agent: null } })],
+  ['', "the agent's pause", limited({}, { pausesMs: { agent: 57_000 } })],
+  ['', 'default lost', limited({}), limited(application({ lost: ['marks'] }))],
+  ['', '', limited({}), limited(application({ name: 'repeating', lost: ['marks'] }))],
+  [
+    '',
+    'only with the agent',
+    limited({}),
+    limited(application({ name: 'agent', failed: ['marks'] })),
+  ],
+])(
+  'with the limits "%s", the checker reports "%s"',
+  ([limits, text, baton, hadoop = limited({})]) => {
+    const violations = check(parseSchedule(`setup\nlimits ${limits}`), baton, hadoop)
+    expect(violations.map(each => each.text)).toEqual(text ? [expect.stringContaining(text)] : [])
+  },
+)
+
 function result(name, controllers, more) {
-  const schedule = `setup\nat 0s for 5s: kill ${name}`
+  const text = `setup\nat 0s for 5s: kill ${name}`
   const cost = { commit: 'abc', load: 3, cpuMs: 20_000, wallMs: 60_000 }
-  return { name, schedule, controllers, ...cost, history: history(more) }
+  return { name, schedule: text, controllers, ...cost, history: history(more) }
 }
 
 test('a violation counts if two runs show it, and a lost change at once', () => {
@@ -125,12 +217,12 @@ test('a violation counts if two runs show it, and a lost change at once', () => 
 })
 
 test('a NameNode that Baton replaces is reported if it stays active under Hadoop', () => {
-  const replaced = { endings: [ended('nn1', 11)], active: FAILOVER, ...waits([0, 12]) }
+  const replaced = { endings: [ended('nn1', 11)], periods: FAILOVER, ...waits([0, 12]) }
   const prices = formatPrices([
     result('zk1', 'baton', replaced),
     result('zk1', 'java', waits([0, 30])),
     result('zk2', 'baton', replaced),
-    result('zk2', 'java', { active: FAILOVER }),
+    result('zk2', 'java', { periods: FAILOVER }),
   ])
   expect(prices).toEqual([expect.stringMatching(/^zk1: .* ended nn1, .* 12\.0 s.* 30\.0 s$/)])
 })
@@ -138,12 +230,12 @@ test('a NameNode that Baton replaces is reported if it stays active under Hadoop
 test('the table adds up the first runs of the schedules that ran under both controllers', () => {
   const table = formatTable([
     result('nn1', 'baton', waits([0, 3])),
-    result('nn1', 'java', { active: BOTH, ...application({ lost: ['a', 'b'] }) }),
+    result('nn1', 'java', { periods: BOTH, ...application({ lost: ['a', 'b'] }) }),
     result('nn1', 'baton', waits([0, 50])),
-    result('nn2', 'baton', { endings: [ended('nn1', 5)], ...waits([0, 4]) }),
-    result('nn2', 'java', waits([0, 9])),
+    result('nn2', 'baton', { endings: [ended('nn1', 5, true)], ...waits([0, 4]) }),
+    result('nn2', 'java', { endings: [ended('nn1', 20)], ...waits([0, 9]) }),
     result('zk1', 'baton', waits([0, 50])),
   ])
-  expect(table).toContain("| Hadoop's | 2 | 2 | 18.0 s | 0 | 9.0 s |")
-  expect(table).toContain("| Baton's | 2 | 0 | 0.0 s | 1 | 7.0 s |")
+  expect(table).toContain("| Hadoop's | 2 | 2 | 18.0 s | 0 | 1 | 9.0 s |")
+  expect(table).toContain("| Baton's | 2 | 0 | 0.0 s | 1 | 0 | 7.0 s |")
 })

@@ -1,7 +1,9 @@
 /* Judges the history of a run with Baton's controllers, alone and beside Hadoop's. */
+import { activeIn, endedNameNodes, seconds, twoActive, waitMs } from './history.ts'
 import type { Ending, History, Interval, Strike } from './history.ts'
+import { CRITERIA } from './limits.ts'
 import { failureOf } from './schedule.ts'
-import type { Action, Setup, Step } from './schedule.ts'
+import type { Action, Schedule, Setup, Step } from './schedule.ts'
 
 /** The failures of the active NameNode alone, each with the seconds that a takeover may need. */
 export const LOSSES: Readonly<Record<string, number>> = {
@@ -17,7 +19,7 @@ export const NOTICE_SECONDS = 12
 
 /** This leaves time to start a NameNode on a busy machine. */
 const SERVES_WITHIN_MS = 90_000
-/** `packages/zkfc/README.md` allows this after a SIGCONT, and for a host that wakes up. */
+/** `deploy/failover.md` allows this after a SIGCONT, and for a host that wakes up. */
 const TWO_ACTIVE_MS_MAX = 1_000
 /** The time for a controller to start, and to freeze or kill its NameNode. */
 const CONTROLLER_BACK_MS = 10_000
@@ -31,11 +33,11 @@ const DISK: readonly Action[] = ['fill', 'freeze']
 const FINAL_EXIT_CODES = [3, 4, 5]
 
 export interface Violation {
-  readonly kind: keyof typeof RULES | keyof typeof COMPARISONS
+  readonly kind: keyof typeof RULES | keyof typeof COMPARISONS | keyof typeof CRITERIA
   readonly text: string
 }
 
-/** Each rule returns a sentence for each violation. */
+/** Each rule returns a sentence for each violation, and may return false for what holds. */
 const RULES = {
   lost: ({ applications }) =>
     applications
@@ -85,12 +87,33 @@ const RULES = {
       .filter(strike => wasPromised(strike, history) && !hasSuccessor('nn1', strike, history))
       .map(({ step, status }) => `no takeover followed "${failureOf(step)}": ${status?.text}`),
 
+  silentlyOff: ({ before, strikes, after }) =>
+    [before, ...strikes.map(({ status }) => status), after]
+      .filter(answer => answer?.exitCode === 0)
+      .flatMap(({ at, hasLease, hasSuccessor: hasTakenOver }) => [
+        hasLease === false && `baton status was content at ${seconds(at)}, but there was no lease`,
+        hasTakenOver === false &&
+          `baton status was content at ${seconds(at)}, but then no standby took over`,
+      ]),
+
+  /** Without a content answer, the rules on promises would have nothing to judge. */
+  falseAlarm: ({ before }, { variant }) =>
+    variant === 'none' && before?.exitCode > 0
+      ? [`baton status found fault with a healthy cluster: ${before.text}`]
+      : [],
+
+  agentHarm({ applications }) {
+    const [first, second] = applications.filter(({ failed }) => failed.length > 0)
+    const isAlone = first?.name === 'agent' && second === undefined
+    return isAlone ? [`a call failed only with the agent: ${first.failed[0]}`] : []
+  },
+
   crash: ({ endings, strikes }) =>
     endings
-      .filter(({ part }) => /^(zk|jn)/.test(part))
+      .filter(({ part }) => /^(zk|jn|agent)/.test(part))
       .filter(ending => !strikes.some(strike => excusesExit(strike, ending)))
       .map(({ part, at, exitCode }) => `${part} exited with ${exitCode} at ${seconds(at)}`),
-} satisfies Record<string, (history: History, setup: Setup) => string[]>
+} satisfies Record<string, (history: History, setup: Setup) => (string | false)[]>
 
 const COMPARISONS = {
   needlessEnd: (baton, hadoop) =>
@@ -103,36 +126,28 @@ const COMPARISONS = {
     if (baton.strikes.some(({ step }) => step.action === 'pause')) return []
     // The history lacks a wait that never ended.
     if (hadoop.unsettled !== undefined) return []
-    const [ours, theirs] = [waitMs(baton), waitMs(hadoop)]
-    if (ours <= Math.max(theirs + LONGER_WAIT_MS, theirs * 1.5)) return []
-    return [`an application waited ${seconds(ours)}, and ${seconds(theirs)} with Hadoop's`]
+    return Object.entries({ an: undefined, "the agent's": ['agent'] }).flatMap(([which, names]) => {
+      const [ours, theirs] = [waitMs(baton, names), waitMs(hadoop, names)]
+      if (ours <= Math.max(theirs + LONGER_WAIT_MS, theirs * 1.5)) return []
+      return [`${which} application waited ${seconds(ours)}, and ${seconds(theirs)} with Hadoop's`]
+    })
   },
 } satisfies Record<string, (baton: History, hadoop: History) => string[]>
 
-export function check(setup: Setup, baton: History, hadoop?: History): Violation[] {
-  const found = [
-    ...Object.entries(RULES).map(([kind, rule]) => [kind, rule(baton, setup)] as const),
-    ...Object.entries(COMPARISONS).map(
-      ([kind, compare]) => [kind, hadoop === undefined ? [] : compare(baton, hadoop)] as const,
-    ),
-  ]
-  return found.flatMap(([kind, texts]) => texts.map(text => ({ kind, text }) as Violation))
+/** The limits of a schedule replace the general comparisons with Hadoop's run. */
+export function check({ setup, limits }: Schedule, baton: History, hadoop?: History): Violation[] {
+  const apply = (rules: object, ...args: unknown[]): Violation[] =>
+    Object.entries(rules).flatMap(([kind, rule]) =>
+      rule(...args)
+        .filter(Boolean)
+        .map((text: string) => ({ kind, text })),
+    )
+  const own = apply(RULES, baton, setup)
+  if (limits !== undefined) return [...own, ...apply(CRITERIA, limits, baton, hadoop)]
+  return hadoop === undefined ? own : [...own, ...apply(COMPARISONS, baton, hadoop)]
 }
 
-export const needsHadoop = ({ kind }: Violation): boolean => kind in COMPARISONS
-
-export function twoActive({ active }: History): Interval[] {
-  const overlaps = active.flatMap((a, index) =>
-    active
-      .slice(index + 1)
-      .map(b => ({ from: Math.max(a.from, b.from), to: Math.min(a.to, b.to) })),
-  )
-  return overlaps.filter(both => lengthOf(both) > 0)
-}
-
-export function endedNameNodes({ endings }: History): Ending[] {
-  return endings.filter(({ part }) => part.startsWith('nn'))
-}
+export const needsHadoop = ({ kind }: Violation): boolean => !(kind in RULES)
 
 function endedOnlyIn(history: History, other: History): Ending[] {
   const alsoEnded = new Set(endedNameNodes(other).map(({ part }) => part))
@@ -144,31 +159,16 @@ function endedOnlyIn(history: History, other: History): Ending[] {
  * and waited for them. This is the price of a shorter outage, so it is reported but is no violation.
  */
 export function endedForFailover(baton: History, hadoop: History): Ending[] {
-  if (hadoop.active.some(({ nameNode }) => nameNode !== 'nn1')) return []
+  if (activeIn(hadoop).some(({ nameNode }) => nameNode !== 'nn1')) return []
   return endedOnlyIn(baton, hadoop).filter(ending => wasReplaced(ending, baton))
 }
 
-/** Returns for how long an application had a step that waited, as the mean of the applications. */
-export function waitMs({ applications }: History): number {
-  return sum(applications.map(({ waits }) => coveredMs(waits))) / applications.length
-}
-
-/** Returns the time that lies in at least one of the intervals. */
-export function coveredMs(intervals: readonly Interval[]): number {
-  let [total, end] = [0, -Infinity]
-  for (const { from, to } of intervals.toSorted((a, b) => a.from - b.from)) {
-    total += Math.max(0, to - Math.max(from, end))
-    end = Math.max(end, to)
-  }
-  return total
-}
-
 /**
- * True if `packages/zkfc/README.md` allows two active NameNodes in this interval: the controller of
+ * True if `deploy/failover.md` allows two active NameNodes in this interval: the controller of
  * the old one does not run, and no method can fence that NameNode.
  */
-function isDocumented({ from, to }: Interval, { strikes, active }: History, setup: Setup): boolean {
-  const begun = strikes.filter(strike => strike.from <= from)
+function isDocumented({ from, to }: Interval, history: History, setup: Setup): boolean {
+  const begun = history.strikes.filter(strike => strike.from <= from)
   const hosts = setup.servers === 'shared' ? 'host|server' : 'host'
   // `sshfence` alone waits for a slow login. With a second method, it may give up instead.
   const sshFailure = new RegExp(
@@ -179,7 +179,7 @@ function isDocumented({ from, to }: Interval, { strikes, active }: History, setu
     begun.some(({ step }) => NETWORK.includes(step.action) || sshFailure.test(failureOf(step)))
   const controller = new RegExp(`^(?:kill|stop|slow|restart|freeze) (?:zkfc|${hosts})(\\d)`)
   const wasActive = (number = ''): boolean =>
-    active.some(period => period.nameNode === `nn${number}` && period.from < from)
+    activeIn(history).some(period => period.nameNode === `nn${number}` && period.from < from)
   const isDown = (strike: Strike): boolean =>
     to <= strike.to + CONTROLLER_BACK_MS && wasActive(controller.exec(failureOf(strike.step))?.[1])
   return cannotFence && begun.some(isDown)
@@ -193,31 +193,31 @@ function excusesExit({ step, from, to }: Strike, { part, at, exitCode }: Ending)
 
 /** True if the step is a loss of nn1 that is long enough for a takeover, and comes alone. */
 export function testsPromise(step: Step, steps: readonly Step[]): boolean {
-  const { at, seconds: length } = step
-  if (at === 'failover' || length < (LOSSES[failureOf(step)] ?? Infinity)) return false
+  const { at, seconds: length = 0 } = step
+  if (typeof at !== 'number' || length < (LOSSES[failureOf(step)] ?? Infinity)) return false
   const isApart = (other: Step): boolean =>
-    other.at !== 'failover' &&
+    typeof other.at === 'number' &&
     (other.at < at - STATUS_AHEAD_SECONDS - NOTICE_SECONDS || other.at >= at + length)
   return steps.every(other => other === step || isApart(other))
 }
 
-function wasPromised({ step, status, from }: Strike, { strikes, active }: History): boolean {
-  const steps = strikes.map(strike => strike.step)
-  const last = active.findLast(period => period.from < from)
+function wasPromised({ step, status, from }: Strike, history: History): boolean {
+  const steps = history.strikes.map(strike => strike.step)
+  const last = activeIn(history).findLast(period => period.from < from)
   return status?.exitCode === 0 && last?.nameNode === 'nn1' && testsPromise(step, steps)
 }
 
-function hasSuccessor(nameNode: string, { from, to }: Interval, { active }: History): boolean {
-  return active.some(each => each.nameNode !== nameNode && each.from >= from && each.from <= to)
+function hasSuccessor(nameNode: string, { from, to }: Interval, history: History): boolean {
+  return activeIn(history).some(
+    each => each.nameNode !== nameNode && each.from >= from && each.from <= to,
+  )
 }
 
 /** True if the NameNode had been active, and another one took over before or soon after its end. */
 function wasReplaced({ part, at }: Ending, history: History): boolean {
-  const own = history.active.findLast(({ nameNode, from }) => nameNode === part && from < at)
+  const own = activeIn(history).findLast(({ nameNode, from }) => nameNode === part && from < at)
   if (own === undefined) return false
   return hasSuccessor(part, { from: own.from, to: at + SUCCESSOR_WITHIN_MS }, history)
 }
 
 const lengthOf = ({ from, to }: Interval): number => to - from
-export const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0)
-export const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`

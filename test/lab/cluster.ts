@@ -1,6 +1,5 @@
 import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { Application } from '../harness/application.ts'
 import { canConnect, run, until } from '../harness/child.ts'
 import type { Child, ChildOptions, Ended, Teardown } from '../harness/child.ts'
 import { fourLetterWord } from '../harness/four-letter-word.ts'
@@ -13,7 +12,7 @@ import { unitEnvironment } from '../harness/systemd-unit.ts'
 import { DATA_NODES, daemonsOf, emptyCoordinationData } from './daemons.ts'
 import { jaasFlags, java, writeData } from './daemons.ts'
 import type { Daemon } from './daemons.ts'
-import { CLIENT_HOST, Hosts } from './hosts.ts'
+import { Hosts } from './hosts.ts'
 import { Part } from './part.ts'
 import { logIn, readBean } from './probes.ts'
 import { PORTS } from './schedule.ts'
@@ -30,7 +29,6 @@ const OBSERVER = 'nn-observer'
 /** A complete HDFS that runs one schedule after another. */
 export class Cluster {
   readonly parts: Part[] = []
-  readonly applications = new Map<string, Application>()
   readonly hosts: Hosts
   readonly fabric: NamespaceFabric
   /** The NameNodes' `hadoop.log.dir`. */
@@ -63,10 +61,10 @@ export class Cluster {
     teardown: Teardown,
     program: readonly string[],
     setup: Setup,
-    special: Special = {},
+    specialOf: (hosts: Hosts) => Special | Promise<Special>,
   ): Promise<Cluster> {
     const hosts = await Hosts.create(teardown, setup, join(program[1], '../../../../..'))
-    const site = { hosts, setup, special, run: 0 }
+    const site = { hosts, setup, special: await specialOf(hosts), run: 0 }
     await writeSecrets(hosts, setup.kerberos !== 'none' || setup.web === 'https')
     writeSiteFiles(site)
     await writeData(site)
@@ -150,10 +148,10 @@ export class Cluster {
   }
 
   /** Makes nn1 active under new controllers, and replaces the servers if the setup has others. */
-  async reset(setup: Setup, controllers: ControllerKind, special = this.#site.special) {
+  async reset(setup: Setup, controllers: ControllerKind): Promise<void> {
     await this.#deactivate()
     const { setup: earlier, run: count } = this.#site
-    this.#site = { hosts: this.hosts, setup, special, run: count + 1 }
+    this.#site = { ...this.#site, setup, run: count + 1 }
     this.controllers = controllers
     writeSiteFiles(this.#site)
     await this.#replaceServers(earlier)
@@ -174,7 +172,6 @@ export class Cluster {
     if (setup.observer === 'yes') await this.#probeOfAll.forceObserver(OBSERVER)
     const others = nameNodes.filter(each => !firsts.includes(each)).map(controllerOf)
     for (const part of others) part.start()
-    if (this.applications.size === 0) await this.#startApplications()
     // The controller of an Observer stays out of the election.
     for (const { name, child } of others.filter(part => part.name !== 'zkfc-observer')) {
       const watches = (): boolean => /should become standby|lockHeldByOther/.test(child.log)
@@ -262,18 +259,6 @@ export class Cluster {
     await this.#connectProbes()
     for (const part of this.parts) if (!part.name.startsWith('zkfc')) part.start()
     await this.#untilNo(() => this.problem())
-  }
-
-  async #startApplications(): Promise<void> {
-    const advice = succeeded(await this.baton(1, ['client-config', '--json']))
-    const kinds = Object.entries({ default: {}, advised: JSON.parse(advice.stdout) })
-    const started = kinds.map(async ([name, settings]) => {
-      const options = { name, settings, host: CLIENT_HOST, works: { directories: 1000 } }
-      const application = await Application.start(this, options)
-      await application.untilRests()
-      this.applications.set(name, application)
-    })
-    await Promise.all(started)
   }
 
   async #connectProbes(): Promise<void> {

@@ -1,29 +1,26 @@
 /* Causes the failures that `schedule.ts` describes. */
 import { randomUUID } from 'node:crypto'
-import { appendFileSync, existsSync } from 'node:fs'
-import { join } from 'node:path'
-import { until } from '../harness/child.ts'
-import type { Ended } from '../harness/child.ts'
+import { existsSync } from 'node:fs'
 import type { Cluster } from './cluster.ts'
 import { hold } from './hold.ts'
 import type { Undo } from './hold.ts'
 import { PORTS } from './schedule.ts'
-import type { Action } from './schedule.ts'
+import { SURROUNDINGS } from './surroundings.ts'
+import { MORE_PORTS } from './traits.ts'
 
 /** How a cgroup of version 1 or 2 is limited to 2 ms in 100 ms. */
 const CPU = existsSync('/sys/fs/cgroup/cpu')
   ? { root: '/sys/fs/cgroup/cpu', file: 'cpu.cfs_quota_us' }
   : { root: '/sys/fs/cgroup', file: 'cpu.max' }
 
-/** The operator works on the host of the standby. */
-const OPERATOR_HOST = 2
-
 /** Causes a failure, and returns the function that repairs it. */
 type Failure = (cluster: Cluster, ...args: string[]) => Promise<Undo> | Undo
 
-export const FAILURES: Readonly<Record<Action, Failure>> = {
+export const FAILURES: Readonly<Record<string, Failure>> = {
   kill: (cluster, parts) => holdDown(cluster, parts, 'SIGKILL'),
   restart: (cluster, parts) => holdDown(cluster, parts, 'SIGTERM'),
+  'shut-down': (cluster, part) =>
+    holdDown(cluster, part, cluster.controllers === 'baton' ? 'SIGUSR2' : 'SIGTERM'),
 
   stop(cluster, parts) {
     const children = cluster.partsOf(parts).flatMap(({ running }) => running ?? [])
@@ -53,10 +50,23 @@ export const FAILURES: Readonly<Record<Action, Failure>> = {
     }
   },
 
-  cut: (cluster, a, b) => dropPackets(cluster, [between(cluster, a, b), between(cluster, b, a)]),
+  /** Unlike a filter, these routes also keep the router from answering ARP requests for a host. */
+  cut(cluster, a, b) {
+    const pairs = cluster
+      .addressesOf(a)
+      .flatMap(one =>
+        cluster.addressesOf(b).flatMap(other => [`${one} ${other}`, `${other} ${one}`]),
+      )
+    const rules = (verb: string): string =>
+      `printf 'rule ${verb} from %s to %s blackhole\\n' ${pairs.join(' ')} | ip -batch -`
+    return hold(rules('add'), rules('del'), command => cluster.fabric.routerCommand(command))
+  },
+
   drop: (cluster, from, to) => dropPackets(cluster, [between(cluster, from, to)]),
   block: (cluster, from, to, port) =>
-    dropPackets(cluster, [`${between(cluster, from, to)} tcp dport ${PORTS[port]}`]),
+    dropPackets(cluster, [
+      `${between(cluster, from, to)} tcp dport { ${[PORTS[port], ...(MORE_PORTS[port] ?? [])]} }`,
+    ]),
 
   lose(cluster, place, share) {
     const ways = new Set([between(cluster, place, 'all'), between(cluster, 'all', place)])
@@ -67,33 +77,17 @@ export const FAILURES: Readonly<Record<Action, Failure>> = {
     )
   },
 
-  fill(cluster, host) {
-    const file = join(diskOf(cluster, host), 'ballast')
-    // Both commands end with an error when the disk is full.
-    return hold(`fallocate -l 1G '${file}' || :; cat /dev/zero >>'${file}' || :`, `rm '${file}'`)
+  'read-only'(cluster, place) {
+    const [host] = cluster.hostsOf(place)
+    const state = `'${cluster.stateDirectory(host)}'`
+    return hold(
+      `mkdir -p ${state}; mount -o bind,ro ${state} ${state}`,
+      `umount -l ${state}`,
+      command => cluster.hosts.asRoot(host, command),
+    )
   },
 
-  freeze(cluster, host) {
-    const disk = diskOf(cluster, host)
-    return hold(`fsfreeze -f '${disk}'`, `fsfreeze -u '${disk}'`)
-  },
-
-  /** The command may refuse or fail. The history shows what it did to the cluster. */
-  switchover(cluster, to) {
-    const command =
-      cluster.controllers === 'baton'
-        ? cluster.baton(OPERATOR_HOST, ['switchover', to])
-        : cluster.hadoop(OPERATOR_HOST, 'haadmin', ['-failover', to === 'nn1' ? 'nn2' : 'nn1', to])
-    return async () => void logged(cluster, await command)
-  },
-
-  async pause(cluster) {
-    if (cluster.controllers === 'java') return () => {}
-    const isDone = async (...args: string[]): Promise<boolean> =>
-      logged(cluster, await cluster.baton(OPERATOR_HOST, args)).exitCode === 0
-    await isDone('pause', '--reason', 'chaos')
-    return async () => void (await until('resume works', () => isDone('resume'), { everyMs: 3000 }))
-  },
+  ...SURROUNDINGS,
 }
 
 function holdDown(cluster: Cluster, parts: string, signal: NodeJS.Signals): () => void {
@@ -102,9 +96,7 @@ function holdDown(cluster: Cluster, parts: string, signal: NodeJS.Signals): () =
 }
 
 function between(cluster: Cluster, from: string, to: string): string {
-  const addresses = (place: string): string[] =>
-    cluster.hostsOf(place).map(host => cluster.address(host))
-  return `ip saddr { ${addresses(from)} } ip daddr { ${addresses(to)} }`
+  return `ip saddr { ${cluster.addressesOf(from)} } ip daddr { ${cluster.addressesOf(to)} }`
 }
 
 /** Makes the router drop packets. Each failure has its own table, so that it can end alone. */
@@ -116,14 +108,4 @@ function dropPackets(cluster: Cluster, matches: readonly string[]): Promise<Undo
     `nft delete ${table}`,
     command => cluster.fabric.routerCommand(command),
   )
-}
-
-function diskOf(cluster: Cluster, host: string): string {
-  return cluster.disk(cluster.hostsOf(host)[0])
-}
-
-export function logged(cluster: Cluster, ended: Ended): Ended {
-  const head = `${new Date().toISOString()} a command ended with ${ended.exitCode}`
-  appendFileSync(join(cluster.logs, 'operator.log'), `${head}\n${ended.text}\n`)
-  return ended
 }

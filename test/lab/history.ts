@@ -6,16 +6,38 @@ export interface Interval {
   readonly to: number
 }
 
+/** An answer of `baton status`. If it was content, the other fields say whether it was right. */
+export interface Audit {
+  readonly at: number
+  readonly exitCode: number
+  readonly text: string
+  /** Whether the znodes held a valid lease of the active NameNode, if they could be read. */
+  readonly hasLease?: boolean
+  /** Whether a standby took over when the active NameNode's controller was then killed. */
+  readonly hasSuccessor?: boolean
+}
+
 /** A step of the schedule as it happened, from its beginning until its repair. */
 export interface Strike extends Interval {
   readonly step: Step
   /** The answer of `baton status` just before the step, if it was asked. */
-  readonly status?: { readonly at: number; readonly exitCode: number; readonly text: string }
+  readonly status?: Audit
 }
 
-/** A time in which every poll of a NameNode found it active. */
-export interface ActivePeriod extends Interval {
+/** `silent` means that the NameNode runs but does not answer, and `frozen` that it has got SIGSTOP. */
+export type State = 'active' | 'standby' | 'silent' | 'frozen' | 'ended'
+
+/** A time in which every poll found a NameNode in the same state. */
+export interface Period extends Interval {
   readonly nameNode: string
+  readonly state: State
+}
+
+/** A line of a NameNode's log. It is `called` to become active, and then is `activating`. */
+export interface Transition {
+  readonly nameNode: string
+  readonly at: number
+  readonly kind: 'called' | 'activating' | 'steppingDown'
 }
 
 /** A process that ended although the schedule did not end it. */
@@ -23,6 +45,8 @@ export interface Ending {
   readonly part: string
   readonly at: number
   readonly exitCode: number
+  /** For a NameNode: true if it did not exit by itself, so a controller or its fencing killed it. */
+  readonly isKilled?: boolean
 }
 
 export interface ApplicationHistory {
@@ -39,14 +63,66 @@ export interface ApplicationHistory {
   readonly verifiedCount: number
 }
 
+/** What the clients of a schedule with limits saw, before the steps that last were repaired. */
+export interface Measurement extends Interval {
+  readonly isServing: boolean
+  /** The longest time in which the writer was not served. */
+  readonly pauseMs: number
+  /** The longest step of each application, or null if it is still waiting for a NameNode. */
+  readonly pausesMs: Readonly<Record<string, number | null>>
+  /** True if all applications were given the time of their own timeouts to work again. */
+  readonly hasAwaitedAll: boolean
+  /** The NameNodes that are frozen at the end, although clients can reach their hosts. */
+  readonly leftFrozen: readonly string[]
+}
+
 export interface History {
   readonly strikes: readonly Strike[]
-  readonly active: readonly ActivePeriod[]
+  /** In the order of their beginnings. */
+  readonly periods: readonly Period[]
+  readonly transitions: readonly Transition[]
   readonly endings: readonly Ending[]
   readonly applications: readonly ApplicationHistory[]
+  readonly measurement?: Measurement
+  /** The answers of `baton status` for the whole cluster, before the first step and at the end. */
+  readonly before?: Audit
+  readonly after?: Audit
   readonly repairedAt: number
   /** When a NameNode first took a write after the repair. */
   readonly servedAt?: number
   /** What had not recovered when the run gave up. */
   readonly unsettled?: string
 }
+
+export const activeIn = ({ periods }: History): Period[] =>
+  periods.filter(({ state }) => state === 'active')
+
+export const endedNameNodes = ({ endings }: History): Ending[] =>
+  endings.filter(({ part }) => part.startsWith('nn'))
+
+/** Returns the times in which two NameNodes were active. */
+export function twoActive(history: History): Interval[] {
+  const overlaps = activeIn(history).flatMap((a, index, all) =>
+    all.slice(index + 1).map(b => ({ from: Math.max(a.from, b.from), to: Math.min(a.to, b.to) })),
+  )
+  return overlaps.filter(({ from, to }) => to > from)
+}
+
+/** Returns for how long an application had a step that waited, as the mean of those with `names`. */
+export function waitMs({ applications }: History, names = ['default', 'advised']): number {
+  const chosen = applications.filter(({ name }) => names.includes(name))
+  return sum(chosen.map(({ waits }) => coveredMs(waits))) / Math.max(1, chosen.length)
+}
+
+/** Returns the time that lies in at least one of the intervals. */
+export function coveredMs(intervals: readonly Interval[]): number {
+  let [total, end] = [0, -Infinity]
+  for (const { from, to } of intervals.toSorted((a, b) => a.from - b.from)) {
+    total += Math.max(0, to - Math.max(from, end))
+    end = Math.max(end, to)
+  }
+  return total
+}
+
+export const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0)
+export const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`

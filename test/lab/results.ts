@@ -1,13 +1,13 @@
 import type { ControllerKind } from '../harness/hadoop-cluster.ts'
-import { check, coveredMs, endedForFailover, endedNameNodes } from './check.ts'
-import { seconds, sum, twoActive, waitMs } from './check.ts'
+import { check, endedForFailover } from './check.ts'
 import type { Violation } from './check.ts'
-import type { History } from './history.ts'
+import { activeIn, coveredMs, endedNameNodes, seconds, sum, twoActive, waitMs } from './history.ts'
+import type { Ending, History } from './history.ts'
 import { parseSchedule } from './schedule.ts'
 
 /** One line of the file of results. It holds no verdict, so a changed checker judges it anew. */
 export interface Result {
-  /** The seed or the file of the schedule. */
+  /** The seed, the row or the file of the schedule. */
   readonly name: string
   readonly schedule: string
   readonly controllers: ControllerKind
@@ -18,10 +18,12 @@ export interface Result {
   /** What the run cost, from the start of its controllers until all processes run again. */
   readonly cpuMs: number
   readonly wallMs: number
+  /** The folder with the logs of all daemons. */
+  readonly logs: string
   readonly history: History
 }
 
-const NAMES = { java: "Hadoop's", baton: "Baton's" } as const
+export const NAMES = { java: "Hadoop's", baton: "Baton's" } as const
 
 export function runsOf(results: readonly Result[], schedule: string, kind: ControllerKind) {
   return results.filter(each => each.schedule === schedule && each.controllers === kind)
@@ -35,10 +37,10 @@ export function verdictOf(
   results: readonly Result[],
   schedule: string,
 ): { readonly suspected: readonly Violation[]; readonly confirmed: readonly Violation[] } {
-  const { setup } = parseSchedule(schedule)
+  const parsed = parseSchedule(schedule)
   const hadoop = runsOf(results, schedule, 'java')
   const runs = runsOf(results, schedule, 'baton').map(({ history }, index) =>
-    check(setup, history, hadoop[index]?.history),
+    check(parsed, history, hadoop[index]?.history),
   )
   const all = runs.flat()
   const suspected = all.filter(each => all.find(({ kind }) => kind === each.kind) === each)
@@ -47,19 +49,23 @@ export function verdictOf(
   return { suspected, confirmed: suspected.filter(counts) }
 }
 
-const lostCount = ({ applications }: History): number =>
+export const lostCount = ({ applications }: History): number =>
   sum(applications.map(({ lost }) => lost.length))
+
+export const formatEnding = ({ part, isKilled }: Ending): string =>
+  `${part} ${isKilled ? 'killed' : 'exited'}`
 
 export function formatResult({ controllers, history, load, cpuMs, wallMs }: Result): string {
   const verified = sum(history.applications.map(({ verifiedCount }) => verifiedCount))
-  const ended = endedNameNodes(history).map(({ part }) => part)
-  const active = history.active.map(({ nameNode }) => nameNode)
+  const ended = endedNameNodes(history).map(formatEnding)
+  const active = activeIn(history).map(({ nameNode }) => nameNode)
   const inTurn = active.filter((name, index) => name !== active[index - 1])
   return [
     `${NAMES[controllers]}: active ${inTurn.join(' -> ')}`,
-    `ended ${ended.join(' ') || 'none'}`,
+    ended.join(', ') || 'no NameNode ended',
     `two active ${seconds(coveredMs(twoActive(history)))}`,
-    `wait ${seconds(waitMs(history))}`,
+    `wait ${seconds(waitMs(history))} and ${seconds(waitMs(history, ['agent']))} with the agent`,
+    ...(history.measurement ? [`writer's pause ${seconds(history.measurement.pauseMs)}`] : []),
     `failed calls ${sum(history.applications.map(({ failed }) => failed.length))}`,
     `lost ${lostCount(history)} of ${verified}`,
     ...(history.unsettled === undefined ? [] : [`gave up because ${history.unsettled}`]),
@@ -100,19 +106,34 @@ export function formatPrices(results: readonly Result[]): string[] {
   )
 }
 
+export function markdownTable(head: readonly string[], rows: readonly (readonly unknown[])[]) {
+  return [head, head.map(() => '---'), ...rows].map(cells => `| ${cells.join(' | ')} |`).join('\n')
+}
+
+const countEnded = (isKilled: boolean) => (history: History) =>
+  endedNameNodes(history).filter(ending => ending.isKilled === isKilled).length
+
+/** Each column has the figure of one run, and the format of the sum. */
+const COLUMNS: Readonly<Record<string, [(history: History) => number, (sum: number) => string]>> = {
+  schedules: [() => 1, String],
+  'lost changes': [lostCount, String],
+  'two active NameNodes': [history => coveredMs(twoActive(history)), seconds],
+  'NameNodes killed by the controllers': [countEnded(true), String],
+  'NameNodes that exited': [countEnded(false), String],
+  "applications' total wait": [waitMs, seconds],
+  'the same with the agent': [history => waitMs(history, ['agent']), seconds],
+}
+
 /** Adds up the first runs of the schedules. If none ran under both kinds, it lists the runs. */
 export function formatTable(results: readonly Result[]): string {
   const pairs = pairsOf(results)
   if (pairs.length === 0) return results.map(formatResult).join('\n')
-  const rows = Object.entries(NAMES).map(([kind, name]) => {
-    const total = (figure: (history: History) => number): number =>
-      sum(pairs.map(pair => figure(pair[kind].history)))
-    const both = seconds(total(history => coveredMs(twoActive(history))))
-    const ended = total(history => endedNameNodes(history).length)
-    return [name, pairs.length, total(lostCount), both, ended, seconds(total(waitMs))]
-  })
-  const head = ['controllers', 'schedules', 'lost changes', 'two active NameNodes']
-  const table = [[...head, 'NameNodes ended', "applications' total wait"], Array(6).fill('---')]
+  const rows = Object.entries(NAMES).map(([kind, name]) => [
+    name,
+    ...Object.values(COLUMNS).map(([figure, format]) =>
+      format(sum(pairs.map(pair => figure(pair[kind].history)))),
+    ),
+  ])
   const runs = pairs.flatMap(Object.values) as Result[]
   const loads = runs.map(({ load }) => Math.round(load))
   const mean = (key: 'cpuMs' | 'wallMs'): string =>
@@ -123,7 +144,7 @@ export function formatTable(results: readonly Result[]): string {
     `The cluster did not recover in ${unsettled('java')} runs with Hadoop's controllers and in ` +
     `${unsettled('baton')} with Baton's. Their changes were not read back.`
   return [
-    ...[...table, ...rows].map(cells => `| ${cells.join(' | ')} |`),
+    markdownTable(['controllers', ...Object.keys(COLUMNS)], rows),
     '',
     `Commit ${[...new Set(runs.map(({ commit }) => commit))].join(', ')}, at a load of ` +
       `${Math.min(...loads)} to ${Math.max(...loads)}. ` +

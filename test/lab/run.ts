@@ -5,9 +5,10 @@ import { basename, join, resolve } from 'node:path'
 import { cleanUpAfterUs } from '../harness/clean-up.ts'
 import { ROOT } from '../harness/paths.ts'
 import { program, someOf, wholeNumber } from '../harness/program.ts'
-import { Campaign } from './campaign.ts'
-import { generate } from './generate.ts'
+import { Campaign, readResults } from './campaign.ts'
+import { generate, SEEDS_PER_CLUSTER } from './generate.ts'
 import { formatPrices, formatTable, formatViolations, verdictOf } from './results.ts'
+import { ROWS } from './rows.ts'
 import { formatSchedule, parseSchedule, shorten } from './schedule.ts'
 
 const KINDS = ['baton', 'java']
@@ -15,13 +16,15 @@ const KINDS = ['baton', 'java']
 const command = program('chaos')
   .description(
     "Causes random failures in a real HDFS, under Baton's controllers and under Hadoop's. Needs " +
-      'root and nftables. Exits with 1 if a change is lost, or if two runs show the same violation.',
+      'root and nftables. Exits with 1 if a change is lost, or if two runs show the same violation. ' +
+      'The head of test/lab/schedule.ts explains the text of a schedule.',
   )
   .option('--seed <number>', 'the first seed (default: a random one)', wholeNumber)
   .option('--seeds <count>', 'the number of seeds', wholeNumber, 100)
   .option('--minutes <count>', 'begin no run after this time; 0 prints the table', wholeNumber, 10)
   .option('--print', 'only print the schedules')
   .option('--replay <file...>', 'run the schedules in these files instead')
+  .option('--rows <pattern>', 'run the matching rows of the table of failures instead')
   .option('--shorten', 'look for a shorter schedule with the same violation')
   .option(
     '--controllers <kind,...>',
@@ -32,14 +35,15 @@ const command = program('chaos')
   .option('--baton <folder>', 'the bundled checkout to test', folder => resolve(folder), ROOT)
   .option(
     '--results <file>',
-    'each result is appended to this file; the runs that it already has are not repeated',
+    'each result is appended to this file; the runs that it already has are not repeated, and ' +
+      'processes that have the same file share the schedules',
     join(tmpdir(), `baton-chaos-${Date.now()}.jsonl`),
   )
   .parse()
 const options = command.opts()
 
 const tell = line => void process.stdout.write(`${line}\n`)
-const { seed = randomInt(1e6), seeds, minutes, replay } = options
+const { seed = randomInt(1e6), seeds, minutes, replay, rows } = options
 if (!existsSync(join(options.baton, 'packages/cli/dist/program/bin.js'))) {
   command.error(`--baton: ${options.baton} is no checkout in which npm run bundle has run`)
 }
@@ -55,35 +59,44 @@ function readSchedule(file) {
   }
 }
 
+/** Each schedule has a name. A process takes all schedules of a `share`, which fit one cluster. */
 const schedules =
-  replay?.map(file => [basename(file), readSchedule(file)]) ??
-  Array.from({ length: seeds }, (_, at) => [`seed ${seed + at}`, generate(seed + at)])
+  replay?.map(file => ({ name: basename(file), schedule: readSchedule(file) })) ??
+  (rows === undefined ? undefined : ROWS.filter(({ name }) => new RegExp(rows).test(name))) ??
+  Array.from({ length: seeds }, (_, at) => ({
+    name: `seed ${seed + at}`,
+    schedule: generate(seed + at),
+    share: `seeds ${Math.floor((seed + at) / SEEDS_PER_CLUSTER)}`,
+  }))
+
+async function judge(campaign, name, schedule) {
+  const [violation] = await campaign.judge(name, schedule)
+  if (violation === undefined || !options.shorten) return
+  const shortest = await shorten(schedule, async shorter =>
+    (await campaign.judge(`part of ${name}`, shorter)).some(each => each.kind === violation.kind),
+  )
+  tell(`# The shortest form of ${name} that was found\n${formatSchedule(shortest)}\n`)
+}
 
 if (options.print) {
-  for (const [name, schedule] of schedules) tell(`# ${name}\n${formatSchedule(schedule)}\n`)
+  for (const { name, schedule } of schedules) tell(`# ${name}\n${formatSchedule(schedule)}\n`)
 } else {
   cleanUpAfterUs()
   tell(`# The results go to ${options.results}, and the logs to ${options.results}.logs.`)
   const campaign = new Campaign({ ...options, deadline: Date.now() + minutes * 60_000, tell })
-  try {
-    for (const [name, schedule] of schedules) {
-      const [violation] = await campaign.judge(name, schedule)
-      if (violation === undefined || !options.shorten) continue
-      const shortest = await shorten(schedule, async shorter =>
-        (await campaign.judge(`part of ${name}`, shorter)).some(
-          each => each.kind === violation.kind,
-        ),
-      )
-      tell(`# The shortest form of ${name} that was found\n${formatSchedule(shortest)}\n`)
-    }
-  } finally {
-    await campaign.close()
+  const errors = []
+  for (const { name, schedule, share = name } of schedules) {
+    if (!campaign.hasTime || !(await campaign.claim(share))) continue
+    await judge(campaign, name, schedule).catch(error => {
+      tell(`# ${error.stack}\n`)
+      errors.push(`${name} did not run to its end: ${error.message.split('\n')[0]}`)
+    })
   }
-  const { results } = campaign
+  await campaign.close()
+  const results = readResults(options.results)
   const violations = formatViolations(results)
-  tell([formatTable(results), '', ...formatPrices(results), ...violations].join('\n'))
-  if (violations.length === 0) tell('The checker found no violation.')
-  if (results.some(({ schedule }) => verdictOf(results, schedule).confirmed.length > 0)) {
-    process.exitCode = 1
-  }
+  tell([formatTable(results), '', ...formatPrices(results), ...violations, ...errors].join('\n'))
+  if (violations.length === 0) tell(`The checker found no violation in ${results.length} runs.`)
+  const isViolated = results.some(each => verdictOf(results, each.schedule).confirmed.length > 0)
+  if (isViolated || errors.length > 0) process.exitCode = 1
 }

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { generate, SEEDS_PER_CLUSTER } from './generate.ts'
+import { ROWS } from './rows.ts'
 import { formatSchedule, parseSchedule, SETUPS, shorten } from './schedule.ts'
 
 const SCHEDULES = Array.from({ length: 500 }, (_, seed) => generate(seed))
@@ -36,6 +37,7 @@ test.for([
   ['setup\nsoon: kill nn1', 'a step must read like'],
   ['setup\nlimits within=soon', 'soon is no number'],
   ['setup\nfor 5s: kill nn1\nundo kill nn1', 'no such step comes before'],
+  ['setup\nuntil-written 5', 'this step needs a limits line'],
   ['setup\ndeadlock nn1', 'this step needs variant=own-jdk'],
   ['setup\nat 0s for 5s: burn nn1', 'burn is none of kill'],
   ['setup\nat 0s for 5s: cut host1', 'cut takes 2 arguments, as in cut host1 host2'],
@@ -43,6 +45,10 @@ test.for([
   ['setup\nat 0s for 5s: fill nn1', 'nn1 is none of host1'],
 ])('the parser refuses %j', ([text, message]) => {
   expect(() => parseSchedule(text)).toThrow(message)
+})
+
+test('the text of each row of the table replays that row', () => {
+  for (const { schedule } of ROWS) expect(parseSchedule(formatSchedule(schedule))).toEqual(schedule)
 })
 
 test('shortening keeps only the steps and the time that the violation needs', async () => {

@@ -59,7 +59,7 @@ const LIMITS = {
   within: 25,
   /** How much longer than with Hadoop's controllers a completed failover may make the pause. */
   extra: 25,
-  /** How long two NameNodes may be active. Set it only for a limit in `packages/zkfc/README.md`. */
+  /** How long two NameNodes may be active. Set it only for a limit in `deploy/failover.md`. */
   both: 0,
   /** How long the cluster may take to serve clients again after the last step. */
   watch: 45,
@@ -138,7 +138,6 @@ const ACTIONS = {
   /** Enters safe mode, and begins a saveNamespace of this length. The repair waits for its end. */
   save: [NAME_NODES, SECONDS],
   'delete-jdk': [],
-  'freeze-metrics': [],
 
   /* These only order the other steps. */
   /** Repairs an earlier step that has no duration, as in `undo kill jn3`. */
@@ -154,7 +153,7 @@ const ACTIONS = {
   'until-listening': [numbered('jn')],
   /** Waits for this many seconds' worth of the writer's changes. */
   'until-written': [SECONDS],
-  /** Waits until nn1 has taken a change of each kind from each application since `undo quiet`. */
+  /** Waits until nn1 has taken a change of each kind from each application since the quiet. */
   'until-changed': [],
   /** Waits until the hosts of the JournalNodes have acknowledged all bytes that host1 has sent. */
   'until-sent': [],
@@ -168,8 +167,10 @@ const NEEDS = {
   collect: 'long-collections',
   lag: 'rare-tailing',
   save: 'slow-image',
-  'freeze-metrics': 'metrics-disk',
 }
+
+/** Only a schedule with limits has the writer. */
+const NEED_LIMITS = ['measure', 'until-written']
 
 export type Action = keyof typeof ACTIONS
 export type Setup = { readonly [Key in keyof typeof SETUPS]: (typeof SETUPS)[Key][number] }
@@ -220,11 +221,13 @@ export function parseSchedule(text: string): Schedule {
     throw new Error(`"${first}": a schedule must begin with a setup line`)
   const setup = parseChoices(first, PLAIN_SETUP, SETUPS)
   const hasLimits = /^limits\b/.test(others[0] ?? '')
-  const limits = hasLimits && { limits: parseChoices(others.shift(), LIMITS, LIMIT_WORDS) }
+  const limits = hasLimits && { limits: parseChoices(others[0], LIMITS, LIMIT_WORDS) }
   const third = setup.servers === 'apart' ? /(nn|zkfc|sshd|host)3/ : /(nn|zkfc|sshd)3/
   const lacking = setup.namenodes === '2' && others.find(line => third.test(line))
   if (lacking) throw new Error(`"${lacking}": this step needs namenodes=3`)
-  const steps = others.map((line, index) => parseStep(line, setup, others.slice(0, index)))
+  const steps = others.flatMap((line, index) =>
+    hasLimits && index === 0 ? [] : parseStep(line, setup, others.slice(0, index)),
+  )
   return { setup, ...limits, steps }
 }
 
@@ -259,6 +262,9 @@ function parseStep(line: string, setup: Setup, earlier: readonly string[]): Step
   for (const [index, words] of expected.entries()) expectOneOf(line, args[index] ?? '', words)
   if (action in NEEDS && NEEDS[action] !== setup.variant) {
     throw new Error(`"${line}": this step needs variant=${NEEDS[action]}`)
+  }
+  if (NEED_LIMITS.includes(action) && !earlier.some(each => /^limits\b/.test(each))) {
+    throw new Error(`"${line}": this step needs a limits line`)
   }
   const trait = missingTrait(setup, step)
   if (trait) throw new Error(`"${line}": this step needs ${trait}=${TRAITS[trait][1]}`)

@@ -5,11 +5,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
+import org.apache.hadoop.hdfs.HdfsConfiguration;
 import org.apache.hadoop.hdfs.server.namenode.FSEditLogLoader;
 import org.apache.hadoop.hdfs.server.namenode.FSNamesystem;
 import org.apache.hadoop.hdfs.server.namenode.NameNode;
 import org.apache.hadoop.io.compress.CompressionOutputStream;
 import org.apache.hadoop.io.compress.DefaultCodec;
+import org.apache.hadoop.util.GenericOptionsParser;
 import org.apache.log4j.Level;
 import org.apache.log4j.Logger;
 import org.apache.log4j.spi.LoggingEvent;
@@ -25,8 +27,8 @@ public class TroubledNameNode {
   private static final Object OTHER_LOCK = new Object();
 
   public static void main(String[] arguments) throws Exception {
-    // The test harness passes the NameNode id as the first option: -D dfs.ha.namenode.id=nn1
-    String id = arguments[1].split("=")[1];
+    String id = new GenericOptionsParser(new HdfsConfiguration(), arguments)
+        .getConfiguration().get("dfs.ha.namenode.id");
     NameNode nameNode = NameNode.createNameNode(arguments, null);
     if (nameNode == null) return;
     Path file = Path.of(System.getProperty("hadoop.log.dir"), "trouble-" + id);

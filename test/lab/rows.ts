@@ -1,0 +1,259 @@
+/* The table of failures. Each row is a schedule with limits, in the words of `schedule.ts`. */
+import { parseSchedule } from './schedule.ts'
+import type { Schedule } from './schedule.ts'
+
+export interface Row {
+  readonly name: string
+  readonly schedule: Schedule
+}
+
+/** Rows with the same setup run on the same clusters, so they stand together. */
+const SHARED = 'servers=shared network=switch clients=changes'
+const APART = 'servers=apart network=switch clients=changes'
+/**
+ * No JournalNode is on nn1's host, where it would save the first of the changes that wait. Behind a
+ * router, TCP sends them again only when its backoff is over, long after the network is back.
+ */
+const WAITING = 'servers=apart network=router clients=repeats'
+
+/** `steps` has a line break or a semicolon between two steps. */
+export function row(name: string, setup: string, limits: string, steps: string): Row {
+  // Otherwise the leader of the coordination service could share the fate of nn1 in only one run.
+  const leader = setup.includes('servers=shared') ? 'elect zk3' : ''
+  const lines = [`setup ${setup}`, `limits ${limits}`, leader, 'until-written 5', 'measure', steps]
+  return { name, schedule: parseSchedule(lines.join('\n').replaceAll(';', '\n')) }
+}
+
+/** No write is under way, because it would end the NameNode after 20 s without its JournalNodes. */
+const unplug = (place: string): string => `quiet; cut ${place} all; undo quiet`
+const plugIn = (place: string, seconds: number): string =>
+  `for ${seconds}s: wait; undo cut ${place} all`
+const outage = (place: string, seconds: number): string =>
+  `${unplug(place)}; ${plugIn(place, seconds)}`
+
+const BLOCK = 'block host1 servers journal'
+/** Leaves changes of all applications in the memory of nn1, which cannot sync them. */
+const BLOCK_EDITS = `quiet; ${BLOCK}; undo quiet; until-changed`
+const outageWhileWaiting = (place: string, seconds: number): string =>
+  `${BLOCK_EDITS}; cut ${place} all; undo ${BLOCK}; ${plugIn(place, seconds)}`
+const THERE_AND_BACK = 'fail-over nn2; fail-over nn1; until-written 5'
+
+const LENGTHS = [5, 15, 30, 90]
+/** The controllers' sessions expire after 10 s, so a longer outage may cause a failover. */
+const mayFailOver = (seconds: number): string => (seconds > 10 ? 'failover=allowed' : '')
+
+/** The controller may be unable to freeze its NameNode in these variants. */
+const UNREACHABLE = {
+  'shared-container': 'the NameNode is process 1 of a container that its controller shares',
+  'own-container': 'the NameNode has a PID namespace of its own',
+  'other-user': 'the NameNode and its controller run as different users',
+  'other-group': 'the NameNode and its controller run with different groups',
+}
+
+export const ROWS: readonly Row[] = [
+  row(
+    'the active NameNode stops reaching the JournalNodes while changes wait',
+    WAITING,
+    // The NameNode exits by itself after 20 s.
+    'watch=90 failover=required within=35',
+    BLOCK_EDITS,
+  ),
+  ...[130, 28, 15, 5].map(seconds =>
+    row(
+      `all hosts have no network for ${seconds} s while changes wait`,
+      WAITING,
+      `watch=90 ${mayFailOver(seconds)}`,
+      outageWhileWaiting('all', seconds),
+    ),
+  ),
+  row(
+    'all hosts have no network for 28 s while changes wait for answers of the JournalNodes',
+    WAITING,
+    'watch=90 failover=allowed',
+    `quiet; stop jn; undo quiet; until-changed; until-sent
+    cut all all; undo stop jn; ${plugIn('all', 28)}`,
+  ),
+  row(
+    "the active NameNode's host has no network for 30 s while changes wait",
+    WAITING,
+    'watch=90 failover=required',
+    outageWhileWaiting('host1', 30),
+  ),
+  row(
+    "the active NameNode's host loses power while changes wait",
+    WAITING,
+    'watch=90 failover=required awaits=all',
+    `${BLOCK_EDITS}; power-off host1`,
+  ),
+
+  ...LENGTHS.map(seconds =>
+    row(
+      `both NameNode hosts have no network for ${seconds} s`,
+      APART,
+      mayFailOver(seconds),
+      outage('namenodes', seconds),
+    ),
+  ),
+  row(
+    'the active NameNode reaches only the JournalNodes and clients that read',
+    APART,
+    'failover=required',
+    // A write would make the old active NameNode exit by itself after the failover.
+    'quiet; cut host1 host2; block host1 servers zookeeper; for 40s: wait; undo quiet',
+  ),
+  row(
+    'a host loses power as soon as its NameNode has become active',
+    APART,
+    'failover=required',
+    'shut-down zkfc1; until-exited zkfc1; until-active nn2; power-off host2; undo shut-down zkfc1',
+  ),
+  row(
+    'a host loses power, and the JournalNodes do not answer for 30 s',
+    APART,
+    'failover=required within=45',
+    'power-off host1; for 30s: stop jn',
+  ),
+
+  ...LENGTHS.flatMap(seconds => [
+    row(
+      `the active NameNode's host has no network for ${seconds} s`,
+      SHARED,
+      seconds > 25 ? 'failover=required' : mayFailOver(seconds),
+      outage('host1', seconds),
+    ),
+    row(
+      `all hosts have no network for ${seconds} s`,
+      SHARED,
+      mayFailOver(seconds),
+      outage('all', seconds),
+    ),
+  ]),
+  row(
+    "the active NameNode's host has no network for 30 s during a pause",
+    SHARED,
+    '',
+    `pause; ${outage('host1', 30)}`,
+  ),
+  row(
+    'a JournalNode catches up while the coordination service is down, then another one stops',
+    SHARED,
+    '',
+    `kill jn3; ${THERE_AND_BACK}; measure
+    kill zk1; kill zk2; undo kill jn3; until-listening jn3; until-written 5
+    roll-edits nn1; until-written 5; kill jn1; for 15s: wait`,
+  ),
+  row("the active NameNode's host loses power", SHARED, 'failover=required', 'power-off host1'),
+  row(
+    'the controller stalls until its NameNode has stepped down, then the other NameNode dies',
+    SHARED,
+    '',
+    'stop zkfc1; until-active nn2; until-written 5; kill nn2; undo stop zkfc1',
+  ),
+  row(
+    'the controller restarts with a lease file that it could not remove',
+    SHARED,
+    '',
+    `kill zkfc1; read-only host1; undo kill zkfc1; for 15s: wait; ${THERE_AND_BACK}; measure
+    restart zkfc1; until-exited zkfc1; undo restart zkfc1; for 10s: wait`,
+  ),
+  row(
+    "the standby's controller is stopped, then the active NameNode's",
+    SHARED,
+    '',
+    'shut-down zkfc2; until-exited zkfc2; shut-down zkfc1; until-exited zkfc1',
+  ),
+  row(
+    'the controller is stopped while all hosts have no network for 30 s',
+    SHARED,
+    // No controller is left to thaw the NameNode. The failover begins only when the ensemble has a
+    // leader again and the old session has expired.
+    'failover=allowed extra=35',
+    `${unplug('all')}; for 8s: wait; shut-down zkfc1; ${plugIn('all', 22)}`,
+  ),
+  row(
+    'the controller dies, its host is cut off 5 s later, and it restarts 10 s after the failover',
+    SHARED,
+    // Only its own controller can freeze the old active NameNode.
+    'failover=required both=15',
+    `kill zkfc1; for 5s: wait; ${unplug('host1')}; until-active nn2; for 10s: wait; undo kill zkfc1`,
+  ),
+  row(
+    'the controller dies, and its host swaps: sshd stands still for 25 s, and the NameNode for longer',
+    SHARED,
+    'failover=required within=45',
+    // A write would end an old active NameNode that was not fenced.
+    `quiet; stop nn1; stop sshd1; kill zkfc1; for 25s: wait; undo stop sshd1; for 10s: wait
+    until-active nn2; undo stop nn1; for 5s: wait; undo quiet`,
+  ),
+  row(
+    'the breadcrumb is deleted, and the host is cut off 35 s later',
+    SHARED,
+    'failover=required',
+    `delete-breadcrumb; for 35s: wait; ${unplug('host1')}`,
+  ),
+  row('the active NameNode is killed', SHARED, 'failover=required within=5', 'kill nn1'),
+  row(
+    'the active NameNode is stopped for 16 s while the standby has no controller',
+    SHARED,
+    '',
+    'kill zkfc2; for 12s: wait; for 16s: stop nn1',
+  ),
+  row(
+    'the host is cut off, and somebody sends SIGCONT to its NameNode before and after the failover',
+    SHARED,
+    'failover=required both=0.1',
+    `${unplug('host1')}; for 7s: wait; continue nn1; until-active nn2; continue nn1`,
+  ),
+
+  row(
+    'the host and its BMC lose power, with the fencing methods of the sample configuration',
+    `${SHARED} variant=dead-bmc`,
+    'watch=70 failover=required within=60',
+    'power-off host1',
+  ),
+  row(
+    'the active NameNode is killed, and the standby needs 70 s to catch up',
+    `${SHARED} variant=rare-tailing`,
+    'watch=180 failover=required',
+    'until-written 20; lag nn2 70; kill nn1',
+  ),
+  row(
+    'the active NameNode deadlocks after an update has replaced its JDK',
+    `${SHARED} clients=crowd variant=own-jdk`,
+    'watch=120 failover=required within=15',
+    'delete-jdk; deadlock nn1',
+  ),
+  row(
+    'the active NameNode pauses for garbage collections of 20 s and 40 s',
+    `${SHARED} variant=long-collections`,
+    '',
+    'collect nn1 20,40',
+  ),
+  row(
+    'the active NameNode pauses for six garbage collections of 60 s',
+    `${SHARED} variant=long-collections`,
+    // Hadoop's controller gives up during the first pause, and Baton's waits for a second one.
+    'failover=required within=150 extra=90',
+    'collect nn1 60,60,60,60,60,60',
+  ),
+  row(
+    'a disk that holds only a metrics file is frozen for 30 s while clients read',
+    `${SHARED} variant=metrics-disk`,
+    '',
+    'quiet; for 30s: freeze-root host3; undo quiet',
+  ),
+  row(
+    'an operator requests a switchover during a saveNamespace of 20 s',
+    `${SHARED} variant=slow-image`,
+    '',
+    'quiet; save nn1 20; for 0s: switchover nn2; undo save nn1 20; undo quiet',
+  ),
+  ...Object.entries(UNREACHABLE).map(([variant, name]) =>
+    row(
+      `${name}, and the host has no network for 30 s`,
+      `${SHARED} variant=${variant}`,
+      'failover=allowed',
+      outage('host1', 30),
+    ),
+  ),
+]
