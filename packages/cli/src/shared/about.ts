@@ -8,6 +8,12 @@ import type { Build } from '@baton/runtime'
  */
 export const DEPLOY_DIRECTORY = fileURLToPath(new URL('../../../../deploy', import.meta.url))
 
+/** Returns a line that says where the manual is installed, if one of `texts` cites a page of it. */
+export function locateManual(texts: readonly string[]): readonly string[] {
+  const isCited = texts.some(text => /deploy\/[\w-]+\.md/.test(text))
+  return isCited ? [`deploy/ is the manual, in ${DEPLOY_DIRECTORY}`] : []
+}
+
 /** The directory with the files of the console's web page, which the bundler creates. */
 export const PAGE_DIRECTORY = fileURLToPath(new URL('../../dist/program/console', import.meta.url))
 

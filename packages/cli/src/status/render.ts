@@ -13,6 +13,7 @@ import {
 } from '@baton/diagnosis/status'
 import { ageText, maxOf, softwareText, type Software } from '@baton/runtime'
 import { timeOfDay } from '@baton/zkfc'
+import { locateManual } from '../shared/about.ts'
 import {
   findingLines,
   paint,
@@ -57,7 +58,11 @@ function renderVerdict({ nameservice, verdict }: NameserviceStatus, page: Page):
  * table of daemons.
  */
 export function renderJudgement(status: NameserviceStatus, page: Page): readonly string[] {
-  const findings = listCauses(status.findings).flatMap(finding => renderFinding(finding, page))
+  const causes = listCauses(status.findings)
+  const findings = [
+    ...causes.flatMap(finding => renderFinding(finding, page)),
+    ...locateManual(causes.map(({ remedy }) => remedy)).flatMap(line => wrap(line, page, '  ')),
+  ]
   return [...renderVerdict(status, page), ...(findings.length === 0 ? [] : ['', ...findings])]
 }
 

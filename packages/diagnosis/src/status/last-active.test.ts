@@ -18,6 +18,7 @@ const seen = (namenodeId, activeAtMs) => ({
 
 const WATCHES = event(5, 'nn2', 'lockHeldByOther', { holder: { namenodeId: 'nn1' } })
 const STANDBY_RUNS = { nameserviceId: 'ns', namenodeId: 'nn2', aliveAtMs: 90_000 }
+const session = (at, state) => event(at, 'nn2', 'sessionChanged', { state })
 const notResponding = (at, more = {}) =>
   event(at, 'nn1', 'healthChanged', { from: 'healthy', to: 'notResponding', ...more })
 const exits = (more = {}) => [
@@ -40,6 +41,18 @@ test.each([
     [WATCHES, event(50_000, 'nn2', 'paused')],
     [STANDBY_RUNS],
     ['nn1', 30_000, 'most'],
+  ],
+  [
+    'only the standby saw the lock, and went on watching after a server was restarted',
+    [WATCHES, session(10_000, 'disconnected'), session(11_000, 'connected')],
+    [STANDBY_RUNS],
+    ['nn1', 70_000, 'most'],
+  ],
+  [
+    'the standby has just reconnected, so the lock may be that of a host that failed long ago',
+    [WATCHES, session(40_000, 'disconnected'), session(85_000, 'connected')],
+    [STANDBY_RUNS],
+    ['nn1', 20_000, 'most'],
   ],
   [
     'only the standby has events, and it got the lock',

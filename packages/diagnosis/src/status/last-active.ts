@@ -126,8 +126,6 @@ function newestOf(found: readonly LastActive[]): LastActive | undefined {
 }
 
 const LOCK_EVENTS: ReadonlySet<string> = new Set(['lockHeldByOther', 'lockAcquired', 'lockLost'])
-/** After one of these events, a controller may no longer react to the release of the lock. */
-const UNWATCHING: ReadonlySet<string> = new Set(['paused', 'sessionChanged', 'electionLeft'])
 
 /**
  * Infers the last active NameNode from what a standby's controller saw. If that controller last saw
@@ -146,12 +144,30 @@ function findWatchedHolder(
   if (last?.kind !== 'lockHeldByOther' || record === undefined) return []
   const namenodeId = holderOf(last, nodes)
   if (namenodeId === undefined) return []
-  const unwatched = events.find(
-    event =>
-      event.at > last.at && event.namenodeId === last.namenodeId && UNWATCHING.has(event.kind),
-  )
-  const untilMs = Math.min(record.aliveAtMs, unwatched?.at ?? Infinity) - 2 * sessionTimeoutMs
-  return [activeAt(namenodeId, untilMs)]
+  const later = events.filter(event => event.at > last.at && event.namenodeId === last.namenodeId)
+  const outlivesMs = 2 * sessionTimeoutMs
+  return [activeAt(namenodeId, findEndOfWatch(later, record.aliveAtMs, outlivesMs) - outlivesMs)]
+}
+
+/**
+ * Returns the time until which a controller has watched the lock. After a lost connection the watch
+ * continues, but it counts again only once it has lasted longer than a lock outlives its holder.
+ */
+function findEndOfWatch(
+  events: readonly ControllerEvent[],
+  aliveAtMs: number,
+  outlivesMs: number,
+): number {
+  const stop = events.find(({ kind }) => kind === 'paused' || kind === 'electionLeft')
+  const lastMs = Math.min(aliveAtMs, stop?.at ?? Infinity)
+  let sinceMs = -Infinity
+  let untilMs = -Infinity
+  for (const event of events) {
+    if (event.kind !== 'sessionChanged' || event.at > lastMs) continue
+    if (event.at - sinceMs > outlivesMs) untilMs = event.at
+    sinceMs = event.state === 'connected' ? event.at : Infinity
+  }
+  return lastMs - sinceMs > outlivesMs ? lastMs : untilMs
 }
 
 function notReadable(error: unknown): readonly ControllerEvent[] {

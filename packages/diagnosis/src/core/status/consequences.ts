@@ -22,8 +22,8 @@ const hasSameRemedy = (effect: Finding, cause: Finding): boolean => effect.remed
 const LINKS: Readonly<Record<string, readonly Link[]>> = {
   'nothing-answers': [{ causes: ['slow-lookups'] }],
   'host-loss': [
-    { causes: ['fencing-by-people', 'active-without-controller'] },
-    { causes: ['cannot-freeze', 'no-lease'], applies: concernsSameNameNode },
+    { causes: ['fencing-by-people', 'active-without-controller', 'no-lease'] },
+    { causes: ['cannot-freeze'], applies: (effect, cause) => effect.about === cause.about },
   ],
   'no-lease': [{ causes: ['not-ready'], applies: hasSameRemedy }],
   'not-ready': [{ causes: ['active-in-safe-mode'], applies: hasSameRemedy }],
@@ -99,10 +99,6 @@ function markOutage(view: View, findings: readonly Finding[]): readonly Finding[
 /** True if the rule and the component identify the finding, as `causedBy` requires. */
 function isUnique(findings: readonly Finding[], { rule, about }: Finding): boolean {
   return findings.filter(one => one.rule === rule && one.about === about).length === 1
-}
-
-function concernsSameNameNode({ about }: Finding, cause: Finding): boolean {
-  return cause.about === about || cause.about === controllerName(about)
 }
 
 function lagsWithoutJournalNodes({ about }: Finding, cause: Finding, view: View): boolean {

@@ -1,12 +1,13 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { findCause, listCauses } from '../findings.ts'
 import { NO_ANSWER, REFUSED, type NameserviceFacts } from './facts.ts'
 import { buildStatus, type NameserviceStatus } from './status.ts'
 import { EXIT_CODES } from './verdict.ts'
 
 /* Generates clusters in which a few things are wrong, and checks that no report contradicts itself. */
 
-const told = value => ({ kind: 'answered', value })
+const answered = value => ({ kind: 'answered', value })
 const refused = REFUSED
 const late = NO_ANSWER
 /** Mostly generates `usual`, because the interesting reports are close to a healthy cluster. */
@@ -16,10 +17,10 @@ const mostly = (usual, ...others) =>
     { weight: 1, arbitrary: fc.constantFrom(...others) },
   )
 
-const state = (name, readyToBecomeActive = true) => told({ state: name, readyToBecomeActive })
+const state = (name, readyToBecomeActive = true) => answered({ state: name, readyToBecomeActive })
 const LEASE = { leaseMs: 4_000, quorum: 'jn', problem: '', isFrozen: false }
 const report = (more = {}) =>
-  told({
+  answered({
     ...{ atMs: 0, pauses: [], problems: [], fencingProofs: [], lease: LEASE },
     nameNode: { reported: 'standby' },
     ...{ health: { state: 'healthy' }, role: 'standby', session: { state: 'connected' } },
@@ -41,12 +42,16 @@ const nameNode = (id, usual) =>
         refused,
         late,
       ),
-      health: mostly(told(''), told('no disk space'), late),
-      lastTxid: fc.constant(told(9)),
-      safeMode: mostly(told(''), told('Safe mode is ON. The reported blocks 0 needs additional 7')),
+      health: mostly(answered(''), answered('no disk space'), late),
+      lastTxid: fc.constant(answered(9)),
+      safeMode: mostly(
+        answered(''),
+        answered('Safe mode is ON. The reported blocks 0 needs additional 7'),
+      ),
+      dataNodes: mostly({ liveCount: 3, heardCount: 3 }, { liveCount: 3, heardCount: 0 }),
       controller: mostly(
         report(),
-        ...[refused, late, told(null)],
+        ...[refused, late, answered(null)],
         report({ nameNode: { reported: 'active' } }),
         report({ health: { state: 'healthy', leftMs: 9_000 } }),
         report({ health: { state: 'notResponding' } }),
@@ -54,35 +59,35 @@ const nameNode = (id, usual) =>
         ...[report({ role: 'init' }), report({ places: [{ namenodeId: id }] })],
       ).map(answer => ({ address: `${id}:8019`, answer })),
       fencing: mostly([], ['no such method']).map(mistakes => {
-        return { methods: ['sshfence'], mistakes, failures: told([]) }
+        return { methods: ['sshfence'], mistakes, failures: answered([]) }
       }),
     },
     { noNullPrototype: true },
   )
 
-const serving = told({ mode: 'follower', zxid: '0x1' })
+const serving = answered({ mode: 'follower', zxid: '0x1' })
 const server = id =>
   mostly(
     { answer: serving },
-    ...[refused, late, told(null)].map(answer => ({ answer })),
+    ...[refused, late, answered(null)].map(answer => ({ answer })),
     { answer: serving, isDiskFull: true },
     { answer: serving, isDiskHung: true },
-    { answer: told(null), isBlank: true },
+    { answer: answered(null), isBlank: true },
   ).map(facts => ({ address: `zk${id}:2181`, sharesHostWith: [`nn${id}`], ...facts }))
 
-const journal = (...faults) => told({ lastTxid: 9, epoch: 1, isBehind: false, faults })
+const journal = (...faults) => answered({ lastTxid: 9, epoch: 1, isBehind: false, faults })
 const FAULTS = ['otherCluster', 'diskFull', 'diskHung', 'restarted', 'newerEpoch', 'outOfSync']
 const journalNode = id =>
   fc
     .oneof(
       { weight: 3, arbitrary: fc.constant(journal()) },
-      fc.constantFrom(refused, late, told(null), ...FAULTS.map(fault => journal(fault))),
+      fc.constantFrom(refused, late, answered(null), ...FAULTS.map(fault => journal(fault))),
     )
     .map(answer => ({ address: `jn${id}:8485`, sharesHostWith: [`nn${id}`], answer }))
 
 const lockOf = namenodeId => ({ namenodeId, controllerAddress: `${namenodeId}:8019`, sinceMs: 0 })
 const election = (more = {}) =>
-  told({ isFormatted: true, lock: lockOf('nn1'), breadcrumb: 'nn1', pauses: [], ...more })
+  answered({ isFormatted: true, lock: lockOf('nn1'), breadcrumb: 'nn1', pauses: [], ...more })
 
 const clusters = fc
   .record({
@@ -95,6 +100,7 @@ const clusters = fc
       { kind: 'withheld', why: 'no permission' },
       election({ lock: undefined }),
       election({ lock: lockOf('nn2') }),
+      election({ breadcrumb: 'nn2' }),
       election({ isFormatted: false, lock: undefined, breadcrumb: undefined }),
     ),
   })
@@ -114,6 +120,16 @@ const adviceOf = ({ findings }: NameserviceStatus): string =>
   findings.map(({ remedy }) => remedy).join('\n')
 const saysNobody = ({ verdict }: NameserviceStatus): boolean =>
   verdict.survival.startsWith('No standby can take over')
+
+/** Pairs of a warning, and the advice that must not stand on the same screen without a condition. */
+const FORBIDDEN = [
+  [
+    /^fail over(?: before|,| or)|^use haadmin -failover/,
+    /^(?!once ).*baton (?:switchover|haadmin -failover)/,
+  ],
+  [/^kill or restart anything on another host/, /on (?:nn|zk|jn)[23]: (?:kill|systemctl)/],
+  [/^(?:stop|restart) (?!a working|the active NameNode)/, /systemctl restart/],
+] as const
 
 /** Each entry returns true if the report keeps the rule that its name states. */
 const RULES: Record<string, (status: NameserviceStatus, facts) => boolean> = {
@@ -189,12 +205,36 @@ const RULES: Record<string, (status: NameserviceStatus, facts) => boolean> = {
         controller.answer.value?.silence?.isProven ||
         findings.every(one => one.about !== id || !/(?<!none of these): kill/.test(one.remedy)),
     ),
-  'advice refers to the problems below only if there are some': ({ findings }) =>
-    findings.every(
-      ({ remedy }, at) =>
-        !remedy.includes('problems below') ||
-        findings.slice(at + 1).some(({ severity }) => severity !== 'notice'),
+  'advice refers to the problems below only if the screen has some': ({ findings }) =>
+    listCauses(findings).every(
+      ({ remedy }, at, shown) =>
+        !remedy.includes(' below') ||
+        shown.slice(at + 1).some(({ severity }) => severity !== 'notice'),
     ),
+  'each consequence names a cause that is no consequence itself': ({ findings }) =>
+    findings.every(one => !one.causedBy || findCause(findings, one)?.causedBy === undefined) &&
+    findings.every(one => !one.causedBy || findCause(findings, one) !== undefined),
+  'the screen begins with the worst severity, and hides no warning': ({ findings, verdict }) => {
+    const shown = listCauses(findings)
+    return (
+      (shown[0]?.severity ?? null) === verdict.severity &&
+      findings.every(({ never }) => !never || shown.some(one => one.never?.includes(never)))
+    )
+  },
+  'no advice on the screen only points to another finding about the same host': ({ findings }) =>
+    listCauses(findings).every(({ remedy }) => !/^first (?:bring|run baton status)/.test(remedy)),
+  'no advice asks for what another finding forbids': ({ findings }) =>
+    FORBIDDEN.every(
+      ([warning, advice]) =>
+        !findings.some(({ never = '' }) => warning.test(never)) ||
+        !listCauses(findings).some(({ remedy }) => advice.test(remedy)),
+    ),
+  'no advice both ends a pause and repeats it': status =>
+    !/end the pause/.test(adviceOf(status)) || !/^repeat baton pause/m.test(adviceOf(status)),
+  'no advice moves the role while the verdict rules that out': status =>
+    !/JournalNodes|coordination service|is down|does not answer/.test(status.verdict.survival) ||
+    !saysNobody(status) ||
+    status.findings.every(({ remedy }) => !/^(?!once ).*baton switchover/.test(remedy)),
   'no advice rolls the edit log while the active NameNode cannot write': status =>
     !/unable to write|cannot write/.test(status.verdict.serving) ||
     !adviceOf(status).includes('-rollEdits'),
@@ -210,6 +250,53 @@ test('the verdict, the findings, the estimate and the exit code of one report ar
       expect.fail(`${broken.join('; ')}\n${status.verdict.text}\n${adviceOf(status)}`)
   })
   fc.assert(isConsistent, IS_FULL ? { numRuns: 100_000 } : { seed: 1, numRuns: 1_500 })
+})
+
+/** Restores the components that a finding names, as an operator does who follows its advice. */
+function repair(facts, { rule, about }) {
+  const isHost = ['host-silent', 'host-stopped'].includes(rule)
+  const names = (number, ...subjects) =>
+    rule === 'host-cut-off' || (isHost ? about === `nn${number}` : subjects.includes(about))
+  const restore = (members, group, answer) =>
+    members.map(({ address, sharesHostWith, ...rest }, at) => {
+      return { address, sharesHostWith, ...(names(at + 1, group, address) ? { answer } : rest) }
+    })
+  const nameNodes = facts.nameNodes.map(({ id, controller, fencing, ...node }, at) => ({
+    ...{ id, controller, fencing, ...node },
+    ...((names(at + 1, id, 'nn1, nn2') || rule === 'no-standby') && {
+      ...{ status: state(at === 0 ? 'active' : 'standby') },
+      ...{ health: answered(''), safeMode: answered('') },
+      dataNodes: { liveCount: 3, heardCount: 3 },
+    }),
+    // A controller's report follows the state of its NameNode, and holds the pauses.
+    ...((names(at + 1, `controller of ${id}`, id, 'ns') || rule === 'host-loss') && {
+      controller: { ...controller, answer: report() },
+    }),
+    ...(about === `fencing of ${id}` && { fencing: { ...fencing, mistakes: [] } }),
+  }))
+  return {
+    ...facts,
+    nameNodes,
+    coordinationServers: restore(facts.coordinationServers, 'coordination service', serving),
+    journalNodes: restore(facts.journalNodes, 'JournalNodes', journal()),
+    ...(/^(?:coordination service|controllers|nn1|this host)$/.test(about) && {
+      election: election(),
+    }),
+  }
+}
+
+test('the advice ends: each screen names something that is really wrong, until nothing is', () => {
+  const ends = fc.property(clusters, start => {
+    let facts = start
+    for (let round = 0; round < 6; round++) {
+      const shown = listCauses(buildStatus(facts).findings)
+      facts = shown.reduce(repair, facts)
+      // The controllers make a NameNode active by themselves.
+      if (shown.some(({ rule }) => rule === 'no-active')) facts = repair(facts, { about: 'nn1' })
+    }
+    expect(buildStatus(facts).findings).toEqual([])
+  })
+  fc.assert(ends, IS_FULL ? { numRuns: 10_000 } : { seed: 1, numRuns: 200 })
 })
 
 /** Moves a generated cluster into pods. Unlike hosts, pods have one kind of daemon each. */

@@ -103,8 +103,9 @@ function predictTakeover(
     return { outcome: 'covered', text }
   }
   const why = leaseMs.reason
-  if (idle >= 0 && !methods.slice(0, idle).some(needsHost)) {
-    const text = `${id} takes over, but ${active.id} may keep running: ${methods[idle]} fences nothing`
+  if (idle >= 0) {
+    const when = methods.slice(0, idle).some(needsHost) ? ' once sshfence has given up' : ''
+    const text = `${id} takes over${when}, but ${active.id} may keep running: ${methods[idle]} fences nothing`
     return { outcome: 'unfenced', text }
   }
   const able = methods.filter(method => !needsHost(method) && !FAILS_AT_ONCE.test(method))
@@ -142,15 +143,8 @@ function usableLeaseMs(
   const taker = standby.id
   const takers = reportOf(standby.controller)?.lease
   const own = reportOf(active.controller)?.lease
-  const silent = own === undefined ? active.id : taker
-  if (active.controller?.answer.kind === 'silent') {
-    return fail(`the controller of ${active.id} does not answer`)
-  }
-  if (own === undefined || takers === undefined) {
-    return fail(
-      `the controller of ${silent} is Hadoop's own, is of an earlier release, or does not answer`,
-    )
-  }
+  if (own === undefined) return fail(explainMissingLease(active))
+  if (takers === undefined) return fail(explainMissingLease(standby))
   if (own === null || takers === null) {
     if (journalNodes === undefined) return fail('the shared edits are not on JournalNodes')
     const without = own === null ? active : standby
@@ -170,4 +164,15 @@ function usableLeaseMs(
   return fail(
     `${active.id} and ${taker} are configured with different JournalNodes (${own.quorum}; ${takers.quorum})`,
   )
+}
+
+/** Says why a controller reports nothing about a lease. */
+function explainMissingLease({ id, controller }: NameNodeFacts): string {
+  const subject = `the controller of ${id}`
+  if (controller?.answer.kind !== 'answered') return `${subject} does not answer`
+  if (controller.software?.implementation === 'java')
+    return `${subject} is Hadoop's own, which has no lease`
+  return controller.answer.value === null
+    ? `${subject} does not say whether it has a lease`
+    : `${subject} is of a release without the lease`
 }

@@ -1,4 +1,7 @@
+import { Configuration } from '@baton/hadoop'
 import { expect, test } from 'vitest'
+import { applyRules, merged } from '../check/findings.ts'
+import { RUNNING_RULES } from '../check/running-rules.ts'
 import { listCauses } from '../findings.ts'
 import { NO_ANSWER, REFUSED } from './facts.ts'
 import type { ControllerReport } from '@baton/zkfc'
@@ -493,14 +496,14 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     says: nobody('nn2 would be fenced in place of nn1'),
     finding: 'error breadcrumb-of-other nn1',
     advice: /baton switchover$/,
-    never: /restart a controller/,
+    never: /restart a working controller/,
   },
   'the breadcrumb is missing': {
     differs: { election: tell({ ...election, breadcrumb: undefined }) },
     outcome: 'notReady',
     says: nobody('nobody would be fenced in place of nn1'),
     finding: 'error breadcrumb-of-other nn1',
-    never: /restart a controller/,
+    never: /restart a working controller/,
   },
   "Hadoop's controller would not fence a NameNode that may be active": {
     differs: {
@@ -1290,6 +1293,22 @@ test('a host on which nothing runs is one finding, which starts the daemons in o
   expect(shown[0]?.remedy).toMatch(/start baton-server.*journalnode.*start namenode.*baton-zkfc/)
 })
 
+test.each([
+  ['host-silent', [2], NO_ANSWER, {}, 4],
+  ['host-stopped', [2], REFUSED, {}, 4],
+  ['host-cut-off', [2, 3], NO_ANSWER, { election: silent }, 6],
+])(
+  'baton check shows only %s for the daemons that it explains',
+  (rule, lost, answer, differs, count) => {
+    const { status } = seenFromFirstHost(lost, answer, differs)
+    const site = { name: 'nn1', isHere: true, conf: Configuration.fromEntries([]) }
+    const unasked = { servers: [], zooCfgs: [], clocks: [], unreadableClocks: [], namedNodes: [] }
+    const findings = merged(applyRules(RUNNING_RULES, { site, statuses: [status], ...unasked }))
+    expect(listCauses(findings)).toMatchObject([{ rule, severity: 'warning' }])
+    expect(findings.filter(one => one.rule === 'no-answer')).toHaveLength(count)
+  },
+)
+
 const inSafeMode = { safeMode: tell('Safe mode is ON. It was turned on manually.') }
 const cannotFreeze = {
   lease: { ...LEASE, freezeProblem: { cause: 'no rights', remedy: 'allow it' } },
@@ -1325,6 +1344,21 @@ test('hosts that refuse connections are up, so the advice is to start their daem
   const { rules, advice } = seenFromFirstHost([2, 3], silent, { election: silent })
   expect(rules.filter(rule => rule.startsWith('host-'))).toEqual([])
   expect(advice).toContain('systemctl start baton-journalnode')
+})
+
+test("a method that fences nothing lets the standby take over from Hadoop's controller, after sshfence", () => {
+  const fencing = { methods: ['sshfence', 'shell(/bin/true)'], mistakes: [], failures: tell([]) }
+  const ofJava = (node, more) => {
+    const software = { implementation: 'java', version: null }
+    return { ...node, controller: { ...node.controller, answer: tell(null), software }, ...more }
+  }
+  const predict = more =>
+    buildStatus({ ...well, nameNodes: [ofJava(nn1, more), ofJava(nn2, more)] }).hostLoss
+  expect(predict({ fencing })).toEqual({
+    outcome: 'unfenced',
+    text: 'nn2 takes over once sshfence has given up, but nn1 may keep running: shell(/bin/true) fences nothing',
+  })
+  expect(predict({})?.text).toMatch(/the controller of nn1 is Hadoop's own, which has no lease$/)
 })
 
 const reached = (heardCount: number) => ({ dataNodes: { liveCount: 3, heardCount } })

@@ -1,5 +1,5 @@
 /** The verdict answers two questions: is HDFS available, and would it survive a failure? */
-import { ageText, durationText } from '@baton/runtime'
+import { ageText } from '@baton/runtime'
 import { timeOfDay } from '@baton/zkfc'
 import type { Severity } from '../findings.ts'
 import { joinIds, reportOf, valueOf } from './answers.ts'
@@ -117,11 +117,12 @@ function lastActiveText({ lastActive, atMs }: View): string {
   const { namenodeId, untilMs, precision } = lastActive
   const [time, ageMs] = [timeOfDay(untilMs), atMs - untilMs]
   const until = {
-    exact: `${time}, ${ageText(ageMs)}`,
-    least: `${time} or earlier, at least ${ageText(ageMs)}`,
-    most: `${time} or later, at most ${durationText(Math.ceil(ageMs / 1_000) * 1_000).replace('.0', '')}`,
+    exact: `${time}, ${ageText(ageMs)} ago`,
+    least: `${time} or earlier, at least ${ageText(ageMs)} ago`,
+    // The last sign of life may be much older than the outage, so its age would mislead.
+    most: `an unknown time between ${time} and now`,
   }[precision]
-  return `${namenodeId} was the last active NameNode, until ${until} ago`
+  return `${namenodeId} was the last active NameNode, until ${until}`
 }
 
 /**

@@ -146,7 +146,7 @@ export const LOST_COORDINATION_RULES: readonly Rule[] = [
           about: address,
           why: 'the disk of this coordination server does not answer, so it cannot store the writes that a failover needs',
           remedy: `on ${hostOf(address)}: check the disks or mounts of dataDir and dataLogDir. The server continues by itself when they answer`,
-          never: 'stop another coordination server meanwhile',
+          never: 'stop a working coordination server meanwhile',
           ...(isBlockedByDisks(view) && { gist: `the disk of ${address} hangs` }),
         })),
   },

@@ -74,7 +74,7 @@ export const JOURNAL_NODE_RULES: readonly Rule[] = [
         why: `this JournalNode ${JOURNAL_FAULTS.diskHung.text}, so it accepts neither edits nor a new writer`,
         remedy: `on ${hostOf(address)}: check the disk or the mount of dfs.journalnode.edits.dir. The JournalNode continues by itself when the disk answers again`,
         never:
-          'stop another JournalNode before that: the active NameNode may need it for a majority',
+          'stop a working JournalNode before that: the active NameNode may need it for a majority',
       })),
   },
   {
@@ -109,7 +109,7 @@ export const JOURNAL_NODE_RULES: readonly Rule[] = [
         remedy: mayRoll(view)
           ? `begin a new segment with ${ROLL}, or wait up to dfs.ha.log-roll.period for the standby to do so`
           : 'wait: a new segment begins within dfs.ha.log-roll.period, once a NameNode is active and out of safe mode',
-        never: 'restart another JournalNode before that: the active NameNode would shut down',
+        never: 'restart a working JournalNode before that: the active NameNode would shut down',
       })),
   },
   {

@@ -1,5 +1,5 @@
 import { findOwnAction } from '../actions.ts'
-import { isRefused, valueOf, whyNot } from '../answers.ts'
+import { causeOf, isRefused, valueOf, whyNot } from '../answers.ts'
 import { startCommandFor } from '../commands.ts'
 import type { NameNodeFacts } from '../facts.ts'
 import { podOf } from '../pods.ts'
@@ -19,7 +19,7 @@ export const NAMENODE_RULES: readonly Rule[] = [
           about: node.id,
           why: describeSilence(node),
           remedy: adviseRecovery(view, node),
-          gist: `${node.id} ${isRefused(node.status) && !answersItsController(node) ? 'is down' : 'does not answer'}`,
+          gist: `${node.id} ${describeAbsence(view, node)}`,
         })),
   },
   {
@@ -45,6 +45,14 @@ export const NAMENODE_RULES: readonly Rule[] = [
       })),
   },
 ]
+
+function describeAbsence({ setup }: View, node: NameNodeFacts): string {
+  if (!isRefused(node.status) || answersItsController(node)) return 'does not answer'
+  const unit = setup?.units.namenode
+  const isStarting =
+    causeOf(node.lastTxid) === 'starting' || (unit?.host === node.host && unit.state === 'starting')
+  return isStarting ? 'is starting' : 'is down'
+}
 
 function describeSilence(node: NameNodeFacts): string {
   const silence = `the NameNode at ${node.address} does not report its state: ${whyNot(node.status)}`

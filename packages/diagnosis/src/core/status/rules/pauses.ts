@@ -22,7 +22,7 @@ export const PAUSE_RULES: readonly Rule[] = [
   {
     name: 'pause-unknown',
     severity: 'error',
-    find: ({ pauses, nameNodes }) =>
+    find: ({ pauses, nameNodes, active }) =>
       pauses.length === 0
         ? []
         : nameNodes.flatMap(({ id, host, controller }) => {
@@ -31,7 +31,9 @@ export const PAUSE_RULES: readonly Rule[] = [
             if (!isAlive || known.length === pauses.length) return []
             const why =
               'it is running but has not confirmed the pause, so it may still start a failover'
-            const remedy = `repeat baton pause. Hadoop's own controller does not support pauses: if this is one, stop it on ${host} until the pause is over`
+            // During an outage, the advice is to end the pause.
+            const condition = active.length === 0 ? 'only if you keep the pause: ' : ''
+            const remedy = `${condition}repeat baton pause. Hadoop's own controller does not support pauses: if this is one, stop it on ${host} until the pause is over`
             return [{ about: controllerName(id), why, remedy }]
           }),
   },

@@ -16,7 +16,7 @@ import {
 import { estimateCatchUp, secondsText, type CatchUp } from '../takeover-time.ts'
 import type { View } from '../view.ts'
 import { adviseOnSafeModePause } from './pauses.ts'
-import { errorIfNoCandidate, type Found, type Rule } from './rule.ts'
+import { delayMove, errorIfNoCandidate, type Found, type Rule } from './rule.ts'
 
 const LEAVE_BY_HAND = 'If somebody put it there by hand: hdfs dfsadmin -safemode leave'
 const ADVICE_ON_FUTURE_BLOCKS = {
@@ -246,6 +246,10 @@ function adviseHandover(view: View, { from, to, isPartial }: DueHandover): strin
   if (isPartial) {
     return `${adviseConnection(view, from)}. The role stays, because ${to.id} lacks DataNodes that ${from.id} had`
   }
+  return delayMove(view) + adviseMove(view, from, to)
+}
+
+function adviseMove(view: View, from: NameNodeFacts, to: NameNodeFacts): string {
   if (view.election === undefined) return `baton haadmin -failover ${from.id} ${to.id}`
   const command = `baton switchover --to ${to.id}`
   if (view.pauses.length > 0) {

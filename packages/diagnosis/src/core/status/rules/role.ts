@@ -3,7 +3,7 @@ import { maxOf } from '@baton/runtime'
 import { joinIds, reportOf, valueOf } from '../answers.ts'
 import { commandForLog, stopCommands } from '../commands.ts'
 import { adviseOnObserver } from './observers.ts'
-import type { Rule } from './rule.ts'
+import { delayMove, type Rule } from './rule.ts'
 
 export const DANGER_RULES: readonly Rule[] = [
   {
@@ -86,16 +86,18 @@ export const ROLE_RULES: readonly Rule[] = [
   {
     name: 'breadcrumb-of-other',
     severity: 'error',
-    find: ({ electionState: election, active: [active, second] }) => {
+    find: view => {
+      const { electionState: election } = view
+      const [active, second] = view.active
       const holdsLock = election?.lock !== undefined && election.lock.namenodeId === active?.id
       if (active === undefined || second !== undefined || !holdsLock) return []
       const named = election.breadcrumb
       if (named === active.id) return []
       const what = named === undefined ? 'nobody' : named
       const why = `the znode ActiveBreadCrumb names ${what}, although ${active.id} is active. The next failover would not fence ${active.id}, so two NameNodes could be active`
-      const remedy =
-        'make the other NameNode active once, which corrects the znode: baton switchover'
-      const never = 'restart a controller before the znode is corrected'
+      const hasObstacle = view.candidates.length === 0 || (valueOf(active.safeMode) ?? '') !== ''
+      const remedy = `${delayMove(view, hasObstacle)}make the other NameNode active once, which corrects the znode: baton switchover`
+      const never = 'restart a working controller before the znode is corrected'
       const gist = `${what} would be fenced in place of ${active.id}`
       return [{ about: active.id, why, remedy, never, gist }]
     },

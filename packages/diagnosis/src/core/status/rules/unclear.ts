@@ -1,7 +1,7 @@
 /** Status rules that report which information could not be obtained, and rules that only inform. */
 import { isWebRefusal, WEB_REFUSAL_ADVICE } from '@baton/hadoop'
 import { aboutFencing, causeOf, collectProofs, valueOf, whyNot } from '../answers.ts'
-import { firewallOf } from '../commands.ts'
+import { adviseStatusOn, firewallOf } from '../commands.ts'
 import type { Answer, NameNodeFacts } from '../facts.ts'
 import type { View } from '../view.ts'
 import type { Rule } from './rule.ts'
@@ -93,15 +93,17 @@ export const NOTICE_RULES: readonly Rule[] = [
   {
     name: 'fencing-not-tried',
     severity: 'notice',
-    find: ({ active, nameNodes, adviceOnRights }) =>
-      active.flatMap(({ id, fencing: { mistakes, failures } }) => {
+    find: view =>
+      view.active.flatMap(({ id, fencing: { mistakes, failures } }) => {
+        const { nameNodes, adviceOnRights } = view
+        const other = [...view.candidates, ...nameNodes].find(node => node.id !== id)
         const isTried = failures.kind === 'answered' || collectProofs(nameNodes, id).length > 0
         if (isTried || mistakes.length > 0) return []
         const why = `the fencing methods have not been tested: ${failures.why}`
         const remedy = !isSuperuser(nameNodes)
           ? `on the host of the standby: ${adviceOnRights}`
-          : causeOf(failures) === 'wrongHost'
-            ? 'run baton status on the host of the standby, once that host is up'
+          : causeOf(failures) === 'wrongHost' && other !== undefined
+            ? `${adviseStatusOn(view, other.host)}, which tests them from there`
             : 'test them by hand: deploy/fencing.md'
         return [{ ...aboutFencing(id), why, remedy }]
       }),
