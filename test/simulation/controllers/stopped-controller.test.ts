@@ -48,6 +48,24 @@ test('a restarted controller does not kill its NameNode if an operator made that
   expect(process.alive).toBe(true)
 })
 
+test('a restarted controller does not kill its NameNode for a lease file that an earlier run could not replace', async () => {
+  const told = await startWithLease()
+  const { process } = cluster.nameNodes.get('nn1')
+  const repair = cluster.failStateDisk('nn1', 'EROFS')
+  for (const [from, to] of [cluster.nodes, cluster.nodes.toReversed()]) {
+    await handOver(from)
+    await cluster.sim.runUntil(() => cluster.activeControllers().includes(to))
+    told.length = 0
+    cluster.controllers.get(from).start()
+    await cluster.sim.runUntil(() => told.includes(`${from} standbyEnded`))
+  }
+  cluster.controllers.get('nn1').process.kill()
+  repair()
+  cluster.controllers.get('nn1').start()
+  await cluster.sim.runFor(15_000)
+  expect([process.alive, process.frozen]).toEqual([true, false])
+})
+
 test('a controller that is restarted with leases turned off deletes the lease that it offered before the restart', async () => {
   const told = await startWithLease()
   cluster.options.entries = [['baton.zkfc.lease.ms', '0']]

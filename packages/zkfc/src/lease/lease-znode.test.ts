@@ -116,12 +116,19 @@ test('a withdrawal is not confirmed while another controller holds the lock, bec
 })
 
 test('renewals remember that the breadcrumb was written together with the lease, until it changes', async () => {
-  const { writeBoth, renew, rewriteCrumb } = openSession()
+  const { writeBoth, renew, rewriteCrumb } = openSession({ lock: [] })
   await writeBoth()
   await renew(OFFER)
   expect(await renew(OFFER)).toMatchObject({ isOwnCrumb: true })
   rewriteCrumb()
   expect(await renew(OFFER)).toMatchObject({ outcome: 'confirmed', isOwnCrumb: false })
+})
+
+test('a breadcrumb without a lease counts as our own only if it is newer than our lock', async () => {
+  const { renew, rewriteCrumb } = openSession()
+  expect(await renew(undefined)).toMatchObject({ isOwnCrumb: false })
+  rewriteCrumb()
+  expect(await renew(undefined)).toMatchObject({ isOwnCrumb: true })
 })
 
 test.each([

@@ -156,7 +156,8 @@ export class LeaseZnode {
   /**
    * Reads whether another controller is taking over, and whether the breadcrumb names our NameNode
    * as the last active one. After a committed write in the same session, the reads are not stale.
-   * The lock is read first, because the other controller writes the breadcrumb while it holds it.
+   * Another controller writes the breadcrumb only while it holds the lock. So the lock is read
+   * before it, and again after it: a breadcrumb that is newer than our lock is our own.
    */
   #checkForSuccessor(
     client: ZooKeeper,
@@ -164,10 +165,11 @@ export class LeaseZnode {
   ): void {
     const { parentPath, local } = this.#options
     const { namenodeId } = local
-    const paths = [`${parentPath}/${LOCK_NAME}`, this.#crumbPath, this.#ownPath]
+    const lockPath = `${parentPath}/${LOCK_NAME}`
+    const paths = [lockPath, this.#crumbPath, lockPath, this.#ownPath]
     this.#readRespelt(client, [...paths, stepDownPath(parentPath, namenodeId)], (error, znodes) => {
       if (error !== undefined) return done(failure(error), false)
-      const [lock, crumb, lease, stepDown] = znodes
+      const [lock, crumb, lockAfter, lease, stepDown] = znodes
       const names = (znode?: Znode): readonly NodeRef[] => namedIn(znode?.data ?? NO_DATA)
       const isOurs = (znode?: Znode): boolean =>
         names(znode).findIndex(node => isSameAddress(node, local)) === 0
@@ -176,6 +178,7 @@ export class LeaseZnode {
         const breadcrumbZxid = crumb.stat.mzxid
         const offer = decodeOffer(lease?.data ?? undefined)
         const isOwnCrumb =
+          (isOurs(lockAfter) && (lockAfter?.stat.mzxid ?? Infinity) < breadcrumbZxid) ||
           lease?.stat.mzxid === breadcrumbZxid ||
           (offer?.crumb === String(breadcrumbZxid) && offer.isOwnCrumb === true)
         return done({ outcome: 'confirmed', breadcrumbZxid, isOwnCrumb }, true)
@@ -281,10 +284,7 @@ function failure({ codeName, path }: ZooKeeperError): LeaseWriteResult {
   return { outcome: 'refused', problem }
 }
 
-/**
- * Decodes the data of a lease znode. Returns undefined if the data is empty or was not written by a
- * controller.
- */
+/** Returns undefined if the data of a lease znode is empty, or was not written by a controller. */
 function decodeOffer(data: Uint8Array | undefined): StoredOffer | undefined {
   const { leaseMs, quorum, crumb, marksProbes, isOwnCrumb } = decodeJson<StoredOffer>(data) ?? {}
   if (typeof leaseMs !== 'number' || !(leaseMs > 0)) return undefined

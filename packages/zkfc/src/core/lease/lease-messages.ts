@@ -28,8 +28,8 @@ export type LeaseWriteResult = LeaseWriteOutcome & {
 type LeaseWriteOutcome =
   /**
    * The write was committed. After it, no other controller held the lock, and the breadcrumb named
-   * our NameNode as the last active one. `isOwnCrumb` is true if the lease znode shows that this
-   * controller wrote that breadcrumb, even if it then missed the reply or crashed.
+   * our NameNode as the last active one. `isOwnCrumb` is true if the lock or the lease znode shows
+   * that this host's controller wrote that breadcrumb, even if the lease file does not.
    */
   | { readonly outcome: 'confirmed'; readonly breadcrumbZxid: number; readonly isOwnCrumb: boolean }
   /** The breadcrumb names only other NameNodes. */
