@@ -45,7 +45,7 @@ const FOLDERS = {
   server: 'core config metrics network storage clients serving quorum-auth election zab admin',
   client: 'core',
   journal: 'core edit-log journal-node',
-  zkfc: 'core config storage history zookeeper control process name-node lease fencing web',
+  zkfc: 'core config storage history zookeeper control name-node process survey lease fencing web',
   'reference-namenode': 'core gen',
   notifications: 'core',
   diagnosis: 'core status',

@@ -36,7 +36,7 @@ const SLOW = [
   'packages/server/src/storage/*/{backup,file-snap,log-rewrite,snapshot-stream,torn-tail}.test.ts',
   'packages/server/src/storage/{file-txn-snap-log-rewritten,txn-log/txn-log-range}.test.ts',
   'packages/server/src/storage/txn-log/file-txn-log.test.ts',
-  'packages/zkfc/src/{control/pause,control/pause-by-hand,name-node/surveyor}.test.ts',
+  'packages/zkfc/src/{control/pause,control/pause-by-hand,survey/surveyor}.test.ts',
   'packages/zkfc/src/core/{controller/zk-failover-controller-fencing,lease/lease-keeper}.test.ts',
   'packages/zkfc/src/daemon/{run-zkfc,zkfc}.test.ts',
   'packages/zkfc/src/zookeeper/{disk-faults,owner-watch}.test.ts',

@@ -20,7 +20,7 @@ const IDS = ['nn1', 'nn2'] as const
 const TAKE_OVER_MS_MAX = 180_000
 
 /** The timing of a failover: how long the standby took to become active after a fault. */
-export interface Takeover {
+export interface TakeoverVerdict {
   /** The time from the fault until the new NameNode reported that it is active. */
   readonly totalMs: number
   /** The part of `totalMs` that the NameNode itself spent in `transitionToActive`. */
@@ -280,7 +280,7 @@ export class HostCluster {
     to: NameNodeId,
     faultAt: number,
     withinMs = TAKE_OVER_MS_MAX,
-  ): Promise<Takeover | undefined> {
+  ): Promise<TakeoverVerdict | undefined> {
     let isActive = false
     while (!isActive && Date.now() < faultAt + withinMs) {
       isActive = (await this.hadoop.probe.state(to)) === 'active'

@@ -27,7 +27,7 @@ import {
   TAKEOVER_ANSWER_MS,
   withTicketLogin,
 } from '@baton/zkfc'
-import type { EventsPage, EventsRequest, HaServiceTarget, Takeover } from '@baton/zkfc'
+import type { EventsPage, EventsRequest, HaServiceTarget, TakeoverVerdict } from '@baton/zkfc'
 import { CALL_LIMITS } from './answer-of.ts'
 import { askController } from './ask-controller.ts'
 import { askCoordinationServer } from './ask-coordination-server.ts'
@@ -367,7 +367,7 @@ export class NameserviceWatch {
   }
 
   /** This request is separate, so that a slow check does not make the controller seem to hang. */
-  async #askTakeover({ zkfcAddress }: HaServiceTarget): Promise<Takeover | undefined> {
+  async #askTakeover({ zkfcAddress }: HaServiceTarget): Promise<TakeoverVerdict | undefined> {
     const limits = { ...CALL_LIMITS, rpcTimeoutMs: TAKEOVER_ANSWER_MS }
     const control = new ControlClient(this.#tools.client, limits)
     const answer = await control.getControllerStatus(zkfcAddress, { checksTakeover: true })

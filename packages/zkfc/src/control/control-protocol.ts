@@ -2,7 +2,7 @@ import { CONTROL_PROTOCOL, defineJsonMethod, type Empty } from '@baton/hadoop'
 import type { EventsPage, EventsRequest } from '../history/event-page.ts'
 import type { ControllerReport } from '../core/controller/report.ts'
 import type { PauseRequest, ResumeRequest } from '../core/pause-requests.ts'
-import type { Takeover } from '../core/readiness/takeover.ts'
+import type { TakeoverVerdict } from '../core/readiness/takeover.ts'
 
 export interface StatusRequest {
   /** Asks the controller to check whether its NameNode can take over. An older one ignores this. */
@@ -10,7 +10,7 @@ export interface StatusRequest {
 }
 
 export interface StatusReply extends ControllerReport {
-  readonly takeover?: Takeover
+  readonly takeover?: TakeoverVerdict
   /** The controller's release. Releases before 0.4 do not report it. */
   readonly version?: string
 }

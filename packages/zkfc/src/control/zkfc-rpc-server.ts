@@ -7,7 +7,7 @@ import { PAUSE_MS_MAX } from '../core/pause-requests.ts'
 import type { PauseRequest, ResumeRequest } from '../core/pause-requests.ts'
 import type { EventsPage, EventsRequest } from '../history/event-page.ts'
 import type { ControllerReport } from '../core/controller/report.ts'
-import type { Takeover } from '../core/readiness/takeover.ts'
+import type { TakeoverVerdict } from '../core/readiness/takeover.ts'
 import type { EventSender } from '../history/event-sender.ts'
 import type {
   ServiceAction,
@@ -46,7 +46,7 @@ export interface ZkfcRpcServerOptions {
   readonly step: (request: ServiceRequest) => void
   readonly events: Pick<EventSender, 'send'>
   readonly report: () => ControllerReport
-  readonly judgeTakeover: () => Promise<Takeover>
+  readonly judgeTakeover: () => Promise<TakeoverVerdict>
   /** Resolves when the pauses have been written to disk, or when that has failed. */
   readonly whenPausesWritten: () => Promise<void>
   readonly readEvents: (request: EventsRequest) => Promise<EventsPage>

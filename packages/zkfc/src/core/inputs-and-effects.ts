@@ -4,7 +4,7 @@ import type { EventDetails, EventKind } from './events.ts'
 import type { LeaseEffect, LeaseInput } from './lease/lease-messages.ts'
 import type { ProcessIdentity } from './name-node/process-identity.ts'
 import type { NameNodeSample } from './name-node/hang-verdict.ts'
-import type { Takeover } from './readiness/takeover.ts'
+import type { TakeoverVerdict } from './readiness/takeover.ts'
 import type { Facts, Purpose, Surveyed, Wanted } from './survey/facts.ts'
 
 /*
@@ -325,7 +325,7 @@ export type Effect =
    */
   | Question<'askController'>
   | { readonly kind: 'survey'; readonly purpose: Purpose; readonly wanted: Wanted }
-  | { readonly kind: 'takeoverJudged'; readonly takeover: Takeover }
+  | { readonly kind: 'takeoverJudged'; readonly takeover: TakeoverVerdict }
   /** If `pause` is present, it must reach the disk and the other controllers before the stop. */
   | { readonly kind: 'stopPrepared'; readonly pause?: PauseRequest }
   /** The results of `rollEditLog` and `failOverTo` arrive as the input `called`. */

@@ -21,13 +21,13 @@ import { HaServiceClient } from '../name-node/ha-service-client.ts'
 import { createLease } from '../lease/lease.ts'
 import type { JournalQuorum } from '../lease/journal-quorum.ts'
 import { LeaseZnode } from '../lease/lease-znode.ts'
-import { NameNodeProcess } from '../name-node/name-node-process.ts'
+import { NameNodeProcess } from '../process/name-node-process.ts'
 import { PauseStore } from '../storage/pause-store.ts'
 import type { LocalProcesses } from '../process/local-processes.ts'
 import { RemoteNodes } from '../name-node/remote-nodes.ts'
 import { findBlockingDisks } from '../zookeeper/disk-faults.ts'
-import { survey as fetchFacts } from '../name-node/surveyor.ts'
-import type { Takeover } from '../core/readiness/takeover.ts'
+import { survey as fetchFacts } from '../survey/surveyor.ts'
+import type { TakeoverVerdict } from '../core/readiness/takeover.ts'
 import type { Facts, Wanted } from '../core/survey/facts.ts'
 import type { SessionKey, SessionStore } from '../storage/session-store.ts'
 import type { Targets } from '../config/ha-service-target.ts'
@@ -249,8 +249,8 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     freezeProblem: () => process.freezeProblem,
     activeAtMs: () => heartbeat.activeAtMs,
   })
-  const awaitingTakeover: ((takeover: Takeover) => void)[] = []
-  const judgeTakeover = (): Promise<Takeover> =>
+  const awaitingTakeover: ((takeover: TakeoverVerdict) => void)[] = []
+  const judgeTakeover = (): Promise<TakeoverVerdict> =>
     new Promise(resolve => {
       awaitingTakeover.push(resolve)
       step({ kind: 'takeoverAsked' })

@@ -4,8 +4,7 @@ import type { Address } from '@baton/runtime'
 import { ControlClient, type ControllerAnswer } from '../control/control-client.ts'
 import type { CallOutcome, Effect, InputBody } from '../core/inputs-and-effects.ts'
 import type { PauseRequest } from '../core/pause-requests.ts'
-import { addressOf } from '../config/ha-service-target.ts'
-import type { HaServiceTarget } from '../config/ha-service-target.ts'
+import { addressOf, type HaServiceTarget } from '../config/ha-service-target.ts'
 import { classifyCallError, fetchState } from './ha-service-client.ts'
 
 /** How long to wait for the result of a handover. The controllers continue it after this time. */

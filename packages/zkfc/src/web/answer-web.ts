@@ -2,7 +2,7 @@
 import { PROMETHEUS_TYPE, textAnswer } from '@baton/runtime'
 import type { HttpAnswer } from '@baton/runtime'
 import type { ServingFacts } from '../core/readiness/readiness.ts'
-import type { Takeover } from '../core/readiness/takeover.ts'
+import type { TakeoverVerdict } from '../core/readiness/takeover.ts'
 import { controllerMetrics } from './controller-metrics.ts'
 import type { MetricSources } from './controller-metrics.ts'
 import { isActive, readiness } from './health.ts'
@@ -10,7 +10,7 @@ import { isActive, readiness } from './health.ts'
 const PATHS = '/metrics, /health/live, /health/ready and /health/active'
 
 interface WebSources extends MetricSources {
-  readonly judgeTakeover: () => Promise<Takeover>
+  readonly judgeTakeover: () => Promise<TakeoverVerdict>
   readonly others: () => readonly ServingFacts[]
 }
 

@@ -8,7 +8,7 @@ import { isCheckpointOverdue } from '../core/edit-log/checkpoint.ts'
 import { fencesNothing } from '../core/fencing/method-names.ts'
 import { ACTION_KINDS } from '../core/history/automatic-actions.ts'
 import { LEASE_ADVICE } from '../core/lease-faults.ts'
-import type { Takeover } from '../core/readiness/takeover.ts'
+import type { TakeoverVerdict } from '../core/readiness/takeover.ts'
 import { isActive } from './health.ts'
 
 const HEALTH = ['initializing', 'healthy', 'unhealthy', 'notResponding', 'monitorFailed']
@@ -24,7 +24,7 @@ export interface MetricSources {
   readonly droppedEvents: Readonly<Record<string, number>>
 }
 
-type Sources = MetricSources & { readonly takeover: Takeover | undefined }
+type Sources = MetricSources & { readonly takeover: TakeoverVerdict | undefined }
 
 interface MetricRow extends Omit<Metric, 'samples'> {
   readonly help: string
@@ -175,7 +175,10 @@ export const CONTROLLER_METRICS: readonly MetricRow[] = [
  * Formats the controller's metrics for Prometheus. Every sample has labels for the nameservice and
  * the NameNode, so that alert rules work without labels from the scrape configuration.
  */
-export function controllerMetrics(sources: MetricSources, takeover: Takeover | undefined): string {
+export function controllerMetrics(
+  sources: MetricSources,
+  takeover: TakeoverVerdict | undefined,
+): string {
   const own = { nameservice: sources.report.nameserviceId, namenode: sources.report.namenodeId }
   const metrics = CONTROLLER_METRICS.map(({ labels: names, read, ...metric }) => {
     const found = read({ ...sources, takeover })

@@ -1,7 +1,7 @@
 import type { ControllerReport } from '../core/controller/report.ts'
 import { safeModeMessage } from '../core/readiness/readiness.ts'
 import type { Obstacle, ServingFacts } from '../core/readiness/readiness.ts'
-import type { Takeover } from '../core/readiness/takeover.ts'
+import type { TakeoverVerdict } from '../core/readiness/takeover.ts'
 
 /** The answer to a probe from a load balancer or Kubernetes: 200 or 503, with a short reason. */
 export interface HealthAnswer {
@@ -28,7 +28,7 @@ export function isActive({ health, nameNode, role, session }: ControllerReport):
  */
 export function readiness(
   { health, nameNode, role, session, transition, why }: ControllerReport,
-  takeover: Takeover | undefined,
+  takeover: TakeoverVerdict | undefined,
   others: readonly ServingFacts[],
 ): HealthAnswer {
   if (transition?.to === 'active') return { ok: false, text: 'its NameNode is becoming active' }

@@ -1,7 +1,7 @@
 /** The answers of all components of one nameservice. The status is computed from them alone. */
 import type { Checkpoint, DataNodeContact, ServiceStatus, WebRefusal } from '@baton/hadoop'
 import type { Address, SlowLookup, Software } from '@baton/runtime'
-import type { ControllerReport, Pause, Takeover } from '@baton/zkfc'
+import type { ControllerReport, Pause, TakeoverVerdict } from '@baton/zkfc'
 
 export type Answer<T> =
   | { readonly kind: 'answered'; readonly value: T }
@@ -166,7 +166,7 @@ export interface ControllerFacts {
    */
   readonly answer: Answer<ControllerReport | null>
   /** The controller's answer to whether its NameNode can take over, if it has given one. */
-  readonly takeover?: Takeover | undefined
+  readonly takeover?: TakeoverVerdict | undefined
 }
 
 /** How this NameNode would be fenced. */

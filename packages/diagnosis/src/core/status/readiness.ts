@@ -9,7 +9,7 @@ import {
   judgeTakeover,
   mayLackDataNodesOf,
 } from '@baton/zkfc'
-import type { Obstacle, SafeModeRisk, ServingFacts, Takeover } from '@baton/zkfc'
+import type { Obstacle, SafeModeRisk, ServingFacts, TakeoverVerdict } from '@baton/zkfc'
 import { hostOf, reportOf, valueOf } from './answers.ts'
 import type { NameNodeFacts, NameserviceFacts } from './facts.ts'
 
@@ -30,7 +30,7 @@ function toServingFacts(node: NameNodeFacts): ServingFacts {
  * Returns the answer of a standby's controller. Without one, the same definition is applied to what
  * this host can observe. Undefined if `node` is not a standby.
  */
-export function takeoverBy(node: NameNodeFacts, cluster: Cluster): Takeover | undefined {
+export function takeoverBy(node: NameNodeFacts, cluster: Cluster): TakeoverVerdict | undefined {
   const { status, health, controller } = node
   const { nameNodes, election, journalNodes = [] } = cluster
   if (valueOf(status)?.state !== 'standby') return undefined

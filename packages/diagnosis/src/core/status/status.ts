@@ -8,7 +8,7 @@ import type {
   FencingProof,
   Obstacle,
   SafeModeRisk,
-  Takeover,
+  TakeoverVerdict,
 } from '@baton/zkfc'
 import { listRecentActions } from './actions.ts'
 import type { Answer, JournalFault, LastActive, NameNodeFacts, NameserviceFacts } from './facts.ts'
@@ -59,7 +59,7 @@ export interface NameNodeStatus {
   /** Why the NameNode cannot serve clients at once. Null if no reason is known. */
   readonly obstacle: Obstacle | null
   /** Whether this standby can take over. Null if the NameNode is not a standby. */
-  readonly takeover: Takeover | null
+  readonly takeover: TakeoverVerdict | null
   /** The protection of safe mode that would end if this standby took over. Null if none would. */
   readonly safeModeRisk: SafeModeRisk | null
   /** The number of DataNodes that have sent this NameNode a heartbeat recently. */

@@ -329,8 +329,9 @@ class ChangeFinder {
         if (this.#contender === undefined || this.#contender === namenodeId) {
           const holder = holderOf(event, this.#nodes)
           // After a failed try, an unknown holder may be another controller that fails in turn.
-          const isOpen = holder === undefined && this.#draft?.events.some(isFailedTry) === true
-          if (!isOpen && !this.#isSilent(holder)) this.#close(holder, undefined)
+          const mayFailInTurn =
+            holder === undefined && this.#draft?.events.some(isFailedTry) === true
+          if (!mayFailInTurn && !this.#isSilent(holder)) this.#close(holder, undefined)
         }
         return
       default:
@@ -516,15 +517,15 @@ function lockFree(
 ): string {
   const crumb = find(events, 'breadcrumbRead')
   if (crumb === undefined) {
-    const away = `the controller of ${from} was away`
-    if (to !== undefined && to !== from) return `another NameNode took over while ${away}`
+    const absence = `the controller of ${from} was away`
+    if (to !== undefined && to !== from) return `another NameNode took over while ${absence}`
     // During a pause, a controller may get the lock and release it without activating its NameNode.
     const other = events.find(
       event => event.kind === 'lockAcquired' && event.namenodeId !== from,
     )?.namenodeId
     return other === undefined
-      ? away
-      : `${away}, and the controller of ${other} took the lock but did not make ${other} active`
+      ? absence
+      : `${absence}, and the controller of ${other} took the lock but did not make ${other} active`
   }
   if (crumb.own && crumb.namenodeId === from)
     return `the controller of ${from} was away, and ${from} had to become active again`

@@ -1,7 +1,7 @@
 /*
- * The definition of "can take over". A standby's own controller computes it, because only that
- * controller knows what its host reaches and which configuration it runs with. The kill decision,
- * the handover, the stop of a controller, the commands, the page and the HTTP port read its answer.
+ * A takeover is a standby becoming active in place of another NameNode. This file defines "can take
+ * over". A standby's own controller computes it, because only that controller knows what its host
+ * reaches and which configuration it runs with. Every other decision and command reads its answer.
  * If it gives none, as Hadoop's controller does, the reader passes in the facts that it can observe.
  *
  * | obstacle        | the takeover would fail or serve no data, because                         |
@@ -53,7 +53,7 @@ export interface TakeoverFacts {
   readonly isHealthy?: boolean
 }
 
-export interface Takeover {
+export interface TakeoverVerdict {
   /** True if there is no obstacle but a lag. The NameNode loads the missing edits first. */
   readonly isPossible: boolean
   readonly obstacles: readonly Obstacle[]
@@ -67,7 +67,7 @@ export interface Takeover {
 export const TAKEOVER_CHECK_MS = 2000
 export const TAKEOVER_ANSWER_MS = TAKEOVER_CHECK_MS + 1000
 
-export function judgeTakeover(facts: TakeoverFacts, isConfirmed: boolean): Takeover {
+export function judgeTakeover(facts: TakeoverFacts, isConfirmed: boolean): TakeoverVerdict {
   const { nameNode, others } = facts
   const obstacles = [
     ...CHECKS.flatMap(([kind, check]) => {
@@ -82,7 +82,7 @@ export function judgeTakeover(facts: TakeoverFacts, isConfirmed: boolean): Takeo
 }
 
 /** True if the NameNode can take over from one that steps down, as in a switchover. */
-export function canTakeHandover({ obstacles }: Takeover): boolean {
+export function canTakeHandover({ obstacles }: TakeoverVerdict): boolean {
   return obstacles.every(({ kind }) => kind === 'lag' || kind === 'fencing')
 }
 

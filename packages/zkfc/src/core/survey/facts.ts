@@ -1,13 +1,13 @@
 /*
  * Facts about the cluster enter the core through the survey. A rule says which facts it wants, and
- * gets them back as one dated input. The driver, `src/name-node/surveyor.ts`, only fetches them: it
+ * gets them back as one dated input. The driver, `src/survey/surveyor.ts`, only fetches them: it
  * has no timer, remembers nothing and decides nothing.
  */
 import type { Channel, Checkpoint, ServiceStatus } from '@baton/hadoop'
 import type { Address, Result } from '@baton/runtime'
 import type { JournalNodeState } from '../edit-log/roll-decision.ts'
 import type { ServingFacts } from '../readiness/readiness.ts'
-import type { Fencing, Takeover } from '../readiness/takeover.ts'
+import type { Fencing, TakeoverVerdict } from '../readiness/takeover.ts'
 import type { Standing } from './standing.ts'
 
 /** A fact is absent if it was not wanted, or if its query has failed or has taken too long. */
@@ -47,7 +47,7 @@ export interface Facts {
 export interface Peer {
   readonly id: string
   /** Undefined if the controller is Hadoop's, or refuses the request. */
-  readonly controller: (Standing & { readonly takeover?: Takeover }) | 'silent' | undefined
+  readonly controller: (Standing & { readonly takeover?: TakeoverVerdict }) | 'silent' | undefined
   /** The state of its NameNode. It is queried only if the controller runs and gives no answer. */
   readonly status?: ServiceStatus | undefined
 }

@@ -3,7 +3,7 @@ import { provesExit } from '../name-node/active-process.ts'
 import { findObstacle, NO_FACTS } from '../readiness/readiness.ts'
 import type { ServingFacts } from '../readiness/readiness.ts'
 import { canTakeHandover, judgeTakeover, TAKEOVER_CHECK_MS } from '../readiness/takeover.ts'
-import type { Takeover } from '../readiness/takeover.ts'
+import type { TakeoverVerdict } from '../readiness/takeover.ts'
 import type { FailoverSettings } from '../settings.ts'
 import type { StepContext } from '../step-context.ts'
 import type { Standing } from './standing.ts'
@@ -56,7 +56,7 @@ export class Successors {
     return { status: ms, ...ofElection, ...ofHost, ...(!isFine && { nameNodes: WEB_MS }) }
   }
 
-  judgeOwn(facts: Facts, controller: Standing): Takeover {
+  judgeOwn(facts: Facts, controller: Standing): TakeoverVerdict {
     const { status, breadcrumb = fail(LATE), unresolved = [], fencing = {}, hungPath } = facts
     const { journalMajority: journal = fail(`no majority of the JournalNodes: ${LATE}`) } = facts
     const { local } = this.#settings
@@ -80,7 +80,7 @@ export class Successors {
   }
 
   /** Returns the answer of another NameNode's controller. Without one, our observations count. */
-  judgePeer({ id, controller, status }: Peer, { unresolved = [] }: Facts): Takeover {
+  judgePeer({ id, controller, status }: Peer, { unresolved = [] }: Facts): TakeoverVerdict {
     if (typeof controller === 'object' && controller.takeover) return controller.takeover
     const seen = this.others.find(other => other.id === id)
     const nameNode = { ...NO_FACTS, ...seen, id, status, safeMode: undefined }
@@ -112,7 +112,7 @@ export class Successors {
    * no NameNode if the takeover failed. So it needs a confirmed answer, and fencing that is known to
    * work unless this controller can prove the exit.
    */
-  #objectTo(id: string, takeover: Takeover, purpose: 'kill' | 'stop'): readonly string[] {
+  #objectTo(id: string, takeover: TakeoverVerdict, purpose: 'kill' | 'stop'): readonly string[] {
     const { isPossible, isConfirmed, canFence, obstacles } = takeover
     const texts = obstacles.map(({ text }) => text)
     if (purpose === 'stop') return canTakeHandover(takeover) ? [] : texts

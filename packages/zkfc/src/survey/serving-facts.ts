@@ -7,8 +7,7 @@ import {
   SAFE_MODE,
 } from '@baton/hadoop'
 import type { WebEndpoint } from '@baton/hadoop'
-import { NO_FACTS } from '../core/readiness/readiness.ts'
-import type { ServingFacts } from '../core/readiness/readiness.ts'
+import { NO_FACTS, type ServingFacts } from '../core/readiness/readiness.ts'
 import { mayProtectBlocks } from '../core/readiness/safe-mode-guard.ts'
 import type { Survey } from '../core/readiness/succession.ts'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { FREEZE_PROBLEMS } from '../process/freeze-problems.ts'
+import { FREEZE_PROBLEMS } from './freeze-problems.ts'
 import { NameNodeProcess } from './name-node-process.ts'
 
 const FOUND = { identity: { pid: 7 } }

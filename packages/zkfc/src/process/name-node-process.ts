@@ -1,15 +1,13 @@
-import { fetchProgress, fetchTxid, fetchThreadDump } from '@baton/hadoop'
-import type { WebEndpoint } from '@baton/hadoop'
+import { fetchProgress, fetchTxid, fetchThreadDump, type WebEndpoint } from '@baton/hadoop'
 import type { Runtime } from '@baton/runtime'
 import type { ZkfcConfig } from '../config/config.ts'
 import type { Effect, InputBody, ProcessIdentity } from '../core/inputs-and-effects.ts'
-import { describeFreezeProblem } from '../core/controller/report.ts'
-import type { FreezeProblem } from '../core/controller/report.ts'
+import { describeFreezeProblem, type FreezeProblem } from '../core/controller/report.ts'
 import type { Facts, Wanted } from '../core/survey/facts.ts'
 import type { EventSender } from '../history/event-sender.ts'
-import { FREEZE_PROBLEMS } from '../process/freeze-problems.ts'
-import type { HaServiceClient } from './ha-service-client.ts'
-import type { Inspection, LocalProcesses } from '../process/local-processes.ts'
+import { FREEZE_PROBLEMS } from './freeze-problems.ts'
+import type { HaServiceClient } from '../name-node/ha-service-client.ts'
+import type { Inspection, LocalProcesses } from './local-processes.ts'
 
 export interface NameNodeProcessOptions {
   readonly runtime: Pick<Runtime, 'clock' | 'network' | 'logger'>

@@ -31,7 +31,7 @@ import type { ServingFacts } from '../core/readiness/readiness.ts'
 import { QUERY_MS } from '../core/survey/facts.ts'
 import type { Facts, Peer, Wanted } from '../core/survey/facts.ts'
 import { CRUMB_NAME } from '../zookeeper/election-znodes.ts'
-import { classifyCallError, fetchServiceStatus } from './ha-service-client.ts'
+import { classifyCallError, fetchServiceStatus } from '../name-node/ha-service-client.ts'
 import { fetchServingFacts } from './serving-facts.ts'
 
 interface Limits {
