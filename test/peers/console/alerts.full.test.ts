@@ -1,4 +1,4 @@
-import { chmodSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { chmodSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { afterEach, beforeEach, expect, test } from 'vitest'
@@ -115,6 +115,38 @@ test('each Prometheus alert about controllers fires when the fault that it descr
   await expectAlert(prometheus, 'BatonNoActiveNameNode')
   await rig.controller('nn2').kill()
   await expectAlert(prometheus, 'BatonControllerDown')
+})
+
+test('each Prometheus alert about the lease fires when the fault that it describes happens', async () => {
+  const rig = await Rig.create('lease-alerts')
+  teardown.add(() => rig.stop())
+  const [first, second] = await freePorts(2)
+  const serve = port => ['-D', `baton.zkfc.http-address=127.0.0.1:${port}`]
+  for (const id of ['nn1', 'nn2']) rig.startNameNode(id)
+  rig.startController('nn1', serve(first))
+  await rig.untilHeard('nn1', 'leaseChanged')
+  await rig.untilActive('nn1')
+  rig.startController('nn2', serve(second))
+  await rig.untilHeard('nn2', 'lockHeldByOther')
+  const prometheus = await Prometheus.start(directory, teardown, { 'baton-zkfc': [first, second] })
+  await until('all is well', async () => (await prometheus.alerts()).length === 0)
+
+  for (const part of [rig.server, rig.journalNode]) part.signal('SIGSTOP')
+  await expectAlert(prometheus, 'BatonNameNodeFrozen')
+  rig.journalNode.signal('SIGCONT')
+  await expectAlert(prometheus, 'BatonNameNodeWasFrozen')
+  rig.server.signal('SIGCONT')
+
+  // The next active NameNode gets no lease, because its controller cannot write the lease file.
+  const active = await rig.untilSettled()
+  const next = active === 'nn1' ? 'nn2' : 'nn1'
+  const file = join(rig.stateDirectory(next), `baton-zkfc/zkfc-mycluster-${next}.lease`)
+  mkdirSync(file)
+  expect(await prometheus.alerts()).not.toContain('BatonNameNodeKilled')
+  rig.nameNode(active).signal('SIGSTOP')
+  await expectAlert(prometheus, 'BatonNameNodeKilled')
+  await expectAlert(prometheus, 'BatonProtectionOff')
+  expect(await prometheus.answers('baton_zkfc_actions_total{action="kill"} == 1')).toBe(true)
 })
 
 test('each Prometheus alert about a coordination server fires when the fault that it describes happens', async () => {

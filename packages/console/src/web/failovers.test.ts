@@ -42,6 +42,27 @@ test('the phases of a failover add up to the time without an active NameNode', (
   ])
 })
 
+test('a failover says that the lease fenced the old NameNode, and has the later kill', () => {
+  const attempt = { method: 'lease', ok: true, cause: 'it has expired', output: '' }
+  const rows = FENCED.toSpliced(5, 0, [5900, 'nn2', 'fencingAttempt', { target: NN1, attempt }])
+  const kill = [60_000, 'nn1', 'leaseChanged', { what: 'ended', cause: 'it was replaced' }]
+  expect(historyFrom([...NN1_ACTIVE, ...rows, kill]).failovers[0]).toMatchObject({
+    fencing: 'nn1 was fenced by the lease of its own controller',
+    isPlanned: false,
+    actions: [
+      { kind: 'leaseTakeover', atMs: 5900, namenodeId: 'nn1' },
+      { kind: 'kill', atMs: 60_000, text: expect.stringContaining('it was replaced') },
+    ],
+  })
+})
+
+test('a requested failover counts as planned until it needs fencing', () => {
+  const asked = [...NN1_ACTIVE, [5000, 'nn2', 'gracefulFailoverRequested', { caller: 'hdfs' }]]
+  const fencing = [5100, 'nn2', 'fencingStarted', { target: NN1, methodCount: 1 }]
+  expect(historyFrom(asked).failovers[0].isPlanned).toBe(true)
+  expect(historyFrom([...asked, fencing]).failovers[0].isPlanned).toBe(false)
+})
+
 test('a failover shows both the observed duration of its outage and the longest possible duration', () => {
   const hung = { from: 'healthy', to: 'notResponding', cause: 'no answer', silentMs: 900 }
   const [, , ...rest] = FENCED
