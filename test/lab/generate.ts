@@ -2,8 +2,9 @@ import { SimRandom } from '@baton/simulation'
 import { LOSSES, NOTICE_SECONDS, STATUS_AHEAD_SECONDS } from './check.ts'
 import { PLAIN_SETUP, SETUPS } from './schedule.ts'
 import type { Action, Schedule, Setup, Step } from './schedule.ts'
+import { missingTrait, TRAITS } from './traits.ts'
 
-/** This many consecutive seeds have the same hosts, so that one cluster can run them all. */
+/** This many consecutive seeds have the same site, so that one cluster can run them all. */
 export const SEEDS_PER_CLUSTER = 10
 
 /**
@@ -11,6 +12,24 @@ export const SEEDS_PER_CLUSTER = 10
  * for a hang, a write to the JournalNodes, and the health check. Some are listed more often.
  */
 const TIMEOUT_SECONDS = [2, 5, 10, 10, 12, 20, 20, 20, 20, 45]
+
+/**
+ * The share of the sites that have each trait. Traits that need further JVMs are rarer. Kerberos is
+ * drawn only for every second site, because the others always have it.
+ */
+const SHARES: Readonly<Record<keyof typeof TRAITS, number>> = {
+  dns: 0.7,
+  kerberos: 0.3,
+  web: 0.5,
+  ports: 0.5,
+  addresses: 0.4,
+  user: 0.6,
+  observer: 0.2,
+  nameservices: 0.2,
+  journal: 0.2,
+  zookeeper: 0.2,
+  clocks: 0.4,
+}
 
 /*
  * In these lists, `a|b` is a choice, N is the number of a NameNode, M that of another NameNode, and
@@ -22,7 +41,6 @@ const FAILURES = [
   'kill|stop|slow|restart jnS|zkS|jn|zk',
   'kill|stop|slow sshdN|datanodes',
   'stop|slow|power-off hostN|hostN|serverS',
-  'fill|freeze hostN|serverS',
   'cut hostN all|servers|serverS|hostM',
   'cut all|namenodes|serverS all',
   'drop hostN|servers all',
@@ -37,6 +55,18 @@ const FAILURES = [
   'pause',
 ]
 
+const OF_THE_SURROUNDINGS = [
+  'kill|stop|stop dns1|dns1|dns',
+  'kill|stop|stop kdc1|kdc1|kdc',
+  'delay dns1|dns 1s|3s|8s',
+  'delay kdc1|kdc 1s|3s|8s',
+  'step-clock hostN -1h|-1m|+1m|+1h',
+  'step-clock hostN|serverS -1h|-1m|+1m|+1h',
+  'forget hostN|serverS|servers|all',
+  'fill|freeze hostN|serverS',
+  'fill-root|fill-root|freeze-root hostN|hostN|serverS',
+]
+
 /** The failures that can move the active role. */
 const OF_THE_ACTIVE = [
   ...Object.keys(LOSSES),
@@ -48,21 +78,38 @@ const OF_THE_ACTIVE = [
   'switchover nn2',
 ]
 
+function drawSite(number: number): Setup {
+  const random = new SimRandom(`cluster ${number}`)
+  const traits = Object.entries(TRAITS).map(([key, [plain, ...others]]) => {
+    const isForced = key === 'kerberos' && number % 2 === 0
+    return [key, random.chance(SHARES[key]) || isForced ? random.pick(others) : plain]
+  })
+  return {
+    ...PLAIN_SETUP,
+    ...Object.fromEntries(traits),
+    namenodes: random.chance(0.3) ? '3' : '2',
+    servers: random.pick(SETUPS.servers),
+  }
+}
+
+/** Returns what a step strikes. Two steps of a schedule must differ in this. */
+function targetOf({ action, args: [word = ''] }: Step, { servers }: Setup): string {
+  const place = servers === 'shared' ? word.replace(/server(?=\d)/, 'host') : word
+  return [/clock|forget|root/.exec(action), place.replace(/^(dns|kdc)\d/, '$1')].join()
+}
+
 /** Returns the schedule of a seed. */
 export function generate(seed: number): Schedule {
-  const cluster = new SimRandom(`cluster ${Math.floor(seed / SEEDS_PER_CLUSTER)}`)
   const random = new SimRandom(`schedule ${seed}`)
   const setup: Setup = {
-    ...PLAIN_SETUP,
-    namenodes: cluster.chance(0.3) ? '3' : '2',
-    servers: cluster.pick(SETUPS.servers),
+    ...drawSite(Math.floor(seed / SEEDS_PER_CLUSTER)),
     fencing: random.pick(SETUPS.fencing),
     clients: random.chance(0.2) ? 'read' : 'write',
   }
   const numbers = setup.namenodes === '3' ? ['1', '2', '3'] : ['1', '2']
-  const targets = new Set<string | undefined>()
+  const targets = new Set<string>()
 
-  /** Draws a failure whose target no other step has. `among` lists the values for N. */
+  /** Draws a failure that the site allows, with a new target. `among` lists the values for N. */
   const draw = (list: readonly string[], among = numbers): Pick<Step, 'action' | 'args'> => {
     const n = random.pick(among)
     const values = {
@@ -74,34 +121,43 @@ export function generate(seed: number): Schedule {
       .pick(list)
       .split(' ')
       .map(word => random.pick(word.split('|')).replace(/[NMS]/, letter => values[letter]))
-    const target = setup.servers === 'shared' ? args[0]?.replace(/server(?=\d)/, 'host') : args[0]
-    if (targets.has(target)) return draw(list, among)
+    const failure = { action: action as Action, args }
+    const target = targetOf(failure, setup)
+    if (targets.has(target) || missingTrait(setup, failure)) return draw(list, among)
     targets.add(target)
-    return { action: action as Action, args }
+    return failure
   }
+  const anyList = (): string[] => random.pick([FAILURES, FAILURES, FAILURES, OF_THE_SURROUNDINGS])
   const duration = (): number => Math.round(random.pick(TIMEOUT_SECONDS) * random.between(0.8, 1.5))
   const during = ({ seconds }: Step): Step => ({
     at: random.int(seconds),
     seconds: duration(),
-    ...draw(FAILURES),
+    ...draw(anyList()),
   })
 
   const overlapping = (): Step[] => {
-    const list = random.pick([FAILURES, OF_THE_ACTIVE])
+    const list = random.pick([anyList(), OF_THE_ACTIVE])
     const first = { at: 0, seconds: duration(), ...draw(list) }
     return [first, ...Array.from({ length: random.int(3) }, () => during(first))]
   }
   const duringFailover = (): Step[] => {
     const first = { at: 0, seconds: Math.max(15, duration()), ...draw(OF_THE_ACTIVE) }
     const third = random.chance(0.3) ? [during(first)] : []
-    return [first, ...third, { at: 'failover', seconds: duration(), ...draw(FAILURES) }]
+    return [first, ...third, { at: 'failover', seconds: duration(), ...draw(anyList()) }]
   }
   /** The active NameNode is lost in a cluster that has had another problem for a while. */
   const weakened = (): Step[] => {
     const [failure, seconds] = random.pick(Object.entries(LOSSES))
     const at = NOTICE_SECONDS + STATUS_AHEAD_SECONDS + 1
     const loss = { at, seconds, ...draw([failure]) }
-    return [{ at: 0, seconds: at + seconds, ...draw(FAILURES, numbers.slice(1)) }, loss]
+    return [{ at: 0, seconds: at + seconds, ...draw(anyList(), numbers.slice(1)) }, loss]
   }
-  return { setup, steps: random.pick([overlapping, overlapping, duringFailover, weakened])() }
+  /** The active NameNode is lost just after the surroundings have failed. */
+  const inBadSurroundings = (): Step[] => {
+    const [failure, seconds] = random.pick(Object.entries(LOSSES))
+    const loss = { at: random.int(4), seconds: seconds + duration(), ...draw([failure]) }
+    return [{ at: 0, seconds: loss.at + loss.seconds, ...draw(OF_THE_SURROUNDINGS) }, loss]
+  }
+  const shapes = [overlapping, overlapping, duringFailover, weakened, inBadSurroundings]
+  return { setup, steps: random.pick(shapes)() }
 }

@@ -1,0 +1,51 @@
+import { expect, test } from 'vitest'
+import { generate, SEEDS_PER_CLUSTER } from './generate.ts'
+import { formatSchedule, parseSchedule, SETUPS } from './schedule.ts'
+import { hadoopSetup, TRAITS } from './traits.ts'
+
+const SCHEDULES = Array.from({ length: 500 }, (_, seed) => generate(seed))
+
+test('a seed always gives the same schedule, and its text replays that schedule', () => {
+  for (const [seed, schedule] of SCHEDULES.entries()) {
+    expect(parseSchedule(formatSchedule(generate(seed)))).toEqual(schedule)
+  }
+})
+
+test('the seeds cover every random action and every trait, with one to three failures', () => {
+  const steps = SCHEDULES.flatMap(schedule => schedule.steps)
+  expect([...new Set(steps.map(({ action }) => action))].sort().join(' ')).toBe(
+    'block cut delay drop fill fill-root forget freeze freeze-root kill lose pause power-off ' +
+      'restart slow step-clock stop switchover',
+  )
+  expect(steps.some(({ at }) => at === 'failover')).toBe(true)
+  expect(new Set(SCHEDULES.map(schedule => schedule.steps.length))).toEqual(new Set([1, 2, 3]))
+  for (const key of ['namenodes', 'servers', 'fencing', ...Object.keys(TRAITS)]) {
+    expect(new Set(SCHEDULES.map(({ setup }) => setup[key]))).toEqual(new Set(SETUPS[key]))
+  }
+})
+
+test('consecutive seeds have the same site', () => {
+  for (const [seed, { setup }] of SCHEDULES.entries()) {
+    const first = SCHEDULES[seed - (seed % SEEDS_PER_CLUSTER)].setup
+    expect(setup).toEqual({ ...first, fencing: setup.fencing, clients: setup.clients })
+  }
+})
+
+test('at least half of any twenty consecutive seeds have Kerberos', () => {
+  for (let from = 0; from + 20 <= SCHEDULES.length; from++) {
+    const secured = SCHEDULES.slice(from, from + 20).filter(each => each.setup.kerberos !== 'none')
+    expect(secured.length).toBeGreaterThanOrEqual(10)
+  }
+})
+
+test.for([
+  ['setup dns=apart\nstop dns1', 'hadoop apache'],
+  ['setup\nfreeze server2', 'hadoop apache'],
+  ['setup kerberos=host1\npower-off host1', 'hadoop apache'],
+  ['setup dns=host1\ncut host2 all', 'baton baton'],
+  ['setup dns=apart\npower-off host1', 'baton baton'],
+  ['setup journal=hadoop\nkill nn1', 'hadoop baton'],
+])('the run of %j with the controllers of Hadoop has the servers %j', ([text, servers]) => {
+  const { journal, zookeeper } = hadoopSetup(parseSchedule(text))
+  expect(`${journal} ${zookeeper}`).toBe(servers)
+})
