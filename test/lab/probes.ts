@@ -42,7 +42,7 @@ export async function logIn(site: Site): Promise<LogIn | undefined> {
     ['hadoop.security.service.user.name.key.pattern', '*'],
     ['ipc.client.bind.wildcard.addr', 'true'],
   ])
-  const network = { resolve: async (ip: string) => [ip], reverse: async () => [] }
+  const network = { resolve: async (ip: string) => [ip], reverse: async (ip: string) => ip }
   const runtime = { clock: createNodeRuntime().clock, network }
   return openKerberosLogIn({ conf, runtime, credential: 'ticketCache' })
 }
