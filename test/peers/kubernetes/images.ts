@@ -15,7 +15,8 @@ const STAND_INS = {
   'hadoop-user-1001': ['apache/hadoop:3.5.0'],
   prometheus: ['prom/prometheus:v3.5.0'],
 }
-const JAVA_MODULES = 'java.se,jdk.crypto.ec,jdk.management,jdk.security.auth,jdk.unsupported'
+const JAVA_MODULES =
+  'java.se,jdk.crypto.ec,jdk.management,jdk.security.auth,jdk.security.jgss,jdk.unsupported'
 
 /** Makes the stand-ins for all images that are not Baton's. */
 export async function pushStandIns({ control }: Cluster): Promise<void> {
