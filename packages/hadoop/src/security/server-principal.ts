@@ -19,7 +19,7 @@ const NAMENODE = {
    */
   pattern: 'hadoop.security.service.user.name.key.pattern',
 }
-const JOURNALNODE = {
+export const JOURNALNODE = {
   principal: 'dfs.journalnode.kerberos.principal',
   pattern: 'dfs.journalnode.kerberos.principal.pattern',
 }

@@ -3,6 +3,7 @@ import { ZooKeeperError } from '@baton/client'
 import type { ZooKeeper } from '@baton/client'
 import {
   COMMON_KEYS,
+  fatalJournalLookups,
   fetchCheckpoint,
   fetchNumber,
   fetchPendingReportCount,
@@ -214,10 +215,11 @@ function askFirstPeers(s: Sources, limitMs: number): Promise<readonly Peer[]> {
 /** Baton goes on with a remembered address if the name servers fail, but a NameNode does not. */
 async function findUnresolved(s: Sources, limitMs: number): Promise<readonly string[]> {
   const { clock, network } = s.runtime
-  const hosts = [...new Set(s.journal?.configured.map(({ host }) => host))]
+  const hosts = s.journal?.configured.map(({ host }) => host) ?? []
   const found = await Promise.all(hosts.map(host => within(clock, limitMs, lookUp(s, host))))
   const failed = network.slowLookups().flatMap(({ name, hasFailed }) => (hasFailed ? name : []))
-  return hosts.filter((host, at) => found[at]?.length === 0 || failed.includes(host))
+  const lost = [...failed, ...hosts.filter((_, at) => found[at]?.length === 0)]
+  return fatalJournalLookups(s.local.conf, hosts, host => lost.includes(host))
 }
 
 function lookUp({ runtime }: Sources, host: string): Promise<readonly string[]> {
