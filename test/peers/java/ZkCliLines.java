@@ -47,8 +47,11 @@ public class ZkCliLines {
   }
 
   private static String text(ByteArrayOutputStream stream) {
-    String text = Base64.getEncoder().encodeToString(stream.toByteArray());
-    stream.reset();
-    return text;
+    // Another thread prints the watch events. Without the lock, the reset could drop one of them.
+    synchronized (stream) {
+      String text = Base64.getEncoder().encodeToString(stream.toByteArray());
+      stream.reset();
+      return text;
+    }
   }
 }
