@@ -63,7 +63,7 @@ export function topology(status: NameserviceStatus): Element {
       column(journals),
       talk('left', 'edits', journals, nameNodes),
       column(nameNodes),
-      talk('left', 'health, role', nameNodes, controllers),
+      talk('left', 'health', nameNodes, controllers),
       column(controllers),
       talk('right', 'lock', controllers, servers),
       column(servers),

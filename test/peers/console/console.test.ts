@@ -78,7 +78,7 @@ test("the console's web page escapes text from servers, fits every window width,
     hostLoss: { text: says },
     actions: [{ kind: 'kill', atMs: 0, text: says }],
     lastActive: { namenodeId: says, untilMs: Date.now(), outage: says },
-    findings: [{ severity: 'critical', about: says, why: says, remedy: says }],
+    findings: [{ rule: says, severity: 'critical', about: says, why: says, remedy: says }],
     nameNodes: [{ ...nameNode, software, webUrl: 'javascript:1', fencing: null }],
     coordinationServers: [{ address: says, software, mode: says }],
     journalNodes: [{ address: says, software, lastTxid: null, faults: [], silence: says }],
@@ -95,7 +95,7 @@ test("the console's web page escapes text from servers, fits every window width,
     expect(await page.evaluate(beyondMargin), `at ${width} pixels`).toEqual([])
   }
   await served?.close()
-  await page.getByText('The console does not answer.').waitFor()
+  await page.locator('.connection', { hasText: 'The console does not answer.' }).waitFor()
 })
 
 test('the console draws each failover as a bar whose length is proportional to the time without an active NameNode', async () => {
@@ -243,6 +243,7 @@ async function openWith(statuses, failovers, problems = [], poll = async () => s
   served = server
   teardown.add(() => server.close())
   const page = await browser.newPage()
+  page.on('pageerror', error => expect.soft(error, 'an error in the page').toBeUndefined())
   await page.goto(`http://127.0.0.1:${server.address.port}`)
   return page
 }
