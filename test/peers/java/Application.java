@@ -2,6 +2,7 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.URI;
+import java.security.PrivilegedExceptionAction;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -20,6 +21,7 @@ import org.apache.hadoop.hdfs.CannotObtainBlockLengthException;
 import org.apache.hadoop.hdfs.DistributedFileSystem;
 import org.apache.hadoop.hdfs.HdfsConfiguration;
 import org.apache.hadoop.hdfs.protocol.HdfsFileStatus;
+import org.apache.hadoop.security.UserGroupInformation;
 
 /**
  * Application ROOT WORK:REST_MS,... [KEY=VALUE]...: uses HDFS through Hadoop's own client, and never
@@ -204,8 +206,12 @@ public class Application {
     mkdirs(fs, directory);
     if (secondClient == null) {
       // Hadoop shares a connection only between calls of the same user object.
+      UserGroupInformation user = UserGroupInformation.isSecurityEnabled()
+          ? UserGroupInformation.getUGIFromTicketCache(null, null)
+          : UserGroupInformation.createRemoteUser(System.getProperty("user.name"));
+      PrivilegedExceptionAction<FileSystem> open = () -> FileSystem.get(fs.getUri(), fs.getConf());
       try {
-        secondClient = FileSystem.get(fs.getUri(), fs.getConf(), System.getProperty("user.name"));
+        secondClient = user.doAs(open);
       } catch (InterruptedException interrupted) {
         throw new IOException(interrupted);
       }
