@@ -1,4 +1,4 @@
-/** Checks that the pages lead where they say, and name only keys and commands that exist. */
+/** Checks that the pages lead where they say, name only what exists, and stay short. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { SERVER_SETTINGS } from '@baton/server'
@@ -6,7 +6,8 @@ import { expect, test } from 'vitest'
 import { SITE_SETTINGS } from '../packages/diagnosis/src/core/known-keys.ts'
 import { ROOT } from './harness/paths.ts'
 
-const MANUAL_WORDS_MAX = 20_000
+/** The limit for the manual, and again for all other pages together. */
+const WORDS_MAX = 20_000
 
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8')
 const exists = (path: string): boolean => existsSync(join(ROOT, path))
@@ -20,9 +21,14 @@ const PAGES = [
   ...['.', 'packages', ...PACKAGES].map(folder => join(folder, 'README.md')).filter(exists),
   ...['test', '.github'].filter(exists).flatMap(filesIn),
 ].filter(path => path.endsWith('.md'))
-const SOURCES = [...PACKAGES.map(folder => join(folder, 'src')).filter(exists), 'test', 'deploy']
+const FILES = [
+  ...PACKAGES.flatMap(folder => ['src', 'test', 'page'].map(name => join(folder, name))),
+  'test',
+  'deploy',
+]
+  .filter(exists)
   .flatMap(filesIn)
-  .filter(path => /\.(ts|ya?ml|sh|j2|xml|service)$/.test(path))
+const SOURCES = FILES.filter(path => /\.(ts|ya?ml|sh|j2|xml|service)$/.test(path))
 
 const CODE_BLOCK = /^ *```[\s\S]*?^ *```/gm
 
@@ -83,7 +89,8 @@ test('every command and long option in the manual exists', () => {
   const known = new Set(read('test/surface/public-surface.txt').split('\n'))
   // The words of a command line end at a quote, a comment, a pipe or the next command.
   const commandLine = /(?<=^ *|`|\$ |&& |hdfs |env )baton ([a-z][^`'"#|&\n]*)/gm
-  const wrong = findWrong(['README.md', ...MANUAL], commandLine, ([, line]) => {
+  const written = ['README.md', ...MANUAL].filter(page => page !== 'deploy/commands.md')
+  const wrong = findWrong(written, commandLine, ([, line]) => {
     const [first, second, ...rest] = line.trim().split(/ +/)
     const withSubcommand = `baton ${first} ${second}`
     const name = known.has(`command ${withSubcommand}`) ? withSubcommand : `baton ${first}`
@@ -95,11 +102,26 @@ test('every command and long option in the manual exists', () => {
   expect(wrong).toEqual([])
 })
 
-test(`the manual has at most ${MANUAL_WORDS_MAX} words, without its generated lists of keys`, () => {
-  const words = MANUAL.flatMap(page =>
-    read(page)
-      .replaceAll(/<!--generated:.*?<!--end-->/gs, '')
-      .match(/\S+/g),
+/** Counts as `wc -w` does. Generated references do not count, but samples of output do. */
+function countWords(pages: readonly string[]): number {
+  const text = pages.map(read).join('\n')
+  return text.replaceAll(/<!--generated:.*?<!--end-->/gs, '').match(/\S+/g)?.length ?? 0
+}
+
+test(`the written pages of the manual have at most ${WORDS_MAX} words`, () => {
+  expect(countWords(MANUAL)).toBeLessThanOrEqual(WORDS_MAX)
+})
+
+test(`the pages outside the manual have at most ${WORDS_MAX} words`, () => {
+  expect(countWords(PAGES.filter(page => !MANUAL.includes(page)))).toBeLessThanOrEqual(WORDS_MAX)
+})
+
+test('every source file that a page names exists', () => {
+  const isThere = (name: string): boolean => FILES.some(path => `/${path}`.endsWith(`/${name}`))
+  const wrong = findWrong(
+    PAGES,
+    /(?<=`)[\w/-]+(?:\.full)?(?:\.test)?\.ts(?=`)/g,
+    ([name]) => name.includes('NAME') || isThere(name),
   )
-  expect(words.length).toBeLessThanOrEqual(MANUAL_WORDS_MAX)
+  expect(wrong).toEqual([])
 })

@@ -42,6 +42,7 @@ const SLOW = [
   'packages/zkfc/src/zookeeper/{disk-faults,owner-watch}.test.ts',
   'test/e2e/failover.test.ts',
   'test/fuzz/parsers.test.ts',
+  'test/manual/{references,samples}.test.ts',
   'test/modelcheck/lease/lease-model.test.ts',
   'test/simulation/{simulation,*/*}.test.ts',
 ]

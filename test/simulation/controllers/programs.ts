@@ -214,7 +214,7 @@ const SIGNALS = {
 }
 
 /** A fake `LocalProcesses` that reports the true state of the simulated host. */
-function localProcesses(cluster, id) {
+export function localProcesses(cluster, id) {
   const host = cluster.sim.host(id)
   const bootId = () => `boot-${host.bootCount}`
   const running = () => cluster.nameNodes.get(id)?.process

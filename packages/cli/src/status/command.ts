@@ -19,7 +19,7 @@ export function statusCommand(): BatonCommand {
 The command changes nothing, and takes some seconds at most. Run it on the host of a NameNode as the
 NameNode's user (sudo -u hdfs baton status). It can then also test whether fencing would work.
 
-The last line estimates how long a failover would take if the active NameNode's host were lost. It counts
+One line estimates how long a failover would take if the active NameNode's host were lost. It counts
 the session timeout, the lease, an election if that host leads the ensemble (10 s for ZooKeeper's), the
 time limits of fencing scripts, and the edits that the standby lacks, at 20,000 a second.
 

@@ -1,25 +1,18 @@
-/*
- * Generates the parts of deploy/settings.md that stand between `<!--generated:NAME-->` and
- * `<!--end-->`. To write them again, run `npm test -- settings-page --update`.
- */
+/* Generates the tables of deploy/settings.md from the rows of the keys. */
+import { SITE_SETTINGS } from '@baton/diagnosis/settings'
 import { HADOOP_SETTINGS } from '@baton/hadoop'
 import type { Setting } from '@baton/runtime/settings'
 import { SERVER_SETTINGS } from '@baton/server'
-import { readFileSync } from 'node:fs'
-import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
-import { SITE_SETTINGS } from '@baton/diagnosis/settings'
+import { expectParts, markdownTable } from './generated.ts'
 
-const PAGE = fileURLToPath(new URL('../../../deploy/settings.md', import.meta.url))
 const isOwn = ({ key }: Setting): boolean => key.startsWith('baton.')
 
 /** Sorts the keys by name. A key that several commands read has one row. */
 function table(settings: readonly Setting[], columns: Record<string, (one: Setting) => string>) {
   const byKey = new Map(settings.map(one => [one.key, one]))
   const sorted = [...byKey.values()].sort((a, b) => a.key.localeCompare(b.key, 'en'))
-  const head = Object.keys(columns)
-  const rows = sorted.map(one => Object.values(columns).map(cell => cell(one)))
-  return [head, head.map(() => '---'), ...rows].map(cells => `| ${cells.join(' | ')} |`).join('\n')
+  return markdownTable(sorted, columns)
 }
 
 const key = (one: Setting) => `\`${one.key}\``
@@ -45,14 +38,5 @@ test("each of Baton's own keys has a unit and a reason", () => {
 })
 
 test('deploy/settings.md shows the keys that the code defines', async () => {
-  let page = readFileSync(PAGE, 'utf8')
-  for (const [name, text] of Object.entries(PARTS)) {
-    const start = `<!--generated:${name}-->`
-    expect(page).toContain(start)
-    page = page.replace(
-      new RegExp(`${start}.*?(?=<!--end-->)`, 's'),
-      () => `${start}\n\n${text}\n\n`,
-    )
-  }
-  await expect(page).toMatchFileSnapshot(PAGE)
+  await expectParts('deploy/settings.md', 'generated', PARTS)
 })
