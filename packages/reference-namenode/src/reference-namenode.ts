@@ -60,7 +60,7 @@ import {
   type ReadRequest,
 } from './namespace-protocol.ts'
 import { SharedJournal, type JournalRuntime } from './shared-journal.ts'
-import { TakeOver } from './take-over.ts'
+import { JournalAcquisition } from './journal-acquisition.ts'
 
 export interface ReferenceNameNodeOptions {
   readonly runtime: JournalRuntime
@@ -126,7 +126,7 @@ export class ReferenceNameNode {
   #isManualSafeMode: boolean
   readonly #dataNodes: DataNodes
   /** The transition to active that is in progress, if any. */
-  #takeOver: TakeOver | undefined
+  #acquisition: JournalAcquisition | undefined
   #writer: EditLogWriter | undefined
   #web: Awaited<ReturnType<StartHttp>> | undefined
   /**
@@ -369,7 +369,7 @@ export class ReferenceNameNode {
   async #enterActive(): Promise<void> {
     await this.#follower.stop()
     this.#requireRunning()
-    this.#takeOver = new TakeOver({
+    this.#acquisition = new JournalAcquisition({
       shared: this.#shared,
       tailer: this.#tailer,
       logger: this.#logger,
@@ -381,8 +381,8 @@ export class ReferenceNameNode {
         })
       },
     })
-    const writer = await this.#takeOver.run()
-    this.#takeOver = undefined
+    const writer = await this.#acquisition.run()
+    this.#acquisition = undefined
     if (this.#ended) writer.abandon()
     this.#requireRunning()
     this.#writer = writer
@@ -454,7 +454,7 @@ export class ReferenceNameNode {
     this.#ended = true
     if (ended.exitCode === 0) this.#logger.info(ended, 'NameNode is shutting down')
     else this.#logger.error(ended, 'NameNode is aborting')
-    this.#takeOver?.abandon()
+    this.#acquisition?.abandon()
     this.#writer?.abandon()
     this.#resolveEnded(ended)
     for (const server of this.#servers) await server.close()

@@ -41,8 +41,13 @@ function toQuery(options: Options, [number = '1']: readonly string[], nowMs: num
   return { ns, json, since, limit, isWhyNot: whyNot, number: Number(number) }
 }
 
-type Known = Collected & { readonly asked: readonly Asked[] }
-type Show = (given: Query, collected: Known, io: CliIo, conf: Configuration) => Promise<number>
+type EventsAndAnswers = Collected & { readonly asked: readonly Asked[] }
+type Show = (
+  given: Query,
+  collected: EventsAndAnswers,
+  io: CliIo,
+  conf: Configuration,
+) => Promise<number>
 
 export const runHistory: Handler<Options> = invocation => runWithEvents(invocation, list)
 export const runExplain: Handler<Options> = invocation => runWithEvents(invocation, explain)
@@ -88,7 +93,7 @@ function numbered({ events, nodes }: Collected): readonly Numbered[] {
 
 async function list(
   { since, limit, json }: Query,
-  collected: Known,
+  collected: EventsAndAnswers,
   io: CliIo,
   conf: Configuration,
 ): Promise<number> {
@@ -137,7 +142,7 @@ async function withOutage(
   return status?.lastActive ? { ...one, outage: status.lastActive.outage } : one
 }
 
-async function explain(given: Query, collected: Known, io: CliIo): Promise<number> {
+async function explain(given: Query, collected: EventsAndAnswers, io: CliIo): Promise<number> {
   const { number } = given
   const changes = numbered(collected)
   const found = changes[number - 1]

@@ -1,6 +1,6 @@
 import { durationText } from '@baton/runtime'
 import { describeChange, describeWithoutId, fencingOutput, withoutActiveText } from '@baton/zkfc'
-import type { AutomaticAction, ControllerEvent, Finding, RoleChange } from '@baton/zkfc'
+import type { AutomaticAction, ControllerEvent, RoleExplanation, RoleChange } from '@baton/zkfc'
 import { linesText, table } from '../shared/io/print.ts'
 import { plain } from '../shared/io/text-page.ts'
 
@@ -118,7 +118,7 @@ function stepRows(event: ControllerEvent): readonly (readonly string[])[] {
   return [[time, event.namenodeId, describeWithoutId(event)], ...outputRows]
 }
 
-export function renderWhyNot(findings: readonly Finding[]): string {
+export function renderWhyNot(findings: readonly RoleExplanation[]): string {
   return findings
     .map(({ namenodeId, since, reason, advice }) => {
       const todo = advice === undefined ? '' : `  -> ${advice}\n`

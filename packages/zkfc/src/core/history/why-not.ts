@@ -5,7 +5,7 @@ import { updateView } from './controller-view.ts'
 import type { ControllerView } from './controller-view.ts'
 
 /** Explains why a controller's NameNode is active now, or why it is not. */
-export interface Finding {
+export interface RoleExplanation {
   readonly nameserviceId: string
   readonly namenodeId: string
   /** The wall-clock time since which `reason` has applied. */
@@ -15,7 +15,7 @@ export interface Finding {
   readonly advice?: string
 }
 
-type Reason = Pick<Finding, 'since' | 'reason' | 'advice'>
+type Reason = Pick<RoleExplanation, 'since' | 'reason' | 'advice'>
 type Row = (view: ControllerView, others: readonly ControllerView[]) => Reason | false | undefined
 
 /** The possible reasons why a NameNode is or is not active. The first that applies is reported. */
@@ -143,7 +143,7 @@ export function whyNot(
   nodes: NameNodeIds = {},
   stopped: ReadonlySet<string> = new Set(),
   silent: ReadonlySet<string> = new Set(),
-): readonly Finding[] {
+): readonly RoleExplanation[] {
   const views = new Map<string, ControllerView>()
   for (const event of events) {
     const name = `${event.nameserviceId} ${event.namenodeId}`

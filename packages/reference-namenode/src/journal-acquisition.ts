@@ -9,7 +9,7 @@ import type { EditLogTailer } from './edit-log-tailer.ts'
 import { EditLogWriter } from './edit-log-writer.ts'
 import type { SharedJournal } from './shared-journal.ts'
 
-export interface TakeOverOptions {
+export interface AcquisitionOptions {
   readonly shared: SharedJournal
   /**
    * The object that reads the previous writer's remaining edits from the journal and applies them
@@ -25,8 +25,8 @@ export interface TakeOverOptions {
  * One attempt to become the journal's writer. The attempt can wait a long time for JournalNodes
  * that do not respond. Call `abandon` to cancel it.
  */
-export class TakeOver {
-  readonly #options: TakeOverOptions
+export class JournalAcquisition {
+  readonly #options: AcquisitionOptions
   readonly #journal: QuorumJournal
   #writer: EditLogWriter | undefined
   /**
@@ -36,13 +36,13 @@ export class TakeOver {
    */
   #isRollDue = false
 
-  constructor(options: TakeOverOptions) {
+  constructor(options: AcquisitionOptions) {
     this.#options = options
     this.#journal = options.shared.open(() => this.#onRollWanted())
   }
 
   /**
-   * Runs the takeover; call it only once. Rejects with a `QuorumError` of kind `fenced` if another
+   * Runs the attempt; call it only once. Rejects with a `QuorumError` of kind `fenced` if another
    * NameNode has taken a newer epoch, or of kind `ended` if the attempt was abandoned.
    */
   async run(): Promise<EditLogWriter> {
