@@ -95,7 +95,7 @@ function part({ grade, name, webUrl, state, address, software, facts }: Part): E
       element('span', {}, state),
     ),
     element('p', { class: 'address' }, breakable(address)),
-    facts.map(fact => fact && element('p', { class: 'fact' }, fact)),
+    facts.map(fact => (fact && fact !== state ? element('p', { class: 'fact' }, fact) : undefined)),
     isShown ? element('p', { class: 'software' }, runs) : undefined,
   )
 }

@@ -40,11 +40,16 @@ export function summarize(status: NameserviceStatus, newest: Failover | undefine
 
 /** A planned switchover that takes longer than this is shown like any other outage. */
 const SWITCHOVER_MS_MAX = 20_000
+/** For this long after the end of a switchover, a status may still contain answers from before it. */
+const ANSWER_AGE_MS_MAX = 2_000
 
 /** True if no NameNode is active only because a planned switchover is under way. */
 function isSwitchingOver(status: NameserviceStatus, newest: Failover | undefined): boolean {
   if (status.verdict.outcome !== 'noneActive' || newest?.isPlanned !== true) return false
-  return !newest.isOver && status.atMs - newest.atMs < SWITCHOVER_MS_MAX
+  if (status.atMs - newest.atMs >= SWITCHOVER_MS_MAX) return false
+  if (!newest.isOver) return true
+  const endMs = newest.steps.at(-1)?.atMs ?? newest.atMs
+  return newest.to !== null && status.atMs - endMs < ANSWER_AGE_MS_MAX
 }
 
 /**

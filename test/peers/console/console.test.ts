@@ -169,6 +169,17 @@ test('a planned switchover is not red, unless it takes too long', async () => {
   await page.close()
 })
 
+test('a planned switchover is not red if its end is known before the next status', async () => {
+  const status = hostLost()
+  const steps = [{ atMs: status.atMs - 100, who: 'nn2', what: 'it is active', output: [] }]
+  const ended = failover({ atMs: status.atMs - 1_000, isPlanned: true, steps })
+  const page = await openWith([status], [ended])
+  await page.locator('.verdict.wary', { hasText: 'A planned switchover is under way' }).waitFor()
+  status.atMs += 3_000
+  await page.locator('.verdict.alarm').waitFor()
+  await page.close()
+})
+
 test('while the status is late, the page marks it as old, and does not blame the console', async () => {
   let answers = Promise.resolve([hostLost()])
   const page = await openWith([hostLost()], [], [], () => answers)

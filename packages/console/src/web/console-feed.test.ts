@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { ConsoleFeed } from './console-feed.ts'
 
 /** Runs `body` with a feed whose polls take `lookMs`, and records each poll. */
-async function withFeed(lookMs, body, stateIn = _ => 'active') {
+async function withFeed(lookMs, body, stateIn = _ => 'active', readHistory = undefined) {
   const sim = new Simulation({ seed: 'feed' })
   let isDone = false
   const looks: number[] = []
@@ -15,9 +15,12 @@ async function withFeed(lookMs, body, stateIn = _ => 'active') {
       return [{ number, nameNodes: [{ state: stateIn(number) }] }]
     }
     let history = { problems: [], failovers: [] }
-    const told = () => [history, (history = undefined)][0]
+    const takeHistory = async () => [history, (history = undefined)][0]
     await body({
-      feed: new ConsoleFeed(clock, { poll, history: async () => told() }),
+      feed: new ConsoleFeed(clock, {
+        poll,
+        history: readHistory ? () => readHistory(clock, sleep) : takeHistory,
+      }),
       looks,
       sleep,
     })
@@ -107,3 +110,35 @@ test('while no poll ends, for example because a name server is slow, viewers hea
       expect(one.shown.filter(text => text === 'waiting {}')).toHaveLength(6)
     },
   ))
+
+test.each([
+  [
+    'every NameNode is standby',
+    'standby',
+    100,
+    ['history 0', 'history 300', 'history 400', 'status'],
+  ],
+  ['a NameNode does not answer', null, 600, ['status', 'history 0']],
+  ['the history hangs', 'standby', 60_000, ['waiting', 'status']],
+])(
+  'a status waits briefly for a newer history only if it may show a planned switchover: %s',
+  (_, state, readMs, expected) => {
+    let startMs
+    return withFeed(
+      number => (number === 1 ? 300 : 60_000),
+      async ({ feed, sleep }) => {
+        const one = viewer()
+        feed.join(one)
+        await sleep(readMs > 1_000 ? 2_000 : 900)
+        const brief = one.shown.map(text => text.replace(/ {"begunMs":(\d+)}| {.*/, ' $1').trim())
+        expect(brief).toEqual(expected)
+      },
+      () => state,
+      async (clock, sleep) => {
+        const begunMs = clock.now() - (startMs ??= clock.now())
+        await sleep(readMs)
+        return { begunMs }
+      },
+    )
+  },
+)

@@ -1,4 +1,4 @@
-import type { Cancel, Clock } from '@baton/runtime'
+import { within, type Cancel, type Clock } from '@baton/runtime'
 import type { NameserviceStatus } from '@baton/diagnosis/status'
 import type { ConsoleHistory } from './failovers.ts'
 
@@ -13,6 +13,8 @@ const MOVING_MS = 5_000
 const POLLS_MAX = 3
 /** The longest time for which viewers get no message while a poll is waiting for answers. */
 const QUIET_MS_MAX = 1_500
+/** How long a status that may show a planned switchover waits for the history. */
+const HISTORY_WAIT_MS = 1_500
 
 /** `waiting` has no content. It shows that the console runs, although the next status is late. */
 export type Message = 'status' | 'history' | 'waiting'
@@ -53,7 +55,7 @@ export class ConsoleFeed {
   #begun = 0
   #shownPoll = 0
   #underWay = 0
-  #isReadingHistory = false
+  #historyRead: Promise<void> | undefined
   #current: Promise<void> = Promise.resolve()
 
   constructor(clock: Clock, source: ConsoleSource) {
@@ -119,6 +121,12 @@ export class ConsoleFeed {
     this.#underWay += 1
     try {
       const nameservices = await this.#source.poll()
+      // Only the history says whether a switchover was planned. If the status arrived first, the
+      // page would show an outage for a moment. A read that is under way may have begun too early.
+      if (nameservices.some(mayBeSwitchingOver)) {
+        const newest = this.#readHistory().then(() => this.#readHistory())
+        await within(this.#clock, HISTORY_WAIT_MS, newest)
+      }
       // A slow poll must not overwrite the result of a later one.
       if (number < this.#shownPoll) return
       this.#shownPoll = number
@@ -132,15 +140,13 @@ export class ConsoleFeed {
     }
   }
 
-  async #readHistory(): Promise<void> {
-    if (this.#isReadingHistory) return
-    this.#isReadingHistory = true
-    try {
-      const history = await this.#source.history()
-      if (history !== undefined) this.#show('history', history)
-    } finally {
-      this.#isReadingHistory = false
-    }
+  /** Reads and sends the history, or joins the read that is under way. */
+  #readHistory(): Promise<void> {
+    this.#historyRead ??= this.#source
+      .history()
+      .then(history => history && this.#show('history', history))
+      .finally(() => (this.#historyRead = undefined))
+    return this.#historyRead
   }
 
   #show(message: Message, value: object): void {
@@ -149,4 +155,9 @@ export class ConsoleFeed {
     this.#sentAt = this.#clock.now()
     for (const viewer of this.#viewers) viewer.show(message, text)
   }
+}
+
+/** True if every NameNode answers, and none is active. */
+function mayBeSwitchingOver({ nameNodes }: NameserviceStatus): boolean {
+  return nameNodes.every(({ state }) => state !== null && state !== 'active')
 }
