@@ -1,9 +1,7 @@
-import { openSaslAcceptor } from './clients/sasl/sasl-acceptor.ts'
 import type { Auditor } from './core/requests/audit.ts'
-import { openQuorumAuth } from './quorum-auth/quorum-auth.ts'
-import { openNetworks } from './network/networks.ts'
 import { openAuditLog } from './node/audit-log.ts'
 import { nodeProcessFacts } from './node/node-process-facts.ts'
+import { prepareServer } from './prepare-server.ts'
 import { EnsembleMember } from './quorum-server.ts'
 import type { ServerOptions } from './config/server-options.ts'
 import type { RunningServer } from './server.ts'
@@ -32,7 +30,8 @@ export { waitForOwnName } from './config/own-name.ts'
 export { SERVER_SETTINGS } from './config/server-settings.ts'
 export { quorumBindAddresses } from './config/quorum-config.ts'
 export { secureClientAddress } from './config/tls-config.ts'
-export { resolveQuorum, withMyId } from './config/my-id.ts'
+export { prepareServer }
+export { parseMyId, resolveQuorum, withMyId } from './config/my-id.ts'
 export type { QuorumConfig } from './config/quorum-config.ts'
 export { readZooCfg } from './config/read-zoo-cfg.ts'
 export { AdminServer } from './admin/admin-server.ts'
@@ -68,14 +67,12 @@ export async function startServer(given: ServerOptions): Promise<RunningServer> 
 }
 
 async function start(given: ServerOptions, audit: Auditor | undefined): Promise<RunningServer> {
-  const { config, runtime } = given
-  const networks = await openNetworks(runtime, config)
-  const saslAcceptor = await openSaslAcceptor({ ...runtime, ...config })
-  const options = { ...given, facts: nodeProcessFacts, audit, networks, saslAcceptor }
-  if (config.quorum === undefined) return startStandalone(options)
-  const quorumAuth = await openQuorumAuth({ ...runtime, config })
+  const { quorum } = given.config
+  const { quorumAuth, ...prepared } = await prepareServer(given)
+  const options = { ...given, ...prepared, facts: nodeProcessFacts, audit }
+  if (quorum === undefined) return startStandalone(options)
   try {
-    return await EnsembleMember.start({ ...options, quorumAuth, quorum: config.quorum })
+    return await EnsembleMember.start({ ...options, quorumAuth, quorum })
   } catch (error) {
     quorumAuth?.close()
     throw error

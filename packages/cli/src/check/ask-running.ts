@@ -10,9 +10,11 @@ import type { ZkfcConfig } from '@baton/zkfc'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { queryStatuses, withWatches } from '../status/watches.ts'
 import { askClocks } from './ask-clocks.ts'
+import { resolveHosts } from './resolve-hosts.ts'
 import {
   nameNodesOf,
   nameservicesOf,
+  parseServerLine,
   type NamedNode,
   type Running,
   type RunningServer,
@@ -44,7 +46,10 @@ export async function askRunning(io: CliIo, site: Site): Promise<Running> {
         nameservicesOf(conf),
       ),
   ])
+  const lines = running.flat().flatMap(({ values }) => [...values].map(line => line.join('=')))
+  const hosts = lines.map(line => parseServerLine(line).host).filter(host => host !== '')
   return {
+    addresses: await resolveHosts(runtime, hosts),
     site,
     statuses,
     servers: running.flat(),

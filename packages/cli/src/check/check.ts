@@ -18,17 +18,19 @@ import {
   RUNNING_RULES,
   SERVER_RULES,
   SITE_RULES,
+  START_RULES,
   toFound,
+  withoutReported,
   type Files,
   type Finding,
   type Severity,
 } from '@baton/diagnosis/check'
 import { clientFindings, clientWaits, renderClientWaits } from './client-advice.ts'
 import { KDC_RULES, readKdcWait } from './kdc-wait.ts'
-import { keytabFindings } from './keytabs.ts'
 import { readFiles } from './read-files.ts'
 import { render } from './render.ts'
 import { findSensitiveFiles, RIGHTS_RULES } from './rights.ts'
+import { tryClientAgent, tryDaemons } from './try-daemons.ts'
 import { nameNodeUnits, UNIT_RULES } from './units.ts'
 
 const EXIT: Readonly<Record<Severity, number>> = { notice: 0, warning: 1, error: 2 }
@@ -60,12 +62,19 @@ export async function runCheck({
   const files = ns === undefined ? all : restrictToNameservice(all, ns)
   if (isEmpty(files)) throw new InputError((await missingConfigurationHint(io, own)).trim())
   const found = client ? unreadableFiles(files) : await checkFiles(io, files)
+  const tried = client ? await tryClientAgent(io, files) : await tryDaemons(io, files, overrides)
+  const refusals = withoutReported([...files.refusals, ...tried.refusals], found)
   const asked = offline || client ? [] : await checkRunningDaemons(io, files)
-  const findings = merged([...(await clientFindings(files)), ...found, ...asked])
+  const findings = merged([
+    ...(await clientFindings(files)),
+    ...applyRules(START_RULES, refusals),
+    ...found,
+    ...asked,
+  ])
   const clients = await clientWaits(files)
   const page = detectPage(io)
-  if (json) printJson(io, { ...toJson(files, findings), clients })
-  else io.stdout(renderClientWaits(clients, page) + render(files, findings, page))
+  if (json) printJson(io, { ...toJson(files, findings), daemons: tried.daemons, clients })
+  else io.stdout(renderClientWaits(clients, page) + render({ ...files, ...tried }, findings, page))
   return Math.max(0, maxOf(findings.map(({ severity }) => EXIT[severity])))
 }
 
@@ -108,7 +117,6 @@ async function checkFiles(io: CliIo, files: Files): Promise<readonly Finding[]> 
     ...differences(files),
     ...applyRules(SERVER_RULES, files),
     ...applyRules(RIGHTS_RULES, await findSensitiveFiles(io, files)),
-    ...(here === undefined ? [] : await keytabFindings(io, here)),
     ...(here === undefined ? [] : applyRules(KDC_RULES, await readKdcWait(here.conf, io.env))),
     ...(here === undefined ? [] : applyRules(UNIT_RULES, await nameNodeUnits())),
   ]

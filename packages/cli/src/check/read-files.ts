@@ -2,13 +2,16 @@
 import { ConfigurationError, type ConfigurationProblem } from '@baton/hadoop'
 import { DiskError, parentDirectory, readFile, type Disk } from '@baton/runtime'
 import { ChangedMembershipFile, ConfigError, PersistenceError, readZooCfg } from '@baton/server'
-import type { ServerConfig } from '@baton/server'
-import { textOfFile } from '@baton/security'
+import { parseMyId, withMyId, type ServerConfig } from '@baton/server'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import type { GenericOptions } from '../shared/command-line/generic-options.ts'
 import { loadConfiguration, findConfiguration } from '../shared/cluster/load-configuration.ts'
 import { InputError } from '../shared/command-line/errors.ts'
-import { toFound, type Files, type Found, type Server, type Site } from '@baton/diagnosis/check'
+import { listServerHosts, listSiteHosts, toFound } from '@baton/diagnosis/check'
+import type { Files, Found, Refusal, Server, Site } from '@baton/diagnosis/check'
+import { resolveHosts } from './resolve-hosts.ts'
+import { locate } from './this-host.ts'
+import { listProblems, SERVER } from './try-daemons.ts'
 
 const SITE_FILES = ['core-site.xml', 'hdfs-site.xml']
 const ZOO_CFG = 'zoo.cfg'
@@ -22,6 +25,7 @@ const MYID_BYTES_MAX = 1024
 const ZOO_CFG_BYTES_MAX = 1_048_576
 
 export interface NamedPath {
+  /** Absent if the command line does not say whether the files are this host's or a copy. */
   readonly isHere?: boolean
   readonly name: string
   readonly path: string
@@ -32,6 +36,7 @@ interface Draft {
   readonly disk: Disk
   readonly sites: Site[]
   readonly servers: Server[]
+  readonly refusals: Refusal[]
   readonly problems: (Found & { readonly severity: 'error' | 'warning' })[]
 }
 
@@ -45,7 +50,7 @@ export async function readFiles(
   named: readonly string[],
 ): Promise<Files> {
   const { disk } = await io.runtime()
-  const draft: Draft = { io, disk, sites: [], servers: [], problems: [] }
+  const draft: Draft = { io, disk, sites: [], servers: [], refusals: [], problems: [] }
   const { directory, files = [] } = await findConfiguration(disk, io, own)
   if (directory !== undefined && named.length === 0) await requireSite(disk, directory)
   if (directory !== undefined || files.length > 0 || own.overrides.length > 0) {
@@ -70,7 +75,17 @@ export async function readFiles(
     await readSite(draft, location, { conf: location.path, overrides: [] }, false)
   }
   await readServers(draft, distinct(zooCfgs))
-  return draft
+  return { ...draft, addresses: await resolveHosts(await io.runtime(), listHosts(draft)) }
+}
+
+function listHosts(draft: Draft): readonly string[] {
+  try {
+    return [...listServerHosts(draft), ...listSiteHosts(draft)]
+  } catch (error) {
+    // The rules that compare the hosts meet the same error, and report it.
+    if (error instanceof ConfigurationError) return []
+    throw error
+  }
 }
 
 /**
@@ -112,10 +127,14 @@ async function readSite(
 }
 
 async function readServers(draft: Draft, locations: readonly NamedPath[]): Promise<void> {
-  const found: Pick<Server, 'name' | 'config' | 'isHere'>[] = []
-  for (const { name, path, isHere = false } of locations) {
+  const named = locations.filter(({ isHere }) => isHere !== true)
+  const found: (Pick<Server, 'config'> & NamedPath)[] = []
+  for (const location of locations) {
+    const { path, isHere: mayBeHere = named.length === 1 } = location
     try {
-      found.push({ name, isHere, config: await readZooCfg(draft.disk, path, { isCopy: true }) })
+      const environment = mayBeHere ? draft.io.env : {}
+      const config = await readZooCfg(draft.disk, path, { isCopy: true, environment })
+      found.push({ ...location, config })
     } catch (error) {
       const isKnown = error instanceof ConfigError || error instanceof DiskError
       if (!isKnown) throw error
@@ -132,17 +151,31 @@ async function readServers(draft: Draft, locations: readonly NamedPath[]): Promi
       }
     }
   }
-  const directories = found.map(({ config }) => config.dataDir)
-  for (const server of found) {
-    const { config } = server
-    const isOnly = directories.filter(one => one === config.dataDir).length === 1
+  for (const { name, config, isHere: isKnownHere } of found) {
+    const sharing = found.filter(one => one.config.dataDir === config.dataDir)
     // The files being checked may come from several hosts, and several zoo.cfg files may name the
     // same dataDir. It is then unknown which server the local directory at that path belongs to. So
     // read myid and the stored membership from dataDir only if a single zoo.cfg names it.
-    const locations = [parentDirectory(config.file), ...(isOnly ? [config.dataDir] : [])]
+    const isOnly = sharing.length === 1
+    const beside = await readMyId(draft, config, parentDirectory(config.file))
+    const stored = await readMyId(draft, config, config.dataDir)
+    const isHere =
+      isKnownHere ??
+      (sharing.filter(one => one.isHere !== true).length === 1 &&
+        (stored === undefined
+          ? beside === undefined && named.length === 1 && (await namesThisHost(draft.io, config))
+          : (beside ?? stored).id === stored.id))
+    const myId = beside ?? (isOnly ? stored : undefined)
+    for (const refusal of myId?.refusals ?? []) draft.refusals.push(refusal)
     const changedMembership = isOnly ? await readChangedMembership(draft.disk, config) : undefined
-    draft.servers.push({ ...server, changedMembership, myId: await readMyId(draft, locations) })
+    draft.servers.push({ name, config, isHere, changedMembership, myId: myId?.id })
   }
+}
+
+/** True for a standalone server, and for an ensemble with a member on this host. */
+async function namesThisHost(io: CliIo, { quorum }: ServerConfig): Promise<boolean> {
+  const hosts = [...(quorum?.verifier.servers.values() ?? [])].map(one => one.quorumAddress.host)
+  return hosts.length === 0 || (await locate(io, hosts)) === 'here'
 }
 
 async function readChangedMembership(
@@ -161,37 +194,27 @@ async function readChangedMembership(
   }
 }
 
+/** Reads and validates the file `myid` in a directory. Returns undefined if it cannot be read. */
 async function readMyId(
-  { disk, problems }: Draft,
-  directories: readonly string[],
-): Promise<number | undefined> {
-  for (const directory of directories) {
-    const file = join(directory, 'myid')
-    try {
-      const bytes = await readFile(disk, file, MYID_BYTES_MAX)
-      if (bytes === undefined) continue
-      const text = textOfFile(bytes).trim()
-      if (/^\d{1,16}$/.test(text)) return Number(text)
-      const why = `"${text}" is not a number, so the server will not start`
-      const remedy = "write the N of this server's server.N line into the file"
-      problems.push({ severity: 'error', key: 'myid', files: [file], why, remedy })
-      return undefined
-    } catch (error) {
-      if (error instanceof RangeError) {
-        const found = {
-          key: 'myid',
-          files: [file],
-          why: error.message,
-          remedy: 'write the file again',
-        }
-        problems.push({ severity: 'error', ...found })
-        return undefined
-      }
-      // Skip a myid file that cannot be read: often only the server's user may read that directory.
-      if (!(error instanceof DiskError)) throw error
-    }
+  { disk }: Draft,
+  config: ServerConfig,
+  directory: string,
+): Promise<{ readonly id: number | undefined; readonly refusals: readonly Refusal[] } | undefined> {
+  if (config.quorum === undefined) return undefined
+  const file = join(directory, 'myid')
+  let id: number | undefined
+  try {
+    const bytes = await readFile(disk, file, MYID_BYTES_MAX)
+    if (bytes === undefined) return undefined
+    id = parseMyId(bytes, file, config)
+    withMyId(config, id)
+    return { id, refusals: [] }
+  } catch (error) {
+    // Often only the server's user may read that directory.
+    if (error instanceof DiskError) return undefined
+    const common = { daemon: SERVER.name, files: [file, config.file] }
+    return { id, refusals: listProblems(error).map(({ key, why }) => ({ ...common, key, why })) }
   }
-  return undefined
 }
 
 /** Expands an argument `NAME=PATH` or `PATH` into the configurations at or below that path. */
@@ -200,8 +223,9 @@ async function expandArgument(disk: Disk, arg: string): Promise<readonly NamedPa
   const found = await disk.stat(path)
   if (found === undefined) throw new InputError(`${path}: no such file or directory`)
   const name = given ?? baseName(path)
+  const place = given === undefined ? {} : { isHere: false }
   if (!found.isDirectory) {
-    if (!path.endsWith('.xml')) return [{ name, path }]
+    if (!path.endsWith('.xml')) return [{ name, path, ...place }]
     throw new InputError(
       `${path} is a single XML file: give the directory that contains it instead`,
     )
@@ -213,7 +237,7 @@ async function expandArgument(disk: Disk, arg: string): Promise<readonly NamedPa
   }
   return locations.map(location => {
     const [below = ''] = location.slice(path.length).split('/').filter(Boolean)
-    return { name: below === '' ? name : below, path: location }
+    return { name: below === '' ? name : below, path: location, ...place }
   })
 }
 
@@ -237,7 +261,9 @@ async function search(disk: Disk, path: string, depth: number): Promise<readonly
  * used as their names instead.
  */
 function distinct(locations: readonly NamedPath[]): readonly NamedPath[] {
-  const each = [...new Map(locations.map(location => [location.path, location])).values()]
+  const each = locations.filter(
+    (one, at) => locations.findIndex(({ path }) => path === one.path) === at,
+  )
   return each.map(location => {
     const isOnly = each.filter(({ name }) => name === location.name).length === 1
     return isOnly ? location : { ...location, name: location.path }

@@ -6,6 +6,7 @@ import { listCauses } from '@baton/diagnosis/findings'
 import { linesText } from '../shared/io/print.ts'
 import { findingLines, wrap, type Colour, type Page } from '../shared/io/text-page.ts'
 import { SEVERITIES, type Files, type Finding, type Severity } from '@baton/diagnosis/check'
+import type { Tried } from './try-daemons.ts'
 
 const COLOURS: Readonly<Record<Severity, Colour>> = {
   error: 'red',
@@ -14,7 +15,7 @@ const COLOURS: Readonly<Record<Severity, Colour>> = {
 }
 
 export function render(
-  { sites, servers }: Files,
+  { sites, servers, daemons }: Files & Pick<Tried, 'daemons'>,
   findings: readonly Finding[],
   page: Page,
 ): string {
@@ -26,6 +27,9 @@ export function render(
   const lines = [
     ...causes.flatMap(finding => [...renderFinding(finding, page), '']),
     ...wrap(`checked: ${checked.join(', ')}`, page, '  '),
+    ...(daemons.length === 0
+      ? []
+      : wrap(`checked for a start on this host: ${daemons.join(', ')}`, page, '  ')),
     countBySeverity(causes),
   ]
   return linesText(lines)

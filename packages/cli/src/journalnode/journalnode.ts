@@ -1,16 +1,8 @@
-import { ConfigurationError, requireOffered } from '@baton/hadoop'
-import {
-  httpFetch,
-  JournalNode,
-  moveLiteralDirectories,
-  openWebPorts,
-  readJournalNodeConfig,
-  secureJournalNode,
-} from '@baton/journal'
+import { ConfigurationError } from '@baton/hadoop'
+import { httpFetch, JournalNode, moveLiteralDirectories } from '@baton/journal'
 import { nodeFigures } from '@baton/journal/node'
 import { BUILD, DiskError, NetworkError } from '@baton/runtime'
-import type { StartHttp, TlsSource } from '@baton/runtime'
-import { createLogger, loadExec, NodeDisk, nodeHttp } from '@baton/runtime/node'
+import { createLogger, loadExec, NodeDisk } from '@baton/runtime/node'
 import { untilSignal, userName, type CliIo } from '../shared/io/cli-io.ts'
 import type { GenericOptions } from '../shared/command-line/generic-options.ts'
 import {
@@ -20,6 +12,7 @@ import {
 import { LOG_LEVEL } from '@baton/diagnosis/settings'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { logStateOnQuit } from '../shared/processes/state-report.ts'
+import { prepareJournalNode, readJournalNodeSettings } from './prepare-journal-node.ts'
 
 const EDITS_DIR = 'dfs.journalnode.edits.dir'
 
@@ -66,30 +59,19 @@ async function serve(io: CliIo, generic: GenericOptions): Promise<number> {
     const where = `journals are kept in ${conf.get(EDITS_DIR)} (the Hadoop default)`
     io.stderr(`WARN: ${EDITS_DIR} is not set: ${where}. Files in /tmp may be deleted at a reboot\n`)
   }
-  requireOffered(conf, ['rpc', 'rpcServer', 'webServer'])
+  const config = readJournalNodeSettings(conf, text => io.stderr(`WARN: ${text}\n`))
   const logger = await createLogger({
     level: conf.read(LOG_LEVEL),
     fields: { component: 'journalnode' },
   })
   const describeState = await logStateOnQuit(io, 'journalnode')
-  const config = readJournalNodeConfig(conf, text => io.stderr(`WARN: ${text}\n`))
   const disk = new NodeDisk({ ...config.editsModes, leavesThreadFree: true })
   const runtime = { ...(await io.runtime(logger)), disk }
   await loadExec()
   for (const directory of await moveLiteralDirectories(conf, runtime.disk)) {
     logger.warn({ directory }, `the journals of an earlier version were moved to ${directory}`)
   }
-  const { idleTimeoutMs } = config
-  const makeStart = (tls?: TlsSource): StartHttp => nodeHttp(logger, tls, { idleTimeoutMs })
-  const { startHttp, httpsNetwork } = await openWebPorts({ conf, runtime, config, makeStart })
-  const secured = await secureJournalNode({
-    conf,
-    runtime,
-    config,
-    env: io.env,
-    hostName: io.process.host,
-    startHttp,
-  })
+  const { httpsNetwork, ...secured } = await prepareJournalNode(io, { conf, config, runtime })
   const node = new JournalNode({
     runtime,
     config,

@@ -38,7 +38,7 @@ export async function tryAddresses(network: Network, config: ServerConfig): Prom
   }
 }
 
-function addressesOf(config: ServerConfig): readonly Address[] {
+export function addressesOf(config: ServerConfig): readonly Address[] {
   const { clientAddress, quorum, tls } = config
   const hasOther = tls.secureClientPort >= 0 && !tls.isSecureOnly
   const clients = hasOther ? [clientAddress, secureClientAddress(config)] : [clientAddress]

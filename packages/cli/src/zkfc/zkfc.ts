@@ -1,4 +1,3 @@
-import { REDIS_URL } from '@baton/notifications/settings'
 import { Configuration, ConfigurationError, localIdentity, promoteKeys } from '@baton/hadoop'
 import { JournalEpochs } from '@baton/journal'
 import { createLogger, loadExec, nodeHttp } from '@baton/runtime/node'
@@ -13,6 +12,7 @@ import {
   readConfiguration,
 } from '../shared/cluster/load-configuration.ts'
 import { LOG_LEVEL } from '@baton/diagnosis/settings'
+import { openEventSink } from './event-sink.ts'
 import { createNotifier } from './notify.ts'
 import { logStateOnQuit } from '../shared/processes/state-report.ts'
 
@@ -48,11 +48,7 @@ async function runWith(io: CliIo, generic: GenericOptions): Promise<number> {
   const runtime = await io.runtime(logger)
   const describeState = await logStateOnQuit(io, 'zkfc')
   await loadExec()
-  // Load the Redis client only if the controller is configured to store its events in Redis.
-  const sink =
-    own.read(REDIS_URL) === undefined
-      ? undefined
-      : (await import('@baton/notifications')).createRedisEventSink(own, runtime)
+  const sink = await openEventSink(own, runtime)
   const isController = generic.rest.length === 0 && nameservice !== undefined
   const notifier = isController
     ? await createNotifier({ io, generic, conf: own, runtime, nameservice })

@@ -144,7 +144,8 @@ function onlyMatch(matches: readonly Identity[]): Identity {
   ])
 }
 
-async function localNameNodes(
+/** Lists the NameNodes with an address of this machine, unless the keys already name the local one. */
+export async function localNameNodes(
   conf: Configuration,
   localAddresses: readonly string[],
   resolve: (host: string) => Promise<readonly string[]>,
@@ -217,7 +218,9 @@ export function serviceRpcAddress(
     if (address !== undefined) return address
   }
   const text = `Unable to determine service address for namenode '${namenodeId}'`
-  throw new ConfigurationError([`${text}\n${describeKnownIds(conf, nameserviceId, namenodeId)}`])
+  const key = suffixed(RPC_ADDRESS, nameserviceId, namenodeId)
+  const known = describeKnownIds(conf, nameserviceId, namenodeId)
+  throw new ConfigurationError([{ text: `${text}\n${known}`, key }])
 }
 
 function describeKnownIds(conf: Configuration, nameserviceId: string, namenodeId: string): string {

@@ -85,8 +85,9 @@ export async function openKerberosService(
       const text = `${error.message}: ${why} only the default realm of krb5.conf`
       throw conf.problem(keys.principal, text)
     }
-    if (error instanceof GssError) throw new ConfigurationError([error.message])
-    throw error
+    if (!(error instanceof GssError)) throw error
+    const { message: text } = error
+    throw new ConfigurationError([{ ...conf.explain(keys.keytab, text), text, why: text }])
   }
 }
 

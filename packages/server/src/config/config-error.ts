@@ -7,10 +7,12 @@ export interface ConfigProblem {
 /** An invalid configuration file. `details` lists all its errors, ordered by line. */
 export class ConfigError extends Error {
   override readonly name = 'ConfigError'
+  readonly file: string
   readonly details: readonly ConfigProblem[]
   constructor(file: string, problems: readonly (string | ConfigProblem)[]) {
     const details = problems.map(one => (typeof one === 'string' ? { text: one } : one))
     super(`${file} cannot be used:\n${details.map(({ text }) => `  ${text}`).join('\n')}`)
+    this.file = file
     this.details = details
   }
 

@@ -94,6 +94,8 @@ export interface ServerConfig extends Readonly<Omit<ValuesOf<typeof SERVER_KEYS>
   readonly quorum: QuorumConfig | undefined
   /** The flag that limited the heap of ZooKeeper's JVM, such as `-Xmx32g`. */
   readonly heapFlag?: string | undefined
+  /** True if a script beside zoo.cfg needs a shell and was not run, so its flags are a guess. */
+  readonly mayLackFlags?: boolean
   /** Messages about settings that are ignored, or that are valid but probably a mistake. */
   readonly warnings: readonly string[]
   /** The parts of each of the `warnings` that concerns a single key, by the text of the warning. */

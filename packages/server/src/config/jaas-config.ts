@@ -5,6 +5,7 @@ import { ConfigError } from './config-error.ts'
 import type { ServerConfig } from './config.ts'
 
 const FILE_BYTES_MAX = 1_048_576
+const KEY = 'java.security.auth.login.config'
 const SECTION = 'Server'
 
 /**
@@ -26,8 +27,8 @@ export async function resolveJaas(
   }
   const bytes = await readFile(disk, jaasFile, FILE_BYTES_MAX)
   if (bytes === undefined) {
-    const what = `java.security.auth.login.config=${jaasFile}: no such file`
-    throw new ConfigError(config.file, [what])
+    const what = `${KEY}=${jaasFile}: no such file`
+    throw new ConfigError(config.file, [{ key: KEY, text: what }])
   }
   try {
     const file = new JaasFile(new TextDecoder().decode(bytes), jaasFile, name =>
@@ -39,7 +40,7 @@ export async function resolveJaas(
     return { ...config, auth: { ...auth, sasl: serverIdentity(file, auth), peers } }
   } catch (error) {
     if (!(error instanceof JaasError)) throw error
-    throw new ConfigError(config.file, [error.message])
+    throw new ConfigError(config.file, [{ key: KEY, text: error.message }])
   }
 }
 

@@ -16,6 +16,7 @@ const MYID_BYTES_MAX = 1024
  * normally a server id, but the value 255 in that byte marks a TTL znode.
  */
 const TTL_BYTE = 255
+const RULE = "it must contain the number N of this server's server.N line"
 
 /**
  * Reads `myid` and completes the configuration of a member of an ensemble. Throws `ConfigError` if
@@ -26,27 +27,35 @@ export async function resolveQuorum(disk: Disk, config: ServerConfig): Promise<S
   if (quorum === undefined) return config
   const path = `${config.dataDir}/myid`
   const bytes = await readFile(disk, path, MYID_BYTES_MAX)
-  const known = `it must contain the number N of this server's server.N line in ${config.file}`
   if (bytes === undefined) {
     const isMade = (await disk.stat(config.dataDir)) !== undefined
     const commands = myIdCommands(quorum.verifier, config.dataDir, isMade)
     throw new ConfigError(path, [
-      `the file is missing: ${known}. Create it with one of these commands:`,
+      {
+        key: 'myid',
+        text: `the file is missing: ${RULE} in ${config.file}. Create it with one of these commands:`,
+      },
       ...commands,
     ])
   }
+  return withMyId(config, parseMyId(bytes, path, config))
+}
+
+/** Parses the content of the file `myid` at `path`. Throws `ConfigError`. */
+export function parseMyId(bytes: Uint8Array, path: string, { file }: ServerConfig): number {
   const line = (decoded(path, bytes).split(/\r\n|\n|\r/)[0] ?? '').trim()
-  if (!/^\d{1,16}$/.test(line)) {
-    throw new ConfigError(path, [`"${line}" is not a number: ${known}`])
-  }
-  return withMyId(config, Number(line))
+  if (/^\d{1,16}$/.test(line)) return Number(line)
+  throw new ConfigError(path, [
+    { key: 'myid', text: `"${line}" is not a number: ${RULE} in ${file}` },
+  ])
 }
 
 function decoded(path: string, bytes: Uint8Array): string {
   try {
     return textOfFile(bytes)
   } catch (error) {
-    if (error instanceof RangeError) throw new ConfigError(path, [error.message])
+    if (error instanceof RangeError)
+      throw new ConfigError(path, [{ key: 'myid', text: error.message }])
     throw error
   }
 }
@@ -74,7 +83,9 @@ export function withMyId(config: ServerConfig, myId: number): ServerConfig {
   if (quorum === undefined) return config
   const own = quorum.verifier.servers.get(myId)
   if (own === undefined)
-    throw new ConfigError(`${config.dataDir}/myid`, [unknownServerText(config, myId)])
+    throw new ConfigError(`${config.dataDir}/myid`, [
+      { key: `server.${myId}`, text: unknownServerText(config, myId) },
+    ])
   const problems: string[] = []
   const warnings = [...config.warnings]
   if (config.extendedTypesEnabled && myId >= TTL_BYTE) {

@@ -27,6 +27,8 @@ export interface ReadZooCfgOptions extends Pick<OtherSettings, 'overrides'> {
    * first.
    */
   readonly isCopy?: boolean
+  /** If true, the JAAS file is read even if the flag that names it is only a guess. */
+  readonly guessesJaas?: boolean
 }
 
 const FILE_BYTES_MAX = 1_048_576
@@ -42,7 +44,13 @@ const DEBIAN_DEFAULTS = '/etc/default/zookeeper'
 export async function readZooCfg(
   disk: Disk,
   file: string,
-  { environment = {}, overrides = [], exec, isCopy = false }: ReadZooCfgOptions = {},
+  {
+    environment = {},
+    overrides = [],
+    exec,
+    isCopy = false,
+    guessesJaas = false,
+  }: ReadZooCfgOptions = {},
 ): Promise<ServerConfig> {
   const text = await readText(disk, file)
   if (text === undefined) throw new DiskError('ENOENT', file, 'no such file')
@@ -58,6 +66,7 @@ export async function readZooCfg(
   const config = {
     ...parsed,
     heapFlag: flags.heapFlag,
+    mayLackFlags: !flags.isExact,
     warnings: [...skipped, ...flags.warnings, ...unread, ...parsed.warnings],
   }
   if (isCopy) return config
@@ -66,7 +75,8 @@ export async function readZooCfg(
     ({ key, value }) => [`zookeeper.${key}`, value.trim()] as const,
   )
   const properties = new Map([...flags.properties, ...lines, ...overrides])
-  return resolveQuorum(disk, flags.isExact ? await resolveJaas(disk, config, properties) : config)
+  const readsJaas = flags.isExact || guessesJaas
+  return resolveQuorum(disk, readsJaas ? await resolveJaas(disk, config, properties) : config)
 }
 
 async function readFlagFiles(

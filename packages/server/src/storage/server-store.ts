@@ -1,5 +1,4 @@
 /** Opens and closes a server's store together with the locks on its directories. */
-import { DiskError, type Disk } from '@baton/runtime'
 import type { ServerConfig } from '../config/config.ts'
 import { syncLimitMs } from '../config/quorum-config.ts'
 import { DiskWatch } from './files/disk-watch.ts'
@@ -33,7 +32,6 @@ export async function openServerStore(
   const { runtime, config } = options
   const { disk, logger } = runtime
   for (const directory of new Set([config.dataDir, config.dataLogDir])) {
-    if (!config.dataDirAutocreate) await mustBeThere(disk, `${directory}/version-2`)
     await disk.makeDirectory(directory)
   }
   const lock = await lockDirectories(disk, options)
@@ -74,20 +72,6 @@ function makeDiskWatch(options: ServerOptions): DiskWatch {
     probe: disk => rewriteLockFiles(disk, options),
     directories: [...new Set([config.dataDir, config.dataLogDir])],
   })
-}
-
-/**
- * Throws if the directory is missing. The cause may be an unmounted disk, and the server must not
- * start empty as if it were new.
- */
-async function mustBeThere(disk: Disk, path: string): Promise<void> {
-  if ((await disk.stat(path)) !== undefined) return
-  const remedy = 'create it, or remove datadir.autocreate=false'
-  throw new DiskError(
-    'ENODATA',
-    path,
-    `${path} is missing and is not created automatically: ${remedy}`,
-  )
 }
 
 function storeOptions(config: ServerConfig): FileTxnSnapLogOptions {

@@ -93,16 +93,22 @@ export async function readZkfcConfig(
     return httpPolicy(conf).http ? undefined : openWebClientTls(conf, runtime)
   }, undefined)
   const sasl = await problems.readLater(() => readJaasLogin(conf, disk), undefined)
+  const settings = readZkfcSettings(conf, nameserviceId, problems)
+  problems.throwIfAny()
+  return { ...settings, acl, auth, tls, webTls, ...(sasl && { sasl }) }
+}
+
+/** Reads the part of the configuration that needs no further file. Mistakes go to `problems`. */
+export function readZkfcSettings(
+  conf: Configuration,
+  nameserviceId: string,
+  problems: ProblemCollector,
+): Omit<ZkfcConfig, 'acl' | 'auth' | 'tls' | 'webTls' | 'sasl'> {
   const values = conf.readAll(KEYS, problems)
-  const config: ZkfcConfig = {
+  return {
     ...values,
     quorum: problems.read(() => requiredQuorum(conf), ''),
     parentPath: problems.read(() => parentPath(conf, nameserviceId), '/'),
-    acl,
-    auth,
-    tls,
-    webTls,
-    ...(sasl && { sasl }),
     frameLimits: conf.readAll(FRAME_KEYS, problems),
     // A NameNode whose process is proven to have exited normally needs no fencing. If the operator
     // wants it fenced anyway, a time limit of 0 turns that proof off.
@@ -118,8 +124,6 @@ export async function readZkfcConfig(
     administrators: conf.get('dfs.cluster.administrators') ?? ' ',
     httpAddress: problems.read(() => httpAddress(conf, nameserviceId), undefined),
   }
-  problems.throwIfAny()
-  return config
 }
 
 /** The state directory that the shipped systemd unit passes to the controller. */
@@ -146,7 +150,8 @@ function requiredQuorum(conf: Configuration): string {
     return value
   }
   const text = "Missing required configuration 'ha.zookeeper.quorum' for ZooKeeper quorum"
-  throw new ConfigurationError([text])
+  const why = 'is not set: name the coordination servers, as in zk1:2181,zk2:2181,zk3:2181'
+  throw new ConfigurationError([{ text, key, why }])
 }
 
 function parentPath(conf: Configuration, nameserviceId: string): string {

@@ -2,8 +2,11 @@
 export class StartError extends Error {
   override readonly name = 'StartError'
   readonly exitCode: number
-  constructor(exitCode: number, message: string) {
+  /** The key that causes the error, if there is a single one. */
+  readonly key: string | undefined
+  constructor(exitCode: number, message: string, key?: string) {
     super(message)
+    this.key = key
     this.exitCode = exitCode
   }
 }

@@ -13,7 +13,7 @@ import {
 import type { Configuration, Identity, KerberosService } from '@baton/hadoop'
 import { isLoopback, formatAddress, NetworkError, parentDirectory } from '@baton/runtime'
 import type { Address, Runtime } from '@baton/runtime'
-import { BadFencingConfigurationError, NodeFencer } from '../fencing/index.ts'
+import { BadFencingConfigurationError, FENCING_METHODS_KEY, NodeFencer } from '../fencing/index.ts'
 import { createOtherTargets, createTarget } from '../config/ha-service-target.ts'
 import type { HaServiceTarget, Targets } from '../config/ha-service-target.ts'
 import type { FailoverSettings } from '../core/settings.ts'
@@ -143,6 +143,7 @@ export function createFencers(
           4,
           `Fencing is not configured for ${target.name}.\n` +
             `You must configure a fencing method before using automatic failover.\n${error.message}`,
+          FENCING_METHODS_KEY,
         )
       }
       const text = `${namenodeId} has no valid fencing configuration, which is acceptable only for an observer`

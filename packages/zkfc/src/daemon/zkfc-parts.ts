@@ -1,7 +1,7 @@
 import type { SessionCredentials } from '@baton/client'
-import { IpcClient, serviceAuthorization, zkfcBindAddress } from '@baton/hadoop'
+import { IpcClient, type serviceAuthorization } from '@baton/hadoop'
 import type { Configuration, Identity, KerberosService, WebAccess } from '@baton/hadoop'
-import type { Runtime, StartHttp } from '@baton/runtime'
+import type { Address, NetworkError, Runtime, StartHttp } from '@baton/runtime'
 import type { ZkfcConfig } from '../config/config.ts'
 import type { InputBody } from '../core/inputs-and-effects.ts'
 import type { ZkFailoverController } from '../core/controller/zk-failover-controller.ts'
@@ -68,13 +68,23 @@ export interface ZkfcOptions {
   readonly env?: Readonly<Record<string, string>>
 }
 
-/** The settings and open resources that exist before the controller is created. */
-export interface StartedWith {
+/** The result of `prepareController`. */
+export interface Prepared {
   readonly config: ZkfcConfig
   readonly targets: Targets
   readonly journal: JournalQuorum | undefined
   /** Undefined if Kerberos is off. */
   readonly kerberos: KerberosService | undefined
+  /** Present if the JournalNodes could not be looked up. */
+  readonly lookupError?: NetworkError
+  readonly rpcPort: {
+    readonly address: Address
+    readonly authorize: ReturnType<typeof serviceAuthorization>
+  }
+}
+
+/** The settings and open resources that exist before the controller is created. */
+export interface StartedWith extends Prepared {
   /** The common path of all state files, without their extensions. */
   readonly statePath: string
   readonly store: SessionStore
@@ -104,7 +114,7 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
   const { config, targets, journal, kerberos, statePath } = start
   const { runtime, conf, identity, localProcesses, env = {} } = options
   const { clock, disk, exec, logger } = runtime
-  const { nameserviceId, namenodeId } = identity
+  const { nameserviceId } = identity
   const user = kerberos?.shortName ?? options.user
   const allTargets = [targets.local, ...targets.others]
   const nodes = allTargets.map(({ ref }) => ref)
@@ -260,9 +270,8 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     nodes: nodeIds,
     step,
     events,
-    address: zkfcBindAddress(conf, nameserviceId, namenodeId),
+    ...start.rpcPort,
     logIn: kerberos?.serverLogIn,
-    authorize: serviceAuthorization({ conf: targets.local.conf, runtime, exec, env }),
     access: new AdminAccess(user, config.administrators, { exec, env }, logger),
     report: () => reporter.report(),
     judgeTakeover,

@@ -1,23 +1,20 @@
-import type { Configuration, KerberosService } from '@baton/hadoop'
-import { DiskError, formatAddress, NetworkError } from '@baton/runtime'
+import type { KerberosService } from '@baton/hadoop'
+import { DiskError, formatAddress } from '@baton/runtime'
 import type { Address, Cancel } from '@baton/runtime'
-import { readZkfcConfig } from '../config/config.ts'
 import { znodeData } from '../core/election/active-breadcrumb.ts'
 import type { LastSeen } from '../core/events.ts'
 import { formatUnattended } from './format-zk.ts'
 import { readEventPage } from '../history/event-page.ts'
 import { keepTickets, untilLogin, withZooKeeperLogin } from '../zookeeper/zookeeper-login.ts'
-import type { JournalQuorum } from '../lease/journal-quorum.ts'
+import { prepareController } from './prepare-controller.ts'
 import { RunningController } from './running-controller.ts'
 import { SessionStore } from '../storage/session-store.ts'
 import type { SessionKey } from '../storage/session-store.ts'
 import {
   createFencers,
   leaseWarning,
-  logIn,
   loopbackWarning,
   parentMissing,
-  resolveTargets,
   sharedEditsWarning,
 } from './start-checks.ts'
 import { StartError } from '../config/start-error.ts'
@@ -41,7 +38,6 @@ export class Zkfc {
   #kerberos: KerberosService | undefined
   #stopTickets: Cancel = () => {}
   #store: SessionStore | undefined
-  #lookupError: NetworkError | undefined
   #controller: RunningController | undefined
   /** True if the start is complete. */
   #hasBegun = false
@@ -83,13 +79,11 @@ export class Zkfc {
 
   /** Reads the configuration, logs in, and loads the state of the previous run. */
   async #prepare(): Promise<StartedWith> {
-    const { runtime, conf, identity, localProcesses } = this.#options
+    const { runtime, identity, localProcesses } = this.#options
     const { nameserviceId, namenodeId } = identity
-    const targets = await resolveTargets(conf, identity, runtime)
-    const journal = await this.#openJournal(targets.local.conf)
-    const kerberos = await logIn(targets, runtime, true, journal?.journalNodes)
+    const prepared = await prepareController(this.#options)
+    const { kerberos, config: read } = prepared
     this.#kerberos = kerberos
-    const read = await readZkfcConfig(targets.local.conf, nameserviceId, runtime)
     await untilLogin(read, kerberos, runtime, this.#startAbort.signal)
     this.#stopTickets = await keepTickets(read, kerberos, runtime)
     const config = withZooKeeperLogin(read, kerberos, runtime)
@@ -112,26 +106,14 @@ export class Zkfc {
     // controller cannot tell whether the host has rebooted since the session was stored.
     const stored = bootId === undefined ? undefined : await store.load(key)
     const resume = stored && { id: stored.sessionId, password: stored.password }
-    return { config, targets, journal, kerberos, statePath, store, key, resume }
-  }
-
-  /** Sets up access to the JournalNodes. A DNS failure is reported later, and does not prevent the start. */
-  async #openJournal(conf: Configuration): Promise<JournalQuorum | undefined> {
-    const { openJournal, identity } = this.#options
-    try {
-      return await openJournal?.(conf, identity.nameserviceId)
-    } catch (error) {
-      if (!(error instanceof NetworkError)) throw error
-      this.#lookupError = error
-      return undefined
-    }
+    return { ...prepared, config, statePath, store, key, resume }
   }
 
   async #enterElection(controller: RunningController): Promise<void> {
     const { runtime, conf, env = {} } = this.#options
     const { signal } = this.#startAbort
     const { parts } = controller
-    const { config, targets, journal } = parts.start
+    const { config, targets, journal, lookupError } = parts.start
     await parts.lease?.own.load()
     const earlier = await parts.heartbeat.earlier()
     controller.step({ kind: 'pausesReceived', records: await parts.pauses.load() })
@@ -149,11 +131,11 @@ export class Zkfc {
     const warnings = [
       loopbackWarning(targets),
       sharedEditsWarning(config),
-      leaseWarning(config, (journal ?? this.#lookupError) !== undefined),
+      leaseWarning(config, (journal ?? lookupError) !== undefined),
     ]
     for (const text of warnings) if (text !== undefined) runtime.logger.warn({}, text)
-    if (this.#lookupError !== undefined) {
-      const text = `the controller has no lease and rolls no edit log, because it could not look up the JournalNodes: ${this.#lookupError.message}`
+    if (lookupError !== undefined) {
+      const text = `the controller has no lease and rolls no edit log, because it could not look up the JournalNodes: ${lookupError.message}`
       parts.protections.set('the name of the JournalNodes', { kind: 'journalLookup', text })
     }
     // The controller of a standby would otherwise learn of a refusal only when it is needed.

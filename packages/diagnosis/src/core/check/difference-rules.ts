@@ -2,6 +2,7 @@
 import { effectiveKey, isSecretKey } from '@baton/hadoop'
 import type { Files, Site } from './facts.ts'
 import type { Finding, Severity } from './findings.ts'
+import { isSameHost, type HostAddresses } from './host-spellings.ts'
 import { findFilesThatSet, nameNodesOf, type NameNode } from './name-nodes.ts'
 
 interface Row {
@@ -12,6 +13,11 @@ interface Row {
   /** Normalizes a value, so that equivalent spellings compare equal. */
   readonly plain?: (value: string) => string
   readonly remedy?: string
+  /**
+   * Present if the value names hosts. It says whether it matters that the files spell one host in
+   * different ways. The controllers compare the names of NameNodes and JournalNodes as text.
+   */
+  readonly spelling?: 'free' | 'matters'
   /**
    * An alternative to the text in `consequence`, for a key whose value is a list of servers. It is
    * shown if the hosts have different lists with at least one server in common, which is less
@@ -46,6 +52,7 @@ const ROWS: readonly Row[] = [
     consequence:
       'each NameNode could find a different majority of JournalNodes, and both could write',
     plain: list(8485),
+    spelling: 'matters',
     remedy:
       'on all hosts, list the JournalNodes that really run. Then restart the NameNodes, the standby first',
   },
@@ -56,6 +63,7 @@ const ROWS: readonly Row[] = [
     consequenceIfShared:
       'a controller that lists fewer servers can be disconnected while the others still reach one',
     plain: list(2181),
+    spelling: 'free',
   },
   {
     key: 'ha.zookeeper.parent-znode',
@@ -69,6 +77,7 @@ const ROWS: readonly Row[] = [
     consequence:
       'controllers and clients use a wrong address, and a failover fences the wrong process',
     plain: port(8020),
+    spelling: 'matters',
   },
   {
     key: 'dfs.namenode.servicerpc-address',
@@ -76,12 +85,14 @@ const ROWS: readonly Row[] = [
     consequence:
       'a controller announces one port in the coordination service, and the others expect another',
     plain: port(8020),
+    spelling: 'matters',
   },
   {
     key: 'dfs.namenode.lifeline.rpc-address',
     severity: 'warning',
     consequence: 'health checks may go to a port on which nothing listens',
     plain: port(8020),
+    spelling: 'free',
   },
   {
     key: 'dfs.ha.zkfc.port',
@@ -140,6 +151,7 @@ const ROWS: readonly Row[] = [
     severity: 'notice',
     consequence: 'the standby sends its checkpoints to the address that its own files name',
     plain: port(9870),
+    spelling: 'free',
   },
   {
     key: 'dfs.ha.tail-edits.in-progress',
@@ -153,7 +165,7 @@ const ROWS: readonly Row[] = [
  * Reports keys whose values differ between hosts. The comparison runs once per NameNode, so it may
  * return the same finding several times. Such duplicates are merged later.
  */
-export function differences({ sites }: Files): readonly Finding[] {
+export function differences({ sites, addresses }: Files): readonly Finding[] {
   const known = sites.map(site => ({ site, nodes: nameNodesOf(site.conf) }))
   const withNodes = known.filter(({ nodes }) => nodes.length > 0)
   const ids = new Map(
@@ -166,7 +178,7 @@ export function differences({ sites }: Files): readonly Finding[] {
         const own = nodes.find(one => formatNameNode(one) === formatNameNode(node))
         return own === undefined ? [] : [{ site, node: own }]
       })
-      return ROWS.flatMap(row => differenceIn(row, views))
+      return ROWS.flatMap(row => differenceIn(row, views, addresses))
     }),
   ]
 }
@@ -208,7 +220,11 @@ function keyOfList({ nameserviceId }: NameNode): string {
   return `dfs.ha.namenodes.${nameserviceId}`
 }
 
-function differenceIn(row: Row, views: readonly View[]): readonly Finding[] {
+function differenceIn(
+  row: Row,
+  views: readonly View[],
+  addresses: HostAddresses,
+): readonly Finding[] {
   const { key, plain = text => text, remedy, consequenceIfShared } = row
   const values = views.map(({ site, node }) => {
     const { nameserviceId, namenodeId } = node
@@ -216,13 +232,17 @@ function differenceIn(row: Row, views: readonly View[]): readonly Finding[] {
     const value = node.conf.getTrimmed(key) ?? ''
     return { name: site.name, key: own, value, files: findFilesThatSet(site.conf, own), site }
   })
-  const normalized = values.map(({ value }) => (value === '' ? '' : plain(value)))
-  if (new Set(normalized).size < 2) return []
+  const written = values.map(({ value }) => (value === '' ? '' : plain(value)))
+  const normalized = row.spelling
+    ? unifyHosts(written, addresses).map(text => text && plain(text))
+    : written
+  const isSpelling = new Set(normalized).size < 2
+  if (new Set(written).size < 2 || (isSpelling && row.spelling === 'free')) return []
   const [first = '', ...others] = normalized
   const isShared = first.split(';').some(one => others.every(list => list.split(';').includes(one)))
-  const isMild = consequenceIfShared !== undefined && isShared
-  const severity = isMild ? 'warning' : row.severity
-  const consequence = isMild ? consequenceIfShared : row.consequence
+  const milder = isSpelling ? OTHER_SPELLING : isShared ? consequenceIfShared : undefined
+  const severity = milder === undefined ? row.severity : 'warning'
+  const consequence = milder ?? row.consequence
   const isSecret = values.some(({ key: own, site }) => isSecretKey(own, site.conf))
   const shown = isSecret ? 'the hosts have different values' : formatValuesByHost(values)
   return [
@@ -235,6 +255,29 @@ function differenceIn(row: Row, views: readonly View[]): readonly Finding[] {
       remedy: remedy ?? 'use the same value on all hosts, then restart the programs that read it',
     },
   ]
+}
+
+const OTHER_SPELLING =
+  'these are the same hosts, but the controllers compare their names, and may then use no lease or fence no NameNode'
+/** Matches each host in a normalized address or list of addresses. */
+const HOST = /[\w.-]+(?=:\d+(?:[;/]|$))/g
+
+/** Gives each host the spelling that it has where it occurs first. */
+function unifyHosts(texts: readonly string[], addresses: HostAddresses): readonly string[] {
+  const hosts = texts.flatMap(text => text.match(HOST) ?? [])
+  const first = (host: string): string =>
+    hosts.find(one => isSameHost(addresses, one, host)) ?? host
+  return texts.map(text => text.replace(HOST, first))
+}
+
+/** Lists the hosts whose addresses `differences` needs. */
+export function listSiteHosts({ sites }: Pick<Files, 'sites'>): readonly string[] {
+  const nodes = sites.length < 2 ? [] : sites.flatMap(({ conf }) => nameNodesOf(conf))
+  return ROWS.flatMap(({ key, spelling, plain = lower }) =>
+    spelling
+      ? nodes.flatMap(({ conf }) => plain(conf.getTrimmed(key) ?? '').match(HOST) ?? [])
+      : [],
+  )
 }
 
 /** Lists the values by host, as in `"a" on nn1, nn3; "b" on nn2`. */

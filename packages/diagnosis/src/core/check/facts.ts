@@ -6,6 +6,8 @@ import type { NameserviceStatus } from '../../status/index.ts'
 import type { ActiveNodeInfo, Configuration } from '@baton/hadoop'
 import type { QuorumVerifier, ServerConfig } from '@baton/server'
 import type { Found } from './findings.ts'
+import type { HostAddresses } from './host-spellings.ts'
+import type { Refusal } from './start-rules.ts'
 
 /** The `core-site.xml` and `hdfs-site.xml` of one host. */
 export interface Site {
@@ -19,8 +21,8 @@ export interface Site {
 /** The `zoo.cfg` of one coordination server. */
 export interface Server {
   readonly name: string
-  /** True for the default `zoo.cfg` of this host. */
-  readonly isHere?: boolean
+  /** True if this host's server uses the file, so that its paths refer to local files. */
+  readonly isHere: boolean
   readonly config: ServerConfig
   readonly myId: number | undefined
   /**
@@ -33,6 +35,9 @@ export interface Server {
 export interface Files {
   readonly sites: readonly Site[]
   readonly servers: readonly Server[]
+  readonly addresses: HostAddresses
+  /** The mistakes in the files `myid`. */
+  readonly refusals: readonly Refusal[]
   /** Errors and warnings from reading the files. */
   readonly problems: readonly (Found & { readonly severity: 'error' | 'warning' })[]
 }
@@ -87,6 +92,7 @@ export interface Running {
   readonly site: Site
   readonly statuses: readonly NameserviceStatus[]
   readonly servers: readonly RunningServer[]
+  readonly addresses: HostAddresses
   readonly clocks: readonly HostClock[]
   readonly unreadableClocks: readonly UnreadableClock[]
   /** The children of `ha.zookeeper.parent-znode`, or undefined if they could not be read. */

@@ -6,6 +6,7 @@ import { findUnusableJournalNodes } from '../status/unusable-members.ts'
 import type { Running, Server } from './facts.ts'
 import type { Found, Rule } from './findings.ts'
 import { about } from './name-nodes.ts'
+import { findOddLines } from './host-spellings.ts'
 import { formatValuesByHost } from './difference-rules.ts'
 
 export interface Compared extends Running {
@@ -143,15 +144,16 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
   {
     name: 'running-lists-differ',
     severity: 'error',
-    find: ({ servers }) => {
+    find: ({ servers, addresses }) => {
       const memberships = servers.map(({ address, values }) => {
         const lines = [...values].filter(([key]) => key.startsWith('server.'))
         // Compare the `server.N` lines without the client address after the `;`, because a server
         // may know only its own client address.
         const list = lines.map(([key, value]) => `${key}=${value.replace(/;.*$/, '')}`)
-        return { name: address, value: list.sort().join(' ') }
+        const myId = Number(values.get('serverId'))
+        return { name: address, myId, lines: list, value: list.sort().join(' ') }
       })
-      if (new Set(memberships.map(({ value }) => value)).size < 2) return []
+      if (findOddLines(addresses, memberships).length === 0) return []
       const why = `the coordination servers run with different server.N lines: ${formatValuesByHost(memberships)}`
       const remedy = 'finish the membership change, or correct zoo.cfg: see deploy/maintenance.md'
       return [{ key: 'server.N', files: [], why, remedy }]

@@ -6,10 +6,11 @@ import { parseConnectString } from '@baton/client'
 import { CONTROLLER_KEYS } from '@baton/hadoop'
 import { formatAddress, type Address } from '@baton/runtime'
 import { formatValuesByHost } from './difference-rules.ts'
-import { configDifference, serverText } from '@baton/server'
+import { configDifference, isWildcard, serverText } from '@baton/server'
 import type { QuorumVerifier } from '@baton/server'
 import type { Files, Server } from './facts.ts'
 import type { Found, Rule } from './findings.ts'
+import { findOddLines, mayBeSameHost } from './host-spellings.ts'
 import { findFilesThatSet, nameNodesOf } from './name-nodes.ts'
 import { describeWeakness } from './site-rules.ts'
 
@@ -31,24 +32,6 @@ export const SERVER_RULES: readonly Rule<Files>[] = [
     },
   },
   {
-    name: 'myid-unknown',
-    severity: 'error',
-    find: ({ servers }) =>
-      members(servers).flatMap(({ myId, config }) => {
-        const known = [...(config.quorum?.verifier.servers.keys() ?? [])]
-        if (myId === undefined || known.includes(myId)) return []
-        const why = `its myid is ${myId}, and there is no line server.${myId}, so the server will not start`
-        return [
-          {
-            key: `server.${myId}`,
-            files: [config.file],
-            why,
-            remedy: `set its myid to one of ${known.join(', ')}`,
-          },
-        ]
-      }),
-  },
-  {
     name: 'list-changed',
     severity: 'warning',
     find: ({ servers }) =>
@@ -66,20 +49,19 @@ export const SERVER_RULES: readonly Rule<Files>[] = [
   {
     name: 'servers-differ',
     severity: 'error',
-    find: ({ servers }) => {
-      const lists = members(servers).map(({ name, config }) => {
+    find: ({ servers, addresses }) => {
+      const lists = members(servers).map(({ name, myId, config }) => {
         const all = [...(config.quorum?.verifier.servers.values() ?? [])]
         const lines = all.map(({ sid, quorumAddress, electionAddress, observer }) => {
           const ports = `${formatAddress(quorumAddress)}:${electionAddress.port}`
           return `server.${sid}=${ports.toLowerCase()}${observer ? ':observer' : ''}`
         })
-        return { name, lines: new Set(lines), file: config.file }
+        return { name, myId, lines, file: config.file }
       })
-      const every = new Set(lists.flatMap(({ lines }) => [...lines]))
-      const odd = [...every].filter(line => lists.some(({ lines }) => !lines.has(line)))
+      const odd = findOddLines(addresses, lists)
       if (odd.length === 0) return []
       const descriptions = odd.map(line => {
-        const who = lists.filter(({ lines }) => lines.has(line)).map(({ name }) => name)
+        const who = lists.filter(({ lines }) => lines.includes(line)).map(({ name }) => name)
         return `${line} only on ${who.join(', ')}`
       })
       const why = `${descriptions.join('; ')}: servers with different server.N lines can form separate majorities`
@@ -136,9 +118,8 @@ export const SERVER_RULES: readonly Rule<Files>[] = [
     severity: 'error',
     find: files =>
       quorums(files).flatMap(({ found, all }) => {
-        const known = new Set(members(files.servers).flatMap(listEnsembleHosts))
-        const unlisted = all.filter(({ host }) => !known.has(host.toLowerCase()))
-        if (known.size === 0 || unlisted.length === 0) return []
+        const unlisted = findUnlisted(files, all)
+        if (unlisted.length === 0) return []
         const list = unlisted.map(formatAddress).join(', ')
         const why = `${list} is not in any server.N line of the zoo.cfg files: a controller may connect to another service`
         return [
@@ -221,11 +202,42 @@ function members(servers: readonly Server[]): readonly Server[] {
   return servers.filter(({ config }) => config.quorum !== undefined)
 }
 
-function listEnsembleHosts({ config }: Server): readonly string[] {
-  const all = [...(config.quorum?.verifier.servers.values() ?? [])]
-  return all
-    .flatMap(({ quorumAddress, clientAddress }) => [quorumAddress, clientAddress ?? quorumAddress])
-    .map(({ host }) => host.toLowerCase())
+/** Lists the hosts by which the zoo.cfg files name the members, with the id of each if it is known. */
+function listEnsembleHosts(servers: readonly Server[]): { sid?: number; host: string }[] {
+  return members(servers).flatMap(({ config: { quorum } }) => [
+    ...[...(quorum?.verifier.servers.values() ?? [])].flatMap(
+      ({ sid, quorumAddress, clientAddress }) =>
+        [quorumAddress, clientAddress ?? quorumAddress].map(({ host }) => ({ sid, host })),
+    ),
+    ...(quorum?.clientHost === undefined ? [] : [{ host: quorum.clientHost }]),
+  ])
+}
+
+/** Returns those of the addresses in `ha.zookeeper.quorum` that cannot belong to a member. */
+function findUnlisted({ servers, addresses }: Files, all: readonly Address[]): readonly Address[] {
+  const hosts = listEnsembleHosts(servers)
+  if (hosts.length === 0) return []
+  const named = hosts.filter(({ host }) => !isWildcard(host))
+  const unlisted = all.filter(
+    one => !named.some(({ host }) => mayBeSameHost(addresses, one.host, host)),
+  )
+  // With a `clientPortAddress`, clients may reach the whole ensemble through another network.
+  const hasClientHost = members(servers).every(
+    ({ config }) => config.quorum?.clientHost !== undefined,
+  )
+  if (hasClientHost && unlisted.length >= all.length - 1 && unlisted.length > 1) return []
+  // A member whose only known line has 0.0.0.0 may have any name.
+  const nameless = hosts.filter(
+    ({ sid }) => sid !== undefined && !named.some(one => one.sid === sid),
+  )
+  return unlisted.length > new Set(nameless.map(({ sid }) => sid)).size ? unlisted : []
+}
+
+/** Lists the hosts whose addresses `SERVER_RULES` need. */
+export function listServerHosts(files: Pick<Files, 'sites' | 'servers'>): readonly string[] {
+  if (members(files.servers).length === 0) return []
+  const all = [...listEnsembleHosts(files.servers), ...quorums(files).flatMap(({ all }) => all)]
+  return all.map(({ host }) => host)
 }
 
 type Origin = Pick<Found, 'key' | 'files'>
@@ -238,7 +250,7 @@ interface Quorum {
 const QUORUM = 'ha.zookeeper.quorum'
 const SESSION = CONTROLLER_KEYS.sessionTimeoutMs
 
-function quorums({ sites }: Files): readonly Quorum[] {
+function quorums({ sites }: Pick<Files, 'sites'>): readonly Quorum[] {
   return sites.flatMap(({ conf }) => {
     const value = nameNodesOf(conf)[0]?.conf.getTrimmed(QUORUM) ?? ''
     if (value === '') return []

@@ -2,7 +2,6 @@
 import { parseConnectString } from '@baton/client'
 import {
   addressOf,
-  authToLocal,
   effectiveKey,
   getNameNodeIds,
   getNameServiceIds,
@@ -16,7 +15,6 @@ import {
   misspeltNameService,
   ProblemCollector,
   QJOURNAL_MAJORITY_KEYS,
-  requireOffered,
   SSH_KEYS,
   suffixed,
   zkfcAddress,
@@ -42,6 +40,7 @@ import {
 
 const RPC_ADDRESS = 'dfs.namenode.rpc-address'
 const QUORUM = 'ha.zookeeper.quorum'
+const AUTHORIZATION = 'hadoop.security.authorization'
 const REQUIRES_ADMIN = 'hadoop.security.instrumentation.requires.admin'
 const SHARED_EDITS = 'dfs.namenode.shared.edits.dir'
 
@@ -54,11 +53,6 @@ export const SITE_RULES: readonly Rule<Site>[] = [
       const views = [conf, ...nameNodesOf(conf).map(node => node.conf)]
       for (const one of [...SITE_SETTINGS, ...HADOOP_SETTINGS]) {
         for (const view of views) problems.read<unknown>(() => view.read(one), undefined)
-      }
-      // No daemon starts with these mistakes. The default realm does not affect the rules' syntax.
-      problems.read(() => requireOffered(conf, ['rpc']), undefined)
-      if (isKerberosOn(conf)) {
-        problems.read<unknown>(() => authToLocal(conf, { principal: name => name }), undefined)
       }
       problems.throwIfAny()
       return []
@@ -166,11 +160,12 @@ export const SITE_RULES: readonly Rule<Site>[] = [
     severity: 'error',
     find: ({ conf }) =>
       checkFencing(conf, ({ methods, problem }) => {
+        if (hasOnlyClientSettings(conf)) return ONLY_CLIENT_SETTINGS
         const remedy =
           'configure sshfence and a method that can switch the host off: see deploy/fencing.md'
         if (problem !== undefined) return { why: problem, remedy }
         if (methods.length > 0) return undefined
-        const why = 'names no method: this NameNode can never be fenced, and no controller starts'
+        const why = 'names no method: this NameNode can never be fenced'
         return { why, remedy }
       }),
   },
@@ -216,20 +211,8 @@ export const SITE_RULES: readonly Rule<Site>[] = [
       nameservicesOf(conf).flatMap(id => {
         if (isAutomaticFailoverEnabled(conf, id)) return []
         const key = automaticFailoverKey(conf, id)
-        const why = `is not true: ${id} has no automatic failover`
+        const why = `is not true: ${id} has no automatic failover, and its controllers do not start`
         return [about(conf, key, why, 'set it to true in hdfs-site.xml, and run the controllers')]
-      }),
-  },
-  {
-    name: 'no-coordination',
-    severity: 'error',
-    find: ({ conf }) =>
-      nameNodesOf(conf).flatMap(node => {
-        const isAutomatic = isAutomaticFailoverEnabled(conf, node.nameserviceId)
-        if (!isAutomatic || (node.conf.getTrimmed(QUORUM) ?? '') !== '') return []
-        const why = 'is not set: controllers do not find the coordination service, and do not start'
-        const remedy = 'name its servers in core-site.xml: zk1:2181,zk2:2181,zk3:2181'
-        return [{ key: QUORUM, files: filesListing(conf, node), why, remedy }]
       }),
   },
   {
@@ -237,7 +220,8 @@ export const SITE_RULES: readonly Rule<Site>[] = [
     severity: 'warning',
     find: ({ conf }) =>
       nameNodesOf(conf).flatMap(node => {
-        if ((node.conf.getTrimmed(SHARED_EDITS) ?? '') !== '') return []
+        if ((node.conf.getTrimmed(SHARED_EDITS) ?? '') !== '' || hasOnlyClientSettings(conf))
+          return []
         const why = `is not set for ${node.namenodeId}: a standby has no edits to read; is it misspelt?`
         const files = filesListing(conf, node)
         return [
@@ -258,6 +242,18 @@ export const SITE_RULES: readonly Rule<Site>[] = [
       const why =
         "only dfs.cluster.administrators may read the NameNodes' /jmx, and the controllers are not among them: they give up a long activation, and hand no role over"
       return [about(conf, REQUIRES_ADMIN, why, WEB_REFUSAL_ADVICE.webForbidden)]
+    },
+  },
+  {
+    name: 'no-policy',
+    severity: 'warning',
+    find: ({ conf, directory, isHere }) => {
+      // The copy of another host's files may be incomplete.
+      if (!isHere || conf.getTrimmed(AUTHORIZATION)?.toLowerCase() !== 'true') return []
+      if ([...conf.keys()].some(key => key.startsWith('security.') && isSet(conf, key))) return []
+      const why = `is true, but ${directory} has no hadoop-policy.xml with ACLs, so the controller and the JournalNode restrict no user and no host`
+      const remedy = "copy the hadoop-policy.xml that Hadoop's daemons use into that directory"
+      return [about(conf, AUTHORIZATION, why, remedy)]
     },
   },
   {
@@ -286,13 +282,27 @@ export const SITE_RULES: readonly Rule<Site>[] = [
   },
 ]
 
+const ONLY_CLIENT_SETTINGS = {
+  why: `is not set, and neither is ${SHARED_EDITS}: these files have only the settings of clients, like those that Cloudera Manager writes to /etc/hadoop/conf`,
+  remedy:
+    'give Baton the files of the daemons: see "Cloudera Manager" in migrate.md of the manual. On the host of an application, run baton check --client',
+}
+
+/** True if the files tell clients how to fail over, and have none of the keys that NameNodes need for it. */
+function hasOnlyClientSettings(conf: Configuration): boolean {
+  const hasKey = (start: string): boolean =>
+    [...conf.keys()].some(key => key.startsWith(start) && isSet(conf, key))
+  const ofDaemons = [FENCING_METHODS_KEY, 'dfs.namenode.shared']
+  return hasKey('dfs.client.failover.proxy.provider') && !ofDaemons.some(hasKey)
+}
+
 /**
  * Follows Hadoop 3.5 `HttpServer2.isInstrumentationAccessAllowed`. With Kerberos, the files do not
  * show whether a list of administrators includes the controllers, so only an empty one counts.
  */
 function isJmxLocked(conf: Configuration): boolean {
   const isOn = (key: string): boolean => conf.getTrimmed(key)?.toLowerCase() === 'true'
-  if (!isOn(REQUIRES_ADMIN) || !isOn('hadoop.security.authorization')) return false
+  if (!isOn(REQUIRES_ADMIN) || !isOn(AUTHORIZATION)) return false
   const admins = conf.getTrimmed('dfs.cluster.administrators')?.match(/[^\s,]+/g) ?? []
   if (isKerberosOn(conf)) return admins.length === 0
   const reader = conf.getTrimmed('hadoop.http.staticuser.user') ?? 'dr.who'
