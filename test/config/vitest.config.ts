@@ -20,7 +20,7 @@ const GOLDEN = 'packages/zkfc/src/core/controller/zk-failover-controller-golden.
  */
 const SLOW = [
   'packages/**/*-{crash,fuzz}.test.ts',
-  'packages/cli/src/{check/check,journal/journal,server/data/server-data}.test.ts',
+  'packages/cli/src/{check/check,journal/journal,server/data/server-data,zkfc/run-zkfc}.test.ts',
   'packages/cli/src/client-agent/client-agent.test.ts',
   'packages/client/src/zookeeper-node.test.ts',
   'packages/diagnosis/src/core/status/consistency.test.ts',
@@ -38,7 +38,7 @@ const SLOW = [
   'packages/server/src/storage/txn-log/file-txn-log.test.ts',
   'packages/zkfc/src/{control/pause,control/pause-by-hand,survey/surveyor}.test.ts',
   'packages/zkfc/src/core/{controller/zk-failover-controller-fencing,lease/lease-keeper}.test.ts',
-  'packages/zkfc/src/daemon/{run-zkfc,zkfc}.test.ts',
+  'packages/zkfc/src/daemon/zkfc.test.ts',
   'packages/zkfc/src/zookeeper/{disk-faults,owner-watch}.test.ts',
   'test/e2e/failover.test.ts',
   'test/fuzz/parsers.test.ts',

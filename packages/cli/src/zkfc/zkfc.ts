@@ -1,7 +1,7 @@
 import { Configuration, ConfigurationError, localIdentity, promoteKeys } from '@baton/hadoop'
 import { JournalEpochs } from '@baton/journal'
 import { createLogger, loadExec, nodeHttp } from '@baton/runtime/node'
-import { loginProperties, runZkfc } from '@baton/zkfc'
+import { loginProperties } from '@baton/zkfc'
 import { createProcLocalProcesses } from '@baton/zkfc/node'
 import { userName, type CliIo } from '../shared/io/cli-io.ts'
 import { UsageError } from '../shared/command-line/errors.ts'
@@ -14,14 +14,13 @@ import {
 import { LOG_LEVEL } from '@baton/diagnosis/settings'
 import { openEventSink } from './event-sink.ts'
 import { createNotifier } from './notify.ts'
+import { HELP, runZkfc } from './run-zkfc.ts'
 import { logStateOnQuit } from '../shared/processes/state-report.ts'
 
 const EXIT_FAILED = 1
-const HELP: ReadonlySet<string> = new Set(['-h', '-help', '--help'])
 
 /**
- * Runs `baton zkfc`. The failover controller is implemented in `runZkfc`. This function supplies it
- * with the configuration, streams and signals of the real process.
+ * Runs `baton zkfc`. It gives `runZkfc` the configuration, streams and signals of the real process.
  */
 export async function runZkfcCommand(io: CliIo, generic: GenericOptions): Promise<number> {
   try {

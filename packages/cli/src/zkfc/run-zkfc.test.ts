@@ -2,7 +2,7 @@ import { sleep } from '@baton/runtime'
 import { describe, expect, test } from 'vitest'
 import { runZkfc, ZKFC_USAGE } from './run-zkfc.ts'
 import type { StopSignal } from './run-zkfc.ts'
-import { World } from '../../test/support/world.ts'
+import { World } from '../../../zkfc/test/support/world.ts'
 
 interface Ran {
   readonly exitCode: number

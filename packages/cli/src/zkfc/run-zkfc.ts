@@ -1,13 +1,9 @@
 import { confirm, localIdentity, promoteKeys } from '@baton/hadoop'
 import type { Identity } from '@baton/hadoop'
 import type { Cancel } from '@baton/runtime'
-import { readZkfcConfig } from '../config/config.ts'
-import { formatZk } from './format-zk.ts'
-import { Zkfc } from './zkfc.ts'
-import type { ZkfcOptions } from './zkfc.ts'
-import { asStartError, logIn, resolveTargets } from './start-checks.ts'
-import { StartError } from '../config/start-error.ts'
-import { whyNoLogin, withZooKeeperLogin } from '../zookeeper/zookeeper-login.ts'
+import { asStartError, formatZk, logIn, readZkfcConfig, resolveTargets } from '@baton/zkfc'
+import { StartError, whyNoLogin, withZooKeeperLogin, Zkfc, type ZkfcOptions } from '@baton/zkfc'
+import { GENERIC_USAGE } from '../haadmin/haadmin-usage.ts'
 
 /** The usage text of `hdfs zkfc`, unchanged. */
 export const ZKFC_USAGE =
@@ -16,29 +12,10 @@ export const ZKFC_USAGE =
   '\t-nonInteractive: formats the znode aborts if the znode exists,\n' +
   '\tunless -force option is specified.\n'
 
-const GENERIC_OPTIONS = `
-Generic options supported are:
--conf <configuration file>        specify an application configuration file
--D <property=value>               define a value for a given property
--fs <file:///|hdfs://namenode:port> specify default filesystem URL to use, overrides \
-'fs.defaultFS' property from configurations.
--jt <local|resourcemanager:port>  specify a ResourceManager
--files <file1,...>                specify a comma-separated list of files to be copied to the map \
-reduce cluster
--libjars <jar1,...>               specify a comma-separated list of jar files to be included in \
-the classpath
--archives <archive1,...>          specify a comma-separated list of archives to be unarchived on \
-the compute machines
-
-The general command line syntax is:
-command [genericOptions] [commandOptions]
-
-`
-
 export type StopSignal = 'SIGTERM' | 'SIGINT' | 'SIGHUP' | 'SIGUSR2'
 
 /** Everything that the command needs from the process that it runs in. */
-export interface RunZkfcOptions extends Omit<ZkfcOptions, 'identity' | 'env' | 'stateDirectory'> {
+interface RunZkfcOptions extends Omit<ZkfcOptions, 'identity' | 'env' | 'stateDirectory'> {
   /**
    * True if Hadoop's generic options, such as `-D`, came before the arguments. As `-help` is
    * recognized only if it is the only argument, it is not recognized then.
@@ -56,7 +33,7 @@ export interface RunZkfcOptions extends Omit<ZkfcOptions, 'identity' | 'env' | '
   readonly onController?: (controller: Pick<Zkfc, 'status'>) => void
 }
 
-const HELP: ReadonlySet<string> = new Set(['-h', '-help', '--help'])
+export const HELP: ReadonlySet<string> = new Set(['-h', '-help', '--help'])
 
 /**
  * Runs the `zkfc` command. `args` are its arguments without Hadoop's generic options. Returns the
@@ -65,7 +42,7 @@ const HELP: ReadonlySet<string> = new Set(['-h', '-help', '--help'])
 export async function runZkfc(args: readonly string[], options: RunZkfcOptions): Promise<number> {
   const [first] = args
   if (first !== undefined && args.length === 1 && !options.hadGenericOptions && HELP.has(first)) {
-    options.stdout(`${ZKFC_USAGE}${GENERIC_OPTIONS}`)
+    options.stdout(`${ZKFC_USAGE}\n${GENERIC_USAGE}`)
     return 0
   }
   try {
