@@ -51,7 +51,7 @@ export const ZKFC_KEYS = {
   rehearsalIntervalMs: row('baton.zkfc.fencing-rehearsal.interval.ms', ms(), 300_000, {
     since: '0.2',
     reason:
-      'How often the controller rehearses fencing, give or take a tenth. 0: only at its start',
+      'How often the controller rehearses fencing, give or take a tenth. 0: only at its start and after a change',
   }),
   onStop: row('baton.zkfc.on-stop', onStop, 'keep', {
     reason: 'On SIGTERM, the NameNode stays active for a restart, or hands over to a ready standby',

@@ -221,10 +221,11 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
           path: statePath,
         })
       : undefined
-  const fencers = new ReloadedFencers({
+  const fencers: ReloadedFencers = new ReloadedFencers({
     runtime,
     conf,
     reload: options.reload,
+    onChanged: () => fence.onMethodsChanged(),
     environment: env,
     nameserviceId,
   })

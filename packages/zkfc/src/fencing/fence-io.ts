@@ -68,6 +68,10 @@ export class FenceIo {
     this.#rehearser.start()
   }
 
+  onMethodsChanged(): void {
+    this.#rehearser.onMethodsChanged()
+  }
+
   /** Returns the result of the last rehearsal of each method. */
   proofs(): readonly FencingProof[] {
     return this.#rehearser.proofs()

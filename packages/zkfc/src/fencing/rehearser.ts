@@ -61,6 +61,10 @@ export class Rehearser {
     this.#runner.step({ kind })
   }
 
+  onMethodsChanged(): void {
+    this.#runner.step({ kind: 'methodsChanged' })
+  }
+
   proofs(): readonly FencingProof[] {
     const { clock } = this.#options.runtime
     const now = clock.now()

@@ -8,13 +8,14 @@ import { NodeFencer } from './node-fencer.ts'
 
 /*
  * Keeps the fencers in step with the configuration files. The files are read again before each
- * fence, in parallel with the request to step down. They are also read every 30 s, so that a
- * mistake is reported before it matters. The methods read their scripts and ssh keys on each use.
+ * fence, in parallel with the request to step down. They are also read every 5 s, so that
+ * `baton status` follows a change at once, and reports a mistake before it matters. The methods
+ * read their scripts and ssh keys on each use.
  *
  * If a file is invalid, half written or slow to read, the previous fencers stay in use. Changes to
  * keys other than those for fencing need a restart, and are reported as a problem.
  */
-const INTERVAL_MS = 30_000
+const INTERVAL_MS = 5_000
 /**
  * How long fencing waits for the configuration files to be read again. A healthy local disk needs
  * only a few ms.
@@ -33,6 +34,8 @@ export interface ReloadedFencersOptions {
   /** Reads the configuration files again. If undefined, they are never reloaded. */
   readonly reload: (() => Promise<Configuration>) | undefined
   readonly nameserviceId: string
+  /** Is called when changed fencing keys have come into use. */
+  readonly onChanged?: () => void
 }
 
 export class ReloadedFencers {
@@ -111,7 +114,10 @@ export class ReloadedFencers {
         this.#fencers = this.#createFencers(conf)
         this.#used = conf
         const text = `these changed fencing keys are now in use: ${keys.join(', ')}`
-        if (keys.length > 0) this.#options.runtime.logger.info({ keys }, text)
+        if (keys.length > 0) {
+          this.#options.runtime.logger.info({ keys }, text)
+          this.#options.onChanged?.()
+        }
       }
       this.#waiting = changedKeys(this.#options.conf, conf).filter(key => READ_AT_START.test(key))
       this.#broken = ''

@@ -70,3 +70,28 @@ test('the controller reports when the outcome of a fencing dry run changes, and 
   expect(core.proofs(4)).toMatchObject([{ atMs: 4, sinceMs: 3, workedAtMs: 2, outcome: 'failed' }])
   expect(kinds(rehearsed(core, 5, 'failed', 'timed out'))).toEqual(['tell'])
 })
+
+test('changed methods are rehearsed at once, and no result of the old ones is shown', () => {
+  const core = begun()
+  rehearsed(core, 1_000, 'proven')
+  core.step({ kind: 'methodsChanged' }, 2_000)
+  expect(core.proofs(2_000)).toEqual([])
+  expect(kinds(core.step({ kind: 'tick' }, 2_000))).toEqual(['rehearse'])
+  core.step({ kind: 'methodsChanged' }, 2_100)
+  rehearsed(core, 2_200, 'proven')
+  expect(core.proofs(2_200)).toEqual([])
+  expect(kinds(core.step({ kind: 'tick' }, 2_200))).toEqual(['rehearse'])
+  rehearsed(core, 2_300, 'partly')
+  expect(core.proofs(2_300)).toMatchObject([{ outcome: 'partly' }])
+})
+
+test('a change of the methods starts no rehearsal during or soon after real fencing', () => {
+  const core = begun()
+  rehearsed(core, 1_000, 'proven')
+  core.step({ kind: 'fenceBegan' }, 2_000)
+  core.step({ kind: 'methodsChanged' }, 2_100)
+  expect(core.wakeAt).toBe(Infinity)
+  core.step({ kind: 'fenceEnded' }, 3_000)
+  core.step({ kind: 'methodsChanged' }, 4_000)
+  expect(core.wakeAt).toBe(63_000)
+})

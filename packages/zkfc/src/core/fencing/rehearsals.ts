@@ -44,6 +44,7 @@ export type RehearsalInput =
   | { readonly kind: 'tick' }
   | { readonly kind: 'fenceBegan' }
   | { readonly kind: 'fenceEnded' }
+  | { readonly kind: 'methodsChanged' }
   | { readonly kind: 'rehearsed'; readonly found: readonly NodeRehearsal[] }
 
 export interface NodeRehearsal extends MethodRehearsal {
@@ -80,10 +81,14 @@ export class Rehearsals implements Core<RehearsalInput, RehearsalEffect> {
    * The round of dry runs that is in progress, if any. `isVoid` is true if real fencing has
    * interrupted the round. Its results are then discarded.
    */
-  #running: { limitMs: number; isVoid: boolean } | undefined
+  #running: { limitMs: number; isVoid: boolean; isOutdated?: true } | undefined
+  /** No round begins before this time, because real fencing has just ended. */
+  #quietUntilMs = 0
+  /** True if `#proofs` are about methods that the configuration has since replaced. */
+  #areProofsOutdated = false
   #proofs: readonly Omit<Proof, 'isOld'>[] = []
 
-  /** With an `intervalMs` of 0, the methods are rehearsed only once, at the start. */
+  /** With an `intervalMs` of 0, the methods are rehearsed only at the start and after a change. */
   constructor(intervalMs: number) {
     this.#intervalMs = intervalMs
   }
@@ -94,6 +99,7 @@ export class Rehearsals implements Core<RehearsalInput, RehearsalEffect> {
   }
 
   proofs(now: number): readonly Proof[] {
+    if (this.#areProofsOutdated) return []
     const isKept = this.#intervalMs > 0
     const oldMs = ROUNDS_MISSED_MAX * this.#intervalMs + ROUND_LIMIT_MS
     return this.#proofs.map(proof => ({ ...proof, isOld: isKept && now - proof.atMs > oldMs }))
@@ -119,7 +125,13 @@ export class Rehearsals implements Core<RehearsalInput, RehearsalEffect> {
         return this.#callOff()
       case 'fenceEnded':
         this.#fenceCount -= 1
-        this.#dueMs = Math.max(this.#dueMs, now + AFTER_FENCE_MS)
+        this.#quietUntilMs = now + AFTER_FENCE_MS
+        this.#dueMs = Math.max(this.#dueMs, this.#quietUntilMs)
+        return
+      case 'methodsChanged':
+        this.#areProofsOutdated = true
+        this.#dueMs = Math.max(now, this.#quietUntilMs)
+        if (this.#running !== undefined) this.#running.isOutdated = true
         return
       case 'rehearsed':
         return this.#onRehearsed(input.found, now)
@@ -140,10 +152,13 @@ export class Rehearsals implements Core<RehearsalInput, RehearsalEffect> {
   }
 
   #onRehearsed(found: readonly NodeRehearsal[], now: number): void {
-    const isVoid = this.#running?.isVoid === true
+    const { isVoid = false, isOutdated = false } = this.#running ?? {}
     this.#running = undefined
+    // The round for the new methods is due already.
+    if (isOutdated) return
     this.#dueMs = Math.max(now, this.#dueMs) + (isVoid ? AFTER_FENCE_MS : this.#pauseMs())
     if (isVoid) return
+    this.#areProofsOutdated = false
     const before = this.#proofs
     this.#proofs = found.map(one => updateProof(one, before.find(isSame(one)), now))
     for (const one of found) {
