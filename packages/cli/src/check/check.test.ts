@@ -10,7 +10,11 @@ import {
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { run } from '../../test/test-io.ts'
+import { withNames } from '../../test/check/name-servers.ts'
+import { run as runProgram } from '../../test/test-io.ts'
+
+const NAMES = withNames({ 'zk1.example.com': '192.0.2.11', first: '192.0.2.11' })
+const run = (words, { io = {} } = {}) => runProgram(words, { io: { ...NAMES, ...io } })
 
 const DEPLOY = join(import.meta.dirname, '../../../../deploy')
 
@@ -192,7 +196,7 @@ const MISTAKES: readonly (readonly [string, string | RegExp, string, number, str
   ],
   ['zk3/myid', '3', '2', 2, 'myid', /^zk2 and zk3 have the id 2/],
   ['zk3/myid', '3', 'zk3', 2, 'myid', /"zk3" is not a number/],
-  ['zk3/myid', '3', '4', 2, 'server.4', /its myid is 4/],
+  ['zk3/myid', '3', '4', 2, 'server.4', /has no line server.4/],
   [
     'zk3/zoo.cfg',
     'zk1.example.com:2888',
@@ -318,6 +322,7 @@ test('with Kerberos, a keytab that lacks the key of a local daemon is reported',
     '</configuration>',
     property('hadoop.security.authentication', 'kerberos') +
       property('dfs.namenode.keytab.file', keytab) +
+      property('hadoop.security.auth_to_local', 'RULE:[2:$1]') +
       property('dfs.namenode.kerberos.principal', 'nn/host1@EXAMPLE.COM') +
       '</configuration>',
   )
@@ -327,7 +332,77 @@ test('with Kerberos, a keytab that lacks the key of a local daemon is reported',
   expect(JSON.parse(stdout).findings).toContainEqual(
     expect.objectContaining({
       rule: 'keytab-unfit',
-      why: `${keytab} has no key for nn/host1@EXAMPLE.COM: the file is not a keytab`,
+      why: `cannot log in as nn/host1@EXAMPLE.COM with ${keytab}: the file is not a keytab`,
     }),
   )
+})
+
+const errors = findings => findings.filter(({ severity }) => severity === 'error')
+
+test.each([
+  ['short names in zoo.cfg', ['zk1/zoo.cfg', 'zk2/zoo.cfg', 'zk3/zoo.cfg'], /\.example\.com/g, ''],
+  ['short names in one zoo.cfg', ['zk2/zoo.cfg'], /\.example\.com/g, ''],
+  ['an address in one zoo.cfg', ['zk2/zoo.cfg'], 'zk1.example.com:', '192.0.2.11:'],
+  ['an alias in one zoo.cfg', ['zk2/zoo.cfg'], 'zk1.example.com:', 'first:'],
+  [
+    'an address whose name does not resolve here',
+    ['zk1/zoo.cfg'],
+    'zk2.example.com:',
+    '192.0.2.12:',
+  ],
+  [
+    'an address in one ha.zookeeper.quorum',
+    ['nn1/core-site.xml'],
+    'zk1.example.com:',
+    '192.0.2.11:',
+  ],
+  ['short names in one ha.zookeeper.quorum', ['nn1/core-site.xml'], /(zk\d)\.example\.com/g, '$1'],
+])('baton check finds nothing wrong with %s', async (_name, files, from, to) => {
+  for (const file of files) edit(file, from, to)
+  expect(await check()).toEqual({ rc: 0, findings: [] })
+})
+
+test("0.0.0.0 is right in a server's own line, and wrong in the line for another server", async () => {
+  for (const id of [1, 2, 3]) edit(`zk${id}/zoo.cfg`, `=zk${id}.example.com`, '=0.0.0.0')
+  expect(await check()).toEqual({ rc: 0, findings: [] })
+  const words = ['check', '--offline', join(root, 'nn1'), join(root, 'zk1')]
+  expect((await run(words)).rc).toBe(0)
+  edit('zk1/zoo.cfg', '=0.0.0.0', '=zk1.example.com')
+  edit('zk1/zoo.cfg', '=zk2.example.com', '=0.0.0.0')
+  expect(errors((await check()).findings)).toMatchObject([{ rule: 'servers-differ' }])
+})
+
+test('an address beside a name that resolves to another address is an error', async () => {
+  edit('zk2/zoo.cfg', '=zk1.example.com', '=192.0.2.99')
+  expect(errors((await check()).findings)).toMatchObject([{ rule: 'servers-differ' }])
+})
+
+test('JournalNodes that two hosts spell differently get a warning, because the lease compares their names', async () => {
+  edit('nn2/hdfs-site.xml', 'jn1.example.com:8485', 'jn1:8485')
+  expect(await check()).toMatchObject({
+    rc: 1,
+    findings: [{ why: expect.stringMatching(/the same hosts/) }],
+  })
+})
+
+test('baton check warns if authorization is on without hadoop-policy.xml', async () => {
+  const on = '<property><name>hadoop.security.authorization</name><value>true</value></property>'
+  edit('nn1/core-site.xml', '</configuration>', `${on}</configuration>`)
+  const rules = async () => (await check('--conf', join(root, 'nn1'))).findings.map(one => one.rule)
+  expect(await rules()).toContain('no-policy')
+  const acl = '<property><name>security.zkfc.protocol.acl</name><value>hdfs</value></property>'
+  writeFileSync(join(root, 'nn1/hadoop-policy.xml'), `<configuration>${acl}</configuration>`)
+  expect(await rules()).not.toContain('no-policy')
+})
+
+test("a manager's files for clients get one finding, which points to the steps for Cloudera Manager", async () => {
+  edit('nn1/hdfs-site.xml', 'dfs.namenode.shared.edits.dir<', 'unused.1<')
+  edit('nn1/hdfs-site.xml', 'dfs.ha.fencing.methods<', 'unused.2<')
+  const { stdout } = await run(['check', '--offline', '--json', '--conf', join(root, 'nn1')])
+  expect(JSON.parse(stdout).findings).toMatchObject([
+    {
+      severity: 'error',
+      remedy: expect.stringContaining('"Cloudera Manager" in deploy/migrate.md'),
+    },
+  ])
 })

@@ -13,6 +13,7 @@ import { detectPage } from '../shared/io/text-page.ts'
 import {
   applyRules,
   differences,
+  joinFindings,
   merged,
   nameNodesOf,
   RUNNING_RULES,
@@ -68,8 +69,7 @@ export async function runCheck({
   const findings = merged([
     ...(await clientFindings(files)),
     ...applyRules(START_RULES, refusals),
-    ...found,
-    ...asked,
+    ...joinFindings(found, asked),
   ])
   const clients = await clientWaits(files)
   const page = detectPage(io)

@@ -3,6 +3,7 @@
  * files that it concerns and with advice.
  */
 import { listCauses } from '@baton/diagnosis/findings'
+import { locateManual } from '../shared/about.ts'
 import { linesText } from '../shared/io/print.ts'
 import { findingLines, wrap, type Colour, type Page } from '../shared/io/text-page.ts'
 import { SEVERITIES, type Files, type Finding, type Severity } from '@baton/diagnosis/check'
@@ -26,6 +27,7 @@ export function render(
   const causes = listCauses(findings)
   const lines = [
     ...causes.flatMap(finding => [...renderFinding(finding, page), '']),
+    ...locateManual(causes.map(({ remedy }) => remedy)).flatMap(line => wrap(line, page, '  ')),
     ...wrap(`checked: ${checked.join(', ')}`, page, '  '),
     ...(daemons.length === 0
       ? []

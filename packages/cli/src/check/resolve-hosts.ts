@@ -1,7 +1,7 @@
 import type { HostAddresses } from '@baton/diagnosis/check'
 import { findAddresses, type Runtime } from '@baton/runtime'
 
-const LOOKUP_MS_MAX = 2000
+const LOOKUP_MS_MAX = 5000
 
 /** Looks up all hosts at once. A host that does not resolve in time gets no address. */
 export async function resolveHosts(

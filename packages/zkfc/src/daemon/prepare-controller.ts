@@ -4,7 +4,7 @@
  * to refuse a configuration belongs here.
  */
 import { authToLocal, isKerberosOn, ProblemCollector } from '@baton/hadoop'
-import { serviceAuthorization, zkfcBindAddress } from '@baton/hadoop'
+import { readCallPorts, serviceAuthorization, zkfcBindAddress } from '@baton/hadoop'
 import { NetworkError, type Address } from '@baton/runtime'
 import { readZkfcConfig, readZkfcSettings } from '../config/config.ts'
 import type { Targets } from '../config/ha-service-target.ts'
@@ -22,6 +22,8 @@ export async function prepareController(options: Options): Promise<Prepared> {
   const kerberos = await logIn(targets, runtime, true, journalNodes.journal?.journalNodes)
   try {
     const config = await readZkfcConfig(targets.local.conf, identity.nameserviceId, runtime)
+    // Only the lease needs these ports, so without it a mistake in them is harmless.
+    if (journalNodes.journal && config.leaseMs > 0) readCallPorts(targets.local.conf, identity)
     return { targets, ...journalNodes, kerberos, config, rpcPort: readRpcPort(options, targets) }
   } catch (error) {
     kerberos?.close()

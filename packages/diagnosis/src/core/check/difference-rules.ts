@@ -2,7 +2,7 @@
 import { effectiveKey, isSecretKey } from '@baton/hadoop'
 import type { Files, Site } from './facts.ts'
 import type { Finding, Severity } from './findings.ts'
-import { isSameHost, type HostAddresses } from './host-spellings.ts'
+import { isSameHost, unlessAlike, type HostAddresses } from './host-spellings.ts'
 import { findFilesThatSet, nameNodesOf, type NameNode } from './name-nodes.ts'
 
 interface Row {
@@ -183,7 +183,7 @@ export function differences({ sites, addresses }: Files): readonly Finding[] {
   ]
 }
 
-interface Known {
+interface SiteNameNodes {
   readonly site: Site
   readonly nodes: readonly NameNode[]
 }
@@ -197,7 +197,7 @@ function formatNameNode({ nameserviceId, namenodeId }: NameNode): string {
   return `${nameserviceId}.${namenodeId}`
 }
 
-function differentNodes(known: readonly Known[]): readonly Finding[] {
+function differentNodes(known: readonly SiteNameNodes[]): readonly Finding[] {
   const values = known.map(({ site, nodes }) => {
     // oxlint-disable-next-line baton/no-spread-arguments -- one key for each NameNode
     const files = findFilesThatSet(site.conf, 'dfs.nameservices', ...nodes.map(keyOfList))
@@ -272,12 +272,11 @@ function unifyHosts(texts: readonly string[], addresses: HostAddresses): readonl
 
 /** Lists the hosts whose addresses `differences` needs. */
 export function listSiteHosts({ sites }: Pick<Files, 'sites'>): readonly string[] {
-  const nodes = sites.length < 2 ? [] : sites.flatMap(({ conf }) => nameNodesOf(conf))
-  return ROWS.flatMap(({ key, spelling, plain = lower }) =>
-    spelling
-      ? nodes.flatMap(({ conf }) => plain(conf.getTrimmed(key) ?? '').match(HOST) ?? [])
-      : [],
-  )
+  const known = sites.map(({ conf }) => nameNodesOf(conf)).filter(nodes => nodes.length > 0)
+  return ROWS.filter(({ spelling }) => spelling).flatMap(({ key, plain = lower }) => {
+    const hostsOf = ({ conf }: NameNode) => plain(conf.getTrimmed(key) ?? '').match(HOST) ?? []
+    return unlessAlike(known.map(nodes => nodes.flatMap(hostsOf)))
+  })
 }
 
 /** Lists the values by host, as in `"a" on nn1, nn3; "b" on nn2`. */

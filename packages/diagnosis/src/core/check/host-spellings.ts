@@ -19,8 +19,15 @@ export function isSameHost(known: HostAddresses, one: string, other: string): bo
 
 /** Like `isSameHost`, but also true for an address beside a name that does not resolve here. */
 export function mayBeSameHost(known: HostAddresses, one: string, other: string): boolean {
+  if (isWildcard(one) !== isWildcard(other)) return false
   const isUnknown = [one, other].some(host => addressesOf(known, host).length === 0)
   return isSameHost(known, one, other) || (isUnknown && [one, other].some(isIpLiteral))
+}
+
+/** Returns the hosts of all lists, or none if the lists spell the same hosts alike and need no lookup. */
+export function unlessAlike(lists: readonly (readonly string[])[]): readonly string[] {
+  const all = lists.flat()
+  return lists.every(list => all.every(host => list.includes(host))) ? [] : all
 }
 
 /** The `server.N` lines of one server, each as `server.N=HOST:PORTS`, without the client address. */

@@ -4,7 +4,7 @@ import { controllerName, hostOf } from '../status/answers.ts'
 import type { Finding as StatusFinding } from '../status/rules/rule.ts'
 import { findUnusableJournalNodes } from '../status/unusable-members.ts'
 import type { Running, Server } from './facts.ts'
-import type { Found, Rule } from './findings.ts'
+import type { Finding, Found, Rule } from './findings.ts'
 import { about } from './name-nodes.ts'
 import { findOddLines } from './host-spellings.ts'
 import { formatValuesByHost } from './difference-rules.ts'
@@ -81,12 +81,14 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
     name: 'fencing-method-fails',
     severity: 'warning',
     find: running =>
-      fencingFindings(running, [
-        'fencing-method-fails',
-        'fences-nothing',
-        'fencing-by-people',
-        'host-loss',
-      ]),
+      fencingFindings(running, ['fencing-method-fails', 'fencing-by-people', 'host-loss']),
+  },
+  {
+    name: 'fences-nothing',
+    severity: 'warning',
+    // The controllers may have the method from another host's files. See `joinFindings`.
+    find: running =>
+      fencingFindings(running, ['fences-nothing']).map(one => ({ ...one, files: [] })),
   },
   {
     name: 'cannot-freeze',
@@ -282,6 +284,24 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
       })),
   },
 ]
+
+/**
+ * Joins the findings about the files with those about the running daemons. Both may advise on a
+ * method that fences nothing. Only the daemons know whether the lease works, and only the files know
+ * where the method stands, so that becomes one finding.
+ */
+export function joinFindings(
+  ofFiles: readonly Finding[],
+  ofDaemons: readonly Finding[],
+): readonly Finding[] {
+  const isIdle = ({ rule }: Finding): boolean => rule === 'fences-nothing'
+  if (!ofDaemons.some(isIdle)) return [...ofFiles, ...ofDaemons]
+  const files = ofFiles.filter(isIdle).flatMap(one => one.files)
+  return [
+    ...ofFiles.filter(one => !isIdle(one)),
+    ...ofDaemons.map(one => (isIdle(one) ? { ...one, files } : one)),
+  ]
+}
 
 /** Finds JournalNodes and coordination servers that answer, but do not count for a majority. */
 function findUnusableMembers(

@@ -10,7 +10,7 @@ import { configDifference, isWildcard, serverText } from '@baton/server'
 import type { QuorumVerifier } from '@baton/server'
 import type { Files, Server } from './facts.ts'
 import type { Found, Rule } from './findings.ts'
-import { findOddLines, mayBeSameHost } from './host-spellings.ts'
+import { findOddLines, mayBeSameHost, unlessAlike } from './host-spellings.ts'
 import { findFilesThatSet, nameNodesOf } from './name-nodes.ts'
 import { describeWeakness } from './site-rules.ts'
 
@@ -236,8 +236,11 @@ function findUnlisted({ servers, addresses }: Files, all: readonly Address[]): r
 /** Lists the hosts whose addresses `SERVER_RULES` need. */
 export function listServerHosts(files: Pick<Files, 'sites' | 'servers'>): readonly string[] {
   if (members(files.servers).length === 0) return []
-  const all = [...listEnsembleHosts(files.servers), ...quorums(files).flatMap(({ all }) => all)]
-  return all.map(({ host }) => host)
+  const lists = [
+    ...members(files.servers).map(one => listEnsembleHosts([one])),
+    ...quorums(files).map(({ all }) => all),
+  ]
+  return unlessAlike(lists.map(list => list.map(({ host }) => host)))
 }
 
 type Origin = Pick<Found, 'key' | 'files'>

@@ -176,11 +176,11 @@ export const SITE_RULES: readonly Rule<Site>[] = [
       checkFencing(conf, ({ methods }) => {
         const idle = methods.find(method => FENCES_NOTHING.test(method))
         if (idle === undefined) return undefined
-        const why = `${idle} always succeeds and fences nothing: wherever the lease does not work, the old active may keep answering reads with old data`
+        const why = `${idle} fences nothing, but counts as a success. A valid lease is still awaited. Without one, the old active NameNode may keep answering reads with old data`
         // Without such a method, a lost host is replaced only if the lease works.
         const remedy = methods.every(method => FENCES_NOTHING.test(method))
-          ? 'put sshfence on a line before it, and keep it as the last method'
-          : 'keep it as the last method until baton status says that you can remove it'
+          ? 'put sshfence on a line before it'
+          : 'remove it only when the lease works, or when another method can switch a host off. baton status says whether the lease works'
         return { why, remedy }
       }),
   },
@@ -285,7 +285,7 @@ export const SITE_RULES: readonly Rule<Site>[] = [
 const ONLY_CLIENT_SETTINGS = {
   why: `is not set, and neither is ${SHARED_EDITS}: these files have only the settings of clients, like those that Cloudera Manager writes to /etc/hadoop/conf`,
   remedy:
-    'give Baton the files of the daemons: see "Cloudera Manager" in migrate.md of the manual. On the host of an application, run baton check --client',
+    'give Baton the files of the daemons: see "Cloudera Manager" in deploy/migrate.md. On the host of an application, run baton check --client',
 }
 
 /** True if the files tell clients how to fail over, and have none of the keys that NameNodes need for it. */

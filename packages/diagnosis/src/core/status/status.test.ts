@@ -1,7 +1,7 @@
 import { Configuration } from '@baton/hadoop'
 import { expect, test } from 'vitest'
 import { applyRules, merged } from '../check/findings.ts'
-import { RUNNING_RULES } from '../check/running-rules.ts'
+import { joinFindings, RUNNING_RULES } from '../check/running-rules.ts'
 import { listCauses } from '../findings.ts'
 import { NO_ANSWER, REFUSED } from './facts.ts'
 import type { ControllerReport } from '@baton/zkfc'
@@ -1687,4 +1687,39 @@ test('a kill explains why a NameNode is down until it has run again, and is list
     why: expect.not.stringContaining('killed'),
     listedCount: 1,
   })
+})
+
+const IDLE = { method: 'shell(/bin/true)', outcome: 'partly' }
+const adviceOnIdle = (nameNodes, more = {}) =>
+  buildStatus({ ...well, nameNodes, ...more })
+    .findings.filter(({ rule }) => rule === 'fences-nothing')
+    .map(({ remedy }) => remedy)
+
+test('the advice to remove shell(/bin/true) names the host, stays during a pause, and ends when followed', () => {
+  const standby = nameNode('nn2', 'standby', provenBy({}, IDLE))
+  const advice = adviceOnIdle([nn1, standby])
+  expect(advice).toEqual([expect.stringMatching(/^remove it from \S+ on nn2.example.com:/)])
+  const paused = { election: tell({ ...election, pauses: [pause] }) }
+  const active = nameNode('nn1', 'active', knows('nn1', pause))
+  expect(adviceOnIdle([active, standby], paused)).toEqual(advice)
+  expect(adviceOnIdle([nn1, nameNode('nn2', 'standby', provenBy({}))])).toEqual([])
+})
+
+test.each([
+  ['is off', told('nn1', noLease), {}],
+  ['has failed', told('nn1', { lease: { ...LEASE, problem: 'the disk is full' } }), {}],
+  ['has other JournalNodes', told('nn1', { lease: { ...LEASE, quorum: 'jn9' } }), {}],
+  ['is ruled out by always-fail.sh', {}, { method: 'shell(/etc/always-fail.sh)' }],
+])('shell(/bin/true) is to stay while the lease %s', (_, ofActive, first) => {
+  const standby = nameNode('nn2', 'standby', provenBy(first, IDLE))
+  expect(adviceOnIdle([nameNode('nn1', 'active', ofActive), standby])).toEqual([
+    expect.stringMatching(/^remove it only when the lease works/),
+  ])
+})
+
+test('baton check gives one piece of advice on shell(/bin/true), that of the running controllers', () => {
+  const ofFile = { rule: 'fences-nothing', files: ['hdfs-site.xml'], remedy: 'ask baton status' }
+  const ofDaemons = { rule: 'fences-nothing', files: [], remedy: 'remove it' }
+  expect(joinFindings([ofFile], [ofDaemons])).toEqual([{ ...ofDaemons, files: ofFile.files }])
+  expect(joinFindings([ofFile], [])).toEqual([ofFile])
 })

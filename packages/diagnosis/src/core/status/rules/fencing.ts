@@ -102,26 +102,61 @@ function listMethods(
   return rehearsed.length > 0 ? rehearsed : methods
 }
 
-function fencedByNothing(view: View, node: NameNodeFacts): readonly Found[] {
-  const methods = listMethods(view, node)
+/**
+ * Advises on a method such as `shell(/bin/true)`. Without a lease, only that method lets a standby
+ * take over from a lost host, and no controller starts without any method. The advice depends on how
+ * the controllers are set up, and not on whether a failover is possible at this moment, so that a
+ * pause or a lagging standby does not reverse it.
+ */
+function fencedByNothing(view: View, active: NameNodeFacts): readonly Found[] {
+  const { nameNodes, others, journalNodes } = view
+  const targets = journalNodes === undefined ? [active] : [active, ...others]
+  const node = targets.find(one => listMethods(view, one).some(fencesNothing))
+  const methods = node === undefined ? [] : listMethods(view, node)
   const method = methods.find(fencesNothing)
-  if (method === undefined) return []
-  const { id } = node
+  if (node === undefined || method === undefined) return []
+  const manual = methods.find(requiresOperator)
+  const obstacle = manual === undefined ? whyNoLease(view) : `${manual} rules out the lease`
   const so =
-    view.journalNodes === undefined
+    journalNodes === undefined
       ? 'Both may then write, which damages the file system'
       : 'The old one can no longer write, but may keep answering clients with old data'
-  const unless = view.hostLoss?.outcome === 'covered' ? ' while its controller is down' : ''
-  const why = `${method} fences nothing, but counts as a success. If ${id} hangs or is cut off${unless}, a second NameNode becomes active. ${so}`
-  // It is not always safe to remove a method such as `shell(true)`, which fences nothing. A
-  // controller does not start without a fencing method. And if the controllers use no lease, only
-  // such a method lets a standby take over from a host that is unreachable.
+  const danger =
+    obstacle === undefined
+      ? `A valid lease is still awaited. But if ${node.id} hangs or is cut off while its controller is down`
+      : `If ${node.id} hangs or is cut off without a valid lease`
+  const why = `${method} fences nothing, but counts as a success. ${danger}, a second NameNode becomes active. ${so}`
+  // Each controller reads its own host's files, and the operator may have changed only some.
+  const users = targets
+    .flatMap(({ id }) => collectProofs(nameNodes, id))
+    .filter(proof => fencesNothing(proof.method))
+  const hosts = nameNodes.filter(({ id }) => users.some(({ by }) => by === id)).map(one => one.host)
+  const where = `dfs.ha.fencing.methods${hosts.length === 0 ? '' : ` on ${[...new Set(hosts)].join(' and ')}`}`
   const remedy = methods.every(fencesNothing)
-    ? 'put sshfence on a line before it in dfs.ha.fencing.methods, and keep it as the last method'
-    : view.hostLoss?.outcome === 'covered'
-      ? 'remove it from dfs.ha.fencing.methods: the other methods and the lease of its controller are enough'
-      : 'keep it as the last method until another method can fence a host that is gone: deploy/fencing.md'
-  return [{ ...aboutFencing(id), why, remedy, gist: `${method} fences nothing` }]
+    ? `put sshfence on a line before it in ${where}`
+    : obstacle === undefined
+      ? `remove it from ${where}: the other methods and the lease are enough`
+      : `remove it only when the lease works, or when another method can switch a host off. At present, ${obstacle}`
+  return [{ ...aboutFencing(node.id), why, remedy, gist: `${method} fences nothing` }]
+}
+
+/** Says why not every failover can rely on a lease. Returns undefined if all controllers use one. */
+function whyNoLease({ active, others, journalNodes }: View): string | undefined {
+  if (journalNodes === undefined) return 'the shared edits are not on JournalNodes'
+  const nodes = [...active, ...others]
+  const reasons = nodes.flatMap(node => {
+    const { id, controller } = node
+    const lease = reportOf(controller)?.lease
+    if (controller === undefined) return 'automatic failover is off'
+    if (controller.answer.kind !== 'answered') return `the controller of ${id} does not answer`
+    if (lease === undefined) return `the controller of ${id} is Hadoop's or too old for a lease`
+    const isOff = lease === null || lease.freezeProblem !== undefined || findLeaseFault(node)
+    return isOff ? `the controller of ${id} offers no lease` : []
+  })
+  const quorums = new Set(nodes.map(({ controller }) => reportOf(controller)?.lease?.quorum))
+  return (
+    reasons[0] ?? (quorums.size > 1 ? 'the controllers name different JournalNodes' : undefined)
+  )
 }
 
 /** The fencing problems of a NameNode, split by whether another method could still fence it. */
