@@ -14,6 +14,8 @@ export async function audit(cluster: Cluster, patienceMs = 0): Promise<Audit> {
     const at = Date.now()
     const { exitCode, text } = await operate(cluster, 1, 'status')
     const answer = { at, exitCode, text: text.split('\n')[0] }
+    // A warning does not change the exit code, and a missing lease that it names is no secret.
+    if (exitCode === 0 && text.includes('no lease')) return answer
     if (exitCode === 0) return { ...answer, hasLease: await hasLease(cluster) }
     if (Date.now() > deadline) return answer
     await sleep(3_000)

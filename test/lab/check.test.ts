@@ -128,6 +128,11 @@ test.for([
     ['crash'],
     { endings: [{ ...ended('zkfc1', 5), exitCode: 4 }], strikes: [strike(0, 9, 'fill host1')] },
   ],
+  [
+    'a controller that starts without a network',
+    [],
+    { endings: [{ ...ended('zkfc1', 5), exitCode: 6 }], strikes: [strike(0, 9, 'cut host1 all')] },
+  ],
   ['a NameNode that ends for nothing', ['needlessEnd'], { endings: [ended('nn1', 12)] }],
   ['a standby that ends', ['needlessEnd'], { endings: [ended('nn2', 12)] }],
   ['a NameNode that ends and is replaced', [], { endings: [ended('nn1', 11)], periods: FAILOVER }],

@@ -31,6 +31,8 @@ const NETWORK: readonly Action[] = ['cut', 'drop', 'block', 'lose']
 const DISK: readonly Action[] = ['fill', 'freeze']
 /** `RestartPreventExitStatus` of `baton-zkfc.service`. */
 const FINAL_EXIT_CODES = [3, 4, 5]
+/** A controller that reaches no coordination server at its start exits with this code, as Hadoop's does. */
+const NO_ZOOKEEPER = 6
 
 export interface Violation {
   readonly kind: keyof typeof RULES | keyof typeof COMPARISONS | keyof typeof CRITERIA
@@ -185,10 +187,15 @@ function isDocumented({ from, to }: Interval, history: History, setup: Setup): b
   return cannotFence && begun.some(isDown)
 }
 
-/** A daemon may exit while a disk fails, if systemd then starts it again. */
+/**
+ * A daemon may exit while a disk fails, and a controller may give up its start while another part
+ * fails, if systemd then starts it again.
+ */
 function excusesExit({ step, from, to }: Strike, { part, at, exitCode }: Ending): boolean {
-  const staysDown = part.startsWith('zkfc') && FINAL_EXIT_CODES.includes(exitCode)
-  return DISK.includes(step.action) && from < at && at < to + CONTROLLER_BACK_MS && !staysDown
+  if (at <= from || at >= to + CONTROLLER_BACK_MS) return false
+  if (!part.startsWith('zkfc')) return DISK.includes(step.action)
+  if (exitCode === NO_ZOOKEEPER) return !step.args.includes(part)
+  return DISK.includes(step.action) && !FINAL_EXIT_CODES.includes(exitCode)
 }
 
 /** True if the step is a loss of nn1 that is long enough for a takeover, and comes alone. */

@@ -11,7 +11,7 @@ export interface Audit {
   readonly at: number
   readonly exitCode: number
   readonly text: string
-  /** Whether the znodes held a valid lease of the active NameNode, if they could be read. */
+  /** Whether the znodes held a valid lease of the active NameNode. Absent if `status` warns of that. */
   readonly hasLease?: boolean
   /** Whether a standby took over when the active NameNode's controller was then killed. */
   readonly hasSuccessor?: boolean

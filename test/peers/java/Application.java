@@ -123,12 +123,21 @@ public class Application {
       List<Integer> numbers = List.copyOf(acknowledged);
       for (int number : numbers) {
         try {
-          work.check.run(reader, number);
+          readBack(reader, number);
         } catch (IOException error) {
           print("lost", getName(), number, error);
         }
       }
       return numbers.size();
+    }
+
+    /** Reads again after an error, because the NameNode may have closed an old connection. */
+    private void readBack(FileSystem reader, int number) throws IOException {
+      try {
+        work.check.run(reader, number);
+      } catch (IOException first) {
+        work.check.run(reader, number);
+      }
     }
   }
 
