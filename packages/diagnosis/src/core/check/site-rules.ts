@@ -285,7 +285,7 @@ export const SITE_RULES: readonly Rule<Site>[] = [
 const ONLY_CLIENT_SETTINGS = {
   why: `is not set, and neither is ${SHARED_EDITS}: these files have only the settings of clients, like those that Cloudera Manager writes to /etc/hadoop/conf`,
   remedy:
-    'give Baton the files of the daemons: see "Cloudera Manager" in deploy/migrate.md. On the host of an application, run baton check --client',
+    'give Baton the files of the daemons: see "With Ambari or Cloudera Manager" in deploy/migrate.md. On the host of an application, run baton check --client',
 }
 
 /** True if the files tell clients how to fail over, and have none of the keys that NameNodes need for it. */
