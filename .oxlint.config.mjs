@@ -167,6 +167,14 @@ const config = {
     'prefer-const': 'error',
     'no-unused-vars': ['error', { argsIgnorePattern: '^_' }],
     'no-restricted-imports': ['error', { paths: [PROGRAMS] }],
+    'no-restricted-properties': [
+      'error',
+      ...['mock', 'doMock'].map(property => ({
+        object: 'vi',
+        property,
+        message: 'Test files share their modules, so later files would get the mock. Use a fake.',
+      })),
+    ],
     'no-control-regex': 'off',
     'no-unused-private-class-members': 'off',
     'typescript/consistent-type-imports': ['error', { disallowTypeAnnotations: false }],

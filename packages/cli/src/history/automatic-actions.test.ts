@@ -1,31 +1,34 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, expect, test, vi } from 'vitest'
+import { ControlClient } from '@baton/zkfc'
+import { afterAll, afterEach, expect, test, vi } from 'vitest'
 import { run } from '../../test/test-io.ts'
-import { askControllers } from './ask-controllers.ts'
-
-vi.mock('./ask-controllers.ts', async original => ({
-  ...(await original()),
-  askControllers: vi.fn(),
-}))
 
 const T0 = Date.UTC(2026, 11, 21, 3)
 const NN1 = { namenodeId: 'nn1', address: 'nn1:8020' }
 const directory = mkdtempSync(join(tmpdir(), 'baton-actions-'))
 afterAll(() => rmSync(directory, { recursive: true }))
+afterEach(() => vi.restoreAllMocks())
 
-/** Runs a command. `rows` are the stored events, and `gaps` say which controllers give none. */
+/** Runs a command. `rows` are the stored events, and `gaps` the failed answers by host. */
 async function baton(command, rows, gaps = {}) {
   const lines = rows.map(([ms, namenodeId, kind, more]) =>
     JSON.stringify({ at: T0 + ms, nameserviceId: 'ns', namenodeId, kind, ...more }),
   )
   writeFileSync(join(directory, 'zkfc-ns.events'), `${lines.join('\n')}\n`)
-  askControllers.mockResolvedValue(
-    ['nn1', 'nn2'].map(id => ({ nameserviceId: 'ns', namenodeId: id, events: [], gap: gaps[id] })),
+  vi.spyOn(ControlClient.prototype, 'getEvents').mockImplementation(
+    async ({ host }) => gaps[host] ?? { kind: 'answered', value: { events: [], hasMore: false } },
   )
-  const keys = ['-D', 'dfs.nameservices=ns', '-D', `baton.zkfc.state-dir=${directory}`]
-  return run([...keys, ...command.split(' ')])
+  const keys = [
+    'dfs.nameservices=ns',
+    'dfs.ha.namenodes.ns=nn1,nn2',
+    'dfs.namenode.rpc-address.ns.nn1=nn1:8020',
+    'dfs.namenode.rpc-address.ns.nn2=nn2:8020',
+    'dfs.ha.automatic-failover.enabled=true',
+    `baton.zkfc.state-dir=${directory}`,
+  ]
+  return run([...keys.flatMap(key => ['-D', key]), ...command.split(' ')])
 }
 
 const attempt = (number, method, ok, cause, more) => [
@@ -53,7 +56,7 @@ const takeover = fencing => [
 const FROZEN = [3_500, 'nn1', 'leaseChanged', { what: 'frozen', cause: 'the lease ran out' }]
 const KILLED = [90_000, 'nn1', 'leaseChanged', { what: 'ended', cause: 'it was replaced' }]
 const BACK = [120_000, 'nn1', 'healthChanged', { from: 'notResponding', to: 'healthy' }]
-const UNREACHED = { nn1: { isHadoops: false, why: 'no answer' } }
+const UNREACHED = { nn1: { kind: 'silent', why: 'no answer' } }
 
 test.each([
   ['this release', FENCING],
@@ -112,15 +115,19 @@ test('the kill of a hung NameNode is shown, unless the signal was refused', asyn
   const hang = { verdict: 'stopped', isEnded: true, of: 'health', silentMs: 12_000, pid: 7 }
   const judged = [0, 'nn1', 'silenceJudged', hang]
   const text = 'process 7 hangs, but this controller cannot kill it, so it has to be fenced'
-  expect((await baton('history', [judged])).stdout).toContain(
+  expect((await baton('history', [judged, ...takeover([])])).stdout).toContain(
     'killed its NameNode: it had hung for 12.0 s, because its process was stopped',
   )
-  const refused = await baton('history', [judged, [0, 'nn1', 'decision', { text }]])
+  const refused = await baton('history', [
+    judged,
+    [0, 'nn1', 'decision', { text }],
+    ...takeover([]),
+  ])
   expect(refused.stdout).not.toContain('killed its NameNode')
 })
 
 test("history says that Hadoop's controllers keep no history, and not to run it elsewhere", async () => {
-  const gap = { isHadoops: true, why: '' }
+  const gap = { kind: 'foreign', why: '' }
   const { rc, stderr } = await baton('history', [], { nn1: gap, nn2: gap })
   expect(rc).toBe(1)
   expect(stderr).toContain("the controller of nn1 is Hadoop's own, which keeps no history")
