@@ -80,6 +80,22 @@ test('after a manual failover while no controller runs, the first controller to 
   expect(madeSafeBefore(world, 'nn1')).toEqual(['nn2'])
 })
 
+test('a report from before the end of a pause does not hide a NameNode that was activated by hand', async () => {
+  const entries = [['ha.health-monitor.check-interval.ms', '30000']]
+  const { world, tell, stop, resume } = await paused(3_600_000, { entries })
+  const { sim } = world
+  stop('nn2')
+  sim.network.cut('nn1', 'zk')
+  await sim.runFor(35_000)
+  await tell('nn1', 'transitionToStandby')
+  await tell('nn2', 'transitionToActive')
+  await resume('nn1')
+  const end = world.events.length
+  sim.network.healAll()
+  await sim.runUntil(() => world.events.slice(end).some(({ kind }) => kind === 'activationEnded'))
+  expect(madeSafeBefore(world, 'nn1')).toEqual(['nn2'])
+})
+
 test('pausing automatic failover stops the retries of failed fencing, and the failover completes once the old active NameNode restarts as a standby', async () => {
   const world = new World({ onFence: () => 1 })
   await world.startAll('nn1')

@@ -154,7 +154,7 @@ export class Candidacy {
     if (state !== 'active') return
     process.record()
     // Our NameNode is active under our lock, so the roles are known again after any earlier pause.
-    if (election.isActive) pauses.settle()
+    if (election.isActive) pauses.settle(nameNode.observed)
   }
 
   #onMismatch(state: ServiceState): void {

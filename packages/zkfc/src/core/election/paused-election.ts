@@ -232,7 +232,8 @@ export class PausedElection implements SessionUser {
     const named = this.#others
     const unnamed = this.#settings.others.filter(node => !includes(named, node))
     const isUnnamedAsked =
-      !nameNode.isActive && (isHeld || pauses.isUnsettled || isBreadcrumbMissing)
+      pauses.mayHaveMovedRole(nameNode.observed) ||
+      (!nameNode.isActive && (isHeld || isBreadcrumbMissing))
     // Without a pause, the NameNodes in the breadcrumb are not asked: the activation fences them.
     return [...(isHeld ? named : []), ...(isUnnamedAsked ? unnamed : [])]
   }

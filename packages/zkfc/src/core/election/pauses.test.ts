@@ -38,3 +38,16 @@ test('setting the clock back by weeks does not revive an old failover pause, and
     expect(now.ours !== undefined).toBe(isPaused)
   }
 })
+
+test('a pause that has expired is settled only by an answer that was requested after its end', () => {
+  const context = new StepContext()
+  const pauses = new Pauses(SETTINGS, context)
+  context.begin(1000, { wallMs: NOW_MS })
+  pauses.pause(asked(1))
+  context.begin(1000 + HOUR_MS)
+  pauses.refresh()
+  pauses.settle({ isActive: true, askedMs: context.now - 1 })
+  expect(pauses.isUnsettled).toBe(true)
+  pauses.settle({ isActive: true, askedMs: context.now + 1 })
+  expect(pauses.isUnsettled).toBe(false)
+})

@@ -1,4 +1,5 @@
 import { maxOf, minOf } from '@baton/runtime'
+import type { ObservedState } from '../name-node/observed-state.ts'
 import { PAUSE_MS_MAX } from '../pause-requests.ts'
 import type { Pause, PauseRecord } from '../pause-requests.ts'
 import type { FailoverSettings } from '../settings.ts'
@@ -23,6 +24,8 @@ interface PausesState {
   records: readonly PauseRecord[]
   /** The pauses that were in effect when the clock was last checked. */
   holding: readonly PauseRecord[]
+  /** When this controller last learned that a pause has begun or ended, on the monotonic clock. */
+  learnedMs: number
   /** True once the controller has started. Before that, no events are emitted for pauses. */
   isReporting: boolean
   /** True while a graceful failover is under way. It may finish although a pause begins. */
@@ -49,6 +52,7 @@ export class Pauses {
   private readonly state: PausesState = {
     records: [],
     holding: [],
+    learnedMs: -Infinity,
     isReporting: false,
     isIgnored: false,
   }
@@ -97,11 +101,19 @@ export class Pauses {
   }
 
   /**
-   * Marks the pauses that have ended as settled, which means that it is known again which NameNode
-   * is active. Called when this controller holds the election lock and its NameNode is active.
+   * True if a pause has ended, and our NameNode has not been seen active since. An earlier report
+   * proves nothing, because an operator may have moved the role after it.
    */
-  settle(): void {
-    if (!this.isUnsettled || this.ours !== undefined) return
+  mayHaveMovedRole({ isActive, askedMs }: ObservedState): boolean {
+    return this.isUnsettled && !(isActive && askedMs >= this.state.learnedMs)
+  }
+
+  /**
+   * Marks the pauses that have ended as settled, which means that it is known again which NameNode
+   * is active. Called when this controller holds the election lock and its NameNode reports active.
+   */
+  settle(observed: ObservedState): void {
+    if (!this.isUnsettled || this.ours !== undefined || this.mayHaveMovedRole(observed)) return
     const { records, holding } = this.state
     this.take(
       records.map(record => (holding.includes(record) ? record : { ...record, isSettled: true })),
@@ -160,6 +172,7 @@ export class Pauses {
     const merged = mergeRecords(s.records, records).slice(0, RECORDS_MAX)
     if (sameRecords(merged, s.records)) return
     s.records = merged
+    s.learnedMs = this.#context.now
     this.#context.emit({ kind: 'keepPauses', records: merged })
     this.refresh()
   }
@@ -182,6 +195,7 @@ export class Pauses {
       ({ untilMs }) => untilMs > wallMs && untilMs <= wallMs + LEFT_MS_MAX,
     )
     this.state.holding = holding
+    if (!isCovered(before, holding)) this.state.learnedMs = this.#context.now
     if (this.state.isReporting) this.#report(before, holding)
   }
 
