@@ -43,6 +43,32 @@ test('a replaced NameNode is not continued when another controller has written i
   expect(news).toEqual(['frozen', 'ended'])
 })
 
+test('a replaced NameNode does not stay frozen when the breadcrumb names it after another one', async () => {
+  const { sim, nn1, news } = await start({ nodes: ['nn2', 'nn3', 'nn1'] })
+  // After a stall, the controller cannot tell from the epoch alone that its NameNode was replaced.
+  const controller = cluster.controllers.get('nn1').process
+  for (const process of [nn1, controller]) process.pause()
+  sim.network.cut('nn3', 'zk')
+  await sim.runUntil(() => cluster.activeControllers().includes('nn2'))
+  sim.network.healAll()
+  await sim.runFor(8000)
+  // The handover deletes the breadcrumb. The controller of nn3 has lost a session meanwhile, so it
+  // asks the other NameNodes, and names both because they are silent.
+  const onCrumb = (crumb, run) =>
+    cluster.once(
+      ({ kind, after }) => kind === 'treeChanged' && after.crumb === crumb,
+      () => 0,
+      run,
+    )
+  onCrumb(undefined, () => cluster.pauseNameNode('nn2', 2000))
+  onCrumb('nn2+nn1', () => controller.resume())
+  cluster.stopController('nn2', 'handOver')
+  await sim.runUntil(() => nn1.frozen, { limitMs: 20_000 })
+  nn1.resume()
+  await cluster.settle()
+  expect(news.at(-1)).toBe('ended')
+})
+
 test.each([
   [2000, []],
   [3_600_000, ['frozen', 'thawed']],

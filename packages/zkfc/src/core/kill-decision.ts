@@ -8,6 +8,8 @@
  * | the NameNode is          | the proof                                                        |
  * | frozen, and was replaced | A majority of the JournalNodes has promised an epoch above the   |
  * |                          | NameNode's own, or the breadcrumb names only other NameNodes.    |
+ * |                          | If its own epoch is unknown, a newer one counts only once the    |
+ * |                          | breadcrumb names another NameNode first.                         |
  * | frozen, and can never    | It would have exited by itself, or would at its next write, and  |
  * | continue safely          | might confirm a change before that (`lease/unsynced-edits.ts`).  |
  * | hung                     | Requests or edits are stuck (`hang-verdict.ts`), and another     |

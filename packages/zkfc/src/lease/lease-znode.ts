@@ -189,7 +189,8 @@ export class LeaseZnode {
       const [successorId] = ids
       // Without a breadcrumb, another controller may have taken over and left again.
       if (successorId === undefined || ids.includes(namenodeId)) {
-        done({ outcome: 'unknown', hasSteppedDown }, false)
+        const namesOtherFirst = ids.indexOf(namenodeId) > 0
+        done({ outcome: 'unknown', hasSteppedDown, namesOtherFirst }, false)
       } else done({ outcome: 'replaced', successorId, hasSteppedDown }, false)
     })
   }

@@ -61,8 +61,12 @@ interface LeaseKeeperState {
   roundMs: number
   /** The epochs that become the baseline if the pending write of the lease znode is confirmed. */
   nextBaseline: DatedEpochs | undefined
-  /** True if the baseline was known to include our NameNode's own epoch when it was frozen. */
-  isOwnEpochKnown: boolean
+  /**
+   * True if the baseline was known to include our NameNode's own epoch when it was frozen, or the
+   * breadcrumb has since named another NameNode first. With such a breadcrumb and a newer epoch, no
+   * confirmation can ever come, and the frozen NameNode would only keep the others from taking over.
+   */
+  isNewerEpochForeign: boolean
   /** True if it answered just before the freeze, or ZooKeeper has no step-down despite a new epoch. */
   hasNotSteppedDown: boolean
   /** False until the lock is confirmed after a transitionToActive, which a step-down may overtake. */
@@ -103,7 +107,7 @@ const initialState = (): LeaseKeeperState => ({
   answerDueMs: null,
   roundMs: Infinity,
   nextBaseline: undefined,
-  isOwnEpochKnown: false,
+  isNewerEpochForeign: false,
   hasNotSteppedDown: false,
   isActivationOver: true,
   problem: null,
@@ -318,6 +322,7 @@ export class LeaseKeeper {
     if (result.hasSteppedDown !== undefined && this.epochs.newerEpoch !== undefined) {
       s.hasNotSteppedDown = !result.hasSteppedDown
     }
+    if (result.outcome === 'unknown' && result.namesOtherFirst) s.isNewerEpochForeign = true
     if (result.hasSteppedDown === true && s.isActivationOver) {
       znode.onUnused()
       if (this.isFrozen) this.freezer.thaw('it had confirmed standby to its successor')
@@ -387,7 +392,8 @@ export class LeaseKeeper {
     // Nobody can rely on a lease before it is offered, so its time is counted from then.
     if (!znode.isOffered) s.confirmedMs = now
     if (now >= this.#freezeAtMs) this.#freeze()
-    const newerEpoch = s.isOwnEpochKnown && s.hasNotSteppedDown ? this.epochs.newerEpoch : undefined
+    const newerEpoch =
+      s.isNewerEpochForeign && s.hasNotSteppedDown ? this.epochs.newerEpoch : undefined
     this.freezer.killIfJustified({ newerEpoch })
     this.freezer.advance()
     this.#updateFile()
@@ -446,7 +452,7 @@ export class LeaseKeeper {
     const { context, observed } = this.#parts
     // While the controller was away, the NameNode may have become active again with a newer epoch.
     const baselineMs = this.epochs.baseline?.askedMs ?? -Infinity
-    this.state.isOwnEpochKnown = baselineMs >= observed.activeSinceMs
+    this.state.isNewerEpochForeign = baselineMs >= observed.activeSinceMs
     this.state.hasNotSteppedDown ||= observed.askedMs >= context.now - this.#roundIntervalMs
     this.state.roundMs = context.now
     this.freezer.freeze()

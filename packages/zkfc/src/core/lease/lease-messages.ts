@@ -36,8 +36,11 @@ type LeaseWriteOutcome =
   | { readonly outcome: 'replaced'; readonly successorId: string }
   /** The coordination service does not allow the write, and has changed nothing. */
   | { readonly outcome: 'refused'; readonly problem: string }
-  /** ZooKeeper did not answer, or another controller may be taking over. */
-  | { readonly outcome: 'unknown' }
+  /**
+   * ZooKeeper did not answer, or another controller may be taking over. `namesOtherFirst` is true
+   * if the breadcrumb names another NameNode as the last active one, and ours as not fenced.
+   */
+  | { readonly outcome: 'unknown'; readonly namesOtherFirst?: boolean }
 
 /**
  * The result of sending a signal to the NameNode. `stopped` means that the process was already
