@@ -331,7 +331,7 @@ export class Cluster {
       const isKept = reports.every(({ problems }) => problems.length === 0)
       if (!isStrict || !isKept) return
       this.observe({ kind: 'paused' })
-      if (sim.now + 2 * BY_HAND_MS < endMs) this.#moveByHand()
+      if (sim.now + 2 * BY_HAND_MS < endMs) this.#moveByHand(endMs)
     }
     this.tellControllers(
       'pause',
@@ -359,9 +359,10 @@ export class Cluster {
   /**
    * Makes another NameNode active, as an operator does with `haadmin --forcemanual`. That command
    * refuses to activate a NameNode while another is active or unreachable. So this method first
-   * makes the old active NameNode a standby.
+   * makes the old active NameNode a standby. The operator gives up rather than send a forced
+   * command after the pause has ended at `endMs`, which no controller could make safe.
    */
-  #moveByHand() {
+  #moveByHand(endMs) {
     const from = this.activeControllers()[0]
     if (from === undefined) return
     const to = this.sim.random
@@ -369,8 +370,12 @@ export class Cluster {
       .pick(this.nodes.filter(id => id !== from))
     this.#isMovedByHand = true
     this.ask('by hand', async ipc => {
-      const tell = (host, method) =>
-        ipc.call({ host, port: RPC_PORT }, method, FORCED, { rpcTimeoutMs: BY_HAND_MS })
+      const tell = (host, method) => {
+        const connectTimeoutMs = endMs - this.sim.now - BY_HAND_MS
+        const address = { host, port: RPC_PORT }
+        if (connectTimeoutMs <= 0) throw new IpcError('aborted', address, 'the pause ends too soon')
+        return ipc.call(address, method, FORCED, { rpcTimeoutMs: BY_HAND_MS, connectTimeoutMs })
+      }
       try {
         for (const id of this.nodes.filter(id => id !== to)) {
           const { state } = await tell(id, HAServiceProtocol.getServiceStatus)
@@ -414,7 +419,8 @@ export class Cluster {
     const running = this.nameNodes.get(id)?.process
     if (running === undefined) return
     this.observe({ kind: 'nameNodePaused', node: id, pid: running.pid })
-    if (!running.paused) this.stalledMs.set(id, this.sim.now)
+    // A frozen process counts as paused, although no fault may have stalled it yet.
+    if (!running.paused || running.frozen) this.stalledMs.set(id, this.sim.now)
     running.stall(durationMs)
   }
 
