@@ -227,15 +227,19 @@ export class PausedElection implements SessionUser {
   }
 
   #whomToAsk(isBreadcrumbMissing: boolean): readonly NodeRef[] {
-    const { pauses, nameNode } = this.#parts
+    const { pauses } = this.#parts
     const isHeld = this.#isHeld
     const named = this.#others
     const unnamed = this.#settings.others.filter(node => !includes(named, node))
     const isUnnamedAsked =
-      pauses.mayHaveMovedRole(nameNode.observed) ||
-      (!nameNode.isActive && (isHeld || isBreadcrumbMissing))
+      !this.#isOursActive && (isHeld || pauses.isUnsettled || isBreadcrumbMissing)
     // Without a pause, the NameNodes in the breadcrumb are not asked: the activation fences them.
     return [...(isHeld ? named : []), ...(isUnnamedAsked ? unnamed : [])]
+  }
+
+  get #isOursActive(): boolean {
+    const { pauses, nameNode } = this.#parts
+    return nameNode.isActive && !pauses.mayHaveMovedRole(nameNode.observed)
   }
 
   /** Handles the result of a query to another NameNode or controller. */
@@ -261,7 +265,9 @@ export class PausedElection implements SessionUser {
       const text = `${s.active.namenodeId} ${why}, so it is fenced first`
       context.event({ kind: 'decision', text })
     }
-    s.names = whoMayBeActive({ local, named: s.names, answers, nameNode })
+    // If ours has reported active meanwhile, silence is no reason to fence another NameNode.
+    const counted = answers.filter(({ outcome }) => outcome.ok || !this.#isOursActive)
+    s.names = whoMayBeActive({ local, named: s.names, answers: counted, nameNode })
     assert(
       answers.filter(saysActive).every(({ node }) => includes(s.names, node)),
       'the breadcrumb must name every NameNode that has reported that it is active',
