@@ -156,7 +156,9 @@ describe.skipIf(!hasKdc())('login by SASL', () => {
       const unknown = kerberosLogin({ credential, serviceName: 'unknown' })
       expect(await ask(unknown)).toBe('authFailed')
       expect(await askShell(kerberos('nn/localhost'))).toBe('nn')
-      expect(await askShell(`${KERBEROS} keyTab=/none principal=nn;`)).toMatch(/authFailed.*\/none/)
+      expect(await askShell(`${KERBEROS} keyTab=/none principal=nn;`)).toMatch(
+        /^Authentication to .* failed: .*\/none/,
+      )
       expect(await askJava(kerberos('nn/localhost'))).toBe('nn')
     })
   })

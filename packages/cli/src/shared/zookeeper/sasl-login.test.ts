@@ -33,6 +33,6 @@ test.each([
   'ensemble remove 1 --server SERVER',
 ])('baton %s explains a wrong password in two lines', async words => {
   const { rc, stderr } = await logIn(words, 'typo')
-  expect(stderr).toMatch(/^.*was refused: .*\nCheck the section Client .*\n$/)
+  expect(stderr).toMatch(/^.*Authentication to .* failed: .*\nCheck the section Client .*\n$/)
   expect(rc).toBe(1)
 })

@@ -169,7 +169,7 @@ export class ZkSession {
     if (state === 'connected') return
     if (state === 'authFailed') {
       throw new CommandError(
-        `The session with ${this.#connectString} was refused: ${zk.stateReason}\n${LOGIN_REMEDY}`,
+        `Authentication to ${this.#connectString} failed: ${zk.stateReason}\n${LOGIN_REMEDY}`,
       )
     }
     if (state !== undefined) throw new CommandError(`The session is ${state}: ${zk.stateReason}`)
