@@ -14,8 +14,17 @@ export interface ShownFinding {
   readonly consequences?: { readonly id: string; readonly all: readonly ShownFinding[] }
 }
 
-export function withConsequences(status: NameserviceStatus): readonly ShownFinding[] {
-  const { nameservice, findings: found } = status
+/** These rules report the usual steps of a planned switchover, which are no problem then. */
+const SWITCHOVER_RULES: readonly string[] = ['no-active', 'transition-runs']
+
+export function withConsequences(
+  status: NameserviceStatus,
+  isSwitchingOver: boolean,
+): readonly ShownFinding[] {
+  const { nameservice } = status
+  const found = status.findings.filter(
+    ({ rule }) => !isSwitchingOver || !SWITCHOVER_RULES.includes(rule),
+  )
   return listCauses(found).map(cause => {
     // A cause may name several components of one kind.
     const names = [cause.about, ...cause.about.split(', ')]

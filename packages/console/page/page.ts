@@ -9,6 +9,7 @@ import { findings, withConsequences, type ShownFinding } from './findings.ts'
 import { lanes } from './lanes.ts'
 import { topology } from './topology.ts'
 import {
+  isSwitchingOver,
   sortByUrgency,
   summarize,
   summarizeOtherCluster,
@@ -122,7 +123,7 @@ function buildParts(): readonly Part[] {
         : { durationMs: atMs - lastActive.untilMs, text: lastActive.outage }
     const content = (): Child => [
       topology(status),
-      findings(withConsequences(status), toggled),
+      findings(withConsequences(status, isSwitchingOver(status, past[0])), toggled),
       actions(
         status.nameservice,
         [...status.actions, ...past.flatMap(one => one.actions)],

@@ -44,7 +44,7 @@ const SWITCHOVER_MS_MAX = 20_000
 const ANSWER_AGE_MS_MAX = 2_000
 
 /** True if no NameNode is active only because a planned switchover is under way. */
-function isSwitchingOver(status: NameserviceStatus, newest: Failover | undefined): boolean {
+export function isSwitchingOver(status: NameserviceStatus, newest: Failover | undefined): boolean {
   if (status.verdict.outcome !== 'noneActive' || newest?.isPlanned !== true) return false
   if (status.atMs - newest.atMs >= SWITCHOVER_MS_MAX) return false
   if (!newest.isOver) return true

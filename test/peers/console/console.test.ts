@@ -150,6 +150,8 @@ test('with a lost host, the page shows the whole diagram on the first screen, on
 test('a planned switchover is not red, unless it takes too long', async () => {
   const status = hostLost()
   const outage = { durationMs: 900, seenMs: 900, text: '0.9 s' }
+  const noActive = { rule: 'no-active', severity: 'critical', about: 'prod', why: 'none is active' }
+  status.findings.push({ ...noActive, remedy: 'wait' })
   const page = await openWith(
     [status],
     [
@@ -164,8 +166,12 @@ test('a planned switchover is not red, unless it takes too long', async () => {
     .evaluateAll(bars => bars.map(bar => getComputedStyle(bar).fill))
   expect(failed).toBe('rgb(179, 38, 26)')
   expect(planned).not.toBe(failed)
+  expect(await page.locator('.findings > ol > li').allTextContents()).toEqual([
+    expect.stringContaining('That host is down'),
+  ])
   status.atMs += 60_000
   await page.locator('.verdict.alarm').waitFor()
+  await page.locator('.findings .critical').waitFor()
   await page.close()
 })
 
