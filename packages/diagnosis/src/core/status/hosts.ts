@@ -38,11 +38,10 @@ export function explainHosts(view: View, findings: readonly Finding[]): readonly
   const { hosts = [] } = view
   if (findings[0]?.rule === CUT_OFF.rule) return findings
   const others = hosts.filter(({ isLocal }) => !isLocal)
-  const silent = others.filter(host => listComponents(view, host).every(isUnreached))
-  if (silent.length > 0 && silent.length === others.length)
-    return explainCutOff(view, silent, findings)
+  const isSilent = (host: HostFacts): boolean => listComponents(view, host).every(isUnreached)
+  if (others.length > 0 && others.every(isSilent)) return explainCutOff(view, others, findings)
   return hosts.reduce((all, host) => {
-    const explain = silent.includes(host) ? explainSilentHost : explainStoppedHost
+    const explain = isSilent(host) ? explainSilentHost : explainStoppedHost
     return explain(view, host, all)
   }, findings)
 }
@@ -88,17 +87,14 @@ function explainSilentHost(
   // A single silent daemon says nothing about its host, because it may just hang.
   if (first === undefined || components.length < 2) return findings
   const [name = ''] = host.names
-  const pod = podOf(view, name)
   const lost = view.nameNodes.filter(({ id }) => components.some(({ about }) => about === id))
   const wait = findWaitForTakeover(view, lost, findings)
-  const check = pod
-    ? adviseOnUnreachedPod(pod)
-    : `check the power and the network of ${name}. If both work, check that its name resolves here, and run baton status there`
+  const { state, check } = describeSilence(view, host)
   const silent: Finding = {
     rule: 'host-silent',
     severity: first.severity,
     about: name,
-    why: `that ${pod ? 'pod' : 'host'} is down or cut off: none of its ${components.length} daemons answers (${listNames(components)})`,
+    why: `${state}: none of its ${components.length} daemons answers (${listNames(components)})`,
     remedy: wait === undefined ? check : `${wait.remedy}. Then ${check}`,
   }
   const remedy = `first bring ${name} back`
@@ -107,6 +103,22 @@ function explainSilentHost(
     if (!advisesRestart(one, components) && !needsHostForRehearsal(view, one, lost)) return [one]
     return [...(one === first ? [silent] : []), withCause({ ...one, remedy }, silent)]
   })
+}
+
+function describeSilence(
+  view: View,
+  { names: [name = ''], isLocal }: HostFacts,
+): Readonly<Record<'state' | 'check', string>> {
+  if (isLocal) {
+    const check =
+      'check whether its processes are stopped (ps), whether its memory or a disk is exhausted, and its firewall'
+    return { state: 'this host is up, but hangs or drops packets', check }
+  }
+  const pod = podOf(view, name)
+  const check = pod
+    ? adviseOnUnreachedPod(pod)
+    : `check the power and the network of ${name}. If both work, check that its name resolves here, and run baton status there`
+  return { state: `that ${pod ? 'pod' : 'host'} is down or cut off`, check }
 }
 
 /** True if a rehearsal of fencing cannot succeed, because it goes to or from a lost NameNode. */

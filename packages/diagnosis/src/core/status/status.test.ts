@@ -1254,6 +1254,12 @@ test('a silent host is named once, in place of the advice to restart each of its
   expect(advice).not.toMatch(/kill|start/)
 })
 
+test('if all daemons of this host hang, that is one finding too, which does not blame the power', () => {
+  const { shown } = seenFromFirstHost([1], NO_ANSWER)
+  expect(shown).toMatchObject([{ rule: 'host-silent', about: 'nn1.example.com' }])
+  expect(shown[0]?.remedy).toMatch(/processes are stopped/)
+})
+
 test('a dead host is one finding on the screen, also with the rehearsals of fencing that need it', () => {
   const failures = { kind: 'withheld', cause: 'wrongHost', why: 'only from another host' }
   const proof = { namenodeId: 'nn2', method: 'sshfence', outcome: 'failed', text: 'timeout' }
