@@ -25,7 +25,7 @@ export { directoryUser, DirectoryInUseError } from './storage/files/directory-lo
 export type { LockHolder } from './storage/files/directory-lock.ts'
 export type { RunningServer, ServerEnd } from './server.ts'
 export type { ServerOptions, ServerProcess, ServerRuntime } from './config/server-options.ts'
-export { isWildcard } from './config/default-hosts.ts'
+export { isWildcard } from './core/membership/server-line.ts'
 export { waitForOwnName } from './config/own-name.ts'
 export { SERVER_SETTINGS } from './config/server-settings.ts'
 export { quorumBindAddresses } from './config/quorum-config.ts'

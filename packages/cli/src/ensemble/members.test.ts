@@ -36,6 +36,13 @@ test.each([
     ALL,
   ],
   [
+    "Java's spelling of :: in its own line",
+    sid => inContainer(sid, ';2181').replace('0.0.0.0', '[0:0:0:0:0:0:0:0]'),
+    ALL,
+    ALL,
+    ['zk1:2181'],
+  ],
+  [
     'a name for the same host as another line, and is down',
     () => lines(['127.0.0.1', 'localhost']),
     ['localhost:1', 'localhost:2'],

@@ -7,6 +7,7 @@
  * therefore add an address, but never removes one.
  */
 import { isLoopback } from '@baton/runtime'
+import { isWildcard } from '../core/membership/server-line.ts'
 
 /**
  * The hosts on which a port listens. A failure to bind the first host is an error. A failure to
@@ -35,9 +36,4 @@ export function memberHosts(clientHost: string, peerHost: string): Hosts {
 export function standaloneHosts(configuredClientHost: string | undefined): Hosts {
   if (configuredClientHost === undefined) return ['localhost']
   return isLoopback(configuredClientHost) ? ['0.0.0.0'] : [configuredClientHost, 'localhost']
-}
-
-/** Whether the address means every interface. */
-export function isWildcard(host: string | undefined): boolean {
-  return host === '0.0.0.0' || host === '::'
 }

@@ -1,7 +1,7 @@
 /** Makes a port that already listens on one address also listen on other local addresses. */
 import { formatAddress, messageOf, preferredIp } from '@baton/runtime'
 import type { Address, Runtime } from '@baton/runtime'
-import { isWildcard } from '../config/default-hosts.ts'
+import { isWildcard } from '../core/membership/server-line.ts'
 import { isAddressUnusable } from './movable-listener.ts'
 
 interface MoreHosts<Listener> {

@@ -12,9 +12,8 @@ import { parseMembershipText } from './quorum-text.ts'
 import type { MembershipText } from './quorum-text.ts'
 import { addressesOf } from './quorum-verifier.ts'
 import type { QuorumServer, QuorumVerifier } from './quorum-verifier.ts'
-import type { PeerAddresses } from './server-line.ts'
+import { isWildcard, type PeerAddresses } from './server-line.ts'
 
-const WILDCARDS: ReadonlySet<string> = new Set(['0.0.0.0', '::', '0:0:0:0:0:0:0:0'])
 const REPORTED_LINES_MAX = 3
 
 /** Describes how the other server's membership differs from ours. Undefined if it does not. */
@@ -43,11 +42,11 @@ export function isSameAddress(one: Address, other: Address): boolean {
  */
 export function quorumAddressBy(reported: QuorumVerifier, known: QuorumServer): Address {
   const { host, port } = (reported.servers.get(known.sid) ?? known).quorumAddress
-  return { host: WILDCARDS.has(host) ? known.quorumAddress.host : host, port }
+  return { host: isWildcard(host) ? known.quorumAddress.host : host, port }
 }
 
 function isSameHost(one: string, other: string): boolean {
-  return one.toLowerCase() === other.toLowerCase() || WILDCARDS.has(one) || WILDCARDS.has(other)
+  return one.toLowerCase() === other.toLowerCase() || isWildcard(one) || isWildcard(other)
 }
 
 function lineDifference(here: MembershipText, there: MembershipText): string | undefined {

@@ -73,3 +73,8 @@ function readClient(text: string): Address | undefined {
   if (text === '') return undefined
   return /^\d+$/.test(text) ? { host: '0.0.0.0', port: readPort(text) } : parseAddress(text)
 }
+
+/** True if the host means every interface. Java writes `::` in full, also in `/zookeeper/config`. */
+export function isWildcard(host: string | undefined): boolean {
+  return host === '0.0.0.0' || host === '::' || host === '0:0:0:0:0:0:0:0'
+}
