@@ -241,6 +241,7 @@ async function readBreadcrumb(s: Sources): Promise<Result<readonly string[]>> {
     return ids.length > 0 ? succeed(ids) : fail('it is not an ActiveNodeInfo')
   } catch (error) {
     if (!(error instanceof ZooKeeperError)) throw error
+    if (error.codeName === 'sessionExpired') return fail('it has no session')
     return error.codeName === 'noNode' ? succeed([]) : fail(error.message)
   }
 }
