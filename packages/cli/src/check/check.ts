@@ -62,8 +62,9 @@ export async function runCheck({
   const all = isEmpty(named) ? await readDemoFiles(io) : named
   const files = ns === undefined ? all : restrictToNameservice(all, ns)
   if (isEmpty(files)) throw new InputError((await missingConfigurationHint(io, own)).trim())
-  const found = client ? unreadableFiles(files) : await checkFiles(io, files)
+  // The daemons come first, because their validation adds its warnings to `files.problems`.
   const tried = client ? await tryClientAgent(io, files) : await tryDaemons(io, files, overrides)
+  const found = client ? unreadableFiles(files) : await checkFiles(io, files)
   const refusals = withoutReported([...files.refusals, ...tried.refusals], found)
   const asked = offline || client ? [] : await checkRunningDaemons(io, files)
   const findings = merged([

@@ -22,6 +22,8 @@ const NONSENSE = `${A_FILE}/(?:`
 const STORE = join(import.meta.dirname, '../../../security/test/key-stores/quick.p12')
 let zooKeeper
 let count = 0
+// A server sets this variable for its whole process, which later test files share.
+vi.stubEnv('KRB5_CONFIG', process.env.KRB5_CONFIG)
 
 beforeAll(async () => {
   writeFileSync(A_FILE, 'text')
@@ -29,6 +31,7 @@ beforeAll(async () => {
   await run(['--conf', writeSite({}), 'zkfc', '-formatZK'], { io: HOST })
 })
 afterAll(async () => {
+  vi.unstubAllEnvs()
   await zooKeeper.stop()
   rmSync(root, { recursive: true })
 })
@@ -121,6 +124,7 @@ test.each(['zkfc', 'journalnode'])(
     keys.delete('dfs.ha.automatic-failover.enabled')
     // With another nameservice's znode or another ensemble, only the running daemons can tell.
     keys.delete('ha.zookeeper.quorum')
+    keys.delete('ha.zookeeper.parent-znode')
     // Only the ensemble knows which schemes it accepts, because ZooKeeper can load providers.
     keys.delete('ha.zookeeper.auth')
     const missed = []
@@ -173,6 +177,38 @@ test.each([
   const directory = writeSite(changes)
   expect(await startSite(daemon, directory)).toBeDefined()
   expect((await errorsOf(['--conf', directory])).map(one => one.why).join()).toMatch(why)
+})
+
+test("the JVM's flags for TLS to ZooKeeper are refused or reported, and never ignored silently", async () => {
+  const HADOOP_OPTS = '-Dzookeeper.client.secure=true -Dzookeeper.ssl.trustStore.password=hunter2'
+  const check = changes =>
+    run(['check', '--offline', '--conf', writeSite(changes)], { io: HOST, env: { HADOOP_OPTS } })
+  const plain = await check({})
+  expect(plain.stdout).toMatch(/ERROR .*zookeeper.client.secure[^]*does not turn on TLS/)
+  const started = await run(['--conf', writeSite({}), 'zkfc'], { io: HOST, env: { HADOOP_OPTS } })
+  expect(started).toMatchObject({ rc: 1, stderr: expect.stringContaining('does not turn on TLS') })
+  const secure = await check({
+    'hadoop.zk.ssl.enabled': 'true',
+    'hadoop.zk.ssl.truststore.location': STORE,
+    'hadoop.zk.ssl.truststore.password': 'secret',
+  })
+  expect(secure.stdout).toMatch(/WARNING .*zookeeper.ssl.trustStore.password[^]*is ignored/)
+  expect(secure.stdout).not.toMatch(/ERROR|hunter2/)
+})
+
+test('baton check also repeats the warnings with which a daemon would start', async () => {
+  const directory = writeSite({ 'security.zkfc.protocol.acl': 'hdfs' })
+  const { stdout } = await run(['check', '--offline', '--conf', directory], { io: HOST })
+  expect(stdout).toMatch(/WARNING security.zkfc.protocol.acl: .*has no effect without/)
+})
+
+test('without --offline, baton check reports a znode that has not been formatted', async () => {
+  const directory = writeSite({ 'ha.zookeeper.parent-znode': '/other' })
+  expect(await startSite('zkfc', directory)).toMatch(/Parent znode does not exist/)
+  const { stdout } = await run(['check', '--json', '--conf', directory], { io: HOST })
+  expect(JSON.parse(stdout).findings).toContainEqual(
+    expect.objectContaining({ severity: 'error', remedy: expect.stringContaining('-formatZK') }),
+  )
 })
 
 test('baton check --client reports what the client agent refuses', async () => {

@@ -12,7 +12,7 @@ import { promoteKeys, type Configuration, type Identity } from '@baton/hadoop'
 import { JournalEpochs, peersOf } from '@baton/journal'
 import { DiskError, messageOf, NetworkError, wrapNetwork, type Runtime } from '@baton/runtime'
 import { ConfigError, prepareServer, readZooCfg } from '@baton/server'
-import { asStartError, loginProperties, StartError } from '@baton/zkfc'
+import { asStartError, zooKeeperFlags, StartError } from '@baton/zkfc'
 import { tryController, tryControllerSettings } from '@baton/zkfc'
 import { prepareClientAgent } from '../client-agent/prepare-client-agent.ts'
 import { prepareJournalNode, readJournalNodeSettings } from '../journalnode/prepare-journal-node.ts'
@@ -81,7 +81,7 @@ export async function tryClientAgent(io: CliIo, { sites }: Files): Promise<Tried
 }
 
 async function controllerTrials(io: CliIo, runtime: Runtime, site: Site): Promise<Trial[]> {
-  const flags = loginProperties(io.env).filter(([key]) => site.conf.sourceOf(key) !== '-D')
+  const flags = zooKeeperFlags(io.env).filter(([key]) => site.conf.sourceOf(key) !== '-D')
   const conf = site.conf.with(flags)
   const common = { daemon: CONTROLLER, filesOf: filesIn(site) }
   // The settings of other hosts are judged without asking the name servers.

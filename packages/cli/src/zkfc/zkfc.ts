@@ -1,7 +1,7 @@
 import { Configuration, ConfigurationError, localIdentity, promoteKeys } from '@baton/hadoop'
 import { JournalEpochs } from '@baton/journal'
 import { createLogger, loadExec, nodeHttp } from '@baton/runtime/node'
-import { loginProperties } from '@baton/zkfc'
+import { zooKeeperFlags } from '@baton/zkfc'
 import { createProcLocalProcesses } from '@baton/zkfc/node'
 import { userName, type CliIo } from '../shared/io/cli-io.ts'
 import { UsageError } from '../shared/command-line/errors.ts'
@@ -113,7 +113,7 @@ async function loadUnlessHelp(io: CliIo, generic: GenericOptions): Promise<Confi
   const onlyHelp = generic.rest.length === 1 && HELP.has(arg) && !hadGenericOptions(generic)
   if (onlyHelp) return Configuration.fromEntries([])
   // -D options on the command line take precedence over environment variables.
-  const overrides = [...loginProperties(io.env), ...generic.overrides]
+  const overrides = [...zooKeeperFlags(io.env), ...generic.overrides]
   return loadConfiguration(io, { ...generic, overrides })
 }
 

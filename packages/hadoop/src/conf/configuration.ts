@@ -14,7 +14,6 @@ import { substitute, type SubstitutionSource } from './substitute.ts'
 import { javaTrim, splitTrimmed } from './value-parsers.ts'
 
 export interface LoadOptions extends Omit<LoadRequest, 'warn'> {
-  readonly env: Readonly<Record<string, string | undefined>>
   /** Java's system properties, such as `user.name` and `java.io.tmpdir`. */
   readonly systemProperties?: Readonly<Record<string, string>>
   /** Receives a warning for each ignored value, such as an override of a final key. */

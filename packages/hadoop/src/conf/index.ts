@@ -21,6 +21,7 @@ export {
 } from './hadoop-settings.ts'
 export * from './host-names.ts'
 export * from './indirection.ts'
+export { jvmFlags } from './jvm-flags.ts'
 export * from './promote-keys.ts'
 export { isKerberosOn, requireOffered } from './protecting-keys.ts'
 export type { Surface } from './protecting-keys.ts'

@@ -2,9 +2,8 @@
 import { DiskError, type Runtime } from '@baton/runtime'
 import type { StoreSettings } from '@baton/security'
 import type { Configuration } from './configuration.ts'
+import { jvmFlags } from './jvm-flags.ts'
 
-/** The variables in which Hadoop's scripts pass options to a JVM. A later one takes precedence. */
-const OPTIONS = ['JAVA_TOOL_OPTIONS', 'HADOOP_OPTS', 'HDFS_JOURNALNODE_OPTS', 'HDFS_ZKFC_OPTS']
 /** The stores to which the Java packages of Red Hat, Debian and SUSE link. */
 const OF_SYSTEM = [
   '/etc/pki/java/cacerts',
@@ -16,11 +15,8 @@ export async function findJavaTrustStore(
   conf: Configuration,
   disk: Runtime['disk'],
 ): Promise<StoreSettings | undefined> {
-  const words = OPTIONS.flatMap(name => (conf.environment(name) ?? '').split(/\s+/))
-  const property = (name: string): string | undefined =>
-    words
-      .findLast(word => word.startsWith(`-Djavax.net.ssl.${name}=`))
-      ?.replace(/^[^=]*=["']?(.*?)["']?$/, '$1')
+  const flags = jvmFlags(name => conf.environment(name))
+  const property = (name: string): string | undefined => flags.get(`javax.net.ssl.${name}`)
   const home = conf.environment('JAVA_HOME')
   const inHome = ['jssecacerts', 'cacerts'].flatMap(name =>
     home ? [`${home}/lib/security/${name}`, `${home}/jre/lib/security/${name}`] : [],

@@ -17,6 +17,7 @@ import {
 } from './configuration-error.ts'
 import { currentName } from './defaults.ts'
 import { CORE_DEFAULTS, HDFS_DEFAULTS } from './hadoop-settings.ts'
+import { jvmFlags } from './jvm-flags.ts'
 import { localPath } from './local-path.ts'
 import { parseXml, XML_BYTES_MAX, XmlError, type XmlElement } from './xml-document.ts'
 import { decodeXml } from './xml-encoding.ts'
@@ -43,6 +44,7 @@ export interface LoadRequest {
   /** The `-D key=value` options, in order. They override every file, even for `final` keys. */
   readonly overrides?: readonly (readonly [string, string])[]
   readonly disk: Disk
+  readonly env: Readonly<Record<string, string | undefined>>
   readonly warn: (text: string, problem: ConfigurationProblem) => void
 }
 
@@ -54,6 +56,8 @@ const FILES: readonly (readonly [string, Readonly<Record<string, string>>])[] = 
 
 /** The file with the service ACLs. It is read if `hadoop.security.authorization` is on. */
 const POLICY_FILE = 'hadoop-policy.xml'
+/** The JVM flag that names another such file (`ServiceAuthorizationManager.refresh`). */
+const POLICY_FLAG = 'hadoop.policy.file'
 
 /** Loads all entries. Rejects with a `ConfigurationError` that names every invalid file. */
 export async function loadEntries(
@@ -76,7 +80,7 @@ export async function loadEntries(
     if (!(await loader.addFile(path))) loader.problems.add(problemOfFile(path, 'no such file'))
   }
   if (request.directory !== undefined && loader.isAuthorizationOn()) {
-    await loader.addFile(joinPath(request.directory, POLICY_FILE))
+    await loader.addPolicy(request.directory)
   }
   if (request.directory !== undefined && loader.isHttpsOn()) {
     for (const name of loader.tlsFiles()) await loader.addFile(joinPath(request.directory, name))
@@ -117,6 +121,20 @@ class ConfigurationLoader {
 
   isAuthorizationOn(): boolean {
     return this.#lookUpValue('hadoop.security.authorization').toLowerCase() === 'true'
+  }
+
+  /** If the flag names a missing file, Hadoop restricts nobody, but Baton reads the usual file. */
+  async addPolicy(directory: string): Promise<void> {
+    const { env, overrides } = this.#request
+    const [, given] = overrides?.findLast(([name]) => name === POLICY_FLAG) ?? []
+    const name = given ?? jvmFlags(variable => env[variable]).get(POLICY_FLAG)
+    if (name && name !== POLICY_FILE) {
+      const path = name.startsWith('/') ? name : joinPath(directory, name)
+      if (await this.addFile(path)) return
+      const why = `-D${POLICY_FLAG} names this file, but it does not exist, so ${POLICY_FILE} is read instead`
+      this.#warn(problemOfFile(path, why))
+    }
+    await this.addFile(joinPath(directory, POLICY_FILE))
   }
 
   isHttpsOn(): boolean {

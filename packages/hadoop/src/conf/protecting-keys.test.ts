@@ -154,3 +154,28 @@ test('every key in NAMED_SETTINGS is read by some source file', () => {
   const keys = NAMED_SETTINGS.map(({ key }) => key)
   expect(keys.filter(key => !texts.some(text => text.test(key)))).toEqual([])
 })
+
+test('the ACLs come from the file that -Dhadoop.policy.file names, or else from the usual one', async () => {
+  const xml = (name, value) =>
+    `<configuration><property name="${name}" value="${value}"/></configuration>`
+  const key = 'security.zkfc.protocol.acl'
+  const disk = filesDisk({
+    '/conf/core-site.xml': xml('hadoop.security.authorization', 'true'),
+    '/conf/hadoop-policy.xml': xml(key, 'usual'),
+    '/conf/strict.xml': xml(key, 'strict'),
+  })
+  const read = async name => {
+    const said = []
+    const env = { HADOOP_OPTS: `-Xmx1g -Dhadoop.policy.file=${name}` }
+    const conf = await Configuration.load({
+      directory: '/conf',
+      disk,
+      env,
+      warn: t => said.push(t),
+    })
+    return [conf.get(key), ...said]
+  }
+  expect(await read('hadoop-policy.xml')).toEqual(['usual'])
+  expect(await read('strict.xml')).toEqual(['strict'])
+  expect(await read('none.xml')).toEqual(['usual', expect.stringMatching(/none.xml.*not exist/)])
+})

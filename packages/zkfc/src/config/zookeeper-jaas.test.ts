@@ -1,7 +1,7 @@
 import { Configuration } from '@baton/hadoop'
 import { expect, test } from 'vitest'
 import { filesDisk } from '../../../hadoop/test/conf/files-disk.ts'
-import { loginProperties, readJaasLogin } from './zookeeper-jaas.ts'
+import { zooKeeperFlags, readJaasLogin } from './zookeeper-jaas.ts'
 
 const FILE = 'java.security.auth.login.config'
 const CLIENT = 'Client { x.DigestLoginModule required username="zkfc" password="hunter2"; };'
@@ -27,7 +27,7 @@ test('ZooKeeper login properties are read from the JVM options, and the ZKFC opt
     HADOOP_OPTS: `-Xmx1g -D${FILE}=/all.conf -Dother=1`,
     HDFS_ZKFC_OPTS: `-D${FILE}="/zkfc.conf" -Dzookeeper.sasl.client.username=zk`,
   }
-  expect([...new Map(loginProperties(env))]).toEqual([
+  expect([...new Map(zooKeeperFlags(env))]).toEqual([
     [FILE, '/zkfc.conf'],
     ['zookeeper.sasl.client.username', 'zk'],
   ])

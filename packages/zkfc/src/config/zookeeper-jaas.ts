@@ -4,7 +4,7 @@
  * or from the environment variables with the JVM's options.
  */
 import { jaasLogin, type BeginSaslLogin } from '@baton/client'
-import type { Configuration } from '@baton/hadoop'
+import { jvmFlags, type Configuration } from '@baton/hadoop'
 import { readFile, type Runtime } from '@baton/runtime'
 import { JaasError, JaasFile } from '@baton/security'
 
@@ -33,7 +33,7 @@ export async function readJaasLogin(
     const value = conf.getTrimmed(`zookeeper.${key}`) ?? ''
     return value === '' ? [] : [[key, value] as const]
   })
-  const flags = new Map(readFlags(name => conf.environment(name)))
+  const flags = jvmFlags(name => conf.environment(name), ['ZKFC'])
   const property = (name: string): string | undefined =>
     conf.sourceOf(name) === '-D' ? conf.getRaw(name) : flags.get(name)
   try {
@@ -45,26 +45,11 @@ export async function readJaasLogin(
   }
 }
 
-/**
- * The environment variables in which Hadoop's scripts pass JVM options to a controller. An option
- * in a later variable overrides the same option in an earlier one.
- */
-const VARIABLES = ['HADOOP_OPTS', 'HADOOP_ZKFC_OPTS', 'HDFS_ZKFC_OPTS']
-
-/** Extracts the `-D` properties of the login from `VARIABLES`. */
-export function loginProperties(
+/** Returns the JVM flags in the environment that concern the login and TLS to ZooKeeper. */
+export function zooKeeperFlags(
   env: Readonly<Record<string, string | undefined>>,
 ): readonly (readonly [string, string])[] {
-  const known = new Set([FILE, ...OTHERS.map(key => `zookeeper.${key}`)])
-  return readFlags(name => env[name]).filter(([key]) => known.has(key))
-}
-
-function readFlags(
-  variable: (name: string) => string | undefined,
-): readonly (readonly [string, string])[] {
-  const words = VARIABLES.flatMap(name => (variable(name) ?? '').split(/\s+/))
-  return words.flatMap(word => {
-    const [, key, value = ''] = /^-D([^=]+)=["']?(.*?)["']?$/.exec(word) ?? []
-    return key === undefined ? [] : [[key, value] as const]
-  })
+  const known = new Set([FILE, ...[...OTHERS, 'client.secure'].map(key => `zookeeper.${key}`)])
+  const flags = [...jvmFlags(name => env[name], ['ZKFC'])]
+  return flags.filter(([key]) => known.has(key) || key.startsWith('zookeeper.ssl.'))
 }

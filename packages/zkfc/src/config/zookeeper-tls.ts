@@ -5,6 +5,7 @@ import type { StoreSettings } from '@baton/security'
 
 const ENABLED = 'hadoop.zk.ssl.enabled'
 const ENABLED_HERE = 'dfs.ha.zkfc.client.ssl.enabled'
+const SECURE_FLAG = 'zookeeper.client.secure'
 
 /** Loads the TLS settings for the connection to ZooKeeper. Resolves to undefined if TLS is off. */
 export async function openZooKeeperTls(
@@ -12,7 +13,14 @@ export async function openZooKeeperTls(
   runtime: TlsRuntime,
 ): Promise<TlsSource | undefined> {
   // If `hadoop.zk.ssl.enabled` is set, it overrides the controller's own key.
-  if (!(isOn(conf, ENABLED) ?? isOn(conf, ENABLED_HERE) ?? false)) return undefined
+  if (!(isOn(conf, ENABLED) ?? isOn(conf, ENABLED_HERE) ?? false)) {
+    if (conf.sourceOf(SECURE_FLAG) !== '-D' || !isOn(conf, SECURE_FLAG)) return undefined
+    const remedy = `set ${ENABLED} and the stores hadoop.zk.ssl.* in core-site.xml`
+    throw conf.problem(SECURE_FLAG, `this flag does not turn on TLS in Baton: ${remedy}`)
+  }
+  for (const key of [...conf.keys()].filter(one => one.startsWith('zookeeper.ssl.'))) {
+    conf.warn(key, 'is ignored, because only the keys hadoop.zk.ssl.* configure TLS to ZooKeeper')
+  }
   const [keyStore, trustStore] = await Promise.all(
     ['keystore', 'truststore'].map(kind => readStoreSettings(conf, kind, runtime.disk)),
   )

@@ -222,15 +222,14 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
       return [about(site.conf, 'dfs.nameservices', why, remedy)]
     },
   },
-  {
-    name: 'foreign-election',
+  ...['not-formatted', 'foreign-election'].map((name): Rule<Compared> => ({
+    name,
     severity: 'error',
-    find: ({ site, statuses }) =>
-      statuses
-        .flatMap(({ findings }) => findings)
-        .filter(({ rule }) => rule === 'foreign-election')
-        .map(({ why, remedy }) => about(site.conf, 'ha.zookeeper.parent-znode', why, remedy)),
-  },
+    find: running =>
+      repeatStatusFindings(running, name).map(({ why, remedy }) =>
+        about(running.site.conf, 'ha.zookeeper.parent-znode', why, remedy),
+      ),
+  })),
   {
     name: 'znode-of-others',
     severity: 'error',
