@@ -179,6 +179,9 @@ test('each Prometheus alert about a coordination server fires when the fault tha
   const link = new RawConnection({ host: '127.0.0.1', port: client }, { sessionTimeoutMs: 20_000 })
   teardown.add(() => link.destroy())
   await link.granted
+  // Without requests the session would expire, and free the heap before Prometheus has seen it.
+  const keepAlive = setInterval(() => link.write(watchFrame('/')), 1_000)
+  teardown.add(() => clearInterval(keepAlive))
   // These 21,500 paths of 10 kB fill five sixths of the heap.
   for (let at = 0; at < 21_500; at++) link.write(watchFrame(`/${at}${'x'.repeat(10_000)}`))
   await expectAlert(prometheus, 'BatonCoordinationServerHeapNearlyFull')
