@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { CreateMode, ZooKeeper } from '@baton/client'
 import { encodeActiveNodeInfo } from '@baton/hadoop'
@@ -130,8 +130,8 @@ describe.concurrent('with a failing disk or a foreign znode', () => {
   })
 
   const foreignCrumbs: readonly (readonly [string, Partial<ActiveNodeInfo>, string])[] = [
-    ['another nameservice', { nameserviceId: 'theirs' }, 'a NameNode of another nameservice'],
-    ['an unlisted NameNode', { namenodeId: 'nn9' }, 'does not list'],
+    ['another nameservice', { nameserviceId: 'theirs' }, 'is used by theirs/nn2'],
+    ['an unlisted NameNode', { namenodeId: 'nn9' }, `is used by ${NAMESERVICE}/nn9`],
   ]
   test.each(foreignCrumbs)(
     'if the breadcrumb znode names %s, the controller reports one error, and neither activates nor fences a NameNode',
@@ -148,18 +148,18 @@ describe.concurrent('with a failing disk or a foreign znode', () => {
         // nn2 is running, so that fencing it by mistake would be noticed.
         rig.startNameNode('nn2')
         rig.startNameNode('nn1')
-        const controller = rig.startController('nn1')
-        const retries = (): boolean =>
-          rig.events('nn1').filter(event => event.kind === 'retryScheduled').length >= 3
-        await until('it contends on', retries, { watch: [controller] })
+        rig.startController('nn1')
+        await rig.untilHeard('nn1', 'electionJoined')
+        await rig.untilState('nn2', 'standby')
         const errors = rig.events('nn1').filter(event => event.kind === 'decision')
         expect(errors).toMatchObject([{ text: expect.stringContaining(says) as string }])
-        expect(errors).toMatchObject([{ text: expect.stringContaining(crumb) as string }])
+        expect(errors).toMatchObject([{ text: expect.stringContaining(PARENT) as string }])
         expect(await rig.snapshot()).toMatchObject({
           states: ['standby', 'standby'],
           breadcrumb: Buffer.from(data).toString('hex'),
           fenced: [],
         })
+        expect(rig.events('nn1').map(({ kind }) => kind)).not.toContain('lockAcquired')
         await zookeeper.delete(crumb)
         await rig.untilActive('nn1')
         expect(rig.fenced).toEqual([])
@@ -182,8 +182,9 @@ describe.concurrent('with a failing disk or a foreign znode', () => {
       })
       // The activation is complete only then. An earlier crash may send the NameNode to standby.
       const lease = join(directory, 'zkfc-mycluster-nn1.lease')
-      await until('the lease file has the new epoch', () =>
-        readFileSync(lease, 'utf8').includes('"epochs":[1]'),
+      await until(
+        'the lease file has the new epoch',
+        () => existsSync(lease) && readFileSync(lease, 'utf8').includes('"epochs":[1]'),
       )
       await first.kill()
       const from = rig.events('nn1').length
