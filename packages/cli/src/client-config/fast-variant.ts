@@ -41,7 +41,7 @@ export function fastVariant(conf: Configuration, nameservice: string): FastVaria
 
 const DEFAULT_WAIT = '2 minutes, and before Hadoop 3.4 for 16 minutes'
 
-/** The paragraphs that tell the user of the default settings what the fast variant offers. */
+/** Says what the fast variant offers. The text goes into an XML comment, which forbids `--`. */
 export function offerFastVariant({
   waitSeconds,
   tcpRetries,
@@ -52,7 +52,7 @@ export function offerFastVariant({
     'With these settings, a client repeats a call no sooner than with the defaults of Hadoop. If the ' +
       `host of the active NameNode dies, a connected client therefore waits for ${DEFAULT_WAIT}.`,
     `baton client-agent on the hosts of the clients ends that wait. Without it, a wait of ${waitSeconds} s needs the sysctl net.ipv4.tcp_retries2=${tcpRetries} on the hosts of the ` +
-      `clients${key}, and has risks. The command that is named at ipc.ping.interval below prints the steps and the risks.`,
+      `clients${key}, and has risks. The option "fast" of baton client-config prints the steps and the risks.`,
   ]
 }
 
