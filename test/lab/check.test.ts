@@ -133,6 +133,12 @@ test.for([
     [],
     { endings: [{ ...ended('zkfc1', 5), exitCode: 6 }], strikes: [strike(0, 9, 'cut host1 all')] },
   ],
+  [
+    "a controller that exits as Hadoop's does",
+    [],
+    { endings: [ended('zkfc2', 8)] },
+    { endings: [ended('zkfc2', 9)] },
+  ],
   ['a NameNode that ends for nothing', ['needlessEnd'], { endings: [ended('nn1', 12)] }],
   ['a standby that ends', ['needlessEnd'], { endings: [ended('nn2', 12)] }],
   ['a NameNode that ends and is replaced', [], { endings: [ended('nn1', 11)], periods: FAILOVER }],

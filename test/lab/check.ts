@@ -110,12 +110,13 @@ const RULES = {
     return isAlone ? [`a call failed only with the agent: ${first.failed[0]}`] : []
   },
 
-  crash: ({ endings, strikes }) =>
+  crash: ({ endings, strikes }, _setup, hadoop) =>
     endings
       .filter(({ part }) => /^(zk|jn|agent)/.test(part))
+      .filter(ending => !hadoop?.endings.some(other => isSameExitOfController(ending, other)))
       .filter(ending => !strikes.some(strike => excusesExit(strike, ending)))
       .map(({ part, at, exitCode }) => `${part} exited with ${exitCode} at ${seconds(at)}`),
-} satisfies Record<string, (history: History, setup: Setup) => (string | false)[]>
+} satisfies Record<string, (history: History, setup: Setup, hadoop?: History) => (string | false)[]>
 
 const COMPARISONS = {
   needlessEnd: (baton, hadoop) =>
@@ -144,7 +145,7 @@ export function check({ setup, limits }: Schedule, baton: History, hadoop?: Hist
         .filter(Boolean)
         .map((text: string) => ({ kind, text })),
     )
-  const own = apply(RULES, baton, setup)
+  const own = apply(RULES, baton, setup, hadoop)
   if (limits !== undefined) return [...own, ...apply(CRITERIA, limits, baton, hadoop)]
   return hadoop === undefined ? own : [...own, ...apply(COMPARISONS, baton, hadoop)]
 }
@@ -197,6 +198,10 @@ function excusesExit({ step, from, to }: Strike, { part, at, exitCode }: Ending)
   if (exitCode === NO_ZOOKEEPER) return !step.args.includes(part)
   return DISK.includes(step.action) && !FINAL_EXIT_CODES.includes(exitCode)
 }
+
+/** Only the controllers are compared, because the servers may be Baton's in both runs. */
+const isSameExitOfController = (one: Ending, other: Ending): boolean =>
+  one.part.startsWith('zkfc') && one.part === other.part && one.exitCode === other.exitCode
 
 /** True if the step is a loss of nn1 that is long enough for a takeover, and comes alone. */
 export function testsPromise(step: Step, steps: readonly Step[]): boolean {
