@@ -1,7 +1,6 @@
 import { truncateSync } from 'node:fs'
 import { until } from './child.ts'
 import type { Child } from './child.ts'
-import type { HostCluster } from './host-cluster.ts'
 
 type Change = 'directories' | 'creates' | 'renames' | 'deletes' | 'marks'
 
@@ -66,7 +65,7 @@ export class Application {
    * Hadoop's clients in one JVM share their connections and their connect timeout.
    */
   static async start(
-    cluster: Pick<HostCluster, 'startJava'>,
+    cluster: { startJava(program: string, name: string, host: number, args: string[]): Child },
     { name, host, settings, works = USUAL_WORKS }: ApplicationOptions,
   ): Promise<Application> {
     const child = cluster.startJava('Application', `application-${name}`, host, [

@@ -67,8 +67,6 @@ export interface ClusterOptions {
   readonly hdfs?: Readonly<Record<string, string | undefined>>
   /** Additional files for the configuration directory, by file name. */
   readonly files?: Readonly<Record<string, string>>
-  /** More ports of each NameNode. The NameNodes must have different hosts. */
-  readonly morePorts?: Readonly<Partial<Record<'servicerpc' | 'lifeline.rpc', number>>>
   /**
    * JVM flags for the NameNodes and Java's controllers. Benchmarks pass an empty list, so that they
    * measure Java with its default settings.
@@ -80,8 +78,6 @@ export interface ClusterOptions {
    * everything runs on loopback.
    */
   readonly fabric?: Fabric
-  /** The hosts of the three JournalNodes. By default they run on the hosts of `fabric`. */
-  readonly journalFabric?: Fabric
   /**
    * A folder from `HadoopCluster.createTemplate` with a formatted namespace. The cluster copies
    * this folder, which is faster than formatting.
@@ -91,8 +87,6 @@ export interface ClusterOptions {
    * Returns a wrapper command, such as `setpriv …`, with which a NameNode or controller is started.
    */
   readonly launcher?: (name: DaemonName) => readonly string[]
-  /** Additional folders for the Java class path. */
-  readonly classPath?: readonly string[]
   /** A Java class or source file whose `main` runs a NameNode. The default is Hadoop's NameNode. */
   readonly nameNodeProgram?: string
   /**
@@ -211,7 +205,7 @@ export class HadoopCluster {
       await nameNodeLogIn(options),
     )
     const indexes = options.journalNodes?.length === 0 ? [] : [0, 1, 2]
-    const fabric = options.journalFabric ?? options.fabric
+    const { fabric } = options
     for (const index of indexes) {
       const own = {
         directory: join(directory, `jn${index + 1}`),
@@ -353,9 +347,6 @@ export class HadoopCluster {
     for (const [id, ports] of Object.entries(this.ports)) {
       const suffix = `${NAMESERVICE}.${id}`
       hdfs[`dfs.namenode.rpc-address.${suffix}`] = `${ports.host}:${ports.rpc}`
-      for (const [kind, port] of Object.entries(this.#options.morePorts ?? {})) {
-        hdfs[`dfs.namenode.${kind}-address.${suffix}`] = `${ports.host}:${port}`
-      }
       hdfs[`dfs.namenode.${web}-address.${suffix}`] = `${ports.host}:${ports.http}`
       hdfs[`dfs.namenode.name.dir.${suffix}`] = `file://${join(this.directory, 'data', id)}`
       hdfs[`dfs.ha.zkfc.port.${suffix}`] = String(ports.zkfc)
@@ -454,13 +445,10 @@ export class HadoopCluster {
       ...(this.#options.javaFlags ?? QUICK_JAVA),
       `-Dhadoop.log.dir=${this.directory}`,
     ]
-    const { nameNodeProgram = MAIN.nn, release, classPath = [] } = this.#options
+    const { nameNodeProgram = MAIN.nn, release } = this.#options
     const peer = release === undefined ? 'hadoop' : (`hadoop@${release}` as const)
     const main = kind === 'nn' ? nameNodeProgram : MAIN[kind]
-    const command = javaCommand(peer, main, {
-      flags,
-      classPath: [this.configuration, ...classPath],
-    })
+    const command = javaCommand(peer, main, { flags, classPath: [this.configuration] })
     return [...command, ...(isTool ? [] : ['-D', `dfs.ha.namenode.id=${id}`]), ...args]
   }
 

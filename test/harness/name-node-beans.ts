@@ -1,14 +1,8 @@
 type Bean = Readonly<Record<string, unknown>>
 
-/**
- * Fetches a JMX bean from a NameNode's web port. Returns an empty object if there is no such bean.
- */
-export async function nameNodeBean(
-  httpPort: number,
-  name: string,
-  host = '127.0.0.1',
-): Promise<Bean> {
-  const url = `http://${host}:${httpPort}/jmx?qry=Hadoop:service=NameNode,name=${name}`
+/** Fetches a JMX bean from a NameNode's web port. Returns an empty object if there is no such bean. */
+export async function nameNodeBean(httpPort: number, name: string): Promise<Bean> {
+  const url = `http://127.0.0.1:${httpPort}/jmx?qry=Hadoop:service=NameNode,name=${name}`
   const { beans } = (await (await fetch(url)).json()) as { beans: readonly Bean[] }
   return beans[0] ?? {}
 }

@@ -106,9 +106,9 @@ export class NamespaceFabric implements CuttableFabric {
     await home.run(['sh', '-c', `echo ${value} >/proc/sys/${key.replaceAll('.', '/')}`])
   }
 
-  /** Drops the packets from `from` to `to`. If `port` is given, only those for that TCP port. */
-  cut(from: number, to: number, port?: number): void {
-    const rule = this.#rule(from, to, port)
+  /** Drops the packets from `from` to `to`. */
+  cut(from: number, to: number): void {
+    const rule = this.#rule(from, to)
     if (this.#cuts.has(rule)) return
     this.#cuts.add(rule)
     this.#route(`rule add ${rule}`)
@@ -164,9 +164,8 @@ export class NamespaceFabric implements CuttableFabric {
     return `10.213.${this.#net}.${last}`
   }
 
-  #rule(from: number, to: number, port?: number): string {
-    const only = port === undefined ? '' : ` ipproto tcp dport ${port}`
-    return `from ${this.#host(from)} to ${this.#host(to)}${only} blackhole`
+  #rule(from: number, to: number): string {
+    return `from ${this.#host(from)} to ${this.#host(to)} blackhole`
   }
 
   #route(line: string): void {

@@ -69,10 +69,14 @@ const ACTIONS: Readonly<Record<string, (rig: Rig, ...args: string[]) => ReturnTy
         await leader.child.exited
         await leaderOf(cluster, servers.toSpliced(servers.indexOf(leader), 1))
         release()
+        leader.start()
       }
     },
 
     deadlock: ({ cluster }, name) => trouble(cluster, name, 'deadlock 0'),
+
+    busy: async ({ cluster }, name, seconds) =>
+      void (await trouble(cluster, name, `work ${seconds}`)),
 
     async collect({ cluster }, name, list) {
       const lengths = list.split(',').map(Number)
@@ -144,7 +148,7 @@ const ACTIONS: Readonly<Record<string, (rig: Rig, ...args: string[]) => ReturnTy
     },
   }
 
-const otherThan = (name: string): string => (name === 'nn1' ? 'nn2' : 'nn1')
+export const otherThan = (name: string): string => (name === 'nn1' ? 'nn2' : 'nn1')
 const partOf = (cluster: Cluster, name: string): Part => cluster.partsOf(name)[0]
 
 async function mustSucceed(cluster: Cluster, line: string): Promise<void> {

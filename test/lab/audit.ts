@@ -42,6 +42,12 @@ async function hasLease(cluster: Cluster): Promise<boolean | undefined> {
   return named !== undefined && BigInt(named || lease.zxid) === BigInt(crumb.zxid)
 }
 
+/** Returns the zxid that created the lock, or undefined if the lock cannot be read. */
+export async function lockZxid(cluster: Cluster): Promise<string | undefined> {
+  const { text } = await operate(cluster, 1, `zkcli stat ${cluster.znode}/ActiveStandbyElectorLock`)
+  return /cZxid = (0x\w+)/.exec(text)?.[1]
+}
+
 /** Kills the controller of the active NameNode, and returns whether another NameNode takes over. */
 export async function hasSuccessor(cluster: Cluster): Promise<boolean> {
   const [old] = await cluster.probe.active(TAKEOVER_MS_MAX)

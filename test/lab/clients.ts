@@ -13,7 +13,7 @@ export const WRITES_PER_SECOND = 5
 const WAIT_MS_MIN = 1_000
 
 /** The kinds of application. The sysctl and the agent affect a whole host, so each has its own. */
-const APPLICATIONS = {
+export const APPLICATIONS = {
   default: () => ({ host: CLIENT_HOST, settings: {} }),
   advised: async cluster => ({ host: CLIENT_HOST, settings: (await advice(cluster)).settings }),
 

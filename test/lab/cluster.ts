@@ -115,8 +115,8 @@ export class Cluster {
     return `${parentZnode(this.#site)}/${NAMESERVICE}`
   }
 
-  baton(host: number, args: readonly string[]): Promise<Ended> {
-    return this.#run(host, [...this.#program, ...args])
+  baton(host: number, args: readonly string[], input?: string): Promise<Ended> {
+    return this.#run(host, [...this.#program, ...args], input)
   }
 
   /** Runs `baton zkcli` on a NameNode's host, with the login of its controller. */
@@ -138,13 +138,19 @@ export class Cluster {
   /** Starts a program of `test/peers/java` as the site's user. */
   startJava(program: string, name: string, host: number, args: readonly string[]): Child {
     const command = [...java(this.hosts, host, program), ...args]
-    return this.#teardown.start({ name, ...this.#options({ name, host, command }), stdin: 'pipe' })
+    return this.#teardown.start({ name, ...this.#options({ name, host, command }) })
   }
 
   /** Adds `baton client-agent`, which has only the capability that its unit grants. */
   addAgent(host: number): Part {
     const command = [...this.#program, 'client-agent']
     return this.#add(() => ({ name: 'agent', host, command, unit: 'baton-client-agent.service' }))
+  }
+
+  /** Changes keys in the hdfs-site.xml of all hosts, until the next `reset`. */
+  configure(hdfs: Special['hdfs']): void {
+    const { special } = this.#site
+    writeSiteFiles({ ...this.#site, special: { ...special, hdfs: { ...special.hdfs, ...hdfs } } })
   }
 
   /** Makes nn1 active under new controllers, and replaces the servers if the setup has others. */
@@ -312,6 +318,7 @@ export class Cluster {
         ? this.hosts.asRoot(host, launched)
         : this.hosts.asUser(host, launched, name === 'agent' ? 'net_admin' : undefined),
       logFile: join(this.logs, `${name}.log`),
+      stdin: 'pipe',
       env: {
         ...(unit && unitEnvironment(unit)),
         HADOOP_CONF_DIR: configuration(this.hosts, host),
@@ -320,9 +327,9 @@ export class Cluster {
     }
   }
 
-  #run(host: number, command: readonly string[]): Promise<Ended> {
+  #run(host: number, command: readonly string[], input?: string): Promise<Ended> {
     const env = { HADOOP_CONF_DIR: configuration(this.hosts, host) }
-    return run(this.hosts.asUser(host, command), { env })
+    return run(this.hosts.asUser(host, command), { env, input })
   }
 }
 

@@ -74,6 +74,8 @@ export interface Measurement extends Interval {
   readonly hasAwaitedAll: boolean
   /** The NameNodes that are frozen at the end, although clients can reach their hosts. */
   readonly leftFrozen: readonly string[]
+  /** For `failover=never`: true if the lock is still the znode that it was before the first step. */
+  readonly hasKeptLock?: boolean
 }
 
 export interface History {

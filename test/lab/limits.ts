@@ -1,4 +1,4 @@
-/* The five criteria of a schedule with limits. `test/bench/README.md` states them in words. */
+/* The criteria of a schedule with limits. `test/bench/README.md` states them in words. */
 import { coveredMs, endedNameNodes, seconds, twoActive } from './history.ts'
 import type { Ending, History, Transition } from './history.ts'
 import { failureOf } from './schedule.ts'
@@ -15,6 +15,8 @@ const AGENT_EXTRA_MS = 45_000
 const REPLACED_MS = 10_000
 /** The time of a failover counts from the last of these steps, or else from `measure`. */
 const FAULT = /^(cut|block|power-off|deadlock|collect) |^kill nn/
+
+const allows = (failover: string): boolean => ['allowed', 'required'].includes(failover)
 
 /** Each criterion returns sentences for its violations, and false for each part that holds. */
 export const CRITERIA = {
@@ -44,7 +46,7 @@ export const CRITERIA = {
   healthyEnd({ failover }, baton, hadoop) {
     const exited = (hadoop === undefined ? [] : lossesOf(hadoop)).filter(each => !each.isKilled)
     const isJustified = (loss: Ending): boolean =>
-      failover !== 'none' && (isReplaced(loss, baton) || exited.some(one => one.part === loss.part))
+      allows(failover) && (isReplaced(loss, baton) || exited.some(one => one.part === loss.part))
     return [
       ...lossesOf(baton).map(loss => !isJustified(loss) && `${loss.part} was healthy, and ended`),
       ...baton.measurement.leftFrozen.map(name => `${name} stays frozen, and clients reach it`),
@@ -53,7 +55,7 @@ export const CRITERIA = {
 
   pause({ failover, extra }, baton, hadoop) {
     const [ours, theirs = Infinity] = [baton.measurement.pauseMs, hadoop?.measurement.pauseMs]
-    const hasFailedOver = failover !== 'none' && takeoverOf(baton) !== undefined
+    const hasFailedOver = allows(failover) && takeoverOf(baton) !== undefined
     return [
       !baton.measurement.isServing && 'the writer is not served at the end',
       ours >= theirs + (hasFailedOver ? extra * 1000 : PAUSE_NOISE_MS) &&
@@ -62,6 +64,15 @@ export const CRITERIA = {
   },
 
   failover({ failover, within }, baton) {
+    if (failover === 'never') {
+      const [first] = (['steppingDown', 'activating'] as const).flatMap(kind =>
+        transitionsOf(baton, kind),
+      )
+      return [
+        first !== undefined && `${first.nameNode} changed its role`,
+        !baton.measurement.hasKeptLock && 'the controller did not keep its lock',
+      ]
+    }
     if (failover !== 'required') return []
     const takeover = takeoverOf(baton)
     if (takeover === undefined) return ['no NameNode took over']
@@ -70,6 +81,12 @@ export const CRITERIA = {
       count > 1 && `NameNodes began ${count} transitions to active`,
       ms >= within * 1000 && `the failover began after ${seconds(ms)}`,
     ]
+  },
+
+  hadoop({ hadoop: known }, _baton, hadoop) {
+    if (known === 'unknown' || hadoop === undefined) return []
+    const seen = takeoverOf(hadoop) === undefined ? 'waits' : 'fails-over'
+    return [seen !== known && `Hadoop's side ${seen.replace('-', ' ')}, unlike in earlier runs`]
   },
 } satisfies Record<string, (limits: Limits, baton: History, hadoop?: History) => (string | false)[]>
 

@@ -29,11 +29,16 @@ export class Part {
     return this.child?.exitCode === undefined ? this.child : undefined
   }
 
-  /** Starts the process, unless it runs or is held down. */
-  start(): void {
+  /** Starts the process, unless it runs or is held down. `args` follow its usual command. */
+  start(args: readonly string[] = []): void {
     if (this.running !== undefined || this.#holdCount > 0) return
     this.#wasEndedOnPurpose = false
-    this.child = this.#teardown.start({ name: this.name, ...this.#options() })
+    const { command, ...options } = this.#options()
+    this.child = this.#teardown.start({
+      name: this.name,
+      command: [...command, ...args],
+      ...options,
+    })
     void this.child.exited.then(exitCode => {
       if (!this.#wasEndedOnPurpose) this.endings.push({ at: Date.now(), exitCode })
     })

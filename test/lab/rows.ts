@@ -16,6 +16,9 @@ const APART = 'servers=apart network=switch clients=changes'
  */
 const WAITING = 'servers=apart network=router clients=repeats'
 
+/** Twelve clients write, and can occupy all handler threads of the NameNode. */
+const CROWD = `${SHARED} clients=crowd`
+
 /** `steps` has a line break or a semicolon between two steps. */
 export function row(name: string, setup: string, limits: string, steps: string): Row {
   // Otherwise the leader of the coordination service could share the fate of nn1 in only one run.
@@ -142,7 +145,38 @@ export const ROWS: readonly Row[] = [
     kill zk1; kill zk2; undo kill jn3; until-listening jn3; until-written 5
     roll-edits nn1; until-written 5; kill jn1; for 15s: wait`,
   ),
-  row("the active NameNode's host loses power", SHARED, 'failover=required', 'power-off host1'),
+  row(
+    "the active NameNode's host loses power",
+    SHARED,
+    'watch=60 failover=required hadoop=waits',
+    'power-off host1',
+  ),
+  row(
+    "the host of the active NameNode and of the coordination service's leader loses power",
+    CROWD,
+    'failover=required within=35',
+    `fail-over nn2; elect zk2; until-ready; measure; power-off host2`,
+  ),
+  ...[3, 6].map(seconds =>
+    row(
+      `the active NameNode's host has no network for ${seconds} s while twelve clients write`,
+      CROWD,
+      'failover=never',
+      `for ${seconds}s: cut host1 all; for 5s: wait`,
+    ),
+  ),
+  row(
+    'all coordination servers restart at once',
+    CROWD,
+    'failover=never',
+    'for 0s: restart zk; for 10s: wait',
+  ),
+  row(
+    'the active NameNode is stopped for good',
+    CROWD,
+    'watch=120 failover=required within=14 hadoop=fails-over',
+    'stop nn1',
+  ),
   row(
     'the controller stalls until its NameNode has stepped down, then the other NameNode dies',
     SHARED,
@@ -191,7 +225,12 @@ export const ROWS: readonly Row[] = [
     'failover=required',
     `delete-breadcrumb; for 35s: wait; ${unplug('host1')}`,
   ),
-  row('the active NameNode is killed', SHARED, 'failover=required within=5', 'kill nn1'),
+  row(
+    'the active NameNode is killed',
+    CROWD,
+    'failover=required within=3 hadoop=fails-over',
+    'kill nn1',
+  ),
   row(
     'the active NameNode is stopped for 16 s while the standby has no controller',
     SHARED,
@@ -201,7 +240,7 @@ export const ROWS: readonly Row[] = [
   row(
     'the host is cut off, and somebody sends SIGCONT to its NameNode before and after the failover',
     SHARED,
-    'failover=required both=0.1',
+    'failover=required both=0.1 hadoop=waits',
     `${unplug('host1')}; for 7s: wait; continue nn1; until-active nn2; continue nn1`,
   ),
 
@@ -218,8 +257,20 @@ export const ROWS: readonly Row[] = [
     'until-written 20; lag nn2 70; kill nn1',
   ),
   row(
+    'the active NameNode is busy for 50 s',
+    `${CROWD} variant=own-jdk`,
+    'failover=never',
+    'busy nn1 50; for 55s: wait',
+  ),
+  row(
+    'the active NameNode deadlocks',
+    `${CROWD} variant=own-jdk`,
+    'watch=120 failover=required within=14 hadoop=fails-over',
+    'deadlock nn1',
+  ),
+  row(
     'the active NameNode deadlocks after an update has replaced its JDK',
-    `${SHARED} clients=crowd variant=own-jdk`,
+    `${CROWD} variant=own-jdk`,
     'watch=120 failover=required within=15',
     'delete-jdk; deadlock nn1',
   ),

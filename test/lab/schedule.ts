@@ -53,8 +53,13 @@ export const SETUPS = {
 
 /** The choices of the limits line, with their defaults. The numbers are seconds. */
 const LIMITS = {
-  /** Unless a failover is `allowed` or `required`, every NameNode must keep running. */
+  /**
+   * Unless a failover is `allowed` or `required`, every NameNode must keep running. With `never`, the
+   * roles and the lock must not change either.
+   */
   failover: 'none',
+  /** Whether it is known that Hadoop's side `fails-over`, or that it `waits` for the repair. */
+  hadoop: 'unknown',
   /** The time from the last fault until the standby begins a required transition to active. */
   within: 25,
   /** How much longer than with Hadoop's controllers a completed failover may make the pause. */
@@ -66,7 +71,11 @@ const LIMITS = {
   /** While a host stays silent, the run waits only for the `agent`, or 120 s for `all` applications. */
   awaits: 'agent',
 }
-const LIMIT_WORDS = { failover: ['none', 'allowed', 'required'], awaits: ['agent', 'all'] }
+const LIMIT_WORDS = {
+  failover: ['none', 'never', 'allowed', 'required'],
+  hadoop: ['unknown', 'fails-over', 'waits'],
+  awaits: ['agent', 'all'],
+}
 
 const numbered = (...names: string[]): string[] =>
   names.flatMap(name => [1, 2, 3].map(number => name + number))
@@ -138,6 +147,8 @@ const ACTIONS = {
   /** Enters safe mode, and begins a saveNamespace of this length. The repair waits for its end. */
   save: [NAME_NODES, SECONDS],
   'delete-jdk': [],
+  /** A long operation begins, and holds the NameNode's write lock for this time. */
+  busy: [NAME_NODES, SECONDS],
 
   /* These only order the other steps. */
   /** Repairs an earlier step that has no duration, as in `undo kill jn3`. */
@@ -163,6 +174,7 @@ const ACTIONS = {
 
 const NEEDS = {
   deadlock: 'own-jdk',
+  busy: 'own-jdk',
   'delete-jdk': 'own-jdk',
   collect: 'long-collections',
   lag: 'rare-tailing',

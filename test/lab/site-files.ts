@@ -235,7 +235,7 @@ function zooLines({ hosts, setup }: Site, host: number): string[] {
   ]
 }
 
-function xml(properties: Properties): string {
+export function xml(properties: Properties): string {
   const rows = Object.entries(properties).map(
     ([key, value]) => `<property><name>${key}</name><value>${value}</value></property>\n`,
   )

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { until } from '../harness/child.ts'
 import { cause } from './actions.ts'
 import type { Rig } from './actions.ts'
-import { audit, hasSuccessor } from './audit.ts'
+import { audit, hasSuccessor, lockZxid } from './audit.ts'
 import { STATUS_AHEAD_SECONDS, testsPromise } from './check.ts'
 import { all } from './clients.ts'
 import type { Audit, History, Measurement, Strike } from './history.ts'
@@ -97,6 +97,7 @@ export class Trial {
   async #strikeAll(): Promise<Measurement | undefined> {
     const { cluster, clients } = this.#rig
     const { steps, setup, limits } = this.#schedule
+    const lock = limits?.failover === 'never' ? await lockZxid(cluster) : undefined
     await clients.begin(this.#root, this.#schedule)
     this.#startedAt = Date.now() + STATUS_AHEAD_SECONDS * 1000
     this.#watch = new Watch(cluster, this.#startedAt, setup.clients === 'timed' ? 50 : 200)
@@ -104,7 +105,9 @@ export class Trial {
     const struck: Promise<void>[] = []
     for (const step of steps) struck.push(this.#strike(step, struck.at(-1)))
     await all(struck)
-    return limits && this.#measure()
+    const measurement = limits && (await this.#measure())
+    if (lock === undefined) return measurement
+    return { ...measurement, hasKeptLock: lock === (await lockZxid(cluster)) }
   }
 
   async #strike(step: Step, previous: Promise<void> | undefined): Promise<void> {

@@ -1,11 +1,15 @@
-import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { Application } from '../../harness/application.ts'
 import { Teardown, until } from '../../harness/child.ts'
-import { HdfsCluster } from '../../harness/hdfs-cluster.ts'
-import { seconds } from '../../harness/host-cluster.ts'
-import { classesOf, javaCommand, QUICK_JAVA, quickestHadoop } from '../../harness/java.ts'
+import { classesOf, javaCommand, QUICK_JAVA } from '../../harness/java.ts'
+import { APPLICATIONS } from '../../lab/clients.ts'
+import { seconds } from '../../lab/history.ts'
+import { AGENT_HOST, fullName } from '../../lab/hosts.ts'
+import type { Hosts } from '../../lab/hosts.ts'
+import { Lab } from '../../lab/lab.ts'
+import { PORTS } from '../../lab/schedule.ts'
+import { configuration, serverAddresses, xml } from '../../lab/site-files.ts'
 
 /*
  * HBase uses Baton's coordination servers, and an HDFS with Baton's controllers and JournalNodes. All
@@ -19,46 +23,40 @@ const OPENED_PACKAGES = 'java.lang java.lang.reflect java.nio java.io sun.nio.ch
 const teardown = new Teardown()
 afterAll(() => teardown.run())
 
-function writeHBaseSite({ hosts, hadoop, agentHost }: HdfsCluster): void {
+function withHBaseSite(hosts: Hosts) {
   const keys = {
     'hbase.rootdir': 'hdfs://mycluster/hbase',
-    'hbase.cluster.distributed': true,
-    'hbase.zookeeper.quorum': hosts.ensemble.connectString,
-    'hbase.tmp.dir': join(hadoop.directory, 'hbase'),
-    'hbase.master.hostname': `host${agentHost}`,
-    'hbase.unsafe.regionserver.hostname': `host${agentHost}`,
-    'hbase.master.info.port': -1,
-    'hbase.regionserver.info.port': -1,
-    'hbase.master.wait.on.regionservers.mintostart': 2,
+    'hbase.cluster.distributed': 'true',
+    'hbase.zookeeper.quorum': serverAddresses(hosts, PORTS.zookeeper).join(','),
+    'hbase.tmp.dir': hosts.disk(AGENT_HOST),
+    'hbase.master.hostname': fullName(AGENT_HOST),
+    'hbase.unsafe.regionserver.hostname': fullName(AGENT_HOST),
+    'hbase.master.info.port': '-1',
+    'hbase.regionserver.info.port': '-1',
+    'hbase.master.wait.on.regionservers.mintostart': '2',
     // The region servers need new files for their write-ahead logs during the failover.
-    'hbase.regionserver.logroll.period': 10_000,
+    'hbase.regionserver.logroll.period': '10000',
     // These two allow a table that flushes every few seconds.
-    'hbase.table.sanity.checks': false,
-    'hbase.hstore.blockingStoreFiles': 1000,
+    'hbase.table.sanity.checks': 'false',
+    'hbase.hstore.blockingStoreFiles': '1000',
   }
-  const rows = Object.entries(keys).map(
-    ([key, value]) => `<property><name>${key}</name><value>${value}</value></property>\n`,
-  )
-  const file = join(hadoop.configuration, 'hbase-site.xml')
-  writeFileSync(file, `<configuration>\n${rows.join('')}</configuration>\n`)
+  return { files: { 'hbase-site.xml': xml(keys) } }
 }
 
 test("HBase with the client agent fails no request and loses no row when the active NameNode's host loses power", async () => {
   const classes = classesOf('HBaseApplication', 'hbase')
-  const cluster = await HdfsCluster.start(teardown, 'baton', { javaFlags: quickestHadoop() })
-  const { hosts, hadoop, agentHost } = cluster
-  writeHBaseSite(cluster)
+  const lab = await Lab.start(teardown, 'servers=shared', withHBaseSite)
+  const { hosts, logs } = lab.cluster
   const start = (main, name, args) => {
     const opens = OPENED_PACKAGES.split(' ').map(
       each => `--add-opens=java.base/${each}=ALL-UNNAMED`,
     )
     const options = {
       flags: ['-Xmx500m', ...QUICK_JAVA, ...opens],
-      classPath: [hadoop.configuration, classes],
+      classPath: [configuration(hosts, AGENT_HOST), classes],
     }
-    const command = hosts.command(agentHost, [...javaCommand('hbase', main, options), ...args])
-    const logFile = join(hadoop.directory, 'logs', `${name}.log`)
-    return teardown.start({ name, command, logFile, cwd: hadoop.directory, stdin: 'pipe' })
+    const command = hosts.asUser(AGENT_HOST, [...javaCommand('hbase', main, options), ...args])
+    return teardown.start({ name, command, logFile: join(logs, `${name}.log`), stdin: 'pipe' })
   }
   const startTwo = (role, main, port) =>
     [1, 2].map(number =>
@@ -67,7 +65,7 @@ test("HBase with the client agent fails no request and loses no row when the act
         'start',
       ]),
     )
-  const agent = await hosts.startClientAgent(agentHost)
+  const agent = await APPLICATIONS.agent(lab.cluster)
   const masters = startTwo('master', 'HMaster', 16_000)
   const daemons = [...masters, ...startTwo('regionserver', 'HRegionServer', 16_020)]
   for (const line of ['Master has completed initialization', 'Another master is the active']) {
@@ -76,29 +74,25 @@ test("HBase with the client agent fails no request and loses no row when the act
   }
   const application = await Application.start(
     { startJava: (_, name, __, args) => start('HBaseApplication', name, args) },
-    {
-      name: 'hbase',
-      host: agentHost,
-      settings: {},
-      works: { log: 200, files: 100, flushes: 2000 },
-    },
+    { name: 'hbase', ...agent, works: { log: 200, files: 100, flushes: 2000 } },
   )
-  await hosts.untilReady('nn1')
+  await lab.step('until-ready')
   const faultAt = Date.now()
 
-  await hosts.powerOff('nn1')
+  await lab.step('power-off host1')
 
-  const takeover = await hosts.takeover('nn2', faultAt)
+  await lab.untilActive('nn2')
+  const takeoverMs = Date.now() - faultAt
   // The host also ran a coordination server. Its clients' sessions last 40 s unless they move.
   await application.untilWorks(faultAt + 45_000)
   const { longestPause, failed, lost, verifiedCount } = await application.report(faultAt)
   process.stdout.write(
-    `takeover after ${seconds(takeover.totalMs)}; longest pause ${seconds(longestPause.durationMs)} ` +
+    `takeover after ${seconds(takeoverMs)}; longest pause ${seconds(longestPause.durationMs)} ` +
       `(${longestPause.work}); ${verifiedCount} rows read back\n`,
   )
   const ended = daemons.filter(({ exitCode }) => exitCode !== undefined).map(({ name }) => name)
   expect({ failed, lost, ended }).toEqual({ failed: [], lost: [], ended: [] })
   expect(verifiedCount).toBeGreaterThan(100)
   expect(longestPause.durationMs).toBeLessThan(PAUSE_MS_MAX)
-  expect(agent.log).toContain('reset the connection')
+  expect(lab.child('agent').log).toContain('reset the connection')
 })

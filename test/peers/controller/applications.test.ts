@@ -1,6 +1,8 @@
 import { afterAll, expect, test } from 'vitest'
+import { Application } from '../../harness/application.ts'
 import { Teardown } from '../../harness/child.ts'
-import { HdfsCluster } from '../../harness/hdfs-cluster.ts'
+import { APPLICATIONS } from '../../lab/clients.ts'
+import { Lab } from '../../lab/lab.ts'
 
 /**
  * A client with Hadoop's default settings waits 120 s for a dead host. The limit is half of that,
@@ -12,14 +14,12 @@ const teardown = new Teardown()
 afterAll(() => teardown.run())
 
 test("an application with the settings of `baton client-config --fast` pauses briefly and loses nothing when the active NameNode's host loses power", async () => {
-  const cluster = await HdfsCluster.start(teardown, 'baton', {
-    hdfs: { 'dfs.qjournal.write-txns.timeout.ms': '12000' },
-  })
-  const application = await cluster.startApplication('writer', await cluster.fastClientConfig())
-  const active = await cluster.hadoop.active()
-  await cluster.hosts.untilReady(active)
+  const lab = await Lab.start(teardown, 'servers=shared variant=short-write-timeout')
+  const fast = await APPLICATIONS.fast(lab.cluster)
+  const application = await Application.start(lab.cluster, { name: 'writer', ...fast })
+  await lab.step('until-ready')
 
-  await cluster.hosts.powerOff(active)
+  await lab.step('power-off host1')
 
   const { longestPause, failed, lost, verifiedCount } = await application.report(0)
   expect({ failed, lost }).toEqual({ failed: [], lost: [] })

@@ -7,74 +7,68 @@ import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { parseTcpTable } from '../../../packages/zkfc/src/process/tcp-table.ts'
-import type { Application } from '../../harness/application.ts'
+import { Application } from '../../harness/application.ts'
 import { Teardown, until } from '../../harness/child.ts'
-import { eventsIn } from '../../harness/controller-events.ts'
-import { HdfsCluster } from '../../harness/hdfs-cluster.ts'
+import { CLIENT_HOST } from '../../lab/hosts.ts'
+import { Lab } from '../../lab/lab.ts'
+import { PORTS } from '../../lab/schedule.ts'
 
 /** Stands for the default of 120 s. It too is longer than the NameNode's write timeout. */
 const CALL_TIMEOUT_MS = 25_000
-const SERVER_HOSTS = [3, 4, 5]
 
 const teardown = new Teardown()
-let cluster: HdfsCluster
+let lab: Lab
 let application: Application
 
 beforeAll(async () => {
-  const morePorts = { servicerpc: 8022, 'lifeline.rpc': 8050 }
-  cluster = await HdfsCluster.start(teardown, 'baton', { hasServerHosts: true, morePorts })
-  await cluster.hosts.untilReady('nn1')
+  lab = await Lab.start(teardown, 'servers=apart ports=3')
+  await lab.step('until-ready')
 })
 
 afterAll(() => teardown.run())
 
-const leaseEvents = () =>
-  eventsIn(cluster.hadoop.controllers.get('nn1').log).filter(({ kind }) => kind === 'leaseChanged')
+const leaseEvents = () => lab.events('zkfc1').filter(({ kind }) => kind === 'leaseChanged')
 
 /** Cuts both NameNodes off from the servers. */
 async function freeze(): Promise<void> {
-  for (const host of SERVER_HOSTS) for (const from of [1, 2]) cluster.hosts.fabric.cut(from, host)
+  for (const host of ['host1', 'host2']) await lab.step(`drop ${host} servers`)
   await until('nn1 is frozen', () => leaseEvents().at(-1).what === 'frozen')
 }
 
 function hasClients(): boolean {
-  const { nameNodes, ports } = cluster.hadoop
-  const read = table => readFileSync(`/proc/${nameNodes.get('nn1').pid}/net/${table}`, 'latin1')
+  const read = table => readFileSync(`/proc/${lab.child('nn1').pid}/net/${table}`, 'latin1')
   const sockets = parseTcpTable(read('tcp') + read('tcp6'))
-  return sockets.some(({ localPort, state }) => localPort === ports.nn1.rpc && state === '01')
+  return sockets.some(({ localPort, state }) => localPort === PORTS.rpc && state === '01')
 }
 
 async function freezeUntilCallsAreRepeated(): Promise<void> {
-  const timeout = { 'ipc.client.rpc-timeout.ms': String(CALL_TIMEOUT_MS) }
-  application ??= await cluster.startApplication('a', timeout)
+  const settings = { 'ipc.client.rpc-timeout.ms': String(CALL_TIMEOUT_MS) }
+  application ??= await Application.start(lab.cluster, { name: 'a', host: CLIENT_HOST, settings })
   application.rest()
   // The application finishes the steps that it has begun.
   await sleep(3_000)
   await freeze()
-  application.child.type('work')
+  application.work()
   await sleep(CALL_TIMEOUT_MS + 5_000)
 }
 
 /** Keeps the other controller away, which could otherwise take over before nn1's has decided. */
 async function repairNetworkOfNn1(): Promise<void> {
-  const { fabric } = cluster.hosts
-  fabric.heal()
-  for (const host of SERVER_HOSTS) fabric.cut(2, host)
+  await lab.undo('drop host1 servers')
   await until('the freeze has ended', () => leaseEvents().at(-1).what !== 'frozen')
 }
 
 test('a NameNode without clients continues, although the JournalNodes are still away', async () => {
-  const { hadoop, hosts } = cluster
   await until('the connections of this test are closed', () => !hasClients())
   await freeze()
   // Meanwhile the queries of both controllers time out.
   await sleep(CALL_TIMEOUT_MS)
-  for (const { child } of hadoop.journalNodes.values()) process.kill(child.pid, 'SIGSTOP')
+  await lab.step('stop jn')
   await repairNetworkOfNn1()
-  for (const { child } of hadoop.journalNodes.values()) process.kill(child.pid, 'SIGCONT')
+  await lab.undo('stop jn')
   expect(leaseEvents().map(({ what }) => what)).toEqual(['kept', 'frozen', 'thawed'])
-  hosts.fabric.heal()
-  await hosts.untilReady('nn1')
+  await lab.undo()
+  await lab.step('until-ready')
 })
 
 test('the NameNode continues if the JournalNodes still take its writes', async () => {
@@ -83,22 +77,46 @@ test('the NameNode continues if the JournalNodes still take its writes', async (
   await repairNetworkOfNn1()
   expect(leaseEvents()[since].what).toBe('thawed')
   expect((await application.report(0)).lost).toEqual([])
-  await cluster.hadoop.untilActive('nn1')
+  await lab.untilActive('nn1')
 })
 
 test('the NameNode is killed, and confirms nothing, if the JournalNodes were restarted', async () => {
-  const { hadoop, hosts } = cluster
   await freezeUntilCallsAreRepeated()
-  for (const [index, journalNode] of hadoop.journalNodes) {
-    await journalNode.kill()
-    await hadoop.startJournalNode(index)
+  for (const name of ['jn1', 'jn2', 'jn3']) {
+    await lab.child(name).kill()
+    lab.start(name)
+    await lab.step(`until-listening ${name}`)
   }
   await repairNetworkOfNn1()
   expect(leaseEvents().at(-1)).toMatchObject({
     what: 'ended',
     cause: expect.stringContaining('could not write'),
   })
-  hosts.fabric.heal()
-  await hadoop.untilActive('nn2')
+  await lab.undo()
+  await lab.untilActive('nn2')
+  expect((await application.report(0)).lost).toEqual([])
+})
+
+test('a NameNode that only clients reach stops answering before the standby is called', async () => {
+  await lab.startNameNode('nn1')
+  await lab.step('until-ready')
+  let answeredAt = 0
+  const read = () =>
+    lab.cluster.clientProbe.exists('nn2', '/').then(
+      () => void (answeredAt = Date.now()),
+      () => {}, // The NameNode is frozen, or has ended.
+    )
+  const reader = setInterval(read, 10)
+  teardown.add(() => clearInterval(reader))
+  for (const place of ['servers', 'host1']) await lab.step(`cut host2 ${place}`)
+  const cutAt = Date.now()
+  await lab.untilActive('nn1')
+  clearInterval(reader)
+  const { at } = lab.events('zkfc1').findLast(({ kind }) => kind === 'activationStarted')
+  expect(answeredAt).toBeGreaterThan(cutAt)
+  expect(answeredAt).toBeLessThan(at)
+  expect(at - cutAt).toBeLessThan(25_000)
+  await lab.undo()
+  await lab.child('nn2').exited
   expect((await application.report(0)).lost).toEqual([])
 })
