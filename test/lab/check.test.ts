@@ -175,6 +175,12 @@ test.for([
   ['failover=required', 'no NameNode took over', limited(NO_FAILOVER)],
   ['failover=required', 'began 2 transitions', limited({ transitions: AGAIN })],
   ['failover=required within=10', 'began after 11.0 s', limited({})],
+  ['failover=never', '', limited(NO_FAILOVER, { hasKeptLock: true })],
+  ['failover=never', 'nn2 changed its role', limited({}, { hasKeptLock: true })],
+  ['failover=never', 'did not keep its lock', limited(NO_FAILOVER, { hasKeptLock: false })],
+  ['hadoop=waits', '', limited({}), limited(NO_FAILOVER)],
+  ['hadoop=waits', "Hadoop's side fails over", limited({})],
+  ['hadoop=fails-over', "Hadoop's side waits", limited({}), limited(NO_FAILOVER)],
   ['', 'nn1 was healthy', limited(KILLED), limited({ endings: [ended('nn1', 9)] })],
   ['failover=allowed', 'nn1 was healthy', limited({ ...NO_FAILOVER, ...KILLED }), limited(KILLED)],
   [
