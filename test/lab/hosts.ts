@@ -229,7 +229,7 @@ export function krb5Lines(kdcs: readonly string[]): string[] {
     `default_realm = ${REALM}`,
     'dns_lookup_kdc = false',
     'dns_lookup_realm = false',
-    'kdc_timeout = 2000',
+    'kdc_timeout = 10000',
     'max_retries = 1',
     '[realms]',
     `${REALM} = {`,

@@ -14,7 +14,7 @@ test.each([
   ['', TWO, '90 s'],
   ['', '', '90 s'],
   ['', 'kdc = a\n # kdc = b', undefined],
-  ['kdc_timeout = 2000\n max_retries = 1', TWO, undefined],
+  ['kdc_timeout = 10000\n max_retries = 1', TWO, undefined],
   ['kdc_timeout = 3000', TWO, undefined],
   ['kdc_timeout = 2000', `${TWO}\n kdc_timeout = 5s`, '15 s'],
 ])(

@@ -10,6 +10,10 @@ import { list, read } from './readable-files.ts'
 
 const JAVA_TIMEOUT_MS = 30_000
 const JAVA_TRY_COUNT = 3
+/**
+ * The advised wait. A NameNode exits if it gets no ticket while it becomes active, so a shorter one
+ * would turn a slow KDC into the loss of the last NameNode.
+ */
 const TOLERABLE_MS = 10_000
 const INCLUDE_DEPTH_MAX = 4
 
@@ -33,8 +37,7 @@ export const KDC_RULES: readonly Rule<KdcWait | undefined>[] = [
               key: 'kdc_timeout',
               files: [found.file],
               why: `if the first KDC does not answer, a NameNode waits ${found.waitMs / 1000} s before it asks the next one, and a failover takes that much longer`,
-              remedy:
-                'if the realm has several KDCs that answer within 2 s, set kdc_timeout = 2000 and max_retries = 1 in [libdefaults], and remove both from [realms]. Then restart the NameNodes one at a time',
+              remedy: `if the realm has several KDCs, set kdc_timeout = ${TOLERABLE_MS} and max_retries = 1 in [libdefaults], or in the realm's entry if it has these keys. Then restart the NameNodes one at a time. Do not wait less: a NameNode exits if no KDC answers in time while it becomes active`,
             },
           ],
   },
