@@ -58,6 +58,11 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
     find: running => repeatStatusFindings(running, name),
   })),
   {
+    name: 'not-let-in',
+    severity: 'warning',
+    find: running => repeatStatusFindings(running, 'not-let-in'),
+  },
+  {
     name: 'no-answer',
     severity: 'warning',
     find: running => (answersAnything(running) ? findSilentDaemons(running) : []),
@@ -357,12 +362,20 @@ interface Daemon {
   /** The name by which the findings of `baton status` refer to the daemon. */
   readonly part: string
   readonly silence: string | undefined
+  readonly isRefusing?: true | undefined
 }
 
 function listDaemons({ site: { conf }, statuses }: Running): readonly Daemon[] {
   return statuses.flatMap(({ nameservice, nameNodes, coordinationServers, journalNodes }) => [
-    ...nameNodes.flatMap(({ id, address, silence, controller }): readonly Daemon[] => [
-      { key: portKey(conf, nameservice, id), address, what: `NameNode ${id}`, part: id, silence },
+    ...nameNodes.flatMap(({ id, address, silence, isRefusing, controller }): readonly Daemon[] => [
+      {
+        key: portKey(conf, nameservice, id),
+        address,
+        what: `NameNode ${id}`,
+        part: id,
+        silence,
+        isRefusing,
+      },
       ...(controller === null
         ? []
         : [
@@ -375,30 +388,44 @@ function listDaemons({ site: { conf }, statuses }: Running): readonly Daemon[] {
             },
           ]),
     ]),
-    ...coordinationServers.map(({ address, silence }) => {
-      return { key: QUORUM, address, what: 'this coordination server', part: address, silence }
+    ...coordinationServers.map(({ address, silence, isRefusing }) => {
+      return {
+        key: QUORUM,
+        address,
+        what: 'this coordination server',
+        part: address,
+        silence,
+        isRefusing,
+      }
     }),
-    ...journalNodes.map(({ address, silence }) => {
+    ...journalNodes.map(({ address, silence, isRefusing }) => {
       const key = effectiveKey(conf, 'dfs.namenode.shared.edits.dir', nameservice)
-      return { key, address, what: 'this JournalNode', part: address, silence }
+      return { key, address, what: 'this JournalNode', part: address, silence, isRefusing }
     }),
   ])
 }
 
 function answersAnything(running: Running): boolean {
-  return listDaemons(running).some(({ silence }) => silence === undefined)
+  return listDaemons(running).some(({ silence, isRefusing }) => silence === undefined || isRefusing)
 }
 
 function findSilentDaemons(running: Running): readonly Found[] {
   const findings = running.statuses.flatMap(status => status.findings)
-  const refusing = findings.filter(({ rule }) => rule === 'service-not-told')
+  const cause = findings.find(({ rule }) => rule === 'not-let-in')
+  const blame = cause && { causedBy: { rule: cause.rule, about: cause.about } }
   return listDaemons(running).flatMap(daemon => {
-    const { key, address, what, silence } = daemon
+    const { key, address, what, silence, isRefusing } = daemon
     if (silence === undefined) return []
-    if (refusing.some(finding => finding.about === address)) {
+    if (isRefusing) {
       const why = `${what} runs at ${address}, but refuses this command: ${silence}`
       const remedy = "run the check on the host of a NameNode, as the NameNode's user"
-      return [about(running.site.conf, key, why, `${remedy}. If you did, let it admit that user`)]
+      const found = about(
+        running.site.conf,
+        key,
+        why,
+        `${remedy}. If you did, let it admit that user`,
+      )
+      return [{ ...found, ...blame }]
     }
     const why = `${what} cannot be reached at ${address}: ${silence}`
     const remedy = 'start it, or correct the address; baton status has details'

@@ -1315,6 +1315,35 @@ test.each([
   },
 )
 
+test('without a ticket, baton check shows one finding, and does not advise starting what runs', () => {
+  const status = buildStatus({
+    ...well,
+    nameNodes: [nn1, nn2].map(node => ({ ...node, status: withheld })),
+    journalNodes: journalNodes.map(node => ({ ...node, answer: withheld })),
+    adviceOnRights: 'run kinit',
+  })
+  const site = { name: 'nn1', isHere: true, conf: Configuration.fromEntries([]) }
+  const unasked = { servers: [], zooCfgs: [], clocks: [], unreadableClocks: [], namedNodes: [] }
+  const findings = merged(applyRules(RUNNING_RULES, { site, statuses: [status], ...unasked }))
+  expect(listCauses(findings)).toMatchObject([{ rule: 'not-let-in', remedy: 'run kinit' }])
+  expect(findings.map(({ remedy }) => remedy).join()).not.toContain('start it')
+})
+
+test.each([
+  [['sshfence'], false],
+  [['sshfence', 'shell(/bin/true)'], false],
+  [['sshfence', 'shell(/power-off)'], true],
+])('if the first of the methods %j fails, the advice offers to remove it: %s', (methods, isSo) => {
+  const fencingProofs = methods.map((method, at) => ({
+    ...{ namenodeId: 'nn1', method, text: 'no route', atMs: SINCE },
+    outcome: at === 0 ? 'failed' : 'partly',
+  }))
+  const standby = { ...nn2, ...told('nn2', { fencingProofs, lease: { ...LEASE, problem: null } }) }
+  const { findings } = buildStatus({ ...well, nameNodes: [nn1, standby] })
+  const { remedy } = findings.find(({ rule }) => rule === 'fencing-method-fails')
+  expect(remedy.includes('remove it')).toBe(isSo)
+})
+
 const inSafeMode = { safeMode: tell('Safe mode is ON. It was turned on manually.') }
 const cannotFreeze = {
   lease: { ...LEASE, freezeProblem: { cause: 'no rights', remedy: 'allow it' } },

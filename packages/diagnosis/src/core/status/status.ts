@@ -47,7 +47,14 @@ export interface LastActiveStatus extends LastActive {
 }
 
 /** The status of one NameNode. Null in a field means unknown. `silence` says why a query failed. */
-export interface NameNodeStatus {
+interface Silence {
+  /** Why the daemon has not reported its state. */
+  readonly silence?: string
+  /** Set if the daemon runs, but refuses the query. */
+  readonly isRefusing?: true
+}
+
+export interface NameNodeStatus extends Silence {
   readonly id: string
   readonly address: string
   /** The NameNode's web page, as `scheme://host:port`. */
@@ -75,7 +82,6 @@ export interface NameNodeStatus {
   readonly controller: ControllerStatus | null
   /** Whether the other controllers could fence this NameNode. Null if none has reported it. */
   readonly fencing: FencingStatus | null
-  readonly silence?: string
 }
 
 /**
@@ -99,7 +105,7 @@ export interface ControllerStatus {
   readonly report: ControllerReport | null
 }
 
-export interface CoordinationServerStatus {
+export interface CoordinationServerStatus extends Silence {
   readonly address: string
   readonly software: Software
   readonly mode: string | null
@@ -110,10 +116,9 @@ export interface CoordinationServerStatus {
   readonly isDiskHung: boolean
   /** True if the server did not answer in time. */
   readonly isLate: boolean
-  readonly silence?: string
 }
 
-export interface JournalNodeStatus {
+export interface JournalNodeStatus extends Silence {
   readonly address: string
   readonly software: Software
   readonly lastTxid: number | null
@@ -122,7 +127,6 @@ export interface JournalNodeStatus {
   readonly isBehind: boolean | null
   /** Why the JournalNode does not count for a majority, although it answers. */
   readonly faults: readonly JournalFault[]
-  readonly silence?: string
 }
 
 export function buildStatus(facts: NameserviceFacts): NameserviceStatus {
@@ -245,6 +249,7 @@ function not(value: boolean | null): boolean | null {
   return value === null ? null : !value
 }
 
-function silenceField(answer: Answer<unknown>): { readonly silence?: string } {
-  return answer.kind === 'answered' ? {} : { silence: whyNot(answer) }
+function silenceField(answer: Answer<unknown>): Silence {
+  if (answer.kind === 'answered') return {}
+  return { silence: whyNot(answer), ...(answer.kind === 'withheld' && { isRefusing: true }) }
 }

@@ -188,6 +188,8 @@ function fencing(view: View, node: NameNodeFacts): FencingFaults {
   }))
   const mistakes = asked.mistakes.map(why => ({ why, spare: undefined }))
   const all = [...mistakes, ...tried, ...rehearsed]
+  // The last real method must stay: the others are to be removed too, and a controller needs one.
+  const isLast = listMethods(view, node).filter(method => !fencesNothing(method)).length < 2
   return {
     withoutSpare: all.flatMap(({ why, spare }) =>
       spare === undefined ? { ...about, why, remedy, gist: `${id} could not be fenced` } : [],
@@ -198,7 +200,9 @@ function fencing(view: View, node: NameNodeFacts): FencingFaults {
         : {
             ...about,
             why: `${why}. A failover would still work: ${spare}`,
-            remedy: 'correct this method too, or remove it from dfs.ha.fencing.methods',
+            remedy: isLast
+              ? 'correct this cause. If it is already gone, this warning ends with the next rehearsal'
+              : 'correct this method too, or remove it from dfs.ha.fencing.methods',
           },
     ),
   }
