@@ -19,7 +19,7 @@ const FILE = 'packages/console/failover.webp'
 const BYTES_MAX = 100_000
 const QUALITY_PERCENT = 70
 const SIZE = { width: 1_100, height: 2_000 }
-const MARGIN_PIXELS = 32
+const MARGIN_PIXELS = 16
 
 /**
  * The two faults of the demo to use. After `isolate`, no NameNode is active until the session of
@@ -44,7 +44,7 @@ async function withPicture(
     await page.locator('.verdict.calm').waitFor()
     const ended = isolate.fault(...cluster)
     await page.locator('.verdict.alarm').waitFor()
-    const { y = 0, height = 0 } = (await page.locator('.topology').boundingBox()) ?? {}
+    const { y = 0, height = 0 } = (await page.locator('.findings').boundingBox()) ?? {}
     const session = await page.context().newCDPSession(page)
     const { data } = await session.send('Page.captureScreenshot', {
       ...{ format: 'webp', quality: QUALITY_PERCENT },
