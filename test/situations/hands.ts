@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Host, Hosts } from './hosts.ts'
+import { DAEMONS, type Host, type Hosts } from './hosts.ts'
 import { freeSpace, moveJournalAway } from './troubles.ts'
 
 /*
@@ -33,6 +33,13 @@ const COMMANDS: readonly (readonly [RegExp, Run])[] = [
   [
     /let the DataNodes connect to ([\d.]+)/,
     ({ hosts }, [address = '']) => (hosts.host(address).blocksDataNodes = false),
+  ],
+  [
+    /restart these daemons/,
+    async host => {
+      for (const daemon of DAEMONS) await host.signal(daemon, 'SIGKILL')
+      for (const daemon of DAEMONS) await host.startAndWait(daemon)
+    },
   ],
   [/hdfs dfsadmin -rollEdits/, host => host.hosts.rollEdits()],
   [/free some space/, freeSpace],

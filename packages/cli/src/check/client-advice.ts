@@ -78,6 +78,6 @@ function describe(advice: ClientAdvice): string {
   const { waitMs, beforeHadoop34Ms, withAgentMs, limitedBy } = advice
   const wait = `if the host of the active NameNode dies, ${clients} wait up to ${durationText(waitMs)} (${limitedBy})`
   const older = `; clients of Hadoop 3.3 or older wait up to ${durationText(beforeHadoop34Ms)}`
-  const agent = `While baton client-agent runs on this host, they wait up to ${durationText(withAgentMs)}`
+  const agent = `With Baton's controllers, and while baton client-agent runs on this host, they wait up to ${durationText(withAgentMs)}`
   return `${wait}${beforeHadoop34Ms === waitMs ? '' : older}. ${agent}`
 }

@@ -188,7 +188,7 @@ export const RIGHTS_RULES: readonly Rule<readonly SensitiveFile[]>[] = [
           const why = `other users of this host have access to the ${what} in ${path} (mode ${mode.toString(8)})`
           const remedy =
             path === source
-              ? `move it into a separate file with mode 600, and refer to that file with ${separateFileSetting(key)}`
+              ? adviseSeparateFile(key)
               : `chmod ${key === STATE ? '700' : '600'} ${path}, as the controllers' user`
           return { key, files: isPath(source) ? [source] : [], why, remedy }
         }),
@@ -213,10 +213,11 @@ function forbiddenBits({
  * Returns a configuration line to suggest to the operator. With that line, the password of `key` is
  * read from a separate file instead of being written in the configuration file.
  */
-function separateFileSetting(key: string): string {
-  if (key.startsWith(AUTH)) return `${key}=@/path/file`
-  if (/^ssl\..*Store\.password$/.test(key)) return `${key}Path=/path/file`
-  return 'hadoop.security.credential.provider.path'
+function adviseSeparateFile(key: string): string {
+  const move = 'move it into a separate file with mode 600, and refer to that file with'
+  if (key.startsWith(AUTH)) return `${move} ${key}=@/path/file`
+  if (/^ssl\..*Store\.password$/.test(key)) return `${move} ${key}Path=/path/file`
+  return `move it into a store (hadoop credential create ${key}) that hadoop.security.credential.provider.path names`
 }
 
 function isPath(source: string): boolean {

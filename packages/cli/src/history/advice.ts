@@ -14,9 +14,11 @@ export function adviseAfter(
 ): readonly string[] {
   const advise = ({ kind, namenodeId: id, atMs, restartedAtMs }: AutomaticAction): string[] => {
     if (kind === 'kill' && restartedAtMs === undefined) {
+      const wasFrozen = actions.some(one => one.kind === 'freeze' && one.namenodeId === id)
+      const correct = wasFrozen ? 'Check the network and the load of its host' : 'Correct the cause'
       return [
         `${id} has not answered its controller since it was killed, and its own log has no trace of the kill. ` +
-          `Correct the cause, and start ${id} unless that happens by itself: baton status says how.`,
+          `${correct}, and start ${id} unless that happens by itself: baton status says how.`,
       ]
     }
     const isOutdated = events.some(
@@ -35,8 +37,8 @@ export function adviseAfter(
     }
     if (kind !== 'leaseTakeover' || !unanswered.includes(id)) return []
     return [
-      `Check the power and the network of the host of ${id}. If it is only cut off, its controller keeps ` +
-        `${id} frozen, and kills it when the network is back. ${NEVER_CONTINUE}. Afterwards, start ${id} ` +
+      `Check the power and the network of the host of ${id}. If it is only cut off, its controller has ` +
+        `frozen ${id}, and kills it when the network is back, or sooner. ${NEVER_CONTINUE}. Afterwards, start ${id} ` +
         'unless that happens by itself. It becomes a standby.',
     ]
   }

@@ -110,8 +110,7 @@ function describeSilence(
   { names: [name = ''], isLocal }: HostFacts,
 ): Readonly<Record<'state' | 'check', string>> {
   if (isLocal) {
-    const check =
-      'check whether its processes are stopped (ps), whether its memory or a disk is exhausted, and its firewall'
+    const check = `on ${name}, check whether the processes are stopped (ps), whether the memory or a disk is exhausted, and the firewall. If they stay silent, restart these daemons`
     return { state: 'this host is up, but hangs or drops packets', check }
   }
   const pod = podOf(view, name)
