@@ -233,7 +233,8 @@ export class Stage {
       const { stdout } = await this.operatorHost.baton(WHOLE_HISTORY)
       const all = stdout
         .split('\n')
-        .slice(1, -1)
+        // The rows without a number are the heading and the automatic actions.
+        .filter(row => /^\d/.test(row))
         .reverse()
         .slice(oldCount)
         .map(row => row.split(/ {2,}/))
