@@ -91,14 +91,15 @@ export class Lab {
     await this.untilActive(to)
   }
 
-  /** Fails if two NameNodes are active meanwhile, or if a controller exits. */
+  /** Fails if two NameNodes are active meanwhile, or if a controller exits that no step ended. */
   async untilActive(name: string): Promise<void> {
     const isActive = async (): Promise<boolean> => {
       const active = await this.cluster.probe.active()
       expect(active.length, 'the number of active NameNodes').toBeLessThan(2)
       return active[0] === name
     }
-    const watch = this.cluster.partsOf('zkfc').flatMap(({ running }) => running ?? [])
+    const controllers = this.cluster.partsOf('zkfc').filter(part => !part.isHeldDown)
+    const watch = controllers.flatMap(({ running }) => running ?? [])
     await until(`${name} is active`, isActive, { watch })
   }
 

@@ -29,9 +29,13 @@ export class Part {
     return this.child?.exitCode === undefined ? this.child : undefined
   }
 
+  get isHeldDown(): boolean {
+    return this.#holdCount > 0
+  }
+
   /** Starts the process, unless it runs or is held down. `args` follow its usual command. */
   start(args: readonly string[] = []): void {
-    if (this.running !== undefined || this.#holdCount > 0) return
+    if (this.running !== undefined || this.isHeldDown) return
     this.#wasEndedOnPurpose = false
     const { command, ...options } = this.#options()
     this.child = this.#teardown.start({
