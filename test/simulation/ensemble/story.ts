@@ -50,6 +50,19 @@ const CUT_MS = 3_000
  */
 const WATCHED_MS = 12
 
+/**
+ * Without new servers there can be no second ensemble. A server that sees one recovers in the next
+ * epoch, so only its log shows the mistake.
+ */
+function forbidOtherEnsemble(sim) {
+  const { onLog } = sim
+  sim.onLog = entry => {
+    onLog(entry)
+    const reason = String(entry.fields?.reason)
+    if (reason.includes("formed without this server's data")) sim.fail(entry.process.label, reason)
+  }
+}
+
 export class EnsembleStory {
   points = []
   hitCount = 0
@@ -73,6 +86,8 @@ export class EnsembleStory {
       await world.start()
       const { sim, operator } = world
       operator.onReconfigure = () => this.#watch(world)
+      const { voters, observers } = STORIES[story]
+      if ([...voters, ...observers].every(sid => sid <= 3)) forbidOtherEnsemble(sim)
       operator.reconfigureTo(STORIES[story])
       await sim.runUntil(() => operator.isDue === undefined, { limitMs: 60_000 })
       await settle(world)
