@@ -146,9 +146,11 @@ function apply(view: ControllerView, event: ControllerEvent, nodes: NameNodeIds)
       return
     case 'retryScheduled': {
       const decided = view.last.kind === 'decision' ? view.last : undefined
+      // A reason that repeats is reported only once, and may be from before the last change of role.
+      const repeated = view.failure?.reason ?? 'the attempt failed like the last one'
       view.failure = {
         sinceMs: view.failure?.sinceMs ?? at,
-        reason: decided?.text.replaceAll('\n', ': ') ?? view.failure?.reason ?? '',
+        reason: decided?.text.replaceAll('\n', ': ') ?? repeated,
         kind: (decided === undefined ? view.failure?.kind : decided.failure) ?? 'other',
         nextTryAt: at + event.delayMs,
         triedCount: (view.failure?.triedCount ?? 0) + 1,
