@@ -227,14 +227,16 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
       return [about(site.conf, 'dfs.nameservices', why, remedy)]
     },
   },
-  ...['not-formatted', 'foreign-election'].map((name): Rule<Compared> => ({
-    name,
+  {
+    name: 'not-formatted',
     severity: 'error',
-    find: running =>
-      repeatStatusFindings(running, name).map(({ why, remedy }) =>
-        about(running.site.conf, 'ha.zookeeper.parent-znode', why, remedy),
-      ),
-  })),
+    find: running => repeatForParentZnode(running, 'not-formatted'),
+  },
+  {
+    name: 'foreign-election',
+    severity: 'error',
+    find: running => repeatForParentZnode(running, 'foreign-election'),
+  },
   {
     name: 'znode-of-others',
     severity: 'error',
@@ -403,6 +405,12 @@ function listDaemons({ site: { conf }, statuses }: Running): readonly Daemon[] {
       return { key, address, what: 'this JournalNode', part: address, silence, isRefusing }
     }),
   ])
+}
+
+function repeatForParentZnode(running: Running, rule: string): readonly Found[] {
+  return repeatStatusFindings(running, rule).map(({ why, remedy }) =>
+    about(running.site.conf, 'ha.zookeeper.parent-znode', why, remedy),
+  )
 }
 
 function answersAnything(running: Running): boolean {
