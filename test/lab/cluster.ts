@@ -7,6 +7,7 @@ import { MAIN } from '../harness/hadoop-cluster.ts'
 import type { ControllerKind } from '../harness/hadoop-cluster.ts'
 import { NameNodeProbe } from '../harness/name-node-probe.ts'
 import type { NamespaceFabric } from '../harness/namespace-fabric.ts'
+import { BATON } from '../harness/paths.ts'
 import { startRelay } from '../harness/relay.ts'
 import { unitEnvironment } from '../harness/systemd-unit.ts'
 import { DATA_NODES, daemonsOf, emptyCoordinationData } from './daemons.ts'
@@ -143,7 +144,8 @@ export class Cluster {
 
   /** Adds `baton client-agent`, which has only the capability that its unit grants. */
   addAgent(host: number): Part {
-    const command = [...this.#program, 'client-agent']
+    // The agent is always this checkout's, because an earlier release under test may have none.
+    const command = [...BATON, 'client-agent']
     return this.#add(() => ({ name: 'agent', host, command, unit: 'baton-client-agent.service' }))
   }
 
