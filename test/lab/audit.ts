@@ -12,8 +12,8 @@ export async function audit(cluster: Cluster, patienceMs = 0): Promise<Audit> {
   const deadline = Date.now() + patienceMs
   for (;;) {
     const at = Date.now()
-    const { exitCode, text } = await operate(cluster, 1, 'status')
-    const answer = { at, exitCode, text: text.split('\n')[0] }
+    const { exitCode, stdout, text } = await operate(cluster, 1, 'status')
+    const answer = { at, exitCode, text: (stdout || text).split('\n')[0] }
     // A warning does not change the exit code, and a missing lease that it names is no secret.
     if (exitCode === 0 && text.includes('no lease')) return answer
     if (exitCode === 0) return { ...answer, hasLease: await hasLease(cluster) }
