@@ -68,6 +68,14 @@ test('TicketKeeper renews expired tickets within a minute after a suspended host
   expect(keeper.whyLockedOut()).toBeUndefined()
 })
 
+test.each([1, -1])('TicketKeeper renews the tickets after the clock steps by %i h', async hours => {
+  const { kdc, passTo, suspend } = await kept()
+  await passTo(2)
+  suspend(hours)
+  await passTo(2.002 + hours)
+  expect(kdc.askedCount).toBe(2)
+})
+
 test('while no KDC responds, TicketKeeper logs one warning before the tickets expire and one error after they expire', async () => {
   const { keeper, kdc, said, passTo } = await kept()
   said.length = 0

@@ -15,7 +15,9 @@ export interface TicketKeeperOptions extends Surroundings {
 
 const RETRY_MS_MIN = 5_000
 const RETRY_MS_MAX = 60_000
-const CLOCK_CHECK_INTERVAL_MS = 60_000
+const CLOCK_CHECK_INTERVAL_MS = 5_000
+/** Kerberos tolerates a difference of five minutes, so smaller steps of the clock do no harm. */
+const CLOCK_STEP_MS_MIN = 60_000
 
 /**
  * Renews a daemon's Kerberos tickets in the background after half of their lifetime, so that a
@@ -92,20 +94,19 @@ export class TicketKeeper {
     return new Date(this.#endsMs).toISOString()
   }
 
-  #plan(delayMs: number): void {
-    this.#wait(delayMs, this.#options.clock.wallTime() + delayMs)
-  }
-
   /**
-   * Waits until the next ticket renewal is due. Tickets expire by the wall clock, but timers stop
-   * while the host is suspended, so a single long timer could fire after the tickets have expired.
-   * The method therefore waits in short intervals and checks the wall clock after each of them.
+   * Renews the tickets after `leftMs`, or as soon as the wall clock has jumped. Timers stop while the
+   * host is suspended, so the tickets could expire first. Also, MIT Kerberos adds to each login the
+   * difference from the KDC's clock that it saw with the tickets. Tickets from a time with a wrong
+   * clock are therefore refused once the clock is right.
    */
-  #wait(leftMs: number, dueMs: number): void {
+  #plan(leftMs: number): void {
     const { clock } = this.#options
     const pieceMs = Math.min(leftMs, CLOCK_CHECK_INTERVAL_MS)
+    const expectedMs = clock.wallTime() + pieceMs
     this.#cancel = clock.after(pieceMs, () => {
-      if (leftMs > pieceMs && clock.wallTime() < dueMs) return this.#wait(leftMs - pieceMs, dueMs)
+      const hasJumped = Math.abs(clock.wallTime() - expectedMs) >= CLOCK_STEP_MS_MIN
+      if (leftMs > pieceMs && !hasJumped) return this.#plan(leftMs - pieceMs)
       void this.#renew().catch((error: unknown) => this.#onFailed(error))
     })
   }

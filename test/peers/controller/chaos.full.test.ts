@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { ROOT, temporaryDirectory } from '../../harness/paths.ts'
 import { Campaign } from '../../lab/campaign.ts'
+import { activeIn } from '../../lab/history.ts'
 import { parseSchedule } from '../../lab/schedule.ts'
 
 const FOUND = join(ROOT, 'test/lab/found')
@@ -20,6 +21,9 @@ const FURTHER = {
     const afterwards = log.slice(log.indexOf('ZooKeeper was silent'))
     expect(afterwards).toContain('nn2: holds the lock')
     expect(afterwards).not.toContain('the lock is held by')
+  },
+  'start-with-wrong-clock.txt'({ history }) {
+    expect(activeIn(history).map(({ nameNode }) => nameNode)).toContain('nn2')
   },
   'frozen-standby-disk.txt'({ history }) {
     const { text } = history.strikes[1].status
