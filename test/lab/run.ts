@@ -53,16 +53,29 @@ if (minutes === 0 && !existsSync(options.results)) {
 
 function readSchedule(file) {
   try {
-    return parseSchedule(readFileSync(file, 'utf8'))
+    const bytes = readFileSync(file)
+    if (bytes.includes(0)) throw new Error('a schedule must be saved as UTF-8')
+    return parseSchedule(bytes.toString())
   } catch (error) {
     return command.error(`${file}: ${error.message}`)
+  }
+}
+
+function matchingRows(pattern) {
+  try {
+    const matching = ROWS.filter(({ name }) => new RegExp(pattern).test(name))
+    if (matching.length === 0)
+      throw new Error(`no row matches ${pattern}. --rows . --print lists them`)
+    return matching
+  } catch (error) {
+    return command.error(`--rows: ${error.message}`)
   }
 }
 
 /** Each schedule has a name. A process takes all schedules of a `share`, which fit one cluster. */
 const schedules =
   replay?.map(file => ({ name: basename(file), schedule: readSchedule(file) })) ??
-  (rows === undefined ? undefined : ROWS.filter(({ name }) => new RegExp(rows).test(name))) ??
+  (rows === undefined ? undefined : matchingRows(rows)) ??
   Array.from({ length: seeds }, (_, at) => ({
     name: `seed ${seed + at}`,
     schedule: generate(seed + at),

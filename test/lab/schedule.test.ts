@@ -4,6 +4,15 @@ import { formatSchedule, parseSchedule, shorten } from './schedule.ts'
 
 test.for([
   ['at 0s for 5s: kill nn1', 'must begin with a setup line'],
+  ['# Only a comment', 'the schedule is empty'],
+  ['Setup', 'must be in lower case'],
+  ['setup-dns=apart', 'must begin with a setup line'],
+  ['setup dns = apart', 'a choice must read like key=value'],
+  ['setup\nlimits within=2,5', '2,5 is no number'],
+  ['setup\nkill nn1\nlimits within=3', 'must precede the steps'],
+  ['setup\nat 0s for 5s kill nn1', 'a step must read like'],
+  ['setup\nwait 5s', 'as in for 5s: wait'],
+  ['setup\nkill', 'kill takes 1 argument, as in kill nn1'],
   ['setup namenodes=4', '4 is none of 2, 3'],
   ['setup\nsoon: kill nn1', 'a step must read like'],
   ['setup\nlimits within=soon', 'soon is no number'],
@@ -17,6 +26,20 @@ test.for([
   ['setup\nat 0s for 5s: fill nn1', 'nn1 is none of host1'],
 ])('the parser refuses %j', ([text, message]) => {
   expect(() => parseSchedule(text)).toThrow(message)
+})
+
+test.for(['\n', '\r\n', '\r'])('a BOM, aligned columns and the line end %j change nothing', end => {
+  const lines = [
+    '\uFEFF# Mine',
+    'setup',
+    '',
+    'at 0s  for 5s:\tstop nn1',
+    'kill  jn1',
+    'undo kill jn1',
+  ]
+  expect(formatSchedule(parseSchedule(lines.join(end)))).toBe(
+    'setup\nat 0s for 5s: stop nn1\nkill jn1\nundo kill jn1',
+  )
 })
 
 test('the text of each row of the table replays that row', () => {

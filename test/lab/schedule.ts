@@ -227,12 +227,17 @@ export function formatSchedule({ setup, limits, steps }: Schedule): string {
 
 /** Parses the text of a schedule. Throws if a line is wrong. */
 export function parseSchedule(text: string): Schedule {
-  const lines = text.split('\n').map(line => line.replace(/#.*/, '').trim())
+  const lines = text
+    .split(/[\r\n]/)
+    .map(line => line.replace(/#.*/, '').replaceAll(/\s+/g, ' ').trim())
   const [first = '', ...others] = lines.filter(line => line !== '')
-  if (!/^setup\b/.test(first))
+  if (first === '') throw new Error('the schedule is empty')
+  const capital = lines.find(line => /[A-Z]/.test(line))
+  if (capital) throw new Error(`"${capital}": a schedule must be in lower case`)
+  if (!/^setup( |$)/.test(first))
     throw new Error(`"${first}": a schedule must begin with a setup line`)
   const setup = parseChoices(first, PLAIN_SETUP, SETUPS)
-  const hasLimits = /^limits\b/.test(others[0] ?? '')
+  const hasLimits = /^limits( |$)/.test(others[0] ?? '')
   const limits = hasLimits && { limits: parseChoices(others[0], LIMITS, LIMIT_WORDS) }
   const third = setup.servers === 'apart' ? /(nn|zkfc|sshd|host)3/ : /(nn|zkfc|sshd)3/
   const lacking = setup.namenodes === '2' && others.find(line => third.test(line))
@@ -245,10 +250,14 @@ export function parseSchedule(text: string): Schedule {
 
 /** Parses the `key=value` pairs of a line. A key without a list of `words` takes a number. */
 function parseChoices<T extends object>(line: string, defaults: T, words: object): T {
-  const [, ...pairs] = line.split(/\s+/).map(pair => pair.split('='))
-  const chosen = pairs.map(([key = '', value = '']) => {
+  const [, ...pairs] = line.split(' ')
+  const chosen = pairs.map(pair => {
+    const [, key, value] = /^([^=]+)=([^=]+)$/.exec(pair) ?? []
+    if (!key) throw new Error(`"${line}": a choice must read like key=value, without spaces`)
     expectOneOf(line, key, Object.keys(defaults))
     expectOneOf(line, value, words[key] ?? SECONDS)
+    if (!(key in words) && Number.isNaN(Number(value)))
+      throw new Error(`"${line}": ${value} is no number`)
     return [key, key in words ? value : Number(value)]
   })
   return { ...defaults, ...Object.fromEntries(chosen) }
@@ -256,20 +265,28 @@ function parseChoices<T extends object>(line: string, defaults: T, words: object
 
 function parseStep(line: string, setup: Setup, earlier: readonly string[]): Step {
   const match = /^(?:(?:at (\d+)s|on (failover))? ?(?:for (\d+)s)?: )?([^:]+)$/.exec(line)
-  if (match === null) throw new Error(`"${line}": a step must read like "at 0s for 9s: kill nn1"`)
+  if (/^(setup|limits)( |$)/.test(line)) {
+    throw new Error(`"${line}": one setup line and at most one limits line must precede the steps`)
+  }
+  if (match === null || /^(at|on|for) /.test(match[4]))
+    throw new Error(`"${line}": a step must read like "at 0s for 9s: kill nn1"`)
   const [, time, event, seconds, failure = ''] = match
   const [action = '', ...args] = failure.split(/\s+/)
   expectOneOf(line, action, Object.keys(ACTIONS))
   const at = time === undefined ? (event as 'failover' | undefined) : Number(time)
   const step = { at, seconds: seconds && Number(seconds), action: action as Action, args }
   if (action === 'undo') {
-    if (!earlier.includes(args.join(' '))) throw new Error(`"${line}": no such step comes before`)
+    if (!earlier.includes(args.join(' ')))
+      throw new Error(`"${line}": no such step comes before, without "at", "on" or "for"`)
     return step
   }
   const expected: readonly (readonly string[])[] = ACTIONS[action]
   if (args.length !== expected.length) {
     const example = [action, ...expected.map((words, index) => words[index] ?? words[0])].join(' ')
-    throw new Error(`"${line}": ${action} takes ${expected.length} arguments, as in ${example}`)
+    const count = expected.length === 1 ? '1 argument' : `${expected.length} arguments`
+    throw new Error(
+      `"${line}": ${action} takes ${count}, as in ${action === 'wait' ? 'for 5s: wait' : example}`,
+    )
   }
   for (const [index, words] of expected.entries()) expectOneOf(line, args[index] ?? '', words)
   if (action in NEEDS && NEEDS[action] !== setup.variant) {
