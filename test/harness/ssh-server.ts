@@ -1,4 +1,4 @@
-import { mkdirSync, writeFileSync } from 'node:fs'
+import { mkdirSync } from 'node:fs'
 import { mustRun } from './child.ts'
 
 /** Creates an RSA key in PEM format, which Hadoop's old ssh client can use too. */
@@ -6,11 +6,8 @@ export async function createSshKey(file: string): Promise<void> {
   await mustRun(['ssh-keygen', '-q', '-t', 'rsa', '-b', '2048', '-m', 'PEM', '-N', '', '-f', file])
 }
 
-/** Writes the configuration of an sshd that accepts `key` into `file`, and returns its command. */
-export function sshServerCommand(
-  file: string,
-  { address, key }: { readonly address: string; readonly key: string },
-): readonly string[] {
+/** Returns the command for an sshd that accepts `key`. */
+export function sshServerCommand(address: string, key: string): readonly string[] {
   // Debian's sshd does not start unless this directory exists.
   mkdirSync('/run/sshd', { recursive: true })
   const lines = [
@@ -24,6 +21,5 @@ export function sshServerCommand(
     'HostKeyAlgorithms +ssh-rsa',
     'PubkeyAcceptedAlgorithms +ssh-rsa',
   ]
-  writeFileSync(file, `${lines.join('\n')}\n`)
-  return ['/usr/sbin/sshd', '-D', '-e', '-f', file]
+  return ['/usr/sbin/sshd', '-D', '-e', '-f', '/dev/null', ...lines.flatMap(line => ['-o', line])]
 }

@@ -80,8 +80,7 @@ export function daemonsOf(site: Site, baton: readonly string[], controllers: Con
   })
 
   const nameNodes = nameNodesOf(site).flatMap(({ id, suffix, host }): Daemon[] => {
-    const ssh = { address: hosts.address(host), key: join(hosts.directory, 'key') }
-    const sshd = sshServerCommand(join(configuration(hosts, host), 'sshd'), ssh)
+    const sshd = sshServerCommand(hosts.address(host), join(hosts.directory, 'key'))
     const nameNode = [
       ...java(hosts, host, special.nameNodeClass ?? MAIN.nn, special.javaFlags),
       ...['-D', `dfs.ha.namenode.id=${id}`],
