@@ -222,7 +222,7 @@ export class Hosts {
   }
 }
 
-/** Returns a krb5.conf with the short wait for a KDC that `baton check` advises. */
+/** Returns a krb5.conf with the settings for a silent KDC that `baton check` advises. */
 export function krb5Lines(kdcs: readonly string[]): string[] {
   return [
     '[libdefaults]',
@@ -233,7 +233,7 @@ export function krb5Lines(kdcs: readonly string[]): string[] {
     'max_retries = 1',
     '[realms]',
     `${REALM} = {`,
-    ...kdcs.map(kdc => `kdc = ${kdc}`),
+    ...Array.from({ length: 9 }, () => kdcs.map(kdc => `kdc = ${kdc}`)).flat(),
     '}',
   ]
 }

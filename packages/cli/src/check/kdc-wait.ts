@@ -15,6 +15,8 @@ const JAVA_TRY_COUNT = 3
  * would turn a slow KDC into the loss of the last NameNode.
  */
 const TOLERABLE_MS = 10_000
+/** Java asks a KDC again if it is listed again, and so gives up no sooner than with its defaults. */
+const ROUND_COUNT = (JAVA_TIMEOUT_MS * JAVA_TRY_COUNT) / TOLERABLE_MS
 const INCLUDE_DEPTH_MAX = 4
 
 interface KdcWait {
@@ -37,7 +39,7 @@ export const KDC_RULES: readonly Rule<KdcWait | undefined>[] = [
               key: 'kdc_timeout',
               files: [found.file],
               why: `if the first KDC does not answer, a NameNode waits ${found.waitMs / 1000} s before it asks the next one, and a failover takes that much longer`,
-              remedy: `if the realm has several KDCs, set kdc_timeout = ${TOLERABLE_MS} and max_retries = 1 in [libdefaults], or in the realm's entry if it has these keys. Then restart the NameNodes one at a time. Do not wait less: a NameNode exits if no KDC answers in time while it becomes active`,
+              remedy: `if the realm has several KDCs, set kdc_timeout = ${TOLERABLE_MS} and max_retries = 1 in [libdefaults], or in the realm's entry if it has these keys. Also repeat the realm's list of kdc lines until it stands there ${ROUND_COUNT} times, because a NameNode exits if no KDC answers in time while it becomes active. Then restart the NameNodes one at a time`,
             },
           ],
   },
@@ -63,7 +65,7 @@ export async function readKdcWait(
   const timeoutMs = setting('kdc_timeout', text => Number(text.replace(/s$/, '000')))
   const tryCount = setting('max_retries', Number)
   const waitMs = (timeoutMs ?? JAVA_TIMEOUT_MS) * (tryCount ?? JAVA_TRY_COUNT)
-  return { file, kdcCount: values(`realms/${realm}/kdc`).length, waitMs }
+  return { file, kdcCount: new Set(values(`realms/${realm}/kdc`)).size, waitMs }
 }
 
 type Entry = readonly [path: string, value: string]
