@@ -10,7 +10,7 @@
 import type { Cancel, Clock } from './clock.ts'
 import { isIpLiteral } from './ip-literal.ts'
 import type { Logger } from './logger.ts'
-import { NetworkError, type SlowLookup } from './network.ts'
+import { NetworkError, type ResolveOptions, type SlowLookup } from './network.ts'
 import { within } from './waiting.ts'
 
 /**
@@ -37,6 +37,8 @@ interface Entry {
 
 /** How long a request waits for a lookup before it takes the previous answer. */
 const FRESH_ANSWER_MS = 100
+/** How long a strict request waits. That suffices to leave one silent name server. */
+const STRICT_ANSWER_MS = 1_500
 /** A lookup that takes this long has waited for a name server, even on an overloaded host. */
 const SLOW_LOOKUP_MS = 3_000
 /** A lookup that has run for this long counts as failed. glibc tries its second server after 5 s. */
@@ -68,8 +70,15 @@ export class HostNames {
   }
 
   /** Implements `Network.resolve`. */
-  async resolve(host: string): Promise<readonly string[]> {
-    return isIpLiteral(host) ? [host] : addressesIn(host, await this.#request(host, Infinity))
+  async resolve(
+    host: string,
+    { isStrict = false }: ResolveOptions = {},
+  ): Promise<readonly string[]> {
+    if (isIpLiteral(host)) return [host]
+    const entry = await this.#request(host, Infinity, isStrict ? STRICT_ANSWER_MS : FRESH_ANSWER_MS)
+    const hasFallenSilent = entry.running !== undefined && paceOf(entry) === 'quick'
+    if (isStrict && hasFallenSilent) throw unresolved(host, true)
+    return addressesIn(host, entry)
   }
 
   /** Like `resolve`, but gives up a first lookup when it counts as failed. */
@@ -97,14 +106,14 @@ export class HostNames {
   }
 
   /** `firstWaitMs` limits the wait if there is no previous answer. It counts from the lookup's start. */
-  async #request(name: string, firstWaitMs: number): Promise<Entry> {
+  async #request(name: string, firstWaitMs: number, freshMs = FRESH_ANSWER_MS): Promise<Entry> {
     const entry = this.#entryOf(name)
     const nowMs = this.#clock.now()
     const wasSlow = paceOf(entry) === 'slow'
     const isRecent = nowMs - (entry.last?.endedMs ?? -Infinity) < PAUSE_MS
     if (isRecent && (wasSlow || hasAnswer(name, entry))) return entry
     const { startedMs, ended } = entry.running ?? this.#start(name, entry)
-    const waitMs = wasSlow ? 0 : hasAnswer(name, entry) ? FRESH_ANSWER_MS : firstWaitMs
+    const waitMs = wasSlow ? 0 : hasAnswer(name, entry) ? freshMs : firstWaitMs
     const leftMs = startedMs + waitMs - nowMs
     if (leftMs === Infinity) await ended
     else if (leftMs > 0) await within(this.#clock, leftMs, ended)

@@ -19,7 +19,7 @@ export interface Network {
    * `ENOTFOUND` if the name is unknown. While the name servers are slow or silent, this method,
    * `reverse` and `connect` use the previous answer: see `host-names.ts`.
    */
-  resolve(host: string): Promise<readonly string[]>
+  resolve(host: string, options?: ResolveOptions): Promise<readonly string[]>
   /** Looks up the host name of an IP address. Returns the address if it has no name. */
   reverse(ip: string): Promise<string>
   /** Lists the names and addresses whose latest lookup has taken over 100 ms, or has failed. */
@@ -35,13 +35,21 @@ export function wrapNetwork(network: Network, changed: Partial<Network>): Networ
   return {
     listen: (address, onConnection, options) => network.listen(address, onConnection, options),
     connect: (address, options) => network.connect(address, options),
-    resolve: host => network.resolve(host),
+    resolve: (host, options) => network.resolve(host, options),
     reverse: ip => network.reverse(ip),
     slowLookups: () => network.slowLookups(),
     isOwnAddress: ip => network.isOwnAddress(ip),
     secured: (tls, options) => network.secured(tls, options),
     ...changed,
   }
+}
+
+export interface ResolveOptions {
+  /**
+   * If the name servers have just stopped answering, the request waits 1.5 s for them and then
+   * rejects, instead of using the previous answer.
+   */
+  readonly isStrict?: boolean
 }
 
 export interface SlowLookup {

@@ -42,6 +42,17 @@ test('a slow lookup is answered with the known address, and its late answer is u
   expect(warnings).toEqual([expect.stringMatching(/of service took 5000 ms.*resolv\.conf/)])
 })
 
+test('a strict request does not use the known address when the name servers have just fallen silent', async () => {
+  const { sim, a, network, timed } = await start()
+  const strict = () => timed(network.resolve('service', { isStrict: true }))
+  sim.network.lookupMs = 1_200
+  expect(await strict()).toEqual({ result: [a.ip], tookMs: 1_200 })
+  await sim.runFor(2_000)
+  sim.network.lookupMs = Infinity
+  const result = 'the host name "service" does not resolve: no name server has answered'
+  expect(await strict()).toEqual({ result, tookMs: 1_500 })
+})
+
 test('addresses and names stay known for as long as no name server answers', async () => {
   const { sim, a, network, timed } = await start()
   await timed(network.reverse(a.ip))

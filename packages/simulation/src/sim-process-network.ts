@@ -10,6 +10,7 @@ import {
   type Network,
   NetworkError,
   type LookupResult,
+  type ResolveOptions,
   type SlowLookup,
 } from '@baton/runtime'
 import { SimConnection } from './sim-connection.ts'
@@ -107,14 +108,14 @@ export class SimProcessNetwork implements Network {
     })
   }
 
-  resolve(host: string): Promise<readonly string[]> {
+  resolve(host: string, options?: ResolveOptions): Promise<readonly string[]> {
     const inHostsFile = (): readonly string[] => {
       const found = isIpLiteral(host) ? [host] : this.#find(host)
       if (found.length > 0) return found
       const message = `the host name "${host}" does not resolve`
       throw new NetworkError('ENOTFOUND', { host, port: 0 }, message)
     }
-    return this.#names?.resolve(host) ?? this.#answer(inHostsFile)
+    return this.#names?.resolve(host, options) ?? this.#answer(inHostsFile)
   }
 
   reverse(ip: string): Promise<string> {

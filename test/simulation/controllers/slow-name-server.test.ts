@@ -86,3 +86,31 @@ test('a standby that cannot resolve the name of a JournalNode does not fence by 
   expect(causes).toContainEqual(expect.stringContaining('does not resolve'))
   expect(cluster.killed.has(process.pid)).toBe(false)
 })
+
+test.each([
+  ['until the name resolves again', 30_000, 'is active'],
+  ["no longer than Hadoop's controller waits for that host", Infinity, 'has exited'],
+])(
+  "if a host is lost while a JournalNode's name does not resolve, a script waits %s",
+  async (_, lostMs, outcome) => {
+    const cluster = new TakeoverCluster({
+      ...{ seed: 'names', nodes: ['nn1', 'nn2'], first: 'nn1', isQuiet: true },
+      fencing: 'proven',
+    })
+    const { sim } = cluster
+    await cluster.start()
+    await sim.runFor(5_000)
+    const { process } = cluster.nameNodes.get('nn2')
+    const hasExited = () => cluster.nameNodes.get('nn2').process !== process
+    const failedMs = sim.now
+    HINDRANCES.journalNameLost(cluster, 'nn2')
+    if (lostMs < Infinity) sim.schedule(failedMs + lostMs, () => cluster.lostNames.clear())
+    sim.host('nn1').crash()
+    await sim.runUntil(() => hasExited() || cluster.activeNameNodes().includes('nn2'))
+    const found = hasExited() ? 'has exited' : 'is active'
+    cluster.dispose()
+    expect(found).toBe(outcome)
+    expect(sim.now - failedMs).toBeGreaterThan(Math.min(lostMs, 40_000))
+    expect(sim.now - failedMs).toBeLessThan(Math.min(lostMs + 5_000, 56_000))
+  },
+)

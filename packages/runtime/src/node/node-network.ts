@@ -6,7 +6,7 @@ import { ipv6Groups, isLoopback } from '../ip-literal.ts'
 import { silentLogger, type Logger } from '../logger.ts'
 import { NetworkError } from '../network.ts'
 import type { Connection, ConnectOptions, Listener, Network } from '../network.ts'
-import type { SecuredOptions, SlowLookup, SocketOptions } from '../network.ts'
+import type { ResolveOptions, SecuredOptions, SlowLookup, SocketOptions } from '../network.ts'
 import { RepeatedWarnings } from '../repeated-warnings.ts'
 import type { TlsSource } from '../tls.ts'
 import { listenAt } from './listen-at.ts'
@@ -168,8 +168,8 @@ export class NodeNetwork implements Network {
     })
   }
 
-  resolve(host: string): Promise<readonly string[]> {
-    return this.#names.resolve(host)
+  resolve(host: string, options?: ResolveOptions): Promise<readonly string[]> {
+    return this.#names.resolve(host, options)
   }
 
   reverse(ip: string): Promise<string> {

@@ -28,6 +28,7 @@ import { RemoteNodes } from '../name-node/remote-nodes.ts'
 import { findBlockingDisks } from '../zookeeper/disk-faults.ts'
 import { survey as fetchFacts } from '../survey/surveyor.ts'
 import type { TakeoverVerdict } from '../core/readiness/takeover.ts'
+import { QUERY_MS } from '../core/survey/facts.ts'
 import type { Facts, Wanted } from '../core/survey/facts.ts'
 import type { SessionKey, SessionStore } from '../storage/session-store.ts'
 import type { Targets } from '../config/ha-service-target.ts'
@@ -241,6 +242,7 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     connectTimeoutMs: fenceConnectTimeoutMs,
     rehearsalIntervalMs: config.rehearsalIntervalMs,
     whyLockedOut: () => kerberos?.whyLockedOut(),
+    findUnresolved: async () => (await survey({ unresolved: QUERY_MS })).unresolved ?? [],
   })
 
   // The status report, the RPC server and the web port.

@@ -1,6 +1,6 @@
 import { HAServiceProtocol, IpcError, javaAddressText } from '@baton/hadoop'
 import type { IpcClient } from '@baton/hadoop'
-import { assert, findAddresses, lookUpAhead, preferredIp } from '@baton/runtime'
+import { assert, findAddresses, lookUpAhead, preferredIp, sleep } from '@baton/runtime'
 import type { Runtime } from '@baton/runtime'
 import type { Fenced, InputBody, NodeRef } from '../core/inputs-and-effects.ts'
 import { nodeName } from '../core/election/active-breadcrumb.ts'
@@ -24,6 +24,8 @@ export interface FenceIoOptions extends RehearserOptions {
   readonly connectTimeoutMs: number
   /** Returns why the controller cannot log in to its own NameNode, or undefined if it can. */
   readonly whyLockedOut: () => string | undefined
+  /** Returns the names of the JournalNodes that our NameNode could not resolve now. */
+  readonly findUnresolved: () => Promise<readonly string[]>
   /**
    * The NameNodes with their configured addresses. Fencing prefers a configured address to the host
    * name in a znode, because that name is spelled as Java prints it and may not be reachable.
@@ -36,6 +38,9 @@ export interface FenceIoOptions extends RehearserOptions {
 
 const UNREACHABLE: ReadonlySet<string> = new Set(['connectTimeout', 'unreachable'])
 const HOST_IS_GONE = { ok: false, text: HOST_IS_SILENT, unresolved: false }
+/** Hadoop's controller tries for this long to connect to a silent host, before it runs any method. */
+const HADOOP_CONNECT_MS = 40_000
+const NAMES_POLL_MS = 500
 
 /**
  * Performs the two stages of fencing for the controller: graceful fencing (transitionToStandby) and
@@ -183,6 +188,8 @@ export class FenceIo {
     const fencer = fencers.get(node.namenodeId)
     assert(fencer !== undefined, 'a reload may replace a fencer but must not remove it')
     if (signal.aborted) return { ok: false, text: 'the failover was called off' }
+    const why = this.#wasUnreachable ? await this.#awaitNames(signal) : undefined
+    if (why !== undefined) return { ok: false, text: why }
     const { methodCount } = fencer
     const target = nodeName(node)
     events.send({ kind: 'fencingStarted', target, methodCount })
@@ -214,6 +221,27 @@ export class FenceIo {
     watch.abort()
     if (!ok && answersAgain.aborted) return { ok, text: ANSWERS_AGAIN }
     return { ok, text: summarizeAttempts(ok ? attempts.slice(-1) : attempts) }
+  }
+
+  /**
+   * A NameNode exits if it cannot resolve the JournalNodes while it becomes active, and a network
+   * outage may hide both the name servers and the old NameNode. So the methods wait for the names as
+   * long as Hadoop's controller would wait for that NameNode. After that they run, because the JVM may
+   * have cached the addresses. Returns why the attempt should begin again with the request to step down.
+   */
+  async #awaitNames(signal: AbortSignal): Promise<string | undefined> {
+    const { runtime, findUnresolved } = this.#options
+    const untilMs = runtime.clock.now() + HADOOP_CONNECT_MS
+    const [name] = await findUnresolved()
+    if (name === undefined) return undefined
+    const text = `our own NameNode would exit, as ${name} does not resolve`
+    runtime.logger.warn({ host: name }, `fencing waits for the name servers: ${text}`)
+    while (runtime.clock.now() < untilMs) {
+      await sleep(runtime.clock, NAMES_POLL_MS, signal)
+      if (signal.aborted) return 'the failover was called off'
+      if ((await findUnresolved()).length === 0) return `${name} did not resolve until now`
+    }
+    return undefined
   }
 
   async #resolveTarget(node: NodeRef): Promise<FenceTarget> {

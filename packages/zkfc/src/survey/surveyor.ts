@@ -223,7 +223,7 @@ async function findUnresolved(s: Sources, limitMs: number): Promise<readonly str
 }
 
 function lookUp({ runtime }: Sources, host: string): Promise<readonly string[]> {
-  return runtime.network.resolve(host).catch((error: unknown) => {
+  return runtime.network.resolve(host, { isStrict: true }).catch((error: unknown) => {
     if (!(error instanceof NetworkError)) throw error
     return []
   })

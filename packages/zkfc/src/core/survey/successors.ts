@@ -51,7 +51,7 @@ export class Successors {
     const own = this.#own
     const isFine = own?.status?.state === 'standby' && !findObstacle(own, [own, ...this.others])
     const ms = TAKEOVER_CHECK_MS
-    const ofHost = { journalMajority: ms, unresolved: WEB_MS, fencing: ms, hungPath: ms }
+    const ofHost = { journalMajority: ms, unresolved: ms, fencing: ms, hungPath: ms }
     const ofElection = { breadcrumb: ms, blockingDisks: WEB_MS }
     return { status: ms, ...ofElection, ...ofHost, ...(!isFine && { nameNodes: WEB_MS }) }
   }
