@@ -61,11 +61,13 @@ export const takeover = {
 
 /**
  * Without `canFence`, a controller promises the takeover from a NameNode that exits, and from no other
- * that has to be fenced. Nor can it know that a method is broken which it cannot rehearse.
+ * that has to be fenced. Nor can it know that a method is broken which it cannot rehearse. Like
+ * Hadoop's, it may fence even a dead NameNode that it cannot reach: see the README of `zkfc`.
  */
-function isPromise({ isPossible, canFence }, { fencing, fencesDead, failure }) {
+function isPromise({ isPossible, canFence }, { fencing, fencesDead, failure, hindrances }) {
   const { works, rehearses } = FENCINGS[fencing]
-  return isPossible && (canFence || works || (failure === 'killed' && (!fencesDead || rehearses)))
+  const isExitSeen = failure === 'killed' && !hindrances.includes('cutFromActive')
+  return isPossible && (canFence || works || (isExitSeen && (!fencesDead || rehearses)))
 }
 
 async function findStandbys(cluster, standbys, isGood) {
