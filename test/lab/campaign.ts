@@ -131,9 +131,10 @@ export class Campaign {
         controllers === 'java' ? hadoopSetup(schedule) : schedule.setup,
         controllers,
       )
-      const history = await new Trial(rig, schedule).run(inTurn)
-      const cost = { load, cpuMs: cluster.cpuMs() - cpuMs, wallMs: Date.now() - startedAt }
       const text = formatSchedule(schedule)
+      const baton = runsOf(this.results, text, 'baton').at(-1)?.history
+      const history = await new Trial(rig, schedule, baton).run(inTurn)
+      const cost = { load, cpuMs: cluster.cpuMs() - cpuMs, wallMs: Date.now() - startedAt }
       const result = { name, schedule: text, controllers, commit, ...cost, logs, history }
       appendFileSync(this.#options.results, `${JSON.stringify(result)}\n`)
       this.results.push(result)

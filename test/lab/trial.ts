@@ -29,6 +29,7 @@ export type InTurn = <T>(task: () => Promise<T>) => Promise<T>
 export class Trial {
   readonly #rig: Rig
   readonly #schedule: Schedule
+  readonly #baton: History | undefined
   readonly #root = `/${randomUUID()}`
   readonly #strikes: Strike[] = []
   /** The steps without a duration that are not repaired yet. */
@@ -40,9 +41,11 @@ export class Trial {
   /** A slow answer of `baton status` postpones the rest of the schedule by this time. */
   #lateMs = 0
 
-  constructor(rig: Rig, schedule: Schedule) {
+  /** `baton` is an earlier run with Baton's controllers. Hadoop's run is postponed as much as it was. */
+  constructor(rig: Rig, schedule: Schedule, baton?: History) {
     this.#rig = rig
     this.#schedule = schedule
+    this.#baton = baton
   }
 
   async run(inTurn: InTurn): Promise<History> {
@@ -148,11 +151,12 @@ export class Trial {
 
   async #askStatus(step: Step): Promise<Audit | undefined> {
     const { cluster } = this.#rig
-    if (!testsPromise(step, this.#schedule.steps) || cluster.controllers === 'java')
-      return undefined
+    const { steps } = this.#schedule
+    if (!testsPromise(step, steps)) return undefined
     await this.#sleepUntil((Number(step.at) - STATUS_AHEAD_SECONDS) * 1000)
-    const answer = await audit(cluster)
-    this.#lateMs = Math.max(this.#lateMs, this.#now - Number(step.at) * 1000)
+    const answer = cluster.controllers === 'baton' ? await audit(cluster) : undefined
+    const endedMs = answer ? this.#now : (this.#baton?.strikes[steps.indexOf(step)].from ?? 0)
+    this.#lateMs = Math.max(this.#lateMs, endedMs - Number(step.at) * 1000)
     return this.#dated(answer)
   }
 
