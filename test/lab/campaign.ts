@@ -47,6 +47,10 @@ export function readResults(file: string): Result[] {
   return lines.map(line => JSON.parse(line) as Result)
 }
 
+/** An idle NameNode exits at its next write if all JournalNodes were restarted, and so in the next run. */
+const harmsIdleNameservice = ({ setup, steps }: Schedule): boolean =>
+  setup.nameservices === '2' && steps.some(({ args }) => args[0] === 'jn')
+
 /** Runs schedules, also side by side, on as few clusters as possible, and keeps their results. */
 export class Campaign {
   results: Result[]
@@ -138,7 +142,7 @@ export class Campaign {
       const result = { name, schedule: text, controllers, commit, ...cost, logs, history }
       appendFileSync(this.#options.results, `${JSON.stringify(result)}\n`)
       this.results.push(result)
-      isWhole = history.unsettled === undefined
+      isWhole = history.unsettled === undefined && !harmsIdleNameservice(schedule)
       return result
     } finally {
       clearInterval(meter)

@@ -62,12 +62,12 @@ export function formatResult({ controllers, history, load, cpuMs, wallMs }: Resu
   const inTurn = active.filter((name, index) => name !== active[index - 1])
   return [
     `${NAMES[controllers]}: active ${inTurn.join(' -> ')}`,
-    ended.join(', ') || 'no NameNode ended',
+    ended.join(', ') || 'no further NameNode ended',
     `two active ${seconds(coveredMs(twoActive(history)))}`,
-    `wait ${seconds(waitMs(history))} and ${seconds(waitMs(history, ['agent']))} with the agent`,
+    `applications waited ${seconds(waitMs(history))}, or ${seconds(waitMs(history, ['agent']))} with the agent`,
     ...(history.measurement ? [`writer's pause ${seconds(history.measurement.pauseMs)}`] : []),
     `failed calls ${sum(history.applications.map(({ failed }) => failed.length))}`,
-    `lost ${lostCount(history)} of ${verified}`,
+    `lost ${lostCount(history)} of ${verified} changes`,
     ...(history.unsettled === undefined ? [] : [`gave up because ${history.unsettled}`]),
     `took ${seconds(wallMs)} and ${seconds(cpuMs)} of CPU at load ${load.toFixed(0)}`,
   ].join(', ')

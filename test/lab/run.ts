@@ -23,8 +23,11 @@ const command = program('chaos')
   .option('--seeds <count>', 'the number of seeds', wholeNumber, 100)
   .option('--minutes <count>', 'begin no run after this time; 0 prints the table', wholeNumber, 10)
   .option('--print', 'only print the schedules')
-  .option('--replay <file...>', 'run the schedules in these files instead')
-  .option('--rows <pattern>', 'run the matching rows of the table of failures instead')
+  .option(
+    '--replay <file...>',
+    'run the schedules in these files, such as test/lab/found/*, and no seeds',
+  )
+  .option('--rows <pattern>', 'run the matching rows of test/lab/rows.ts, and no seeds')
   .option('--shorten', 'look for a shorter schedule with the same violation')
   .option(
     '--controllers <kind,...>',
