@@ -239,7 +239,8 @@ export class FenceIo {
     while (runtime.clock.now() < untilMs) {
       await sleep(runtime.clock, NAMES_POLL_MS, signal)
       if (signal.aborted) return 'the failover was called off'
-      if ((await findUnresolved()).length === 0) return `${name} did not resolve until now`
+      if ((await findUnresolved()).length > 0) continue
+      return `${name} resolves again, so the next attempt first asks the NameNode to step down`
     }
     return undefined
   }
