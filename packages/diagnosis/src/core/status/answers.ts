@@ -82,6 +82,14 @@ export function isLate(answer: Answer<unknown>): boolean {
   return causeOf(answer) === 'late'
 }
 
+/**
+ * True if the component may be serving others, although this host got no answer. Its name may fail
+ * to resolve only here, and a connection that is already open needs no name.
+ */
+export function mayServeOthers(answer: Answer<unknown>): boolean {
+  return answer.kind === 'silent' && (answer.cause === 'late' || answer.isUnknownHost === true)
+}
+
 /** True if the host of a component is up, but the program is not running. */
 export function isRefused(answer: Answer<unknown>): boolean {
   return causeOf(answer) === 'refused'

@@ -1490,6 +1490,13 @@ test.each([
   },
 )
 
+test('JournalNodes whose names do not resolve here are not called down', () => {
+  const unnamed = [1, 2, 3].map(id => journalNode(id, nameless.answer))
+  const { verdict, findings } = buildStatus({ ...well, journalNodes: unnamed })
+  expect(verdict.serving).toBe('nn1 is active, but may be unable to write')
+  expect(findings.map(({ remedy }) => remedy).join('\n')).not.toMatch(/^start them/m)
+})
+
 const lost = { dataNodes: { liveCount: 2, heardCount: 0, lostNames: ['dn1', 'dn2'] } }
 const hearing = (...heardNames: string[]) => ({
   dataNodes: { liveCount: 2, heardCount: heardNames.length, heardNames },

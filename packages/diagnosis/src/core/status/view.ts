@@ -1,6 +1,6 @@
 import { canTakeHandover } from '@baton/zkfc'
 import type { Pause, AddressReport } from '@baton/zkfc'
-import { causeOf, isLate, reportOf, valueOf } from './answers.ts'
+import { causeOf, mayServeOthers, reportOf, valueOf } from './answers.ts'
 import type { Answer, ElectionFacts, NameNodeFacts, NameserviceFacts } from './facts.ts'
 import { predictHostLoss, type HostLoss } from './host-loss.ts'
 import { lacksMajority, refusesEdits, refusesNewWriter } from './journal-faults.ts'
@@ -98,10 +98,13 @@ export function listAnswers(view: View): readonly Answer<unknown>[] {
   ]
 }
 
-/** True if the JournalNodes lack a majority only because some did not answer in time. */
+/** True if the JournalNodes lack a majority only because of some that may serve others. */
 export function isJournalUnsure({ journalNodes = [], active, isJournalLost }: View): boolean {
   const isOut = active.length === 0 ? refusesNewWriter : refusesEdits
-  return isJournalLost && !lacksMajority(journalNodes, node => isOut(node) && !isLate(node.answer))
+  return (
+    isJournalLost &&
+    !lacksMajority(journalNodes, node => isOut(node) && !mayServeOthers(node.answer))
+  )
 }
 
 /**

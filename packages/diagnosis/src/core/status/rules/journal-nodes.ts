@@ -1,5 +1,5 @@
 /** Rules for the JournalNodes. `journal-faults.ts` decides which of them count for a majority. */
-import { causeOf, hostOf, isLate, valueOf, whyNot } from '../answers.ts'
+import { causeOf, hostOf, mayServeOthers, valueOf, whyNot } from '../answers.ts'
 import { adviseKill, adviseStatusOn, commandToRestart } from '../commands.ts'
 import type { JournalFault, JournalNodeFacts, NameNodeFacts } from '../facts.ts'
 import { faultsOf, isMissing, JOURNAL_FAULTS, lacksMajority } from '../journal-faults.ts'
@@ -172,7 +172,7 @@ function lostMajority(view: View): Found {
   const { active, journalNodes = [] } = view
   const isOut = active.length > 0 ? refusesEdits : refusesNewWriter
   const count = `${journalNodes.filter(node => !isOut(node)).length} of ${journalNodes.length}`
-  const lateCount = journalNodes.filter(({ answer }) => isLate(answer)).length
+  const unsureCount = journalNodes.filter(({ answer }) => mayServeOthers(answer)).length
   const isUnsure = isJournalUnsure(view)
   const so =
     active.length === 0
@@ -184,7 +184,7 @@ function lostMajority(view: View): Found {
     remedy: adviseOnMajority(view),
     ...(view.isNewWriterRefused && {
       gist: isUnsure
-        ? `no answer from ${lateCount} of ${journalNodes.length} JournalNodes`
+        ? `no answer from ${unsureCount} of ${journalNodes.length} JournalNodes`
         : `${count} JournalNodes are available`,
     }),
     ...(active.length > 0 &&
@@ -200,7 +200,7 @@ function adviseOnMajority(view: View): string {
   const { journalNodes = [] } = view
   const silent = journalNodes.filter(({ answer }) => answer.kind === 'silent')
   // A restart of JournalNodes that only this host cannot reach would end the active NameNode.
-  const writer = silent.some(({ answer }) => isLate(answer)) ? view.active[0] : undefined
+  const writer = silent.some(({ answer }) => mayServeOthers(answer)) ? view.active[0] : undefined
   const lead =
     writer === undefined
       ? 'start them'
