@@ -14,8 +14,10 @@ test.each([
   ['', TWO, '90 s'],
   ['', '', '90 s'],
   ['', 'kdc = a\n # kdc = b', undefined],
-  ['kdc_timeout = 10000\n max_retries = 1', TWO, undefined],
-  ['kdc_timeout = 3000', TWO, undefined],
+  ['kdc_timeout = 10000\n max_retries = 1', `${TWO}\n`.repeat(9), undefined],
+  ['kdc_timeout = 10000\n max_retries = 1', TWO, '10 s'],
+  ['kdc_timeout = 10000\n max_retries = 1', '', '10 s'],
+  ['kdc_timeout = 3000', TWO, '9 s'],
   ['kdc_timeout = 2000', `${TWO}\n kdc_timeout = 5s`, '15 s'],
 ])(
   'with %j in [libdefaults] and %j in the realm, baton check warns of a wait of %s',

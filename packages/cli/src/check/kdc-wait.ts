@@ -10,40 +10,49 @@ import { list, read } from './readable-files.ts'
 
 const JAVA_TIMEOUT_MS = 30_000
 const JAVA_TRY_COUNT = 3
+const JAVA_WAIT_MS = JAVA_TIMEOUT_MS * JAVA_TRY_COUNT
 /**
  * The advised wait. A NameNode exits if it gets no ticket while it becomes active, so a shorter one
  * would turn a slow KDC into the loss of the last NameNode.
  */
 const TOLERABLE_MS = 10_000
 /** Java asks a KDC again if it is listed again, and so gives up no sooner than with its defaults. */
-const ROUND_COUNT = (JAVA_TIMEOUT_MS * JAVA_TRY_COUNT) / TOLERABLE_MS
+const ROUND_COUNT = JAVA_WAIT_MS / TOLERABLE_MS
 const INCLUDE_DEPTH_MAX = 4
 
 interface KdcWait {
   readonly file: string
   /** The number of KDCs that the file lists for the realm. With 0, they are found in DNS. */
   readonly kdcCount: number
+  /** How often the file lists each KDC, on average. */
+  readonly roundCount: number
   readonly waitMs: number
 }
+
+const REMEDY = `if the realm has several KDCs, set kdc_timeout = ${TOLERABLE_MS} and max_retries = 1 in [libdefaults], or in the realm's entry if it has these keys. Also repeat the realm's list of kdc lines until it stands there ${ROUND_COUNT} times, because a NameNode exits if no KDC answers in time while it becomes active. Then restart the NameNodes one at a time`
 
 export const KDC_RULES: readonly Rule<KdcWait | undefined>[] = [
   {
     name: 'kdc-timeout',
     severity: 'warning',
-    // With only one KDC, a shorter wait would only fail sooner.
-    find: found =>
-      found === undefined || found.kdcCount === 1 || found.waitMs <= TOLERABLE_MS
+    find: found => {
+      // With only one KDC, a shorter wait would only fail sooner.
+      if (found === undefined || found.kdcCount === 1) return []
+      const why = describeRisk(found)
+      return why === undefined
         ? []
-        : [
-            {
-              key: 'kdc_timeout',
-              files: [found.file],
-              why: `if the first KDC does not answer, a NameNode waits ${found.waitMs / 1000} s before it asks the next one, and a failover takes that much longer`,
-              remedy: `if the realm has several KDCs, set kdc_timeout = ${TOLERABLE_MS} and max_retries = 1 in [libdefaults], or in the realm's entry if it has these keys. Also repeat the realm's list of kdc lines until it stands there ${ROUND_COUNT} times, because a NameNode exits if no KDC answers in time while it becomes active. Then restart the NameNodes one at a time`,
-            },
-          ],
+        : [{ key: 'kdc_timeout', files: [found.file], why, remedy: REMEDY }]
+    },
   },
 ]
+
+function describeRisk({ waitMs, roundCount }: KdcWait): string | undefined {
+  if (waitMs > TOLERABLE_MS)
+    return `if the first KDC does not answer, a NameNode waits ${waitMs / 1000} s before it asks the next one, and a failover takes that much longer`
+  const totalMs = waitMs * roundCount
+  if (totalMs >= JAVA_WAIT_MS) return undefined
+  return `a NameNode gives up after ${Math.round(totalMs / 1000)} s for each KDC instead of Java's ${JAVA_WAIT_MS / 1000} s, so a short outage of all KDCs can end it during a failover`
+}
 
 /** Reads this host's krb5.conf. Returns undefined without Kerberos, or if it names no realm. */
 export async function readKdcWait(
@@ -65,7 +74,9 @@ export async function readKdcWait(
   const timeoutMs = setting('kdc_timeout', text => Number(text.replace(/s$/, '000')))
   const tryCount = setting('max_retries', Number)
   const waitMs = (timeoutMs ?? JAVA_TIMEOUT_MS) * (tryCount ?? JAVA_TRY_COUNT)
-  return { file, kdcCount: new Set(values(`realms/${realm}/kdc`)).size, waitMs }
+  const kdcs = values(`realms/${realm}/kdc`)
+  const kdcCount = new Set(kdcs).size
+  return { file, kdcCount, roundCount: kdcCount === 0 ? 1 : kdcs.length / kdcCount, waitMs }
 }
 
 type Entry = readonly [path: string, value: string]
