@@ -9,15 +9,16 @@ ARG VERSION=*
 # Set by docker and podman: amd64 or arm64.
 ARG TARGETARCH
 
+# The package is copied, because Podman's cache does not notice that a mounted file has changed.
+COPY baton-ha_${VERSION}_${TARGETARCH}.deb /packages/
+
 # A controller can see its NameNode's process only if both run as the same user. The manifests run
 # both as user 1000. Kerberos needs the system's library.
-RUN --mount=type=bind,target=/packages \
-    groupadd --gid 1000 hadoop \
+RUN groupadd --gid 1000 hadoop \
  && useradd --uid 1000 --gid hadoop --home-dir /var/lib/hadoop --shell /usr/sbin/nologin hadoop \
  && apt-get update \
- && apt-get install --yes --no-install-recommends \
-      curl libgssapi-krb5-2 tini /packages/baton-ha_${VERSION}_${TARGETARCH}.deb \
- && rm -rf /var/lib/apt/lists/* \
+ && apt-get install --yes --no-install-recommends curl libgssapi-krb5-2 tini /packages/*.deb \
+ && rm -rf /packages /var/lib/apt/lists/* \
  && cp /usr/lib/baton-ha/deploy/container/zoo.cfg /etc/baton/zoo.cfg \
  && mkdir -p /var/lib/hadoop /etc/hadoop/conf \
  && chown hadoop:hadoop /var/lib/baton-server /var/lib/hadoop

@@ -38,6 +38,7 @@ export class Image {
     const variables = [`TARGETARCH=${ARCHITECTURES[process.arch]}`]
     for (const [name, text] of rest) {
       if (name === 'ARG') variables.unshift(text.includes('=') ? text : `${text}=`)
+      else if (name === 'COPY') await copyStep(text, { context, root, variables })
       else if (name === 'RUN') await runStep(text, { context, root, variables })
       else if (!KEPT.has(name)) throw new Error(`${name} ${text}?`)
     }
@@ -56,28 +57,25 @@ function instructionsOf(text: string): [name: string, text: string][] {
     .map(line => [line.replace(/ .*/, ''), line.replace(/^\S+ +/, '')])
 }
 
-const MOUNT = /^--mount=type=bind,target=(\S+) +/
-
 interface Builder {
   readonly context: string
   readonly root: string
   readonly variables: readonly string[]
 }
 
+/** Runs a COPY step of the Dockerfile, whose target must be a folder. */
+async function copyStep(step: string, { context, root, variables }: Builder): Promise<void> {
+  const [source, target] = step.split(' ')
+  const script = `cd "$0"; mkdir -p "$1"; cp ${source} "$1"`
+  await mustRun(['env', ...variables, 'sh', '-ec', script, context, `${root}${target}`])
+}
+
 /**
  * Runs a RUN step of the Dockerfile. As in `docker build`, the step can use this machine's network.
  */
-async function runStep(step: string, { context, root, variables }: Builder): Promise<void> {
-  const [, target = ''] = MOUNT.exec(step) ?? []
-  if (target === '') throw new Error(`RUN ${step}?`)
-  const places = `
-    mount -t proc proc "$0/proc"
-    mkdir "$0$2" && mount --bind "$1" "$0$2"
-    cp /etc/resolv.conf "$0/etc/"`
-  const env = [`PATH=${PATH}`, ...variables].join(' ')
-  const inside = `chroot "$0" /usr/bin/env -i ${env} sh -c "$3"`
-  const script = `${places}\n${inside}`
-  const command = ['unshare', '-m', 'sh', '-ec', script, root, context, target]
-  await mustRun([...command, step.replace(MOUNT, '')])
-  await mustRun(['rmdir', `${root}${target}`])
+async function runStep(step: string, { root, variables }: Builder): Promise<void> {
+  const script = `mount -t proc proc "$0/proc"
+    cp /etc/resolv.conf "$0/etc/"
+    chroot "$0" /usr/bin/env -i PATH=${PATH} ${variables.join(' ')} sh -c "$1"`
+  await mustRun(['unshare', '-m', 'sh', '-ec', script, root, step])
 }
