@@ -3,7 +3,7 @@
  * 40 minutes. With BATON_KUBERNETES=FOLDER, it uses a cluster of `npm run kubernetes -- up FOLDER`,
  * and leaves its last installation running.
  */
-import { cpSync, mkdirSync } from 'node:fs'
+import { cpSync, mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { mustRun, Teardown, until } from '../../harness/child.ts'
@@ -175,6 +175,8 @@ test(
     hdfs.enable('datanodes')
     hdfs.useHadoop('3.5.0')
     await expectRoutine(() => hdfs.apply())
+    const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
+    expect(await inController('namenode-0', 'baton', '--version')).toContain(version)
     expect(await inNameNode('namenode-0', 'id -un; id -u hadoop')).toBe('ubuntu\n1001\n')
     expect(await inNameNode('namenode-0', 'hdfs dfs -cat /first-file')).toBe('namenode-0\n')
     await expectRoutine(() => inController('namenode-0', 'baton', 'switchover'))
@@ -202,6 +204,12 @@ describe('a new installation with Kerberos', { timeout: LIMIT_MS }, () => {
       const curl = ['curl', '-s', '-o', '/dev/null', '-w', '%{http_code}']
       expect(await inController('namenode-0', ...curl, `${url}?user.name=hadoop`)).toBe('401')
     }
+  })
+
+  test('the servers log in to each other, and ignore none of their settings', async () => {
+    const tickets = readFileSync(join(cluster.control.folder, 'kdc/kdc.log'), 'utf8')
+    expect(tickets).toMatch(/zookeeper\/\S+ for zookeeper\//)
+    expect(await hdfs.kubectl('logs', 'baton-server-1')).not.toContain('WARN:')
   })
 
   test('Prometheus reaches the controllers, the servers and the console', () =>

@@ -4,7 +4,7 @@ apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 configMapGenerator:
   - name: kerberos
-    files: [core-site.xml, hdfs-site.xml, jaas.conf, krb5.conf]
+    files: [core-site.xml, hdfs-site.xml, jaas.conf, krb5.conf, zoo.cfg]
   - name: hadoop
     behavior: merge
     files: [hadoop-policy.xml]

@@ -7,15 +7,17 @@ spec:
     spec:
       containers:
         - name: server
+          # A zoo.cfg cannot include another file, so the two are joined at each start.
+          command: [tini, -s, --, sh, -ec]
+          args:
+            - |
+              awk 1 /etc/baton/zoo.cfg /etc/kerberos/zoo.cfg >/dev/shm/zoo.cfg
+              exec baton server /dev/shm/zoo.cfg
           env:
             - name: SERVER_JVMFLAGS
               value: >-
                 -Djava.security.auth.login.config=/etc/kerberos/jaas.conf
                 -Dzookeeper.authProvider.sasl=org.apache.zookeeper.server.auth.SASLAuthenticationProvider
-                -Dzookeeper.quorum.auth.enableSasl=true
-                -Dzookeeper.quorum.auth.learnerRequireSasl=true
-                -Dzookeeper.quorum.auth.serverRequireSasl=true
-                -Dzookeeper.quorum.auth.kerberos.servicePrincipal=zookeeper/baton-server-1
           volumeMounts:
             - { name: keytab, mountPath: /etc/keytabs }
             - { name: kerberos, mountPath: /etc/kerberos }
