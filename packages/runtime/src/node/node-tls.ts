@@ -215,7 +215,8 @@ export function describeTlsError(error: unknown): string | undefined {
   // Include Node's own `reason`, because it lists the host names in the certificate.
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID')
     return `its certificate is for another host: ${reason}`
-  return FAULTS[code]
+  // Node builds these codes from OpenSSL's texts, in which release 3.2 has renamed the alerts.
+  return FAULTS[String(code).replace('SSL/TLS_ALERT', 'SSLV3_ALERT')]
 }
 
 /**
