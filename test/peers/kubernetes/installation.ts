@@ -10,7 +10,12 @@ export const NAMENODES = ['namenode-0', 'namenode-1'] as const
 export const PATIENCE = { withinMs: 900_000, everyMs: 3000 }
 
 interface ContainerState {
-  readonly terminated?: { readonly exitCode: number; readonly finishedAt: string | null }
+  readonly running?: { readonly startedAt: string }
+  readonly terminated?: {
+    readonly exitCode: number
+    readonly startedAt: string | null
+    readonly finishedAt: string | null
+  }
 }
 
 interface PodStatus {
@@ -20,6 +25,7 @@ interface PodStatus {
 
 interface ContainerStatus {
   readonly name: string
+  readonly ready: boolean
   readonly state: ContainerState
   readonly lastState: ContainerState
 }
@@ -127,18 +133,34 @@ export class Installation {
       if (watcher.exitCode === undefined) process.kill(-watcher.pid, 'SIGKILL')
     }
     const lines = watcher.log.split('\n').filter(line => line.endsWith('}]'))
-    return [...new Set(lines.flatMap(line => crashesIn(JSON.parse(line), beganMs)))]
+    const pods = lines.map(line => JSON.parse(line) as [string, PodStatus])
+    const ready = new Set(pods.flatMap(readyRunsIn))
+    return [...new Set(pods.flatMap(pod => crashesIn(pod, beganMs, ready)))]
   }
 }
 
-function crashesIn([pod, status]: [string, PodStatus], sinceMs: number): readonly string[] {
-  const { containerStatuses = [], initContainerStatuses = [] } = status
-  return [...containerStatuses, ...initContainerStatuses].flatMap(({ name, state, lastState }) => {
+function containersIn(status: PodStatus): readonly ContainerStatus[] {
+  return [...(status.containerStatuses ?? []), ...(status.initContainerStatuses ?? [])]
+}
+
+/** Names each run of a container that is ready, by the time of its start. */
+function readyRunsIn([pod, status]: [string, PodStatus]): readonly string[] {
+  return containersIn(status).flatMap(({ name, ready, state }) =>
+    ready ? `${pod}/${name} ${state.running?.startedAt}` : [],
+  )
+}
+
+function crashesIn(
+  [pod, status]: [string, PodStatus],
+  sinceMs: number,
+  readyRuns: ReadonlySet<string>,
+): readonly string[] {
+  return containersIn(status).flatMap(({ name, state, lastState }) => {
     const isClean = CLEAN_EXIT_CODES.includes(state.terminated?.exitCode ?? 0)
-    return [lastState.terminated, isClean ? undefined : state.terminated].flatMap(end =>
-      end !== undefined && Date.parse(end.finishedAt ?? '') >= sinceMs
-        ? `${pod}/${name} exited with ${end.exitCode} at ${end.finishedAt}`
-        : [],
-    )
+    return [lastState.terminated, isClean ? undefined : state.terminated].flatMap(end => {
+      if (end === undefined || !(Date.parse(end.finishedAt ?? '') >= sinceMs)) return []
+      const phase = readyRuns.has(`${pod}/${name} ${end.startedAt}`) ? '' : ' while starting'
+      return `${pod}/${name} exited with ${end.exitCode}${phase} at ${end.finishedAt}`
+    })
   })
 }
