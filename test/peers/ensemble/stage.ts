@@ -41,7 +41,7 @@ export async function startLedBy(
 
 export function clientOf(
   teardown: Teardown,
-  target: EnsembleServer | Ensemble,
+  target: Pick<Ensemble, 'connectString'>,
   session?: SessionCredentials,
 ): ZooKeeper {
   const zookeeper = new ZooKeeper({

@@ -30,7 +30,7 @@ import {
   sessionPassword,
 } from '../core/tree/session-tracker.ts'
 import { SessionTracker, type Session } from '../core/tree/session-tracker.ts'
-import { formatZxid } from '../core/tree/zxid.ts'
+import { epochOf, formatZxid, isEpochStart } from '../core/tree/zxid.ts'
 
 export interface GateOptions {
   readonly clock: Clock
@@ -195,7 +195,7 @@ export class SessionGate {
       return cnxn.reject('this server is in read-only mode, which the client does not allow')
     }
     const { lastProcessedZxid } = this.#options.pipeline.tree
-    if (request.lastZxidSeen > lastProcessedZxid) {
+    if (request.lastZxidSeen > lastProcessedZxid && !this.#hasEpochStart(request.lastZxidSeen)) {
       // Reject a client that has seen a newer zxid than this server has applied. The client must
       // never see an older state than before (ZooKeeper's "single system image" guarantee).
       return cnxn.reject(CLIENT_IS_AHEAD, {
@@ -207,6 +207,17 @@ export class SessionGate {
     const timeoutMs = negotiateTimeout(request.timeOut, min, max)
     if (request.sessionId === 0n) this.#create(cnxn, timeoutMs)
     else this.#reattach(cnxn, request, timeoutMs)
+  }
+
+  /**
+   * Until its first txn, a Java leader answers with the start of its epoch, which is not a txn. If
+   * it fails before that txn, no server ever applies this zxid, and its clients would be refused
+   * until their sessions expire. A later leader has applied everything that they have seen.
+   */
+  #hasEpochStart(zxid: number): boolean {
+    const { role } = this.#options.pipeline
+    if (role?.name !== 'leader' || role.claims === undefined) return false
+    return isEpochStart(zxid) && epochOf(zxid) <= role.claims.epoch
   }
 
   #create(cnxn: ServerCnxn, timeoutMs: number): void {
