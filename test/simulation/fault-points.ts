@@ -163,6 +163,7 @@ const CHANGES = [
   'rename',
   'link',
   'remove',
+  'removeMany',
   'removeDirectory',
   'makeDirectory',
   'syncDirectory',
@@ -178,6 +179,7 @@ function faultyDisk(disk, points, who) {
   return {
     ...faulty,
     lock: path => disk.lock(path),
+    isFull: path => disk.isFull(path),
     open: (path, mode) =>
       inject(points, `${who} open ${path}`, path, async () =>
         faultyFile(await disk.open(path, mode), points, who),
