@@ -102,10 +102,14 @@ test('each Prometheus alert about controllers fires when the fault that it descr
   await expectAlert(prometheus, 'BatonFailover')
   await askAll(prometheus, /baton_zkfc/)
 
+  const { length } = rig.controller('nn1').log
   rig.startNameNode('nn1')
-  await rig.untilState('nn1', 'standby')
+  // This request of the controller would otherwise undo the forced transition.
+  const hasAsked = () => rig.controller('nn1').log.includes('its NameNode is standby', length)
+  await until('the controller has made nn1 a standby', hasAsked)
   const forced = ['-transitionToActive', '--forceactive', '--forcemanual', 'nn1']
-  expect(await rig.baton(['haadmin', ...forced], 'Y')).toMatchObject({ exitCode: 0 })
+  const { exitCode, text } = await rig.baton(['haadmin', ...forced], 'Y')
+  expect(exitCode, text).toBe(0)
   await expectAlert(prometheus, 'BatonTwoActiveNameNodes')
   await expectAlert(prometheus, 'BatonStatusCritical')
 

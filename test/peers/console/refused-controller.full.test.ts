@@ -36,9 +36,11 @@ test('the logs, status and check name the refusal and its remedy, and promise no
   expect(status).toContain(
     'No standby can take over: the JournalNodes refuse the controller of nn2',
   )
-  expect(status).toMatch(/controller of nn1.*not authorized.*hadoop-policy/)
+  expect(status).toContain('hadoop-policy')
+  // The same refusal of the other controller has the same remedy, so only the JSON lists it.
+  expect(await said('status', '--json')).toMatch(/controller of nn1.*not authorized/)
   const check = await said('check', ...override)
-  expect(check).toMatch(/controller of nn1: the JournalNodes refuse.*hadoop-policy/)
+  expect(check).toMatch(/the JournalNodes refuse.*hadoop-policy/)
   expect(check).toContain('but refuses this command')
   expect(check).not.toContain('start it, or correct the address')
 })
