@@ -32,7 +32,7 @@ const misread = change => facts => ({ ...facts, host: { ...facts.host, ...change
 test.each([
   [
     'does not wait for the fencing methods',
-    facts => ({ ...facts, methodsEndedMs: -Infinity }),
+    facts => (facts.expiryMs === undefined ? facts : { ...facts, methodsEndedMs: -Infinity }),
     'the fencing methods were canceled',
   ],
   [

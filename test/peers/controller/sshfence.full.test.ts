@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { chmodSync, existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
+import { chmodSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
@@ -97,7 +97,8 @@ test('a fencing rehearsal with sshfence logs in to the host, and runs commands t
   const commands = { 'baton.fencing.ssh.rehearsal': 'commands' }
   const proven = await rehearse(port, commands)
   expect(proven.outcome).toBe('proven')
-  expect(proven.text).toMatch(new RegExp(`may kill .*\\(${child.pid} node`))
+  const program = readFileSync(`/proc/${child.pid}/comm`, 'utf8').trim()
+  expect(proven.text).toMatch(new RegExp(`may kill .*\\(${child.pid} ${program}`))
   expect(child.exitCode).toBeUndefined()
   expect(await rehearse(1, commands)).toMatchObject({ outcome: 'proven' })
 })
