@@ -329,8 +329,8 @@ describe('a new installation without Kerberos', { timeout: LIMIT_MS }, () => {
   test('a rolling restart of all StatefulSets at once', () =>
     expectRoutine(() => hdfs.kubectl('rollout', 'restart', 'statefulset')))
 
-  // A starting NameNode asks only a majority for their segments, and exits if the one JournalNode
-  // that has listed a segment stops before the download. No budget covers both kinds of pod.
+  // No budget keeps a JournalNode running while a NameNode starts, and that NameNode may exit. The
+  // likely cause is that it asks only a majority for their segments, so a segment can have one source.
   test('draining each node in turn, as fast as the disruption budgets allow', () =>
     expectRoutine(async () => {
       for (const node of NODES) {
