@@ -61,13 +61,11 @@ export const takeover = {
 
 /**
  * Without `canFence`, a controller promises the takeover from a NameNode that exits, and from no other
- * that has to be fenced. Nor can it know that a method is broken which it cannot rehearse. Like
- * Hadoop's, it may fence even a dead NameNode that it cannot reach: see the README of `zkfc`.
+ * that has to be fenced. Nor can it know that a method is broken which it cannot rehearse.
  */
-function isPromise({ isPossible, canFence }, { fencing, fencesDead, failure, hindrances }) {
+function isPromise({ isPossible, canFence }, { fencing, fencesDead, failure }) {
   const { works, rehearses } = FENCINGS[fencing]
-  const isExitSeen = failure === 'killed' && !hindrances.includes('cutFromActive')
-  return isPossible && (canFence || works || (isExitSeen && (!fencesDead || rehearses)))
+  return isPossible && (canFence || works || (failure === 'killed' && (!fencesDead || rehearses)))
 }
 
 async function findStandbys(cluster, standbys, isGood) {

@@ -34,6 +34,13 @@ export interface ElectionOwner {
   readonly foreign: NodeRef | undefined
 }
 
+/** The result of reading the znodes, which follows each connection and each change of the breadcrumb. */
+export interface OwnerRead {
+  readonly kind: 'ownerRead'
+  readonly owner: ElectionOwner
+  readonly hasBreadcrumb: boolean
+}
+
 export type ZkPath = 'parent' | 'lock' | 'crumb'
 
 type Write<Path> =
@@ -214,7 +221,7 @@ export type InputBody =
   | ZooKeeperInput
   /** The watch on the breadcrumb has fired. */
   | { readonly kind: 'breadcrumbChanged' }
-  | { readonly kind: 'ownerRead'; readonly owner: ElectionOwner }
+  | OwnerRead
   | LeaseInput
   | Called
   | Fenced

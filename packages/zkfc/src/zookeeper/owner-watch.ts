@@ -2,7 +2,7 @@ import { ZooKeeperError } from '@baton/client'
 import type { ZooKeeper } from '@baton/client'
 import type { Cancel, Runtime } from '@baton/runtime'
 import { distinct, includes, isSameAddress } from '../core/election/active-breadcrumb.ts'
-import type { ElectionOwner } from '../core/inputs-and-effects.ts'
+import type { OwnerRead } from '../core/inputs-and-effects.ts'
 import { encodeJson } from '../storage/stored-json.ts'
 import { CRUMB_NAME, findOwner } from './election-znodes.ts'
 import type { FoundOwner, OwnerQuery } from './election-znodes.ts'
@@ -20,13 +20,13 @@ export class OwnerWatch {
   whenRead: Promise<void> = Promise.resolve()
   readonly #io: Io
   readonly #query: OwnerQuery
-  readonly #onRead: (owner: ElectionOwner) => void
+  readonly #onRead: (input: OwnerRead) => void
   #found: FoundOwner | undefined
   #client: ZooKeeper | undefined
   #turn = 0
   #cancel: Cancel = () => {}
 
-  constructor(io: Io, query: OwnerQuery, onRead: (owner: ElectionOwner) => void) {
+  constructor(io: Io, query: OwnerQuery, onRead: (input: OwnerRead) => void) {
     this.#io = io
     this.#query = query
     this.#onRead = onRead
@@ -70,7 +70,12 @@ export class OwnerWatch {
     this.#found = found
     if (found.foreign === undefined) this.#record(client, found)
     else this.#readLater()
-    this.#onRead({ members: found.members, foreign: found.foreign })
+    const { members, foreign, named } = found
+    this.#onRead({
+      kind: 'ownerRead',
+      owner: { members, foreign },
+      hasBreadcrumb: named.length > 0,
+    })
   }
 
   /**

@@ -55,7 +55,7 @@ export class ZkSessionIo {
     this.#step = step
     const { parentPath, sharedEdits } = config
     const query = { parentPath, ours: { nameNodes: nodes, sharedEdits } }
-    this.owner = new OwnerWatch(runtime, query, owner => step({ kind: 'ownerRead', owner }))
+    this.owner = new OwnerWatch(runtime, query, step)
   }
 
   /**

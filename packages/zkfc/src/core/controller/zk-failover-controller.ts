@@ -223,7 +223,7 @@ export class ZkFailoverController implements Core<Input, Effect> {
       case 'watchFired':
         return this.#onElectionNews(this.election.step(input))
       case 'ownerRead':
-        return this.election.onOwnerRead(input.owner)
+        return this.election.onOwnerRead(input)
       case 'breadcrumbChanged':
         // A lease is valid for only one version of the breadcrumb.
         this.leaseZnode.onOutdated()

@@ -87,8 +87,8 @@ interface ElectorState {
    */
   newElection: 'no' | 'suspected' | 'awaited'
   /**
-   * True if a session has ended unexpectedly since our NameNode was last active, or if the
-   * election's parent znode was found new or missing.
+   * True if a session has ended unexpectedly, or the election's parent znode was found new or
+   * missing, and this controller has neither seen nor written a breadcrumb since then.
    */
   mayHaveLostBreadcrumb: boolean
   /** The last time at which this controller let another one try the lock first. */
@@ -181,6 +181,14 @@ export class ActiveStandbyElector implements SessionUser {
   /** Called when a session has ended that this controller did not close. */
   onSessionLost(): void {
     this.state.mayHaveLostBreadcrumb = true
+  }
+
+  /**
+   * Whoever wrote that breadcrumb has dealt with any earlier loss. If it disappears while the session
+   * lasts, its controller has deleted it, and the other NameNodes need not be asked or fenced.
+   */
+  onBreadcrumbSeen(): void {
+    this.state.mayHaveLostBreadcrumb = false
   }
 
   onDataLost(): void {

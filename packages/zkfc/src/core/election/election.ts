@@ -1,6 +1,6 @@
 import { assert, enterPhase, unreachable } from '@baton/runtime'
 import type { PhaseTable } from '@baton/runtime'
-import type { Called, ElectionOwner, Fenced, ZooKeeperInput } from '../inputs-and-effects.ts'
+import type { Called, Fenced, OwnerRead, ZooKeeperInput } from '../inputs-and-effects.ts'
 import type { LeaseKeeper } from '../lease/lease-keeper.ts'
 import type { ActiveProcess } from '../name-node/active-process.ts'
 import type { EndedCall, LocalNameNode } from '../name-node/local-name-node.ts'
@@ -329,11 +329,13 @@ export class Election {
   }
 
   /** While another cluster uses the znodes, the controller neither takes the lock nor awaits it. */
-  onOwnerRead(owner: ElectionOwner): void {
-    const { breadcrumb, context } = this.#parts
+  onOwnerRead({ owner, hasBreadcrumb }: OwnerRead): void {
+    const { breadcrumb, context, session } = this.#parts
     const wasForeign = breadcrumb.owner.foreign !== undefined
     breadcrumb.owner = owner
     if (owner.foreign === undefined) {
+      // Without a connection, this is the late result of a read that may precede a loss of data.
+      if (hasBreadcrumb && session.isConnected) this.elector.onBreadcrumbSeen()
       if (wasForeign && this.elector.isHeldBack) this.#act(this.elector.contendAfter(0))
       return
     }
