@@ -28,6 +28,19 @@ test('the log file receives all lines whole and in order before the process exit
   expect(lines).toEqual([...Array.from({ length: 20_000 }, (_, at) => String(at)), ''])
 })
 
+test('the last lines wait for a write that is still pending when the process exits', async () => {
+  const path = join(directory, 'pending')
+  // The hashes occupy Node's four background threads for a moment.
+  const program = `import { pbkdf2 } from 'node:crypto'
+    const log = new LogFile(${JSON.stringify(path)}, 1000)
+    for (let at = 0; at < 4; at++) pbkdf2('', '', 100_000, 32, 'sha256', () => {})
+    log.write('first\\n')
+    log.write('last\\n')
+    process.exit(3)`
+  await run(program)
+  expect(readFileSync(path, 'utf8')).toBe('first\nlast\n')
+})
+
 test('logging to a full disk neither crashes the process nor blocks its exit', async () => {
   const program = `const log = new LogFile('/dev/full', 1000)
     for (let at = 0; at < 500; at++) log.write('a line\\n')

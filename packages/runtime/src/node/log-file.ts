@@ -1,4 +1,4 @@
-import { mkdirSync, openSync, write, writeSync } from 'node:fs'
+import { fstatSync, mkdirSync, openSync, write, writeSync } from 'node:fs'
 import { dirname } from 'node:path'
 
 /*
@@ -33,6 +33,8 @@ export class LogFile {
   #readerGone = false
   #pause: NodeJS.Timeout | undefined
   #droppedCount = 0
+  /** The size that the file has if nobody else has written or truncated it. */
+  #expectedSize: number
 
   /**
    * Opens the log. `target` is a file descriptor or the path of a log file. If the file's directory
@@ -42,6 +44,7 @@ export class LogFile {
     this.#backlogBytesMax = backlogBytesMax
     if (typeof target === 'string') mkdirSync(dirname(target), { recursive: true })
     this.#descriptor = typeof target === 'string' ? openSync(target, 'a') : target
+    this.#expectedSize = fstatSync(this.#descriptor).size
     process.on('exit', () => this.#lastFlush())
   }
 
@@ -97,6 +100,7 @@ export class LogFile {
   #written(count: number): void {
     const [piece] = this.#waiting
     if (piece === undefined) return
+    this.#expectedSize += count
     this.#waitingBytes -= count
     if (count === piece.length) this.#waiting.shift()
     else this.#waiting[0] = piece.subarray(count)
@@ -120,22 +124,34 @@ export class LogFile {
   }
 
   /**
-   * Writes the buffered log lines synchronously when the process exits. If a background write is in
-   * progress, its chunk is skipped here, because that write still completes.
+   * Writes the buffered log lines synchronously when the process exits. A background write that is in
+   * progress still completes, so its chunk is not written again, and the other lines wait for it.
    */
   #lastFlush(): void {
-    if (this.#writing) this.#waiting.shift()
+    const pendingBytes = this.#writing ? (this.#waiting.shift()?.length ?? 0) : 0
     const endsAt = performance.now() + LAST_FLUSH_MS
     while (this.#waiting.length > 0) {
       try {
+        while (this.#lacks(pendingBytes) && performance.now() < endsAt) sleepSync(1)
         this.#written(writeSync(this.#descriptor, this.#next()))
       } catch (error) {
         // Give up silently: there is nowhere left to report the error.
         if (!isBusy((error as NodeJS.ErrnoException).code) || performance.now() > endsAt) return
-        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, LAST_FLUSH_PAUSE_MS)
+        sleepSync(LAST_FLUSH_PAUSE_MS)
       }
     }
   }
+
+  /** True if the file has not yet grown by `bytes`. A pipe or a socket cannot tell. */
+  #lacks(bytes: number): boolean {
+    const stats = fstatSync(this.#descriptor)
+    const grown = stats.size - this.#expectedSize
+    return stats.isFile() && grown >= 0 && grown < bytes
+  }
+}
+
+function sleepSync(ms: number): void {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms)
 }
 
 function isBusy(code: string | undefined): boolean {
