@@ -155,6 +155,7 @@ export class Stage {
       }
     }
     const { last } = await this.#follow()
+    if (!last.isHealthy) throw new Error(`the cluster is not healthy at the start:\n${last.text}`)
     if (!last.text.startsWith('mycluster: nn2 is active')) return
     await this.operatorHost.baton('switchover --to nn1')
     await this.#follow()
