@@ -39,6 +39,8 @@ export interface OwnerRead {
   readonly kind: 'ownerRead'
   readonly owner: ElectionOwner
   readonly hasBreadcrumb: boolean
+  /** True if the parent znode was deleted or created again since the previous read. */
+  readonly isParentChanged: boolean
 }
 
 export type ZkPath = 'parent' | 'lock' | 'crumb'

@@ -32,8 +32,8 @@ export interface FoundOwner extends ElectionOwner {
   /** The NameNodes in the znode. */
   readonly named: readonly NodeRef[]
   readonly record: ClusterRecord | undefined
-  /** The `czxid` of the parent znode, which -formatZK changes. */
-  readonly parentZxid: number | undefined
+  /** The `ctime` of the parent znode, which -formatZK changes. After lost data, its `czxid` may repeat. */
+  readonly formattedAt: number | undefined
 }
 
 /**
@@ -43,7 +43,7 @@ export interface FoundOwner extends ElectionOwner {
  */
 export async function findOwner(io: Io, client: ZooKeeper, query: OwnerQuery): Promise<FoundOwner> {
   const { parentPath, ours, znode = CRUMB_NAME, previous, timeoutMs } = query
-  const [{ data }, { data: parent, czxid: parentZxid }] = await Promise.all([
+  const [{ data }, { data: parent, ctime: formattedAt }] = await Promise.all([
     readIfAllowed(client, `${parentPath}/${znode}`, timeoutMs),
     readIfAllowed(client, parentPath, timeoutMs),
   ])
@@ -55,8 +55,14 @@ export async function findOwner(io: Io, client: ZooKeeper, query: OwnerQuery): P
   const record = stored && { ...stored, nameNodes }
   const members = listMembers(ours, record)
   const isMember = (node: NodeRef): boolean => includes(members, node)
-  const found = { named, record, parentZxid, members, foreign: named.find(node => !isMember(node)) }
-  const seen = previous?.parentZxid === parentZxid ? previous?.foreign : undefined
+  const found = {
+    named,
+    record,
+    formattedAt,
+    members,
+    foreign: named.find(node => !isMember(node)),
+  }
+  const seen = previous?.formattedAt === formattedAt ? previous?.foreign : undefined
   const last = record?.nameNodes ?? (seen === undefined ? [] : [seen])
   if (named.length > 0 || last.some(isMember)) return found
   // A cluster whose controller had the address of one of ours is this one, with other ports or ids.
@@ -73,10 +79,10 @@ export async function readIfAllowed(
   client: ZooKeeper,
   path: string,
   timeoutMs?: number,
-): Promise<{ readonly data: Uint8Array; readonly czxid?: number }> {
+): Promise<{ readonly data: Uint8Array; readonly ctime?: number }> {
   try {
     const { data, stat } = await client.getData(path, { timeoutMs })
-    return { data: data ?? NO_DATA, czxid: stat.czxid }
+    return { data: data ?? NO_DATA, ctime: stat.ctime }
   } catch (error) {
     const code = error instanceof ZooKeeperError && error.codeName
     if (code === 'noNode' || code === 'noAuth') return { data: NO_DATA }

@@ -67,15 +67,13 @@ export class OwnerWatch {
   }
 
   #onFound(client: ZooKeeper, found: FoundOwner): void {
+    const isParentChanged = (this.#found ?? found).formattedAt !== found.formattedAt
     this.#found = found
     if (found.foreign === undefined) this.#record(client, found)
     else this.#readLater()
     const { members, foreign, named } = found
-    this.#onRead({
-      kind: 'ownerRead',
-      owner: { members, foreign },
-      hasBreadcrumb: named.length > 0,
-    })
+    const hasBreadcrumb = named.length > 0
+    this.#onRead({ kind: 'ownerRead', owner: { members, foreign }, hasBreadcrumb, isParentChanged })
   }
 
   /**

@@ -283,7 +283,12 @@ const INPUTS: Readonly<Record<string, MakeInput>> = {
   members: (_core, args) => {
     const recorded = args.flatMap(name => namedIn(DATA[name] ?? new Uint8Array(0)))
     const members = [SETTINGS.local, ...SETTINGS.others, ...recorded]
-    return { kind: 'ownerRead', owner: { members, foreign: undefined }, hasBreadcrumb: false }
+    return {
+      kind: 'ownerRead',
+      owner: { members, foreign: undefined },
+      hasBreadcrumb: false,
+      isParentChanged: false,
+    }
   },
   watch: (core, args) => ({
     kind: 'watchFired',

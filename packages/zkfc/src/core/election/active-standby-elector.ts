@@ -178,16 +178,16 @@ export class ActiveStandbyElector implements SessionUser {
     if (this.state.role !== 'init') this.state.role = 'neutral'
   }
 
-  /** Called when a session has ended that this controller did not close. */
-  onSessionLost(): void {
+  /** Called when a session has ended unexpectedly, or the parent znode is not the same any more. */
+  distrustMissingBreadcrumb(): void {
     this.state.mayHaveLostBreadcrumb = true
   }
 
   /**
-   * Whoever wrote that breadcrumb has dealt with any earlier loss. If it disappears while the session
-   * lasts, its controller has deleted it, and the other NameNodes need not be asked or fenced.
+   * Called when a breadcrumb exists. A takeover would now fence only the NameNodes in it. If their
+   * controller deletes it later, the others need not be asked or fenced either.
    */
-  onBreadcrumbSeen(): void {
+  trustMissingBreadcrumb(): void {
     this.state.mayHaveLostBreadcrumb = false
   }
 

@@ -329,13 +329,14 @@ export class Election {
   }
 
   /** While another cluster uses the znodes, the controller neither takes the lock nor awaits it. */
-  onOwnerRead({ owner, hasBreadcrumb }: OwnerRead): void {
+  onOwnerRead({ owner, hasBreadcrumb, isParentChanged }: OwnerRead): void {
     const { breadcrumb, context, session } = this.#parts
     const wasForeign = breadcrumb.owner.foreign !== undefined
     breadcrumb.owner = owner
+    if (isParentChanged) this.elector.distrustMissingBreadcrumb()
     if (owner.foreign === undefined) {
       // Without a connection, this is the late result of a read that may precede a loss of data.
-      if (hasBreadcrumb && session.isConnected) this.elector.onBreadcrumbSeen()
+      if (hasBreadcrumb && session.isConnected) this.elector.trustMissingBreadcrumb()
       if (wasForeign && this.elector.isHeldBack) this.#act(this.elector.contendAfter(0))
       return
     }
@@ -548,7 +549,7 @@ export class Election {
     if (phase === 'closing') return this.#onClosed()
     const resumption = this.#resumption
     this.#resumption = undefined
-    this.elector.onSessionLost()
+    this.elector.distrustMissingBreadcrumb()
     resumption?.onSessionGone()
     context.emit({ kind: 'clearSession' })
     if (phase === 'removing') {
