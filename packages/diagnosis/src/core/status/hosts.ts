@@ -57,6 +57,14 @@ function explainCutOff(
     .filter(({ isLocal }) => isLocal)
     .flatMap(host => listComponents(view, host))
   const names = silent.map(host => host.names[0]).join(', ')
+  const unknown = silent
+    .flatMap(host => listComponents(view, host))
+    .filter(({ answer }) => answer.kind === 'silent' && answer.isUnknownHost === true)
+    .map(({ address }) => hostOf(address))
+  const onNames =
+    unknown.length === 0
+      ? ''
+      : `. This host cannot resolve ${[...new Set(unknown)].join(', ')}, so check its name servers too, and the spelling in its configuration`
   const cutOff: Finding = {
     rule: 'host-cut-off',
     severity: worst.severity,
@@ -64,7 +72,7 @@ function explainCutOff(
     why: `it is probably cut off from the network${silent.length === 1 ? ', or the other host is down' : ''}: nothing answers on ${names}`,
     remedy: runsInPods(view)
       ? ADVICE_ON_SILENT_PODS
-      : `run baton status on another host, and check the network of this one. If you cannot log in to ${names} from elsewhere either, check the power and the network there`,
+      : `run baton status on another host, and check the network of this one. If you cannot log in to ${names} from elsewhere either, check the power and the network there${onNames}`,
     never:
       'kill or restart anything on another host because of this report: it may be serving clients',
   }

@@ -1247,6 +1247,12 @@ test.each([NO_ANSWER, { kind: 'silent', cause: 'unreachable', why: 'its host can
   },
 )
 
+test('a host that seems cut off says which names it cannot resolve', () => {
+  const answer = { ...REFUSED, cause: 'unreachable', isUnknownHost: true }
+  const { first } = seenFromFirstHost([2, 3], answer, { election: silent })
+  expect(first?.remedy).toMatch(/cannot resolve nn2.example.com, .* name servers/)
+})
+
 test('a silent host is named once, in place of the advice to restart each of its daemons', () => {
   const { first, rules, advice } = seenFromFirstHost([2], NO_ANSWER)
   expect(first).toMatchObject({ rule: 'host-silent', severity: 'error', about: 'nn2.example.com' })
