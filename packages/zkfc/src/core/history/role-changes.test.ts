@@ -82,7 +82,7 @@ const CASES = [
     [FIRST],
     [
       `nn1: ${IS_ACTIVE}`,
-      'nn2: the controller of nn1 holds the lock. This controller takes over once the lock is free',
+      'nn2: the controller of nn1 holds the lock. This controller tries to take over once the lock is free',
     ],
   ],
   [
@@ -390,7 +390,7 @@ const CASES = [
     [
       'nn1: the NameNode (process 42) has not answered since 00:01:18 UTC. It keeps its role because it ' +
         'is busy: it uses 96 % of a processor',
-      'nn2: the controller of nn1 holds the lock. This controller takes over once the lock is free',
+      'nn2: the controller of nn1 holds the lock. This controller tries to take over once the lock is free',
     ],
   ],
 ]
@@ -584,4 +584,10 @@ test('a controller that has just written a missing breadcrumb reports a takeover
   expect(roleChanges(events, NODES).map(describeChange)).toEqual([
     expect.stringMatching(/^nn2 took over from nn1: .* after nn1 had exited or stepped down/),
   ])
+})
+
+test('a third NameNode names the controller that has taken the lock since it became a standby', () => {
+  const joins = [30, 'nn3', 'lockHeldByOther', { holder: NN1 }]
+  const events = buildEvents([...NN1_ACTIVE, joins, ...NN1_DIES, ...NN2_TAKES_OVER])
+  expect(whyNot(events).at(-1)?.reason).toMatch(/^the controller of nn2 holds the lock/)
 })

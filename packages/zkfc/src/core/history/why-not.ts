@@ -106,13 +106,19 @@ const ROWS: readonly Row[] = [
       since: roleAt,
       reason: `its controller was asked to cede, and stays out of the election until ${timeOfDay(cededUntil)}`,
     },
-  ({ role, roleAt, holder }) =>
-    role === 'standby' && {
+  // A controller that stays a standby records no event when the lock goes to a third one.
+  ({ role, roleAt, holder = 'another NameNode' }, others) => {
+    if (role !== 'standby') return undefined
+    const [newest] = others
+      .filter(({ lockedAt = -Infinity }) => lockedAt > roleAt)
+      .toSorted((one, other) => (other.lockedAt ?? 0) - (one.lockedAt ?? 0))
+    return {
       since: roleAt,
       reason:
-        `the controller of ${holder ?? 'another NameNode'} holds the lock. This controller takes over ` +
-        'once the lock is free',
-    },
+        `the controller of ${newest?.namenodeId ?? holder} holds the lock. This controller tries ` +
+        'to take over once the lock is free',
+    }
+  },
 ]
 
 /** What the operator can do about a failed activation. */
