@@ -26,7 +26,7 @@ const FURTHER = {
     expect(activeIn(history).map(({ nameNode }) => nameNode)).toContain('nn2')
   },
   'frozen-standby-disk.txt'({ history }) {
-    const { text } = history.strikes[1].status
+    const { text } = history.strikes.at(-1).status
     expect(text).toMatch(/No standby can take over: a write to .* hangs on the host of nn2/)
   },
 }
