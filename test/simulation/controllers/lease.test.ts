@@ -50,19 +50,26 @@ test('a replaced NameNode does not stay frozen when the breadcrumb names it afte
   for (const process of [nn1, controller]) process.pause()
   sim.network.cut('nn3', 'zk')
   await sim.runUntil(() => cluster.activeControllers().includes('nn2'))
-  sim.network.healAll()
   await sim.runFor(8000)
-  // The handover deletes the breadcrumb. The controller of nn3 has lost a session meanwhile, so it
-  // asks the other NameNodes, and names both because they are silent.
+  // The controller of nn2 cedes and deletes the breadcrumb. That of nn3 has lost its session, and
+  // returns only then. So it asks the other NameNodes, and names both because they are silent.
   const onCrumb = (crumb, run) =>
     cluster.once(
       ({ kind, after }) => kind === 'treeChanged' && after.crumb === crumb,
       () => 0,
       run,
     )
-  onCrumb(undefined, () => cluster.pauseNameNode('nn2', 2000))
+  onCrumb(undefined, () => {
+    cluster.pauseNameNode('nn2', 8000)
+    sim.network.healAll()
+  })
   onCrumb('nn2+nn1', () => controller.resume())
-  cluster.stopController('nn2', 'handOver')
+  cluster.ask('cede', ipc =>
+    new ControlClient(ipc, {}).cedeActive(
+      { host: 'nn2', port: ZKFC_PORT },
+      { millisToCede: 20_000 },
+    ),
+  )
   await sim.runUntil(() => nn1.frozen, { limitMs: 20_000 })
   nn1.resume()
   await cluster.settle()
