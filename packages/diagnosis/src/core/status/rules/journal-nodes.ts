@@ -218,6 +218,7 @@ function adviseOnMajority(view: View): string {
 function adviseNewWriter(view: View, active: NameNodeFacts): string {
   const { candidates, election } = view
   const [next] = candidates
+  if (view.active.length > 1) return 'check again when only one NameNode is active'
   if (next === undefined) {
     return 'correct the problems below, so that a standby can take over'
   }
