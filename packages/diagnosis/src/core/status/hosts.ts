@@ -117,11 +117,12 @@ function describeSilence(
   view: View,
   { names: [name = ''], isLocal }: HostFacts,
 ): Readonly<Record<'state' | 'check', string>> {
+  const pod = podOf(view, name)
+  if (isLocal && pod) return { state: 'this pod hangs', check: adviseOnUnreachedPod(pod) }
   if (isLocal) {
     const check = `on ${name}, check whether the processes are stopped (ps), whether the memory or a disk is exhausted, and the firewall. If they stay silent, restart these daemons`
     return { state: 'this host is up, but hangs or drops packets', check }
   }
-  const pod = podOf(view, name)
   const check = pod
     ? adviseOnUnreachedPod(pod)
     : `check the power and the network of ${name}. If both work, check that its name resolves here, and run baton status there`
