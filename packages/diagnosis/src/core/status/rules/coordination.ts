@@ -34,7 +34,7 @@ function listParticipants({ nameNodes }: View): readonly NameNodeFacts[] {
  * True if the controllers seem to use other ZooKeeper servers, or another parent znode, than the
  * configuration on this host names.
  */
-function usesOtherEnsemble(view: View): boolean {
+export function usesOtherEnsemble(view: View): boolean {
   const { election, electionState: asked, coordinationServers } = view
   const isMissed =
     election?.kind === 'silent'

@@ -15,6 +15,7 @@ import {
 } from '../readiness.ts'
 import { estimateCatchUp, secondsText, type CatchUp } from '../takeover-time.ts'
 import type { View } from '../view.ts'
+import { usesOtherEnsemble } from './coordination.ts'
 import { adviseOnSafeModePause } from './pauses.ts'
 import { delayMove, errorIfNoCandidate, type Found, type Rule } from './rule.ts'
 
@@ -214,11 +215,11 @@ function explainElection(view: View, node: NameNodeFacts, { text }: Obstacle): E
   const { active, election, electionState, pauses } = view
   const report = reportOf(node.controller)
   const holder = electionState?.lock?.namenodeId ?? active[0]?.id
+  const lacksElection = election?.kind === 'silent' || electionState?.isFormatted === false
   const isExplained =
     active.length !== 1 ||
     holder !== active[0]?.id ||
-    election?.kind === 'silent' ||
-    electionState?.isFormatted === false ||
+    (lacksElection && !usesOtherEnsemble(view)) ||
     pauses.length > 0 ||
     (valueOf(node.health) ?? '') !== ''
   if (report === undefined || isExplained) return undefined
