@@ -18,7 +18,7 @@ import {
 import type { Answer, NameNodeFacts } from '../facts.ts'
 import { findLeaseFault, isLeaseFault } from '../lease-faults.ts'
 import { findAddresses, type View } from '../view.ts'
-import { listUnknownTo } from './failed-activation.ts'
+import { failuresIn, listUnknownTo } from './failed-activation.ts'
 import { errorIfNoCandidate, type Found, type Rule } from './rule.ts'
 
 export const CONTROLLER_RULES: readonly Rule[] = [
@@ -30,12 +30,12 @@ export const CONTROLLER_RULES: readonly Rule[] = [
       [...view.nameNodes.filter(node => !view.active.includes(node)), ...view.active].flatMap(
         node => {
           const unknown = listUnknownTo(view, node)
-          // Other rules report a controller that does not know the NameNode in the breadcrumb.
-          if (
-            unknown.length === 0 ||
-            unknown.some(({ id }) => id === view.electionState?.breadcrumb)
-          )
-            return []
+          // Other rules report an unknown NameNode in the breadcrumb, but during an outage only once
+          // a takeover has failed.
+          const isReported =
+            unknown.some(({ id }) => id === view.electionState?.breadcrumb) &&
+            (view.active.length > 0 || failuresIn(view).length > 0)
+          if (unknown.length === 0 || isReported) return []
           const why = `it does not know ${joinIds(unknown)}, so ${node.id} could not take over from there`
           const remedy = `on ${node.host}: make sure that dfs.ha.namenodes.${view.nameservice} lists all NameNodes, then ${commandToRestart(view, 'zkfc', node.host)}`
           return [{ about: controllerName(node.id), why, remedy }]
