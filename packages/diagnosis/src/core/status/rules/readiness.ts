@@ -17,7 +17,7 @@ import { estimateCatchUp, secondsText, type CatchUp } from '../takeover-time.ts'
 import type { View } from '../view.ts'
 import { usesOtherEnsemble } from './coordination.ts'
 import { adviseOnSafeModePause } from './pauses.ts'
-import { delayMove, errorIfNoCandidate, type Found, type Rule } from './rule.ts'
+import { delayMove, errorIfNoCandidate, lacksElection, type Found, type Rule } from './rule.ts'
 
 const LEAVE_BY_HAND = 'If somebody put it there by hand: hdfs dfsadmin -safemode leave'
 const ADVICE_ON_FUTURE_BLOCKS = {
@@ -212,14 +212,13 @@ function explainSafeMode(
 }
 
 function explainElection(view: View, node: NameNodeFacts, { text }: Obstacle): Explanation {
-  const { active, election, electionState, pauses } = view
+  const { active, electionState, pauses } = view
   const report = reportOf(node.controller)
   const holder = electionState?.lock?.namenodeId ?? active[0]?.id
-  const lacksElection = election?.kind === 'silent' || electionState?.isFormatted === false
   const isExplained =
     active.length !== 1 ||
     holder !== active[0]?.id ||
-    (lacksElection && !usesOtherEnsemble(view)) ||
+    (lacksElection(view) && !usesOtherEnsemble(view)) ||
     pauses.length > 0 ||
     (valueOf(node.health) ?? '') !== ''
   if (report === undefined || isExplained) return undefined

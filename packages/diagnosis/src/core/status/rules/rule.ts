@@ -17,13 +17,17 @@ export function errorIfNoCandidate({ candidates }: View): shared.Severity {
   return candidates.length === 0 ? 'error' : 'warning'
 }
 
+/** True if this host reaches no coordination server, or finds no parent znode there. */
+export function lacksElection({ election, electionState }: View): boolean {
+  return election?.kind === 'silent' || electionState?.isFormatted === false
+}
+
 /**
  * Returns the words that begin the advice to move the active role, if the move has to wait. That is
  * so without the JournalNodes or the election, or if the caller knows another obstacle.
  */
 export function delayMove(view: View, hasObstacle = false): string {
-  const { election, electionState, isJournalLost, isNewWriterRefused } = view
-  const lacksElection = election?.kind === 'silent' || electionState?.isFormatted === false
-  const mustWait = hasObstacle || lacksElection || isJournalLost || isNewWriterRefused
+  const { isJournalLost, isNewWriterRefused } = view
+  const mustWait = hasObstacle || lacksElection(view) || isJournalLost || isNewWriterRefused
   return mustWait ? 'once the other problems are corrected: ' : ''
 }
