@@ -158,7 +158,7 @@ const PARSERS = [
 ]
 
 const config = {
-  jsPlugins: ['./test/config/lint-folders.mjs'],
+  jsPlugins: ['./test/support/config/lint-folders.mjs'],
   plugins: ['typescript', 'unicorn', 'oxc', 'import'],
   categories: { correctness: 'error' },
   ignorePatterns: ['**/dist/**', '**/gen/**'],

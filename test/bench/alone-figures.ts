@@ -1,9 +1,9 @@
 /** Benchmarks of a standalone server: a large tree, and many sessions. */
 import { Xid } from '@baton/jute'
-import { until } from '../harness/child.ts'
-import { getDataFrame, pingFrame, setDataFrame, watchFrame } from '../harness/load/frames.ts'
-import { newSessionMs } from '../harness/load/new-session.ts'
-import { RawConnection } from '../harness/load/raw-connection.ts'
+import { until } from '../support/child.ts'
+import { getDataFrame, pingFrame, setDataFrame, watchFrame } from '../support/load/frames.ts'
+import { newSessionMs } from '../support/load/new-session.ts'
+import { RawConnection } from '../support/load/raw-connection.ts'
 import type { Figure } from './ensemble-figures.ts'
 import type { EnsembleRig } from './ensemble-rig.ts'
 import { median } from './statistics.ts'

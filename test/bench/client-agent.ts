@@ -4,11 +4,11 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ClientProtocol, implement, IpcServer } from '@baton/hadoop'
 import { createNodeRuntime } from '@baton/runtime/node'
-import { Teardown, until } from '../harness/child.ts'
-import { startClientAgent } from '../harness/client-agent.ts'
-import { NamespaceFabric } from '../harness/namespace-fabric.ts'
-import { temporaryDirectory } from '../harness/paths.ts'
-import { writeSite } from '../harness/site.ts'
+import { Teardown, until } from '../support/child.ts'
+import { startClientAgent } from '../support/client-agent.ts'
+import { NamespaceFabric } from '../support/namespace-fabric.ts'
+import { temporaryDirectory } from '../support/paths.ts'
+import { writeSite } from '../support/site.ts'
 
 export const SOCKET_COUNTS = ['0', '10', '500'] as const
 const WARM_UP_MS = 30_000

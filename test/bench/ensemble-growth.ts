@@ -1,4 +1,4 @@
-import type { CoordinationKind } from '../harness/zookeeper.ts'
+import type { CoordinationKind } from '../support/zookeeper.ts'
 import { EnsembleRig } from './ensemble-rig.ts'
 import { median } from './statistics.ts'
 

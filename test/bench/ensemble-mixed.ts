@@ -1,4 +1,4 @@
-import type { CoordinationKind } from '../harness/zookeeper.ts'
+import type { CoordinationKind } from '../support/zookeeper.ts'
 import { KILL, PAUSE } from './ensemble-figures.ts'
 import type { Row } from './ensemble-figures.ts'
 import { EnsembleRig } from './ensemble-rig.ts'

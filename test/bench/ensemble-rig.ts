@@ -1,13 +1,13 @@
 import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Address } from '@baton/runtime'
-import { CLIENT_TLS, storeLines, writeStores } from '../harness/certificates.ts'
-import { freePorts, Teardown } from '../harness/child.ts'
-import { Ensemble, serversOf } from '../harness/ensemble.ts'
-import { runLoad } from '../harness/load/load.ts'
-import type { LoadKind, LoadOptions, LoadResult } from '../harness/load/load.ts'
-import { PauseClient } from '../harness/load/pause-client.ts'
-import { temporaryDirectory } from '../harness/paths.ts'
+import { CLIENT_TLS, storeLines, writeStores } from '../support/certificates.ts'
+import { freePorts, Teardown } from '../support/child.ts'
+import { Ensemble, serversOf } from '../support/ensemble.ts'
+import { runLoad } from '../support/load/load.ts'
+import type { LoadKind, LoadOptions, LoadResult } from '../support/load/load.ts'
+import { PauseClient } from '../support/load/pause-client.ts'
+import { temporaryDirectory } from '../support/paths.ts'
 
 /** Java runs with 1 GB of heap and the default garbage collector. */
 const JAVA_FLAGS: readonly string[] = ['-Xmx1g']

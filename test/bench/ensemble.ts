@@ -1,4 +1,4 @@
-import type { CoordinationKind } from '../harness/zookeeper.ts'
+import type { CoordinationKind } from '../support/zookeeper.ts'
 import { ALONE_FIGURES } from './alone-figures.ts'
 import { FIGURES as THREE_FIGURES } from './ensemble-figures.ts'
 import type { Figure } from './ensemble-figures.ts'

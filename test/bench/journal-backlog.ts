@@ -3,16 +3,16 @@ import { join } from 'node:path'
 import { IpcClient, QJournalProtocol } from '@baton/hadoop'
 import type { QuorumJournal } from '@baton/journal'
 import { createNodeRuntime } from '@baton/runtime/node'
-import { mustRun, Teardown, until } from '../harness/child.ts'
+import { mustRun, Teardown, until } from '../support/child.ts'
 import {
   linkBacklog,
   segmentName,
   TimedWriter,
   writeBacklog,
   writeVersion,
-} from '../harness/journal-backlog.ts'
-import type { JournalNodeKind } from '../harness/journal-node-process.ts'
-import { BATON, temporaryDirectory } from '../harness/paths.ts'
+} from '../support/journal-backlog.ts'
+import type { JournalNodeKind } from '../support/journal-node-process.ts'
+import { BATON, temporaryDirectory } from '../support/paths.ts'
 import { beginSegment, JOURNAL_ID, openJournal } from './journal-edits.ts'
 import { JournalRig } from './journal-rig.ts'
 

@@ -1,4 +1,4 @@
-import type { JournalNodeKind } from '../harness/journal-node-process.ts'
+import type { JournalNodeKind } from '../support/journal-node-process.ts'
 import { measureBacklog, measureRestore } from './journal-backlog.ts'
 import { openWriters } from './journal-load.ts'
 import { measureMkdirs } from './journal-mkdirs.ts'

@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import { connect } from 'node:net'
-import type { JournalNodeKind } from '../harness/journal-node-process.ts'
+import type { JournalNodeKind } from '../support/journal-node-process.ts'
 import { beginSegment, fillSegment, JOURNAL_ID, openJournal } from './journal-edits.ts'
 import { JournalRig } from './journal-rig.ts'
 

@@ -1,4 +1,4 @@
-import type { JournalNodeKind } from '../harness/journal-node-process.ts'
+import type { JournalNodeKind } from '../support/journal-node-process.ts'
 import { GROUPS, ROWS } from './journal-figures.ts'
 import type { JournalFigure, JournalGroup, JournalValues } from './journal-figures.ts'
 import { formatMeasured } from './statistics.ts'

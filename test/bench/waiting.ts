@@ -4,8 +4,8 @@
  * machine changes from one second to the next.
  */
 import type { Address } from '@baton/runtime'
-import { Teardown } from '../harness/child.ts'
-import type { LoadOptions } from '../harness/load/load.ts'
+import { Teardown } from '../support/child.ts'
+import type { LoadOptions } from '../support/load/load.ts'
 import { EnsembleRig, runChecked } from './ensemble-rig.ts'
 import { startFloor } from './floor/floor.ts'
 import type { Service } from './floor/floor.ts'

@@ -5,7 +5,7 @@
 import { ZooKeeper } from '@baton/client'
 import { Simulation } from '@baton/simulation'
 import { parseZooCfg, resolveQuorum, startServer } from '@baton/server'
-import { intercept } from '../../../test/simulation/intercept.ts'
+import { intercept } from '../../../test/simulated/worlds/intercept.ts'
 
 const CONFIG = `dataDir=/data
 tickTime=500

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { JOURNAL_HOSTS } from '../../../test/simulation/controllers/journal-quorum.ts'
+import { JOURNAL_HOSTS } from '../../../test/simulated/worlds/controllers/journal-quorum.ts'
 import { World } from '../test/world.ts'
 
 const FINALIZED = /^edits_\d+-\d+$/

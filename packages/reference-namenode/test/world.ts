@@ -6,7 +6,7 @@ import {
   JOURNAL_HOSTS,
   SHARED_EDITS,
   startJournalNode,
-} from '../../../test/simulation/controllers/journal-quorum.ts'
+} from '../../../test/simulated/worlds/controllers/journal-quorum.ts'
 import { NamespaceProtocol, ReferenceNameNode } from '../src/index.ts'
 import type { ReferenceNameNodeOptions } from '../src/index.ts'
 

@@ -1,7 +1,7 @@
 import { replaceFile, type Runtime } from '@baton/runtime'
 import { Simulation } from '@baton/simulation'
 import { expect, test } from 'vitest'
-import { rejectionCode } from '../../../test/acceptance/world.ts'
+import { rejectionCode } from '../../../test/support/acceptance/world.ts'
 
 const OLD = new TextEncoder().encode('the old content')
 const NEW = new TextEncoder().encode('a new and longer content')

@@ -1,5 +1,5 @@
 import { describe } from 'vitest'
-import { execAcceptance } from '../../../test/acceptance/exec-acceptance.ts'
+import { execAcceptance } from '../../../test/support/acceptance/exec-acceptance.ts'
 import { makeSimWorld } from '../test/sim-world.ts'
 
 describe('the simulated exec', () => execAcceptance(makeSimWorld))

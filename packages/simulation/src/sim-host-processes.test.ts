@@ -1,7 +1,7 @@
 import type { Connection, Runtime } from '@baton/runtime'
 import { Simulation, type SimProcess } from '@baton/simulation'
 import { expect, test } from 'vitest'
-import { elapse, Recorder, rejectionCode } from '../../../test/acceptance/world.ts'
+import { elapse, Recorder, rejectionCode } from '../../../test/support/acceptance/world.ts'
 
 interface Linked {
   readonly sim: Simulation

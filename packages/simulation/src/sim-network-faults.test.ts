@@ -1,6 +1,6 @@
 import { Simulation } from '@baton/simulation'
 import { expect, test } from 'vitest'
-import { Recorder, rejectionCode } from '../../../test/acceptance/world.ts'
+import { Recorder, rejectionCode } from '../../../test/support/acceptance/world.ts'
 
 interface Link {
   readonly sim: Simulation

@@ -1,5 +1,5 @@
 import { describe } from 'vitest'
-import { networkAcceptance } from '../../../test/acceptance/network-acceptance.ts'
+import { networkAcceptance } from '../../../test/support/acceptance/network-acceptance.ts'
 import { makeSimWorld } from '../test/sim-world.ts'
 
 describe('the simulated network', () => networkAcceptance(makeSimWorld))

@@ -1,7 +1,7 @@
 import type { Runtime } from '@baton/runtime'
 import { Simulation, SimulationFailure } from '@baton/simulation'
 import { expect, test } from 'vitest'
-import { elapse } from '../../../test/acceptance/world.ts'
+import { elapse } from '../../../test/support/acceptance/world.ts'
 
 /** Runs clients and a server with every random feature: loss, cuts, stalls, lag and power loss. */
 async function busyRun(seed: number): Promise<Simulation> {

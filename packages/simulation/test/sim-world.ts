@@ -1,7 +1,7 @@
 import type { ExecOptions, ExecResult } from '@baton/runtime'
 import { Simulation, type ProgramContext, type SimHost } from '@baton/simulation'
-import { scripts } from '../../../test/acceptance/exec-acceptance.ts'
-import type { World } from '../../../test/acceptance/world.ts'
+import { scripts } from '../../../test/support/acceptance/exec-acceptance.ts'
+import type { World } from '../../../test/support/acceptance/world.ts'
 
 export async function makeSimWorld(): Promise<World> {
   const sim = new Simulation({ seed: 'acceptance' })

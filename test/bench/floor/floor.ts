@@ -4,9 +4,9 @@
  */
 import { join } from 'node:path'
 import type { Address } from '@baton/runtime'
-import { freePort, mustRun, until } from '../../harness/child.ts'
-import type { Teardown } from '../../harness/child.ts'
-import { ROOT, temporaryDirectory } from '../../harness/paths.ts'
+import { freePort, mustRun, until } from '../../support/child.ts'
+import type { Teardown } from '../../support/child.ts'
+import { ROOT, temporaryDirectory } from '../../support/paths.ts'
 
 export type FloorLanguage = 'node' | 'c'
 /** What the programs imitate: a standalone server, three servers, or a JournalNode. */

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { NodeNetwork } from '@baton/runtime/node'
 import { execa } from 'execa'
 import { expect, test } from 'vitest'
-import { Recorder, rejectionCode } from '../../../../test/acceptance/world.ts'
+import { Recorder, rejectionCode } from '../../../../test/support/acceptance/world.ts'
 
 /** Starts a plain Node server, so that the other end is not Baton's code. */
 async function plainServer(onSocket: (socket: Socket) => void): Promise<[Server, number]> {

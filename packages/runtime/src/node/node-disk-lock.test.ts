@@ -1,7 +1,7 @@
 import { NodeDisk } from '@baton/runtime/node'
 import { execa } from 'execa'
 import { expect, test } from 'vitest'
-import { rejectionCode } from '../../../../test/acceptance/world.ts'
+import { rejectionCode } from '../../../../test/support/acceptance/world.ts'
 import { makeNodeWorld } from '../../test/node/node-world.ts'
 
 /** Takes the kernel's lock in a process of its own and holds it until it is killed. */

@@ -1,5 +1,5 @@
 import { describe } from 'vitest'
-import { diskAcceptance } from '../../../../test/acceptance/disk-acceptance.ts'
+import { diskAcceptance } from '../../../../test/support/acceptance/disk-acceptance.ts'
 import { makeNodeWorld } from '../../test/node/node-world.ts'
 
 describe('the real disk', () => diskAcceptance(makeNodeWorld))

@@ -1,5 +1,5 @@
 import { describe } from 'vitest'
-import { randomAcceptance } from '../../../../test/acceptance/random-acceptance.ts'
+import { randomAcceptance } from '../../../../test/support/acceptance/random-acceptance.ts'
 import { makeNodeWorld } from '../../test/node/node-world.ts'
 
 describe('the real random', () => randomAcceptance(makeNodeWorld))

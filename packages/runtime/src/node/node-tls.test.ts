@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto'
 import { describe, expect, test } from 'vitest'
-import { networkAcceptance } from '../../../../test/acceptance/network-acceptance.ts'
+import { networkAcceptance } from '../../../../test/support/acceptance/network-acceptance.ts'
 import { authority, expired, foreign, other, own } from '../../test/node/certificates.ts'
 import { makeNodeWorld } from '../../test/node/node-world.ts'
 import { NodeNetwork } from './node-network.ts'

@@ -5,7 +5,7 @@
  * log is synced, so that the vote describes the history correctly.
  *
  * Each message below may be sent only after its conditions hold. The names are scenarios in
- * `test/scenarios/ensemble`. The simulation and the model checker look for violations of all of
+ * `test/simulated/scenarios/ensemble`. The simulation and the model checker look for violations of all of
  * them.
  *
  * LEADERINFO: a quorum has sent FOLLOWERINFO, and the leader's accepted epoch is on disk.

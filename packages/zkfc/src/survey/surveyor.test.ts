@@ -3,9 +3,9 @@ import { afterEach, expect, test } from 'vitest'
 import {
   HINDRANCES,
   TakeoverCluster,
-} from '../../../../test/simulation/controllers/takeover-cluster.ts'
-import { FILE_EDITS } from '../../../../test/simulation/controllers/story.ts'
-import { simHttp } from '../../../../test/simulation/journal/sim-http.ts'
+} from '../../../../test/simulated/worlds/controllers/takeover-cluster.ts'
+import { FILE_EDITS } from '../../../../test/simulated/worlds/controllers/story.ts'
+import { simHttp } from '../../../../test/simulated/worlds/journal/sim-http.ts'
 
 let cluster
 afterEach(() => cluster.dispose())

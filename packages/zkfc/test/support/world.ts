@@ -13,7 +13,7 @@ import { Zkfc } from '../../src/daemon/zkfc.ts'
 import {
   SHARED_EDITS,
   startJournalNodes,
-} from '../../../../test/simulation/controllers/journal-quorum.ts'
+} from '../../../../test/simulated/worlds/controllers/journal-quorum.ts'
 
 export type NodeId = 'nn1' | 'nn2' | 'nn3'
 

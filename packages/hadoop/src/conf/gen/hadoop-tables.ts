@@ -1,4 +1,4 @@
-/* Made by test/peers/hadoop/hadoop-tables.test.ts of what Apache Hadoop 3.4.3 has; not written by hand. */
+/* Made by test/real/peers/hadoop/hadoop-tables.test.ts of what Apache Hadoop 3.4.3 has; not written by hand. */
 
 /** Defaults of `core-default.xml`. */
 export const CORE: Readonly<Record<string, string>> = {

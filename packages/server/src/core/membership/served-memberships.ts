@@ -54,7 +54,7 @@
  * - With Java servers, a network partition can produce two leaders while memberships differ,
  *   just as in a pure Java ensemble.
  *
- * Scenarios: `test/scenarios/ensemble/list-*.txt`.
+ * Scenarios: `test/simulated/scenarios/ensemble/list-*.txt`.
  */
 import { epochOf } from '../tree/zxid.ts'
 import { readQuorumText } from './quorum-text.ts'

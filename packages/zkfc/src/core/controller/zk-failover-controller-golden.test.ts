@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { play } from '../../../../../test/scenarios/play.ts'
+import { play } from '../../../../../test/simulated/scenarios/play.ts'
 import { Player } from '../../../test/support/golden.ts'
 
 /*

@@ -15,7 +15,7 @@ import {
 /*
  * The guarantees of the controller. Each is tested on its own, with its conditions removed one at a
  * time. The names in parentheses are longer examples: golden files in `test/golden` before the
- * semicolon, and scenarios in `test/scenarios/controllers` after it.
+ * semicolon, and scenarios in `test/simulated/scenarios/controllers` after it.
  *
  * - It sends `transitionToActive` only if its session holds the lock, every other NameNode in the
  *   breadcrumb is fenced, and the breadcrumb was rewritten at the version that was read. ZooKeeper

@@ -29,7 +29,7 @@ import { awaitPrerequisites, isPrerequisite, TO_SERVE } from './prerequisites.ts
  * restarted. The lease runs beside them. A script runs even if the lease has fenced, because it may
  * do more than fence. It may also do less, so its success does not shorten the wait for a lease.
  *
- * `test/modelcheck/lease/fencing-model.ts` checks these rules.
+ * `test/simulated/modelcheck/lease/fencing-model.ts` checks these rules.
  */
 type Phase =
   | 'idle'

@@ -11,7 +11,7 @@
  *
  * If the controller answers, the lease counts once its NameNode is frozen or gone, and otherwise if
  * all methods fail. A new epoch costs the old NameNode a restart, so it is raised only for a lease
- * that can count. `test/modelcheck/lease/fencing-model.ts` checks these rules.
+ * that can count. `test/simulated/modelcheck/lease/fencing-model.ts` checks these rules.
  *
  * A script may report success without fencing. Its success therefore counts here like a failure,
  * and the successor waits for the lease unless it sees that the NameNode is gone.

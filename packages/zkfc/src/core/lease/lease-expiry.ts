@@ -14,7 +14,7 @@
  *   the lock.
  *
  * An unknown age counts as zero, and the successor then waits for the whole lease time.
- * `test/modelcheck/lease/takeover-model.ts` checks this argument.
+ * `test/simulated/modelcheck/lease/takeover-model.ts` checks this argument.
  */
 import { minOf } from '@baton/runtime'
 

@@ -1,0 +1,78 @@
+/**
+ * `npm run picture` regenerates the screenshot of the console in README.md. It starts the demo
+ * cluster, kills the active NameNode, and then cuts off the next active NameNode. The screenshot
+ * shows the page during that second fault.
+ */
+import { readdirSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { DIRECTORY_PREFIX } from '../../packages/cli/src/shared/cluster/running-demo.ts'
+import { DEMO_DRILLS } from '../../packages/cli/src/demo/demo-drills.ts'
+import { runDemo } from '../../packages/cli/src/demo/demo.ts'
+import { nodeIo } from '../../packages/cli/src/shared/io/node-io.ts'
+import { Teardown, until } from '../support/child.ts'
+import { startChromium } from '../support/chromium.ts'
+import { cleanUpAfterUs } from '../support/clean-up.ts'
+import { BATON, ROOT } from '../support/paths.ts'
+
+const FILE = 'packages/console/failover.webp'
+const BYTES_MAX = 100_000
+const QUALITY_PERCENT = 70
+const SIZE = { width: 1_100, height: 2_000 }
+const MARGIN_PIXELS = 16
+
+/**
+ * The two faults of the demo to use. After `isolate`, no NameNode is active until the session of
+ * the isolated controller expires, which leaves enough time for the screenshot.
+ */
+const { kill, isolate } = DEMO_DRILLS
+
+cleanUpAfterUs()
+const io = { ...nodeIo(), program: BATON }
+const tour = [kill, { ...isolate, fault: withPicture }]
+process.exitCode = await runDemo(io, { keep: false, json: false, tour })
+
+/**
+ * Injects the demo's `isolate` fault, and takes the screenshot when the console shows the alarm.
+ */
+async function withPicture(
+  ...cluster: Parameters<typeof isolate.fault>
+): Promise<string | undefined> {
+  const teardown = new Teardown()
+  try {
+    const page = await openPage(teardown)
+    await page.locator('.verdict.calm').waitFor()
+    const ended = isolate.fault(...cluster)
+    await page.locator('.verdict.alarm').waitFor()
+    const { y = 0, height = 0 } = (await page.locator('.findings').boundingBox()) ?? {}
+    const session = await page.context().newCDPSession(page)
+    const { data } = await session.send('Page.captureScreenshot', {
+      ...{ format: 'webp', quality: QUALITY_PERCENT },
+      clip: { x: 0, y: 0, width: SIZE.width, height: y + height + MARGIN_PIXELS, scale: 1 },
+    })
+    const picture = Buffer.from(data, 'base64')
+    if (picture.length > BYTES_MAX) throw new Error(`it has ${picture.length} bytes: too many`)
+    writeFileSync(join(ROOT, FILE), picture)
+    await ended
+    return `${FILE} is made anew`
+  } finally {
+    await teardown.run()
+  }
+}
+
+async function openPage(teardown: Teardown) {
+  const [directory = ''] = readdirSync(tmpdir()).filter(name => name.startsWith(DIRECTORY_PREFIX))
+  const conf = join(tmpdir(), directory, 'conf')
+  const server = teardown.start({
+    name: 'console',
+    command: [...BATON, '--conf', conf, 'console', '--http', '127.0.0.1:0'],
+    logFile: join(tmpdir(), 'console.log'),
+  })
+  const listens = (): string | undefined => /http:\S+/.exec(server.log)?.[0]
+  const url = await until('the console listens', listens, { watch: [server] })
+  const browser = await startChromium()
+  teardown.add(() => browser.close())
+  const page = await browser.newPage({ viewport: SIZE, colorScheme: 'light' })
+  await page.goto(url)
+  return page
+}

@@ -1,0 +1,200 @@
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { FORMATS } from '../../packages/cli/package-formats/formats.mjs'
+import { Child, mustRun, run, until } from '../support/child.ts'
+import { PATH } from './debian.ts'
+import { Namespace, NETWORK } from '../support/namespace.ts'
+import { ROOT, temporaryDirectory } from '../support/paths.ts'
+import { canBoot } from './systemd/host.ts'
+import { BUILD_PACKAGES } from './systemd/packages.ts'
+import { bootHost, runningUnits, upload } from './package-host.ts'
+import { Image } from './package-image.ts'
+
+/*
+ * Installs the packages as an operator would, on systems without Node and npm. Needs root, and
+ * Debian's `debootstrap`, `systemd-container`, `rpm` and `gnupg`. The tests of the .deb under
+ * systemd are in package-systemd.full.test.ts.
+ */
+
+const { path: folder, remove } = temporaryDirectory('packages')
+const made = join(folder, 'made')
+const keys = join(folder, 'keys')
+const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
+const deb = join(made, `baton-ha_${version}_amd64.deb`)
+const rpm = join(made, `baton-ha-${version}-1.x86_64.rpm`)
+const MAINTAINER = 'Operations <operations@example.com>'
+const undo: (() => unknown)[] = [remove]
+afterAll(async () => {
+  for (const step of undo.reverse()) await step()
+})
+
+/** Builds the packages with a new signing key. */
+async function make(): Promise<void> {
+  mkdirSync(keys, { mode: 0o700 })
+  const env = { GNUPGHOME: keys }
+  const key = ['gpg', '--batch', '--passphrase', '', '--quick-generate-key', 'builder']
+  const build = [...BUILD_PACKAGES, '--out', made, '--maintainer', MAINTAINER]
+  for (const command of [key, build]) {
+    const { exitCode, text } = await run(command, { cwd: ROOT, env, limitMs: 900_000 })
+    expect(exitCode, text).toBe(0)
+  }
+}
+
+/** The tests are skipped without root and these tools. */
+const canInstall =
+  process.getuid?.() === 0 &&
+  ['debootstrap', 'rpm', 'gpg'].every(
+    tool => existsSync(`/usr/sbin/${tool}`) || existsSync(`/usr/bin/${tool}`),
+  )
+const testInstall = test.runIf(canInstall)
+
+beforeAll(async () => {
+  if (canInstall) await make()
+})
+
+async function unpackTar(name: string): Promise<string> {
+  const at = join(folder, name)
+  mkdirSync(at)
+  const file = join(made, `baton-ha-${version}-linux-amd64.tar.gz`)
+  await mustRun(['tar', '-xzf', file, '--strip-components=1', '-C', at])
+  return at
+}
+
+/** Builds an .rpm of the files in `tree` under another version. */
+async function rpmOf(tree: string, other: string): Promise<string> {
+  const work = join(folder, `rpm-${other}`)
+  mkdirSync(work)
+  const env = { SOURCE_DATE_EPOCH: '0' }
+  const maintainer = MAINTAINER
+  return FORMATS.rpm.make({
+    tree,
+    work,
+    out: work,
+    processor: 'x64',
+    version: other,
+    maintainer,
+    env,
+  })
+}
+
+testInstall('each architecture has its packages, and their checksums are signed', async () => {
+  expect(readdirSync(made).sort()).toEqual([
+    'SHA256SUMS',
+    'SHA256SUMS.asc',
+    `baton-ha-${version}-1.aarch64.rpm`,
+    `baton-ha-${version}-1.x86_64.rpm`,
+    `baton-ha-${version}-linux-amd64.tar.gz`,
+    `baton-ha-${version}-linux-arm64.tar.gz`,
+    `baton-ha_${version}_amd64.deb`,
+    `baton-ha_${version}_arm64.deb`,
+  ])
+  const verify = 'gpg --verify SHA256SUMS.asc SHA256SUMS && sha256sum --check SHA256SUMS'
+  const checked = await run(['sh', '-c', verify], { cwd: made, env: { GNUPGHOME: keys } })
+  expect(checked.exitCode, checked.text).toBe(0)
+})
+
+testInstall('a build that is interrupted leaves no package', async () => {
+  const out = join(folder, 'interrupted')
+  const build = new Child({
+    name: 'build',
+    command: [...BUILD_PACKAGES, '--out', out],
+    cwd: ROOT,
+    logFile: join(folder, 'interrupted.log'),
+  })
+  await until('it has begun', () => existsSync(join(out, '.part/x64')), { watch: [build] })
+  build.signal('SIGINT')
+  await build.exited
+  expect(readdirSync(out)).toEqual(['.part'])
+})
+
+testInstall('one format can be built without the tools for the others', async () => {
+  const tools = join(folder, 'tools')
+  mkdirSync(tools)
+  writeFileSync(join(tools, 'rpmbuild'), '#!/bin/sh\nexit 127\n', { mode: 0o755 })
+  const env = { PATH: `${tools}:${process.env['PATH']}` }
+  const build = [...BUILD_PACKAGES, '--out', join(folder, 'only-deb'), '--processor', 'x64']
+  const refused = await run(build, { env })
+  expect([refused.exitCode, refused.text]).toEqual([1, expect.stringContaining('--format')])
+  const built = await run([...build, '--format', 'deb'], { env, limitMs: 600_000 })
+  expect(built.exitCode, built.text).toBe(0)
+  expect(readdirSync(join(folder, 'only-deb'))).toContain(basename(deb))
+})
+
+testInstall('the packages name the maintainer that their builder has set', async () => {
+  expect(await mustRun(['dpkg-deb', '--field', deb, 'Maintainer'])).toBe(`${MAINTAINER}\n`)
+  expect(await mustRun(['rpm', '-qp', '--queryformat=%{PACKAGER}', rpm])).toBe(MAINTAINER)
+})
+
+test.runIf(canInstall && canBoot)(
+  'the rpm runs the demo as an ordinary user, names leftovers that override it, and upgrades',
+  async () => {
+    const host = await bootHost()
+    await host.write('/etc/systemd/system/baton-console.service', '[Service]\nExecStart=true\n')
+    await host.write('/usr/local/bin/baton', '#!/bin/sh\n', 0o755)
+    await host.write('/usr/lib/node_modules/baton-ha/package.json', '{}')
+    // `--nodeps` is needed, because rpm's database does not know Debian's libraries.
+    const install = async (file: string) =>
+      host.mustRun(`rpm --upgrade --oldpackage --nodeps ${await upload(host, file)}`)
+    const printed = await install(rpm)
+    expect(printed).toContain('/etc/systemd/system/baton-console.service is used instead')
+    expect(printed).toContain('/usr/local/bin/baton is used instead')
+    expect(printed).toContain('/usr/lib/node_modules/baton-ha is not used any more')
+    await host.mustRun('rm /usr/local/bin/baton; runuser -u nobody -- baton demo --json')
+
+    await host.write('/etc/baton/zoo.cfg', 'dataDir=/var/lib/baton-server\nclientPort=2181\n')
+    await host.mustRun('systemctl start baton-server; baton zkcli create /kept')
+    const former = await host.property('baton-server', 'MainPID')
+    const tree = await unpackTar('rpm-tree')
+    await install(await rpmOf(tree, '99.0.0'))
+    expect(await host.property('baton-server', 'MainPID')).not.toBe(former)
+    await host.mustRun('baton zkcli stat /kept')
+
+    // This package is never unpacked, so Node can be left out to save time.
+    rmSync(join(tree, 'lib/baton-ha/node'), { recursive: true })
+    await expect(install(await rpmOf(tree, '0.1.0'))).rejects.toThrow(
+      'writes data that 0.1.0 cannot read. Nothing was changed',
+    )
+    expect(await host.mustRun('rpm -q baton-ha')).toBe('baton-ha-99.0.0-1.x86_64')
+
+    await host.mustRun('rpm --erase baton-ha; ls /var/lib/baton-server/version-2')
+    expect(await runningUnits(host)).toEqual([])
+  },
+)
+
+testInstall(
+  'the tar.gz runs wherever it is unpacked, and reports a system that is too old',
+  async () => {
+    const at = await unpackTar('unpacked')
+    const unit = readFileSync(join(at, 'lib/systemd/system/baton-zkfc.service'), 'utf8')
+    const [, manual = 'none'] = /^Documentation=file:\/usr\/local\/(.+)/m.exec(unit) ?? []
+    expect(existsSync(join(at, manual)), manual).toBe(true)
+    const command = [join(at, 'bin/baton'), '--version']
+    expect(await run(command)).toMatchObject({ exitCode: 0, stderr: '' })
+    writeFileSync(join(folder, 'getconf'), '#!/bin/sh\necho glibc 2.17\n', { mode: 0o755 })
+    const env = { PATH: `${folder}:${process.env['PATH']}` }
+    const { exitCode, text } = await run(command, { env })
+    expect([exitCode, text.split('\n').length]).toEqual([1, 2])
+    expect(text).toContain('this system is too old: it has glibc 2.17')
+  },
+)
+
+testInstall('the image runs a coordination server by default', async () => {
+  const dockerfile = join(ROOT, 'deploy/container/Dockerfile')
+  const image = await Image.build(dockerfile, made, join(folder, 'image'))
+  const node = await Namespace.create(NETWORK, 'ip link set lo up')
+  undo.push(() => node.close())
+  const inside = (command: readonly string[]) => {
+    const enter = ['chroot', `--userspec=${image.user}`, image.root, '/usr/bin/env', '-i']
+    return node.command([...enter, `PATH=${PATH}`, ...command])
+  }
+  const isHealthy = async () => (await run(inside(['sh', '-c', image.healthCheck]))).exitCode === 0
+  expect(await isHealthy()).toBe(false)
+  const server = new Child({
+    name: 'container',
+    command: inside([...image.entryPoint, ...image.defaultArguments]),
+    logFile: join(folder, 'container.log'),
+  })
+  await until('the health check succeeds', isHealthy, { everyMs: 500, watch: [server] })
+  expect(await server.stop(), server.log).toBe(0)
+})

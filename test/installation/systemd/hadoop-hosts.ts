@@ -1,0 +1,85 @@
+import { debianWith } from '../debian.ts'
+import { jarsOf } from '../../support/java.ts'
+import type { Teardown } from '../../support/child.ts'
+import { createSwitch, hostAddress, SYSTEMD, SystemdHost } from './host.ts'
+
+const NUMBERS = [1, 2, 3]
+
+/** The Debian packages of a host with Hadoop. `sshfence` needs OpenSSH, and `fuser` from psmisc. */
+const PACKAGES = [
+  ...SYSTEMD,
+  ...['openjdk-17-jdk-headless', 'openssh-server', 'psmisc', 'sudo', 'iproute2', 'curl', 'jq'],
+]
+
+/** Host N has the names that the sample files in deploy/ give to the parts with the number N. */
+const HOSTS_FILE = NUMBERS.map(number => {
+  const names = ['nn', 'zk', 'jn'].map(part => `${part}${number}.example.com`)
+  return `${hostAddress(number)} ${names.join(' ')} host${number}\n`
+}).join('')
+
+/** Hadoop's jars from Maven come without its scripts, so this script starts the main classes. */
+const HDFS = `#!/bin/sh
+case $1 in
+  namenode) class=hdfs.server.namenode.NameNode level=INFO ;;
+  datanode) class=hdfs.server.datanode.DataNode level=INFO ;;
+  dfs) class=fs.FsShell ;;
+  dfsadmin) class=hdfs.tools.DFSAdmin ;;
+  haadmin) class=hdfs.tools.DFSHAAdmin ;;
+  *) echo "usage: hdfs namenode|datanode|dfs|dfsadmin|haadmin ARGUMENTS" >&2; exit 2 ;;
+esac
+name=$1
+shift
+exec java "-Dproc_$name" -Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 \\
+  -Djava.net.preferIPv4Stack=true "-Dlevel=\${level:-ERROR}" \\
+  -cp "\${HADOOP_CONF_DIR:-/etc/hadoop/conf}:/opt/hadoop/conf:/opt/hadoop/lib/*" \\
+  "org.apache.hadoop.$class" "$@"
+`
+
+const LOG4J = `log4j.rootLogger=\${level},console
+log4j.appender.console=org.apache.log4j.ConsoleAppender
+log4j.appender.console.target=System.err
+log4j.appender.console.layout=org.apache.log4j.PatternLayout
+log4j.appender.console.layout.ConversionPattern=%p %c{2}: %m%n
+`
+
+const unitOf = (daemon: string): string => `[Unit]
+Description=Hadoop HDFS ${daemon}
+After=network-online.target
+
+[Service]
+User=hdfs
+ExecStart=/usr/bin/hdfs ${daemon}
+SyslogIdentifier=${daemon}
+SuccessExitStatus=143
+Restart=on-failure
+RestartSec=5
+
+[Install]
+WantedBy=multi-user.target
+`
+
+/**
+ * Boots three hosts on one switch. Each has sshd, Java, Hadoop's jars, the command `hdfs`, and the
+ * disabled units hadoop-hdfs-namenode and hadoop-hdfs-datanode. Baton is not installed, and Hadoop
+ * has neither site files nor its account.
+ */
+export async function bootHadoopHosts(folder: string, teardown: Teardown): Promise<SystemdHost[]> {
+  const root = await debianWith(PACKAGES)
+  const networkSwitch = await createSwitch()
+  teardown.add(() => networkSwitch.close())
+  const boot = async (number: number): Promise<SystemdHost> => {
+    const host = new SystemdHost({ number, networkSwitch, root, folder })
+    teardown.add(() => host.powerOff())
+    await host.powerOn()
+    await host.write('/etc/hosts', `127.0.0.1 localhost\n${HOSTS_FILE}`)
+    await host.copy(jarsOf('hadoop'), '/opt/hadoop/lib')
+    await host.write('/opt/hadoop/conf/log4j.properties', LOG4J)
+    await host.write('/usr/bin/hdfs', HDFS, 0o755)
+    for (const daemon of ['namenode', 'datanode']) {
+      await host.write(`/usr/lib/systemd/system/hadoop-hdfs-${daemon}.service`, unitOf(daemon))
+    }
+    await host.mustRun('mkdir -p /etc/hadoop/conf; systemctl daemon-reload')
+    return host
+  }
+  return Promise.all(NUMBERS.map(boot))
+}

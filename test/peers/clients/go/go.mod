@@ -1,5 +1,0 @@
-module baton/test/peers/clients/go
-
-go 1.19
-
-require github.com/go-zookeeper/zk v1.0.4

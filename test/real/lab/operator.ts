@@ -1,0 +1,20 @@
+/* The commands of an operator. Their output goes to `operator.log`. */
+import { appendFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Ended } from '../../support/child.ts'
+import type { Cluster } from './cluster.ts'
+import { NAMESERVICE } from './site-files.ts'
+
+/** Runs a command of Baton, or Hadoop's `haadmin`, for the nameservice that the schedules strike. */
+export async function operate(cluster: Cluster, host: number, line: string): Promise<Ended> {
+  const [command, ...args] = line.split(' ')
+  const ns = ['-ns', NAMESERVICE]
+  const commands = {
+    zkcli: () => cluster.zkcli(host, args),
+    'hdfs-haadmin': () => cluster.hadoop(host, 'haadmin', [...ns, ...args]),
+  }
+  const ended = await (commands[command]?.() ?? cluster.baton(host, [command, ...ns, ...args]))
+  const head = `${new Date().toISOString()} "${line}" ended with ${ended.exitCode}`
+  appendFileSync(join(cluster.logs, 'operator.log'), `${head}\n${ended.text}\n`)
+  return ended
+}

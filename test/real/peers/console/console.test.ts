@@ -1,0 +1,286 @@
+import { join } from 'node:path'
+import { serveConsole } from '@baton/console/node'
+import { ConsoleFeed } from '@baton/console/web'
+import { nodeClock } from '@baton/runtime/node'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { PAGE_DIRECTORY } from '../../../../packages/cli/src/shared/about.ts'
+import { otherThan, Rig } from '../../e2e/rig.ts'
+import { Teardown, until } from '../../../support/child.ts'
+import { startChromium } from '../../../support/chromium.ts'
+import { BATON } from '../../../support/paths.ts'
+
+/* Tests the page of `baton console` in Chromium, with a real cluster. */
+
+const teardown = new Teardown()
+let rig: Rig
+let url = ''
+let browser
+beforeAll(async () => {
+  // The session timeout is so long that no session expires, even on a busy machine.
+  rig = await Rig.start('console', { core: { 'ha.zookeeper.session-timeout.ms': '20000' } })
+  teardown.add(() => rig.stop())
+  const server = teardown.start({
+    name: 'console',
+    command: [...BATON, 'console', '--http', '127.0.0.1:0'],
+    logFile: join(rig.directory, 'logs/console.log'),
+    env: { HADOOP_CONF_DIR: rig.conf },
+  })
+  const found = () => /http:\S+/.exec(server.log)?.[0]
+  url = await until('the console listens', found, { watch: [server] })
+  browser = await startChromium()
+  teardown.add(() => browser.close())
+})
+afterAll(() => teardown.run())
+
+test('the console page shows a failover live, and then lists it with its cause', async () => {
+  const page = await browser.newPage()
+  const complaints: string[] = []
+  page.on('console', message => complaints.push(message.text()))
+  page.on('pageerror', error => complaints.push(String(error)))
+  page.on('request', request => request.url().startsWith(url) || complaints.push(request.url()))
+  await page.goto(url)
+  await page.locator('.verdict.calm').waitFor()
+  const old = await rig.untilSettled()
+  const next = otherThan(old)
+  await page.locator('.part.active', { hasText: `${old} active` }).waitFor()
+  await page.getByText('There has been no failover yet.').waitFor()
+  await page
+    .locator('.part', { hasText: `${old}’s controller` })
+    .getByText(/^Baton \d/)
+    .waitFor()
+
+  await rig.nameNode(old).kill()
+  await rig.untilActive(next)
+  await page.locator('.part.active', { hasText: `${next} active` }).waitFor()
+  await page.locator('.part.missing', { hasText: `${old} no answer` }).waitFor()
+  // A missing standby is a warning, not an outage.
+  await page.locator('.verdict.wary').waitFor()
+
+  const last = page.locator('.failovers li').first()
+  await last.locator('.move', { hasText: `${old} → ${next}` }).waitFor()
+  await last.locator('.why', { hasText: `${old} did not respond` }).waitFor()
+  const summary = last.locator('summary')
+  await summary.press('Enter')
+  await last.getByText('its NameNode is active').waitFor()
+  const shownAt = await page.locator('.clock').textContent()
+  await expect.poll(() => page.locator('.clock').textContent()).not.toBe(shownAt)
+  expect(await summary.evaluate(element => element === document.activeElement)).toBe(true)
+  expect(complaints).toEqual([])
+})
+
+test("the console's web page escapes text from servers, fits every window width, and reports when it loses its connection to the console process", async () => {
+  const says = '\u202e<img src=x onerror="document.title=1">'.repeat(9)
+  const software = { implementation: 'java', version: says }
+  const nameNode = { id: says, address: says, silence: says, state: null, controller: null }
+  const status = {
+    ...{ nameservice: says, atMs: Date.now() },
+    verdict: { outcome: 'noneActive', severity: 'critical', serving: says, survival: says },
+    hostLoss: { text: says },
+    actions: [{ kind: 'kill', atMs: 0, text: says }],
+    lastActive: { namenodeId: says, untilMs: Date.now(), outage: says },
+    findings: [{ rule: says, severity: 'critical', about: says, why: says, remedy: says }],
+    nameNodes: [{ ...nameNode, software, webUrl: 'javascript:1', fencing: null }],
+    coordinationServers: [{ address: says, software, mode: says }],
+    journalNodes: [{ address: says, software, lastTxid: null, faults: [], silence: says }],
+  }
+  const page = await openWith([status], [failover({ from: says, to: says, why: says })], [says])
+  await page.locator('.problem', { hasText: '<img' }).waitFor()
+  expect(await page.locator('img, a').count()).toBe(0)
+  // Unescaped, U+202E would reverse the text that follows it.
+  const text = await page.evaluate(() => document.title + document.body.textContent)
+  expect(text).toContain('\\u202e<img')
+  expect(text).not.toContain('\u202e')
+  for (const width of [320, 768, 1280, 1600]) {
+    await page.setViewportSize({ width, height: 900 })
+    expect(await page.evaluate(beyondMargin), `at ${width} pixels`).toEqual([])
+  }
+  await served?.close()
+  await page.locator('.connection', { hasText: 'The console does not answer.' }).waitFor()
+})
+
+test('the console draws each failover as a bar whose length is proportional to the time without an active NameNode', async () => {
+  const status = {
+    ...{ nameservice: 'ns', atMs: Date.now(), findings: [], nameNodes: [], actions: [] },
+    ...{ coordinationServers: [], journalNodes: [], hostLoss: null, lastActive: null },
+    verdict: { outcome: 'ready', severity: null, serving: 'it is well', survival: 'it stays so' },
+  }
+  const lengthsMs = [28_000, 13_000, 700]
+  const page = await openWith(
+    [status],
+    lengthsMs.map((durationMs, at) =>
+      failover({ atMs: at, outage: { durationMs, seenMs: durationMs, text: `${durationMs}` } }),
+    ),
+  )
+  await page.locator('.bar').first().waitFor()
+  const widths = await page
+    .locator('.bar .sure')
+    .evaluateAll(bars => bars.map(bar => bar.getBoundingClientRect().width))
+  const pixelsPerMs = widths[0] / 28_000
+  expect(widths.map(width => Math.round(width / pixelsPerMs / 100) * 100)).toEqual(lengthsMs)
+})
+
+test('with a lost host, the page shows the whole diagram on the first screen, one finding, and what the controllers did', async () => {
+  const action = (kind, atMs) => ({ kind, atMs, namenodeId: 'nn1', text: `the reason of ${kind}` })
+  const [freeze, lease] = [action('freeze', 1_000), action('leaseTakeover', 9_000)]
+  const status = { ...hostLost(), actions: [lease] }
+  const fencing = 'shell(/bin/true) fenced nothing'
+  const page = await openWith([status], [failover({ actions: [freeze, lease], fencing })])
+  await page.getByText(`It died. ${fencing}.`, { exact: true }).waitFor()
+  await page.locator('.topology').waitFor()
+  expect(await page.locator('.actions li').allTextContents()).toEqual([
+    '1 Jan 00:00:09The reason of leaseTakeover.',
+    '1 Jan 00:00:01The reason of freeze.',
+  ])
+  for (const size of [
+    { width: 390, height: 844 },
+    { width: 1366, height: 660 },
+  ]) {
+    await page.setViewportSize(size)
+    const { y, height } = await page.locator('.topology').boundingBox()
+    expect(y + height, `at ${size.width} pixels`).toBeLessThan(size.height)
+  }
+  expect(await page.locator('.findings .remedy').allTextContents()).toEqual(['→ check the power'])
+  await page.getByText('2 consequences').click()
+  await page.getByText('controller of nn1: it does not answer').waitFor()
+  expect(await page.getByRole('link', { name: 'nn2' }).getAttribute('href')).toBe('http://m2:9870')
+  await page.getByText('12 DataNodes, and 1 stale').waitFor()
+  await page.close()
+})
+
+test('a planned switchover is not red, unless it takes too long', async () => {
+  const status = hostLost()
+  const outage = { durationMs: 900, seenMs: 900, text: '0.9 s' }
+  const noActive = { rule: 'no-active', severity: 'critical', about: 'prod', why: 'none is active' }
+  status.findings.push({ ...noActive, remedy: 'wait' })
+  const page = await openWith(
+    [status],
+    [
+      failover({ atMs: status.atMs, to: null, isOver: false, isPlanned: true }),
+      failover({ atMs: 2, outage, isPlanned: true }),
+      failover({ atMs: 1, outage }),
+    ],
+  )
+  await page.locator('.verdict.wary', { hasText: 'A planned switchover is under way' }).waitFor()
+  const [planned, failed] = await page
+    .locator('.bar .sure')
+    .evaluateAll(bars => bars.map(bar => getComputedStyle(bar).fill))
+  expect(failed).toBe('rgb(179, 38, 26)')
+  expect(planned).not.toBe(failed)
+  expect(await page.locator('.findings > ol > li').allTextContents()).toEqual([
+    expect.stringContaining('That host is down'),
+  ])
+  status.atMs += 60_000
+  await page.locator('.verdict.alarm').waitFor()
+  await page.locator('.findings .critical').waitFor()
+  await page.close()
+})
+
+test('a planned switchover is not red if its end is known before the next status', async () => {
+  const status = hostLost()
+  const steps = [{ atMs: status.atMs - 100, who: 'nn2', what: 'it is active', output: [] }]
+  const ended = failover({ atMs: status.atMs - 1_000, isPlanned: true, steps })
+  const page = await openWith([status], [ended])
+  await page.locator('.verdict.wary', { hasText: 'A planned switchover is under way' }).waitFor()
+  status.atMs += 3_000
+  await page.locator('.verdict.alarm').waitFor()
+  await page.close()
+})
+
+test('while the status is late, the page marks it as old, and does not blame the console', async () => {
+  let answers = Promise.resolve([hostLost()])
+  const page = await openWith([hostLost()], [], [], () => answers)
+  await page.locator('.topology').waitFor()
+  const late = Promise.withResolvers()
+  answers = late.promise
+  // Without any message, the page would give up after 6 s.
+  const text = /^The console is waiting for answers .* is ([7-9]|\d\d) s old/
+  await page.locator('.outdated .connection', { hasText: text }).waitFor()
+  late.resolve([hostLost()])
+  await page.locator('.connection').waitFor({ state: 'detached' })
+})
+
+/** The status just after the host m1 was lost, with the active NameNode nn1. */
+function hostLost() {
+  const atMs = Date.now()
+  const member = (n, port, more) => ({
+    address: `m${n}.example.com:${port}`,
+    software: { implementation: n === 1 ? null : 'baton', version: '0.4.0' },
+    ...(n === 1 && { silence: 'no answer in 2 s' }),
+    ...more,
+  })
+  const nameNode = (n, state, lock) =>
+    member(n, 8020, {
+      ...{ id: `nn${n}`, state, webUrl: `http://m${n}:9870`, lastTxid: 1_868, behindTxns: 833 },
+      ...{ dataNodeCount: 12, staleDataNodeCount: 1, fencing: { outcome: 'partly', ageMs: 9_000 } },
+      controller: member(n, 8019, { isAlive: n !== 1, lock }),
+    })
+  const cause = { rule: 'host-silent', about: 'm1.example.com' }
+  const consequence = about => ({
+    ...{ rule: 'down', severity: 'error', about, why: 'it does not answer' },
+    ...{ remedy: 'first bring it back', causedBy: cause },
+  })
+  return {
+    ...{ nameservice: 'prod', atMs, hostLoss: null, lastActive: null, actions: [] },
+    verdict: {
+      ...{ outcome: 'noneActive', severity: 'critical' },
+      serving: 'NO NameNode says that it is active: nn1 does not answer',
+      survival: 'nn1 was the last active NameNode, until 04:25:45 UTC, 4 s ago',
+    },
+    findings: [
+      { ...cause, severity: 'error', why: 'that host is down', remedy: 'check the power' },
+      ...['nn1', 'controller of nn1'].map(consequence),
+    ],
+    nameNodes: [nameNode(1, null, { sinceMs: atMs - 15_000 }), nameNode(2, 'standby', null)],
+    coordinationServers: [null, 'leader', 'follower'].map((mode, n) =>
+      member(n + 1, 2181, { mode }),
+    ),
+    journalNodes: [null, 2_701, 2_701].map((lastTxid, n) =>
+      member(n + 1, 8485, { lastTxid, faults: [] }),
+    ),
+  }
+}
+
+const failover = more => ({
+  ...{ nameservice: 'ns', atMs: 0, from: 'nn1', to: 'nn2', text: '', why: 'it died' },
+  ...{ fencing: null, actions: [], isPlanned: false, failedCount: 0, isOver: true, outage: null },
+  ...{ phases: [], steps: [], omittedCount: 0 },
+  ...more,
+})
+
+let served: { close(): Promise<void> } | undefined
+
+/** Opens the page on a console that serves the given statuses and failovers. */
+async function openWith(statuses, failovers, problems = [], poll = async () => statuses) {
+  const nameservice = statuses[0]?.nameservice
+  const past = failovers.map(one => ({ ...one, nameservice }))
+  const history = { problems, failovers: past, turns: [], heard: [] }
+  const source = { poll, history: async () => history }
+  const feed = new ConsoleFeed(nodeClock, source)
+  const server = await serveConsole({ host: '127.0.0.1', port: 0 }, feed, PAGE_DIRECTORY)
+  served = server
+  teardown.add(() => server.close())
+  const page = await browser.newPage()
+  page.on('pageerror', error => expect.soft(error, 'an error in the page').toBeUndefined())
+  await page.goto(`http://127.0.0.1:${server.address.port}`)
+  return page
+}
+
+/** Runs in the browser. Returns each text that sticks out of the page's main column. */
+function beyondMargin(): readonly string[] {
+  const main = document.querySelector('main') as Element
+  const { paddingLeft, paddingRight } = getComputedStyle(main)
+  const { left, right } = main.getBoundingClientRect()
+  const found: string[] = []
+  const texts = document.createTreeWalker(main, NodeFilter.SHOW_TEXT)
+  while (texts.nextNode()) {
+    const range = document.createRange()
+    range.selectNodeContents(texts.currentNode)
+    const isBeyond = [...range.getClientRects()].some(
+      box =>
+        box.left < left + Number.parseFloat(paddingLeft) - 1 ||
+        box.right > right - Number.parseFloat(paddingRight) + 1,
+    )
+    if (isBeyond) found.push(texts.currentNode.textContent ?? '')
+  }
+  return found
+}

@@ -1,0 +1,62 @@
+/** Baton's followers compare their trees with a Java leader's, using the digests in its txns. */
+import { join } from 'node:path'
+import { ZooKeeper } from '@baton/client'
+import { CreateMode, OpCode } from '@baton/jute'
+import { createNodeRuntime } from '@baton/runtime/node'
+import { afterEach, expect, test } from 'vitest'
+import { dataDirectories } from '../../../../packages/server/src/storage/files/data-files.ts'
+import { writeSnapshot } from '../../../../packages/server/src/storage/snapshots/file-snap.ts'
+import { readHistory } from '../../../../packages/server/src/storage/recovery/history-reader.ts'
+import { Teardown, until } from '../../../support/child.ts'
+import { Ensemble, serversOf } from '../../../support/ensemble.ts'
+import { temporaryDirectory } from '../../../support/paths.ts'
+
+const teardown = new Teardown()
+afterEach(() => teardown.run())
+
+const DIFFERS = "is not the leader's"
+
+/** Changes a znode directly in a stopped server's files. */
+async function tamper(dataDir: string, path: string): Promise<void> {
+  const { disk } = createNodeRuntime()
+  const files = dataDirectories({ dataDir, dataLogDir: dataDir })
+  const { tree, sessions, lastZxid: zxid } = await readHistory(disk, files)
+  const type = OpCode.setData
+  const body = { path, data: Buffer.from('odd'), version: 0 }
+  tree.processTxn({ clientId: 1n, cxid: 1, zxid, time: 1, type }, { type, body })
+  await writeSnapshot(disk, files.snapshots, tree, sessions)
+}
+
+test("only the follower whose tree differs from the leader's logs a digest mismatch", async () => {
+  const { path: directory, remove } = temporaryDirectory('tree-digests')
+  teardown.add(remove)
+  const ensemble = await Ensemble.create({ directory, servers: serversOf('bbj'), teardown })
+  // When two empty servers start, the one with the larger id leads.
+  const first = [ensemble.server(3), ensemble.server(1)]
+  for (const server of first) server.start()
+  await ensemble.serving(first)
+  ensemble.server(2).start()
+  await ensemble.serving()
+  expect((await ensemble.leader()).kind).toBe('apache')
+  const options = { connectString: ensemble.connectString, sessionTimeoutMs: 20_000 }
+  const client = new ZooKeeper({ runtime: createNodeRuntime(), ...options })
+  teardown.add(() => client.detach())
+  await client.create('/a', Buffer.from('a'))
+  for (let i = 0; i < 20; i++) {
+    const path = await client.create('/a/n-', Buffer.alloc(i), CreateMode.persistentSequential)
+    if (i % 3 === 0) await client.delete(path)
+    else await client.setData(path, Buffer.from(`${i}`))
+  }
+  const [odd, even] = [ensemble.server(1), ensemble.server(2)]
+  await odd.stop()
+  await tamper(join(odd.directory, 'data'), '/a')
+  odd.start()
+  await ensemble.serving([odd])
+  let count = 0
+  const isLogged = async (): Promise<boolean> => {
+    await client.setData('/a/n-0000000001', Buffer.from(`${count++}`))
+    return odd.child.log.includes(DIFFERS)
+  }
+  await until('the odd one tells of it', isLogged, { watch: [odd.child] })
+  expect(even.child.log).not.toContain(DIFFERS)
+})

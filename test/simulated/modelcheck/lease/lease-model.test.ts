@@ -1,0 +1,14 @@
+import { expect, test } from 'vitest'
+import { runMany } from '../../worlds/run-many.ts'
+
+const OTHER_LOSSES = 'cut off: (zoo|journal)|silent'
+
+// Two faults give too many states for every step of the model, so each search leaves some out.
+test.each([
+  ['crashes', 'steps down|gives up|is deleted|network is back|suspended|clock|stopped|stalls'],
+  ['has its clock stepped', 'successor|expires|suspended|stopped|stalls|crashes'],
+])('the lease is kept by a controller that is cut off and %s', async (_, others) => {
+  const bounds = { lost: 1, crashes: 1, without: `${OTHER_LOSSES}|${others}` }
+  const [found] = await runMany([{ model: 'lease', starts: [0], bounds }])
+  expect([found.failure, found.outcome]).toEqual([undefined, 'complete'])
+})

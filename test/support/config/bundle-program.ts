@@ -1,0 +1,18 @@
+import { join, relative } from 'node:path'
+import { execa } from 'execa'
+import type { TestProject } from 'vitest/node'
+import { ROOT } from '../paths.ts'
+
+/** Matches the test files that may start the `baton` program. All others import the sources. */
+const STARTS_PROGRAM = /^test\/(e2e|peers|surface)\/|\.full\.test\.ts$/
+
+/** Vitest's global setup. It bundles the program before each run that needs it. */
+export default async function setup(project: TestProject): Promise<void> {
+  await bundleFor(project.vitest.state.getPaths())
+  project.onTestsRerun(files => bundleFor(files.map(({ moduleId }) => moduleId)))
+}
+
+async function bundleFor(paths: readonly string[]): Promise<void> {
+  if (!paths.some(path => STARTS_PROGRAM.test(relative(ROOT, path)))) return
+  await execa(process.execPath, [join(ROOT, 'packages/cli/bundle.mjs')], { stdio: 'inherit' })
+}

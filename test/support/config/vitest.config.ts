@@ -1,0 +1,111 @@
+import { availableParallelism } from 'node:os'
+import { defineConfig } from 'vitest/config'
+import { parseCLI, type Reporter } from 'vitest/node'
+import { REFUSE_SKIPS } from './allowed-skips.ts'
+
+const PEERS = 'test/*/peers/**'
+/**
+ * Matches the tests that take long, because they try new random seeds, reinsert known bugs, or
+ * start many processes.
+ */
+const FULL = '**/*.full.test.ts'
+const ALL = ['packages/*/src/**/*.test.ts', 'test/**/*.test.ts']
+const SCENARIOS = 'test/simulated/scenarios/scenarios.test.ts'
+const GOLDEN = 'packages/zkfc/src/core/controller/zk-failover-controller-golden.test.ts'
+
+/**
+ * The slow test files. Each takes a second or more, because it repeats a case for many seeds or
+ * crash points, simulates a cluster for a long time, moves much data, derives keys, or waits for
+ * real processes. CI runs them all.
+ * `npm test` runs them only if its arguments select files, as in `npm test -- packages/server`.
+ */
+const SLOW = [
+  'packages/**/*-{crash,fuzz}.test.ts',
+  '{packages,test}/**/foreign-files.test.ts',
+  'packages/cli/src/{check/check,journal/journal,server/data/server-data,zkfc/run-zkfc}.test.ts',
+  'packages/cli/src/client-agent/client-agent.test.ts',
+  'packages/cli/src/fence/{agent,run-test}.test.ts',
+  'packages/client/src/zookeeper-node.test.ts',
+  'packages/diagnosis/src/core/status/consistency.test.ts',
+  'packages/hadoop/src/conf/credentials.test.ts',
+  'packages/journal/src/{journal-node/sync/damaged-copies,writer/quorum-journal-upgrade}.test.ts',
+  'packages/recipes/src/{caches,locks,shared}.test.ts',
+  'packages/reference-namenode/src/shared-journal.test.ts',
+  'packages/runtime/src/node/{log-file,node-exec-group}.test.ts',
+  'packages/security/src/key-store/read-key-store.test.ts',
+  'packages/server/src/serving/zookeeper-server-{connections,ensemble}.test.ts',
+  'packages/server/src/quorum-server.test.ts',
+  'packages/server/src/quorum-server-{full-disk,hung-leader,last-copy,port,stuck}.test.ts',
+  'packages/server/src/storage/*/{backup,file-snap,log-rewrite,snapshot-stream,torn-tail}.test.ts',
+  'packages/server/src/storage/{file-txn-snap-log-rewritten,txn-log/txn-log-range}.test.ts',
+  'packages/server/src/storage/txn-log/file-txn-log.test.ts',
+  'packages/zkfc/src/{control/pause,control/pause-by-hand,survey/surveyor}.test.ts',
+  'packages/zkfc/src/core/{controller/zk-failover-controller-fencing,lease/lease-keeper}.test.ts',
+  'packages/zkfc/src/daemon/zkfc.test.ts',
+  'packages/zkfc/src/zookeeper/{disk-faults,owner-watch}.test.ts',
+  'test/real/e2e/failover.test.ts',
+  'test/simulated/fuzz/parsers.test.ts',
+  'test/docs/{references,samples}.test.ts',
+  'test/simulated/modelcheck/lease/{fencing,lease}-model.test.ts',
+  'test/simulated/worlds/{simulation,*/*}.test.ts',
+]
+const { filter, options } = parseCLI(['vitest', ...process.argv.slice(2)])
+const selectsFiles = filter.length > 0
+/** Watch mode and coverage see only the modules that Vitest loads itself. */
+const needsSources = process.argv.includes('watch') || Boolean(options.watch || options.coverage)
+
+/** The files of each suite, by the value of `--mode`. */
+const SUITES: Readonly<Record<string, { include: string[]; exclude: string[] }>> = {
+  test: { include: ALL, exclude: [FULL, PEERS, ...(selectsFiles ? [] : SLOW)] },
+  ci: { include: ALL, exclude: [FULL, PEERS] },
+  full: { include: ALL, exclude: [PEERS] },
+  peers: { include: [`${PEERS}/*.test.ts`], exclude: [FULL] },
+  'peers-all': { include: [`${PEERS}/*.test.ts`], exclude: [] },
+}
+
+/**
+ * A reporter that prints the name of each test file when the file starts. Otherwise there might be
+ * no output for a minute, until the file's first test has finished.
+ */
+const PRINT_FILE_NAME: Reporter = {
+  onTestModuleStart: file => void process.stdout.write(`${file.relativeModuleId}\n`),
+}
+
+export default defineConfig(({ mode }) => ({
+  resolve: { conditions: ['source'] },
+  ssr: { resolve: { conditions: ['source', 'node', 'import', 'default'] } },
+  test: {
+    ...SUITES[mode],
+    setupFiles: ['test/support/config/setup.ts'],
+    root: new URL('../../..', import.meta.url).pathname,
+    globalSetup: ['test/support/clean-up.ts', 'test/support/config/bundle-program.ts'],
+    provide: { needsSources },
+    // Tests read these files and do not import them, so watch mode would not notice a change.
+    watchTriggerPatterns: [
+      { pattern: /\/simulated\/scenarios\/.*\.txt$/, testsToRun: () => SCENARIOS },
+      { pattern: /\/zkfc\/test\/golden\/.*\.txt$/, testsToRun: () => GOLDEN },
+    ],
+    coverage: {
+      include: ['packages/*/src/**/*.ts'],
+      exclude: ['**/gen/**'],
+      reporter: ['text-summary', 'html'],
+    },
+    // These timeouts exist only to end a test that hangs. They are long, so that a slow test on a
+    // busy machine does not reach them.
+    testTimeout: 600_000,
+    hookTimeout: 600_000,
+    expect: { poll: { timeout: 60_000 } },
+    // Only the tests with Hadoop and ZooKeeper get a new process for each file. For most other
+    // files, starting a process would take longer than running the tests.
+    isolate: mode.startsWith('peers'),
+    // Use one more worker than there are processors, because many tests spend their time waiting
+    // for child processes and disks.
+    maxWorkers: availableParallelism() + 1,
+    reporters: [
+      ...(mode.startsWith('peers') ? [PRINT_FILE_NAME, 'verbose'] : ['default']),
+      ...(process.env['BATON_TEST_REFUSE_SKIPS'] ? [REFUSE_SKIPS] : []),
+    ],
+    // Hadoop and ZooKeeper need much memory and processor time, so their files run one at a time.
+    fileParallelism: !mode.startsWith('peers'),
+  },
+}))

@@ -1,0 +1,148 @@
+import { createHash } from 'node:crypto'
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+} from 'node:fs'
+import { homedir, tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { execaSync } from 'execa'
+import { ROOT } from './paths.ts'
+
+/**
+ * The name of a POM in `test/real/peers/maven`, which lists the jars to fetch. A suffix `@VERSION`
+ * selects another release than the one in the POM.
+ */
+export type JavaPeer =
+  | 'curator'
+  | 'hadoop'
+  | `hadoop@${string}`
+  | 'hadoop-benchmark'
+  | 'hadoop-keys'
+  | 'hbase'
+  | 'zookeeper'
+  | `zookeeper@${string}`
+  | 'zookeeper-3.4'
+  | 'zookeeper-admin'
+  | 'zookeeper-releases'
+
+/**
+ * JVM flags that make Java start faster. Use them for daemons whose speed the test does not
+ * measure.
+ */
+export const QUICK_JAVA: readonly string[] = ['-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1']
+
+const ARCHIVE_FLAG = '-XX:SharedArchiveFile='
+let archive: string | undefined
+
+export interface JavaOptions {
+  /** JVM flags. The default is `QUICK_JAVA`. */
+  readonly flags?: readonly string[]
+  /** Further folders and jars for the class path. */
+  readonly classPath?: readonly string[]
+}
+
+/** Returns the command that runs a Java program. The caller appends the program's arguments. */
+export function javaCommand(
+  peers: JavaPeer | readonly JavaPeer[],
+  main: string,
+  { flags = QUICK_JAVA, classPath = [] }: JavaOptions = {},
+): string[] {
+  const jars = [peers].flat().map(peer => `${jarsOf(peer)}/*`)
+  // Keep the JVM's files out of /tmp. The JVM ignores TMPDIR, so it is given the temporary
+  // directory explicitly, and its file of performance counters is turned off.
+  const places = ['-XX:-UsePerfData', `-Djava.io.tmpdir=${tmpdir()}`]
+  const network = '-Djava.net.preferIPv4Stack=true'
+  // The JVM uses an archive only if the class path begins with the jars from which it was made.
+  const hasArchive = flags.some(flag => flag.startsWith(ARCHIVE_FLAG))
+  const paths = hasArchive ? [...jars, ...classPath] : [...classPath, ...jars]
+  return ['java', ...flags, ...places, network, '-cp', paths.join(':'), main]
+}
+
+/**
+ * Returns `QUICK_JAVA` and a flag with which the JVM maps Hadoop's classes from an archive. That
+ * halves the CPU time of a start. The archive is made on first use, and kept in the user's cache.
+ */
+export function quickestHadoop(): readonly string[] {
+  archive ??= hadoopArchive()
+  return [...QUICK_JAVA, ARCHIVE_FLAG + archive]
+}
+
+function hadoopArchive(): string {
+  const source = join(ROOT, 'test/real/peers/java/LoadClasses.java')
+  const jdk = execaSync('java', ['--version']).stdout
+  const hash = createHash('sha256').update(readFileSync(source)).update(jarsOf('hadoop'))
+  const folder = cached(`archive-${hash.update(jdk).digest('hex').slice(0, 12)}`, aside => {
+    const flags = [...QUICK_JAVA, `-XX:ArchiveClassesAtExit=${join(aside, 'hadoop.jsa')}`]
+    execaSync('java', [...javaCommand('hadoop', source, { flags }).slice(1), aside])
+  })
+  return join(folder, 'hadoop.jsa')
+}
+
+/**
+ * Returns the folder with the jars of a Java program such as Hadoop or ZooKeeper. The jars are
+ * fetched from Maven on first use, and kept in the user's cache.
+ */
+export function jarsOf(peer: JavaPeer): string {
+  const [file = '', release] = peer.split('@')
+  const pom = join(ROOT, 'test/real/peers/maven', `${file}.xml`)
+  const version = createHash('sha256').update(readFileSync(pom)).digest('hex').slice(0, 12)
+  return cached(`${peer}-${version}`, folder => {
+    process.stderr.write(`Fetching ${peer} from Maven into ${peersCache()}\n`)
+    const other = release === undefined ? [] : [`-D${file}.version=${release}`]
+    const args = ['-q', '-B', '-f', pom, `-DoutputDirectory=${folder}`, ...other]
+    execaSync('mvn', args, { stdio: ['ignore', 'inherit', 'inherit'] })
+  })
+}
+
+/**
+ * Compiles a program in `test/real/peers/java` against the jars of `peer`, and returns the folder with
+ * its classes. The classes are kept in the user's cache.
+ */
+export function classesOf(program: string, peer: JavaPeer = 'hadoop'): string {
+  const source = join(ROOT, 'test/real/peers/java', `${program}.java`)
+  const jars = `${jarsOf(peer)}/*`
+  const version = createHash('sha256').update(readFileSync(source)).update(jars).digest('hex')
+  return cached(`${program}-${version.slice(0, 12)}`, folder => {
+    const quick = QUICK_JAVA.map(flag => `-J${flag}`)
+    execaSync('javac', [...quick, '-proc:none', '-cp', jars, '-d', folder, source])
+  })
+}
+
+/** Returns the folder `name` in the user's cache. If it is missing, `fill` creates its content. */
+export function cached(name: string, fill: (folder: string) => void): string {
+  const folder = join(peersCache(), name)
+  if (!existsSync(folder)) create(folder, fill)
+  // Some tests run Java as another user.
+  chmodSync(folder, 0o755)
+  return folder
+}
+
+function create(folder: string, fill: (folder: string) => void): void {
+  mkdirSync(peersCache(), { recursive: true })
+  const aside = mkdtempSync(`${folder}.`)
+  try {
+    fill(aside)
+    // Another test run may have created the same folder meanwhile.
+    if (!existsSync(folder)) renameSync(aside, folder)
+  } finally {
+    rmSync(aside, { recursive: true, force: true })
+  }
+}
+
+/** Returns the cache folder for the third-party programs that the tests compare Baton with. */
+export function peersCache(): string {
+  return join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'baton-peers')
+}
+
+/** Fetches the jars before any test starts, so that no test waits for a download. */
+export function fetchPeers(): void {
+  const files = readdirSync(join(ROOT, 'test/real/peers/maven')).map(file => file.replace('.xml', ''))
+  const rarelyNeeded = ['hadoop-benchmark', 'hbase']
+  for (const peer of files) if (!rarelyNeeded.includes(peer)) jarsOf(peer as JavaPeer)
+}
