@@ -142,7 +142,9 @@ export function peersCache(): string {
 
 /** Fetches the jars before any test starts, so that no test waits for a download. */
 export function fetchPeers(): void {
-  const files = readdirSync(join(ROOT, 'test/real/peers/maven')).map(file => file.replace('.xml', ''))
+  const files = readdirSync(join(ROOT, 'test/real/peers/maven')).map(file =>
+    file.replace('.xml', ''),
+  )
   const rarelyNeeded = ['hadoop-benchmark', 'hbase']
   for (const peer of files) if (!rarelyNeeded.includes(peer)) jarsOf(peer as JavaPeer)
 }

@@ -10,7 +10,11 @@ import {
   writeEpochs,
   writeVersion,
 } from '../../support/journal-backlog.ts'
-import { JournalNodeProcess, journalWriter, writeSegment } from '../../support/journal-node-process.ts'
+import {
+  JournalNodeProcess,
+  journalWriter,
+  writeSegment,
+} from '../../support/journal-node-process.ts'
 import { BATON, temporaryDirectory } from '../../support/paths.ts'
 
 /* A JournalNode with the segments of nine months without a checkpoint. */

@@ -6,7 +6,11 @@ import { createNodeRuntime } from '@baton/runtime/node'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { Teardown } from '../../support/child.ts'
 import { editOp, editOps, startOp } from '../../support/edit-ops.ts'
-import { JournalNodeProcess, LAYOUT_VERSION, NAMESPACE } from '../../support/journal-node-process.ts'
+import {
+  JournalNodeProcess,
+  LAYOUT_VERSION,
+  NAMESPACE,
+} from '../../support/journal-node-process.ts'
 import { temporaryDirectory } from '../../support/paths.ts'
 import { methodOf } from './journal-fuzz-calls.ts'
 

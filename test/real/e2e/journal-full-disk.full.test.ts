@@ -5,7 +5,11 @@ import { QuorumError } from '@baton/journal'
 import { afterEach, expect, test } from 'vitest'
 import { Teardown, until } from '../../support/child.ts'
 import { editOp } from '../../support/edit-ops.ts'
-import { JournalNodeProcess, journalWriter, writeSegment } from '../../support/journal-node-process.ts'
+import {
+  JournalNodeProcess,
+  journalWriter,
+  writeSegment,
+} from '../../support/journal-node-process.ts'
 import { temporaryDirectory } from '../../support/paths.ts'
 import { FileLimit } from '../../support/file-limit.ts'
 import { SmallDisk } from '../../support/small-disk.ts'

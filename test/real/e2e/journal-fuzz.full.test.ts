@@ -14,7 +14,11 @@ import {
 import { CAPTURED_CALLS } from '../../../packages/hadoop/test/protocol/captured-qjournal-calls.ts'
 import { Teardown, until } from '../../support/child.ts'
 import { editOps } from '../../support/edit-ops.ts'
-import { JournalNodeProcess, journalWriter, writeSegment } from '../../support/journal-node-process.ts'
+import {
+  JournalNodeProcess,
+  journalWriter,
+  writeSegment,
+} from '../../support/journal-node-process.ts'
 import { temporaryDirectory } from '../../support/paths.ts'
 import { firstCalls, fuzzedCall, methodOf, withSerial } from './journal-fuzz-calls.ts'
 

@@ -9,7 +9,11 @@ import { silentLogger } from '@baton/runtime'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { execaSync } from 'execa'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { checkTls, connectSecurely, tlsFault } from '../../../../packages/runtime/src/node/node-tls.ts'
+import {
+  checkTls,
+  connectSecurely,
+  tlsFault,
+} from '../../../../packages/runtime/src/node/node-tls.ts'
 import { run } from '../../../support/child.ts'
 import { javaCommand, QUICK_JAVA } from '../../../support/java.ts'
 import { ROOT, temporaryDirectory } from '../../../support/paths.ts'
