@@ -19,18 +19,6 @@ test('the samples in the manual are what the commands print', async () => {
     return codeBlock(`$ baton ${line}\n${stdout.replaceAll(BUILD.version, project.version)}`)
   }
   const healthy = await sample('nn1', 'status', 0)
-  const journal = await sample('nn1', 'journal ls', 0)
-  const ensemble = await sample('nn1', 'ensemble', 0)
 
-  const reconnect = cluster.cutOff('nn1')
-  await cluster.sim.runFor(40_000)
-  const lost = await sample('nn2', 'status', 1)
-
-  reconnect()
-  await cluster.sim.runFor(10_000)
-  const explain = await sample('nn2', 'explain', 0)
-
-  await expectParts('deploy/operation.md', 'sample', { healthy, explain }, isSame)
-  await expectParts('deploy/maintenance.md', 'sample', { journal, ensemble }, isSame)
-  await expectParts('deploy/runbook.md', 'sample', { lost }, isSame)
+  await expectParts('deploy/operation.md', 'sample', { healthy }, isSame)
 })

@@ -1,4 +1,4 @@
-/* The criteria of a schedule with limits. `test/bench/README.md` states them in words. */
+/* The criteria of a schedule with limits. `test/bench/README.md` summarizes them. */
 import { activeIn, coveredMs, endedNameNodes, seconds, twoActive } from './history.ts'
 import type { Ending, History, Transition } from './history.ts'
 import { failureOf } from './schedule.ts'
