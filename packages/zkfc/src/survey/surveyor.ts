@@ -33,6 +33,7 @@ import type { JournalNodeState } from '../core/edit-log/roll-decision.ts'
 import { namedIn } from '../core/election/active-breadcrumb.ts'
 import { NO_FACTS } from '../core/readiness/readiness.ts'
 import type { ServingFacts } from '../core/readiness/readiness.ts'
+import { TAKEOVER_ANSWER_MS } from '../core/readiness/takeover.ts'
 import { QUERY_MS } from '../core/survey/facts.ts'
 import type { Facts, Peer, Wanted } from '../core/survey/facts.ts'
 import { CRUMB_NAME } from '../zookeeper/election-znodes.ts'
@@ -225,12 +226,29 @@ async function askPeer(s: Sources, target: HaServiceTarget, limitMs: number): Pr
   return { id, controller, status: await fetchStatus(s, target, limitMs) }
 }
 
+const takeoverOf = ({ controller }: Peer) =>
+  typeof controller === 'object' ? controller.takeover : undefined
+
+/** If the limit allows, waits until a busy NameNode answers, and then asks its controller again. */
+async function askPeerPatiently(
+  s: Sources,
+  target: HaServiceTarget,
+  limitMs: number,
+): Promise<Peer> {
+  const ask = () => askPeer(s, target, Math.min(limitMs, TAKEOVER_ANSWER_MS))
+  const peer = await ask()
+  const leftMs = limitMs - 2 * TAKEOVER_ANSWER_MS
+  if (!takeoverOf(peer)?.isBusy || leftMs <= 0) return peer
+  const status = await fetchStatus(s, target, leftMs)
+  return { status, ...(await ask()) }
+}
+
 /** With an answer that suffices for every purpose, a NameNode whose host is gone delays nothing. */
 function askFirstPeers(s: Sources, limitMs: number): Promise<readonly Peer[]> {
   return new Promise((resolve, reject) => {
     const asked = s.others.map(async target => {
-      const peer = await askPeer(s, target, limitMs)
-      const takeover = typeof peer.controller === 'object' ? peer.controller.takeover : undefined
+      const peer = await askPeerPatiently(s, target, limitMs)
+      const takeover = takeoverOf(peer)
       if (takeover?.isPossible && takeover.canFence) resolve([peer])
       return peer
     })

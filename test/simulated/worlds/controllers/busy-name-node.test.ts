@@ -70,6 +70,19 @@ test('a standby whose calls wait can take over if its web port shows that it run
   ])
 })
 
+test.each([
+  ['is killed in time if its successor needs 10 s for each call', 10_000, false],
+  ['is not killed for a successor that answers only on its web port', 600_000, true],
+])('a NameNode that hangs %s', async (_, delayMs, isAlive) => {
+  const sim = await start()
+  const { process } = cluster.nameNodes.get('nn1')
+  serveBeans('nn2', () => ({ State: 'standby' }))
+  FAILURES.hangs(cluster, 'nn1')
+  Object.assign(cluster, { answerDelayMs: () => delayMs, remoteDelayMs: delayMs })
+  await sim.runFor(isAlive ? 40_000 : 12_000 + delayMs)
+  expect(process.alive).toBe(isAlive)
+})
+
 test('a requested failover succeeds although the NameNode is busy right after its activation', async () => {
   await start({
     onEvent: ({ kind, namenodeId }) => {

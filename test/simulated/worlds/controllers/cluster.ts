@@ -72,6 +72,8 @@ export class Cluster {
   methods
   /** Returns the delay of the next answer of a NameNode to its own controller. */
   answerDelayMs = () => 0
+  /** The delay of a NameNode's answers to the other controllers. */
+  remoteDelayMs = 0
   /** The time at which each NameNode's last delayed answer arrives, by NameNode id. */
   lateAnswerMs = new Map()
   /**

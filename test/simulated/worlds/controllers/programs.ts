@@ -171,8 +171,9 @@ function controllerTap(cluster, by, clock) {
       cluster.observe({ kind: 'linkBroken', by, target: hostOf(sim, link.remote.host) })
     },
     deliver: delayInOrder(clock, link => {
-      const isOwn = link.remote.port === RPC_PORT && hostOf(sim, link.remote.host) === by
-      const delayMs = isOwn ? cluster.answerDelayMs() : 0
+      if (link.remote.port !== RPC_PORT) return 0
+      if (hostOf(sim, link.remote.host) !== by) return cluster.remoteDelayMs
+      const delayMs = cluster.answerDelayMs()
       if (delayMs > 0) lateAnswerMs.set(by, Math.max(lateAnswerMs.get(by) ?? 0, sim.now + delayMs))
       return delayMs
     }),

@@ -52,7 +52,7 @@ export interface Peer {
   readonly controller: (Standing & { readonly takeover?: TakeoverVerdict }) | 'silent' | undefined
   /** Present if the controller is silent because its port refuses connections. */
   readonly isDown?: true
-  /** The state of its NameNode. It is queried only if the controller runs and gives no answer. */
+  /** The state of its NameNode. It is queried only if the controller gives no verdict, or says "busy". */
   readonly status?: ObservedStatus | undefined
 }
 
