@@ -22,7 +22,6 @@ const command = program('chaos')
   .option('--seed <number>', 'the first seed (default: a random one)', wholeNumber)
   .option('--seeds <count>', 'the number of seeds', wholeNumber, 100)
   .option('--minutes <count>', 'begin no run after this time; 0 prints the table', wholeNumber, 10)
-  .option('--clusters <count>', 'how many clusters run at once', wholeNumber, 1)
   .option('--print', 'only print the schedules')
   .option(
     '--replay <file...>',
@@ -95,8 +94,11 @@ async function judge(campaign, name, schedule) {
   tell(`# The shortest form of ${name} that was found\n${formatSchedule(shortest)}\n`)
 }
 
-/** Runs the schedules that no other cluster has claimed, and returns the errors of the laboratory. */
-async function runUnclaimed() {
+if (options.print) {
+  for (const { name, schedule } of schedules) tell(`# ${name}\n${formatSchedule(schedule)}\n`)
+} else {
+  cleanUpAfterUs()
+  tell(`# The results go to ${options.results}, and the logs to ${options.results}.logs.`)
   const campaign = new Campaign({ ...options, deadline: Date.now() + minutes * 60_000, tell })
   const errors = []
   for (const { name, schedule, share = name } of schedules) {
@@ -107,16 +109,6 @@ async function runUnclaimed() {
     })
   }
   await campaign.close()
-  return errors
-}
-
-if (options.print) {
-  for (const { name, schedule } of schedules) tell(`# ${name}\n${formatSchedule(schedule)}\n`)
-} else {
-  cleanUpAfterUs()
-  tell(`# The results go to ${options.results}, and the logs to ${options.results}.logs.`)
-  const clusters = Array.from({ length: Math.max(1, options.clusters) }, runUnclaimed)
-  const errors = (await Promise.all(clusters)).flat()
   const results = readResults(options.results)
   const violations = formatViolations(results)
   tell([formatTable(results), '', ...formatPrices(results), ...violations, ...errors].join('\n'))
