@@ -16,7 +16,7 @@ afterAll(() => remove())
 test('the npm package contains only the program, the manual, licenses and native bindings', () => {
   const kinds = [
     /^(package\.json|LICENSE|packages\/NOTICE)$/,
-    /^((packages|packages\/[\w-]+|test\/bench)\/)?README\.md$/,
+    /^((packages|packages\/[\w-]+|test|test\/bench)\/)?README\.md$/,
     /^deploy\//,
     /^packages\/(cli\/bin\.mjs|console\/failover\.webp)$/,
     /^packages\/cli\/dist\/program\/([\w-]+\.js|LICENSES\.txt|baton\.1)$/,

@@ -170,7 +170,7 @@ async function withDrillLock<T>({ tools, plan, say }: Scene, run: () => Promise<
 /** Causes and measures the fault. Returns undefined if the drill was interrupted. */
 async function measure(
   scene: Scene,
-  { namespace, directory, clean }: OpenedNamespace,
+  { namespace, directory, webOf, clean }: OpenedNamespace,
 ): Promise<TourResult | undefined> {
   const { tools, plan, say } = scene
   const { io, conf, nameservice, runtime } = tools
@@ -180,6 +180,7 @@ async function measure(
     clock: runtime.clock,
     client: tools.openClient(),
     nameNodes: new Map(ids.map(id => [id, serviceRpcAddress(conf, nameservice, id)])),
+    webOf,
     onActive: id => say(stamped(startedAt, `${id ?? 'no NameNode'} is active`)),
   })
   const writer = new Writer({ namespace, nameNodes: ids, directory })

@@ -4,6 +4,7 @@ import {
   openWebAccess,
   serviceRpcAddress,
   webUrl,
+  type WebEndpoint,
 } from '@baton/hadoop'
 import { userName } from '../shared/io/cli-io.ts'
 import type { Tools } from '../switchover/tools.ts'
@@ -16,6 +17,7 @@ export interface OpenedNamespace {
   readonly namespace: Namespace
   /** The directory to write to, with a trailing `/`. */
   readonly directory: string
+  readonly webOf: (id: string) => WebEndpoint
   /** Removes the directories that the drill has written. */
   readonly clean: (active: string) => Promise<void>
 }
@@ -30,9 +32,11 @@ export async function openNamespace(
   active: string,
 ): Promise<OpenedNamespace> {
   const ids = getNameNodeIds(conf, nameservice)
+  const access = await openWebAccess({ conf, runtime, credential: 'ticketCache' })
+  const webOf = (id: string) => ({ access, url: webUrl(conf, nameservice, id) })
   const hdfs = new WebHdfs({
-    access: await openWebAccess({ conf, runtime, credential: 'ticketCache' }),
-    nameNodes: new Map(ids.map(id => [id, webUrl(conf, nameservice, id)])),
+    access,
+    nameNodes: new Map(ids.map(id => [id, webOf(id).url])),
     user: isKerberosOn(conf) ? undefined : userName(io),
   })
   const problem = await hdfs.probe(active)
@@ -42,7 +46,7 @@ export async function openNamespace(
       if (await hdfs.remove(id, parent)) return
       io.stderr(`${parent} could not be removed. Remove it with: hdfs dfs -rm -r ${parent}\n`)
     }
-    return { namespace: hdfs, directory: `${parent}/`, clean }
+    return { namespace: hdfs, directory: `${parent}/`, webOf, clean }
   }
   hdfs.close()
   const rpcs = new Map(ids.map(id => [id, serviceRpcAddress(conf, nameservice, id)]))
@@ -55,5 +59,5 @@ export async function openNamespace(
       `the drill cannot write to ${active} with WebHDFS (dfs.webhdfs.enabled): ${problem}`,
     )
   }
-  return { namespace: standIn, directory: '/', clean: async () => {} }
+  return { namespace: standIn, directory: '/', webOf, clean: async () => {} }
 }

@@ -1,15 +1,14 @@
 /** Accesses the namespace of real NameNodes by WebHDFS, so that no HDFS client is needed. */
-import { askHttp, HttpError, type HttpAccess } from '@baton/runtime'
+import { fetchText, nameNodeAttribute, type WebAccess } from '@baton/hadoop'
+import { askHttp, HttpError, within } from '@baton/runtime'
 import { RunFailure } from '../shared/processes/until.ts'
 import type { Namespace } from '../demo/measure/writer.ts'
 
-/**
- * The timeout of one WebHDFS write. After it, the drill treats the outcome of the write as unknown
- * and tries the next NameNode.
- */
+/** While a write waits, the drill asks this often whether the NameNode is only busy. */
 const WRITE_MS = 1_000
-const READ_MS = 10_000
-const FIRST_MS = 30_000
+const STATE_MS = 500
+const ANSWER_MS = 60_000
+const STATE = nameNodeAttribute('NameNodeStatus', 'State')
 /** The size limit of a response. Listing a drill's directory takes about 300 bytes per entry. */
 const BYTES_MAX = 256 * 1024 * 1024
 
@@ -18,7 +17,7 @@ interface FileStatuses {
 }
 
 interface WebHdfsOptions {
-  readonly access: HttpAccess
+  readonly access: WebAccess
   /** The web address of each NameNode, as `scheme://host:port`. */
   readonly nameNodes: ReadonlyMap<string, string>
   /**
@@ -30,7 +29,7 @@ interface WebHdfsOptions {
 
 interface Question {
   readonly method: 'GET' | 'PUT' | 'DELETE'
-  readonly withinMs: number
+  readonly signal?: AbortSignal
   readonly path: string
   /** The WebHDFS operation, including its parameters. */
   readonly operation: string
@@ -56,7 +55,7 @@ export class WebHdfs implements Namespace {
    * slowly, and during the drill that delay would be measured as an outage.
    */
   async probe(nameNode: string): Promise<string | undefined> {
-    const question = { path: '/', operation: 'GETFILESTATUS', withinMs: FIRST_MS } as const
+    const question = { path: '/', operation: 'GETFILESTATUS' } as const
     const ids = [...this.#options.nameNodes.keys()]
     const answers = await Promise.all(
       ids.map(async id => [id, await this.#ask(id, { method: 'GET', ...question })] as const),
@@ -65,14 +64,21 @@ export class WebHdfs implements Namespace {
     return answer === undefined || 'FileStatus' in answer.body ? undefined : answer.problem
   }
 
+  /** Gives up a write as soon as the NameNode's web port no longer says that it is active. */
   async makeDirectory(nameNode: string, path: string): Promise<boolean> {
-    const question = { path, operation: 'MKDIRS', withinMs: WRITE_MS }
-    const answer = await this.#ask(nameNode, { method: 'PUT', ...question })
-    return answer.body['boolean'] === true
+    const { access, nameNodes } = this.#options
+    const web = { access, url: nameNodes.get(nameNode) ?? '' }
+    const givenUp = new AbortController()
+    const { signal } = givenUp
+    const asked = this.#ask(nameNode, { method: 'PUT', path, operation: 'MKDIRS', signal })
+    while ((await within(access.clock, WRITE_MS, asked)) === undefined) {
+      if ((await fetchText(web, STATE, STATE_MS)) !== 'active') givenUp.abort()
+    }
+    return (await asked).body['boolean'] === true
   }
 
   async list(nameNode: string, path: string): Promise<ReadonlySet<string>> {
-    const question = { path, operation: 'LISTSTATUS', withinMs: READ_MS }
+    const question = { path, operation: 'LISTSTATUS' }
     const answer = await this.#ask(nameNode, { method: 'GET', ...question })
     const statuses = answer.body['FileStatuses'] as FileStatuses | undefined
     if (statuses === undefined) {
@@ -84,7 +90,7 @@ export class WebHdfs implements Namespace {
   }
 
   async remove(nameNode: string, path: string): Promise<boolean> {
-    const question = { path, operation: 'DELETE&recursive=true', withinMs: READ_MS }
+    const question = { path, operation: 'DELETE&recursive=true' }
     const answer = await this.#ask(nameNode, { method: 'DELETE', ...question })
     return answer.body['boolean'] === true
   }
@@ -92,14 +98,14 @@ export class WebHdfs implements Namespace {
   close(): void {}
 
   async #ask(nameNode: string, question: Question): Promise<Answer> {
-    const { method, path, operation, withinMs } = question
+    const { path, operation, ...request } = question
     const { access, nameNodes, user } = this.#options
     const web = nameNodes.get(nameNode)
     if (web === undefined) return { body: {}, problem: 'it is not in the configuration' }
     const name = user === undefined ? '' : `&user.name=${encodeURIComponent(user)}`
     const url = `${web}/webhdfs/v1${encodeURI(path)}?op=${operation}${name}`
     try {
-      const answer = await askHttp(access, url, { method, withinMs, bytesMax: BYTES_MAX })
+      const answer = await askHttp(access, url, { ...request, withinMs: ANSWER_MS, bytesMax: BYTES_MAX })
       const { status, header, text, ticketProblem: why } = answer
       const ticket = why === undefined ? '' : `: ${why}; get a ticket with kinit`
       const isJson = header('content-type')?.includes('json') === true

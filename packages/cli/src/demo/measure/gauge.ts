@@ -8,6 +8,8 @@ import type { StateWatch } from './state-watch.ts'
 import type { Writer } from './writer.ts'
 
 const FLOWING_MS = 150
+/** A busy NameNode, or one that is still loading edits, can keep a write waiting for long. */
+const WRITE_WITHIN_MS = 120_000
 
 export interface Fault {
   readonly name: string
@@ -115,7 +117,7 @@ export class Gauge<Id extends string> {
   async untilWritesFlow(): Promise<void> {
     const { acknowledged } = this.#instruments.writer
     const countBefore = acknowledged.length
-    await this.until('writes are acknowledged', () => acknowledged.length > countBefore)
+    await this.until('writes are acknowledged', () => acknowledged.length > countBefore, WRITE_WITHIN_MS)
     await this.quietFor(FLOWING_MS)
   }
 

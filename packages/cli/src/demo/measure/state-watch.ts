@@ -1,4 +1,5 @@
-import { HAServiceProtocol, type IpcClient, type ServiceState } from '@baton/hadoop'
+import { askServiceStatus, HAServiceProtocol } from '@baton/hadoop'
+import type { IpcClient, ServiceState, WebEndpoint } from '@baton/hadoop'
 import type { Address, Clock } from '@baton/runtime'
 
 const ASK_EVERY_MS = 50
@@ -9,6 +10,8 @@ export interface StateWatchOptions<Id> {
   /** The RPC client for polling the NameNodes. Closing the `StateWatch` also closes this client. */
   readonly client: IpcClient
   readonly nameNodes: ReadonlyMap<Id, Address>
+  /** Returns a NameNode's web port, which gives its state while it is too busy for a call. */
+  readonly webOf?: (id: Id) => WebEndpoint
   readonly onActive: (id: Id | undefined) => void
 }
 
@@ -68,7 +71,7 @@ export class StateWatch<Id extends string> {
     this.#asking = true
     const before = this.active
     const answers = await Promise.all(
-      this.#ids.map(async id => [id, await this.#fetchState(id)] as const),
+      this.#ids.map(async id => [id, await this.#fetchState(id, this.#options.webOf?.(id))] as const),
     )
     if (this.#closed) return
     this.#states = new Map(answers)
@@ -99,12 +102,15 @@ export class StateWatch<Id extends string> {
     return true
   }
 
-  async #fetchState(id: Id): Promise<ServiceState | 'down'> {
-    const { client, nameNodes } = this.#options
+  async #fetchState(id: Id, web?: WebEndpoint): Promise<ServiceState | 'down'> {
+    const { client: ipc, clock, nameNodes } = this.#options
     const address = nameNodes.get(id)
     if (address === undefined) return 'down'
     const options = { rpcTimeoutMs: ANSWER_WITHIN_MS, connectTimeoutMs: ANSWER_WITHIN_MS }
-    return client.call(address, HAServiceProtocol.getServiceStatus, {}, options).then(
+    const asked = web
+      ? askServiceStatus({ ipc, clock }, { address, healthAddress: address, web }, ANSWER_WITHIN_MS)
+      : ipc.call(address, HAServiceProtocol.getServiceStatus, {}, options)
+    return asked.then(
       status => status.state,
       () => 'down' as const,
     )
