@@ -41,7 +41,7 @@ const LAYERS = {
  * folder that is not listed, such as that of a new command, comes last.
  */
 const FOLDERS = {
-  hadoop: 'core conf protocol ipc',
+  hadoop: 'conf protocol ipc',
   server: 'core config metrics network storage clients serving quorum-auth election zab admin',
   client: 'core',
   journal: 'core edit-log journal-node',
@@ -54,7 +54,7 @@ const FOLDERS = {
 }
 
 /** The `core/` folders hold decision logic. It is synchronous, does no I/O and reads no clock. */
-const CORES = 'packages/*/src/core/**'
+const CORES = ['packages/*/src/core/**', 'packages/cli/src/client-agent/reset-decision.ts']
 
 /**
  * The files that may use Node's I/O and timers directly. All other source files use the interfaces
@@ -223,7 +223,7 @@ const config = {
       rules: { 'baton/no-spread-arguments': 'error' },
     },
     {
-      files: [CORES],
+      files: CORES,
       excludeFiles: TESTS,
       rules: {
         'no-restricted-globals': ['error', ...IN_CORES],

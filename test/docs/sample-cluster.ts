@@ -66,12 +66,6 @@ export class SampleCluster {
     return this.sim.host(`${name}.example.com`)
   }
 
-  /** Cuts the host off from the network. Returns a function that connects it again. */
-  cutOff(name) {
-    this.sim.network.isolate(this.host(name))
-    return () => this.sim.network.healAll()
-  }
-
   /** Runs a command on the host `name`, on a terminal without colours. */
   async baton(name, line) {
     const host = this.host(name)

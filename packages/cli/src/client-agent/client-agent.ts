@@ -9,8 +9,8 @@
 import type { ServiceState } from '@baton/hadoop'
 import { formatAddress, isSilence, NetworkError, within } from '@baton/runtime'
 import type { Address, Cancel } from '@baton/runtime'
-import { decideReset, REASONS_TO_KEEP, showsTwoActive } from '@baton/hadoop/reset-decision'
-import type { Evidence } from '@baton/hadoop/reset-decision'
+import { decideReset, REASONS_TO_KEEP, showsTwoActive } from './reset-decision.ts'
+import type { Evidence } from './reset-decision.ts'
 import type { ListedSocket, SocketTable } from './socket-table.ts'
 import { WatchedNameNode, type Surroundings } from './watched-name-node.ts'
 

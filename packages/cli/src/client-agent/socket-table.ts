@@ -9,7 +9,7 @@ import { readdirSync, readlinkSync } from 'node:fs'
 import { constants } from 'node:os'
 import { getSystemErrorName } from 'node:util'
 import { messageOf, type Address } from '@baton/runtime'
-import type { ClientSocket } from '@baton/hadoop/reset-decision'
+import type { ClientSocket } from './reset-decision.ts'
 import { CommandFailure } from '../shared/command-line/errors.ts'
 
 export interface ListedSocket extends ClientSocket {

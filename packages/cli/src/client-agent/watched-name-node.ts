@@ -3,7 +3,7 @@ import { ClientProtocol, GssError, IpcError, RemoteException, SAFEMODE_GET } fro
 import type { IpcClient, IpcErrorCode, ServiceState } from '@baton/hadoop'
 import { ipv6Groups, isSilence, NetworkError } from '@baton/runtime'
 import type { Address, RepeatedWarnings, Runtime } from '@baton/runtime'
-import type { ActivePeriod, ClientSocket } from '@baton/hadoop/reset-decision'
+import type { ActivePeriod, ClientSocket } from './reset-decision.ts'
 
 /** A NameNode that has left a request unanswered for this long is worth asking the others about. */
 const OVERDUE_MS = 1_000

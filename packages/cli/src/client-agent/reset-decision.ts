@@ -28,7 +28,7 @@
  * silent, and left the successor unfenced.
  */
 import { formatAddress, type Address } from '@baton/runtime'
-import type { ServiceState } from '../protocol/index.ts'
+import type { ServiceState } from '@baton/hadoop'
 
 /** The answer "active" counts for this long, in case the role moves back and that packet is lost. */
 const EVIDENCE_MS_MAX = 2_000
