@@ -13,6 +13,7 @@ import { FREEZE_PROBLEMS } from './freeze-problems.ts'
 import { deadlockIn } from './java-deadlock.ts'
 import type { HaServiceClient } from '../name-node/ha-service-client.ts'
 import type { Inspection, LocalProcesses } from './local-processes.ts'
+import { SuccessorCheck } from './successor-check.ts'
 
 export interface NameNodeProcessOptions {
   readonly runtime: Pick<Runtime, 'clock' | 'network' | 'logger'>
@@ -37,12 +38,11 @@ export interface NameNodeProcessOptions {
 const RECHECK_MS = 30_000
 /** A sample waits this long for a successor or a dump. More would leave a gap in the proof of a hang. */
 const SAMPLE_LIMIT_MS = 1000
-/** The check of a busy successor goes on beside the samples for this long. */
-const SUCCESSOR_LIMIT_MS = 30_000
 
 /** Finds, samples and kills the process of the local NameNode when the controller requests it. */
 export class NameNodeProcess {
   readonly #options: NameNodeProcessOptions
+  readonly #successors: SuccessorCheck
   #freezeProblem: FreezeProblem | undefined
   /**
    * The result of the last search for the NameNode's process. It is not used until the next reply
@@ -57,14 +57,12 @@ export class NameNodeProcess {
   #isDumping = false
   /** The result of a thread dump until a sample reports it. A large JVM needs seconds for a dump. */
   #deadlock: readonly string[] | undefined
-  #successorCheck: Promise<void> | undefined
-  /** The result of that check until a sample reports it. */
-  #successors: { readonly facts: Facts; readonly atMs: number } | undefined
   #lacksAttachSocket = false
   #socketCheckAtMs = -Infinity
 
   constructor(options: NameNodeProcessOptions) {
     this.#options = options
+    this.#successors = new SuccessorCheck(options.runtime.clock, options.survey)
   }
 
   /**
@@ -172,7 +170,7 @@ export class NameNodeProcess {
   async sample(effect: Extract<Effect, { kind: 'sampleProcess' }>): Promise<void> {
     const { id, identity, isThorough, withThreads, withHandlers, withTxid } = effect
     const { runtime, localProcesses, web, step } = this.#options
-    const peers = this.#checkSuccessors(isThorough)
+    const checked = isThorough ? this.#successors.run(SAMPLE_LIMIT_MS) : undefined
     const sample = await localProcesses.sample?.(identity, withHandlers)
     if (sample === undefined) return step({ kind: 'processSampled', id })
     const [txid] = await Promise.all([
@@ -184,24 +182,9 @@ export class NameNodeProcess {
     const deadlock = this.#deadlock
     this.#deadlock = undefined
     const more = { ...(txid !== undefined && { txid }), ...(deadlock && { deadlock }) }
-    const facts = await peers
+    await checked
+    const facts = this.#successors.take()
     step({ kind: 'processSampled', id, sample: { ...sample, ...more }, ...(facts && { facts }) })
-  }
-
-  /** Returns what a check of the successors has just found, and begins one if that is due. */
-  async #checkSuccessors(isDue: boolean): Promise<Facts | undefined> {
-    const { runtime, survey } = this.#options
-    const { clock } = runtime
-    if (isDue) {
-      this.#successorCheck ??= survey({ firstPeers: SUCCESSOR_LIMIT_MS }).then(facts => {
-        this.#successors = { facts, atMs: clock.now() }
-        this.#successorCheck = undefined
-      })
-      await within(clock, SAMPLE_LIMIT_MS, this.#successorCheck)
-    }
-    const found = this.#successors
-    this.#successors = undefined
-    return found && clock.now() - found.atMs <= 1.5 * SAMPLE_LIMIT_MS ? found.facts : undefined
   }
 
   /** Takes a thread dump, and records the attach. Each dump halts all threads, so none may pile up. */

@@ -33,8 +33,7 @@ import type { JournalNodeState } from '../core/edit-log/roll-decision.ts'
 import { namedIn } from '../core/election/active-breadcrumb.ts'
 import { NO_FACTS } from '../core/readiness/readiness.ts'
 import type { ServingFacts } from '../core/readiness/readiness.ts'
-import { TAKEOVER_ANSWER_MS } from '../core/readiness/takeover.ts'
-import { QUERY_MS } from '../core/survey/facts.ts'
+import { QUERY_MS, takeoverOf } from '../core/survey/facts.ts'
 import type { Facts, Peer, Wanted } from '../core/survey/facts.ts'
 import { CRUMB_NAME } from '../zookeeper/election-znodes.ts'
 import { classifyCallError } from '../name-node/ha-service-client.ts'
@@ -108,6 +107,13 @@ const FETCHERS: { readonly [Fact in keyof Facts]-?: Fetcher<Facts[Fact]> } = {
     (await Promise.all(s.others.map(one => fetchStandby(s, one, ms)))).flat(),
   peers: (s, limitMs) => Promise.all(s.others.map(target => askPeer(s, target, limitMs))),
   firstPeers: askFirstPeers,
+  answering: async (s, limitMs) => {
+    const asked = s.others.map(async target => {
+      const status = await fetchStatus(s, target, limitMs)
+      return status === undefined || status.isBusy ? [] : [target.ref.namenodeId]
+    })
+    return (await Promise.all(asked)).flat()
+  },
   journalNodes: async ({ journal, ipc, access }, limitMs) => {
     const states = await journal?.survey(ipc, access, { limitMs })
     return journal?.journalNodes.map((address, at) => ({ address, state: states?.[at] }))
@@ -226,30 +232,13 @@ async function askPeer(s: Sources, target: HaServiceTarget, limitMs: number): Pr
   return { id, controller, status: await fetchStatus(s, target, limitMs) }
 }
 
-const takeoverOf = ({ controller }: Peer) =>
-  typeof controller === 'object' ? controller.takeover : undefined
-
-/** If the limit allows, waits until a busy NameNode answers, and then asks its controller again. */
-async function askPeerPatiently(
-  s: Sources,
-  target: HaServiceTarget,
-  limitMs: number,
-): Promise<Peer> {
-  const ask = () => askPeer(s, target, Math.min(limitMs, TAKEOVER_ANSWER_MS))
-  const peer = await ask()
-  const leftMs = limitMs - 2 * TAKEOVER_ANSWER_MS
-  if (!takeoverOf(peer)?.isBusy || leftMs <= 0) return peer
-  const status = await fetchStatus(s, target, leftMs)
-  return { status, ...(await ask()) }
-}
-
 /** With an answer that suffices for every purpose, a NameNode whose host is gone delays nothing. */
 function askFirstPeers(s: Sources, limitMs: number): Promise<readonly Peer[]> {
   return new Promise((resolve, reject) => {
     const asked = s.others.map(async target => {
-      const peer = await askPeerPatiently(s, target, limitMs)
+      const peer = await askPeer(s, target, limitMs)
       const takeover = takeoverOf(peer)
-      if (takeover?.isPossible && takeover.canFence) resolve([peer])
+      if (takeover?.isPossible && takeover.canFence && !takeover.isBusy) resolve([peer])
       return peer
     })
     Promise.all(asked).then(resolve, reject)

@@ -33,6 +33,8 @@ export interface Facts {
   readonly peers?: readonly Peer[]
   /** Like `peers`, but without those that are slower than the first one that promises a takeover. */
   readonly firstPeers?: readonly Peer[]
+  /** The ids of the other NameNodes that answer a call within the limit. */
+  readonly answering?: readonly string[]
   readonly journalNodes?: readonly {
     readonly address: Address
     readonly state: JournalNodeState | undefined
@@ -52,8 +54,12 @@ export interface Peer {
   readonly controller: (Standing & { readonly takeover?: TakeoverVerdict }) | 'silent' | undefined
   /** Present if the controller is silent because its port refuses connections. */
   readonly isDown?: true
-  /** The state of its NameNode. It is queried only if the controller gives no verdict, or says "busy". */
+  /** The state of its NameNode. It is queried only if the controller runs and gives no answer. */
   readonly status?: ObservedStatus | undefined
+}
+
+export function takeoverOf({ controller }: Peer): TakeoverVerdict | undefined {
+  return typeof controller === 'object' ? controller.takeover : undefined
 }
 
 /** The facts to fetch, each with its time limit in ms. */

@@ -118,7 +118,7 @@ export class Successors {
   isAnyReady(facts: Facts, purpose: 'kill' | 'stop'): boolean {
     const judged = (facts.firstPeers ?? []).map(peer => {
       const takeover = this.judgePeer(peer, facts)
-      return { id: peer.id, ...takeover, objections: this.#objectTo(peer, takeover, purpose) }
+      return { id: peer.id, ...takeover, objections: this.#objectTo(peer.id, takeover, purpose, facts) }
     })
     const ready = judged.find(({ objections }) => objections.length === 0)
     const reasons = judged.flatMap(({ objections }) => objections).sort()
@@ -148,13 +148,13 @@ export class Successors {
    * no NameNode if the takeover failed. So it needs a confirmed answer, and fencing that is known to
    * work unless this controller can prove the exit.
    */
-  #objectTo({ id, status }: Peer, takeover: TakeoverVerdict, purpose: 'kill' | 'stop'): readonly string[] {
+  #objectTo(id: string, takeover: TakeoverVerdict, purpose: 'kill' | 'stop', { answering = [] }: Facts): readonly string[] {
     const { isPossible, isConfirmed, canFence, obstacles } = takeover
     const texts = obstacles.map(({ text }) => text)
     if (purpose === 'stop') return canTakeHandover(takeover) ? [] : texts
     if (!isPossible) return texts
-    // A busy NameNode may hang too, unless it has just answered a call, however late.
-    if (takeover.isBusy && (status === undefined || status.isBusy)) return [`${id} is busy`]
+    // A busy NameNode may hang too, unless it still answers calls, however late.
+    if (takeover.isBusy && !answering.includes(id)) return [`${id} is busy`]
     if (!isConfirmed) return [`the controller of ${id} does not confirm it`]
     if (provesExit(this.#settings) || canFence === true) return []
     return [`${id} would need a fencing method, and no rehearsal has proven one`]
