@@ -105,7 +105,11 @@ export class WebHdfs implements Namespace {
     const name = user === undefined ? '' : `&user.name=${encodeURIComponent(user)}`
     const url = `${web}/webhdfs/v1${encodeURI(path)}?op=${operation}${name}`
     try {
-      const answer = await askHttp(access, url, { ...request, withinMs: ANSWER_MS, bytesMax: BYTES_MAX })
+      const answer = await askHttp(access, url, {
+        ...request,
+        withinMs: ANSWER_MS,
+        bytesMax: BYTES_MAX,
+      })
       const { status, header, text, ticketProblem: why } = answer
       const ticket = why === undefined ? '' : `: ${why}; get a ticket with kinit`
       const isJson = header('content-type')?.includes('json') === true

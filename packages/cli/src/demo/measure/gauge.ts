@@ -117,7 +117,11 @@ export class Gauge<Id extends string> {
   async untilWritesFlow(): Promise<void> {
     const { acknowledged } = this.#instruments.writer
     const countBefore = acknowledged.length
-    await this.until('writes are acknowledged', () => acknowledged.length > countBefore, WRITE_WITHIN_MS)
+    await this.until(
+      'writes are acknowledged',
+      () => acknowledged.length > countBefore,
+      WRITE_WITHIN_MS,
+    )
     await this.quietFor(FLOWING_MS)
   }
 

@@ -71,7 +71,9 @@ export class StateWatch<Id extends string> {
     this.#asking = true
     const before = this.active
     const answers = await Promise.all(
-      this.#ids.map(async id => [id, await this.#fetchState(id, this.#options.webOf?.(id))] as const),
+      this.#ids.map(
+        async id => [id, await this.#fetchState(id, this.#options.webOf?.(id))] as const,
+      ),
     )
     if (this.#closed) return
     this.#states = new Map(answers)

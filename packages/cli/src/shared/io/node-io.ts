@@ -73,7 +73,8 @@ export function nodeIo(onStopSignal: () => void = () => {}): CliIo {
         .flatMap(entry => (entry === undefined ? [] : [entry.address])),
     runtime: async logger => {
       const { createNodeRuntime } = await import('@baton/runtime/node')
-      if (logger !== undefined) return createNodeRuntime({ logger })
+      // A daemon must still log in with Kerberos, and look up names, while its disk hangs.
+      if (logger !== undefined) return createNodeRuntime({ logger, leavesThreadFree: true })
       commandRuntime ??= createNodeRuntime({ isShortLived: true })
       return commandRuntime
     },

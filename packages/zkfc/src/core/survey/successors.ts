@@ -118,7 +118,11 @@ export class Successors {
   isAnyReady(facts: Facts, purpose: 'kill' | 'stop'): boolean {
     const judged = (facts.firstPeers ?? []).map(peer => {
       const takeover = this.judgePeer(peer, facts)
-      return { id: peer.id, ...takeover, objections: this.#objectTo(peer.id, takeover, purpose, facts) }
+      return {
+        id: peer.id,
+        ...takeover,
+        objections: this.#objectTo(peer.id, takeover, purpose, facts),
+      }
     })
     const ready = judged.find(({ objections }) => objections.length === 0)
     const reasons = judged.flatMap(({ objections }) => objections).sort()
@@ -148,7 +152,12 @@ export class Successors {
    * no NameNode if the takeover failed. So it needs a confirmed answer, and fencing that is known to
    * work unless this controller can prove the exit.
    */
-  #objectTo(id: string, takeover: TakeoverVerdict, purpose: 'kill' | 'stop', { answering = [] }: Facts): readonly string[] {
+  #objectTo(
+    id: string,
+    takeover: TakeoverVerdict,
+    purpose: 'kill' | 'stop',
+    { answering = [] }: Facts,
+  ): readonly string[] {
     const { isPossible, isConfirmed, canFence, obstacles } = takeover
     const texts = obstacles.map(({ text }) => text)
     if (purpose === 'stop') return canTakeHandover(takeover) ? [] : texts
