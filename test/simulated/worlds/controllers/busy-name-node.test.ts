@@ -9,9 +9,9 @@ let cluster
 afterEach(() => cluster.dispose())
 
 async function start(options = {}) {
-  const entries = [['ha.health-monitor.rpc-timeout.ms', '45000']]
+  const entries = [['ha.health-monitor.rpc-timeout.ms', '45000'], ...(options.entries ?? [])]
   const nodes = ['nn1', 'nn2']
-  cluster = new TakeoverCluster({ seed: 1, nodes, first: 'nn1', entries, ...options })
+  cluster = new TakeoverCluster({ seed: 1, nodes, first: 'nn1', ...options, entries })
   await cluster.start()
   await cluster.untilCalm()
   cluster.writer.process.pause()
@@ -74,7 +74,7 @@ test.each([
   ['is killed in time if its successor needs 10 s for each call', 10_000, false],
   ['is not killed for a successor that answers only on its web port', 600_000, true],
 ])('a NameNode that hangs %s', async (_, delayMs, isAlive) => {
-  const sim = await start()
+  const sim = await start({ entries: [['baton.zkfc.hung-namenode.limit.ms', '12000']] })
   const { process } = cluster.nameNodes.get('nn1')
   serveBeans('nn2', () => ({ State: 'standby' }))
   FAILURES.hangs(cluster, 'nn1')
