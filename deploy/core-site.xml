@@ -1,13 +1,9 @@
 <?xml version="1.0"?>
-<!-- Sample for two NameNodes. Replace the hosts of example.com; the rest can stay. -->
+<!-- Sample for two NameNodes. Add these keys to your own file, and replace the hosts of example.com. -->
 <configuration>
   <property>
     <name>fs.defaultFS</name>
     <value>hdfs://mycluster</value>
-  </property>
-  <property>
-    <name>hadoop.tmp.dir</name>
-    <value>/var/lib/hadoop/tmp</value>
   </property>
   <!-- The coordination service: Baton's server, or any ZooKeeper. -->
   <property>

@@ -1,5 +1,9 @@
 <?xml version="1.0"?>
-<!-- Sample for two NameNodes. All other keys keep Hadoop's defaults. -->
+<!--
+  Sample for two NameNodes. Add these keys to your own file, or let baton init do that.
+  They leave the data of NameNodes and DataNodes where it is. In a new cluster, also set
+  dfs.namenode.name.dir and dfs.datanode.data.dir, because Hadoop's defaults are below /tmp.
+-->
 <configuration>
   <property>
     <name>dfs.nameservices</name>
@@ -26,18 +30,10 @@
     <value>nn2.example.com:9870</value>
   </property>
   <property>
-    <name>dfs.namenode.name.dir.mycluster.nn1</name>
-    <value>file:///var/lib/hadoop/name</value>
-  </property>
-  <property>
-    <name>dfs.namenode.name.dir.mycluster.nn2</name>
-    <value>file:///var/lib/hadoop/name</value>
-  </property>
-  <property>
     <name>dfs.namenode.shared.edits.dir</name>
     <value>qjournal://jn1.example.com:8485;jn2.example.com:8485;jn3.example.com:8485/mycluster</value>
   </property>
-  <!-- Where the JournalNodes store the edits. Hadoop's default is below /tmp. -->
+  <!-- Only for new JournalNodes: where they store the edits. Hadoop's default is below /tmp. -->
   <property>
     <name>dfs.journalnode.edits.dir</name>
     <value>/var/lib/hadoop/journal</value>

@@ -117,6 +117,47 @@ test.each([
   expect(found).toMatchObject(why ? [{ severity, why: expect.stringMatching(why) }] : [])
 })
 
+const NAME_DIR = 'dfs.namenode.name.dir'
+const OF_NN1 = `${NAME_DIR}.mycluster.nn1`
+
+test.each([
+  ['the samples are added to a name directory', { [NAME_DIR]: '@/old/dfs/name' }, []],
+  ['the samples are added to hadoop.tmp.dir', { 'hadoop.tmp.dir': '@/old' }, []],
+  [
+    'a key with a suffix overrides the plain one',
+    { [NAME_DIR]: 'file://@/old/dfs/name', [OF_NN1]: '@/new' },
+    [`error ${OF_NN1}`],
+  ],
+  [
+    'keys override the defaults',
+    { 'hadoop.tmp.dir': '@/old', [NAME_DIR]: '@/new', 'dfs.datanode.data.dir': '[SSD]@/blocks' },
+    [`error ${NAME_DIR}`, 'warning dfs.datanode.data.dir'],
+  ],
+  [
+    'a directory is added',
+    { [NAME_DIR]: '@/old/dfs/name', [OF_NN1]: '@/new, file:@/old/dfs/name/' },
+    [],
+  ],
+  [
+    'the key belongs to another host',
+    { [NAME_DIR]: '@/old/dfs/name', [`${NAME_DIR}.mycluster.nn2`]: '@/new' },
+    [],
+  ],
+  ['no key keeps the namespace out of /tmp', {}, [`notice ${NAME_DIR}`]],
+])('baton check says whether the storage stays in use if %s', async (_, keys, expected) => {
+  for (const kind of ['name', 'data']) {
+    mkdirSync(join(root, `old/dfs/${kind}/current`), { recursive: true })
+    writeFileSync(join(root, `old/dfs/${kind}/current/VERSION`), '')
+  }
+  const xml = Object.entries({ ...keys, 'dfs.ha.namenode.id': 'nn1' })
+    .map(([key, value]) => `<property><name>${key}</name><value>${value}</value></property>`)
+    .join('')
+  edit('nn1/core-site.xml', '<configuration>', `$&${xml.replaceAll('@', root)}`)
+  const { stdout } = await run(['check', '--offline', '--json', '--conf', join(root, 'nn1')])
+  const found = JSON.parse(stdout).findings.filter(({ rule }) => rule.includes('-directory-'))
+  expect(found.map(({ severity, key }) => `${severity} ${key}`)).toEqual(expected)
+})
+
 const MISTAKES: readonly (readonly [string, string | RegExp, string, number, string, RegExp])[] = [
   // Each row has the file, the original text, the mistaken text, the exit code, the key and the
   // reason.

@@ -20,6 +20,7 @@ import {
   SERVER_RULES,
   SITE_RULES,
   START_RULES,
+  STORAGE_RULES,
   toFound,
   withoutReported,
   type Files,
@@ -29,6 +30,7 @@ import {
 import { clientFindings, clientWaits, renderClientWaits } from './client-advice.ts'
 import { KDC_RULES, readKdcWait } from './kdc-wait.ts'
 import { readFiles } from './read-files.ts'
+import { readStorage } from './read-storage.ts'
 import { render } from './render.ts'
 import { findSensitiveFiles, RIGHTS_RULES } from './rights.ts'
 import { tryClientAgent, tryDaemons } from './try-daemons.ts'
@@ -115,6 +117,7 @@ async function checkFiles(io: CliIo, files: Files): Promise<readonly Finding[]> 
   return [
     ...unreadableFiles(files),
     ...files.sites.flatMap(site => applyRules(SITE_RULES, site)),
+    ...(here === undefined ? [] : applyRules(STORAGE_RULES, await readStorage(io, here.conf))),
     ...differences(files),
     ...applyRules(SERVER_RULES, files),
     ...applyRules(RIGHTS_RULES, await findSensitiveFiles(io, files)),

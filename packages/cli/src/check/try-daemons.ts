@@ -105,7 +105,7 @@ async function controllerTrials(io: CliIo, runtime: Runtime, site: Site): Promis
 }
 
 /** Several NameNodes of one host are no mistake, because each controller then gets its id with -D. */
-async function findOwnNameNodes(
+export async function findOwnNameNodes(
   io: CliIo,
   { network }: Runtime,
   conf: Configuration,

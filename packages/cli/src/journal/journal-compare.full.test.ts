@@ -215,7 +215,7 @@ describe.concurrent('baton journal compare', () => {
       /\n5-7 .* the same\n[^]*PROBLEM: 127\.0\.0\.1:1 .*\n {2}start this JournalNode/,
     )
     const isNew =
-      / is not formatted\n {2}all are blank, as in a new journal\. For a new cluster, run hdfs namenode -format/g
+      / is not formatted\n {2}all are blank, as in a new journal\. If they held edits before/g
     const blank = await compare(uriOf('nobody'))
     expect(blank.rc).toBe(1)
     expect(blank.stdout.match(isNew)).toHaveLength(3)

@@ -140,8 +140,8 @@ function formatTable(columns: readonly Column[], status: NameserviceStatus): rea
   ])
 }
 
-function stateText({ state, isInSafeMode, isReady, isBusy }: NameNodeStatus): string {
-  if (state === null) return 'NO ANSWER'
+function stateText({ state, isInSafeMode, isReady, isBusy, isWithoutHa }: NameNodeStatus): string {
+  if (state === null) return isWithoutHa ? 'without HA' : 'NO ANSWER'
   if (isInSafeMode === true) return `${state}, safe mode`
   if (state === 'standby' && isReady === false) return 'standby, not ready'
   return isBusy ? `${state}, busy` : state

@@ -77,3 +77,11 @@ test.each([
   expect(rc).toBe(3)
   expect(stderr).toMatch(text)
 })
+
+test.each(['fs.defaultFS=hdfs://127.0.0.1', 'dfs.nameservices=single'])(
+  'baton status points to baton init if the configuration has only %s',
+  async entry => {
+    const { rc, stderr } = await run(['-D', entry, 'status'])
+    expect([rc, stderr]).toEqual([3, expect.stringContaining('run baton init HOST1')])
+  },
+)

@@ -1,4 +1,4 @@
-import { NameserviceWatch, type NameserviceStatus } from '@baton/diagnosis/status'
+import { ADVICE_WITHOUT_HA, NameserviceWatch, type NameserviceStatus } from '@baton/diagnosis/status'
 import {
   ConfigurationError,
   getNameNodeIds,
@@ -82,7 +82,9 @@ function selectNameservices(conf: Configuration, named: string | undefined): rea
   // nameservices belong to remote clusters and are skipped.
   const own = conf.getTrimmedStrings('dfs.internal.nameservices')
   const all = own.length === 0 ? known : known.filter(id => own.includes(id))
-  if (all.length === 0) throw new ConfigurationError(['dfs.nameservices names no nameservice'])
+  if (all.length === 0) {
+    throw new ConfigurationError([`dfs.nameservices names no nameservice; ${ADVICE_WITHOUT_HA}`])
+  }
   const withStandby = all.filter(id => getNameNodeIds(conf, id).length > 0)
   return withStandby.length === 0 ? all : withStandby
 }

@@ -30,8 +30,10 @@ const SILENCES: Readonly<Record<Exclude<IpcErrorCode, 'login'>, Silent>> = {
   tooLarge: silent('another program answers there'),
 }
 
-/** Classifies a server's refusal. Hadoop uses one exception for both causes, so its message decides. */
+/** Classifies a server's refusal. Hadoop's exceptions have several causes, so the message decides. */
 function withheld(why: string): Answer<never> {
+  if (why.startsWith('HA for namenode is not enabled'))
+    return { kind: 'withheld', cause: 'withoutHa', why }
   if (why.startsWith('SIMPLE authentication is not enabled'))
     return { kind: 'withheld', cause: 'needsKerberos', why }
   return { kind: 'withheld', ...(/denied|privilege/i.test(why) && { cause: 'denied' }), why }

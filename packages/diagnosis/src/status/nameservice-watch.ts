@@ -57,6 +57,7 @@ import { adviceOnRights } from './advice-on-rights.ts'
 import { lastActiveReader } from './last-active.ts'
 import { groupByHost } from './shared-hosts.ts'
 import { LastAnswers } from './last-answers.ts'
+import { ADVICE_WITHOUT_HA } from '../core/status/conversion.ts'
 import { buildStatus, type NameserviceStatus } from '../core/status/status.ts'
 import {
   collectProofs,
@@ -157,7 +158,7 @@ export class NameserviceWatch {
       const key = `dfs.ha.namenodes.${nameservice}`
       const misspelt = misspeltNameService(conf, nameservice)
       throw new ConfigurationError([
-        misspelt ?? conf.explain(key, 'there is no failover without two NameNodes'),
+        misspelt ?? conf.explain(key, `there is no failover without two NameNodes; ${ADVICE_WITHOUT_HA}`),
       ])
     }
     const targets = await Promise.all(

@@ -22,6 +22,7 @@ export {
 export * from './host-names.ts'
 export * from './indirection.ts'
 export { jvmFlags } from './jvm-flags.ts'
+export { localPath } from './local-path.ts'
 export * from './promote-keys.ts'
 export { isKerberosOn, requireOffered } from './protecting-keys.ts'
 export type { Surface } from './protecting-keys.ts'

@@ -69,9 +69,8 @@ const IS_BLANK =
   'a Baton JournalNode restores itself from the others in its dfs.namenode.shared.edits.dir ' +
   '(see its log). A Hadoop 3.4 JournalNode does not: replace it with baton journalnode'
 const ALL_ARE_BLANK =
-  'all are blank, as in a new journal. For a new cluster, run hdfs namenode -format. ' +
-  'For a cluster that has data, run hdfs namenode -initializeSharedEdits. ' +
-  'If the JournalNodes held edits before, first check that their disks are mounted'
+  'all are blank, as in a new journal. If they held edits before, check that their disks are mounted. ' +
+  'Otherwise baton status names the next step'
 const NONE_HAS_EDITS =
   'first start the JournalNodes that are down: all others are blank, so only they can have the edits'
 const LACKS_FINALIZED =

@@ -8,6 +8,8 @@ import { buildDeb, debOfCommit, OLDER_COMMIT } from '../../systemd/packages.ts'
 import { untilLease } from '../../systemd/status.ts'
 
 const AS_HDFS = 'runuser -u hdfs --'
+const NAME_DIRECTORY =
+  '<property><name>dfs.namenode.name.dir</name><value>file:///var/lib/hadoop/name</value></property>'
 
 async function install(host: SystemdHost, file: string): Promise<void> {
   await host.copy(file, '/root/baton.deb')
@@ -25,6 +27,7 @@ async function firstStart(hosts: readonly SystemdHost[], nameNodes: readonly Sys
   for (const [at, host] of hosts.entries()) {
     // The hosts have no BMC, so only the lease allows a failover after a power loss.
     await host.mustRun(`cp /usr/lib/baton-ha/deploy/*-site.xml /etc/hadoop/conf
+      sed -i 's,^<configuration>,&${NAME_DIRECTORY},' /etc/hadoop/conf/hdfs-site.xml
       echo ${at + 1} >/var/lib/baton-server/myid
       install -d -o hdfs -g hadoop -m 700 /var/lib/hadoop /var/lib/hadoop/journal
       systemctl enable --now baton-server baton-journalnode`)

@@ -63,6 +63,11 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
     find: running => repeatStatusFindings(running, 'not-let-in'),
   },
   {
+    name: 'without-ha',
+    severity: 'warning',
+    find: running => repeatStatusFindings(running, 'without-ha'),
+  },
+  {
     name: 'no-answer',
     severity: 'warning',
     find: running => (answersAnything(running) ? findSilentDaemons(running) : []),
@@ -424,6 +429,8 @@ function answersAnything(running: Running): boolean {
 
 function findSilentDaemons(running: Running): readonly Found[] {
   const findings = running.statuses.flatMap(status => status.findings)
+  // During a conversion, the daemons must start in the order that this finding gives.
+  if (findings.some(({ rule }) => rule === 'without-ha')) return []
   const cause = findings.find(({ rule }) => rule === 'not-let-in')
   const blame = cause && { causedBy: { rule: cause.rule, about: cause.about } }
   return listDaemons(running).flatMap(daemon => {

@@ -33,6 +33,7 @@ import {
 import type { Setting } from '@baton/runtime/settings'
 import { ZKFC_KEYS } from '@baton/zkfc/settings'
 import { SITE_SETTINGS } from '../known-keys.ts'
+import { ADVICE_WITHOUT_HA } from '../status/conversion.ts'
 import type { Site } from './facts.ts'
 import type { Found, Rule } from './findings.ts'
 import {
@@ -81,8 +82,7 @@ export const SITE_RULES: readonly Rule<Site>[] = [
       )
       if (nameNodesOf(conf).length > 0 || isOther) return []
       const why = 'the files define no nameservice with NameNodes, so nothing can fail over'
-      const remedy = 'set dfs.nameservices and dfs.ha.namenodes.NAMESERVICE in hdfs-site.xml'
-      return [{ key: 'dfs.nameservices', files: [directory], why, remedy }]
+      return [{ key: 'dfs.nameservices', files: [directory], why, remedy: ADVICE_WITHOUT_HA }]
     },
   },
   {

@@ -5,6 +5,7 @@
  */
 import { findCause } from '../findings.ts'
 import { controllerName, listProblems } from './answers.ts'
+import { awaitsFirstEdits } from './conversion.ts'
 import { takeoverBy } from './readiness.ts'
 import { waitsForOtherProblems } from './rules/outage.ts'
 import type { Finding } from './rules/rule.ts'
@@ -18,9 +19,18 @@ interface Link {
 
 const hasSameRemedy = (effect: Finding, cause: Finding): boolean => effect.remedy === cause.remedy
 
+/** The NameNodes and their controllers are started only when the journal exists. */
+const BLANK_JOURNAL: Link = {
+  causes: ['journal-majority'],
+  applies: (_effect, _cause, view) => awaitsFirstEdits(view),
+}
+
 /** The possible causes of a finding, by the name of its rule. */
 const LINKS: Readonly<Record<string, readonly Link[]>> = {
   'nothing-answers': [{ causes: ['slow-lookups'] }],
+  'namenode-down': [BLANK_JOURNAL],
+  'controller-down': [BLANK_JOURNAL],
+  'not-formatted': [BLANK_JOURNAL],
   'host-loss': [
     { causes: ['fencing-by-people', 'active-without-controller', 'no-lease'] },
     { causes: ['cannot-freeze'], applies: (effect, cause) => effect.about === cause.about },

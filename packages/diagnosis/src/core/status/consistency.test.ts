@@ -230,6 +230,7 @@ const RULES: Record<string, (status: NameserviceStatus, facts) => boolean> = {
         !findings.some(({ never = '' }) => warning.test(never)) ||
         !listCauses(findings).some(({ remedy }) => advice.test(remedy)),
     ),
+  'no advice formats a NameNode': status => !/-format\b/.test(adviceOf(status)),
   'no advice both ends a pause and repeats it': status =>
     !/end the pause/.test(adviceOf(status)) || !/^repeat baton pause/m.test(adviceOf(status)),
   'no advice moves the role while the verdict rules that out': status =>

@@ -11,6 +11,7 @@ export type Answer<T> =
    * `needsKerberos`: this host is configured without Kerberos, and the component requires it.
    * `wrongHost`: only another host can find it out. `noWeb`: its web port is closed.
    * `starting`: its web port answers, but has no values yet.
+   * `withoutHa`: it is a single NameNode, which has no HA state.
    */
   | {
       readonly kind: 'withheld'
@@ -21,6 +22,7 @@ export type Answer<T> =
         | 'noWeb'
         | 'starting'
         | 'notAsked'
+        | 'withoutHa'
         | WebRefusal
       readonly why: string
     }

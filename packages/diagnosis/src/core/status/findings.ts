@@ -1,6 +1,7 @@
 /** Applies the status rules to a nameservice. Returns the problems found, the most severe first. */
 import { applyRule, sortBySeverity } from '../findings.ts'
 import { whyNot } from './answers.ts'
+import { findSingleNameNode } from './conversion.ts'
 import { ADVICE_ON_SILENT_PODS, runsInPods } from './pods.ts'
 import { RULES } from './rules/index.ts'
 import { displacedRules } from './rules/foreign-election.ts'
@@ -25,6 +26,8 @@ export function collectFindings(view: View): readonly Finding[] {
     }
     return [runsInPods(view) ? { ...CUT_OFF, remedy: ADVICE_ON_SILENT_PODS } : CUT_OFF]
   }
+  const single = findSingleNameNode(view)
+  if (single !== undefined) return [single]
   return findAllRefusing(view) ?? judge(view)
 }
 

@@ -142,11 +142,47 @@ const pause = {
 }
 const knows = (id: string, ...pauses: object[]) => told(id, { pauses })
 
-test('baton status does not advise starting JournalNodes that are already running but have no data', () => {
-  const blank = [1, 2, 3].map(id => journalNode(id, tell(null)))
-  const { findings } = buildStatus({ ...well, nameNodes: [], journalNodes: blank })
+const notStarted = (id: string) => nameNode(id, 'standby', { status: silent, ...noController })
+const single = { ...notStarted('nn1'), status: { kind: 'withheld', cause: 'withoutHa', why: '' } }
+const [BLANK, COPIED] = [tell(null), tell({ ...held, epoch: 1 })]
+
+/** Returns the status of a cluster whose second NameNode has never run. */
+function duringConversion(first, answers, breadcrumb?: string) {
+  return buildStatus({
+    ...well,
+    nameNodes: [first, notStarted('nn2')],
+    journalNodes: answers.map((answer, at) => {
+      return { ...journalNode(at + 1, answer), sharesHostWith: [`nn${at + 1}`] }
+    }),
+    ...(first !== nn1 && { election: tell({ isFormatted: true, breadcrumb, pauses: [] }) }),
+  })
+}
+
+test.each([
+  ['a host is not prepared', single, [silent, BLANK, silent], /"step prepare" on jn3\.\S+ By/],
+  ['the other hosts are prepared', single, [silent, BLANK, BLANK], /"step convert" on nn1/],
+  ['the NameNode is stopped', notStarted('nn1'), [BLANK, BLANK, BLANK], /-initializeSharedEdits/],
+  ['the edits are copied', notStarted('nn1'), [COPIED, COPIED, COPIED], /has the namespace/],
+  ['nn1 is active', nn1, [COPIED, COPIED, COPIED], /"step standby".*-bootstrapStandby -non/],
+  ['nn1 is single again', single, [silent, silent, COPIED], /"step undo"/],
+])('the first advice is the next step of the conversion if %s', (_, first, answers, step) => {
+  const { findings } = duringConversion(first, answers)
+  expect(listCauses(findings)[0]?.remedy).toMatch(step)
+  expect(findings.map(({ remedy }) => remedy).join()).not.toMatch(/-format\b|ask as hdfs/)
+})
+
+test('a NameNode that runs without HA is no outage', () => {
+  const { verdict } = duringConversion(single, [silent, BLANK, BLANK])
+  expect(verdict).toMatchObject({ outcome: 'notReady', serving: 'nn1 runs without HA' })
+})
+
+test.each([
+  ['one JournalNode has edits', [BLANK, BLANK, COPIED], undefined],
+  ['a NameNode has been active', [BLANK, BLANK, BLANK], 'nn2'],
+])('no advice starts or initializes blank JournalNodes if %s', (_, answers, breadcrumb) => {
+  const { findings } = duringConversion(notStarted('nn1'), answers, breadcrumb)
   const found = findings.find(({ about }) => about === 'JournalNodes')
-  expect(found?.remedy).toMatch(/hdfs namenode -format.* do not format$/)
+  expect(found?.remedy).toMatch(/^they are running.* do not format$/)
 })
 
 test('the status advises -formatZK if ZooKeeper has lost its data', () => {

@@ -12,7 +12,7 @@ import type {
 } from '@baton/zkfc'
 import { listRecentActions } from './actions.ts'
 import type { Answer, JournalFault, LastActive, NameNodeFacts, NameserviceFacts } from './facts.ts'
-import { pickBestProof, collectProofs, isBusy, isLate, valueOf, whyNot } from './answers.ts'
+import { causeOf, pickBestProof, collectProofs, isBusy, isLate, valueOf, whyNot } from './answers.ts'
 import { markConsequences } from './consequences.ts'
 import { collectFindings } from './findings.ts'
 import { predictLostMajority, type HostLoss } from './host-loss.ts'
@@ -63,6 +63,8 @@ export interface NameNodeStatus extends Silence {
   readonly state: ServiceState | null
   /** Present if calls have to wait at its RPC port. `state` then comes from another port. */
   readonly isBusy?: true
+  /** Present if it runs as a single NameNode, and therefore has no `state`. */
+  readonly isWithoutHa?: true
   /** False if the NameNode refuses to become active, or is a standby with an `obstacle`. */
   readonly isReady: boolean | null
   /** Why the NameNode cannot serve clients at once. Null if no reason is known. */
@@ -143,7 +145,7 @@ export function buildStatus(facts: NameserviceFacts): NameserviceStatus {
     verdict,
     findings: markConsequences(view, explainHosts(view, findings)),
     hostLoss: allowsTakeover ? hostLossStatus(view) : null,
-    lastActive: lastActiveStatus(view),
+    lastActive: verdict.outcome === 'notReady' ? null : lastActiveStatus(view),
     actions: listRecentActions(view.nameNodes),
     nameNodes: view.nameNodes.map(node => nameNodeStatus(view, node)),
     coordinationServers: facts.coordinationServers.map(
@@ -206,6 +208,7 @@ function nameNodeStatus(view: View, node: NameNodeFacts): NameNodeStatus {
     software: node.software ?? UNKNOWN_SOFTWARE,
     state: valueOf(status)?.state ?? null,
     ...(isBusy(node) && { isBusy: true }),
+    ...(causeOf(status) === 'withoutHa' && { isWithoutHa: true }),
     isReady: isUnfit ? false : (valueOf(status)?.readyToBecomeActive ?? null),
     obstacle,
     takeover: takeoverBy(node, view) ?? null,

@@ -63,6 +63,9 @@ export function decideVerdict(
   if (worst !== undefined && NO_VERDICT_RULES.has(worst.rule)) {
     return judged('cannotTell', `it is unknown whether HDFS is available: ${worst.gist}`)
   }
+  if (worst?.rule === 'without-ha') {
+    return judged('notReady', `${worst.about} runs without HA`, { text: 'It has no standby' })
+  }
   if (second !== undefined) {
     return judged('twoActive', `TWO NameNodes are active: ${joinIds(view.active)}`)
   }

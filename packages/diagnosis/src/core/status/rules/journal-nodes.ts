@@ -1,6 +1,7 @@
 /** Rules for the JournalNodes. `journal-faults.ts` decides which of them count for a majority. */
 import { causeOf, hostOf, mayServeOthers, valueOf, whyNot } from '../answers.ts'
 import { adviseKill, adviseStatusOn, commandToRestart } from '../commands.ts'
+import { adviseOnBlankJournal } from '../conversion.ts'
 import type { JournalFault, JournalNodeFacts, NameNodeFacts } from '../facts.ts'
 import { faultsOf, isMissing, JOURNAL_FAULTS, lacksMajority } from '../journal-faults.ts'
 import { refusesEdits, refusesNewWriter } from '../journal-faults.ts'
@@ -208,10 +209,7 @@ function adviseOnMajority(view: View): string {
   if (silent.length > 0) return adviseStarts(view, 'journalnode', silent, lead)
   if (!lacksMajority(journalNodes, isMissing))
     return 'correct the JournalNodes that are named below'
-  return (
-    'they are running, but have no data. In a new cluster: hdfs namenode -format. Otherwise their disks' +
-    ' were lost, or dfs.journalnode.edits.dir names another directory: do not format'
-  )
+  return adviseOnBlankJournal(view)
 }
 
 /** The active NameNode cannot be kept, because it has to write an edit to begin a new segment. */

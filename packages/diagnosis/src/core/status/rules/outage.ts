@@ -13,6 +13,7 @@ import {
   whyNot,
 } from '../answers.ts'
 import { adviseInsteadOfStart, commandForLog, commandOn, commandTo } from '../commands.ts'
+import { adviseFirstStart } from '../conversion.ts'
 import { REFUSED, type NameNodeFacts } from '../facts.ts'
 import { runsInPods } from '../pods.ts'
 import { takeoverBy } from '../readiness.ts'
@@ -399,6 +400,8 @@ function adviseOnOutage(view: View): string | undefined {
     const end = 'end the pause, so that a NameNode becomes active: baton resume'
     return first + (adviseOnSafeModePause(view)?.remedy ?? end)
   }
+  const firstStart = adviseFirstStart(view)
+  if (firstStart !== undefined) return firstStart
   if (election?.kind === 'silent' || isJournalLost || asked?.isFormatted === false) return undefined
   if (failing !== undefined) return adviseOnFailure(view, failing)
   const owner = nameNodes.find(({ id }) => id === asked?.lock?.namenodeId)

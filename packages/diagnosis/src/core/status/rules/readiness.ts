@@ -20,6 +20,8 @@ import { adviseOnSafeModePause } from './pauses.ts'
 import { delayMove, errorIfNoCandidate, lacksElection, type Found, type Rule } from './rule.ts'
 
 const LEAVE_BY_HAND = 'If somebody put it there by hand: hdfs dfsadmin -safemode leave'
+const IF_BLOCKS_STAY_AWAY =
+  '. If the DataNodes run but report no blocks, a changed key may hide their directories: run baton check on their hosts'
 const ADVICE_ON_FUTURE_BLOCKS = {
   remedy:
     'this safe mode does not end by itself: the DataNodes have blocks that are newer than the namespace.' +
@@ -97,10 +99,11 @@ export const ACTIVE_SERVICE_RULES: readonly Rule[] = [
         ? 'error'
         : 'warning',
     find: view =>
-      view.active.flatMap(({ id, safeMode }) => {
+      view.active.flatMap(({ id, safeMode, dataNodes }) => {
         const why = valueOf(safeMode) ?? ''
         if (why === '' || view.dueHandover !== undefined) return []
-        const remedy = `wait: after a start it leaves safe mode once enough DataNodes have reported their blocks. ${LEAVE_BY_HAND}`
+        const doubt = (dataNodes?.heardCount ?? 0) > 0 ? IF_BLOCKS_STAY_AWAY : ''
+        const remedy = `wait: after a start it leaves safe mode once enough DataNodes have reported their blocks${doubt}. ${LEAVE_BY_HAND}`
         const advice = {
           ...forbidRiskyFailover(view),
           ...(adviseOnLastingSafeMode(why) ?? { remedy }),

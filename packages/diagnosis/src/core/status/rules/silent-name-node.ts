@@ -7,6 +7,7 @@ import { ageText } from '@baton/runtime'
 import { causeOf, isLate, isRefused, reportOf } from '../answers.ts'
 import { adviseInsteadOfStart, adviseKill, adviseStatusOn, commandForLog } from '../commands.ts'
 import { firewallOf, startCommandFor } from '../commands.ts'
+import { adviseBootstrap } from '../conversion.ts'
 import type { NameNodeFacts } from '../facts.ts'
 import { describePod, podOf } from '../pods.ts'
 import type { View } from '../view.ts'
@@ -32,10 +33,10 @@ export function adviseOnSilence(view: View, node: NameNodeFacts): string {
     return `do not restart it, because it answers its own controller. If this lasts, let the other hosts connect to ${address}: check ${firewall}, and the address on which ${id} listens`
   }
   if (isRefused(status)) {
-    if (instead !== undefined && pod === undefined) return instead
+    if (instead !== undefined && pod === undefined) return adviseBootstrap(view, node) + instead
     // A NameNode opens its web port first, and its RPC port when it has loaded the namespace.
     if (causeOf(lastTxid) !== 'starting') {
-      return instead ?? `on ${host}: ${start}. If it exits again, check its log`
+      return instead ?? `${adviseBootstrap(view, node)}on ${host}: ${start}. If it exits again, check its log`
     }
     const log = pod ? commandForLog(view, 'namenode', [host]) : `Its log on ${host}`
     return `wait: its web port answers, so it is probably loading its namespace. ${log} shows the progress`

@@ -1,0 +1,41 @@
+/** Finds out which storage directories of this host have data. */
+import { listStorages, nameNodesOf } from '@baton/diagnosis/check'
+import type { Content, StorageFacts } from '@baton/diagnosis/check'
+import { ConfigurationError, getNameServiceIds } from '@baton/hadoop'
+import type { Configuration, Identity } from '@baton/hadoop'
+import { DiskError, NetworkError, type Disk } from '@baton/runtime'
+import type { CliIo } from '../shared/io/cli-io.ts'
+import { findOwnNameNodes } from './try-daemons.ts'
+
+export async function readStorage(io: CliIo, conf: Configuration): Promise<StorageFacts> {
+  const { disk } = await io.runtime()
+  const contents = new Map<string, Content>()
+  try {
+    const storages = listStorages(conf, await findNameNodes(io, conf))
+    for (const path of storages.flatMap(({ used, unused }) => [...used, ...unused])) {
+      contents.set(path, await readContent(disk, path))
+    }
+    return { conf, storages, contents }
+  } catch (error) {
+    // Other rules report an address that is invalid or does not resolve.
+    if (!(error instanceof ConfigurationError || error instanceof NetworkError)) throw error
+    return { conf, storages: [], contents }
+  }
+}
+
+/** A single NameNode has no id. Files without any NameNode's address belong to a JournalNode. */
+async function findNameNodes(io: CliIo, conf: Configuration): Promise<readonly Identity[]> {
+  if (nameNodesOf(conf).length > 0) return findOwnNameNodes(io, await io.runtime(), conf)
+  const [nameserviceId = ''] = getNameServiceIds(conf)
+  const isHdfs = conf.getTrimmed('fs.defaultFS')?.startsWith('hdfs:') === true
+  return isHdfs ? [{ nameserviceId, namenodeId: '' }] : []
+}
+
+async function readContent(disk: Disk, directory: string): Promise<Content> {
+  try {
+    return (await disk.stat(`${directory}/current/VERSION`)) === undefined ? 'nothing' : 'data'
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error
+    return error.code === 'ENOTDIR' ? 'nothing' : 'unknown'
+  }
+}
