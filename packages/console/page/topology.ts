@@ -182,6 +182,7 @@ const FENCING: Readonly<Record<string, string>> = {
 
 /** Describes whether the other controllers could fence this NameNode in their last dry run. */
 function fencingText({ fencing }: NameNodeStatus): string | undefined {
+  if (fencing?.isCheckRefused) return 'check refused'
   if (fencing?.isUntried) return 'fencing not tried'
   const proof = fencing === null ? undefined : FENCING[fencing.outcome]
   return fencing && proof ? `${proof} ${unbroken(ageText(fencing.ageMs))} ago` : undefined

@@ -164,7 +164,7 @@ const FENCING_WORDS = {
 
 function fencingText({ fencing }: NameNodeStatus): string {
   if (fencing === null) return '?'
-  if (fencing.isUntried) return 'not tried'
+  if (fencing.isUntried) return fencing.isCheckRefused ? 'CHECK REFUSED' : 'not tried'
   return `${FENCING_WORDS[fencing.outcome]}, ${ageText(fencing.ageMs)} ago`
 }
 

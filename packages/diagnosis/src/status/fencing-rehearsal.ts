@@ -78,10 +78,15 @@ export class FencingRehearsal {
       addressText: await resolveJavaAddressText(ref, network, { named: false }),
     }
     const found = (await this.#fencer?.rehearse(target, signal)) ?? []
-    const failed = found.filter(({ outcome }) => outcome === 'failed')
-    const value = failed.map(({ method, text }) => `${method}: ${text}`)
-    if (!signal.aborted)
-      return { failures: { kind: 'answered', value }, spare: describeSpareMethod(found) }
+    const describe = ({ method, text }: (typeof found)[number]): string => `${method}: ${text}`
+    if (!signal.aborted) {
+      const value = found.filter(({ outcome }) => outcome === 'failed').map(describe)
+      return {
+        failures: { kind: 'answered', value },
+        spare: describeSpareMethod(found),
+        refusedChecks: found.filter(({ isCheckRefused }) => isCheckRefused).map(describe),
+      }
+    }
     const why = `the test did not finish within ${WITHIN_MS / 1_000} s`
     return { failures: { kind: 'silent', cause: 'other', why } }
   }

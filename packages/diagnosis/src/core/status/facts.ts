@@ -191,6 +191,8 @@ export interface FencingFacts {
   readonly failures: Answer<readonly string[]>
   /** Describes another fencing method that may still work when the methods in `failures` fail. */
   readonly spare?: string | undefined
+  /** The methods whose check this host has refused to run, each with the reason. */
+  readonly refusedChecks?: readonly string[]
 }
 
 export interface ElectionFacts {

@@ -724,7 +724,26 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     differs: { nameNodes: [nn1, nameNode('nn2', 'standby', { fencing: wouldNotFence })] },
     outcome: 'ready',
     says: SERVES,
+    finding: 'warning fencing-method-fails fencing of nn2',
+    advice: /^correct this cause\. If it is already gone/,
+  },
+  'fencing a standby would fail, and its controller has no lease': {
+    differs: {
+      nameNodes: [nn1, nameNode('nn2', 'standby', { fencing: wouldNotFence, ...told('nn2', noLease) })],
+    },
+    outcome: 'ready',
+    says: SERVES,
     finding: 'warning fencing-of-standby fencing of nn2',
+    advice: /no standby takes over from nn2 if it hangs while it is active/,
+  },
+  'a controller refuses the check of a fencing method': {
+    differs: {
+      nameNodes: [nn1, nameNode('nn2', 'standby', provenBy({ outcome: 'partly', isUntried: true, isCheckRefused: true }))],
+    },
+    outcome: 'ready',
+    says: SERVES,
+    finding: 'warning fencing-check-refused fencing of nn1',
+    advice: /baton\.fencing\.shell\.checks/,
   },
   'one fencing method fails but another would succeed': {
     differs: {

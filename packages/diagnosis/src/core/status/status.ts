@@ -99,6 +99,8 @@ export interface FencingStatus {
   readonly ageMs: number
   /** Present with `partly` if a controller has tried no method against this NameNode. */
   readonly isUntried?: true
+  /** Present with `isUntried` if a controller refuses to run the check of a method. */
+  readonly isCheckRefused?: true
 }
 
 export interface ControllerStatus {
@@ -247,7 +249,8 @@ function fencingStatus({ nameNodes }: View, id: string): FencingStatus | null {
       )
   if (outcome === undefined) return null
   const isUntried = outcome === 'partly' && best.some(proof => proof.isUntried)
-  return { outcome, ageMs: maxOf(best.map(({ ageMs }) => ageMs)), ...(isUntried && { isUntried }) }
+  const isCheckRefused = isUntried && proofs.some(proof => proof.isCheckRefused)
+  return { outcome, ageMs: maxOf(best.map(({ ageMs }) => ageMs)), ...(isUntried && { isUntried }), ...(isCheckRefused && { isCheckRefused }) }
 }
 
 function isNone(problem: Answer<string>): boolean | null {

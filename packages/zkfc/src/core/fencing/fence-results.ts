@@ -136,6 +136,8 @@ export interface RehearsalVerdict {
   readonly limitMs?: number
   /** Present with the outcome `partly` if nothing was tried against the target. Since 0.5. */
   readonly isUntried?: true
+  /** Present with `isUntried` if the method has a check that must not run. Since 0.5. */
+  readonly isCheckRefused?: true
 }
 
 export function untried(why: string): RehearsalVerdict {

@@ -39,6 +39,19 @@ export const FENCING_RULES: readonly Rule[] = [
     find: view => view.nameNodes.flatMap(node => fencing(view, node).withSpare),
   },
   {
+    name: 'fencing-check-refused',
+    severity: 'warning',
+    find: ({ nameNodes }) =>
+      nameNodes.flatMap(({ id, fencing: { refusedChecks = [] } }) => {
+        const reported = collectProofs(nameNodes, id)
+          .filter(({ isCheckRefused }) => isCheckRefused)
+          .map(({ by, method, text }) => `${method}: ${text} (says the controller of ${by})`)
+        const remedy =
+          'correct that line of baton.fencing.shell.checks: "Rehearsals" in deploy/fencing.md. The method itself still runs in a failover'
+        return [...refusedChecks, ...reported].map(why => ({ ...aboutFencing(id), why, remedy }))
+      }),
+  },
+  {
     name: 'fences-nothing',
     // JournalNodes reject the writes of an old active NameNode that was not fenced. Other shared
     // storage does not, so the problem is more severe there.
@@ -165,18 +178,25 @@ interface FencingFaults {
   readonly withoutSpare: readonly Found[]
 }
 
+/**
+ * True if a failover from `node` is safe even if all fencing methods fail. A standby gets its lease
+ * only when it becomes active, so for a standby the setup of the controllers decides.
+ */
+function isCoveredByLease(view: View, node: NameNodeFacts): boolean {
+  if (view.active.includes(node)) return view.hostLoss?.outcome === 'covered'
+  const needsOperator = listMethods(view, node).some(requiresOperator)
+  return view.active.length === 1 && !needsOperator && whyNoLease(view) === undefined
+}
+
 function fencing(view: View, node: NameNodeFacts): FencingFaults {
-  const { nameNodes, hostLoss, active } = view
   const { id, fencing: asked } = node
   const about = aboutFencing(id)
+  const when = view.active.includes(node) ? '' : ' while it is active and has no lease'
   const remedy =
     'correct this cause, or dfs.ha.fencing.methods (no restart is needed). Otherwise no standby' +
-    ` takes over from ${id} if it hangs`
-  const proofs = collectProofs(nameNodes, id)
-  // A controller that cannot renew its lease stops its own NameNode with SIGSTOP. So if the lease
-  // is in use, a failover is safe even if all fencing methods fail.
-  const hasLease = hostLoss?.outcome === 'covered' && active.some(one => one.id === id)
-  const leaseSpare = hasLease
+    ` takes over from ${id} if it hangs${when}`
+  const proofs = collectProofs(view.nameNodes, id)
+  const leaseSpare = isCoveredByLease(view, node)
     ? `A failover would still work: the lease of its own controller is enough`
     : undefined
   const rehearsed = proofs.flatMap(proof => {
