@@ -1,38 +1,52 @@
 /** The list of `baton`'s commands. Each is loaded on demand, so that short commands start quickly. */
-import { loadProgram, runProgram, type CommandList } from './program.ts'
+import { loadProgram, runProgram, type CommandGroups } from './program.ts'
 import type { BatonCommand } from './shared/command-line/baton-command.ts'
 import type { CliIo } from './shared/io/cli-io.ts'
 
-/** `baton --help` lists the commands in this order. */
-const COMMANDS: CommandList = {
-  status: async () => (await import('./status/command.ts')).statusCommand(),
-  check: async () => (await import('./check/command.ts')).checkCommand(),
-  'client-config': async () => (await import('./client-config/command.ts')).clientConfigCommand(),
-  'client-agent': async () => (await import('./client-agent/command.ts')).clientAgentCommand(),
-  console: async () => (await import('./console/command.ts')).consoleCommand(),
-  haadmin: async () => (await import('./haadmin/command.ts')).haadminCommand(),
-  switchover: async () => (await import('./switchover/command.ts')).switchoverCommand(),
-  drill: async () => (await import('./drill/command.ts')).drillCommand(),
-  fence: async () => (await import('./fence/command.ts')).fenceCommand(),
-  history: async () => (await import('./history/command.ts')).historyCommand(),
-  explain: async () => (await import('./explain/command.ts')).explainCommand(),
-  pause: async () => (await import('./pause/command.ts')).pauseCommand(),
-  resume: async () => (await import('./resume/command.ts')).resumeCommand(),
-  retry: async () => (await import('./retry/command.ts')).retryCommand(),
-  zkcli: async () => (await import('./zkcli/command.ts')).zkcliCommand(),
-  zkfc: async () => (await import('./zkfc/command.ts')).zkfcCommand(),
-  journalnode: async () => (await import('./journalnode/command.ts')).journalnodeCommand(),
-  journal: async () => (await import('./journal/command.ts')).journalCommand(),
-  server: async () => (await import('./server/command.ts')).serverCommand(),
-  ensemble: async () => (await import('./ensemble/command.ts')).ensembleCommand(),
-  txnlog: async () => (await import('./txnlog/command.ts')).txnlogCommand(),
-  snapshot: async () => (await import('./snapshot/command.ts')).snapshotCommand(),
-  'reference-namenode': async () =>
+/** `baton --help` lists the commands under these headings, in this order. */
+const COMMANDS: CommandGroups = {
+  'Daily work': {
+    status: async () => (await import('./status/command.ts')).statusCommand(),
+    switchover: async () => (await import('./switchover/command.ts')).switchoverCommand(),
+    pause: async () => (await import('./pause/command.ts')).pauseCommand(),
+    resume: async () => (await import('./resume/command.ts')).resumeCommand(),
+    console: async () => (await import('./console/command.ts')).consoleCommand(),
+  },
+  'After a failure': {
+    explain: async () => (await import('./explain/command.ts')).explainCommand(),
+    history: async () => (await import('./history/command.ts')).historyCommand(),
+    retry: async () => (await import('./retry/command.ts')).retryCommand(),
+  },
+  'Setting up and testing': {
+    demo: async () => (await import('./demo/command.ts')).demoCommand(),
+    check: async () => (await import('./check/command.ts')).checkCommand(),
+    fence: async () => (await import('./fence/command.ts')).fenceCommand(),
+    drill: async () => (await import('./drill/command.ts')).drillCommand(),
+    'client-config': async () => (await import('./client-config/command.ts')).clientConfigCommand(),
+  },
+  'Daemons': {
+    zkfc: async () => (await import('./zkfc/command.ts')).zkfcCommand(),
+    journalnode: async () => (await import('./journalnode/command.ts')).journalnodeCommand(),
+    server: async () => (await import('./server/command.ts')).serverCommand(),
+    'client-agent': async () => (await import('./client-agent/command.ts')).clientAgentCommand(),
+  },
+  'Tools for HDFS': {
+    haadmin: async () => (await import('./haadmin/command.ts')).haadminCommand(),
+    journal: async () => (await import('./journal/command.ts')).journalCommand(),
+    'reference-namenode': async () =>
     (await import('./reference-namenode/command.ts')).referenceNamenodeCommand(),
-  demo: async () => (await import('./demo/command.ts')).demoCommand(),
-  completion: async () =>
+  },
+  'Tools for the coordination service': {
+    zkcli: async () => (await import('./zkcli/command.ts')).zkcliCommand(),
+    ensemble: async () => (await import('./ensemble/command.ts')).ensembleCommand(),
+    txnlog: async () => (await import('./txnlog/command.ts')).txnlogCommand(),
+    snapshot: async () => (await import('./snapshot/command.ts')).snapshotCommand(),
+  },
+  'About this program': {
+    completion: async () =>
     (await import('./completion/command.ts')).completionCommand(declareProgram),
-  version: async () => (await import('./version/command.ts')).versionCommand(),
+    version: async () => (await import('./version/command.ts')).versionCommand(),
+  },
 }
 
 /** Returns the declaration of `baton` with all its commands. */

@@ -26,9 +26,9 @@ test.each(['version', '-v'])('baton %s prints the same as baton --version', asyn
   expect(await baton(line)).toEqual(await baton('--version'))
 })
 
-test('baton failover names the commands that cause a failover', async () => {
+test('baton failover points to baton switchover', async () => {
   const { rc, stderr } = await baton('failover nn1 nn2')
-  expect(stderr).toMatch(/unknown command 'failover' .*baton switchover.*baton haadmin -failover/)
+  expect(stderr).toMatch(/unknown command 'failover' .*baton switchover/)
   expect(rc).toBe(1)
 })
 
@@ -66,4 +66,21 @@ describe('subcommands of baton server', () => {
     const { rc, stderr } = await baton('--loglevel WARN server check /none')
     expect([rc, stderr]).toEqual([1, expect.stringMatching(/^baton server check: \/none: /)])
   })
+})
+
+test('baton --help lists every command under a task, and the daily ones first', async () => {
+  const { stdout } = await baton('--help')
+  expect(stdout.match(/^[A-Z][\w ]+:$/gm).slice(0, 2)).toEqual(['Options:', 'Daily work:'])
+  expect(stdout).toMatch(/Daily work:\n {2}status .*\n {2}switchover /)
+  expect(stdout).not.toContain('Commands:')
+})
+
+test.each([
+  ['server start', 'systemctl start baton-server'],
+  ['server start-foreground zoo.cfg', 'baton server <zoo.cfg>'],
+  ['server status', 'baton ensemble'],
+  ['server stop', 'systemctl stop baton-server'],
+  ['zkcli rmr /app', 'try: deleteall'],
+])('baton %s, a habit from ZooKeeper, points to what works', async (line, advice) => {
+  expect(await baton(line)).toMatchObject({ rc: 2, stderr: expect.stringContaining(advice) })
 })

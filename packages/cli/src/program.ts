@@ -8,7 +8,9 @@ import type { GenericOptions } from './shared/command-line/generic-options.ts'
 import type { CliIo } from './shared/io/cli-io.ts'
 
 /** Maps the name of each command to a function that loads its declaration. */
-export type CommandList = Readonly<Record<string, () => Promise<BatonCommand>>>
+type CommandList = Readonly<Record<string, () => Promise<BatonCommand>>>
+/** The commands, by their heading in the help. */
+export type CommandGroups = Readonly<Record<string, CommandList>>
 
 const EXIT_FAILED = 1
 const VERSION_FLAGS: ReadonlySet<string> = new Set(['--version', '-v'])
@@ -17,14 +19,14 @@ const VERSION_FLAGS: ReadonlySet<string> = new Set(['--version', '-v'])
 const NOT_COMMANDS: ReadonlyMap<string, string> = new Map([
   [
     'failover',
-    'use baton switchover [<namenode>], or baton haadmin -failover <from> <to> as in Hadoop',
+    'use baton switchover [<namenode>]',
   ],
 ])
 
 /** Declares `baton` with the named commands, by default with all of them. */
 export async function loadProgram(
-  commands: CommandList,
-  names: readonly string[] = Object.keys(commands),
+  commands: CommandGroups,
+  names: readonly string[] = namesOf(commands),
 ): Promise<BatonCommand> {
   // `parseGenericOptions` parses --conf and -D, because they follow Hadoop's syntax.
   const program = new BatonCommand('baton')
@@ -37,8 +39,7 @@ export async function loadProgram(
     )
     .option('-D <key=value>', 'set a configuration key; takes precedence over the files')
     .helpOption('-h, --help', 'show this text; after a command, show the help of that command')
-    .helpCommand('help [command]', 'show the help of a command')
-    .examples(['baton --conf /etc/hadoop/conf haadmin -getAllServiceState'])
+    .examples(['baton --conf /etc/hadoop/conf status'], ['baton switchover', 'a manual failover'])
     .notes(
       `
 Start scripts for hdfs keep working: --config <dir> means --conf <dir>, and --loglevel <level> is accepted.
@@ -51,16 +52,22 @@ The manual, systemd units, sample configuration and fencing scripts:
 its own codes. Every command exits with 1 if its output cannot be written, as on a full disk.`)
     .usageExitCode(EXIT_FAILED)
     .formatsUsageErrors(message => `error: ${message}\n`)
-  const wanted = Object.entries(commands).filter(([name]) => names.includes(name))
-  for (const command of await Promise.all(wanted.map(([, load]) => load()))) {
-    program.addCommand(command)
+  for (const [heading, group] of Object.entries(commands)) {
+    program.commandsGroup(`${heading}:`)
+    for (const [name, load] of Object.entries(group)) {
+      if (names.includes(name)) program.addCommand(await load())
+    }
   }
-  return program
+  return program.helpCommand('help [command]', 'show the help of a command')
+}
+
+function namesOf(commands: CommandGroups): readonly string[] {
+  return Object.values(commands).flatMap(group => Object.keys(group))
 }
 
 /** Runs a command line and resolves with the exit code of the process. Never rejects. */
 export async function runProgram(
-  commands: CommandList,
+  commands: CommandGroups,
   argv: readonly string[],
   io: CliIo,
 ): Promise<number> {
@@ -68,8 +75,8 @@ export async function runProgram(
     const leading = parseGenericOptions(argv)
     const [name = ''] = leading.rest
     refuseScriptOption(name)
-    if (!Object.hasOwn(commands, name)) {
-      refuseUnknownCommand(leading.rest, Object.keys(commands))
+    if (!namesOf(commands).includes(name)) {
+      refuseUnknownCommand(leading.rest, namesOf(commands))
       const program = await loadProgram(commands, VERSION_FLAGS.has(name) ? [] : undefined)
       // commander accepts `--conf=` and `--`, but the command must not run without its configuration.
       program.hook('preSubcommand', () => {

@@ -19,6 +19,7 @@ import {
   assessQuorum,
   describeQuorum,
   clientAddressText,
+  judgeEnsemble,
   servingIds,
 } from './members.ts'
 import type { Ensemble, Member, QuorumState, ServerAccess } from './members.ts'
@@ -39,8 +40,8 @@ export async function runShow(run: Invocation<Options>): Promise<number> {
     if (readQuorumText(String(data ?? '')) === undefined) return showStandalone(run, reach)
     const ensemble = await askEnsemble(reach, zk)
     printEnsemble(run, ensemble)
-    const { list, members } = ensemble
-    const { hasQuorum, toleratesAnother } = assessQuorum(list, servingIds(members))
+    const { list } = ensemble
+    const { hasQuorum, toleratesAnother } = judgeEnsemble(ensemble)
     // A single voter can survive no failure, so it is as healthy as it can be while it works.
     return toleratesAnother || (hasQuorum && list.voters.size === 1) ? EXIT.ok : EXIT.problem
   })
@@ -79,10 +80,9 @@ export function runReplace(run: Invocation<Options>): Promise<number> {
 
 // The functions below print the members of the ensemble.
 
-function printEnsemble(run: Invocation<Options>, { list, members }: Ensemble): void {
-  const present = servingIds(members)
-  const summary = describeQuorum(list, present)
-  printMembers(run, members, { version: list.version, ...assessQuorum(list, present), summary })
+function printEnsemble(run: Invocation<Options>, ensemble: Ensemble): void {
+  const { list, members } = ensemble
+  printMembers(run, members, { version: list.version, ...judgeEnsemble(ensemble) })
 }
 
 function printMembers(
@@ -109,7 +109,7 @@ function printMembers(
     String(member.sid),
     clientAddressText(member),
     member.votes ? 'votes' : 'observes',
-    member.mode ?? (member.clients === undefined ? 'unknown' : 'down'),
+    member.mode ?? (member.isUnknown ? 'unknown' : 'down'),
     member.problem ?? behindText(behindBy(member, members)),
     softwareText(member.software),
   ])

@@ -1,7 +1,7 @@
 import { formatAddress, parseAddress } from '@baton/runtime'
 import { readQuorumText } from '@baton/server'
 import { expect, test } from 'vitest'
-import { describeQuorum, findClientAddresses } from './members.ts'
+import { describeQuorum, findClientAddresses, judgeEnsemble } from './members.ts'
 
 test.each([
   [3, 3, 'any one of them'],
@@ -65,3 +65,16 @@ test.each([
     expect([...found.values()].map(formatAddress)).toEqual(expected)
   },
 )
+
+test.each([
+  [{ isUnknown: true }, true, 'It is unknown whether it survives another failure'],
+  [{ isSilent: true }, false, 'nothing can be written'],
+])('if two of three servers are %j, hasQuorum is %s', (state, hasQuorum, text) => {
+  const list = readQuorumText(lines(['zk', 'zk', 'zk']))
+  const others = [2, 3].map(sid => ({ sid, votes: true, problem: 'no answer', ...state }))
+  expect(judgeEnsemble({ list, members: [{ sid: 1, votes: true }, ...others] })).toEqual({
+    hasQuorum,
+    toleratesAnother: false,
+    summary: expect.stringContaining(text),
+  })
+})

@@ -22,6 +22,8 @@ export interface Member {
   /** Why the server does not count for a majority, or undefined if it counts. */
   readonly problem: string | undefined
   readonly isSilent?: true
+  /** Present if the server cannot be asked, so that it may well be working. */
+  readonly isUnknown?: true
   readonly software: Software
 }
 
@@ -163,6 +165,7 @@ async function askAt(
   if (clients === undefined) {
     return {
       ...common,
+      isUnknown: true,
       problem: 'unknown address: it serves no clients, or --server does not list it',
     }
   }
@@ -171,7 +174,7 @@ async function askAt(
   const srvr = readSrvr(answer.text)
   const { mode, zxid, software } = srvr
   const problem = PROBLEMS.find(([applies]) => applies(srvr))?.[1]
-  return { ...common, mode, zxid: mode === undefined ? undefined : Number(zxid), problem, software }
+  return { ...common, mode, zxid: mode === undefined ? undefined : Number(zxid), problem, software, ...(srvr.isForbidden && { isUnknown: true }) }
 }
 
 const PROBLEMS: readonly (readonly [(srvr: ReturnType<typeof readSrvr>) => boolean, string])[] = [
@@ -257,4 +260,20 @@ export function describeQuorum(list: QuorumVerifier, present: ReadonlySet<number
   if (!toleratesAnother) return `${are}. If another one fails, nothing can be written.`
   const count = FAILURE_COUNTS.findLast((_, at) => survives(list, present, at + 1))
   return `${are}. The ensemble survives the failure of any ${count} of them.`
+}
+
+/**
+ * Judges an ensemble that has just granted a session, which only a majority can do. Servers that
+ * cannot be asked may be part of that majority, but are not relied on for the next failure.
+ */
+export function judgeEnsemble({ list, members }: Ensemble): QuorumState & { summary: string } {
+  const present = servingIds(members)
+  const known = assessQuorum(list, present)
+  const unknown = members.filter(({ votes, isUnknown }) => votes && isUnknown).map(({ sid }) => sid)
+  if (unknown.length === 0 || !list.containsQuorum(new Set([...present, ...unknown]))) {
+    return { ...known, summary: describeQuorum(list, present) }
+  }
+  const outlook = known.toleratesAnother ? 'It survives' : 'It is unknown whether it survives'
+  const summary = `The ensemble has a majority. ${outlook} another failure. Server ${unknown.join(' and ')} could not be asked, for the reason above.`
+  return { ...known, hasQuorum: true, summary }
 }

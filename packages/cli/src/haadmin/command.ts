@@ -8,11 +8,12 @@ export function haadminCommand(): BatonCommand {
     .examples(
       ['baton haadmin -getAllServiceState'],
       ['baton haadmin -getServiceState nn1 --json'],
-      ['baton haadmin -ns mycluster -failover nn1 nn2'],
       ['baton --conf /etc/hadoop/conf haadmin -checkHealth nn1'],
       ['baton haadmin -help', 'all commands; -help <command> for one of them'],
     )
     .notes(`
+For a manual failover, use baton switchover, which first checks that it can work.
+
 --json works with every command that prints a state.`)
     .exitCodes(`
 0, or 255 for every failure (like hdfs haadmin); 130 if a -failover without controllers was

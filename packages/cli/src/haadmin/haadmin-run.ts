@@ -77,7 +77,7 @@ export async function requireManual(run: HaAdminRun, target: HaTarget): Promise<
 }
 
 /**
- * Returns a hint that suggests `haadmin -failover` after a `-transitionToActive` was refused.
+ * Returns a hint that suggests `baton switchover` after a `-transitionToActive` was refused.
  * Returns '' if the hint does not apply. The NameNode to activate is taken from the command's
  * arguments. `target` may be a different NameNode, so only its nameservice is used.
  */
@@ -87,10 +87,9 @@ function suggestFailover(
 ): string {
   const [to = ''] = args
   const ids = getNameNodeIds(conf, target.nameserviceId)
-  const from = ids.find(id => id !== to)
-  if (command !== '-transitionToActive' || from === undefined || !ids.includes(to)) return ''
+  if (command !== '-transitionToActive' || ids.length < 2 || !ids.includes(to)) return ''
   const ns = nameserviceId === undefined ? '' : `-ns ${nameserviceId} `
-  return `To fail over, run: baton haadmin ${ns}-failover ${from} ${to}\n`
+  return `To fail over, run: baton switchover ${ns}${to}\n`
 }
 
 /**

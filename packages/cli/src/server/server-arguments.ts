@@ -1,4 +1,5 @@
 /** Checks which of its two forms a command line of `baton server` has. */
+import type { Disk } from '@baton/runtime'
 import type { LogLevel } from '@baton/runtime/node'
 import { UsageError } from '../shared/command-line/errors.ts'
 
@@ -90,4 +91,24 @@ export function toServerArguments(
     json,
     level,
   }
+}
+
+/** What to use in place of each command of `zkServer.sh`. */
+const ZK_SERVER_COMMANDS: ReadonlyMap<string, string> = new Map([
+  ['start', 'systemctl start baton-server, or baton server <zoo.cfg> in the foreground'],
+  ['start-foreground', 'baton server <zoo.cfg>'],
+  ['status', 'baton ensemble [--server <host:port>], which shows the leader and its followers'],
+  ['stop', 'systemctl stop baton-server, or Ctrl-C for a server in the foreground'],
+  ['restart', 'systemctl restart baton-server'],
+  ['version', 'baton version'],
+])
+
+/** Throws `UsageError` if `word` is a command of `zkServer.sh`, unless a file has that name. */
+export async function refuseZkServerCommand(disk: Disk, word = ''): Promise<void> {
+  const instead = ZK_SERVER_COMMANDS.get(word)
+  if (instead === undefined) return
+  // The daemon's user often may not look into the directory from which sudo was called.
+  const [found] = await Promise.allSettled([disk.stat(word)])
+  if (found.status === 'fulfilled' && found.value?.isDirectory === false) return
+  throw new UsageError(`baton server has no command "${word}": use ${instead}`)
 }

@@ -19,6 +19,7 @@ import { RestorableServer } from './restorable-server.ts'
 import { serveAdmin } from './server-admin.ts'
 import { startFailure, refinePortError } from './server-errors.ts'
 import {
+  refuseZkServerCommand,
   toServerArguments,
   type OneServerArguments,
   type ServerOptions,
@@ -33,6 +34,7 @@ export async function runServer({
   options,
   ...generic
 }: Invocation<ServerOptions>): Promise<number> {
+  await refuseZkServerCommand(generic.runtime.disk, args[0])
   const given = toServerArguments(args, options, generic.logLevel)
   if (given.kind === 'one') return runOne(io, given, generic.overrides)
   return (await import('./ensemble/run-ensemble.ts')).runEnsemble(io, given)

@@ -41,12 +41,13 @@ import type { Address, Cancel, Connection, Listener } from '@baton/runtime'
 import { discard } from '../election/election-peer.ts'
 import { QuorumCnxnManager, type AbsentPeer } from '../election/quorum-cnxn-manager.ts'
 import { quorumBindAddresses } from '../config/quorum-config.ts'
-import { FastLeaderElection } from '../core/election/fast-leader-election.ts'
+import { EARLY_MS_MAX, FastLeaderElection } from '../core/election/fast-leader-election.ts'
 import { addressesOf } from '../core/membership/quorum-verifier.ts'
 import type { QuorumVerifier } from '../core/membership/quorum-verifier.ts'
 import type { ElectionEffect, ElectionInput } from '../core/election/election-state.ts'
 import type { History } from '../core/zab/inputs-and-effects.ts'
-import { ABSTAINING_ZXID, hasHistory } from '../core/election/vote.ts'
+import { ABSTAINING_ZXID, hasHistory, type Ballot } from '../core/election/vote.ts'
+import { VoteRecord } from '../core/election/vote-record.ts'
 import { formatZxid } from '../core/tree/zxid.ts'
 import { quorumAddressBy } from '../core/membership/list-difference.ts'
 import { FALSE_ALARM_PAUSE_MS, HostTimeoutOffer } from '../core/zab/host-timeout.ts'
@@ -81,6 +82,7 @@ export class QuorumPeer {
   readonly #manager: QuorumCnxnManager
   readonly #earlyLearners = new Set<Connection>()
   readonly #abstaining = new Set<number>()
+  readonly #votes = new VoteRecord()
   readonly #hostTimeout: HostTimeoutOffer
   #hasHeardOfHistory = false
   #role: PeerRole | undefined
@@ -149,6 +151,7 @@ export class QuorumPeer {
         this.#lists.onNotification(from, { ...message, ...heard })
         this.#hasHeardOfHistory ||= heard.hasHistory
         if (this.#lists.isOfOtherEnsemble(from, message)) return
+        this.#recordVote(from, message)
         this.#stepElection({ kind: 'notification', from, message })
       },
       onConnected: sid => this.#stepElection({ kind: 'present', sid }),
@@ -326,8 +329,15 @@ export class QuorumPeer {
   }
 
   #notify({ to, message }: ElectionEffect & { kind: 'notify' }): void {
+    this.#recordVote(this.#context.quorum.myId, message)
     this.#manager.send(to, message)
     if (message.state === 'looking' && this.#lists.all.voters.has(to)) this.#manager.awaitAnswer(to)
+  }
+
+  #recordVote(voter: number, ballot: Ballot): void {
+    const { voters } = this.#lists.all
+    if (!voters.has(voter) || !voters.has(ballot.leader)) return
+    this.#votes.add(voter, ballot, this.#context.runtime.clock.now())
   }
 
   #onElectionLinkDown(sid: number, fault: string | undefined): void {
@@ -380,7 +390,8 @@ export class QuorumPeer {
       hostTimeoutOffer: () => this.#hostTimeout.termsAt(this.#context.runtime.clock.now()),
       onUnreachable: sids => this.#hostTimeout.onAlarm(sids, this.#context.runtime.clock.now()),
     }
-    logger.info({ state, leader: vote.leader, founding }, 'elected')
+    const explanation = this.#votes.close(this.#election.state, this.#lookingSinceMs - EARLY_MS_MAX)
+    logger.info({ state, leader: vote.leader, founding, ...explanation }, 'elected')
     if (state === 'leading') {
       const role = new Leading(this.#context, begin, reason => this.#endRole(reason, role))
       this.#role = role

@@ -41,10 +41,10 @@ test('each server of a local test ensemble gets a myid file and a zoo.cfg with t
   const config = parseZooCfg(await text('server4/zoo.cfg'), 'zoo.cfg')
   expect(config.dataDir).toBe(`${directory}/server4/data`)
   expect(config.quorum?.verifier.text.split('\n')).toEqual([
-    'server.1=127.0.0.1:2888:3888:participant',
-    'server.2=127.0.0.1:2889:3889:participant',
-    'server.3=127.0.0.1:2890:3890:participant',
-    'server.4=127.0.0.1:2891:3891:observer',
+    'server.1=127.0.0.1:2888:3888:participant;127.0.0.1:2181',
+    'server.2=127.0.0.1:2889:3889:participant;127.0.0.1:2182',
+    'server.3=127.0.0.1:2890:3890:participant;127.0.0.1:2183',
+    'server.4=127.0.0.1:2891:3891:observer;127.0.0.1:2184',
     'version=0',
   ])
   expect(config.warnings).toEqual([])

@@ -110,7 +110,7 @@ function memberConfig(
     ...peers.map(
       peer =>
         `server.${peer.id}=${HOST}:${peer.quorumPort}:${peer.electionPort}` +
-        `:${peer.observer ? 'observer' : 'participant'}`,
+        `:${peer.observer ? 'observer' : 'participant'};${formatAddress(peer.clientAddress)}`,
     ),
     '',
   ].join('\n')

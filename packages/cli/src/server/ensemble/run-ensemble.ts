@@ -149,6 +149,7 @@ function servingText(connectString: string, servers: readonly Server[]): string 
     ),
     'Try:',
     `  baton zkcli -server ${connectString} create /greeting hello`,
+    `  baton ensemble --server ${connectString}`,
     `  kill -9 ${leader?.pid}   # the ${leader?.mode}: the others continue`,
     `  baton server ${leader?.directory}/zoo.cfg   # starts it again`,
     'Ctrl-C stops all servers that were started here. The next start with this directory uses their data.',

@@ -65,11 +65,17 @@ export function readCommand([name = '', ...rest]: readonly string[]): Command {
   }
 }
 
+/** The commands of older releases of ZooKeeper, and their replacements. */
+const REPLACED: ReadonlyMap<string, string> = new Map([
+  ['rmr', 'deleteall'],
+  ['ls2', 'ls -s'],
+])
+
 function findCommand(name: string): CommandRow {
   const row = Object.hasOwn(COMMANDS, name) ? COMMANDS[name] : undefined
   if (row !== undefined) return row
   const names = Object.keys(COMMANDS)
-  const meant = names.find(known => known.startsWith(name)) ?? nearest(name, names)
+  const meant = REPLACED.get(name) ?? names.find(known => known.startsWith(name)) ?? nearest(name, names)
   throw new ArgumentError(`Command not found: ${name} (try: ${meant ?? 'help'})`)
 }
 

@@ -437,7 +437,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     says: `nn1 is active, but cannot write. No standby can take over: 1 of 3 JournalNodes are available`,
     finding: 'critical journal-majority JournalNodes',
     advice: /^start them: systemctl start baton-journalnode on jn2/,
-    never: /haadmin -failover before that: .* both would shut down/,
+    never: /fail over before that: .* both would shut down/,
   },
 
   // Errors: HDFS is available, but would not survive the next failure.

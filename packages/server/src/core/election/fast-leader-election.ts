@@ -69,7 +69,7 @@ const ROUND_MAX = 2 ** 48
  * A ballot that arrived before this server began its election is ignored after this time. That is
  * harmless, because a sender that is still looking repeats its ballot.
  */
-const EARLY_MS_MAX = 1_000
+export const EARLY_MS_MAX = 1_000
 const NEVER = Number.POSITIVE_INFINITY
 const LOOK_AGAIN: readonly ElectionEffect[] = [{ kind: 'lookAgain' }]
 

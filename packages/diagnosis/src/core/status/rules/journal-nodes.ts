@@ -191,7 +191,7 @@ function lostMajority(view: View): Found {
     ...(active.length > 0 &&
       view.isNewWriterRefused && {
         never:
-          'use haadmin -failover before that: the old and the new active NameNode both' +
+          'fail over before that: the old and the new active NameNode both' +
           ' need that majority, and both would shut down',
       }),
   }

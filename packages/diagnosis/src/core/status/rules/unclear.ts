@@ -153,7 +153,7 @@ export const NOTICE_RULES: readonly Rule[] = [
               about: nameservice,
               why: 'there is no automatic failover: dfs.ha.automatic-failover.enabled is not true',
               remedy:
-                'fail over by hand with baton haadmin -failover, or set up controllers: "First start" in deploy/install.md',
+                'for a manual failover, baton switchover makes the checks and prints the command. To set up controllers: "First start" in deploy/install.md',
             },
           ],
   },
