@@ -143,6 +143,7 @@ test.each([
     { [NAME_DIR]: '@/old/dfs/name', [`${NAME_DIR}.mycluster.nn2`]: '@/new' },
     [],
   ],
+  ['the key is set twice, first under its old name', { 'dfs.name.dir': '@/old/dfs/name', [NAME_DIR]: '@/new' }, [`error ${NAME_DIR}`]],
   ['no key keeps the namespace out of /tmp', {}, [`notice ${NAME_DIR}`]],
 ])('baton check says whether the storage stays in use if %s', async (_, keys, expected) => {
   for (const kind of ['name', 'data']) {
@@ -152,7 +153,7 @@ test.each([
   const xml = Object.entries({ ...keys, 'dfs.ha.namenode.id': 'nn1' })
     .map(([key, value]) => `<property><name>${key}</name><value>${value}</value></property>`)
     .join('')
-  edit('nn1/core-site.xml', '<configuration>', `$&${xml.replaceAll('@', root)}`)
+  edit('nn1/hdfs-site.xml', '<configuration>', `$&${xml.replaceAll('@', root)}`)
   const { stdout } = await run(['check', '--offline', '--json', '--conf', join(root, 'nn1')])
   const found = JSON.parse(stdout).findings.filter(({ rule }) => rule.includes('-directory-'))
   expect(found.map(({ severity, key }) => `${severity} ${key}`)).toEqual(expected)

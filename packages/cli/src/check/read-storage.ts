@@ -5,13 +5,15 @@ import { ConfigurationError, getNameServiceIds } from '@baton/hadoop'
 import type { Configuration, Identity } from '@baton/hadoop'
 import { DiskError, NetworkError, type Disk } from '@baton/runtime'
 import type { CliIo } from '../shared/io/cli-io.ts'
+import { list } from './readable-files.ts'
 import { findOwnNameNodes } from './try-daemons.ts'
 
 export async function readStorage(io: CliIo, conf: Configuration): Promise<StorageFacts> {
   const { disk } = await io.runtime()
   const contents = new Map<string, Content>()
+  const tmpDefaults = (await list('/tmp')).filter(name => /^hadoop-[\w.@-]+$/.test(name)).map(name => `/tmp/${name}`)
   try {
-    const storages = listStorages(conf, await findNameNodes(io, conf))
+    const storages = listStorages(conf, await findNameNodes(io, conf), tmpDefaults)
     for (const path of storages.flatMap(({ used, unused }) => [...used, ...unused])) {
       contents.set(path, await readContent(disk, path))
     }

@@ -96,6 +96,13 @@ export class Configuration {
     return this.#entries.get(currentName(key))?.value
   }
 
+  /** Returns the value of a key and all values that later properties have replaced, as written. */
+  getAllRaw(key: string): readonly string[] {
+    const values: string[] = []
+    for (let one = this.#entries.get(currentName(key)); one; one = one.earlier) values.push(one.value)
+    return values
+  }
+
   getTrimmed(key: string): string | undefined {
     const value = this.get(key)
     return value === undefined ? undefined : javaTrim(value)

@@ -31,6 +31,8 @@ export interface ConfigurationEntry {
   readonly source: string
   /** The origin without the name of such a key. */
   readonly file?: string
+  /** The entry that this property of a file has replaced. */
+  readonly earlier?: ConfigurationEntry | undefined
 }
 
 export const INCLUDE_DEPTH_MAX = 16
@@ -208,8 +210,9 @@ class ConfigurationLoader {
   }
 
   #set(key: string, value: string, final: string | undefined, at: IncludePosition): void {
-    if (final === undefined) this.entries.set(key, { value, source: at.path })
-    else if (this.entries.get(key)?.value !== value) {
+    const earlier = this.entries.get(key)
+    if (final === undefined) this.entries.set(key, { value, source: at.path, earlier })
+    else if (earlier?.value !== value) {
       this.#warn({ text: `${key} (${at.path}): ignored, since ${final} marks the key as final` })
     }
   }

@@ -2,7 +2,7 @@
  * Finds keys that hide the existing data of a NameNode or a DataNode. The daemon would start with
  * an empty directory, and Hadoop's own error then suggests a format.
  */
-import { effectiveKey, hadoopDefault, localPath, suffixed } from '@baton/hadoop'
+import { effectiveKey, localPath, suffixed } from '@baton/hadoop'
 import type { Configuration, Identity } from '@baton/hadoop'
 import type { Found, Rule } from './findings.ts'
 import { about, isSet } from './name-nodes.ts'
@@ -34,14 +34,18 @@ export interface StorageFacts {
   readonly contents: ReadonlyMap<string, Content>
 }
 
-/** Lists the storage of a DataNode and of `nameNodes`. Throws `ConfigurationError`. */
+/**
+ * Lists the storage of a DataNode and of `nameNodes`. The default of `hadoop.tmp.dir` depends on the
+ * daemon's user, so `tmpDefaults` has those of all users. Throws `ConfigurationError`.
+ */
 export function listStorages(
   conf: Configuration,
   nameNodes: readonly Identity[],
+  tmpDefaults: readonly string[],
 ): readonly Storage[] {
   const all = [
-    ...nameNodes.map(identity => storageOf(conf, 'NameNode', identity)),
-    storageOf(conf, 'DataNode', { nameserviceId: '', namenodeId: '' }),
+    ...nameNodes.map(identity => storageOf(conf, 'NameNode', identity, tmpDefaults)),
+    storageOf(conf, 'DataNode', { nameserviceId: '', namenodeId: '' }, tmpDefaults),
   ]
   const used = new Set(all.flatMap(one => one.used))
   return all.map(one => ({ ...one, unused: one.unused.filter(path => !used.has(path)) }))
@@ -51,20 +55,21 @@ function storageOf(
   conf: Configuration,
   daemon: Storage['daemon'],
   { nameserviceId, namenodeId }: Identity,
+  tmpDefaults: readonly string[],
 ): Storage {
   const { key: plain, below, ofOldSamples } = DAEMONS[daemon]
   const own = effectiveKey(conf, plain, nameserviceId, namenodeId)
   const key = isSet(conf, own) || !isSet(conf, TMP_DIR) ? own : TMP_DIR
   const expand = (value: string) => directoriesOf(conf.with([[plain, value]]), plain)
-  const byDefault = expand(`\${${TMP_DIR}}/${below}`)
-  // The default has the name of the daemon's user, who may not be the one that runs this check.
-  const inTmp = expand(`${hadoopDefault(TMP_DIR)}/${below},/tmp/hadoop-hdfs/${below}`)
+  const inTmp = (root: string) => expand(`${root}/${below}`)
+  const used = isSet(conf, own) ? directoriesOf(conf, own) : inTmp(`\${${TMP_DIR}}`)
+  const ofUsers = tmpDefaults.flatMap(inTmp)
   if (!isSet(conf, key)) {
-    return { daemon, key, used: inTmp, unused: [`/var/lib/hadoop/${ofOldSamples}`] }
+    return { daemon, key, used: [...used, ...ofUsers], unused: [`/var/lib/hadoop/${ofOldSamples}`] }
   }
-  const byKeys = [suffixed(plain, nameserviceId), plain].flatMap(one => directoriesOf(conf, one))
-  const used = key === TMP_DIR ? byDefault : directoriesOf(conf, key)
-  return { daemon, key, used, unused: [...new Set([...byKeys, ...byDefault, ...inTmp])] }
+  const values = [own, suffixed(plain, nameserviceId), plain].flatMap(one => conf.getAllRaw(one))
+  const unused = [...values.flatMap(expand), ...conf.getAllRaw(TMP_DIR).flatMap(inTmp), ...ofUsers]
+  return { daemon, key, used, unused: [...new Set(unused)] }
 }
 
 /** Leaves out the entries whose place only the daemon knows, such as relative paths. */
@@ -104,7 +109,7 @@ export const STORAGE_RULES: readonly Rule<StorageFacts>[] = [
         .map(({ key }) => {
           const why = 'is not set, so the namespace is stored below /tmp, which a reboot may empty'
           const remedy =
-            'set it before the first start. If the NameNode has data, stop it and copy its directory to the new place first'
+            'set it before the first start. If the NameNode has data, stop it and move its directory to the new place first'
           return about(conf, key, why, remedy)
         }),
   },
@@ -124,7 +129,8 @@ function findHidden(
     const why = `${isSet(conf, key) ? 'hides' : 'is not set, and its default hides'} ${hidden}, which ${state}. The ${daemon} would use ${used[0]}, which has no data`
     const remedy =
       content === 'data'
-        ? `do not format. Set ${key === TMP_DIR ? DAEMONS[daemon].key : key} to the directory with the data, or move that directory away if it is obsolete`
+        ? `do not format. If ${used[0]} has had data, mount its disk. If ${hidden} is a leftover, move it away, because a start from an old copy loses files.` +
+          ` Only if the ${daemon} has used it until now, set ${key === TMP_DIR ? DAEMONS[daemon].key : key} to it`
         : `run the check as the user of the ${daemon}`
     return about(conf, key, why, remedy)
   })

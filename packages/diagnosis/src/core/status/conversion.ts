@@ -5,7 +5,7 @@
  * A silent NameNode may have data, so no advice formats one. A damaged cluster can look like an
  * unfinished one, so each command has `-nonInteractive`, with which it refuses to replace any data.
  */
-import { causeOf, hostOf, isRefused, valueOf } from './answers.ts'
+import { causeOf, hostOf, isRefused, reportOf, valueOf } from './answers.ts'
 import type { NameNodeFacts } from './facts.ts'
 import { runsInPods } from './pods.ts'
 import { adviseStarts } from './rules/members.ts'
@@ -15,7 +15,7 @@ import type { View } from './view.ts'
 /** The advice for site files that define no pair of NameNodes. */
 export const ADVICE_WITHOUT_HA =
   'to set up a standby, run baton init HOST1 HOST2 HOST3 on the host of the NameNode, which is HOST1.' +
-  ' It writes new files and prints the steps, but changes nothing: deploy/convert.md'
+  ' It writes new files and prints the steps, but changes nothing: deploy/convert.md. If you have run it, continue with its steps.txt'
 
 const SHARE_EDITS = 'hdfs namenode -initializeSharedEdits -nonInteractive'
 
@@ -63,9 +63,10 @@ function adviseOnSingleNameNode(view: View, { id, host }: NameNodeFacts): string
   )
 }
 
-/** True if nothing shows that a NameNode has ever been active in this nameservice. */
+/** True if the coordination service answers, and nothing shows that a NameNode was ever active. */
 function mayBeUnused({ active, electionState, lastActive }: View): boolean {
-  return active.length === 0 && electionState?.breadcrumb === undefined && lastActive === undefined
+  if (electionState === undefined || electionState.breadcrumb !== undefined) return false
+  return active.length === 0 && lastActive === undefined
 }
 
 /** True if all JournalNodes are blank, and may always have been. */
@@ -81,18 +82,18 @@ export function adviseOnBlankJournal(view: View): string {
     ' dfs.journalnode.edits.dir names another directory: correct that, and do not format'
   if (!awaitsFirstEdits(view)) return onLoss
   return (
-    `${onLoss}. If you are converting a single NameNode: "step convert" of baton init on its host, or by hand, stop it and run` +
+    `${onLoss}. Only for a NameNode that has never had a standby: "step convert" of baton init on its host, or by hand, stop it, back up its directories, and run` +
     ` ${SHARE_EDITS}. For a new cluster, continue with "First start" in deploy/install.md`
   )
 }
 
 /** Returns the next step if the journal exists, but no controller seems to have run yet. */
 export function adviseFirstStart(view: View): string | undefined {
-  const { journalNodes, nameNodes, electionState } = view
+  const { journalNodes, nameNodes } = view
   // Copying the edits of a single NameNode takes the first epoch.
   const isNew = journalNodes?.every(({ answer }) => (valueOf(answer)?.epoch ?? Infinity) <= 1)
   const noneRuns = nameNodes.every(({ controller }) => controller && isRefused(controller.answer))
-  if (!isNew || !noneRuns || !electionState || !mayBeUnused(view) || runsInPods(view)) return
+  if (!isNew || !noneRuns || !mayBeUnused(view) || runsInPods(view)) return
   return (
     'correct the problems below, first for the NameNode that has the namespace.' +
     ' With baton init, "step convert" on its host does that, or "step start" in a new cluster'
@@ -106,7 +107,8 @@ export function adviseFirstStart(view: View): string | undefined {
 export function adviseBootstrap(view: View, node: NameNodeFacts): string {
   const { id, host, controller, startCommand } = node
   const isSetUp = startCommand !== undefined || (controller && !isRefused(controller.answer))
-  if (view.active.length !== 1 || isSetUp) return ''
+  const wasActive = view.nameNodes.some(one => reportOf(one.controller)?.lastFailover?.from === id)
+  if (view.active.length !== 1 || isSetUp || wasActive) return ''
   return (
     `if ${id} has never run: "step standby" of baton init on ${host}, or by hand,` +
     ' hdfs namenode -bootstrapStandby -nonInteractive before you start it. Otherwise, '

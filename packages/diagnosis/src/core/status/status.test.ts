@@ -147,14 +147,14 @@ const single = { ...notStarted('nn1'), status: { kind: 'withheld', cause: 'witho
 const [BLANK, COPIED] = [tell(null), tell({ ...held, epoch: 1 })]
 
 /** Returns the status of a cluster whose second NameNode has never run. */
-function duringConversion(first, answers, breadcrumb?: string) {
+function duringConversion(first, answers, asked = tell({ isFormatted: true, pauses: [] })) {
   return buildStatus({
     ...well,
     nameNodes: [first, notStarted('nn2')],
     journalNodes: answers.map((answer, at) => {
       return { ...journalNode(at + 1, answer), sharesHostWith: [`nn${at + 1}`] }
     }),
-    ...(first !== nn1 && { election: tell({ isFormatted: true, breadcrumb, pauses: [] }) }),
+    ...(first !== nn1 && { election: asked }),
   })
 }
 
@@ -178,9 +178,10 @@ test('a NameNode that runs without HA is no outage', () => {
 
 test.each([
   ['one JournalNode has edits', [BLANK, BLANK, COPIED], undefined],
-  ['a NameNode has been active', [BLANK, BLANK, BLANK], 'nn2'],
-])('no advice starts or initializes blank JournalNodes if %s', (_, answers, breadcrumb) => {
-  const { findings } = duringConversion(notStarted('nn1'), answers, breadcrumb)
+  ['a NameNode has been active', [BLANK, BLANK, BLANK], tell(election)],
+  ['the coordination service is down', [BLANK, BLANK, BLANK], silent],
+])('no advice starts or initializes blank JournalNodes if %s', (_, answers, asked) => {
+  const { findings } = duringConversion(notStarted('nn1'), answers, asked)
   const found = findings.find(({ about }) => about === 'JournalNodes')
   expect(found?.remedy).toMatch(/^they are running.* do not format$/)
 })
