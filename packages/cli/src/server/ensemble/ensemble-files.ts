@@ -2,8 +2,8 @@
  * Creates the files of a local test ensemble: `DIR/server1/zoo.cfg`, `DIR/server1/data/myid` and so
  * on. Existing files are kept, even if edited, provided that they match the requested ensemble.
  */
-import { formatAddress, replaceFile, type Address, type Disk } from '@baton/runtime'
-import { readZooCfg, type ServerConfig } from '@baton/server'
+import { formatAddress, readFile, replaceFile, type Address, type Disk } from '@baton/runtime'
+import { parseMyId, readZooCfg, type ServerConfig } from '@baton/server'
 
 export interface Member {
   readonly id: number
@@ -42,6 +42,7 @@ export class EnsembleError extends Error {
 
 const HOST = '127.0.0.1'
 const CLIENT_PORT = 2181
+const MYID_BYTES_MAX = 1024
 /**
  * The distance of a server's quorum and election ports from its client port. With the default
  * client port 2181, these offsets give the usual ports 2888 and 3888.
@@ -63,6 +64,7 @@ export async function prepareEnsemble(
   const members: PreparedMember[] = []
   for (const planned of plan) {
     await writeMissing(disk, planned, plan)
+    await checkMyId(disk, planned)
     const config = await readZooCfg(disk, planned.file)
     checkMember(config, planned, asked)
     members.push({ ...planned, clientAddress: config.clientAddress, config })
@@ -148,7 +150,7 @@ async function knownClientPort(disk: Disk, asked: EnsembleAsked): Promise<number
   if (asked.clientPort !== undefined || (await disk.stat(file)) === undefined) {
     return asked.clientPort ?? CLIENT_PORT
   }
-  return (await readZooCfg(disk, file)).clientAddress.port
+  return (await readZooCfg(disk, file, { isCopy: true })).clientAddress.port
 }
 
 /**
@@ -165,6 +167,16 @@ async function refuseOthers(disk: Disk, asked: EnsembleAsked, count: number): Pr
   )
 }
 
+/** Without this check, a wrong id would be reported as a conflict between two client ports. */
+async function checkMyId(disk: Disk, { id, file }: Member): Promise<void> {
+  const config = await readZooCfg(disk, file, { isCopy: true })
+  const path = `${config.dataDir}/myid`
+  const bytes = await readFile(disk, path, MYID_BYTES_MAX)
+  // Reading zoo.cfg for a start reports a missing file.
+  const found = bytes === undefined ? id : parseMyId(bytes, path, config)
+  if (found !== id) throw new EnsembleError(`${path} says ${found}, expected ${id}`)
+}
+
 function checkMember(config: ServerConfig, planned: Member, asked: EnsembleAsked): void {
   const { quorum } = config
   const voters = quorum?.verifier.voters.size ?? 0
@@ -174,11 +186,6 @@ function checkMember(config: ServerConfig, planned: Member, asked: EnsembleAsked
       `${planned.file} belongs to an ensemble of ${voters} servers and ${observers} observers,` +
         ` but ${asked.votersCount} and ${asked.observersCount} were requested; request the existing` +
         ' numbers, or choose another directory',
-    )
-  }
-  if (quorum?.myId !== planned.id) {
-    throw new EnsembleError(
-      `${planned.directory}/data/myid says ${quorum?.myId}, expected ${planned.id}`,
     )
   }
   const { clientPort } = asked
