@@ -24,7 +24,7 @@ const COMMANDS: CommandGroups = {
     drill: async () => (await import('./drill/command.ts')).drillCommand(),
     'client-config': async () => (await import('./client-config/command.ts')).clientConfigCommand(),
   },
-  'Daemons': {
+  Daemons: {
     zkfc: async () => (await import('./zkfc/command.ts')).zkfcCommand(),
     journalnode: async () => (await import('./journalnode/command.ts')).journalnodeCommand(),
     server: async () => (await import('./server/command.ts')).serverCommand(),
@@ -34,7 +34,7 @@ const COMMANDS: CommandGroups = {
     haadmin: async () => (await import('./haadmin/command.ts')).haadminCommand(),
     journal: async () => (await import('./journal/command.ts')).journalCommand(),
     'reference-namenode': async () =>
-    (await import('./reference-namenode/command.ts')).referenceNamenodeCommand(),
+      (await import('./reference-namenode/command.ts')).referenceNamenodeCommand(),
   },
   'Tools for the coordination service': {
     zkcli: async () => (await import('./zkcli/command.ts')).zkcliCommand(),
@@ -44,7 +44,7 @@ const COMMANDS: CommandGroups = {
   },
   'About this program': {
     completion: async () =>
-    (await import('./completion/command.ts')).completionCommand(declareProgram),
+      (await import('./completion/command.ts')).completionCommand(declareProgram),
     version: async () => (await import('./version/command.ts')).versionCommand(),
   },
 }

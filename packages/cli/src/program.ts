@@ -17,10 +17,7 @@ const VERSION_FLAGS: ReadonlySet<string> = new Set(['--version', '-v'])
 
 /** Advice for words that people try as a command, although no command has a similar name. */
 const NOT_COMMANDS: ReadonlyMap<string, string> = new Map([
-  [
-    'failover',
-    'use baton switchover [<namenode>]',
-  ],
+  ['failover', 'use baton switchover [<namenode>]'],
 ])
 
 /** Declares `baton` with the named commands, by default with all of them. */

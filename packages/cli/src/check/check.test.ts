@@ -143,7 +143,11 @@ test.each([
     { [NAME_DIR]: '@/old/dfs/name', [`${NAME_DIR}.mycluster.nn2`]: '@/new' },
     [],
   ],
-  ['the key is set twice, first under its old name', { 'dfs.name.dir': '@/old/dfs/name', [NAME_DIR]: '@/new' }, [`error ${NAME_DIR}`]],
+  [
+    'the key is set twice, first under its old name',
+    { 'dfs.name.dir': '@/old/dfs/name', [NAME_DIR]: '@/new' },
+    [`error ${NAME_DIR}`],
+  ],
   ['no key keeps the namespace out of /tmp', {}, [`notice ${NAME_DIR}`]],
 ])('baton check says whether the storage stays in use if %s', async (_, keys, expected) => {
   for (const kind of ['name', 'data']) {

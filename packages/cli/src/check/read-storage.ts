@@ -11,7 +11,9 @@ import { findOwnNameNodes } from './try-daemons.ts'
 export async function readStorage(io: CliIo, conf: Configuration): Promise<StorageFacts> {
   const { disk } = await io.runtime()
   const contents = new Map<string, Content>()
-  const tmpDefaults = (await list('/tmp')).filter(name => /^hadoop-[\w.@-]+$/.test(name)).map(name => `/tmp/${name}`)
+  const tmpDefaults = (await list('/tmp'))
+    .filter(name => /^hadoop-[\w.@-]+$/.test(name))
+    .map(name => `/tmp/${name}`)
   try {
     const storages = listStorages(conf, await findNameNodes(io, conf), tmpDefaults)
     for (const path of storages.flatMap(({ used, unused }) => [...used, ...unused])) {

@@ -174,7 +174,14 @@ async function askAt(
   const srvr = readSrvr(answer.text)
   const { mode, zxid, software } = srvr
   const problem = PROBLEMS.find(([applies]) => applies(srvr))?.[1]
-  return { ...common, mode, zxid: mode === undefined ? undefined : Number(zxid), problem, software, ...(srvr.isForbidden && { isUnknown: true }) }
+  return {
+    ...common,
+    mode,
+    zxid: mode === undefined ? undefined : Number(zxid),
+    problem,
+    software,
+    ...(srvr.isForbidden && { isUnknown: true }),
+  }
 }
 
 const PROBLEMS: readonly (readonly [(srvr: ReturnType<typeof readSrvr>) => boolean, string])[] = [

@@ -1,4 +1,8 @@
-import { ADVICE_WITHOUT_HA, NameserviceWatch, type NameserviceStatus } from '@baton/diagnosis/status'
+import {
+  ADVICE_WITHOUT_HA,
+  NameserviceWatch,
+  type NameserviceStatus,
+} from '@baton/diagnosis/status'
 import {
   ConfigurationError,
   getNameNodeIds,

@@ -158,7 +158,8 @@ export class NameserviceWatch {
       const key = `dfs.ha.namenodes.${nameservice}`
       const misspelt = misspeltNameService(conf, nameservice)
       throw new ConfigurationError([
-        misspelt ?? conf.explain(key, `there is no failover without two NameNodes; ${ADVICE_WITHOUT_HA}`),
+        misspelt ??
+          conf.explain(key, `there is no failover without two NameNodes; ${ADVICE_WITHOUT_HA}`),
       ])
     }
     const targets = await Promise.all(

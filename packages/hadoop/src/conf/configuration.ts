@@ -99,7 +99,8 @@ export class Configuration {
   /** Returns the value of a key and all values that later properties have replaced, as written. */
   getAllRaw(key: string): readonly string[] {
     const values: string[] = []
-    for (let one = this.#entries.get(currentName(key)); one; one = one.earlier) values.push(one.value)
+    for (let one = this.#entries.get(currentName(key)); one; one = one.earlier)
+      values.push(one.value)
     return values
   }
 

@@ -146,7 +146,11 @@ describe('the check of a shell method', () => {
     const methods = `${method}\nshell(/bin/true, sudo /opt/second.sh $source_host)`
     const { found, ran } = await withChecks(methods, `${method} => ${check}`)
     expect(ran).toEqual([])
-    expect(found[0]).toMatchObject({ isUntried: true, isCheckRefused: true, text: expect.stringContaining('is refused') })
+    expect(found[0]).toMatchObject({
+      isUntried: true,
+      isCheckRefused: true,
+      text: expect.stringContaining('is refused'),
+    })
     expect(found[0].text).not.toContain('hidden')
   })
 

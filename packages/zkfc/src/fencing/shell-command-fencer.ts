@@ -186,7 +186,11 @@ export class ShellCommandFencer implements FenceMethod {
     if (check?.ok)
       return { ...(await this.#runCheck(check.value, target, signal, onOutput)), limitMs }
     const why = check?.reason ?? "no line repeats this method exactly, followed by '=> CHECK'"
-    return { ...untried(`in ${SHELL_CHECKS.key}, ${why}`), ...(check && { isCheckRefused: true }), limitMs }
+    return {
+      ...untried(`in ${SHELL_CHECKS.key}, ${why}`),
+      ...(check && { isCheckRefused: true }),
+      limitMs,
+    }
   }
 
   /** Finds out whether the command's program can be executed, and which limit its file declares. */

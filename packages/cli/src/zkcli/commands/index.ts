@@ -75,7 +75,8 @@ function findCommand(name: string): CommandRow {
   const row = Object.hasOwn(COMMANDS, name) ? COMMANDS[name] : undefined
   if (row !== undefined) return row
   const names = Object.keys(COMMANDS)
-  const meant = REPLACED.get(name) ?? names.find(known => known.startsWith(name)) ?? nearest(name, names)
+  const meant =
+    REPLACED.get(name) ?? names.find(known => known.startsWith(name)) ?? nearest(name, names)
   throw new ArgumentError(`Command not found: ${name} (try: ${meant ?? 'help'})`)
 }
 

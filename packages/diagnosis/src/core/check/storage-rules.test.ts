@@ -13,7 +13,11 @@ test.each([
   [{}, { '/var/lib/hadoop/name': 'data' }, 'name-directory-hidden'],
 ])('with the keys %j and the directories %j, baton check finds %s', (keys, disk, rule) => {
   const conf = Configuration.fromEntries(Object.entries(keys))
-  const storages = listStorages(conf, [{ nameserviceId: 'ns', namenodeId: 'nn1' }], ['/tmp/hadoop-hdfs'])
+  const storages = listStorages(
+    conf,
+    [{ nameserviceId: 'ns', namenodeId: 'nn1' }],
+    ['/tmp/hadoop-hdfs'],
+  )
   const paths = storages.flatMap(({ used, unused }) => [...used, ...unused])
   const contents = new Map(paths.map(path => [path, disk[path] ?? 'nothing']))
   expect(applyRules(STORAGE_RULES, { conf, storages, contents })[0]?.rule).toBe(rule)

@@ -124,10 +124,7 @@ const saysNobody = ({ verdict }: NameserviceStatus): boolean =>
 
 /** Pairs of a warning, and the advice that must not stand on the same screen without a condition. */
 const FORBIDDEN = [
-  [
-    /^fail over(?: before|,| or)/,
-    /^(?!once ).*baton (?:switchover|haadmin -failover)/,
-  ],
+  [/^fail over(?: before|,| or)/, /^(?!once ).*baton (?:switchover|haadmin -failover)/],
   [/^kill or restart anything on another host/, /on (?:nn|zk|jn)[23]: (?:kill|systemctl)/],
   [/^(?:stop|restart) (?!a working|the active NameNode)/, /systemctl restart/],
 ] as const

@@ -730,7 +730,10 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
   },
   'fencing a standby would fail, and its controller has no lease': {
     differs: {
-      nameNodes: [nn1, nameNode('nn2', 'standby', { fencing: wouldNotFence, ...told('nn2', noLease) })],
+      nameNodes: [
+        nn1,
+        nameNode('nn2', 'standby', { fencing: wouldNotFence, ...told('nn2', noLease) }),
+      ],
     },
     outcome: 'ready',
     says: SERVES,
@@ -739,7 +742,14 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
   },
   'a controller refuses the check of a fencing method': {
     differs: {
-      nameNodes: [nn1, nameNode('nn2', 'standby', provenBy({ outcome: 'partly', isUntried: true, isCheckRefused: true }))],
+      nameNodes: [
+        nn1,
+        nameNode(
+          'nn2',
+          'standby',
+          provenBy({ outcome: 'partly', isUntried: true, isCheckRefused: true }),
+        ),
+      ],
     },
     outcome: 'ready',
     says: SERVES,

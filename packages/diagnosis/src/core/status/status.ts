@@ -12,7 +12,15 @@ import type {
 } from '@baton/zkfc'
 import { listRecentActions } from './actions.ts'
 import type { Answer, JournalFault, LastActive, NameNodeFacts, NameserviceFacts } from './facts.ts'
-import { causeOf, pickBestProof, collectProofs, isBusy, isLate, valueOf, whyNot } from './answers.ts'
+import {
+  causeOf,
+  pickBestProof,
+  collectProofs,
+  isBusy,
+  isLate,
+  valueOf,
+  whyNot,
+} from './answers.ts'
 import { markConsequences } from './consequences.ts'
 import { collectFindings } from './findings.ts'
 import { predictLostMajority, type HostLoss } from './host-loss.ts'
@@ -250,7 +258,12 @@ function fencingStatus({ nameNodes }: View, id: string): FencingStatus | null {
   if (outcome === undefined) return null
   const isUntried = outcome === 'partly' && best.some(proof => proof.isUntried)
   const isCheckRefused = isUntried && proofs.some(proof => proof.isCheckRefused)
-  return { outcome, ageMs: maxOf(best.map(({ ageMs }) => ageMs)), ...(isUntried && { isUntried }), ...(isCheckRefused && { isCheckRefused }) }
+  return {
+    outcome,
+    ageMs: maxOf(best.map(({ ageMs }) => ageMs)),
+    ...(isUntried && { isUntried }),
+    ...(isCheckRefused && { isCheckRefused }),
+  }
 }
 
 function isNone(problem: Answer<string>): boolean | null {

@@ -23,7 +23,12 @@ export class VoteRecord {
 
   /** Explains the election that has just ended, from the ballots since `sinceMs`, and forgets them. */
   close(
-    { proposal: winner, round, own, mayLead }: Pick<ElectionState, 'proposal' | 'round' | 'own' | 'mayLead'>,
+    {
+      proposal: winner,
+      round,
+      own,
+      mayLead,
+    }: Pick<ElectionState, 'proposal' | 'round' | 'own' | 'mayLead'>,
     sinceMs: number,
   ): Explanation {
     const counts = ([, { ballot, atMs }]: [number, Entry]): boolean =>
@@ -57,7 +62,8 @@ function explainWin(winner: Vote | undefined, ranked: readonly Vote[]): string {
   const rival = ranked.find(one => one !== winner)
   if (rival === undefined) return 'has a quorum, and no voter has proposed a better candidate'
   const other = `server ${rival.leader}`
-  if (isLaterVote(rival, winner)) return `has a quorum, and ${other} was late, is gone or may not lead`
+  if (isLaterVote(rival, winner))
+    return `has a quorum, and ${other} was late, is gone or may not lead`
   if (winner.peerEpoch > rival.peerEpoch) return `has a later currentEpoch than ${other}`
   if (winner.zxid > rival.zxid) return `has a later zxid than ${other}`
   return `has the same currentEpoch and zxid as ${other}, and the higher id`

@@ -36,7 +36,10 @@ export function adviseOnSilence(view: View, node: NameNodeFacts): string {
     if (instead !== undefined && pod === undefined) return adviseBootstrap(view, node) + instead
     // A NameNode opens its web port first, and its RPC port when it has loaded the namespace.
     if (causeOf(lastTxid) !== 'starting') {
-      return instead ?? `${adviseBootstrap(view, node)}on ${host}: ${start}. If it exits again, check its log`
+      return (
+        instead ??
+        `${adviseBootstrap(view, node)}on ${host}: ${start}. If it exits again, check its log`
+      )
     }
     const log = pod ? commandForLog(view, 'namenode', [host]) : `Its log on ${host}`
     return `wait: its web port answers, so it is probably loading its namespace. ${log} shows the progress`
