@@ -93,6 +93,8 @@ test('baton ensemble distinguishes servers on one host whose server.N lines have
   const ensemble = await Ensemble.start({ directory, servers: servers('bbb'), teardown })
   const show = async (server: string) => run([...BATON, 'ensemble', '--server', server])
   expect((await show(ensemble.connectString)).text).toMatch(/3 of 3 voting servers are up/)
+  const [first] = ensemble.connectString.split(',')
+  expect((await show(first)).text).toMatch(/has a majority.* Server 2 and 3 could not be asked/)
   const leader = await ensemble.leader()
   await leader.kill()
   await ensemble.leader()

@@ -10,7 +10,7 @@ test('bash completes commands, their arguments and options', async () => {
     const ask = `${script}\n${line}; _baton; echo "\${COMPREPLY[@]}"`
     return execaSync('bash', ['-c', ask]).stdout.split(' ')
   }
-  expect(complete('baton', 'zk')).toEqual(['zkcli', 'zkfc'])
+  expect(complete('baton', 'zk')).toEqual(['zkfc', 'zkcli'])
   expect(complete('baton', '--conf', 'conf', 'haadmin', '-failo')).toEqual(['-failover'])
   expect(complete('baton', 'haadmin', '-transitionToS')).toEqual(['-transitionToStandby'])
   expect(complete('baton', 'zkcli', '-server', 'h:1', 'getA')).toEqual([

@@ -64,7 +64,12 @@ async function queryMembers(access: ServerAccess, config: string): Promise<Ensem
   const addresses = await findClientAddresses(servers, access.named, address =>
     readConfigFrom(access, address),
   )
-  const members = servers.map(server => askMember(access, server, addresses.get(server.sid)))
+  // If the user has named all servers, one that was not found at any of those addresses is down.
+  const areAllNamed = access.named.length >= servers.length
+  const members = servers.map(async (server): Promise<Member> => {
+    const member = await askMember(access, server, addresses.get(server.sid))
+    return member.clients === undefined && !areAllNamed ? { ...member, isUnknown: true } : member
+  })
   return { list, members: await Promise.all(members) }
 }
 
@@ -165,7 +170,6 @@ async function askAt(
   if (clients === undefined) {
     return {
       ...common,
-      isUnknown: true,
       problem: 'unknown address: it serves no clients, or --server does not list it',
     }
   }
