@@ -726,7 +726,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     outcome: 'ready',
     says: SERVES,
     finding: 'warning fencing-method-fails fencing of nn2',
-    advice: /^correct this cause\. If it is already gone/,
+    advice: /^correct this cause.* is already gone/,
   },
   'fencing a standby would fail, and its controller has no lease': {
     differs: {

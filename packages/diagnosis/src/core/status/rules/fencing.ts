@@ -223,7 +223,7 @@ function fencing(view: View, node: NameNodeFacts): FencingFaults {
             ...about,
             why: `${why}. ${spare}`,
             remedy: isLast
-              ? 'correct this cause. If it is already gone, this warning ends with the next rehearsal'
+              ? 'correct this cause, or dfs.ha.fencing.methods (no restart is needed). If the cause is already gone, this warning ends with the next rehearsal'
               : 'correct this method too, or remove it from dfs.ha.fencing.methods',
           },
     ),
