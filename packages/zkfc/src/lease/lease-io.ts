@@ -29,6 +29,8 @@ export interface LeaseIoOptions {
 }
 
 const RELOAD_MS = 5000
+/** SIGSTOP is repeated 40 times in a lease, so this suffices for a NameNode with 10,000 threads. */
+const THREADS_PER_SIGNAL = 256
 const FILE_BYTES_MAX = 64 * 1024
 
 /** Performs the I/O for `core/lease/lease-keeper.ts`: requests, signals and the lease file. */
@@ -115,7 +117,7 @@ export class LeaseIo {
 
   signal(identity: ProcessIdentity, signal: LeaseSignal): void {
     const { processes, step } = this.#options
-    const wasStopped = signal === 'stop' && processes.isStopped(identity)
+    const wasStopped = signal === 'stop' && processes.isStopped(identity, THREADS_PER_SIGNAL)
     const sent = processes.signal(identity, signal)
     step({ kind: 'signalled', signal, outcome: wasStopped && sent === 'done' ? 'stopped' : sent })
   }

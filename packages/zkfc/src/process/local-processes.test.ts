@@ -308,6 +308,20 @@ describe('freezing the NameNode process with SIGSTOP', () => {
     expect(scan.isStopped(IDENTITY)).toBe(isStopped)
   })
 
+  test.each([
+    ['a debugger holds all threads', 'ttttt', [false, false, true, true]],
+    ['a debugger has left the last thread running', 'ttttS', [false, false, false, false]],
+    ['a debugger has left a thread in a disk wait', 'ttDtt', [false, false, false, false]],
+    ['the first threads wait for a disk', 'DDTDD', [false, true, true, true]],
+  ])('isStopped spreads its reads over several calls if %s', (_what, states, results) => {
+    const threads = states.split('').map((state, index) => thread(100 + index, state))
+    const scan = new ProcessScan(world(Object.assign({}, ...threads)))
+    const check = () => results.map(() => scan.isStopped(IDENTITY, 2))
+    expect(check()).toEqual(results)
+    scan.signal(IDENTITY, 'continue')
+    expect(check(), 'in the next freeze').toEqual(results)
+  })
+
   test('an ordinary process of the same user can be frozen', () => {
     expect(new ProcessScan(world()).whyCannotFreeze(IDENTITY)).toBeUndefined()
   })

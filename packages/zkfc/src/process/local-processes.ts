@@ -10,7 +10,6 @@ import {
   hasSignal,
   ifReadable,
   ifReadableNow,
-  ifThere,
   isMissing,
   numbersOf,
   parseStat,
@@ -18,6 +17,7 @@ import {
 import type { ProcessSignal, ProcReader, ProcStat } from './proc-files.ts'
 import { ProcessSampler } from './process-sampler.ts'
 import type { DumpJavaThreads, JavaDump, ProcessSample } from './process-sampler.ts'
+import { StopCheck, threadStateNow } from './stop-check.ts'
 import {
   countJournalConnections,
   hasAbandonedCalls,
@@ -87,9 +87,10 @@ export interface LocalProcesses {
    * True if all threads of the process are stopped and cannot run user code until SIGCONT. A thread
    * that waits for a disk counts as stopped if the kernel will stop it when the wait ends. The
    * result may still be false just after SIGSTOP, because threads need a moment to stop. It is also
-   * false if the process has exited.
+   * false if the process has exited. If a debugger holds more than `threadsMax` threads, it takes
+   * several calls to see them all, and the result is false until then.
    */
-  isStopped(identity: ProcessIdentity): boolean
+  isStopped(identity: ProcessIdentity, threadsMax?: number): boolean
   /**
    * Returns a message that says why SIGSTOP or SIGKILL would not work on the process, and how to
    * fix that. Returns undefined if the signals will work.
@@ -115,12 +116,10 @@ export interface LocalProcesses {
 /** A scan of /proc gives up after this many processes or file descriptors. */
 const PROCESSES_MAX = 50_000
 const DESCRIPTORS_MAX = 2_000_000
-const THREADS_CHECKED_MIN = 64
 const BOOT_ID = '/proc/sys/kernel/random/boot_id'
 /** The flag `PF_EXITING`, which marks a thread that has begun to exit. */
 const EXITING = 0x4
 const SIGKILL = 9
-const SIGSTOP = 19
 const TCP_TABLES = ['/proc/net/tcp', '/proc/net/tcp6'] as const
 
 /** The LISTEN sockets of each requested port. */
@@ -141,6 +140,7 @@ export class ProcessScan implements LocalProcesses {
   readonly #sampler: ProcessSampler
   /** The process that was found last, and the inodes of its listening sockets. */
   #owner: { readonly identity: ProcessIdentity; readonly inodes: readonly string[] } | undefined
+  #stopCheck: StopCheck | undefined
 
   constructor(proc: ProcReader, dumpJavaThreads: DumpJavaThreads) {
     this.#proc = proc
@@ -230,6 +230,8 @@ export class ProcessScan implements LocalProcesses {
   }
 
   signal(identity: ProcessIdentity, signal: ProcessSignal): 'done' | 'gone' | 'refused' {
+    // What was seen of the threads during one freeze says nothing about the next.
+    if (signal === 'continue') this.#stopCheck = undefined
     const found = this.#findNow(identity)
     if (typeof found === 'string') return found
     if (signal !== 'probe' && this.#whySignalsMiss(identity.pid) !== undefined) return 'refused'
@@ -243,36 +245,11 @@ export class ProcessScan implements LocalProcesses {
     }
   }
 
-  isStopped(identity: ProcessIdentity): boolean {
+  isStopped(identity: ProcessIdentity, threadsMax = Infinity): boolean {
     if (typeof this.#findNow(identity) === 'string') return false
-    const states = ifReadableNow(() => this.#threadStatesNow(identity.pid)) ?? []
-    if (states.length === 0 || !states.every(state => 'TtD'.includes(state))) return false
-    // Once one thread has stopped for SIGSTOP (state T), the kernel has marked all others to stop
-    // too. That does not hold for a thread that a debugger has stopped (state t).
-    if (states.includes('T') || !states.includes('D')) return true
-    // A thread in a disk wait (D) has not handled the pending SIGSTOP yet. That is safe only if it
-    // is the only thread, because any other thread could wake up and continue.
-    const status = this.#statusNow(identity.pid)
-    return states.length === 1 && hasSignal('ShdPnd', SIGSTOP, status)
-  }
-
-  /**
-   * The state letters of the threads that have not ended. Reading thousands would block the
-   * controller, so the list ends early once it has a thread that decides the matter: one that has
-   * stopped the whole group (T), or one that is not stopped.
-   */
-  #threadStatesNow(pid: number): readonly string[] {
-    const states: string[] = []
-    let isDecided = false
-    for (const thread of this.#proc.listNow(`/proc/${pid}/task`)) {
-      const stat = ifThere(() => this.#proc.readNow(`/proc/${pid}/task/${thread}/stat`))
-      const state = stat === undefined ? 'X' : (parseStat(stat)?.state ?? 'unknown')
-      if (state === 'Z' || state === 'X') continue
-      states.push(state)
-      isDecided ||= state !== 't' && state !== 'D'
-      if (isDecided && states.length >= THREADS_CHECKED_MIN) break
-    }
-    return states
+    const { pid } = identity
+    if (this.#stopCheck?.pid !== pid) this.#stopCheck = new StopCheck(this.#proc, pid)
+    return ifReadableNow(() => this.#stopCheck?.isStopped(threadsMax)) ?? false
   }
 
   whyCannotFreeze(identity: ProcessIdentity): string | undefined {
@@ -296,13 +273,9 @@ export class ProcessScan implements LocalProcesses {
     // `NSpid` lists one pid for each PID namespace, from the namespace that /proc belongs to down
     // to that of the process. More than one pid for this process means that /proc belongs to an
     // outer namespace, so its pids are not valid for kill().
-    if (numbersOf('NSpid', this.#statusNow('self')).length > 1) return FREEZE_PROBLEMS.foreignProc
+    const status = ifReadableNow(() => this.#proc.readNow('/proc/self/status')) ?? ''
+    if (numbersOf('NSpid', status).length > 1) return FREEZE_PROBLEMS.foreignProc
     return pid === 1 ? FREEZE_PROBLEMS.processOne : undefined
-  }
-
-  /** The text of `/proc/PID/status`, or an empty text if it cannot be read. */
-  #statusNow(pid: number | 'self'): string {
-    return ifReadableNow(() => this.#proc.readNow(`/proc/${pid}/status`)) ?? ''
   }
 
   /** Reads the stat of the process. Returns `gone` if it has exited or its pid has been reused. */
@@ -312,8 +285,10 @@ export class ProcessScan implements LocalProcesses {
       if (stat === undefined) return 'refused'
       const isSameBoot = this.#proc.readNow(BOOT_ID).trim() === bootId
       if (!isSameBoot || stat.startTicks !== startTicks) return 'gone'
+      if (stat.state !== 'Z') return stat
       // A process that has exited stays in /proc until its parent collects the exit code.
-      return stat.state === 'Z' && this.#threadStatesNow(pid).length === 0 ? 'gone' : stat
+      const hasEnded = (thread: string) => threadStateNow(this.#proc, pid, thread) === undefined
+      return this.#proc.listNow(`/proc/${pid}/task`).every(hasEnded) ? 'gone' : stat
     } catch (error) {
       if (codeOf(error) === undefined) throw error
       return isMissing(error) ? 'gone' : 'refused'
