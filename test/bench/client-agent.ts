@@ -1,5 +1,4 @@
 /** Measures what `baton client-agent` costs on a host with many connections to a NameNode. */
-import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ClientProtocol, implement, IpcServer } from '@baton/hadoop'
@@ -55,17 +54,10 @@ async function measure(teardown: Teardown, socketCount: number): Promise<string>
   await until('the application has connected', () => application.log.includes('connected'))
   const agent = await startClientAgent(teardown, { onHost, configuration: path, logs: path })
   await sleep(WARM_UP_MS)
-  const [cpuBeforeMs, requestsBefore] = [cpuMs(agent.pid), requestCount]
+  const [cpuBeforeMs, requestsBefore] = [agent.cpuMs(), requestCount]
   await sleep(MEASURED_MS)
-  const share = (100 * (cpuMs(agent.pid) - cpuBeforeMs)) / MEASURED_MS
+  const share = (100 * (agent.cpuMs() - cpuBeforeMs)) / MEASURED_MS
   const rate = (1000 * (requestCount - requestsBefore)) / MEASURED_MS
   const megabytes = Math.round(agent.residentBytes() / 1e6)
   return `${socketCount} | ${share.toFixed(2)} % | ${rate.toFixed(2)} | ${megabytes} MB`
-}
-
-/** Returns the processor time of all threads of a process, including the time in the kernel. */
-function cpuMs(pid: number): number {
-  return readdirSync(`/proc/${pid}/task`)
-    .map(task => Number.parseInt(readFileSync(`/proc/${pid}/task/${task}/schedstat`, 'utf8')))
-    .reduce((sum, nanoseconds) => sum + nanoseconds / 1e6, 0)
 }

@@ -9,6 +9,7 @@ import { benchClient, CLIENT_FIGURES } from './client.ts'
 import { benchEnsemble, ENSEMBLE_FIGURES } from './ensemble.ts'
 import { benchFailover, FAILOVER_FIGURES } from './failover.ts'
 import { benchJournal, JOURNAL_FIGURES } from './journal.ts'
+import { benchLarge, LARGE_FIGURES } from './large/large.ts'
 import { benchSecured, SECURED_FIGURES } from './secured.ts'
 import { benchWaiting, WAITING_FIGURES } from './waiting.ts'
 
@@ -63,6 +64,29 @@ bench('client-agent', SOCKET_COUNTS, benchClientAgent, 1).description(
 bench('failover', FAILOVER_FIGURES, benchFailover, 10).description(
   'controllers that are restarted, stopped or queried, beside real NameNodes',
 )
+
+function dataNodeCount(text) {
+  if (wholeNumber(text) >= 3) return Number(text)
+  throw new InvalidArgumentError('Each block has three replicas, so the number must be 3 or more.')
+}
+
+bench('large', LARGE_FIGURES, benchLarge, 1, wholeNumber)
+  .description('controllers beside NameNodes of production size; needs root and 8 GB of memory')
+  .option('--files <count>', 'files with one block each', wholeNumber, 2_000_000)
+  .option('--datanodes <count>', 'simulated DataNodes', dataNodeCount, 2000)
+  .option('--clients <count>', 'simulated clients with one connection each', wholeNumber, 15_000)
+  .option('--rest-seconds <count>', 'how long the share of a core is measured', positiveNumber, 40)
+  .option(
+    '--controllers <kind,...>',
+    'the controllers to measure, in this order',
+    someOf(CONTROLLERS),
+    CONTROLLERS.toReversed(),
+  )
+  .option(
+    '--results <file>',
+    'each result is appended to this file, and is not measured again; --runs 0 only prints them',
+    join(tmpdir(), `baton-large-${Date.now()}.jsonl`),
+  )
 
 bench('waiting', WAITING_FIGURES, benchWaiting, 21).description(
   'clients that wait for each answer, also against minimal programs in Node and C; needs cc',

@@ -1,4 +1,4 @@
-import { closeSync, openSync, readFileSync } from 'node:fs'
+import { closeSync, openSync, readdirSync, readFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { execa } from 'execa'
@@ -138,6 +138,14 @@ export class Child {
     const code = await Promise.race([this.exited, sleep(withinMs, undefined, { ref: false })])
     if (code === undefined) await this.kill()
     return this.exited
+  }
+
+  /** Returns the processor time of the living threads, including their time in the kernel. */
+  cpuMs(): number {
+    const folder = `/proc/${this.pid}/task`
+    return readdirSync(folder)
+      .map(task => Number.parseInt(readFileSync(`${folder}/${task}/schedstat`, 'utf8'), 10))
+      .reduce((sum, nanoseconds) => sum + nanoseconds / 1e6, 0)
   }
 
   /** Returns the resident memory in bytes, as the kernel reports it. */

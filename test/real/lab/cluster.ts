@@ -63,8 +63,10 @@ export class Cluster {
     program: readonly string[],
     setup: Setup,
     specialOf: (hosts: Hosts) => Special | Promise<Special>,
+    diskMegabytes?: number,
   ): Promise<Cluster> {
-    const hosts = await Hosts.create(teardown, setup, join(program[1], '../../../../..'))
+    const checkout = join(program[1], '../../../../..')
+    const hosts = await Hosts.create(teardown, setup, checkout, diskMegabytes)
     const site = { hosts, setup, special: await specialOf(hosts), run: 0 }
     await writeSecrets(hosts, setup.kerberos !== 'none' || setup.web === 'https')
     writeSiteFiles(site)
@@ -224,6 +226,7 @@ export class Cluster {
         this.bean(host, bean).catch((error: unknown) => ({ FSState: String(error) }))
       const { FSState } = await read('FSNamesystemState')
       if (FSState !== 'Operational') return `the state of ${id} is ${FSState}`
+      if (this.#site.special.simulatedDataNodes !== undefined) continue
       // After a cut, TCP may hold back the DataNodes' reports of new blocks for many seconds.
       const { LiveNodes = '{}' } = await read('NameNodeInfo')
       const heard = Object.values(JSON.parse(LiveNodes)).filter(one => one.lastContact <= 3)

@@ -96,7 +96,7 @@ export function daemonsOf(site: Site, baton: readonly string[], controllers: Con
     ]
   })
 
-  const dataNodes = [
+  const dataNodes = special.simulatedDataNodes ?? [
     ...java(hosts, DATA_NODE_HOST, 'DataNodes'),
     hosts.name(DATA_NODE_HOST),
     ...DATA_NODES.map(name => join(hosts.disk(DATA_NODE_HOST), name)),
@@ -149,7 +149,9 @@ export async function emptyCoordinationData(hosts: Hosts): Promise<void> {
 function formatted({ special }: Site, nameservice: string): string {
   const { formatClass, javaFlags = [] } = special
   const command = hadoopJava(formatClass ?? MAIN.nn, formatClass ? javaFlags : [], [])
-  const version = createHash('sha256').update(command.slice(-2).join()).digest('hex').slice(0, 12)
+  const properties = formatClass ? javaFlags.filter(flag => flag.startsWith('-D')) : []
+  const inputs = [...command.slice(-2), ...properties]
+  const version = createHash('sha256').update(inputs.join()).digest('hex').slice(0, 12)
   const folder = cached(`lab-${nameservice}-${version}`, aside => {
     const args = ['-D', `dfs.namenode.name.dir=file://${aside}/name`, '-format', '-clusterId', 'c1']
     const isolated = ['-nu', 'sh', '-ec', 'ip link set lo up; hostname localhost; exec "$@"', 'sh']

@@ -25,6 +25,8 @@ export interface Special {
   /** The programs in `test/real/peers/java` that replace the NameNode and `namenode -format`. */
   readonly nameNodeClass?: string
   readonly formatClass?: string
+  /** The command that replaces the DataNodes. A NameNode's safe mode must wait for all of them. */
+  readonly simulatedDataNodes?: readonly string[]
 }
 
 /** Everything from which the files and the commands of one run follow. */

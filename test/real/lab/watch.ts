@@ -94,7 +94,7 @@ export class Watch {
 }
 
 /** For `unshare --fork`, this looks at the child. */
-function isStopped(pid: number): boolean {
+export function isStopped(pid: number): boolean {
   const isWrapper = readProc(`${pid}/comm`) === 'unshare\n'
   const inner = isWrapper ? Number.parseInt(readProc(`${pid}/task/${pid}/children`), 10) : pid
   return /^State:\s+T/m.test(readProc(`${inner}/status`))
