@@ -50,6 +50,7 @@ export async function run(argv: readonly string[], options: RunOptions = {}): Pr
     onSignal: () => () => {},
     onQuit: () => {},
     reportReady: () => {},
+    saveMemory: async () => {},
     ...options.io,
   }
   const rc = await main(argv, io)

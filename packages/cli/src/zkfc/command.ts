@@ -22,9 +22,10 @@ for its own NameNode; 5 automatic failover is not enabled; 6 ZooKeeper is unreac
 restarts the controller, except after 3, 4 and 5, which need a correction. If every start ends at once
 with 1, the unit gives up after some minutes.`)
     .runsWithJavaSyntax(
-      async () => {
+      async () => async (io, generic) => {
+        await io.saveMemory()
         const { runZkfcCommand } = await import('./zkfc.ts')
-        return (io, generic) => runZkfcCommand(io, withLogLevelKey(generic))
+        return runZkfcCommand(io, withLogLevelKey(generic))
       },
       async () => ['-formatZK', '-force', '-nonInteractive', '-help'],
     )

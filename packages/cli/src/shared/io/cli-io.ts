@@ -72,6 +72,8 @@ export interface CliIo {
   readonly onQuit: (report: (processSummary: string) => void) => void
   /** Tells the service manager, if there is one, that the daemon has finished its start. */
   readonly reportReady: () => void
+  /** Gives up speed for memory. A daemon with little work calls this before it loads its code. */
+  readonly saveMemory: () => Promise<void>
 }
 
 /** Identifies this process, and checks for other processes on the same machine. */

@@ -90,6 +90,7 @@ export function nodeIo(onStopSignal: () => void = () => {}): CliIo {
       }
     },
     onQuit: report => void (reportState = report),
+    saveMemory: async () => (await import('./save-memory.ts')).saveMemory(),
     reportReady: () => {
       try {
         writeReadyFile()

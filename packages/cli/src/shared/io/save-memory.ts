@@ -1,0 +1,18 @@
+import { setFlagsFromString } from 'node:v8'
+
+/**
+ * The flags are set here and not in a systemd unit, so that they hold however the process is started,
+ * and so that no fencing script inherits them. V8 reads each of them anew whenever it needs it.
+ */
+const V8_FLAGS = [
+  // The young generation keeps its size. `--max-semi-space-size` would have no effect after the start.
+  '--semi-space-growth-factor=1',
+  // The optimizing compilers take 14 MB on Node 24, and a process that mostly waits gains little.
+  '--no-turbofan',
+  '--no-maglev',
+]
+
+/** Implements `CliIo.saveMemory`. */
+export function saveMemory(): void {
+  setFlagsFromString(V8_FLAGS.join(' '))
+}
