@@ -1,4 +1,5 @@
 /** Finds out from a NameNode's JMX beans how many DataNodes send it heartbeats. */
+import { sleep } from '@baton/runtime'
 import { DATANODE_KEYS } from '../conf/index.ts'
 import type { Configuration } from '../conf/index.ts'
 import { nameNodeAttribute } from './jmx.ts'
@@ -21,6 +22,8 @@ export interface DataNodeContact {
  * it is read only to confirm that most of them are stale.
  */
 const LISTED_COUNT_MAX = 200
+/** Parsing a list of thousands at once would block a controller, so timers run after each piece. */
+const PIECE_BYTES_MIN = 700 * LISTED_COUNT_MAX
 /**
  * By default, a NameNode declares a silent DataNode dead after this time, and copies its blocks. So
  * a DataNode that fell silent this long before the last one is not needed any more.
@@ -95,19 +98,37 @@ async function fetchList(
   attribute: 'LiveNodes' | 'DeadNodes',
 ): Promise<readonly ListedDataNode[] | undefined> {
   const text = await fetchText(web, nameNodeAttribute('NameNodeInfo', attribute))
+  const pieces = splitList(String(text))
+  const all: ListedDataNode[] = []
   try {
-    const nodes = JSON.parse(String(text)) as Record<
-      string,
-      { lastContact?: unknown; adminState?: unknown } | null
-    > | null
-    if (nodes === null) return undefined
-    return Object.entries(nodes).map(([name, node]) => ({
-      name,
-      silentMs: Number(node?.lastContact) * 1000,
-      isRetired: RETIRED.has(node?.adminState),
-    }))
+    for (const piece of pieces) {
+      if (pieces.length > 1) await sleep(web.access.clock, 0)
+      const nodes = JSON.parse(piece) as Record<
+        string,
+        { lastContact?: unknown; adminState?: unknown } | null
+      > | null
+      if (nodes === null) return undefined
+      for (const [name, node] of Object.entries(nodes)) {
+        const silentMs = Number(node?.lastContact) * 1000
+        all.push({ name, silentMs, isRetired: RETIRED.has(node?.adminState) })
+      }
+    }
+    return all
   } catch (error) {
     if (error instanceof SyntaxError) return undefined
     throw error
+  }
+}
+
+/** Splits a JSON object into smaller ones, at the commas before keys of the form `HOST:PORT`. */
+function splitList(text: string): readonly string[] {
+  const comma = /,"[^"]+:\d+":\{/g
+  const pieces: string[] = []
+  for (let from = 0, brace = ''; ; brace = '{') {
+    comma.lastIndex = from + PIECE_BYTES_MIN
+    const end = comma.exec(text)?.index
+    if (end === undefined) return [...pieces, `${brace}${text.slice(from)}`]
+    pieces.push(`${brace}${text.slice(from, end)}}`)
+    from = end + 1
   }
 }

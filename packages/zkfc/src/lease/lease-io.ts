@@ -29,7 +29,7 @@ export interface LeaseIoOptions {
 }
 
 const RELOAD_MS = 5000
-/** SIGSTOP is repeated 40 times in a lease, so this suffices for a NameNode with 10,000 threads. */
+/** SIGSTOP is repeated 40 times in a lease, in which time up to 10,000 threads can be checked. */
 const THREADS_PER_SIGNAL = 256
 const FILE_BYTES_MAX = 64 * 1024
 

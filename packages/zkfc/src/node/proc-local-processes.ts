@@ -61,6 +61,8 @@ async function* pieces(path: string): AsyncIterable<string> {
 }
 
 async function* descriptors(folder: string): AsyncIterable<readonly Descriptor[]> {
+  // A search reads the folders of thousands of processes, and most have less than one batch.
+  await nextTurn()
   const entries = opendirSync(folder, { bufferSize: DESCRIPTORS_PER_TURN })
   try {
     let batch: Descriptor[] = []

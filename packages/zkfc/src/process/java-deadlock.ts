@@ -4,7 +4,7 @@
  * threads of a plugin, do not keep the NameNode from serving clients.
  */
 export function deadlockIn(dump: string): readonly string[] {
-  const [all = '', ...found] = dump.split(/^Found (?:one|\d+) Java-level deadlocks?:$/m)
+  const [all = '', ...found] = dump.split(/\nFound (?:one|\d+) Java-level deadlocks?:$/m)
   const parts = found.map(text => text.split('Java stack information for the threads')[0] ?? '')
   const names = parts.flatMap(cycleIn)
   if (names.length === 0) return []
@@ -28,6 +28,10 @@ function cycleIn(text: string): readonly string[] {
 }
 
 const REQUEST = /^IPC Server handler /
+const RELEASED = /- waiting on <0x[0-9a-f]+/g
+const LOCKED = /- locked <0x[0-9a-f]+/g
+
+const addressIn = (line: string): string => line.slice(line.indexOf('0x'))
 
 interface JavaThread {
   readonly name: string
@@ -37,12 +41,12 @@ interface JavaThread {
 }
 
 function threadsIn(dump: string): readonly JavaThread[] {
-  return dump.split(/^(?=")/m).map(text => {
+  return dump.split('\n"').map(text => {
     // A thread in `Object.wait` has released that monitor, although the dump shows it as locked.
-    const released = matches(text, /- waiting on <(0x[0-9a-f]+)>/g)
-    const locked = matches(text, /- locked <(0x[0-9a-f]+)>/g)
+    const released = text.match(RELEASED)?.map(addressIn) ?? []
+    const locked = text.match(LOCKED)?.map(addressIn) ?? []
     return {
-      name: /^"(.*)" /.exec(text)?.[1] ?? '',
+      name: /^"?(.*)" /.exec(text)?.[1] ?? '',
       waitsFor: /- (?:waiting to lock|parking to wait for) +<(0x[0-9a-f]+)>/.exec(text)?.[1],
       holds: locked.filter(lock => !released.includes(lock)),
     }

@@ -247,8 +247,9 @@ export class ProcessScan implements LocalProcesses {
 
   isStopped(identity: ProcessIdentity, threadsMax = Infinity): boolean {
     if (typeof this.#findNow(identity) === 'string') return false
-    const { pid } = identity
-    if (this.#stopCheck?.pid !== pid) this.#stopCheck = new StopCheck(this.#proc, pid)
+    if (this.#stopCheck === undefined || !isSameProcess(identity, this.#stopCheck.identity)) {
+      this.#stopCheck = new StopCheck(this.#proc, identity)
+    }
     return ifReadableNow(() => this.#stopCheck?.isStopped(threadsMax)) ?? false
   }
 

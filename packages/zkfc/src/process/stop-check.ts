@@ -1,3 +1,4 @@
+import type { ProcessIdentity } from '../core/inputs-and-effects.ts'
 import { hasSignal, ifThere, parseStat } from './proc-files.ts'
 import type { ProcReader } from './proc-files.ts'
 
@@ -18,22 +19,25 @@ export function threadStateNow(proc: ProcReader, pid: number, thread: string): s
  * Usually one thread decides the matter: it runs, or it has stopped for SIGSTOP (state T), and then the
  * kernel has marked all others to stop too. A thread that a debugger holds (t) or that waits for a disk
  * (D) says nothing about the others. If a check sees only those, the next one continues after them.
+ * So a single thread that the debugger resumes is noticed some checks later. That delays no signal,
+ * because SIGSTOP is repeated whatever the result is.
  */
 export class StopCheck {
-  readonly pid: number
+  readonly identity: ProcessIdentity
   readonly #proc: ProcReader
   #firstIndex = 0
   /** The threads that were seen held by a debugger or ended, since one was last seen otherwise. */
   readonly #held = new Set<string>()
 
-  constructor(proc: ProcReader, pid: number) {
+  constructor(proc: ProcReader, identity: ProcessIdentity) {
     this.#proc = proc
-    this.pid = pid
+    this.identity = identity
   }
 
   /** Implements `LocalProcesses.isStopped`, but throws if a file cannot be read. */
   isStopped(threadsMax: number): boolean {
-    const threads = this.#proc.listNow(`/proc/${this.pid}/task`)
+    const { pid } = this.identity
+    const threads = this.#proc.listNow(`/proc/${pid}/task`)
     const first = this.#firstIndex % threads.length
     const chosen = [...threads.slice(first), ...threads.slice(0, first)].slice(0, threadsMax)
     const states = this.#read(chosen)
@@ -45,7 +49,7 @@ export class StopCheck {
     // A thread in a disk wait has not handled the pending SIGSTOP yet. That is safe only if it is the
     // only thread, because any other thread could wake up and continue.
     const isOnly = states.length === 1 && chosen.length === threads.length
-    return isOnly && hasSignal('ShdPnd', SIGSTOP, this.#proc.readNow(`/proc/${this.pid}/status`))
+    return isOnly && hasSignal('ShdPnd', SIGSTOP, this.#proc.readNow(`/proc/${pid}/status`))
   }
 
   /** Returns the states of the threads that have not ended, as far as they are needed. */
@@ -53,7 +57,7 @@ export class StopCheck {
     const states: string[] = []
     let isDecided = false
     for (const thread of threads) {
-      const state = threadStateNow(this.#proc, this.pid, thread)
+      const state = threadStateNow(this.#proc, this.identity.pid, thread)
       if (state === undefined || state === 't') this.#held.add(thread)
       else this.#held.clear()
       if (state === undefined) continue

@@ -10,7 +10,11 @@ const COUNT = 300
 const STALE_MS = 30_000
 const { network } = createNodeRuntime()
 /** The clock stands still, so that no request times out on a busy machine. */
-const clock = { now: () => 0, after: () => () => {} }
+const clock = { now: () => 0, after(delayMs: number, run: () => void) {
+    if (delayMs === 0) setImmediate(run)
+    return () => {}
+  },
+}
 
 /** Serves the beans of a NameNode whose DataNodes have all been silent for two minutes. */
 async function nameNode(id: string, countedStale: number, more: object = {}): Promise<FactSource> {
@@ -43,6 +47,14 @@ test('the DataNodes that a NameNode has lost include the dead ones, unless they 
   })
   const { own } = await fetchServingFacts(active, [], STALE_MS)
   expect(own.dataNodes?.lostNames).toEqual(['stale', 'dead'])
+})
+
+test('a list of thousands of DataNodes is read completely, whatever their fields contain', async () => {
+  const names = Array.from({ length: 2000 }, (_, at) => `dn${at}:9866`)
+  const node = { lastContact: 1, location: '},"rack:1":{'.repeat(20), disks: { a: {}, b: {} } }
+  const LiveNodes = JSON.stringify(Object.fromEntries(names.map(name => [name, node])))
+  const { own } = await fetchServingFacts(await nameNode('nn1', COUNT, { LiveNodes }), [], STALE_MS)
+  expect(own.dataNodes?.heardNames).toEqual(names)
 })
 
 test.each([
