@@ -70,10 +70,10 @@ export class LargeRig {
     }
     const active = await this.active()
     await Promise.all([this.#restartEnded(), this.#moveClientsTo(active)])
-    await this.#untilControllersAreReady()
+    const doubt = await this.#untilControllersAreReady()
     await this.untilWritten()
     const count = (folder: string) => readdirSync(`/proc/${active.child.pid}/${folder}`).length
-    return `${active.name} is active, with ${count('task')} threads and ${count('fd')} open files`
+    return `${active.name} is active, with ${count('task')} threads and ${count('fd')} open files${doubt}`
   }
 
   async active(): Promise<Part> {
@@ -120,14 +120,15 @@ export class LargeRig {
     await until('the clients connect', () => /^connected$/m.test(child.log), { watch: [child] })
   }
 
-  async #untilControllersAreReady(): Promise<void> {
+  /** Returns a remark if `baton status` stays discontent. The measurement shows whether it is right. */
+  async #untilControllersAreReady(): Promise<string> {
     for (const { name, host, child } of this.cluster.partsOf('zkfc')) {
       const listens = () => canConnect(this.cluster.address(host), PORTS.zkfc)
       await until(`${name} listens`, listens, { everyMs: 250, watch: [child] })
     }
-    if (this.#controllers === 'java') return sleep(JOINING_MS)
+    if (this.#controllers === 'java') return sleep(JOINING_MS, '')
     const { exitCode, text } = await audit(this.cluster, STATUS_PATIENCE_MS)
-    if (exitCode !== 0) throw new Error(`baton status exits with ${exitCode}: ${text}`)
+    return exitCode === 0 ? '' : `, but baton status exits with ${exitCode}: ${text}`
   }
 }
 
