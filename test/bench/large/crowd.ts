@@ -38,7 +38,7 @@ function encode(message: Message): Uint8Array {
 /** Of a repeated field, only the last value is returned. */
 function decode(bytes: Uint8Array = new Uint8Array()): Message {
   const message = {}
-  for (const reader = new WireReader(bytes); !reader.atEnd; ) {
+  for (const reader = new WireReader(bytes); !reader.atEnd;) {
     const tag = reader.varint()
     message[tag >> 3] = tag % 8 === 0 ? reader.long() : reader.bytes()
   }

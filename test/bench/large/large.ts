@@ -51,7 +51,9 @@ export async function benchLarge(options: Options): Promise<string> {
   const { files, datanodes, clients, results: file } = options
   const sizes = { files, datanodes, clients }
   const known = readResults(file, sizes)
-  const tasks = tasksOf(options).filter(task => !known.some(one => isDeepStrictEqual(one.task, task)))
+  const tasks = tasksOf(options).filter(
+    task => !known.some(one => isDeepStrictEqual(one.task, task)),
+  )
   if (tasks.length > 0) await measure(tasks, sizes, options)
   return formatResults(readResults(file, sizes))
 }
@@ -112,7 +114,8 @@ function formatResults(results: readonly Result[]): string {
     baton: valuesOf(results.filter(({ task }) => task.controllers === 'baton')),
   })
   const rows = ROWS.map(([figure, key, name, unit, goal]) => {
-    const valueOf = ({ task, values }: Result) => (task.figure === figure ? (values[key] ?? []) : [])
+    const valueOf = ({ task, values }: Result) =>
+      task.figure === figure ? (values[key] ?? []) : []
     return { name, unit, goal, ...bothSides(side => side.flatMap(valueOf)) }
   })
   const dumps = bothSides(side => side.map(({ values }) => values.threadDumps))

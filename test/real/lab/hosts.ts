@@ -44,7 +44,12 @@ export class Hosts {
   }
 
   /** `checkout` is a further folder that the hosts must be able to read. */
-  static async create(teardown: Teardown, setup: Setup, checkout: string, diskMegabytes = 256): Promise<Hosts> {
+  static async create(
+    teardown: Teardown,
+    setup: Setup,
+    checkout: string,
+    diskMegabytes = 256,
+  ): Promise<Hosts> {
     const { path, remove } = temporaryDirectory('lab')
     teardown.add(remove)
     chmodSync(path, 0o755)
@@ -53,7 +58,8 @@ export class Hosts {
     if (setup.network === 'router') await fabric.useGateway()
     const hosts = new Hosts(setup, fabric, path)
     // The disk of host1 may lie on that of a server.
-    for (const host of hosts.#main.toReversed()) await hosts.#mountDisks(teardown, host, diskMegabytes)
+    for (const host of hosts.#main.toReversed())
+      await hosts.#mountDisks(teardown, host, diskMegabytes)
     for (const host of ALL_HOSTS) await hosts.#boot(teardown, host, checkout)
     if (setup.addresses === '2') for (const host of hosts.#main) await hosts.#addAddress(host)
     if (setup.clocks === 'own') {

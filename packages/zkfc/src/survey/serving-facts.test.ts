@@ -10,7 +10,9 @@ const COUNT = 300
 const STALE_MS = 30_000
 const { network } = createNodeRuntime()
 /** The clock stands still, so that no request times out on a busy machine. */
-const clock = { now: () => 0, after(delayMs: number, run: () => void) {
+const clock = {
+  now: () => 0,
+  after(delayMs: number, run: () => void) {
     if (delayMs === 0) setImmediate(run)
     return () => {}
   },
