@@ -1,4 +1,5 @@
 import { Configuration, ConfigurationError, localIdentity, promoteKeys } from '@baton/hadoop'
+import type { ParsedFiles } from '@baton/hadoop'
 import { JournalEpochs } from '@baton/journal'
 import { createLogger, loadExec, nodeHttp } from '@baton/runtime/node'
 import { zooKeeperFlags } from '@baton/zkfc'
@@ -53,11 +54,12 @@ async function runWith(io: CliIo, generic: GenericOptions): Promise<number> {
     ? await createNotifier({ io, generic, conf: own, runtime, nameservice })
     : undefined
   const listeners = [sink, notifier].flatMap(one => one?.listener ?? [])
+  const parsed: ParsedFiles = new Map()
   try {
     return await runZkfc(generic.rest, {
       runtime,
       conf,
-      reload: () => readConfiguration(io, generic, () => {}),
+      reload: () => readConfiguration(io, generic, () => {}, parsed),
       hadGenericOptions: hadGenericOptions(generic),
       env: io.env,
       user: userName(io),

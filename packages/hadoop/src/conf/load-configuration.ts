@@ -38,7 +38,12 @@ export interface ConfigurationEntry {
 export const INCLUDE_DEPTH_MAX = 16
 export const INCLUDED_FILES_MAX = 256
 
+/** The last text of each file and its elements, by path. */
+export type ParsedFiles = Map<string, { readonly text: string; readonly root: XmlElement }>
+
 export interface LoadRequest {
+  /** A caller that loads often passes the same map each time, so that only changed files are parsed. */
+  readonly parsed?: ParsedFiles | undefined
   /** The directory with core-site.xml and hdfs-site.xml. If absent, no site files are read. */
   readonly directory?: string
   /** Additional files to read after the site files (Hadoop's `-conf`). Each must exist. */
@@ -180,7 +185,11 @@ class ConfigurationLoader {
     try {
       const bytes = await readFile(this.#request.disk, path, XML_BYTES_MAX)
       if (bytes === undefined) return undefined
-      return parseXml(decodeXml(bytes))
+      const text = decodeXml(bytes)
+      const known = this.#request.parsed?.get(path)
+      const root = known?.text === text ? known.root : parseXml(text)
+      this.#request.parsed?.set(path, { text, root })
+      return root
     } catch (error) {
       this.problems.add(describeReadError(path, error))
       return 'broken'
@@ -193,7 +202,9 @@ class ConfigurationLoader {
         await this.#walk(element.children, at) // a property can contain an include
         this.#addProperty(element, at)
       } else if (element.name === 'include') await this.#include(element, at)
-      else if (element.name !== 'fallback') await this.#walk(element.children, at)
+      else if (element.name !== 'fallback' && element.children.length > 0) {
+        await this.#walk(element.children, at)
+      }
     }
   }
 

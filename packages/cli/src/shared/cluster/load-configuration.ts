@@ -1,4 +1,4 @@
-import { Configuration, type ConfigurationProblem } from '@baton/hadoop'
+import { Configuration, type ConfigurationProblem, type ParsedFiles } from '@baton/hadoop'
 import type { Disk } from '@baton/runtime'
 import { tmpdir } from 'node:os'
 import { userName, type CliIo } from '../io/cli-io.ts'
@@ -42,6 +42,7 @@ export async function readConfiguration(
   io: CliIo,
   options: Named,
   warn: Warn,
+  parsed?: ParsedFiles,
 ): Promise<Configuration> {
   const { disk } = await io.runtime()
   return Configuration.load({
@@ -54,6 +55,7 @@ export async function readConfiguration(
       'java.io.tmpdir': tmpdir(),
     },
     warn,
+    parsed,
     ...(await findConfiguration(disk, io, options)),
   })
 }
