@@ -16,6 +16,7 @@ const COMMANDS: CommandGroups = {
     explain: async () => (await import('./explain/command.ts')).explainCommand(),
     history: async () => (await import('./history/command.ts')).historyCommand(),
     retry: async () => (await import('./retry/command.ts')).retryCommand(),
+    'bug-report': async () => (await import('./bug-report/command.ts')).bugReportCommand(),
   },
   'Setting up and testing': {
     demo: async () => (await import('./demo/command.ts')).demoCommand(),

@@ -1,8 +1,8 @@
-import type { ServiceState } from '@baton/hadoop'
+import type { Condition } from '../shared/processes/until.ts'
 import { Gauge, type Instruments } from './measure/gauge.ts'
 import type { StateWatch } from './measure/state-watch.ts'
-import { NAMENODES, SERVERS } from './demo-cluster.ts'
-import type { DemoCluster, NameNodeId } from './demo-cluster.ts'
+import { JOURNALNODES, NAMENODES, PATIENCE_MS, SERVERS } from './demo-cluster.ts'
+import type { DemoCluster, NameNodeId, ServerName } from './demo-cluster.ts'
 
 /** The operations with which the steps of `baton demo` cause faults and wait for recovery. */
 export class DemoActions extends Gauge<NameNodeId> {
@@ -15,32 +15,51 @@ export class DemoActions extends Gauge<NameNodeId> {
     this.watch = instruments.watch
   }
 
-  /** Waits for a leader of the ensemble. Returns its id and the time that the wait took. */
-  async leader(): Promise<{ readonly id: number; readonly afterMs: number }> {
-    const startedAt = performance.now()
-    const id = await this.until('a server leads the coordination service', async () => {
-      const at = (await this.#modes()).indexOf('leader')
-      return at >= 0 && at + 1
+  override until<T>(what: string, check: Condition<T>): Promise<T> {
+    return super.until(what, check, PATIENCE_MS)
+  }
+
+  /** Waits for a leader of the ensemble, and returns its name. */
+  leader(): Promise<ServerName> {
+    return this.until('a server leads the coordination service', async () => {
+      return SERVERS[(await this.#modes()).indexOf('leader')]
     })
-    return { id, afterMs: performance.now() - startedAt }
   }
 
   async untilServing(): Promise<void> {
-    const serve = async (): Promise<boolean> => !(await this.#modes()).includes(undefined)
-    await this.until('every server serves', serve)
+    for (const name of SERVERS) await this.until(`${name} serves`, () => this.cluster.modeOf(name))
+    for (const name of JOURNALNODES) {
+      await this.until(`${name} serves`, () => this.cluster.txnsWrittenBy(name))
+    }
   }
 
   #modes(): Promise<readonly (string | undefined)[]> {
     return Promise.all(SERVERS.map(name => this.cluster.modeOf(name)))
   }
 
-  /** Waits until the JournalNode has written an edit since it started. Returns the wait in ms. */
-  async untilJournalNodeWrites(id: number): Promise<number> {
+  /** Waits until the kernel shows the NameNode's process as stopped. Returns the wait in ms. */
+  untilFrozen(id: NameNodeId): Promise<number> {
+    return this.#timeUntil(`${id} is frozen`, () => this.cluster.isStopped(id))
+  }
+
+  /** Waits until the NameNode's process has exited. Returns the wait in ms. */
+  untilGone(id: NameNodeId): Promise<number> {
+    return this.#timeUntil(`${id} has been killed`, () => !this.cluster.signal(id, 0))
+  }
+
+  async #timeUntil(what: string, check: Condition<true>): Promise<number> {
     const startedAt = performance.now()
-    await this.until(`JournalNode ${id} accepts edits`, async () => {
-      return ((await this.cluster.txnsWrittenBy(`journalnode${id}`)) ?? 0) > 0
-    })
+    await this.until(what, check)
     return performance.now() - startedAt
+  }
+
+  /** Replaces the daemons that the user has started, because the demo cannot cut those off. */
+  async restartOutsiders(): Promise<void> {
+    for (const name of this.cluster.outsiders) {
+      await this.cluster.restart(name)
+      await this.untilWritesFlow()
+      await this.untilSettled()
+    }
   }
 
   /**
@@ -50,8 +69,8 @@ export class DemoActions extends Gauge<NameNodeId> {
    * the host loses its network, and can prove that the process has died.
    */
   async untilLeaseHeld(): Promise<void> {
-    const active = await this.active()
-    await this.until(`the controller of ${active} holds its lease`, async () => {
+    await this.until("the active NameNode's controller holds its lease", async () => {
+      const { active } = this.watch
       const report = (await this.cluster.reports()).find(({ namenodeId }) => namenodeId === active)
       return report?.lease?.problem === ''
     })
@@ -63,11 +82,7 @@ export class DemoActions extends Gauge<NameNodeId> {
    */
   async powerOff(id: NameNodeId): Promise<void> {
     const leader = await this.leader()
-    this.cluster.powerOff(id, leader.id === 1 ? 'server2' : 'server1')
-  }
-
-  async untilState(id: NameNodeId, state: ServiceState): Promise<void> {
-    await this.until(`${id} is ${state}`, () => this.watch.stateOf(id) === state)
+    this.cluster.powerOff(id, leader === 'server1' ? 'server2' : 'server1')
   }
 
   /**

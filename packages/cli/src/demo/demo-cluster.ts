@@ -11,43 +11,50 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import {
   COMMON_KEYS,
-  CONTROLLER_KEYS,
   IpcClient,
   JOURNALNODE_KEYS,
   journalNodeBean,
   QJOURNAL_KEYS,
   readBean,
 } from '@baton/hadoop'
-import { ControlClient, FENCING_METHODS_KEY, readEventFiles } from '@baton/zkfc'
+import { ControlClient, readEventFiles } from '@baton/zkfc'
 import type { ControllerEvent, ControllerReport } from '@baton/zkfc'
 import { createProcLocalProcesses } from '@baton/zkfc/node'
-import { STATE_DIRECTORY } from '@baton/zkfc/settings'
+import { STATE_DIRECTORY, ZKFC_KEYS } from '@baton/zkfc/settings'
 import { formatAddress, type Address, type Runtime } from '@baton/runtime'
 import { writeMissing } from '../server/ensemble/ensemble-files.ts'
 import { logFields } from '../server/ensemble/log-line.ts'
 import { serverMode } from '../server/ensemble/server-mode.ts'
 import { OwnProcesses, signalProcess, type OwnProcess } from '../shared/processes/own-processes.ts'
 import { CONFIGURATION, DIRECTORY_PREFIX } from '../shared/cluster/running-demo.ts'
+import { unreachableMarker, writeFencing } from './demo-fencing.ts'
+import { DemoNetwork } from './demo-network.ts'
 import { freePorts } from './free-ports.ts'
 import { RunFailure } from '../shared/processes/until.ts'
 
 export type NameNodeId = 'nn1' | 'nn2'
 export const NAMENODES: readonly NameNodeId[] = ['nn1', 'nn2']
-export const NAMESERVICE = 'demo'
-export const SESSION_TIMEOUT_MS = 6_000
+const NAMESERVICE = 'demo'
 /**
- * The time after which a session without heartbeats has certainly expired. It exceeds the session
- * timeout, because the server looks for expired sessions only once per tick of 1 s.
+ * The least time that a session outlives its controller. The default timeout is 10 s, and the last
+ * heartbeat may be a third of that old.
  */
-export const SESSION_GONE_MS = SESSION_TIMEOUT_MS + 1_500
-export const HEALTH_TIMEOUT_MS = 3_000
-export const GRACEFUL_FENCE_MS = 1_000
+export const SESSION_LEFT_MS_MIN = 6_666
+/**
+ * The only timeout of the controllers that the demo shortens. It applies only to a proven hang, so
+ * a slow machine does not reach it.
+ */
+export const HUNG_LIMIT_MS = 3_000
+/** The limit for each wait of the demo. Only a fault should reach it, even on a busy machine. */
+export const PATIENCE_MS = 180_000
 
 /** The number of log lines to show for a process that failed to start. */
 const LAST_LINES = 5
 const POLL_INTERVAL_MS = 10
-const BEAN_MS = 2_000
-const ANSWER = { rpcTimeoutMs: 1_000, connectTimeoutMs: 1_000 }
+const BEAN_MS = 10_000
+const ANSWER = { rpcTimeoutMs: 5_000, connectTimeoutMs: 5_000 }
+const SWITCHOVER_TRIES_MAX = 10
+const SWITCHOVER_PAUSE_MS = 1_000
 /**
  * How often the removal of the demo's directory is retried. The removal can fail because a process
  * that has just been killed may still create a file there.
@@ -78,6 +85,10 @@ const DAEMONS: readonly DaemonName[] = [
 ]
 const PORTS_EACH = 3
 
+function daemonsOf(id: NameNodeId): readonly DaemonName[] {
+  return [id, `zkfc-${id}`]
+}
+
 export interface DemoClusterOptions {
   /** The executable and leading arguments that start a `baton` process. */
   readonly program: readonly string[]
@@ -98,6 +109,8 @@ export class DemoCluster {
   readonly #processes: OwnProcesses
   /** The process ids of the running daemons, including those that the user started by hand. */
   readonly #pids = new Map<DaemonName, number>()
+  readonly #startedByHand = new Set<DaemonName>()
+  readonly #network: DemoNetwork
   readonly #ipc: IpcClient
   readonly #control: ControlClient
   /** The daemons that are stopped with SIGSTOP to simulate the power loss of their host. */
@@ -109,15 +122,20 @@ export class DemoCluster {
     this.#ports = ports
     this.#options = options
     this.directory = mkdtempSync(join(tmpdir(), DIRECTORY_PREFIX))
-    // Loading extra certificates slows down every start of Node, and the demo does not use TLS.
-    const env = { HADOOP_CONF_DIR: this.configuration, NODE_EXTRA_CA_CERTS: undefined }
-    this.#processes = new OwnProcesses({ ...process.env, ...env })
+    this.#network = new DemoNetwork(this.directory)
+    this.#processes = new OwnProcesses({
+      ...process.env,
+      HADOOP_CONF_DIR: this.configuration,
+      NODE_OPTIONS: `${process.env['NODE_OPTIONS'] ?? ''} ${this.#network.nodeOptions}`,
+      // Loading extra certificates slows down every start of Node, and the demo does not use TLS.
+      NODE_EXTRA_CA_CERTS: undefined,
+    })
     this.#ipc = new IpcClient(options.runtime, { user: 'demo' })
     this.#control = new ControlClient(this.#ipc, ANSWER)
     options.over.addEventListener('abort', () => this.#killAll())
   }
 
-  /** Reserves ports and creates the empty directory. Starts no process. */
+  /** Reserves ports and creates the directory. Starts no process. */
   static async create(options: DemoClusterOptions): Promise<DemoCluster> {
     return new DemoCluster(await freePorts(PORTS_EACH * DAEMONS.length), options)
   }
@@ -145,10 +163,23 @@ export class DemoCluster {
 
   start(name: DaemonName): void {
     const { pid, whenEnded } = this.#start(name, this.#buildArguments(name))
-    if (pid !== undefined) this.#pids.set(name, pid)
+    this.#startedByHand.delete(name)
+    if (pid !== undefined) this.#recordPid(name, pid)
     void whenEnded.then(() => {
-      if (this.#pids.get(name) === pid) this.#pids.delete(name)
+      if (this.#pids.get(name) !== pid) return
+      this.#pids.delete(name)
+      rmSync(this.#pidFileOf(name), { force: true })
     })
+  }
+
+  #recordPid(name: DaemonName, pid: number): void {
+    this.#pids.set(name, pid)
+    writeFileSync(this.#pidFileOf(name), `${pid}\n`)
+  }
+
+  /** Returns the file in which users of the playground find a daemon's process id. */
+  #pidFileOf(name: DaemonName): string {
+    return join(this.directory, `${name}.pid`)
   }
 
   #buildArguments(name: DaemonName): readonly string[] {
@@ -167,9 +198,15 @@ export class DemoCluster {
       : [...conf, '-D', `dfs.ha.namenode.id=${id}`, 'zkfc']
   }
 
-  /** Returns the process id, or undefined if the daemon is not running. */
-  pidOf(name: DaemonName): number | undefined {
-    return this.#pids.get(name)
+  /** The NameNodes and controllers that the user has started, outside the demo's network. */
+  get outsiders(): readonly DaemonName[] {
+    return NAMENODES.flatMap(daemonsOf).filter(name => this.#startedByHand.has(name))
+  }
+
+  /** Returns true if a signal has stopped the daemon. Throws if the daemon has exited. */
+  isStopped(name: DaemonName): boolean {
+    if (!this.signal(name, 0)) throw this.#failure(name, 'has exited')
+    return /^State:\tT/m.test(readFileSync(`/proc/${this.#pids.get(name)}/status`, 'utf8'))
   }
 
   /**
@@ -196,24 +233,32 @@ export class DemoCluster {
    * controller, one JournalNode, and the coordination server named by `server`.
    */
   powerOff(id: NameNodeId, server: ServerName): void {
-    writeFileSync(this.#powerOffMarker(id), '')
+    writeFileSync(unreachableMarker(this.directory, id), '')
     // Freeze the controller first, so that it cannot react when the other daemons stop answering.
     const journalNode = JOURNALNODES[NAMENODES.indexOf(id)] ?? 'journalnode1'
     this.#poweredOff = [`zkfc-${id}`, id, journalNode, server]
     for (const name of this.#poweredOff) this.signal(name, 'SIGSTOP')
   }
 
-  async powerOn(id: NameNodeId): Promise<void> {
-    rmSync(this.#powerOffMarker(id))
+  async powerOn(): Promise<void> {
+    this.reconnect()
     await Promise.all(this.#poweredOff.map(name => this.kill(name)))
     for (const name of this.#poweredOff.toReversed()) this.start(name)
   }
 
-  /**
-   * Returns the path of the marker file that tells the fencing script that a host is unreachable.
-   */
-  #powerOffMarker(id: NameNodeId): string {
-    return `${join(this.directory, FENCE)}.${id}`
+  /** Cuts a NameNode and its controller off from all other daemons. Both keep running. */
+  cutOff(id: NameNodeId): void {
+    writeFileSync(unreachableMarker(this.directory, id), '')
+    this.#network.cutOff({
+      pids: daemonsOf(id).flatMap(name => this.#pids.get(name) ?? []),
+      ports: daemonsOf(id).flatMap(name => [0, 1].map(which => this.addressOf(name, which).port)),
+    })
+  }
+
+  /** Makes all hosts reachable again. */
+  reconnect(): void {
+    for (const id of NAMENODES) rmSync(unreachableMarker(this.directory, id), { force: true })
+    this.#network.reconnect()
   }
 
   /**
@@ -232,10 +277,9 @@ export class DemoCluster {
         this.start(name)
         found.push(`${name} was down and has been restarted`)
       } else {
-        this.#pids.set(name, listener.pid)
-        found.push(
-          `${name} was started by hand as process ${listener.pid}; the drill uses that process`,
-        )
+        this.#recordPid(name, listener.pid)
+        this.#startedByHand.add(name)
+        found.push(`${name} was started by hand as process ${listener.pid}; a drill may restart it`)
       }
     }
     return found
@@ -250,8 +294,17 @@ export class DemoCluster {
     ])
   }
 
-  async failover(from: NameNodeId, to: NameNodeId): Promise<void> {
-    await this.#run('haadmin', ['--conf', this.configuration, 'haadmin', '-failover', from, to])
+  /**
+   * Runs `baton switchover`. The command refuses while a daemon is starting or answers too slowly,
+   * so it is repeated, as an operator would do.
+   */
+  async switchOver(to: NameNodeId): Promise<void> {
+    for (let tries = 0; tries < SWITCHOVER_TRIES_MAX; tries++) {
+      const { exitCode } = await this.#start('switchover', ['switchover', to]).whenEnded
+      if (exitCode === 0) return
+      await sleep(SWITCHOVER_PAUSE_MS, undefined, { signal: this.#options.over })
+    }
+    throw this.#failure('switchover', 'has failed')
   }
 
   /** Returns the events of all controllers, including those started by hand, oldest first. */
@@ -302,7 +355,7 @@ export class DemoCluster {
    * last lines of that process's log. The demo calls this while the cluster starts.
    */
   throwIfEnded(): void {
-    if (this.#failed !== undefined) throw this.#startFailure(this.#failed)
+    if (this.#failed !== undefined) throw this.#failure(this.#failed)
   }
 
   /** Resolves once every process has ended. */
@@ -324,7 +377,7 @@ export class DemoCluster {
   async #run(name: string, argv: readonly string[]): Promise<void> {
     const { exitCode } = await this.#start(name, argv).whenEnded
     this.#options.over.throwIfAborted()
-    if (exitCode !== 0) throw this.#startFailure(name)
+    if (exitCode !== 0) throw this.#failure(name)
   }
 
   #start(name: string, argv: readonly string[]): OwnProcess {
@@ -348,27 +401,24 @@ export class DemoCluster {
   }
 
   /** Builds an error that includes the last lines of the process's log as plain text. */
-  #startFailure(name: string): RunFailure {
+  #failure(name: string, what = 'did not start'): RunFailure {
     const lines = readFileSync(this.#logPathOf(name), 'utf8')
       .trimEnd()
       .split('\n')
       .slice(-LAST_LINES)
-    return new RunFailure([`${name} did not start:`, ...lines.map(logLineText)].join('\n  '))
+    return new RunFailure([`${name} ${what}:`, ...lines.map(logLineText)].join('\n  '))
   }
 
   async writeFiles(): Promise<void> {
     for (const name of [CONFIGURATION, 'logs']) mkdirSync(join(this.directory, name))
     await this.#writeServers()
-    writeFileSync(join(this.directory, FENCE), FENCE_SCRIPT, { mode: 0o755 })
     const core = {
       'ha.zookeeper.quorum': this.connectString,
-      [CONTROLLER_KEYS.sessionTimeoutMs.key]: SESSION_TIMEOUT_MS,
-      [CONTROLLER_KEYS.healthTimeoutMs.key]: HEALTH_TIMEOUT_MS,
-      [CONTROLLER_KEYS.gracefulFenceTimeoutMs.key]: GRACEFUL_FENCE_MS,
       'hadoop.tmp.dir': join(this.directory, 'tmp'),
     }
+    const hdfs = { ...this.#hdfsSite(), ...writeFencing(this.directory) }
     writeFileSync(join(this.configuration, 'core-site.xml'), site(core))
-    writeFileSync(join(this.configuration, 'hdfs-site.xml'), site(this.#hdfsSite()))
+    writeFileSync(join(this.configuration, 'hdfs-site.xml'), site(hdfs))
   }
 
   async #writeServers(): Promise<void> {
@@ -394,7 +444,6 @@ export class DemoCluster {
       }
     })
     const journalNodes = JOURNALNODES.map(name => this.#addressText(name))
-    const fence = `${join(this.directory, FENCE)} $target_namenodeid $target_port`
     return Object.assign(
       {
         'dfs.nameservices': NAMESERVICE,
@@ -404,7 +453,7 @@ export class DemoCluster {
         [COMMON_KEYS.isAutomatic.key]: true,
         // Both controllers share the directory, so `baton explain` shows the events of both.
         [STATE_DIRECTORY.key]: this.#stateDirectory,
-        [FENCING_METHODS_KEY]: `shell(${fence})`,
+        [ZKFC_KEYS.hungLimitMs.key]: HUNG_LIMIT_MS,
       },
       Object.fromEntries(perNameNode.flatMap(keys => Object.entries(keys))),
     )
@@ -412,19 +461,6 @@ export class DemoCluster {
 }
 
 const IN_ELECTION: ReadonlySet<string> = new Set(['active', 'standby'])
-
-const FENCE = 'fence.sh'
-/** The fencing script kills the process that listens on the port, and waits until it is gone. */
-const FENCE_SCRIPT = `#!/bin/sh
-# fence.sh ID PORT: exit 0 only when nobody listens there any more.
-[ ! -e "$0.$1" ] || { echo "that host does not answer" >&2; exit 2; }
-set -- $(grep "$(printf ':%04X' "$2") [^ ]* 0A" /proc/net/tcp)
-[ $# -gt 0 ] || exit 0
-socket="socket:.\${10}]"
-pid=$(ls -l /proc/[0-9]*/fd 2>/dev/null | sed -n "/^.proc/h; /$socket/{ g; s/[^0-9]//g; p; q; }")
-kill -9 "$pid" || exit 1
-while kill -0 "$pid" 2>/dev/null; do sleep 0.02; done
-`
 
 type Values = Readonly<Record<string, string | number | boolean>>
 

@@ -2,7 +2,8 @@
  * The faults that `baton drill` can cause on the demo cluster. Each drill has the same form as a
  * step of `baton demo`, and repairs the cluster afterwards.
  */
-import { HANG, KILL, SWITCHOVER, type TourStep } from './demo-tour.ts'
+import { HUNG_LIMIT_MS } from './demo-cluster.ts'
+import { ISOLATE, KILL, SWITCHOVER, type TourStep } from './demo-tour.ts'
 
 export type DrillKind = 'kill' | 'hang' | 'isolate' | 'power-off' | 'switchover'
 /**
@@ -11,19 +12,14 @@ export type DrillKind = 'kill' | 'hang' | 'isolate' | 'power-off' | 'switchover'
  */
 export type ClusterDrillKind = Exclude<DrillKind, 'power-off'>
 
-const ISOLATE: TourStep = {
-  name: "active NameNode's host cut off",
+const HANG: TourStep = {
+  name: 'active NameNode hangs (SIGSTOP)',
   announcement: active =>
-    `The NameNode ${active} and its controller are frozen. To the others, their host seems cut off. ${active} will be killed.`,
+    `${active} hangs. The demo's controllers wait ${HUNG_LIMIT_MS / 1_000} s (default: 45 s), and then kill it.`,
   moves: true,
-  fault: ({ cluster }, active) => {
-    cluster.signal(`zkfc-${active}`, 'SIGSTOP')
-    cluster.signal(active, 'SIGSTOP')
-  },
-  repair: async ({ cluster }, old) => {
-    cluster.signal(`zkfc-${old}`, 'SIGCONT')
-    await cluster.restart(old)
-  },
+  prepare: actions => actions.untilLeaseHeld(),
+  fault: ({ cluster }, active) => void cluster.signal(active, 'SIGSTOP'),
+  repair: ({ cluster }, old) => cluster.restart(old),
 }
 
 /**
@@ -38,7 +34,7 @@ const POWER_OFF: TourStep = {
   moves: true,
   prepare: actions => actions.untilLeaseHeld(),
   fault: (actions, active) => actions.powerOff(active),
-  repair: ({ cluster }, old) => cluster.powerOn(old),
+  repair: ({ cluster }) => cluster.powerOn(),
 }
 
 export const DEMO_DRILLS: Readonly<Record<DrillKind, TourStep>> = {

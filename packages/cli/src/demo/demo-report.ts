@@ -93,15 +93,17 @@ export function printResult(
 
 /** Formats the result as a table with a summary. */
 export function formatSummary(result: TourResult): string {
-  const { totalMs, acknowledgedCount, lostCount, twoActiveCount, broken } = result
-  const verdict = broken.length === 0 ? 'All guarantees held.' : `BROKEN: ${broken.join('; ')}`
+  const total = `total time, with startup and repairs: ${time(result.totalMs)}`
+  return [formatTable(result.rows), '', total, formatVerdict(result)].join('\n')
+}
+
+/** Says whether the guarantees held, with one line for each violation. */
+export function formatVerdict(result: TourResult): string {
+  const { acknowledgedCount, lostCount, twoActiveCount, broken } = result
+  const twoActive = twoActiveCount === 0 ? 'never' : `in ${twoActiveCount} polls`
   return [
-    formatTable(result.rows),
-    '',
-    `total time, with startup and repairs: ${time(totalMs)}`,
-    `acknowledged writes: ${acknowledgedCount}, lost: ${lostCount}`,
-    `polls that found two active NameNodes: ${twoActiveCount}`,
-    verdict,
+    `Acknowledged writes: ${acknowledgedCount}, lost: ${lostCount}. Two active NameNodes: ${twoActive}.`,
+    ...(broken.length === 0 ? ['All guarantees held.'] : broken.map(text => `BROKEN: ${text}`)),
   ].join('\n')
 }
 

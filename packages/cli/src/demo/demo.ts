@@ -1,31 +1,29 @@
 import { IpcClient } from '@baton/hadoop'
 import { messageOf, type Address, type Runtime } from '@baton/runtime'
-import { describeEvent } from '@baton/zkfc'
 import type { ControllerEvent } from '@baton/zkfc'
 import { INTERRUPTS, type CliIo } from '../shared/io/cli-io.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import {
   DemoCluster,
-  GRACEFUL_FENCE_MS,
-  HEALTH_TIMEOUT_MS,
   JOURNALNODES,
   NAMENODES,
-  NAMESERVICE,
   otherThan,
+  PATIENCE_MS,
   SERVERS,
-  SESSION_TIMEOUT_MS,
 } from './demo-cluster.ts'
 import type { NameNodeId } from './demo-cluster.ts'
 import { openControlSocket, type SendReply } from './control-socket.ts'
 import { DEMO_DRILLS, type DrillKind } from './demo-drills.ts'
 import { DemoActions } from './demo-actions.ts'
-import { stamped, printResult, type TourResult } from './demo-report.ts'
+import { formatSummary, formatVerdict, printResult, time, type TourResult } from './demo-report.ts'
 import { TOUR, type TourStep } from './demo-tour.ts'
 import type { Fault } from './measure/gauge.ts'
 import { standInNamespace } from './measure/stand-in-namespace.ts'
 import { StateWatch } from './measure/state-watch.ts'
 import { Writer } from './measure/writer.ts'
+import { Narrator } from './narrator.ts'
+import { openPlayground } from './playground.ts'
 import { RunFailure, until, type Condition } from '../shared/processes/until.ts'
 
 /*
@@ -35,7 +33,7 @@ import { RunFailure, until, type Condition } from '../shared/processes/until.ts'
  * - the expected NameNode became active;
  * - no acknowledged write was lost;
  * - two NameNodes were never active at once;
- * - no session was lost when the ensemble's leader died.
+ * - no controller left the election when the ensemble's leader died.
  *
  * One `AbortController` ends the demo, after a signal or at the end of the tour. Every wait and
  * every process start observes it, so the tour always stops before its files are removed.
@@ -51,24 +49,28 @@ export interface DemoOptions {
    * to standard error.
    */
   readonly json?: boolean
+  /** If true, the controllers' events are printed too. */
+  readonly verbose?: boolean
   readonly tour: readonly TourStep[]
   /** Formats the result as text. The default is a table of all steps. */
   readonly summary?: (result: TourResult) => string
 }
 
-const OPENING = `Starting three coordination servers, three JournalNodes, two NameNodes and two
-failover controllers. To keep the tour short, health checks time out after ${HEALTH_TIMEOUT_MS} ms
-(default: 45,000), graceful fencing after ${GRACEFUL_FENCE_MS} ms (5,000), and sessions after
-${SESSION_TIMEOUT_MS} ms (10,000).
-The breadcrumb is the znode that records which NameNode was active last.
+interface Flags extends Pick<DemoOptions, 'keep' | 'json' | 'verbose'> {
+  readonly playground?: boolean
+}
+
+const OPENING = `Starting a cluster on this machine: 2 stand-in NameNodes with their failover
+controllers, 3 JournalNodes and 3 coordination servers.
 `
 const DAY_MS = 86_400_000
 
-export function runDemoCommand({
-  io,
-  options,
-}: Invocation<Pick<DemoOptions, 'keep' | 'json'>>): Promise<number> {
-  return runDemo(io, { ...options, tour: TOUR })
+export function runDemoCommand({ io, options }: Invocation<Flags>): Promise<number> {
+  if (options.playground) return runDemo(io, { ...options, keep: true, tour: [] })
+  const format = options.verbose ? formatSummary : formatVerdict
+  const command = io.env['npm_lifecycle_event'] === 'start' ? 'npm start --' : 'baton demo'
+  const next = options.keep ? '' : `Try it yourself: ${command} --playground`
+  return runDemo(io, { ...options, tour: TOUR, summary: result => `${format(result)}\n${next}` })
 }
 
 /**
@@ -81,7 +83,9 @@ export async function runDemo(io: CliIo, options: DemoOptions): Promise<number> 
   // This signal handler is never removed. Under npm, Ctrl-C arrives twice because npm forwards it,
   // and without a handler a late second signal would kill the process.
   io.onSignal(INTERRUPTS, () => over.abort())
-  const narrator = new Narrator(options.json ? io.stderr : io.stdout)
+  const narrator = new Narrator()
+  const write = options.json ? io.stderr : io.stdout
+  narrator.listen({ write, isVerbose: options.verbose === true })
   const onEvent = (event: ControllerEvent): void => narrator.event(event)
   const runtime = await io.runtime()
   const { program } = io
@@ -133,6 +137,11 @@ async function play(stage: Stage): Promise<number> {
   try {
     const actions = new DemoActions(cluster, { watch, writer, over })
     await actions.untilSettled()
+    if (options.tour.length === 0) {
+      await actions.untilLeaseHeld()
+      await writer.stop()
+      return await stayUp(stage, actions)
+    }
     const result = await takeTour(narrator, actions, options.tour)
     const exitCode = printResult(io, result, options.json === true, options.summary)
     if (options.keep) await stayUp(stage, actions)
@@ -160,7 +169,7 @@ async function startCluster({ cluster, over }: Stage): Promise<void> {
       cluster.throwIfEnded()
       return check()
     }
-    return until(what, checkOrFail, over)
+    return until(what, checkOrFail, over, PATIENCE_MS)
   }
   for (const name of JOURNALNODES) {
     await started(`${name} serves`, () => cluster.txnsWrittenBy(name))
@@ -187,20 +196,19 @@ async function announce(narrator: Narrator, actions: DemoActions, step: TourStep
   await step.prepare?.(actions)
   const from = await actions.active()
   narrator.act(step.announcement(from))
-  const notes: string[] = []
   return {
     ...step,
     from,
     next: step.moves ? otherThan(from) : from,
     begin: async () => {
       const note = await step.fault(actions, from)
-      if (note) notes.push(note)
+      if (note) narrator.result(note)
     },
     afterwards: async (to, writeOutageMs) => {
-      const outage = `writes paused for at most ${writeOutageMs} ms`
-      narrator.result([...notes, `${to} is active`, outage].join('; '))
-      if (step.skipsRepair) return
-      await step.repair?.(actions, from)
+      const role = to === from ? 'stays active' : 'takes over'
+      narrator.result(`${to} ${role}. A client's writes paused for ${time(writeOutageMs)}.`)
+      const note = await step.repair?.(actions, from)
+      if (note) narrator.result(note)
       await actions.untilSettled()
     },
   }
@@ -211,38 +219,14 @@ async function announce(narrator: Narrator, actions: DemoActions, step: TourStep
  * demo is interrupted.
  */
 async function stayUp(stage: Stage, actions: DemoActions): Promise<never> {
-  const { cluster, narrator, over } = stage
+  const { io, cluster, narrator } = stage
   let drillsCount = 0
   await openControlSocket(cluster.directory, async (kind, reply) => {
     drillsCount += 1
     await drillOnce(stage, actions.watch, { kind, reply, prefix: `drill${drillsCount}-` })
-    // After a drill, print the list of commands that the user can try again. Those commands contain
-    // the name of the active NameNode and process ids, and the drill may have changed both.
-    const { active } = actions.watch
-    if (!over.aborted && active !== undefined) narrator.say(thingsToTry(stage, active))
   })
-  narrator.say(thingsToTry(stage, await actions.active()))
+  narrator.say(openPlayground(cluster, io.program))
   for (;;) await actions.quietFor(DAY_MS)
-}
-
-function thingsToTry({ io, cluster }: Stage, active: NameNodeId): string {
-  const conf = `--conf ${cluster.configuration}`
-  const server = `-server ${cluster.connectString}`
-  return [
-    '',
-    'The cluster stays up until Ctrl-C. In another terminal, try:',
-    `  alias baton='${io.program.at(-1)}'`,
-    `  baton ${conf} console   # a page for the browser, until Ctrl-C`,
-    `  baton ${conf} status --watch   # until Ctrl-C; run the next commands in a third terminal`,
-    `  kill -9 ${cluster.pidOf(active)}   # the process of ${active}, which is active`,
-    `  baton ${conf} reference-namenode --id ${active}   # restarts it as standby, until Ctrl-C`,
-    `  baton ${conf} explain   # what happened, and why`,
-    `  baton drill hang   # a measured failure on this cluster; see baton drill --help`,
-    `  baton ${conf} haadmin -failover ${otherThan(active)} ${active}`,
-    `  baton ${conf} journal ls`,
-    `  baton zkcli ${server} ls /hadoop-ha/${NAMESERVICE}`,
-    `  baton zkcli ${server} get -d /hadoop-ha/${NAMESERVICE}/ActiveStandbyElectorLock`,
-  ].join('\n')
 }
 
 interface Asked {
@@ -261,7 +245,7 @@ async function drillOnce(stage: Stage, watch: StateWatch<NameNodeId>, asked: Ask
   const { kind, reply, prefix } = asked
   const step = Object.hasOwn(DEMO_DRILLS, kind) ? DEMO_DRILLS[kind] : undefined
   if (step === undefined) return reply({ refused: `this demo knows no drill "${kind}"` })
-  const cancel = narrator.listen(text => reply({ text }))
+  const cancel = narrator.listen({ write: text => reply({ text }), isVerbose: true })
   const writer = startWriter(stage, prefix)
   const actions = new DemoActions(cluster, { watch, writer, over })
   try {
@@ -277,63 +261,10 @@ async function drillOnce(stage: Stage, watch: StateWatch<NameNodeId>, asked: Ask
     reply({ result: await takeTour(narrator, actions, [step]) })
   } catch (error) {
     if (!(error instanceof RunFailure) && !over.aborted) throw error
+    if (!over.aborted) cluster.reconnect()
     reply({ refused: messageOf(error) })
   } finally {
     writer.close()
     cancel()
   }
 }
-
-/** Prints the narration of the demo, with the seconds since the start on each line. */
-class Narrator {
-  readonly #readers: Set<(text: string) => void>
-  readonly startedAt = performance.now()
-
-  constructor(write: (text: string) => void) {
-    this.#readers = new Set([write])
-  }
-
-  /** Sends a copy of the demo's progress text to `write`, until the returned function is called. */
-  listen(write: (text: string) => void): () => void {
-    this.#readers.add(write)
-    return () => void this.#readers.delete(write)
-  }
-
-  #write(text: string): void {
-    for (const write of this.#readers) write(text)
-  }
-
-  say(text: string): void {
-    this.#write(`${text}\n`)
-  }
-
-  /** Prints a line that announces what the demo does to the cluster next. */
-  act(text: string): void {
-    this.#write('\n')
-    this.#line(`>> ${text}`)
-  }
-
-  result(text: string): void {
-    this.#line(`== ${text}`)
-  }
-
-  event(event: ControllerEvent): void {
-    if (!QUIET.has(event.kind)) this.#line(describeEvent(event))
-  }
-
-  active(id: NameNodeId | undefined): void {
-    this.#line(id === undefined ? '** no NameNode is active **' : `** ${id} is active **`)
-  }
-
-  #line(text: string): void {
-    this.say(stamped(this.startedAt, text))
-  }
-}
-
-/** Event kinds that are not printed, because other lines give the same information. */
-const QUIET: ReadonlySet<string> = new Set([
-  'sessionChanged',
-  'threadDump',
-  'standbyStarted',
-  'electionJoined',
-])

@@ -31,7 +31,7 @@ export async function runDrill({
   if (ns !== undefined) return drillRunning(io, generic, { kind, json, ns })
   const demo = await connectToDemo()
   if (demo !== undefined) return drillKeptDemo(io, demo.socket, kind, json)
-  return runDemo(io, { keep: false, json, tour: [DEMO_DRILLS[kind]], summary: formatDrillResult })
+  return runDemo(io, { verbose: true, json, tour: [DEMO_DRILLS[kind]], summary: formatDrillResult })
 }
 
 async function drillRunning(

@@ -32,6 +32,8 @@ export interface Fault {
    * the election during this fault.
    */
   readonly keepsSessions?: true
+  /** If `begin` takes longer than this, one failover is correct although none was expected. */
+  readonly mayMoveAfterMs?: number
   readonly begin: () => Promise<void>
   /** Ends the fault. Called when writes succeed again, or when the wait for them fails. */
   readonly end?: () => void
@@ -82,12 +84,14 @@ export class Gauge<Id extends string> {
   async #measureOne(fault: Fault): Promise<StepFindings> {
     const { watch, writer, events } = this.#instruments
     const { name, from, next } = fault
-    const moves = next !== from
+    let moves = next !== from
     const movesBefore = watch.movesCount
     writer.mark()
     const faultAt = Date.now()
+    let mayMove: boolean
     try {
       await fault.begin()
+      mayMove = Date.now() - faultAt > (fault.mayMoveAfterMs ?? Infinity)
       const isMoved = (): boolean => watch.allActive.some(id => id !== from)
       if (moves) await this.until('another NameNode is active', isMoved, fault.withinMs)
       await this.untilWritesFlow()
@@ -97,6 +101,7 @@ export class Gauge<Id extends string> {
     const writeOutageMs = Math.round(writer.longestPauseMs)
     await this.quietFor(fault.settleMs ?? 0)
     const to = await this.active()
+    moves ||= mayMove && to !== from
     const times = measurePhases(await events(), faultAt)
     const detectionMs = moves && !fault.isPlanned ? times.detectionMs : undefined
     await fault.afterwards(to, writeOutageMs)

@@ -1,10 +1,11 @@
 import { IpcClient } from '@baton/hadoop'
 import { NamespaceProtocol } from '@baton/reference-namenode'
-import type { Address, Runtime } from '@baton/runtime'
+import { within, type Address, type Runtime } from '@baton/runtime'
 import type { Namespace } from './writer.ts'
 
-const WRITE = { rpcTimeoutMs: 400, connectTimeoutMs: 400 }
-const LIST = { rpcTimeoutMs: 10_000, connectTimeoutMs: 1_000 }
+const CALL = { rpcTimeoutMs: 60_000, connectTimeoutMs: 60_000 }
+/** How long the client waits for a write at least, before it tries another NameNode. */
+const WRITE_WAIT_MS_MIN = 400
 const NOBODY: Address = { host: '127.0.0.1', port: 0 }
 
 /**
@@ -17,14 +18,23 @@ export function standInNamespace(
 ): Namespace {
   const client = new IpcClient(runtime, { user: 'demo' })
   const at = (id: string): Address => nameNodes.get(id) ?? NOBODY
+  const { clock } = runtime
+  // On a slow machine every write may take long, so the wait follows the latest answer.
+  let latencyMs = 0
   return {
-    makeDirectory: (id, path) =>
-      client.call(at(id), NamespaceProtocol.mkdir, { path }, WRITE).then(
-        () => true,
+    makeDirectory: async (id, path) => {
+      const sentAtMs = clock.now()
+      const written = client.call(at(id), NamespaceProtocol.mkdir, { path }, CALL).then(
+        () => {
+          latencyMs = clock.now() - sentAtMs
+          return true
+        },
         () => false,
-      ),
+      )
+      return (await within(clock, Math.max(WRITE_WAIT_MS_MIN, 2 * latencyMs), written)) === true
+    },
     list: async (id, path) => {
-      const { entries } = await client.call(at(id), NamespaceProtocol.ls, { path }, LIST)
+      const { entries } = await client.call(at(id), NamespaceProtocol.ls, { path }, CALL)
       return new Set(entries.map(({ name }) => name))
     },
     close: () => client.close(),

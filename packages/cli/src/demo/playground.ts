@@ -1,0 +1,36 @@
+/** Tells the user how to work with a demo cluster that stays up. */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { DemoCluster } from './demo-cluster.ts'
+import { shellWord } from './shell-word.ts'
+
+/**
+ * Writes the file that prepares a shell for the playground, and returns the commands to try. The
+ * file names the configuration, so that no command reaches a real cluster of this machine.
+ */
+export function openPlayground(cluster: DemoCluster, program: readonly string[]): string {
+  const file = join(cluster.directory, 'env.sh')
+  writeFileSync(
+    file,
+    `export PLAYGROUND=${shellWord(cluster.directory)}
+export HADOOP_CONF_DIR=${shellWord(cluster.configuration)}
+export SERVERS=${cluster.connectString}
+unalias baton 2>/dev/null || true
+baton() { ${program.map(shellWord).join(' ')} "$@"; }
+`,
+  )
+  return `The playground runs until Ctrl-C. In another terminal, first enter:
+
+  . ${shellWord(file)}
+
+Then try these commands, or follow deploy/tutorial.md:
+
+  baton status          # which NameNode is active, and would a failover work?
+  baton switchover      # make the other NameNode active
+  baton fence test      # would the fencing script work?
+  baton drill isolate   # cut the active host off, and measure the outage
+  baton explain         # the last failover, step by step
+  baton console         # a live page for the browser
+  baton zkcli -server $SERVERS ls -R /hadoop-ha
+`
+}
