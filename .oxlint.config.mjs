@@ -146,6 +146,7 @@ const imports = Object.keys(LAYERS).flatMap(layer => {
 
 /** These files recognize the messages of other programs, or of earlier releases, by their words. */
 const PARSERS = [
+  'packages/cli/src/bug-report/{collector,secret-patterns,secrets}.ts',
   'packages/cli/src/fence/agent{,-process}.ts',
   'packages/zkfc/src/fencing/{shell-argument,ssh-retries}.ts',
   'packages/cli/src/shared/command-line/help-format.ts',

@@ -14,6 +14,7 @@ import { ROOT } from '../../support/paths.ts'
  * public-surface.txt uses for these outputs.
  */
 const JSON_SOURCES = {
+  'bug-report': 'cli/src/bug-report/bug-report',
   'fence-test': 'cli/src/fence/test-report',
   check: 'cli/src/check/check',
   demo: 'cli/src/demo/demo-report',

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { Child, run, until } from '../../support/child.ts'
-import { BATON, ROOT, temporaryDirectory } from '../../support/paths.ts'
+import { BATON, temporaryDirectory } from '../../support/paths.ts'
 
 interface DemoResult {
   readonly rows: readonly { readonly writeOutageMs: number; readonly kept: boolean }[]
@@ -29,14 +29,6 @@ function startDemo(command: readonly string[]) {
   })
   return { child, temporary, remove }
 }
-
-/** A script for `baton demo --keep` that skips the tour. */
-const KEPT_AT_ONCE = `
-import { runDemo } from '${ROOT}/packages/cli/src/demo/demo.ts'
-import { nodeIo } from '${ROOT}/packages/cli/src/shared/io/node-io.ts'
-const io = { ...nodeIo(), program: ${JSON.stringify(BATON)} }
-process.exitCode = await runDemo(io, { keep: true, json: false, tour: [] })
-`
 
 /** Three servers and three JournalNodes. */
 const DAEMONS_AT_START = 6
@@ -88,7 +80,11 @@ describe.concurrent('the demo', () => {
       expect(result).toMatchObject({ lostCount: 0, twoActiveCount: 0, broken: [] })
       expect(result.acknowledgedCount).toBeGreaterThan(0)
       expect(result.rows.filter(row => !row.kept)).toEqual([])
-      expect(result.rows).toHaveLength(9)
+      expect(result.rows).toHaveLength(6)
+      const story = log.slice(0, log.indexOf('\n{\n'))
+      expect(story).toMatch(/cut off[^]*freezes[^]*takes over[^]*fencing script kills/)
+      expect(story.split('\n').length).toBeLessThanOrEqual(20)
+      expect(story).not.toMatch(/.{81}/)
       const outagesMs = result.rows.reduce((sum, row) => sum + row.writeOutageMs, 0)
       expect(result.totalMs).toBeGreaterThan(outagesMs)
       expect(result.totalMs).toBeLessThan(elapsedMs)
@@ -100,21 +96,15 @@ describe.concurrent('the demo', () => {
   })
 
   const demo = [...BATON, 'demo']
-  const flags = ['--conditions=source', '--import', 'tsx', '--input-type=module']
-  const keptAtOnce = [process.execPath, ...flags, '-e', KEPT_AT_ONCE]
+  const playground = [...demo, '--playground']
   const ends = [
-    ['SIGINT in the middle of the tour', demo, '>> Now the process of', ['SIGINT']],
+    ['SIGINT in the middle of the tour', demo, 'is cut off', ['SIGINT']],
     ['two SIGINTs, as when npm forwards a Ctrl-C', demo, 'Starting', ['SIGINT', 'SIGINT']],
     ['SIGTERM', demo, 'Starting', ['SIGTERM']],
-    [
-      'a SIGINT to a demo that was started with --keep',
-      keptAtOnce,
-      `try:\n  alias baton=`,
-      ['SIGINT'],
-    ],
+    ['a SIGINT to the playground', playground, 'baton switchover', ['SIGINT']],
   ] as const
-  test('baton drill injects faults into the cluster that baton demo --keep leaves running, and repairs that cluster afterwards', async () => {
-    const { child, temporary, remove } = startDemo(keptAtOnce)
+  test('baton drill injects faults into the playground, and repairs it afterwards', async () => {
+    const { child, temporary, remove } = startDemo(playground)
     let byHand: Child | undefined
     try {
       await until('it is kept', () => child.log.includes('baton drill'), { watch: [child] })
@@ -130,7 +120,8 @@ describe.concurrent('the demo', () => {
       const isReplaced = (pid: number): boolean =>
         readFileSync(`/proc/${pid}/cmdline`, 'latin1').includes(args.join('\0'))
       for (const pid of processesOf(temporary).filter(isReplaced)) process.kill(pid, 'SIGKILL')
-      const [, conf = ''] = /baton --conf (\S+) console/.exec(child.log) ?? []
+      const [, directory = ''] = /(\S+)\/env\.sh/.exec(child.log) ?? []
+      const conf = join(directory, 'conf')
       const command = [...BATON, '--conf', conf, ...args]
       byHand = new Child({ name: 'by hand', command, logFile: `${temporary}.log`, env })
       await until(
@@ -140,15 +131,16 @@ describe.concurrent('the demo', () => {
           watch: [byHand],
         },
       )
-      for (const kind of ['hang', 'power-off']) {
+      for (const kind of ['hang', 'isolate', 'power-off']) {
         const { exitCode, stdout, text } = await run([...BATON, 'drill', kind, '--json'], { env })
         expect(exitCode, text).toBe(0)
         const row = { kept: true, falseFailoverCount: 0, activationMs: expect.any(Number) }
         expect(JSON.parse(stdout)).toMatchObject({ rows: [row], lostCount: 0, broken: [] })
         expect(processesOf(temporary)).toHaveLength(before)
-        const toKill = (): number => Number([...child.log.matchAll(/kill -9 (\d+)/g)].at(-1)?.[1])
-        const runs = (): boolean => processesOf(temporary).includes(toKill())
-        await until('the demo says anew which process to kill', runs, { watch: [child] })
+        for (const id of ['nn1', 'nn2']) {
+          const pid = Number(readFileSync(join(directory, `${id}.pid`), 'utf8'))
+          expect(processesOf(temporary)).toContain(pid)
+        }
       }
       expect(readdirSync(temporary)).toHaveLength(1)
     } finally {

@@ -23,6 +23,7 @@ const SLOW = [
   'packages/**/*-{crash,fuzz}.test.ts',
   '{packages,test}/**/foreign-files.test.ts',
   'packages/cli/src/{check/check,journal/journal,server/data/server-data,zkfc/run-zkfc}.test.ts',
+  'packages/cli/src/bug-report/bug-report.test.ts',
   'packages/cli/src/client-agent/client-agent.test.ts',
   'packages/cli/src/fence/{agent,run-test}.test.ts',
   'packages/cli/src/drill/web-hdfs.test.ts',

@@ -83,3 +83,13 @@ test('a drill undoes the fault that it caused even if no NameNode takes over', a
   await expect(measured).rejects.toThrow('another NameNode is active')
   expect(isEnded).toBe(true)
 })
+
+test('a failover during a restart is a violation only if the restart was quick enough', async () => {
+  const brokenWith = async (mayMoveAfterMs: number) => {
+    const { measure, moveTo } = open()
+    return (await measure({ next: 'nn1', mayMoveAfterMs, begin: () => moveTo('nn2') })).broken
+  }
+  const [slow, quick] = await Promise.all([brokenWith(0), brokenWith(600_000)])
+  expect(slow).toEqual([])
+  expect(quick).toContain('it: nn2 is active instead of nn1')
+})

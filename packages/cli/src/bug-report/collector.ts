@@ -1,0 +1,143 @@
+/** Reads files and runs programs for a bug report, within limits, and notes what it cannot get. */
+import { isUtf8 } from 'node:buffer'
+import { constants, open, readdir } from 'node:fs/promises'
+import { messageOf, within, type Clock } from '@baton/runtime'
+import { execa } from 'execa'
+import type { CliIo } from '../shared/io/cli-io.ts'
+import type { ParsedFile } from './file-formats.ts'
+
+const TOTAL_MS_MAX = 60_000
+const PROGRAM_MS_MAX = 50_000
+const PART_BYTES_MAX = 1024 * 1024
+const OUTPUT_BYTES_MAX = 32 * PART_BYTES_MAX
+
+export interface Part extends Pick<ParsedFile, 'settings' | 'render'> {
+  /** The wanted path in the archive. */
+  readonly name: string
+  /** The file or the command from which the part comes. */
+  readonly source: string
+}
+
+export interface Missing {
+  readonly source: string
+  readonly why: string
+}
+
+export class Collector {
+  readonly parts: Part[] = []
+  readonly missing: Missing[] = []
+  readonly #env: CliIo['env']
+  readonly #clock: Clock
+  readonly #deadlineMs: number
+
+  constructor(env: CliIo['env'], clock: Clock) {
+    this.#env = env
+    this.#clock = clock
+    this.#deadlineMs = clock.now() + TOTAL_MS_MAX
+  }
+
+  addText(part: Pick<Part, 'name' | 'source'>, text: string): void {
+    this.parts.push({ ...part, settings: [], render: secrets => secrets.clean(text) })
+  }
+
+  /** Returns the result of `work`. If that fails or outlasts the deadline, `source` is missing. */
+  async attempt<T>(source: string, work: () => Promise<T>): Promise<T | undefined> {
+    const ended = work().then(
+      value => ({ value }),
+      (error: unknown) => ({ why: describe(error) }),
+    )
+    const leftMs = Math.max(0, this.#deadlineMs - this.#clock.now())
+    const end = (await within(this.#clock, leftMs, ended)) ?? { why: 'it did not answer in time' }
+    if ('value' in end) return end.value
+    this.missing.push({ source, why: end.why })
+    return undefined
+  }
+
+  /** Returns the names in a directory, which need not exist. */
+  async list(directory: string): Promise<readonly string[]> {
+    return (await this.attempt(directory, () => unlessAbsent(readdir(directory)))) ?? []
+  }
+
+  /** Adds the output of a program, whatever its exit code: a broken cluster is the usual case. */
+  async run({ name, source }: Pick<Part, 'name' | 'source'>, command: readonly string[]): Promise<void> {
+    const [program = '', ...args] = command
+    await this.attempt(source, async () => {
+      const ended = await execa(program, args, {
+        env: this.#env,
+        extendEnv: false,
+        stdin: 'ignore',
+        encoding: 'buffer',
+        stripFinalNewline: false,
+        maxBuffer: OUTPUT_BYTES_MAX,
+        timeout: PROGRAM_MS_MAX,
+        killSignal: 'SIGKILL',
+        reject: false,
+      })
+      if (ended.code === 'ENOENT') throw new Error('the program is not installed')
+      if (ended.isMaxBuffer) throw new Error('its output is too long')
+      const [output = '', errors = ''] = [ended.stdout, ended.stderr].map(bytes => lastLines(Buffer.from(bytes ?? [])))
+      const isEmpty = ['', '-- No entries --'].includes(output.trim())
+      if (!isEmpty) this.addText({ name, source }, output)
+      if (errors !== '') this.addText({ name: `${name}.stderr`, source }, errors)
+      if (ended.timedOut) throw new Error(`it was killed after ${PROGRAM_MS_MAX / 1_000} s`)
+      if (isEmpty) throw new Error(errors.trim().split('\n')[0] || 'it printed nothing')
+    })
+  }
+}
+
+const REASONS: Readonly<Record<string, string>> = {
+  ENOENT: 'it does not exist',
+  EACCES: 'this user may not read it',
+  ELOOP: 'it is a symbolic link',
+}
+
+function describe(error: unknown): string {
+  return REASONS[(error as NodeJS.ErrnoException).code ?? ''] ?? messageOf(error)
+}
+
+export function unlessAbsent<T>(work: Promise<T>): Promise<T | undefined> {
+  return work.catch((error: NodeJS.ErrnoException) => {
+    if (error.code === 'ENOENT') return undefined
+    throw error
+  })
+}
+
+export async function readWhole(path: string): Promise<Buffer> {
+  const bytes = await readEnd(path, 0)
+  if (bytes.length > PART_BYTES_MAX) throw new Error('it is larger than 1 MiB')
+  return bytes
+}
+
+/** Follows no link, because a daemon that writes to the directory could point one at any file. */
+export async function readLog(path: string): Promise<string> {
+  return lastLines(await readEnd(path, constants.O_NOFOLLOW))
+}
+
+/** Reads one byte more than the limit, so that the caller can tell that the file is longer. */
+async function readEnd(path: string, flags: number): Promise<Buffer> {
+  // Without O_NONBLOCK, opening a named pipe would wait for a writer.
+  const file = await open(path, constants.O_RDONLY | constants.O_NONBLOCK | flags)
+  try {
+    const stats = await file.stat()
+    if (!stats.isFile()) throw new Error('it is not a regular file')
+    const buffer = Buffer.alloc(Math.min(stats.size, PART_BYTES_MAX + 1))
+    const { bytesRead } = await file.read(buffer, 0, buffer.length, stats.size - buffer.length)
+    return buffer.subarray(0, bytesRead)
+  } finally {
+    await file.close()
+  }
+}
+
+/** Keeps only whole lines, because half of a secret would not be recognized. */
+function lastLines(bytes: Buffer): string {
+  if (bytes.length <= PART_BYTES_MAX) return decodeText(bytes)
+  const start = bytes.indexOf('\n', -PART_BYTES_MAX) + 1 || bytes.length
+  return `[earlier lines are left out]\n${decodeText(bytes.subarray(start))}`
+}
+
+/** Decodes UTF-8, UTF-16 or Latin-1. Dropping zeros makes UTF-16 without a mark readable too. */
+export function decodeText(bytes: Buffer): string {
+  const marked = { fffe: 'utf-16le', feff: 'utf-16be' }[bytes.toString('hex', 0, 2)]
+  const text = marked || isUtf8(bytes) ? new TextDecoder(marked).decode(bytes) : bytes.toString('latin1')
+  return text.replaceAll('\0', '').replace(/\r\n?/g, '\n')
+}

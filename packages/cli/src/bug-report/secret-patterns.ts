@@ -1,0 +1,68 @@
+/** Recognizes secrets by their names and their surroundings, without knowing their values. */
+
+/** The start and the end of a part of a text. */
+export type Span = readonly [start: number, end: number]
+
+const SECRET_NAME =
+  /passw|passphrase|(?<!by)pass(?![a-z])|[._-]pwd?(?![a-z])|secret|token|credential|superdigest|community|webhook|cookie|^authorization$|(?:api|access|account|private|encryption|session)[._-]?key|[._-](?:key|auth|pin)$|\.sas\.|^user_(?!name$)/i
+/** Such a setting says where a secret is, or how it is used. */
+const ABOUT_A_SECRET = /(?:files?|path|location|provider|enabled?|interval|lifetime|\.ms)$/i
+
+export function isSecretName(name: string): boolean {
+  return SECRET_NAME.test(name) && !ABOUT_A_SECRET.test(name)
+}
+
+/** Matches the name in `name=value`, `"name": value` and `--name value`. */
+const NAME = /(?<![\w.-])(?:([\w.-]+)\\?["']?[ \t]*[=:][ \t]*|(--?[\w-]+)[ \t]+)/g
+const VALUE = /\\"(.*?)\\"|"((?:\\.|[^"\\\n])*)"|'([^'\n]*)'|((?:Basic |Bearer |Negotiate )?\S+)/dy
+
+/** The group that matches in each pattern is secret. */
+const PATTERNS: readonly RegExp[] = [
+  // The user and password of a URL. People often leave `/` and `@` in a password unescaped.
+  /:\/\/([^\s/@:]*:\S{0,500}|[^\s/@:]+)@/dg,
+  // A webhook's secret is its path or query. The paths of Hadoop and Baton stay.
+  /https?:\/\/[^\s/?]+[/?](?!(?:jmx|getJournal|imagetransfer|stacks|metrics|health)\b)([^\s"'<>]+)/dgi,
+  // ZooKeeper's credentials, and the hashes in its ACLs.
+  /\bdigest[:, ]'?[^\s:]{1,200}:([^\s,]+)/dgi,
+  /:([\w+/]{27}=|[\w+/]{43}=)/dg,
+  /\bBearer ([\w.~+/=-]+)/dg,
+  /\b(?:sshpass|ipmitool|curl|fence_\w+)\b[^\n]{0,300}? -[Ppu] ?(?:"([^"]*)"|'([^']*)'|(\S+))/dg,
+  /<name>[^<]{0,200}(?:password|secret)\s*<\/name>\s*<value>([^<]+)/dgi,
+]
+
+/**
+ * The arguments of a fencing command. They can contain any character, so the rest of the line counts.
+ * Baton logs `…` in their place. Hadoop logs them, and repeats their end before each line of output.
+ */
+const ARGUMENTS: readonly RegExp[] = [
+  /(?:\bshell\s*\(|ShellCommandFencer\(|fencing command ')(?!(?:[\w./-]+ ?)?…?\)|[\w./-]+(?: …)?'|baton fence agent\))(?:[\w./-]+ )?(.+?)[)']?$/dgm,
+  /\[PID \w+\] (.{1,20}): /dg,
+]
+
+export function findSecrets(text: string): readonly Span[] {
+  const named = [...text.matchAll(NAME)].flatMap(({ 0: all, 1: name, 2: option, index }) => {
+    if (!isSecretName(name ?? option ?? '')) return []
+    VALUE.lastIndex = index + all.length
+    return groupsOf(VALUE.exec(text))
+  })
+  return [...named, ...findGroups(text, PATTERNS)]
+}
+
+export function findArguments(text: string): readonly Span[] {
+  return findGroups(text, ARGUMENTS)
+}
+
+export function findGroups(text: string, patterns: readonly RegExp[]): readonly Span[] {
+  const spans: Span[] = []
+  for (const pattern of patterns) {
+    // `matchAll` would copy the pattern for each of a log's many short texts.
+    for (let match = pattern.exec(text); match !== null; match = pattern.exec(text)) {
+      for (const span of groupsOf(match)) spans.push(span)
+    }
+  }
+  return spans
+}
+
+function groupsOf(match: RegExpExecArray | null): readonly Span[] {
+  return match?.indices?.slice(1).filter(span => span !== undefined) ?? []
+}
