@@ -6,7 +6,7 @@ export type Span = readonly [start: number, end: number]
 const SECRET_NAME =
   /passw|passphrase|(?<!by)pass(?![a-z])|[._-]pwd?(?![a-z])|secret|token|credential|superdigest|community|webhook|cookie|^authorization$|(?:api|access|account|private|encryption|session)[._-]?key|[._-](?:key|auth|pin)$|\.sas\.|^user_(?!name$)/i
 /** Such a setting says where a secret is, or how it is used. */
-const ABOUT_A_SECRET = /(?:files?|path|location|provider|enabled?|interval|lifetime|\.ms)$/i
+const ABOUT_A_SECRET = /(?:files?|path|location|provider|enabled?|interval|lifetime|validity|timeout|domain|\.ms)$/i
 
 export function isSecretName(name: string): boolean {
   return SECRET_NAME.test(name) && !ABOUT_A_SECRET.test(name)
@@ -19,7 +19,7 @@ const VALUE = /\\"(.*?)\\"|"((?:\\.|[^"\\\n])*)"|'([^'\n]*)'|((?:Basic |Bearer |
 /** The group that matches in each pattern is secret. */
 const PATTERNS: readonly RegExp[] = [
   // The user and password of a URL. People often leave `/` and `@` in a password unescaped.
-  /:\/\/([^\s/@:]*:\S{0,500}|[^\s/@:]+)@/dg,
+  /:\/\/(?!https?@)([^\s/@:]*:\S{0,500}|[^\s/@:]+)@/dg,
   // A webhook's secret is its path or query. The paths of Hadoop and Baton stay.
   /https?:\/\/[^\s/?]+[/?](?!(?:jmx|getJournal|imagetransfer|stacks|metrics|health)\b)([^\s"'<>]+)/dgi,
   // ZooKeeper's credentials, and the hashes in its ACLs.
@@ -35,7 +35,7 @@ const PATTERNS: readonly RegExp[] = [
  * Baton logs `…` in their place. Hadoop logs them, and repeats their end before each line of output.
  */
 const ARGUMENTS: readonly RegExp[] = [
-  /(?:\bshell\s*\(|ShellCommandFencer\(|fencing command ')(?!(?:[\w./-]+ ?)?…?\)|[\w./-]+(?: …)?'|baton fence agent\))(?:[\w./-]+ )?(.+?)[)']?$/dgm,
+  /(?:\bshell\s*\(|ShellCommandFencer\(|fencing command ')(?!(?:[\w./-]+(?: fence agent)?(?: …)?|…)[)'])(?:[\w./-]+ )?(.+?)[)']?$/dgm,
   /\[PID \w+\] (.{1,20}): /dg,
 ]
 

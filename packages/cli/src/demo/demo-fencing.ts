@@ -1,5 +1,5 @@
 /** The demo's fencing script and its check. Like `sshfence`, they need a host that answers. */
-import { writeFileSync } from 'node:fs'
+import { accessSync, constants, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { FENCING_METHODS_KEY } from '@baton/zkfc'
 import { shellWord } from './shell-word.ts'
@@ -31,13 +31,24 @@ export function unreachableMarker(directory: string, namenodeId: string): string
 /** Writes both scripts into `directory`, and returns the keys that configure them. */
 export function writeFencing(directory: string): Record<string, string> {
   const write = (name: string, script: string): string => {
-    writeFileSync(join(directory, name), script)
-    // The temporary directory may be mounted with `noexec`.
-    return `sh ${shellWord(join(directory, name))}`
+    const path = join(directory, name)
+    writeFileSync(path, `#!/bin/sh\n${script}`, { mode: 0o755 })
+    return commandFor(path)
   }
   const method = `shell(${write('fence.sh', FENCE)})`
   return {
     [FENCING_METHODS_KEY]: method,
     'baton.fencing.shell.checks': `${method} => ${write('check.sh', CHECK)}`,
+  }
+}
+
+function commandFor(script: string): string {
+  try {
+    accessSync(script, constants.X_OK)
+    return shellWord(script)
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'EACCES') throw error
+    // The temporary directory is mounted with `noexec`.
+    return `sh ${shellWord(script)}`
   }
 }

@@ -49,7 +49,7 @@ export const ISOLATE: TourStep = {
   fault: async (actions, active) => {
     actions.cluster.cutOff(active)
     const afterMs = await actions.untilFrozen(active)
-    return `Its controller freezes ${active} after ${time(afterMs)}, which makes a takeover safe.`
+    return `Its controller freezes ${active} after ${time(afterMs)}, which makes a failover safe.`
   },
   repair: async (actions, old) => {
     actions.cluster.reconnect()

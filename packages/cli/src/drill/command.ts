@@ -27,7 +27,7 @@ export function drillCommand(): BatonCommand {
         ],
       )
       .notes(`
-The drill uses the cluster that baton demo --keep has left running on this machine, or starts one and
+The drill uses the cluster that baton demo --playground has left running on this machine, or starts one and
 removes it afterwards. It causes the failure while a client writes. Then it reports how long no write was
 possible and why, unnecessary failovers, and acknowledged writes that were lost.
 

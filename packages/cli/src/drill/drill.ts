@@ -50,7 +50,7 @@ async function drillRunning(
   return withTools(io, generic, { ns, reason: 'drill' }, tools => drillCluster(tools, kind, json))
 }
 
-/** Runs the drill on the cluster that `baton demo --keep` has left running. */
+/** Runs the drill on the cluster that `baton demo --playground` has left running. */
 async function drillKeptDemo(
   io: CliIo,
   demo: Socket,

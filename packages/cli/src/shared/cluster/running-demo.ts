@@ -1,4 +1,4 @@
-/** Finds the cluster that `baton demo --keep` has left running on this machine. */
+/** Finds the cluster that `baton demo --playground` has left running on this machine. */
 import { readdir } from 'node:fs/promises'
 import { createConnection, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
