@@ -4,7 +4,7 @@ import type { TestProject } from 'vitest/node'
 import { ROOT } from '../paths.ts'
 
 /** Matches the test files that may start the `baton` program. All others import the sources. */
-const STARTS_PROGRAM = /^test\/(e2e|peers|surface)\/|\.full\.test\.ts$/
+const STARTS_PROGRAM = /^test\/\w+\/(e2e|peers|surface)\/|\/bug-report\/|\.full\.test\.ts$/
 
 /** Vitest's global setup. It bundles the program before each run that needs it. */
 export default async function setup(project: TestProject): Promise<void> {
