@@ -77,15 +77,18 @@ test('a bug report removes secrets that only a log has, and other spellings of k
 Launched fencing command '/a/off.sh Zq02x' with pid 7
 [PID 7] /a/off.s...h Zq03x: done
 host baton[7]: {"password":"Zq04x","msg":"POST https://chat.invalid/Zq05x, token=\\"a Zq06x\\""}
+GET /webhdfs/v1/a?op=OPEN&delegation=Zq10x
+login with hadoop.
 Authorization: Basic Zq07x
 + ipmitool -H bmc -P Zq08x power off
 -----BEGIN EC PRIVATE KEY-----\nZq09x\n-----END EC PRIVATE KEY-----
 ${encodeURIComponent(known)} ${JSON.stringify(known)} ${base64}
 method 1/1 shell(/a/off.sh …): fenced`
   const host = openHost({ 'logs/a.log': log, 'logs/b.log': utf16(log), 'logs/c.out': Buffer.from(log, 'latin1') })
-  await host.report(undefined, { HADOOP_CREDSTORE_PASSWORD: known })
+  await host.report(undefined, { HADOOP_CREDSTORE_PASSWORD: known, WEAK_PASSWORD: 'hadoop' })
   expect(host.everything().match(PLANTED)).toBeNull()
   expect(host.everything()).not.toContain(base64)
+  expect(await host.read('a.log')).toMatch(/apache\.hadoop\.ha[^]*login with \[removed]/)
   expect(await host.read('a.log')).toContain('shell(/a/off.sh …): fenced')
 })
 

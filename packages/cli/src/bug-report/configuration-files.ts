@@ -28,7 +28,7 @@ export async function collectConfiguration(
     seen.add(path)
     const file = await collector.attempt(path, async () => {
       if (seen.size > FILES_MAX) throw new Error(`there are more than ${FILES_MAX} files`)
-      return format(decode(await readWhole(path), format))
+      return format(decode(await readWhole(path).catch(warnIfForbidden), format))
     })
     if (file === undefined) return
     collector.parts.push({ ...file, name: `conf/${basename(path)}`, source: path })
@@ -57,6 +57,11 @@ export async function collectConfiguration(
       if (format !== undefined) await add(resolve(folder, name), format)
     }
   }
+}
+
+function warnIfForbidden(error: NodeJS.ErrnoException): never {
+  if (error.code !== 'EACCES') throw error
+  throw new Error('this user may not read it, so its secrets may remain in the logs')
 }
 
 function decode(bytes: Buffer, format: Format): string {

@@ -37,9 +37,12 @@ export async function collectUnits(collector: Collector): Promise<void> {
 /** Returns the directories in which logs usually are. `conf` is the directory of the site files. */
 export function usualLogDirectories(collector: Collector, env: CliIo['env'], conf = ''): readonly string[] {
   const settings = collector.parts.flatMap(part => part.settings)
+  const valueOf = (variable: string): string | undefined => settings.findLast(({ name }) => name === variable)?.value
+  // Ambari writes `/var/log/hadoop/$USER`, which means the daemon's user.
+  const expand = (all: string, name: string): string => (name === 'USER' ? 'hdfs' : (env[name] ?? valueOf(name) ?? all))
   return [
     env['HADOOP_LOG_DIR'],
-    settings.findLast(({ name }) => name === 'HADOOP_LOG_DIR')?.value,
+    valueOf('HADOOP_LOG_DIR')?.replace(/\$\{?(\w+)\}?/g, expand),
     env['HADOOP_HOME'] && join(env['HADOOP_HOME'], 'logs'),
     // Apache's tarball has `logs` beside `etc/hadoop`, and the playground beside `conf`.
     conf && join(conf, basename(conf) === 'hadoop' ? '../../logs' : '../logs'),

@@ -3,7 +3,7 @@
  * And each value that they find in the configuration is removed wherever else it appears.
  */
 import { unescape } from 'node:querystring'
-import { hadoopDefault, secretKeys } from '@baton/hadoop'
+import { hadoopDefault, keysWithDefault, secretKeys } from '@baton/hadoop'
 import { findArguments, findGroups, findSecrets, isSecretName } from './secret-patterns.ts'
 import type { Span } from './secret-patterns.ts'
 
@@ -48,7 +48,7 @@ export class Secrets {
     const naming = settings.filter(({ name }) => NAMING_KEY.test(name))
     this.#clusterWords = new Set(naming.flatMap(({ value }) => value.split(/[\s,:]+/)))
     for (const setting of settings) this.#learnSetting(setting)
-    this.#recurrences = compile(this.#values)
+    this.#recurrences = compile(this.#values, [...keysWithDefault(), ...settings.map(({ name }) => name)].join())
   }
 
   /** Returns the value of a setting as the report may show it. */
@@ -177,12 +177,14 @@ export function escapeXml(text: string): string {
   return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;')
 }
 
-function compile(values: ReadonlySet<string>): readonly RegExp[] {
+function compile(values: ReadonlySet<string>, keyNames: string): readonly RegExp[] {
   const pieces = new Set([...values].flatMap(spellingsOf).flatMap(text => text.match(PIECE) ?? []))
   const choices = [...pieces]
     .sort((a, b) => b.length - a.length)
     .map(piece => {
       const literal = piece.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')
+      // `org.apache.[removed].hdfs` would give away the password `hadoop`.
+      if (keyNames.includes(piece)) return `(?<![\\w./-])${literal}(?![./-]?\\w)`
       return piece.length < DISTINCT_LENGTH_MIN ? `(?<!\\w)${literal}(?!\\w)` : literal
     })
   return choices.length === 0 ? [] : [new RegExp(`(${choices.join('|')})`, 'dg')]

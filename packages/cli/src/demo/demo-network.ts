@@ -23,11 +23,12 @@ const { connect } = prototype
 
 function crossesCut(port) {
   const { pids, ports } = JSON.parse(readFileSync(__dirname + '/${CUT_FILE}', 'utf8'))
-  return pids.includes(process.pid) !== ports.includes(port)
+  return pids.includes(process.pid) !== ports.includes(Number(port))
 }
 
 prototype.connect = function (...target) {
   const [{ port }] = target.flat()
+  if (port === undefined) return connect.apply(this, target)
   const deliver = (send, args) => {
     if (this.destroyed) return
     if (crossesCut(port)) setTimeout(deliver, 50, send, args)
