@@ -18,10 +18,13 @@ test("the tutorial's commands work on the playground, and print what the page qu
   const { path, remove } = temporaryDirectory('tutorial')
   teardown.add(remove)
   const env = { TMPDIR: path }
-  const start = (name, command) => teardown.start({ name, command, env, logFile: join(path, `${name}.log`) })
+  const start = (name, command) =>
+    teardown.start({ name, command, env, logFile: join(path, `${name}.log`) })
   const demo = start('playground', [...BATON, 'demo', '--playground'])
   teardown.add(() => demo.stop())
-  const enter = await until('it is ready', () => /\. \S+env\.sh/.exec(demo.log)?.[0], { watch: [demo] })
+  const enter = await until('it is ready', () => /\. \S+env\.sh/.exec(demo.log)?.[0], {
+    watch: [demo],
+  })
   const inShell = commands => ['bash', '-ec', `${enter}\ncd "$PLAYGROUND"\n${commands}`]
   const type = async (commands: string): Promise<string> => {
     const { exitCode, text } = await run(inShell(commands), { env })
@@ -38,7 +41,9 @@ test("the tutorial's commands work on the playground, and print what the page qu
   const last = STEPS.at(-1)
   const page = start('console', inShell(last.commands))
   teardown.add(() => process.kill(-page.pid, 'SIGKILL'))
-  const url = await until('the console listens', () => /http:\S+/.exec(page.log)?.[0], { watch: [page] })
+  const url = await until('the console listens', () => /http:\S+/.exec(page.log)?.[0], {
+    watch: [page],
+  })
   await type(last.quotes[0])
   const status = await (await fetch(new URL('status.json', url))).json()
   expect(status.nameservices).toMatchObject([{ nameservice: 'demo' }])

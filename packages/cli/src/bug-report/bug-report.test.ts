@@ -40,21 +40,100 @@ const fencing = methods => property('dfs.ha.fencing.methods', methods)
 
 test.each<[string, Record<string, string | Buffer>]>([
   ['values', hdfsSite(property('a.keypassword', 'Zq01x'), property('fs.gs.proxy.x', '\n Zq02x\n'))],
-  ['attributes and CDATA', hdfsSite('<property value="Zq01x" name="a.secret"/>', property('A.PASSWORD.ns', '<![CDATA[Zq02x]]>'))],
+  [
+    'attributes and CDATA',
+    hdfsSite(
+      '<property value="Zq01x" name="a.secret"/>',
+      property('A.PASSWORD.ns', '<![CDATA[Zq02x]]>'),
+    ),
+  ],
   ['comments', hdfsSite(`<!-- ${property('a.password', 'Zq01x')} -->`, '<!-- password: Zq02x -->')],
-  ['entities', { 'conf/core-site.xml': `<!DOCTYPE c [<!ENTITY e "Zq01x">]>${site(property('a.token', '&e;'))}` }],
-  ['variables', hdfsSite(property('c', 'Zq01x'), property('b', '${c}'), property('a.password', '${b}'))],
-  ["the site's own keys", hdfsSite(property('my.word', 'Zq01x'), property('hadoop.security.sensitive-config-keys', 'word$'))],
-  ['UTF-16', { 'conf/ssl-server.xml': utf16(site(property('a.password', 'Zq01x'))), 'zk/zoo.cfg': utf16('a.password=Zq02x\n') }],
-  ['undeclared Latin-1', { 'conf/core-site.xml': Buffer.from(site(property('a', 'ä'), property('a.password', 'Zq01x')), 'latin1') }],
-  ['includes', { ...hdfsSite('<xi:include href="../more"/>'), more: site(property('a.password', 'Zq01x'), '<include href="../more"/>') }],
-  ['broken XML', hdfsSite(property('a.password', 'Zq01x&Zq02x'), '<property><value>Zq03x</value><name>b.secret')],
-  ['zoo.cfg', { 'zk/zoo.cfg': 'ssl.keyStore.password \\\n Zq01x\nDigestAuthenticationProvider.superDigest=super:Zq02x\n#a.superPassword=Zq03x' }],
-  ['JAAS', { 'zk/jaas.conf': 'Server { a.DigestLoginModule required\n user_bob="Zq01x" password =\n "a; Zq02x" other=Zq03x; };\n// user_old="Zq04x"' }],
-  ['env files', { 'conf/hadoop-env.sh': `export BMC='Zq01x'\nHADOOP_OPTS="-Xmx1g \\\n -Da.trustStorePassword=Zq02x"\n# export A_PASSWORD=Zq03x` }],
-  ['URLs', hdfsSite(property('baton.zkfc.notify', 'https://chat.invalid/hooks/Zq01x?k=Zq02x'), property('a', 'redis://:Zq03x/@Zq04x@db.invalid'))],
-  ['fencing commands', hdfsSite(fencing(`shell(/a/b $target_host Zq01x -pZq02x --x=Zq03x 'a) Zq04x')\nshell(A=Zq05x /a/b)\nshell(/a/b \\\n Zq06x)\nsshfence # Zq07x`))],
-  ['digests', hdfsSite(property('ha.zookeeper.auth', 'digest:hdfs:Zq01x'), property('ha.zookeeper.acl', 'digest:hdfs:Zq02x:rwcda'))],
+  [
+    'entities',
+    {
+      'conf/core-site.xml': `<!DOCTYPE c [<!ENTITY e "Zq01x">]>${site(property('a.token', '&e;'))}`,
+    },
+  ],
+  [
+    'variables',
+    hdfsSite(property('c', 'Zq01x'), property('b', '${c}'), property('a.password', '${b}')),
+  ],
+  [
+    "the site's own keys",
+    hdfsSite(
+      property('my.word', 'Zq01x'),
+      property('hadoop.security.sensitive-config-keys', 'word$'),
+    ),
+  ],
+  [
+    'UTF-16',
+    {
+      'conf/ssl-server.xml': utf16(site(property('a.password', 'Zq01x'))),
+      'zk/zoo.cfg': utf16('a.password=Zq02x\n'),
+    },
+  ],
+  [
+    'undeclared Latin-1',
+    {
+      'conf/core-site.xml': Buffer.from(
+        site(property('a', 'ä'), property('a.password', 'Zq01x')),
+        'latin1',
+      ),
+    },
+  ],
+  [
+    'includes',
+    {
+      ...hdfsSite('<xi:include href="../more"/>'),
+      more: site(property('a.password', 'Zq01x'), '<include href="../more"/>'),
+    },
+  ],
+  [
+    'broken XML',
+    hdfsSite(property('a.password', 'Zq01x&Zq02x'), '<property><value>Zq03x</value><name>b.secret'),
+  ],
+  [
+    'zoo.cfg',
+    {
+      'zk/zoo.cfg':
+        'ssl.keyStore.password \\\n Zq01x\nDigestAuthenticationProvider.superDigest=super:Zq02x\n#a.superPassword=Zq03x',
+    },
+  ],
+  [
+    'JAAS',
+    {
+      'zk/jaas.conf':
+        'Server { a.DigestLoginModule required\n user_bob="Zq01x" password =\n "a; Zq02x" other=Zq03x; };\n// user_old="Zq04x"',
+    },
+  ],
+  [
+    'env files',
+    {
+      'conf/hadoop-env.sh': `export BMC='Zq01x'\nHADOOP_OPTS="-Xmx1g \\\n -Da.trustStorePassword=Zq02x"\n# export A_PASSWORD=Zq03x`,
+    },
+  ],
+  [
+    'URLs',
+    hdfsSite(
+      property('baton.zkfc.notify', 'https://chat.invalid/hooks/Zq01x?k=Zq02x'),
+      property('a', 'redis://:Zq03x/@Zq04x@db.invalid'),
+    ),
+  ],
+  [
+    'fencing commands',
+    hdfsSite(
+      fencing(
+        `shell(/a/b $target_host Zq01x -pZq02x --x=Zq03x 'a) Zq04x')\nshell(A=Zq05x /a/b)\nshell(/a/b \\\n Zq06x)\nsshfence # Zq07x`,
+      ),
+    ),
+  ],
+  [
+    'digests',
+    hdfsSite(
+      property('ha.zookeeper.auth', 'digest:hdfs:Zq01x'),
+      property('ha.zookeeper.acl', 'digest:hdfs:Zq02x:rwcda'),
+    ),
+  ],
 ])('a bug report removes the secrets in %s, also where they recur in logs', async (_, files) => {
   const planted = Object.values(files).join().replaceAll('\0', '').match(PLANTED)
   const host = openHost({
@@ -84,7 +163,11 @@ Authorization: Basic Zq07x
 -----BEGIN EC PRIVATE KEY-----\nZq09x\n-----END EC PRIVATE KEY-----
 ${encodeURIComponent(known)} ${JSON.stringify(known)} ${base64}
 method 1/1 shell(/a/off.sh …): fenced`
-  const host = openHost({ 'logs/a.log': log, 'logs/b.log': utf16(log), 'logs/c.out': Buffer.from(log, 'latin1') })
+  const host = openHost({
+    'logs/a.log': log,
+    'logs/b.log': utf16(log),
+    'logs/c.out': Buffer.from(log, 'latin1'),
+  })
   await host.report(undefined, { HADOOP_CREDSTORE_PASSWORD: known, WEAK_PASSWORD: 'hadoop' })
   expect(host.everything().match(PLANTED)).toBeNull()
   expect(host.everything()).not.toContain(base64)
@@ -126,11 +209,15 @@ test('a bug report describes a cluster that is down, and one whose configuration
   ]
   const down = openHost(hdfsSite(...keys))
   expect((await down.report(BATON)).rc).toBe(0)
-  expect(JSON.parse(await down.read('status.json')).nameservices).toMatchObject([{ nameservice: 'prod' }])
+  expect(JSON.parse(await down.read('status.json')).nameservices).toMatchObject([
+    { nameservice: 'prod' },
+  ])
   expect(await down.read('versions.txt')).toContain(process.version)
 
   const broken = openHost(hdfsSite(property('a', 'b & c'), ...keys))
-  expect((await broken.report(BATON)).stdout).toContain('hdfs-site.xml: not well-formed XML in line 2')
+  expect((await broken.report(BATON)).stdout).toContain(
+    'hdfs-site.xml: not well-formed XML in line 2',
+  )
   expect(await broken.read('check.txt')).toContain('a bare "&"')
   for (const key of keys) expect(broken.everything()).toContain(key)
 })
@@ -159,7 +246,10 @@ test('the archive is private, and replaces no file, not even one that appears me
   const host = openHost({})
   await host.report()
   expect(statSync(host.archive).mode & 0o777).toBe(0o600)
-  expect(await host.report()).toMatchObject({ rc: 1, stderr: expect.stringContaining('exists already') })
+  expect(await host.report()).toMatchObject({
+    rc: 1,
+    stderr: expect.stringContaining('exists already'),
+  })
 
   const other = openHost({})
   expect((await other.report(['/bin/sh', '-c', `echo mine > ${other.archive}`])).rc).toBe(1)

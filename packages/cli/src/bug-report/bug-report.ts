@@ -2,7 +2,15 @@
  * `baton bug-report`. It first collects everything in memory, then learns the secrets from the
  * configuration, and only then renders the parts. Nothing else is written to the disk.
  */
-import { accessSync, closeSync, constants, lstatSync, openSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  accessSync,
+  closeSync,
+  constants,
+  lstatSync,
+  openSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { availableParallelism, loadavg, machine, release, totalmem, type } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { gzipSync } from 'node:zlib'
@@ -40,7 +48,9 @@ const NAME_LENGTH_MAX = 90
 export async function runBugReport(invocation: Invocation<Options>): Promise<number> {
   const { io, options, overrides, runtime } = invocation
   const now = new Date()
-  const folder = safeName(`baton-report-${io.process.host}-${now.toISOString().replace(/[-:]|\.\d+/g, '')}`)
+  const folder = safeName(
+    `baton-report-${io.process.host}-${now.toISOString().replace(/[-:]|\.\d+/g, '')}`,
+  )
   const archive = resolve(options.output ?? `${folder}.tar.gz`)
   writing(archive, () => {
     if (lstatSync(archive, { throwIfNoEntry: false })) throw new Error('it exists already')
@@ -55,7 +65,10 @@ export async function runBugReport(invocation: Invocation<Options>): Promise<num
     collectUnits(collector),
   ])
 
-  const given = [...overrides, ...Object.entries(io.env)].map(([name, value = '']) => ({ name, value }))
+  const given = [...overrides, ...Object.entries(io.env)].map(([name, value = '']) => ({
+    name,
+    value,
+  }))
   const secrets = new Secrets([...given, ...collector.parts.flatMap(part => part.settings)])
   const parts = [...byUniqueName(collector.parts, secrets)]
   const files = parts.map(([name, { source }]) => ({ name, source: secrets.clean(source) }))
@@ -95,7 +108,10 @@ ${availableParallelism()} processors, load ${loadavg().join(' ')}, ${Math.round(
   await collector.run({ name: 'hadoop-version.txt', source: 'hadoop version' }, [hadoop, 'version'])
 }
 
-async function collectCommands(collector: Collector, { io, conf, overrides }: Invocation): Promise<void> {
+async function collectCommands(
+  collector: Collector,
+  { io, conf, overrides }: Invocation,
+): Promise<void> {
   const baton = [
     ...io.program,
     ...(conf === undefined ? [] : ['--conf', conf]),
@@ -116,7 +132,10 @@ async function collectFiles(collector: Collector, invocation: Invocation<Options
   const zooDirectory = io.env['ZOOCFGDIR']
   const zooCfg = options.zooCfg ?? (zooDirectory ? join(zooDirectory, 'zoo.cfg') : io.defaultZooCfg)
   await collectConfiguration(collector, { ...paths, zooCfg })
-  await collectLogFiles(collector, options.logs ?? usualLogDirectories(collector, io.env, paths?.directory))
+  await collectLogFiles(
+    collector,
+    options.logs ?? usualLogDirectories(collector, io.env, paths?.directory),
+  )
 }
 
 function byUniqueName(parts: readonly Part[], secrets: Secrets): ReadonlyMap<string, Part> {
@@ -151,6 +170,8 @@ function writing(archive: string, work: () => void): void {
   try {
     work()
   } catch (error) {
-    throw new CommandFailure(`cannot write ${archive}: ${messageOf(error)}. Name another file with --output`)
+    throw new CommandFailure(
+      `cannot write ${archive}: ${messageOf(error)}. Name another file with --output`,
+    )
   }
 }

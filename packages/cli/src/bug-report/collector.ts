@@ -59,7 +59,10 @@ export class Collector {
   }
 
   /** Adds the output of a program, whatever its exit code: a broken cluster is the usual case. */
-  async run({ name, source }: Pick<Part, 'name' | 'source'>, command: readonly string[]): Promise<void> {
+  async run(
+    { name, source }: Pick<Part, 'name' | 'source'>,
+    command: readonly string[],
+  ): Promise<void> {
     const [program = '', ...args] = command
     await this.attempt(source, async () => {
       const ended = await execa(program, args, {
@@ -75,7 +78,9 @@ export class Collector {
       })
       if (ended.code === 'ENOENT') throw new Error('the program is not installed')
       if (ended.isMaxBuffer) throw new Error('its output is too long')
-      const [output = '', errors = ''] = [ended.stdout, ended.stderr].map(bytes => lastLines(Buffer.from(bytes ?? [])))
+      const [output = '', errors = ''] = [ended.stdout, ended.stderr].map(bytes =>
+        lastLines(Buffer.from(bytes ?? [])),
+      )
       const isEmpty = ['', '-- No entries --'].includes(output.trim())
       if (!isEmpty) this.addText({ name, source }, output)
       if (errors !== '') this.addText({ name: `${name}.stderr`, source }, errors)
@@ -138,6 +143,7 @@ function lastLines(bytes: Buffer): string {
 /** Decodes UTF-8, UTF-16 or Latin-1. Dropping zeros makes UTF-16 without a mark readable too. */
 export function decodeText(bytes: Buffer): string {
   const marked = { fffe: 'utf-16le', feff: 'utf-16be' }[bytes.toString('hex', 0, 2)]
-  const text = marked || isUtf8(bytes) ? new TextDecoder(marked).decode(bytes) : bytes.toString('latin1')
+  const text =
+    marked || isUtf8(bytes) ? new TextDecoder(marked).decode(bytes) : bytes.toString('latin1')
   return text.replaceAll('\0', '').replace(/\r\n?/g, '\n')
 }

@@ -3,7 +3,9 @@ import { jsonOption } from '../shared/command-line/common-options.ts'
 
 export function bugReportCommand(): BatonCommand {
   return new BatonCommand('bug-report')
-    .description("collect this host's state, configuration and logs into an archive, without secrets")
+    .description(
+      "collect this host's state, configuration and logs into an archive, without secrets",
+    )
     .option('--output <file>', 'the new archive (default: baton-report-HOST-TIME.tar.gz)')
     .option('--logs <directory...>', 'the directories with log files, instead of the usual ones')
     .option('--zoo-cfg <file>', "the server's file (default: in ZOOCFGDIR or /etc/baton)")

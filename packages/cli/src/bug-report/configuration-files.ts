@@ -45,9 +45,15 @@ export async function collectConfiguration(
     return (await unlessAbsent(stat(first))) ? first : resolve(beside, localPath(href))
   }
 
-  const sites = directory === undefined ? [] : ['core-site.xml', 'hdfs-site.xml'].map(name => resolve(directory, name))
+  const sites =
+    directory === undefined
+      ? []
+      : ['core-site.xml', 'hdfs-site.xml'].map(name => resolve(directory, name))
   if (sites.length + files.length === 0) {
-    collector.missing.push({ source: 'the site files', why: 'give --conf DIR or set HADOOP_CONF_DIR' })
+    collector.missing.push({
+      source: 'the site files',
+      why: 'give --conf DIR or set HADOOP_CONF_DIR',
+    })
   }
   for (const path of [...sites, ...files]) await add(resolve(path), readSiteFile)
   await add(resolve(zooCfg), readZooCfg)

@@ -76,7 +76,10 @@ function guessSettings(text: string): readonly Setting[] {
       ([, value = '']) => names.map(name => ({ name, value: value.replaceAll('&amp;', '&') })),
     )
   })
-  return [...properties, ...entities.map(([, name = '', value = '']) => ({ name, value, isPrivate: true }))]
+  return [
+    ...properties,
+    ...entities.map(([, name = '', value = '']) => ({ name, value, isPrivate: true })),
+  ]
 }
 
 function fieldOf({ children, attributes }: XmlElement, field: string): string {
@@ -128,7 +131,9 @@ const PUBLIC_VARIABLE = /(?:OPTS|OPTIONS|FLAGS|HOME|DIR|PATH|USER|LOGGER|SIZE|MA
 /** Reads the assignments of a shell script. Only the values of well-known variables are shown. */
 export function readEnvFile(text: string): ParsedFile {
   const settings = [...text.matchAll(ASSIGNMENT)].flatMap(([, name, value = '']) =>
-    name === undefined ? [] : { name, value: unquote(value), isPrivate: !PUBLIC_VARIABLE.test(name) },
+    name === undefined
+      ? []
+      : { name, value: unquote(value), isPrivate: !PUBLIC_VARIABLE.test(name) },
   )
   return listOf(settings, text)
 }
@@ -139,12 +144,17 @@ const PUBLIC_OPTION = /^(?:principal|keyTab|ticketCache|username|serviceName)$/
 
 /** Lists the sections, login modules and options of a JAAS file. */
 export function readJaasFile(text: string): ParsedFile {
-  const settings = [...text.matchAll(JAAS_TOKEN)].flatMap(([, name = '', written, brace]): Setting[] => {
-    if (brace !== undefined) return [{ name: 'section', value: name }]
-    if (written === undefined) return name.endsWith('LoginModule') ? [{ name: 'module', value: name }] : []
-    const value = unquote(written)
-    return [{ name, value, isPrivate: !PUBLIC_OPTION.test(name) && !/^(?:true|false)$/.test(value) }]
-  })
+  const settings = [...text.matchAll(JAAS_TOKEN)].flatMap(
+    ([, name = '', written, brace]): Setting[] => {
+      if (brace !== undefined) return [{ name: 'section', value: name }]
+      if (written === undefined)
+        return name.endsWith('LoginModule') ? [{ name: 'module', value: name }] : []
+      const value = unquote(written)
+      return [
+        { name, value, isPrivate: !PUBLIC_OPTION.test(name) && !/^(?:true|false)$/.test(value) },
+      ]
+    },
+  )
   return { ...listOf(settings, text), settings: [...settings, asComment(text)] }
 }
 

@@ -18,10 +18,17 @@ const UNITS = {
   server: ['baton-server*', 'zookeeper*'],
   'console-and-agent': ['baton-console*', 'baton-client-agent*'],
 }
-const UNIT_PROPERTIES = 'Id,ActiveState,Result,StateChangeTimestamp,NRestarts,Restart,User,DropInPaths'
+const UNIT_PROPERTIES =
+  'Id,ActiveState,Result,StateChangeTimestamp,NRestarts,Restart,User,DropInPaths'
 
 export async function collectUnits(collector: Collector): Promise<void> {
-  const show = ['systemctl', 'show', '--all', `--property=${UNIT_PROPERTIES}`, ...Object.values(UNITS).flat()]
+  const show = [
+    'systemctl',
+    'show',
+    '--all',
+    `--property=${UNIT_PROPERTIES}`,
+    ...Object.values(UNITS).flat(),
+  ]
   const journal = ['journalctl', '--no-pager', '--utc', '--output=short-iso', '--lines=5000']
   await Promise.all([
     collector.run({ name: 'units.txt', source: 'systemctl show' }, show),
@@ -35,11 +42,17 @@ export async function collectUnits(collector: Collector): Promise<void> {
 }
 
 /** Returns the directories in which logs usually are. `conf` is the directory of the site files. */
-export function usualLogDirectories(collector: Collector, env: CliIo['env'], conf = ''): readonly string[] {
+export function usualLogDirectories(
+  collector: Collector,
+  env: CliIo['env'],
+  conf = '',
+): readonly string[] {
   const settings = collector.parts.flatMap(part => part.settings)
-  const valueOf = (variable: string): string | undefined => settings.findLast(({ name }) => name === variable)?.value
+  const valueOf = (variable: string): string | undefined =>
+    settings.findLast(({ name }) => name === variable)?.value
   // Ambari writes `/var/log/hadoop/$USER`, which means the daemon's user.
-  const expand = (all: string, name: string): string => (name === 'USER' ? 'hdfs' : (env[name] ?? valueOf(name) ?? all))
+  const expand = (all: string, name: string): string =>
+    name === 'USER' ? 'hdfs' : (env[name] ?? valueOf(name) ?? all)
   return [
     env['HADOOP_LOG_DIR'],
     valueOf('HADOOP_LOG_DIR')?.replace(/\$\{?(\w+)\}?/g, expand),
@@ -50,7 +63,10 @@ export function usualLogDirectories(collector: Collector, env: CliIo['env'], con
   ].flatMap(path => path || [])
 }
 
-export async function collectLogFiles(collector: Collector, directories: readonly string[]): Promise<void> {
+export async function collectLogFiles(
+  collector: Collector,
+  directories: readonly string[],
+): Promise<void> {
   const found: { readonly path: string; readonly changedMs: number }[] = []
   for (const directory of new Set(directories.map(path => resolve(path)))) {
     for (const name of await collector.list(directory)) {
@@ -63,12 +79,16 @@ export async function collectLogFiles(collector: Collector, directories: readonl
   found.sort((a, b) => b.changedMs - a.changedMs)
   for (const { path } of found.slice(0, FILES_MAX)) {
     const text = await collector.attempt(path, () => readLog(path))
-    if (text !== undefined) collector.addText({ name: `logs/${basename(path)}`, source: path }, text)
+    if (text !== undefined)
+      collector.addText({ name: `logs/${basename(path)}`, source: path }, text)
   }
   const source = 'log files'
   if (found.length === 0) {
     collector.missing.push({ source, why: 'none were found; name their directory with --logs' })
   } else if (found.length > FILES_MAX) {
-    collector.missing.push({ source, why: `only the newest ${FILES_MAX} of ${found.length} are included` })
+    collector.missing.push({
+      source,
+      why: `only the newest ${FILES_MAX} of ${found.length} are included`,
+    })
   }
 }

@@ -48,7 +48,10 @@ export class Secrets {
     const naming = settings.filter(({ name }) => NAMING_KEY.test(name))
     this.#clusterWords = new Set(naming.flatMap(({ value }) => value.split(/[\s,:]+/)))
     for (const setting of settings) this.#learnSetting(setting)
-    this.#recurrences = compile(this.#values, [...keysWithDefault(), ...settings.map(({ name }) => name)].join())
+    this.#recurrences = compile(
+      this.#values,
+      [...keysWithDefault(), ...settings.map(({ name }) => name)].join(),
+    )
   }
 
   /** Returns the value of a setting as the report may show it. */
@@ -122,13 +125,15 @@ export class Secrets {
 
   /** Learns each word that may be a secret, and its parts, such as the password in `user:password`. */
   #learnWords(text: string): void {
-    const isTelling = (word: string): boolean => !ORDINARY.test(word) && !this.#clusterWords.has(word)
+    const isTelling = (word: string): boolean =>
+      !ORDINARY.test(word) && !this.#clusterWords.has(word)
     for (const [all, double, single] of text.matchAll(/"([^"]*)"|'([^']*)'|[^\s"'()]+/g)) {
       const word = double ?? single ?? all.replace(/^-\w|^[\w-]+=(?=[^=])/, '')
       if (!isTelling(word)) continue
       const parts = word.split(/[\s,;:=@?&]+/).filter(isTelling)
       const segments = parts.flatMap(part => part.split('/')).filter(isTelling)
-      for (const part of [word, word.replaceAll('\\', ''), ...parts, ...segments]) this.#values.add(part)
+      for (const part of [word, word.replaceAll('\\', ''), ...parts, ...segments])
+        this.#values.add(part)
     }
   }
 

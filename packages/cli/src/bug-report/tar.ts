@@ -3,7 +3,18 @@ import { assert } from '@baton/runtime'
 
 const BLOCK_BYTES = 512
 /** The offsets of the header's fields. */
-const AT = { name: 0, mode: 100, uid: 108, gid: 116, size: 124, time: 136, sum: 148, type: 156, magic: 257, prefix: 345 }
+const AT = {
+  name: 0,
+  mode: 100,
+  uid: 108,
+  gid: 116,
+  size: 124,
+  time: 136,
+  sum: 148,
+  type: 156,
+  magic: 257,
+  prefix: 345,
+}
 
 /** Returns an archive with the texts by their names, as private files in the folder `folder`. */
 export function tar(folder: string, files: ReadonlyMap<string, string>, timeMs: number): Buffer {

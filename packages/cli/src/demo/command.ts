@@ -23,7 +23,9 @@ they kill a suspended NameNode sooner.
 
 With --playground or --keep, baton status and the other commands find this cluster, unless the machine has
 the configuration of another one. Advice with systemctl does not apply to it.`)
-    .exitCodes('0 all guarantees held; 1 one was violated; 130 interrupted, also in the playground.')
+    .exitCodes(
+      '0 all guarantees held; 1 one was violated; 130 interrupted, also in the playground.',
+    )
     .usageExitCode(1)
     .runsLazily(async () => (await import('./demo.ts')).runDemoCommand)
 }

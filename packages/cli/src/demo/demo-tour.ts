@@ -40,7 +40,8 @@ export const KILL: TourStep = {
 
 export const ISOLATE: TourStep = {
   name: "active NameNode's host cut off",
-  announcement: active => `The host of ${active} is cut off, so the fencing script cannot reach it.`,
+  announcement: active =>
+    `The host of ${active} is cut off, so the fencing script cannot reach it.`,
   moves: true,
   prepare: async actions => {
     await actions.restartOutsiders()
@@ -61,7 +62,8 @@ export const ISOLATE: TourStep = {
 
 const FENCE: TourStep = {
   name: 'active NameNode hangs, controller killed',
-  announcement: active => `${active} hangs and its controller crashes, so only fencing can stop it.`,
+  announcement: active =>
+    `${active} hangs and its controller crashes, so only fencing can stop it.`,
   moves: true,
   fault: async (actions, active) => {
     await actions.cluster.kill(`zkfc-${active}`)
@@ -94,7 +96,8 @@ const KILL_MINORITY: TourStep = {
   keepsSessions: true,
   fault: async actions => {
     const { cluster } = actions
-    await Promise.all([cluster.kill(await actions.leader()), cluster.kill('journalnode2')])
+    const leader = await actions.leader()
+    await Promise.all([cluster.kill(leader), cluster.kill('journalnode2')])
     await actions.leader()
   },
   repair: async actions => {
