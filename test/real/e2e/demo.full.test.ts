@@ -32,6 +32,8 @@ function startDemo(command: readonly string[]) {
 
 /** Three servers and three JournalNodes. */
 const DAEMONS_AT_START = 6
+/** The demo and its ten daemons. */
+const PLAYGROUND_PROCESSES = 11
 
 /** The exit code that `Child` reports for a process that a signal killed. */
 const ENDED_BY_SIGNAL = 128
@@ -108,7 +110,6 @@ describe.concurrent('the demo', () => {
     let byHand: Child | undefined
     try {
       await until('it is kept', () => child.log.includes('baton drill'), { watch: [child] })
-      const before = processesOf(temporary).length
       const env = { TMPDIR: temporary }
       const status = await run([...BATON, 'status'], { env })
       expect(status.text).toMatch(
@@ -136,7 +137,8 @@ describe.concurrent('the demo', () => {
         expect(exitCode, text).toBe(0)
         const row = { kept: true, falseFailoverCount: 0, activationMs: expect.any(Number) }
         expect(JSON.parse(stdout)).toMatchObject({ rows: [row], lostCount: 0, broken: [] })
-        expect(processesOf(temporary)).toHaveLength(before)
+        // A controller that has just restarted is still running its fencing check.
+        await expect.poll(() => processesOf(temporary)).toHaveLength(PLAYGROUND_PROCESSES)
         for (const id of ['nn1', 'nn2']) {
           const pid = Number(readFileSync(join(directory, `${id}.pid`), 'utf8'))
           expect(processesOf(temporary)).toContain(pid)
