@@ -10,6 +10,8 @@ const TOTAL_MS_MAX = 60_000
 const PROGRAM_MS_MAX = 50_000
 const PART_BYTES_MAX = 1024 * 1024
 const OUTPUT_BYTES_MAX = 32 * PART_BYTES_MAX
+/** `journalctl` says this if no unit matches a pattern. */
+const NO_SUCH_UNIT = 'Failed to add filter for units'
 
 export interface Part extends Pick<ParsedFile, 'settings' | 'render'> {
   /** The wanted path in the archive. */
@@ -81,6 +83,7 @@ export class Collector {
       const [output = '', errors = ''] = [ended.stdout, ended.stderr].map(bytes =>
         lastLines(Buffer.from(bytes ?? [])),
       )
+      if (errors.includes(NO_SUCH_UNIT)) throw new Error('this user sees no log of such a unit')
       const isEmpty = ['', '-- No entries --'].includes(output.trim())
       if (!isEmpty) this.addText({ name, source }, output)
       if (errors !== '') this.addText({ name: `${name}.stderr`, source }, errors)
