@@ -25,7 +25,7 @@ export interface Disk {
   makeDirectory(path: string): Promise<void>
   syncDirectory(path: string): Promise<void>
   /** Returns undefined if the path does not exist. */
-  stat(path: string): Promise<{ readonly size: number; readonly isDirectory: boolean } | undefined>
+  stat(path: string): Promise<FileStatus | undefined>
   /**
    * True if the file system of `path` has no room for this process. Returns false if the free space
    * is unknown, for example because the path does not exist. Quotas are not considered.
@@ -40,6 +40,13 @@ export interface Disk {
    * released when the process exits or is killed. Rejects with `ELOCKED` if it is already held.
    */
   lock(path: string): Promise<DiskLock>
+}
+
+interface FileStatus {
+  readonly size: number
+  readonly isDirectory: boolean
+  /** The wall time of the last change of content, name or owner (`ctime`). Only real disks have it. */
+  readonly changedMs?: number
 }
 
 /**

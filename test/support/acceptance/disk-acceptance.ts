@@ -157,7 +157,7 @@ function namesAcceptance(make: MakeWorld): void {
       for (const name of ['b', 'a', 'c10', 'c9']) await put(disk, `${deep}/${name}`, name)
       expect(await disk.list(deep)).toEqual(['a', 'b', 'c10', 'c9'])
       expect(await disk.stat(deep)).toMatchObject({ isDirectory: true })
-      expect(await disk.stat(`${deep}/c10`)).toEqual({ size: 3, isDirectory: false })
+      expect(await disk.stat(`${deep}/c10`)).toMatchObject({ size: 3, isDirectory: false })
       expect(await disk.stat(`${deep}/none`)).toBeUndefined()
     }))
 

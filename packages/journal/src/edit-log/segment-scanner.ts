@@ -246,7 +246,7 @@ export class SegmentScanner {
 
 /** Scans a whole file. */
 export async function scanFile(
-  file: DiskFile,
+  file: Pick<DiskFile, 'read'>,
   firstTxid: number,
   lastTxidMax?: number,
 ): Promise<Scan> {

@@ -12,11 +12,13 @@ import type {
   JournalCall,
   JournalEffect,
   JournalInput,
+  Segment,
   StorageOperation,
 } from '../core/journal-node/inputs-and-effects.ts'
 import type { Journal } from '../core/journal-node/journal.ts'
 import { showsSkipping } from '../core/journal-node/awaited-writer.ts'
 import type { JournalState } from '../core/journal-node/journal-state.ts'
+import { DirectoryWatch } from './directory-watch.ts'
 import type { DiskWatch } from './storage/disk-watch.ts'
 import type { JNStorage } from './storage/jn-storage.ts'
 import type { JournalMetrics } from './journal-metrics.ts'
@@ -54,11 +56,6 @@ const SLOW_SYNC_MS = 1_000
 const REOPEN_INTERVAL_MS = 1_000
 const CHECK_INTERVAL_MS = 1_000
 const CHECKS_PER_PROBE = 2
-/**
- * Only one in this many periodic directory checks also looks for deleted segment files, because
- * listing thousands of segments is slow.
- */
-const CHECKS_PER_LISTING = 60
 
 export class JournalDriver {
   readonly #parts: JournalParts
@@ -83,6 +80,7 @@ export class JournalDriver {
    * syncer update it; use `restorationView` to read it.
    */
   readonly restoration: RestorationProgress
+  readonly directoryWatch: DirectoryWatch
 
   constructor(opened: OpenedJournal, parts: JournalParts) {
     this.#opened = opened
@@ -90,6 +88,7 @@ export class JournalDriver {
     this.#run = this.#createRunner(opened)
     this.#openedMs = parts.clock.now()
     this.restoration = new RestorationProgress(parts.clock)
+    this.directoryWatch = new DirectoryWatch(this, parts.logger)
     this.#scheduleCheck()
   }
 
@@ -195,6 +194,7 @@ export class JournalDriver {
   async close(): Promise<void> {
     this.#isClosed = true
     this.#cancelCheck?.()
+    this.directoryWatch.stop()
     this.#opened.storage.abortFetch('the JournalNode stops')
     if (this.#isBusy) await new Promise<void>(resolve => (this.#idle = resolve))
     await this.#opened.storage.close()
@@ -212,27 +212,14 @@ export class JournalDriver {
     if (this.state.info !== undefined) await this.storage.checkDirectory()
     if (++this.#checkCount % CHECKS_PER_PROBE === 0) await this.storage.probeDisk()
     this.#isDiskFull = await this.#parts.diskWatch.disk.isFull(this.storage.directory)
-    if (this.#checkCount % CHECKS_PER_LISTING === 0) await this.forgetDeletedSegments()
+    this.directoryWatch.onSecond()
     if (!this.#isClosed) this.#scheduleCheck()
   }
 
-  /**
-   * Removes finalized segments from the journal's state if another program has deleted their files.
-   * Otherwise the manifest would still list them, and a JournalNode that copies missed segments
-   * from this one would fail on the same missing file at every attempt.
-   */
-  async forgetDeletedSegments(): Promise<void> {
-    const { logger } = this.#parts
-    try {
-      const deleted = await this.storage.findDeleted(this.state.segments.slice())
-      if (deleted.length === 0 || this.#isClosed) return
-      this.#run.step({ kind: 'deleted', segments: new Set(deleted) })
-      const fields = { count: deleted.length, firstTxid: deleted[0]?.firstTxid }
-      logger.info(fields, 'finalized segments were deleted from the disk and are no longer offered')
-    } catch (error) {
-      if (!(error instanceof DiskError)) throw error
-      logger.warn({ error: error.message }, 'the segment files could not be listed')
-    }
+  /** Stops offering finalized segments whose files another program has deleted. */
+  forget(deleted: readonly Segment[]): void {
+    this.storage.outsideChanges.forget(deleted)
+    this.#run.step({ kind: 'deleted', segments: new Set(deleted) })
   }
 
   #onFailure(): void {

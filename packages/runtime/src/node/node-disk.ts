@@ -142,11 +142,11 @@ export class NodeDisk implements Disk {
     })
   }
 
-  stat(path: string): Promise<{ size: number; isDirectory: boolean } | undefined> {
+  stat(path: string): ReturnType<Disk['stat']> {
     return this.#guard(path, async () => {
       try {
         const found = await stat(path)
-        return { size: found.size, isDirectory: found.isDirectory() }
+        return { size: found.size, isDirectory: found.isDirectory(), changedMs: found.ctimeMs }
       } catch (error) {
         if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
         throw error

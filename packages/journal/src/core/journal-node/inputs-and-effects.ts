@@ -69,6 +69,8 @@ export type JournalCall =
   | { readonly method: 'discardSegments'; readonly request: DiscardSegmentsRequest }
   /** An internal call that adds a finalized segment downloaded from another JournalNode. */
   | { readonly method: 'addFinalized'; readonly request: FinalizedSegment }
+  /** An internal call that adds a verified segment which an operator has copied into `current`. */
+  | { readonly method: 'adopt'; readonly request: FinalizedSegment }
   /**
    * An internal call that installs the journal copied from other JournalNodes after a disk loss.
    */
@@ -177,6 +179,8 @@ export type StorageOperation =
    * `answer`, which is false if the segment was already present.
    */
   | { readonly kind: 'addFinalized'; readonly startTxid: number; readonly endTxid: number }
+  /** Begins to use a finalized file in `current`. An in-progress copy of it is moved aside. */
+  | { readonly kind: 'adopt'; readonly startTxid: number; readonly endTxid: number }
 
 export type StorageOutcome =
   | { readonly kind: 'done' }

@@ -1,12 +1,13 @@
 /**
  * Handles the calls that format a journal, upgrade it and roll it back. Also handles the internal
- * calls that install segments which were copied from other JournalNodes.
+ * calls that install segments which were copied from other JournalNodes, or by an operator.
  */
 import type { RequestInfo } from '@baton/hadoop'
 import type { JournalCall } from './inputs-and-effects.ts'
 import { abandonCurrent, forgetAccepted, scanIfNeeded } from './journal-plan.ts'
 import type { Calls } from './journal-plan.ts'
 import { segmentAt } from './journal-state.ts'
+import { describeMisfit } from './segment-fit.ts'
 
 type WithEpoch = { request: { reqInfo: RequestInfo } } | { method: 'newEpoch' }
 
@@ -47,6 +48,15 @@ export const MAINTENANCE_CALLS: Calls<Exclude<JournalCall, WithEpoch>['method']>
   canRollBack: (_, { storage: info, prevStorage: previous, targetLayoutVersion }) => [
     { kind: 'canRollBack', info, previous, targetLayoutVersion },
   ],
+
+  adopt(j, copy) {
+    j.checkFormatted()
+    const { startTxId: startTxid, endTxId: endTxid } = copy
+    // The journal may have changed while the file was verified.
+    const misfit = describeMisfit(j.state, copy)
+    if (misfit !== undefined) throw j.error('io', `Segment ${startTxid}-${endTxid} ${misfit}`)
+    return [{ kind: 'adopt', startTxid, endTxid }, forgetAccepted(startTxid)]
+  },
 
   /**
    * Adds a finalized segment that was downloaded from another JournalNode. The call is refused

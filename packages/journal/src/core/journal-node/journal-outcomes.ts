@@ -51,6 +51,7 @@ export function onOutcome(
       if (outcome.segment !== undefined) putSegment(state.segments, outcome.segment)
       return
     case 'finalizeSegment':
+    case 'adopt':
     case 'addFinalized': {
       const { startTxid: firstTxid, endTxid: lastTxid } = operation
       return putSegment(state.segments, { firstTxid, lastTxid, isInProgress: false })

@@ -20,21 +20,29 @@ export class BackgroundRemoval {
   readonly #logger: Logger
   readonly #inTurn = oneByOne()
   #abort = new AbortController()
+  #pendingCount = 0
 
   constructor(clock: Clock, logger: Logger) {
     this.#clock = clock
     this.#logger = logger
   }
 
+  get isRunning(): boolean {
+    return this.#pendingCount > 0
+  }
+
   /** Runs `remove` after all earlier removals. It must return soon after `signal` has aborted. */
   async start(fileCount: number, remove: (signal: AbortSignal) => Promise<void>): Promise<void> {
     const { signal } = this.#abort
+    this.#pendingCount += 1
     const removing = this.#inTurn(async () => {
       try {
         if (!signal.aborted) await remove(signal)
       } catch (error) {
         if (!(error instanceof DiskError)) throw error
         this.#logger.warn({ error: describeDiskError(error) }, 'could not remove old files')
+      } finally {
+        this.#pendingCount -= 1
       }
     })
     await within(this.#clock, fileCount > FEW_FILES ? 0 : WAIT_MS_MAX, removing)

@@ -12,7 +12,6 @@ import { CommittedTxidFile } from './committed-txid-file.ts'
 import { JournalError } from '../../core/journal-node/journal-error.ts'
 import type {
   RestoredSegment,
-  Segment,
   StorageOperation,
   StorageOutcome,
   StoredJournal,
@@ -34,6 +33,7 @@ import { formatDirectory, restoreDirectory } from './jn-format.ts'
 import { JournalLoader } from './jn-loader.ts'
 import { JournalUpgrade } from './jn-upgrade.ts'
 import { JournalDirectory } from './journal-directory.ts'
+import { OutsideChanges } from './outside-changes.ts'
 import { SegmentFiles, type OpenedSegment } from './segment-files.ts'
 import { addFinalized, discardSegments, purgeSegments, removePurged } from './segment-retention.ts'
 import { SegmentRecovery } from './segment-recovery.ts'
@@ -83,6 +83,7 @@ const WHOLE_DIRECTORY = new Set<StorageOperation['kind']>([
 const GONE = 'out of use: its directory is gone; restart it'
 
 export class JNStorage {
+  readonly outsideChanges: OutsideChanges
   readonly #options: JNStorageOptions
   readonly #directory: JournalDirectory
   readonly #segments: SegmentFiles
@@ -107,6 +108,7 @@ export class JNStorage {
     this.#options = options
     this.#directory = new JournalDirectory(disk, logger, directory)
     this.#segments = new SegmentFiles(this.#directory, clock)
+    this.outsideChanges = new OutsideChanges({ directory: this.#directory, segments: this.#segments, clock, asReader: this.#asReader })
     this.#removal = new BackgroundRemoval(clock, logger)
     this.#recovery = new SegmentRecovery(this.#directory, this.#segments, options.fetch)
     this.#upgrade = new JournalUpgrade(this.#directory)
@@ -175,9 +177,9 @@ export class JNStorage {
     }
   }
 
-  /** Returns the finalized segments among `segments` whose files no longer exist. */
-  findDeleted(segments: readonly Segment[]): Promise<readonly Segment[]> {
-    return this.#segments.findDeleted(segments)
+  /** True while files are removed in the background. */
+  get isRemoving(): boolean {
+    return this.#removal.isRunning
   }
 
   /** Loads the journal. Call it once, after `open`. If it rejects, the storage is closed. */
@@ -315,6 +317,8 @@ export class JNStorage {
         return this.#purge(operation.minTxidToKeep)
       case 'addFinalized':
         return this.#addFinalized(operation.startTxid, operation.endTxid)
+      case 'adopt':
+        return done(this.#segments.adopt(operation.startTxid, operation.endTxid))
       case 'canRollBack':
         return this.#canRollBack(operation)
       case 'finalizeUpgrade':
@@ -396,9 +400,7 @@ export class JNStorage {
     const path = this.#directory.path(inProgressName(firstTxid))
     this.#segments.forget(firstTxid)
     await this.#recovery.deleteAccepted(firstTxid)
-    if (await this.#directory.removeIfThere(path)) {
-      await this.#directory.syncNames(this.#directory.current)
-    }
+    await this.#segments.freeName(firstTxid)
     const { disk } = this.#options
     this.#writing = await EditLogSegment.create(disk, path, {
       firstTxid,

@@ -210,6 +210,15 @@ export class JournalDirectory {
     await this.syncNames(this.current)
   }
 
+  /** Frees a name in `current` that an operator's file may have, by appending `.kept.<number>`. */
+  async keepAside(name: string): Promise<void> {
+    if (!(await this.exists(this.path(name)))) return
+    for (let number = 1; ; number++) {
+      const suffix = `.kept.${number}`
+      if (!(await this.exists(this.path(name + suffix)))) return this.moveAside(name, suffix)
+    }
+  }
+
   /** Builds the error that Hadoop reports as `InconsistentFSStateException`. */
   inconsistent(text: string): JournalError {
     const where = `Directory ${this.root} is in an inconsistent state`

@@ -6,7 +6,7 @@ import type { Segment } from '../../core/journal-node/inputs-and-effects.ts'
 import { dropSegment, findSegment, putSegment } from '../../core/journal-node/segment-list.ts'
 import { OP_INVALID } from '../../core/edit-log/edit-log-ops.ts'
 import { orDoubt } from './disk-doubt.ts'
-import { EMPTY, finalizedName, inProgressName, parseEditsName, VERSION_FILE } from './jn-files.ts'
+import { EMPTY, finalizedName, inProgressName, parseEditsName, SUPERSEDED } from './jn-files.ts'
 import type { EditsFile } from './jn-files.ts'
 import type { JournalDirectory } from './journal-directory.ts'
 import { scanFile } from '../../edit-log/segment-scanner.ts'
@@ -27,7 +27,7 @@ export interface OpenedSegment {
 }
 
 export type SegmentFile = Extract<EditsFile, { kind: 'finalized' | 'inProgress' }>
-type FinalizedFile = Extract<EditsFile, { kind: 'finalized' }>
+export type FinalizedFile = Extract<EditsFile, { kind: 'finalized' }>
 
 export class SegmentFiles {
   readonly #directory: JournalDirectory
@@ -44,11 +44,11 @@ export class SegmentFiles {
    * Code that adds or removes a file must call `added` or `removed`.
    */
   #files: SegmentFile[] = []
-  /**
-   * Counts changes to the segment files. If the count changes while the directory is being listed,
-   * the listing may be outdated and is not cached.
-   */
-  #changeCount = 0
+  /** The new name of the segment that is being renamed, which a reader may find on the disk first. */
+  #finalizing: FinalizedFile | undefined
+  /** The wall time of the last change of a file that is accounted for. The default is `#resetMs`. */
+  readonly #changedMs = new WeakMap<SegmentFile, number>()
+  #resetMs = 0
 
   constructor(directory: JournalDirectory, clock: Clock) {
     this.#clock = clock
@@ -66,19 +66,18 @@ export class SegmentFiles {
     this.#scans.clear()
     this.#inOrder.clear()
     this.#files = files.slice()
-    this.#changeCount += 1
+    this.#resetMs = this.#clock.wallTime() + 1
   }
 
   /** Records a new or renamed segment file. */
   added(file: SegmentFile): void {
     putSegment(this.#files, file)
-    this.#changeCount += 1
+    this.#changedMs.set(file, this.#clock.wallTime() + 1)
   }
 
   removed(firstTxid: number): void {
     this.forget(firstTxid)
     dropSegment(this.#files, firstTxid)
-    this.#changeCount += 1
   }
 
   /** Takes the finalized segments that end before `txid` out of use, and returns them. */
@@ -86,8 +85,19 @@ export class SegmentFiles {
     const isOld = (file: SegmentFile): boolean => file.kind === 'finalized' && file.lastTxid < txid
     const dropped = this.#files.filter(isOld)
     this.#files = this.#files.filter(file => !isOld(file))
-    this.#changeCount += 1
     return dropped
+  }
+
+  /** Takes the segments with these first txids out of use, because their files were deleted. */
+  dropDeleted(firstTxids: ReadonlySet<number>): void {
+    this.#files = this.#files.filter(({ firstTxid }) => !firstTxids.has(firstTxid))
+  }
+
+  /** Records when a file was last changed. Returns true if the journal did not know of that change. */
+  noteChange(file: SegmentFile, changedMs: number): boolean {
+    if (changedMs <= (this.#changedMs.get(file) ?? this.#resetMs)) return false
+    this.#changedMs.set(file, changedMs)
+    return true
   }
 
   /** The segment files that are in use, in the order of their first txids. */
@@ -143,29 +153,7 @@ export class SegmentFiles {
     // Check that the file still exists, because an operator may have moved it.
     if (await this.#directory.exists(this.#directory.path(nameOf(known)))) return known
     if (findSegment(this.#files, firstTxid) !== known) return this.find(firstTxid)
-    const before = this.#changeCount
-    const files = this.inOrder(await this.listAll())
-    if (this.#changeCount === before) this.#files = files
-    return findSegment(files, firstTxid)
-  }
-
-  /** Returns the finalized segments among `segments` whose files no longer exist. */
-  async findDeleted(segments: readonly Segment[]): Promise<readonly Segment[]> {
-    const names = await this.#directory.names(this.#directory.current)
-    // Without VERSION, an upgrade or a format is replacing the directory, so missing files do not
-    // mean that segments were deleted.
-    if (!names.includes(VERSION_FILE)) return []
-    const lastTxids = new Map<number, number>()
-    await inSlices(this.#clock, names, name => {
-      const file = parseEditsName(name)
-      if (file?.kind === 'finalized') lastTxids.set(file.firstTxid, file.lastTxid)
-    })
-    const deleted: Segment[] = []
-    await inSlices(this.#clock, segments, segment => {
-      const { firstTxid, lastTxid, isInProgress } = segment
-      if (!isInProgress && lastTxids.get(firstTxid) !== lastTxid) deleted.push(segment)
-    })
-    return deleted
+    return this.#finalizing?.firstTxid === firstTxid ? this.#finalizing : undefined
   }
 
   /** Opens a segment for reading, and retries if the file was renamed in the meantime. */
@@ -260,12 +248,45 @@ export class SegmentFiles {
   }
 
   async finalize(firstTxid: number, endTxid: number): Promise<void> {
-    const { current } = this.#directory
-    const to = this.#directory.path(finalizedName(firstTxid, endTxid))
+    const directory = this.#directory
+    const file = { kind: 'finalized', firstTxid, lastTxid: endTxid } as const
+    await directory.keepAside(nameOf(file))
     this.forget(firstTxid)
-    await this.#directory.rename(this.#directory.path(inProgressName(firstTxid)), to)
-    this.added({ kind: 'finalized', firstTxid, lastTxid: endTxid })
-    await this.#directory.syncNames(current)
+    this.#finalizing = file
+    try {
+      await directory.rename(directory.path(inProgressName(firstTxid)), directory.path(nameOf(file)))
+      this.added(file)
+    } finally {
+      this.#finalizing = undefined
+    }
+    await directory.syncNames(directory.current)
+  }
+
+  /** Begins to use a finalized file that an operator has copied in, and that has been verified. */
+  async adopt(firstTxid: number, lastTxid: number): Promise<void> {
+    const directory = this.#directory
+    const path = directory.path(finalizedName(firstTxid, lastTxid))
+    if (!(await directory.exists(path))) throw new JournalError('io', `${path} is missing`)
+    await directory.syncNames(directory.current)
+    if ((await this.find(firstTxid))?.kind === 'inProgress') {
+      await directory.moveAside(inProgressName(firstTxid), SUPERSEDED)
+    }
+    this.forget(firstTxid)
+    this.added({ kind: 'finalized', firstTxid, lastTxid })
+  }
+
+  /** Frees the name of a new segment. An unknown file with edits is an operator's, and is kept. */
+  async freeName(firstTxid: number): Promise<void> {
+    const directory = this.#directory
+    const name = inProgressName(firstTxid)
+    const path = directory.path(name)
+    if (!(await directory.exists(path))) return
+    if (findSegment(this.#files, firstTxid) === undefined) {
+      const { lastTxid } = await this.#with(path, 'read', file => scanFile(file, firstTxid))
+      if (lastTxid > firstTxid) return directory.keepAside(name)
+    }
+    await directory.remove(path)
+    await directory.syncNames(directory.current)
   }
 
   #scanDurably(path: string, firstTxid: number, lastTxidMax?: number): Promise<Scan> {

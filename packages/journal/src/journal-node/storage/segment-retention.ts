@@ -59,7 +59,8 @@ export async function purgeSegments(
 
 /**
  * The part of a purge that runs in the background. It removes the files of the finalized segments
- * that `purgeSegments` has taken out of use, oldest first, and the old files that were moved aside.
+ * that `purgeSegments` has taken out of use, oldest first, the old files that were moved aside, and
+ * the downloads of old recoveries.
  * It does not sync the directory: a failure of that sync could hide a failure of the writer's.
  */
 export async function removePurged(
@@ -73,6 +74,9 @@ export async function removePurged(
 ): Promise<void> {
   const { minTxidToKeep, dropped, signal } = options
   const { disk, current, logger } = directory
+  // The newest segment can still be recovered, also while this removal runs.
+  const newest = segments.known.at(-1)
+  const recoveredTxid = Math.min(minTxidToKeep, newest?.firstTxid ?? Infinity)
   const errors = new Map<string, string>()
   const removeAll = async (paths: readonly string[]): Promise<void> => {
     for (let at = 0; at < paths.length && !signal.aborted; at += 1) {
@@ -86,7 +90,8 @@ export async function removePurged(
     }
   }
   const isOld = (file: EditsFile): boolean => {
-    if (file.kind !== 'finalized' && file.kind !== 'aside') return false
+    if (file.kind === 'inProgress') return false
+    if (file.kind === 'fetched' || file.kind === 'part') return file.firstTxid < recoveredTxid
     const isInUse =
       file.kind === 'finalized' && findSegment(segments.known, file.firstTxid) !== undefined
     return !isInUse && (file.lastTxid ?? file.firstTxid) < minTxidToKeep
@@ -201,6 +206,7 @@ export async function addFinalized(
   // that of the finalized copy.
   if (await directory.removeIfThere(`${paxos}/${firstTxid}`)) await directory.syncNames(paxos)
   if (existing === undefined) {
+    await directory.keepAside(name)
     await directory.rename(staged, directory.path(name))
     segments.added({ kind: 'finalized', firstTxid, lastTxid })
   } else {

@@ -5,10 +5,11 @@
  */
 import { IpcError, RemoteException } from '@baton/hadoop'
 import type { GetEditLogManifestResponse, RemoteEditLog } from '@baton/hadoop'
-import { DiskError, formatAddress, inSlices, sleep } from '@baton/runtime'
+import { DiskError, formatAddress, inSlices, sleep, within } from '@baton/runtime'
 import type { Address, Clock, Logger } from '@baton/runtime'
 import { JournalError } from '../../core/journal-node/journal-error.ts'
 import { segmentAt } from '../../core/journal-node/journal-state.ts'
+import { overlapping } from '../../core/journal-node/segment-fit.ts'
 import { segmentUrl } from '../../core/edit-log/segment-url.ts'
 import { DiskDoubt } from '../storage/disk-doubt.ts'
 import { FetchError, isRefusalOfSegment } from '../../edit-log/http-get.ts'
@@ -34,6 +35,8 @@ export interface SyncerOptions extends Quorum, Omit<PeerTools, 'signal'> {
  * fetching missed segments, because the quorum lacks a member until the journal is restored.
  */
 const RESTORE_INTERVAL_MS = 3_000
+/** A round begins after this long even if copies of an operator are still being verified. */
+const LISTING_WAIT_MS = 5_000
 const RPC_TIMEOUT_MS = 10_000
 /** The writer waits while an answer is decoded, so a peer lists this many segments at a time. */
 const PAGE_LENGTH = 2_000
@@ -113,6 +116,8 @@ export class JournalNodeSyncer {
     const address = others[this.#roundCount % others.length]
     this.#roundCount += 1
     if (address === undefined) return
+    // Before the first round, the journal has just been loaded.
+    if (this.#roundCount > 1) await within(clock, LISTING_WAIT_MS, journal.directoryWatch.refresh())
     const { nameServiceId } = peers
     const jid = { identifier: journal.id }
     const request = { jid, nameServiceId, inProgressOk: false, oldestCount: PAGE_LENGTH }
@@ -156,7 +161,9 @@ export class JournalNodeSyncer {
   #isMissing({ startTxId, endTxId }: RemoteEditLog): boolean {
     const { state } = this.#options.journal
     if (endTxId < state.minTxidToKeep || endTxId > state.committedTxid) return false
-    return segmentAt(state, startTxId)?.isInProgress !== false
+    if (segmentAt(state, startTxId)?.isInProgress === false) return false
+    // A wrong file that was copied to one JournalNode must not spread.
+    return overlapping(state, { startTxId, endTxId }).every(({ isInProgress }) => isInProgress)
   }
 
   /** Downloads and installs a segment. Returns what is wrong with the peer's copy, if anything. */

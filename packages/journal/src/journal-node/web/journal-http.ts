@@ -2,13 +2,14 @@
  * Serves the JournalNode's web port: `/getJournal` for NameNodes and other JournalNodes (Java
  * `GetJournalEditServlet`), `/jmx` and `/prom` for monitoring, health checks, and a status page.
  */
-import { PROMETHEUS_TYPE, textAnswer } from '@baton/runtime'
+import { PROMETHEUS_TYPE, textAnswer, within } from '@baton/runtime'
 import type { HttpAnswer, HttpCaller } from '@baton/runtime'
 import { HEADER_BYTES } from '../../core/edit-log/edit-log-ops.ts'
 import { parseEditsName } from '../storage/jn-files.ts'
+import type { OpenedSegment } from '../storage/segment-files.ts'
+import { segmentAt } from '../../core/journal-node/journal-state.ts'
 import { jmxText } from './jmx-text.ts'
 import { journalBeans } from './journal-beans.ts'
-import { segmentAt } from '../../core/journal-node/journal-state.ts'
 import type { JournalDriver } from '../journal-driver.ts'
 import type { JournalNodeView } from './journal-node-view.ts'
 import { escaped, journalPage } from './journal-page.ts'
@@ -18,6 +19,8 @@ import { throttledFile, TransferThrottle } from '../sync/transfer-throttle.ts'
 type Query = URLSearchParams
 
 const NO_CACHE = { 'Cache-Control': 'no-cache', Pragma: 'no-cache' }
+/** A request for a missing segment waits this long for a listing of the directory. */
+const LISTING_WAIT_MS = 2_000
 
 export class JournalHttp {
   readonly #node: JournalNodeView
@@ -119,6 +122,16 @@ export class JournalHttp {
   }
 }
 
+/** Opens a segment, also one that an operator has just copied in. */
+async function openSegment(journal: JournalDriver, txid: number): Promise<OpenedSegment | undefined> {
+  const { clock, directoryWatch } = journal
+  if (segmentAt(journal.state, txid)?.isInProgress === false) directoryWatch.onServed(txid)
+  const found = await journal.storage.openSegment(txid)
+  if (found !== undefined) return found
+  await within(clock, LISTING_WAIT_MS, directoryWatch.refresh())
+  return journal.storage.openSegment(txid)
+}
+
 /**
  * Serves a segment file. If `isFinalized` is true, the caller wants only a finalized segment, and
  * an in-progress segment is reported as not found.
@@ -128,9 +141,7 @@ async function segmentAnswer(
   txid: number,
   isFinalized: boolean,
 ): Promise<HttpAnswer> {
-  const found = await journal.storage.openSegment(txid)
-  const isOffered = (): boolean => segmentAt(journal.state, txid)?.isInProgress === false
-  if (found === undefined && isOffered()) await journal.forgetDeletedSegments()
+  const found = await openSegment(journal, txid)
   const isWanted = !isFinalized || parseEditsName(found?.name ?? '')?.kind === 'finalized'
   if (!isWanted) await found?.file.close()
   if (found === undefined || !isWanted) {

@@ -1,0 +1,199 @@
+/**
+ * Keeps a journal's list of segments in step with what an operator does to its directory. Hadoop's
+ * JournalNode lists the directory for every request instead.
+ *
+ * A deleted segment is no longer offered, so the syncer fetches it again. A copy is adopted once it
+ * is complete and fits (`segment-fit.ts`). Any other file is reported, and stays as it is.
+ */
+import { DiskError, oneByOne } from '@baton/runtime'
+import type { Logger } from '@baton/runtime'
+import type { JournalCall, Segment } from '../core/journal-node/inputs-and-effects.ts'
+import { JournalError } from '../core/journal-node/journal-error.ts'
+import type { JournalState } from '../core/journal-node/journal-state.ts'
+import { describeMisfit } from '../core/journal-node/segment-fit.ts'
+import { findSegment } from '../core/journal-node/segment-list.ts'
+import { describeDiskError } from './storage/disk-doubt.ts'
+import type { JNStorage } from './storage/jn-storage.ts'
+import { isFileOf } from './storage/outside-changes.ts'
+import type { UnknownFile } from './storage/outside-changes.ts'
+import { nameOf } from './storage/segment-files.ts'
+
+interface WatchedJournal {
+  readonly state: Readonly<JournalState>
+  readonly storage: JNStorage
+  call(call: JournalCall, client: string): Promise<object>
+  forget(deleted: readonly Segment[]): void
+}
+
+/** What is known about a file that is not in use. A change of the file discards it. */
+interface Refusal {
+  /** The size and the time of the last change. */
+  readonly version: string
+  /** The result of the verification, so that a large file is read only once. */
+  damage?: string | undefined
+  why?: string | undefined
+  listingCount: number
+}
+
+/** Listing this many files takes a few milliseconds. A larger directory is listed less often. */
+const FILES_PER_SECOND = 1_000
+/** Each refused file costs a system call, which takes as long as listing this many. */
+const COST_OF_REFUSED = 20
+const INTERVAL_SECONDS_MAX = 60
+const ADVICE =
+  "If it is not an intact segment of this cluster, move it away before the JournalNode's next start, which would use it"
+
+export class DirectoryWatch {
+  readonly #journal: WatchedJournal
+  readonly #logger: Logger
+  readonly #inTurn = oneByOne()
+  readonly #abort = new AbortController()
+  readonly #refusals = new Map<string, Refusal>()
+  /** The first txids of the segments that were served since the last listing. */
+  readonly #served = new Set<number>()
+  #next: Promise<void> | undefined
+  #idleSeconds = 0
+  #lastError = ''
+
+  constructor(journal: WatchedJournal, logger: Logger) {
+    this.#journal = journal
+    this.#logger = logger
+  }
+
+  onSecond(): void {
+    const cost = this.#journal.state.segments.length + COST_OF_REFUSED * this.#refusals.size
+    const dueSeconds = Math.min(INTERVAL_SECONDS_MAX, cost / FILES_PER_SECOND)
+    if (++this.#idleSeconds >= dueSeconds) void this.refresh()
+  }
+
+  /** A listing does not show that a file was overwritten, so the files that readers use are checked. */
+  onServed(firstTxid: number): void {
+    this.#served.add(firstTxid)
+  }
+
+  /** Resolves when the journal knows the changes up to now. Waiting callers share one listing. */
+  refresh(): Promise<void> {
+    return (this.#next ??= this.#inTurn(async () => {
+      this.#next = undefined
+      this.#idleSeconds = 0
+      try {
+        await this.#refresh()
+        this.#lastError = ''
+      } catch (error) {
+        if (!(error instanceof DiskError || error instanceof JournalError)) throw error
+        if (error.message === this.#lastError) return
+        this.#lastError = error.message
+        this.#logger.warn({ error: error.message }, 'the segment files could not be checked')
+      }
+    }))
+  }
+
+  stop(): void {
+    this.#abort.abort()
+  }
+
+  /** The files that a purge has not removed yet would look like copies. */
+  get #isActive(): boolean {
+    const { state, storage } = this.#journal
+    const isUsable = state.info !== undefined && storage.hasFailed === undefined
+    return isUsable && !storage.isRemoving && !this.#abort.signal.aborted
+  }
+
+  async #refresh(): Promise<void> {
+    if (!this.#isActive) return
+    const { state, storage } = this.#journal
+    const { deleted, unknown } = await storage.outsideChanges.compare(state.segments.slice())
+    // A journal that was loaded again has a new state.
+    if (!this.#isActive || this.#journal.state !== state) return
+    this.#forget(deleted.filter(one => findSegment(state.segments, one.firstTxid) === one))
+    // A row of copies may adjoin the journal's segments at either end.
+    let adoptedCount = await this.#adoptAll(unknown)
+    if (adoptedCount > 0) adoptedCount += await this.#adoptAll(unknown.toReversed())
+    if (adoptedCount > 0) {
+      this.#logger.info({ count: adoptedCount }, 'segments that were copied in are verified and in use')
+    }
+    if (this.#isActive) this.#report(unknown)
+    for (const firstTxid of [...this.#served]) await this.#checkServed(firstTxid)
+  }
+
+  #forget(deleted: readonly Segment[]): void {
+    if (deleted.length === 0) return
+    this.#journal.forget(deleted)
+    const fields = { count: deleted.length, firstTxid: deleted[0]?.firstTxid }
+    this.#logger.info(fields, 'finalized segments were deleted from the disk and are no longer offered')
+  }
+
+  async #adoptAll(files: readonly UnknownFile[]): Promise<number> {
+    let count = 0
+    for (const file of files) if (this.#isActive && (await this.#adopt(file))) count += 1
+    return count
+  }
+
+  /** Returns true if it has adopted the file. Otherwise it records why not. */
+  async #adopt(file: UnknownFile): Promise<boolean> {
+    const { state, storage } = this.#journal
+    const earlier = this.#refusals.get(file.name)
+    this.#refusals.delete(file.name)
+    // The writer may have created the file during the listing.
+    if (isFileOf(findSegment(state.segments, file.firstTxid), file)) return false
+    let refusal: Refusal = earlier ?? { version: '', listingCount: 0 }
+    try {
+      const found = await storage.outsideChanges.stat(file.name)
+      if (found === undefined) return false
+      const version = `${found.size} ${found.changedMs}`
+      if (version !== refusal.version) refusal = { version, listingCount: 0 }
+      refusal.why = found.size === 0 ? 'is empty' : await this.#findProblem(file, refusal)
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error
+      refusal.why = describeUnreadable(error)
+      // After a failed sync, a second one would succeed without writing anything.
+      if (error.code === 'EIO') refusal.damage = refusal.why
+    }
+    if (refusal.why !== undefined) this.#refusals.set(file.name, refusal)
+    if (refusal.why !== undefined || file.kind !== 'finalized' || !this.#isActive) return false
+    const request = { startTxId: file.firstTxid, endTxId: file.lastTxid }
+    await this.#journal.call({ method: 'adopt', request }, 'this JournalNode')
+    return true
+  }
+
+  async #findProblem(file: UnknownFile, refusal: Refusal): Promise<string | undefined> {
+    const { state, storage } = this.#journal
+    if (file.kind === 'inProgress') return 'is not finalized'
+    if (file.name !== nameOf(file)) return `must be named ${nameOf(file)}`
+    const misfit = describeMisfit(state, { startTxId: file.firstTxid, endTxId: file.lastTxid })
+    if (misfit !== undefined) return misfit
+    return (refusal.damage ??= await storage.outsideChanges.verify(file, this.#abort.signal))
+  }
+
+  /** Reports a file when it is found unchanged for the first time, so not while it is being copied. */
+  #report(unknown: readonly UnknownFile[]): void {
+    const names = new Set(unknown.map(({ name }) => name))
+    const problems: string[] = []
+    for (const [name, refusal] of this.#refusals) {
+      if (!names.has(name)) this.#refusals.delete(name)
+      else if (++refusal.listingCount === 2) problems.push(`${name} is not used: it ${refusal.why}`)
+    }
+    if (problems.length === 0) return
+    const fields = { directory: this.#journal.storage.directory, fileCount: problems.length }
+    this.#logger.warn(fields, `${problems[0]}. ${ADVICE}`)
+  }
+
+  /** A damaged file stays in use, because a majority may depend on it. Readers notice the damage. */
+  async #checkServed(firstTxid: number): Promise<void> {
+    if (!this.#isActive) return
+    this.#served.delete(firstTxid)
+    const { outsideChanges, directory } = this.#journal.storage
+    const file = await outsideChanges.findReplaced(firstTxid)
+    if (file === undefined) return
+    const damage = await outsideChanges.verify(file, this.#abort.signal).catch(describeUnreadable)
+    if (damage === undefined || this.#abort.signal.aborted) return
+    const advice = 'If another JournalNode has that segment, move the file away, and it is fetched again'
+    this.#logger.warn({ directory }, `${nameOf(file)} was changed, and now it ${damage}. ${advice}`)
+  }
+}
+
+function describeUnreadable(error: unknown): string {
+  if (!(error instanceof DiskError)) throw error
+  const remedy = error.code === 'EACCES' ? '. Give it the owner and mode of the other segments' : ''
+  return `cannot be read (${describeDiskError(error)})${remedy}`
+}
