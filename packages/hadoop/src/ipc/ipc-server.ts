@@ -20,6 +20,7 @@ import {
   ERROR_RPC_VERSION_MISMATCH,
   PROTOCOL_VERSION,
 } from './rpc-constants.ts'
+import { ReadQueue } from './read-queue.ts'
 import type { ErrorAnswer } from './rpc-messages.ts'
 import { RpcMetrics } from './rpc-metrics.ts'
 import { ServerConnection } from './server-connection.ts'
@@ -50,6 +51,29 @@ export function implement<Request, Response>(
   }
 }
 
+/** A method that changes nothing, and whose answers can be large. See `read-queue.ts`. */
+export interface ReadHandler {
+  readonly name: string
+  read(request: Uint8Array, nextStep: NextStep): Promise<Uint8Array>
+}
+
+/** Lets other calls go on during a long read. Rejects if the caller has gone. */
+export type NextStep = () => Promise<void>
+
+/** Like `implement`, for a read. `handle` awaits `nextStep` before each piece of its work. */
+export function implementRead<Request, Response>(
+  method: Method<Request, Response>,
+  handle: (request: Request, nextStep: NextStep) => Promise<Response>,
+): ReadHandler {
+  return {
+    name: method.name,
+    read: async (request, nextStep) =>
+      method.encodeResponse(await handle(method.decodeRequest(request), nextStep)),
+  }
+}
+
+type AnyHandler = Handler | ReadHandler
+
 const DEFAULT_LIMITS: ServerLimits = {
   requestBytesMax: 4 * 1024 * 1024,
   maxIdleMs: 20_000,
@@ -67,7 +91,7 @@ export class IpcServer {
   readonly #limits: ServerLimits
   readonly #logIn: (() => ServerLogIn) | undefined
   readonly #authorize: IpcServerOptions['authorize']
-  readonly #protocols = new Map<string, ReadonlyMap<string, Handler>>()
+  readonly #protocols = new Map<string, ReadonlyMap<string, AnyHandler>>()
   readonly #connections = new Set<ServerConnection>()
   /**
    * The connections whose reading is paused because the server is already handling its maximum
@@ -78,6 +102,9 @@ export class IpcServer {
   #listener: Listener | undefined
   #cancelScan: Cancel | undefined
   #callsInFlight = 0
+  readonly #reads: ReadQueue
+  /** Reads do not count for `callsInFlightMax`, so that they cannot keep other calls out. */
+  #readCount = 0
 
   constructor(runtime: Pick<Runtime, 'clock' | 'network' | 'logger'>, options: IpcServerOptions) {
     const { address, logIn, authorize, ...limits } = options
@@ -86,6 +113,7 @@ export class IpcServer {
     this.#logIn = logIn
     this.#authorize = authorize
     this.#limits = { ...DEFAULT_LIMITS, ...limits }
+    this.#reads = new ReadQueue(runtime.clock)
     this.metrics = new RpcMetrics(runtime.clock)
   }
 
@@ -93,8 +121,8 @@ export class IpcServer {
    * Registers the handlers of a protocol. `implementation` maps each method name to a handler that
    * was created with `implement`.
    */
-  register(protocol: string, implementation: Readonly<Record<string, Handler>>): void {
-    const handlers = new Map<string, Handler>()
+  register(protocol: string, implementation: Readonly<Record<string, AnyHandler>>): void {
+    const handlers = new Map<string, AnyHandler>()
     for (const [name, handler] of Object.entries(implementation)) {
       assert(
         handler.name === name,
@@ -131,7 +159,7 @@ export class IpcServer {
 
   /** The number of calls that are being handled. */
   get callCount(): number {
-    return this.#callsInFlight
+    return this.#callsInFlight + this.#readCount
   }
 
   /**
@@ -171,14 +199,26 @@ export class IpcServer {
    * fails, the unhandled rejection crashes the process, instead of failing only this call.
    */
   #start(call: Call, connection: ServerConnection): void {
-    this.#callsInFlight += 1
-    void this.#handle(call, connection)
+    const found = this.#find(call)
+    if ('read' in found) {
+      this.#readCount += 1
+      void this.#reads.add(connection, () => this.#handle(call, found, connection))
+    } else {
+      this.#callsInFlight += 1
+      void this.#handle(call, found, connection)
+    }
   }
 
-  async #handle(call: Call, connection: ServerConnection): Promise<void> {
+  async #nextStep(connection: ServerConnection): Promise<void> {
+    await this.#reads.nextStep()
+    if (connection.isClosed) throw new ServiceException('java.io.IOException', 'the caller has gone')
+  }
+
+  async #handle(call: Call, found: AnyHandler | ErrorAnswer, connection: ServerConnection): Promise<void> {
     const startedMs = this.#runtime.clock.now()
-    const outcome = await this.#outcome(call)
-    this.#callsInFlight -= 1
+    const outcome = await this.#outcome(call, found, connection)
+    if ('read' in found) this.#readCount -= 1
+    else this.#callsInFlight -= 1
     this.metrics.answered(call.heardMs, startedMs, outcome.kind === 'response')
     connection.answer(call, outcome)
     this.#wakeHeld()
@@ -198,18 +238,18 @@ export class IpcServer {
     }
   }
 
-  async #outcome(call: Call): Promise<CallOutcome> {
-    const found = this.#find(call)
+  async #outcome(call: Call, found: AnyHandler | ErrorAnswer, connection: ServerConnection): Promise<CallOutcome> {
     if ('className' in found) return { kind: 'error', error: found }
     try {
       if (call.request === undefined) throw new ProtocolError('the call has no request message')
-      return { kind: 'response', response: await found.run(call.request, call.context) }
+      const response = await ('read' in found ? found.read(call.request, () => this.#nextStep(connection)) : found.run(call.request, call.context))
+      return { kind: 'response', response }
     } catch (error) {
       return { kind: 'error', error: this.#describe(error, call) }
     }
   }
 
-  #find(call: Call): Handler | ErrorAnswer {
+  #find(call: Call): AnyHandler | ErrorAnswer {
     const handlers = this.#protocols.get(call.protocol)
     if (handlers === undefined) {
       const message = `Unknown protocol: ${call.protocol}`

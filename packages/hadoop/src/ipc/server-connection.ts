@@ -125,6 +125,7 @@ export class ServerConnection {
   #lastHeardMs: number
   #reading = true
   #draining = false
+  #onDrained: (() => void) | undefined
   #reason: string | undefined
 
   constructor(link: Connection, options: ServerConnectionOptions) {
@@ -162,6 +163,20 @@ export class ServerConnection {
     return this.#callsInFlight === 0
   }
 
+  get isClosed(): boolean {
+    return this.#isClosed()
+  }
+
+  get queuedBytes(): number {
+    return this.#isClosed() ? 0 : this.#link.queuedBytes
+  }
+
+  /** Resolves when the send queue has room, or the connection has closed. Only one caller may wait. */
+  async whenDrained(): Promise<void> {
+    if (!this.#draining || this.#isClosed()) return
+    await new Promise<void>(resolve => (this.#onDrained = resolve))
+  }
+
   /**
    * Sends the response to a call. Calls can finish in any order. If the connection has already
    * closed, the response is dropped.
@@ -190,14 +205,23 @@ export class ServerConnection {
     this.#link.close(reason)
   }
 
+  /** Discards the queued responses and ends the connection. The reason is logged. */
+  reset(reason: string): void {
+    this.#reason = reason
+    this.#phase = 'closed'
+    this.#link.destroy(reason)
+  }
+
   #onLinkClose(): void {
     this.#phase = 'closed'
+    this.#onDrained?.()
     if (this.#caller === undefined) this.#options.logIn?.release()
     this.#options.onClose(this.#reason)
   }
 
   #onDrain(): void {
     this.#draining = false
+    this.#onDrained?.()
     this.proceed()
   }
 
@@ -263,9 +287,7 @@ export class ServerConnection {
       }
       return this.#refuse(outOfBand(CALL_AUTHORIZATION_FAILED), error)
     }
-    this.#reason = message
-    this.#phase = 'closed'
-    this.#link.destroy(message)
+    this.reset(message)
   }
 
   /** Reads the connection header. Returns false if it is incomplete or was rejected. */
@@ -465,9 +487,7 @@ export class ServerConnection {
     this.#draining = true
     const { answerBytesMax } = this.#options.limits
     if (this.#link.queuedBytes <= answerBytesMax) return
-    this.#reason = `the peer does not read its answers (${answerBytesMax} bytes are queued)`
-    this.#phase = 'closed'
-    this.#link.destroy(this.#reason)
+    this.reset(`the peer does not read its answers (${answerBytesMax} bytes are queued)`)
   }
 }
 

@@ -72,8 +72,8 @@ export class DirectoryWatch {
   }
 
   /** Resolves when the journal knows the changes up to now. Waiting callers share one listing. */
-  refresh(): Promise<void> {
-    return (this.#next ??= this.#inTurn(async () => {
+  async refresh(): Promise<void> {
+    await (this.#next ??= this.#inTurn(async () => {
       this.#next = undefined
       this.#idleSeconds = 0
       try {

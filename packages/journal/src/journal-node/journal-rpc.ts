@@ -2,6 +2,7 @@
 import {
   encodeManifestPart,
   implement,
+  implementRead,
   InterQJournalProtocol,
   QJournalProtocol,
 } from '@baton/hadoop'
@@ -16,15 +17,18 @@ import type {
   LeaseProbeAge,
   LeaseProbeAgeRequest,
   Method,
+  NextStep,
+  ReadHandler,
   RemoteEditLogManifest,
   RequestInfo,
   StorageInfo,
 } from '@baton/hadoop'
-import { joinBytes } from '@baton/runtime'
-import type { Address } from '@baton/runtime'
+import { atMost, joinBytes } from '@baton/runtime'
+import type { Address, Admit } from '@baton/runtime'
 import { JournalError, notFormatted } from '../core/journal-node/journal-error.ts'
 import type { JournalCall } from '../core/journal-node/inputs-and-effects.ts'
 import { manifestOf } from '../core/journal-node/journal-state.ts'
+import { indexFrom } from '../core/journal-node/segment-list.ts'
 import type { JournalDriver } from './journal-driver.ts'
 import { CacheMissError } from '../core/journal-node/journaled-edits-cache.ts'
 
@@ -56,6 +60,12 @@ interface OfWriter {
 
 export function registerJournalProtocols(server: IpcServer, node: CalledNode): void {
   const { name, ...methods } = QJournalProtocol
+  // A long manifest takes megabytes while it is being built.
+  const asLong = atMost(1)
+  const manifest = async (journal: JournalDriver, request: GetEditLogManifestRequest, nextStep: NextStep): Promise<GetEditLogManifestResponse> => ({
+    manifest: await buildManifest(journal, request, { nextStep, asLong }),
+    ...endPoint(node),
+  })
   server.register(name, {
     isFormatted: ask(node, methods.isFormatted, ({ state }) => ({
       isFormatted: state.info !== undefined,
@@ -74,10 +84,8 @@ export function registerJournalProtocols(server: IpcServer, node: CalledNode): v
     getJournalCTime: ask(node, methods.getJournalCTime, journal => ({
       resultCTime: formatted(journal).cTime,
     })),
-    getEditLogManifest: ask(node, methods.getEditLogManifest, (journal, request) =>
-      manifest(node, journal, request),
-    ),
-    getJournaledEdits: ask(node, methods.getJournaledEdits, (journal, request) =>
+    getEditLogManifest: read(node, methods.getEditLogManifest, manifest),
+    getJournaledEdits: read(node, methods.getJournaledEdits, (journal, request) =>
       journaledEdits(journal, request.sinceTxId, request.maxTxns),
     ),
     format: pass(node, 'format', methods.format),
@@ -103,11 +111,7 @@ export function registerJournalProtocols(server: IpcServer, node: CalledNode): v
   })
   const { name: interName, ...interMethods } = InterQJournalProtocol
   server.register(interName, {
-    getEditLogManifestFromJournal: ask(
-      node,
-      interMethods.getEditLogManifestFromJournal,
-      (journal, request) => manifest(node, journal, request),
-    ),
+    getEditLogManifestFromJournal: read(node, interMethods.getEditLogManifestFromJournal, manifest),
     getStorageInfo: ask(node, interMethods.getStorageInfo, formatted),
     getStorageInfoFromJournal: ask(node, interMethods.getStorageInfoFromJournal, formatted),
   })
@@ -141,6 +145,19 @@ function ask<Request extends OfJournal, Response>(
   return implement(method, async request => {
     const journal = await journalInUse(node, request.jid.identifier, request.nameServiceId)
     return answer(journal, request)
+  })
+}
+
+/** Like `ask`, for a call whose answer can be large. Writes and lease probes go ahead of it. */
+function read<Request extends OfJournal, Response>(
+  node: CalledNode,
+  method: Method<Request, Response>,
+  answer: (journal: JournalDriver, request: Request, nextStep: NextStep) => Response | Promise<Response>,
+): ReadHandler {
+  return implementRead(method, async (request, nextStep) => {
+    const journal = await journalInUse(node, request.jid.identifier, request.nameServiceId)
+    await nextStep()
+    return answer(inUse(journal), request, nextStep)
   })
 }
 
@@ -202,16 +219,27 @@ function endPoint(node: CalledNode): { readonly httpPort: number; readonly fromU
 /** A manifest is built and encoded in parts of this many segments, and the writer goes on between. */
 const PART_LENGTH = 2_000
 
-async function manifest(
-  node: CalledNode,
+async function buildManifest(
   journal: JournalDriver,
   request: GetEditLogManifestRequest,
-): Promise<GetEditLogManifestResponse> {
+  { nextStep, asLong }: { readonly nextStep: NextStep; readonly asLong: Admit },
+): Promise<RemoteEditLogManifest> {
   formatted(journal)
+  const { segments } = journal.state
+  const { sinceTxId, oldestCount = Infinity, newestCount = Infinity } = request
+  const count = Math.min(segments.length - indexFrom(segments, sinceTxId), oldestCount, newestCount)
+  if (count <= PART_LENGTH) return manifestOf(journal.state, request)
+  return asLong(() => buildInParts(journal, request, nextStep))
+}
+
+async function buildInParts(
+  journal: JournalDriver,
+  request: GetEditLogManifestRequest,
+  nextStep: NextStep,
+): Promise<RemoteEditLogManifest> {
+  await nextStep()
+  formatted(inUse(journal))
   const { segments, current, committedTxid } = journal.state
-  if (Math.min(segments.length, request.oldestCount ?? Infinity) <= PART_LENGTH) {
-    return { manifest: manifestOf(journal.state, request), ...endPoint(node) }
-  }
   // All parts describe the journal as it is now.
   const state = { segments: segments.slice(), current: current && { ...current }, committedTxid }
   const parts: Uint8Array[] = []
@@ -224,10 +252,10 @@ async function manifest(
     const last = logs[PART_LENGTH - 1]
     if (last === undefined) break
     sinceTxId = Math.max(last.startTxId, last.endTxId) + 1
-    await new Promise<void>(resolve => journal.clock.afterTurn(resolve))
+    await nextStep()
   }
   parts.push(encodeManifestPart({ logs: [], committedTxnId: committedTxid }))
-  return { manifest: joinBytes(parts) as unknown as RemoteEditLogManifest, ...endPoint(node) }
+  return joinBytes(parts) as unknown as RemoteEditLogManifest
 }
 
 /** Serves `getJournaledEdits` from the cache, which holds only edits that were written to disk. */

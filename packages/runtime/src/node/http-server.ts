@@ -8,6 +8,9 @@ import { listenHttp } from './http-listener.ts'
 
 /** Files are read and sent in chunks of this size. */
 const PIECE_BYTES = 512 * 1024
+/** While more answers than this are being sent, further files get small chunks, to bound the memory. */
+const FEW_ANSWERS = 16
+const SMALL_PIECE_BYTES = 64 * 1024
 /** The default time limit for receiving a whole request. */
 const REQUEST_TIMEOUT_MS = 10_000
 const TIMEOUT_CHECK_MS = 1_000
@@ -40,6 +43,7 @@ export function nodeHttp(
     // import would take longer than their actual work.
     const { createServer } = await import('node:http')
     const connectionLimit = new ConnectionLimit(logger, connectionsMax)
+    let sendingCount = 0
     const server = createServer({ ...TIMEOUTS, requestTimeout }, (request, response) => {
       if (!connectionLimit.serve(request.socket, response)) return
       const { method = '', headers } = request
@@ -67,7 +71,8 @@ export function nodeHttp(
           // Many clients read the response only after they have sent their whole request, so read
           // and discard the rest of the request body.
           void body.return?.().then(() => request.resume())
-          return send(response, result, request.method === 'HEAD')
+          const pieceBytes = ++sendingCount > FEW_ANSWERS ? SMALL_PIECE_BYTES : PIECE_BYTES
+          return send(response, result, { isHead: method === 'HEAD', pieceBytes }).finally(() => (sendingCount -= 1))
         })
         .catch((error: unknown) => {
           if (error instanceof Error && error.name === 'AssertionFailure') throw error
@@ -94,7 +99,7 @@ function notAllowed(methods: readonly string[]): HttpAnswer {
 async function send(
   response: ServerResponse,
   { status, headers, body }: HttpAnswer,
-  isHead: boolean,
+  { isHead, pieceBytes }: { readonly isHead: boolean; readonly pieceBytes: number },
 ): Promise<void> {
   response.writeHead(status, headers)
   if (body instanceof Uint8Array) {
@@ -110,7 +115,7 @@ async function send(
     return
   }
   try {
-    if (!isHead) await sendFile(response, body.file, body.sizeBytes)
+    if (!isHead) await sendFile(response, body, pieceBytes)
     response.end()
   } finally {
     await body.file.close()
@@ -123,13 +128,13 @@ async function send(
  */
 async function sendFile(
   response: ServerResponse,
-  file: SentFile,
-  sizeBytes: number,
+  { file, sizeBytes }: { readonly file: SentFile; readonly sizeBytes: number },
+  pieceBytes: number,
 ): Promise<void> {
   const buffers: Uint8Array[] = []
   let sending = Promise.resolve()
   for (let at = 0, turn = 0; at < sizeBytes && !response.destroyed; turn = 1 - turn) {
-    const length = Math.min(PIECE_BYTES, sizeBytes - at)
+    const length = Math.min(pieceBytes, sizeBytes - at)
     const bytes = await file.read(at, length, (buffers[turn] ??= new Uint8Array(length)))
     if (bytes.length === 0) throw new Error(`${file.path} ended before its ${sizeBytes} bytes`)
     at += bytes.length
