@@ -85,6 +85,12 @@ groups:
         annotations:
           summary: '{{ $labels.namenode }} of {{ $labels.nameservice }} cannot load edits, so it cannot take over'
           description: 'Run baton status, and follow its advice.'
+      - alert: BatonNotificationLost
+        expr: baton_zkfc_notification_lost == 1
+        labels: { severity: warning }
+        annotations:
+          summary: 'Notifications from the controller of {{ $labels.namenode }} in {{ $labels.nameservice }} were lost'
+          description: 'Its log has their texts and the reason. Correct baton.zkfc.notify or its receiver.'
       - alert: BatonPaused
         expr: max by (nameservice) (baton_zkfc_paused) == 1
         for: 120m

@@ -26,17 +26,17 @@ interface Notifying {
 }
 
 /**
- * Creates the notifier that `baton.zkfc.notify` configures. Returns undefined if that key is unset
- * or invalid, and the controller then runs without notifications.
+ * Creates the notifier that `baton.zkfc.notify` configures. Returns undefined if that key is unset.
+ * If it is invalid, the controller runs without notifications, and the result has only a `problem`.
  */
-export async function createNotifier(given: Notifying): Promise<Notifier | undefined> {
+export async function createNotifier(given: Notifying): Promise<Partial<Notifier> | undefined> {
   try {
     const destination = ((await getIndirect(given.conf, KEY, given.runtime.disk)) ?? '').trim()
     return destination === '' ? undefined : await buildNotifier(destination, given)
   } catch (error) {
     if (!(error instanceof ConfigurationError)) throw error
     given.runtime.logger.warn({ key: KEY }, `failover notifications are disabled: ${error.message}`)
-    return undefined
+    return { problem: `it sends no notifications, because it could not read ${KEY} at its start` }
   }
 }
 
@@ -49,7 +49,7 @@ async function buildNotifier(
     Object.entries(io.env).flatMap(([name, value]) => (value === undefined ? [] : [[name, value]])),
   )
   const send: Deliver = isUrl(destination)
-    ? byHttp(runtime, parseUrl(conf, destination))
+    ? byHttp(runtime, parseUrl(conf, destination), environment)
     : byProgram(runtime.exec, destination, environment)
   const nodes = Object.fromEntries(
     getNameServiceIds(conf).map(id => [id, getNameNodeIds(conf, id)] as const),

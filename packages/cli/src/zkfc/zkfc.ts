@@ -78,10 +78,11 @@ async function runWith(io: CliIo, generic: GenericOptions): Promise<number> {
           if (kind === 'controllerStarted') io.reportReady()
         },
       ],
+      notificationProblem: () => notifier?.problem,
       ...(sink && { droppedEvents: () => ({ redis: sink.droppedTotal }) }),
     })
   } finally {
-    notifier?.close()
+    notifier?.close?.()
     await sink?.close()
   }
 }

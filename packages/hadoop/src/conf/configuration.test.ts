@@ -445,3 +445,11 @@ describe('values that refer to a file with @/path', () => {
     await expect(read('@/no')).rejects.toThrow(/could not be read \(EACCES\)/)
   })
 })
+
+test("a warning says that Hadoop's default replaces a value of core-site.xml only if that default is in use", async () => {
+  const core = property('dfs.journalnode.edits.dir', '/edits')
+  const overrides = [['dfs.journalnode.edits.dir', '/other']] as const
+  expect((await load({ core })).warnings).toEqual([expect.stringContaining("Hadoop's default")])
+  expect((await load({ core, hdfs: core })).warnings).toEqual([])
+  expect((await load({ core, overrides })).warnings).toEqual([])
+})

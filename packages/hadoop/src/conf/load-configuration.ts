@@ -93,6 +93,7 @@ export async function loadEntries(
     for (const name of loader.tlsFiles()) await loader.addFile(joinPath(request.directory, name))
   }
   loader.addOverrides(request.overrides ?? [])
+  loader.warnOfReplaced()
   loader.problems.throwIfAny()
   return loader.entries
 }
@@ -102,6 +103,8 @@ class ConfigurationLoader {
   readonly problems = new ProblemCollector()
   readonly #finals = new Map<string, string>()
   readonly #request: LoadRequest
+  /** The values of core-site.xml that a default of HDFS has replaced. */
+  readonly #replaced = new Map<string, ConfigurationEntry>()
   #includedCount = 0
 
   constructor(request: LoadRequest) {
@@ -112,17 +115,18 @@ class ConfigurationLoader {
     for (const [key, value] of Object.entries(defaults)) {
       const earlier = this.entries.get(key)
       if (this.#finals.has(key)) continue
-      if (earlier !== undefined && earlier.value !== value) {
-        const text = `is replaced by Hadoop's default "${value}": set it in hdfs-site.xml instead`
-        const { value: given, source: file } = earlier
-        this.#warn({
-          text: `${key} = "${given}" (${file}): ${text}`,
-          key,
-          file,
-          why: `"${given}": ${text}`,
-        })
-      }
+      if (earlier !== undefined && earlier.value !== value) this.#replaced.set(key, earlier)
       this.entries.set(key, { value, source: 'default' })
+    }
+  }
+
+  /** Call this last, because a later file or `-D` may set a replaced key again. */
+  warnOfReplaced(): void {
+    for (const [key, { value: given, source: file }] of this.#replaced) {
+      const used = this.entries.get(key)
+      if (used?.source !== 'default') continue
+      const text = `is replaced by Hadoop's default "${used.value}": set it in hdfs-site.xml instead`
+      this.#warn({ text: `${key} = "${given}" (${file}): ${text}`, key, file, why: `"${given}": ${text}` })
     }
   }
 

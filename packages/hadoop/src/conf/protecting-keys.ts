@@ -222,7 +222,7 @@ function judgeRpcProtection(text: string): Verdict {
 
 function describeUnprotectedWebPort(what: string, instead: string): string {
   return (
-    `${what}, so anyone who can reach the web port could read the edit log. Restrict the port ` +
+    `${what}, so anyone who can reach the web port could read the edit log, which contains the master keys of delegation tokens. Restrict the port ` +
     `with a firewall, then use -D to set the key to "${instead}" for this program`
   )
 }

@@ -119,6 +119,9 @@ function readWebIdentity({ conf, hostName, part }: WebLogInOptions): WebIdentity
   return { keytab, principal: principal === ANY ? undefined : named }
 }
 
+const TOKEN_KEYS =
+  'That log contains the master keys of delegation tokens, with which a reader can act as other users'
+
 async function decideTrust(identity: WebIdentity, options: WebLogInOptions): Promise<boolean> {
   const { conf, hostName, trustKey } = options
   if (trustKey === undefined) return false
@@ -126,8 +129,8 @@ async function decideTrust(identity: WebIdentity, options: WebLogInOptions): Pro
   if (asksForWebTicket(conf) || !(await lacksWebPrincipal(identity, options))) return false
   conf.warn(
     trustKey,
-    `the web port has no key for HTTP/${hostName.toLowerCase()}, so it trusts ?user.name= as Hadoop's does, and ` +
-      `everybody who reaches it can read the edit log. Add that principal to ${KEYTAB}, or set this key to true`,
+    `the web port has no key for HTTP/${hostName.toLowerCase()}, so it trusts ?user.name=, and ` +
+      `everybody who reaches it can read the edit log. ${TOKEN_KEYS}. Add that principal to ${KEYTAB}, or restrict the port with a firewall and set this key to true`,
   )
   options.onUnprotected?.()
   return true

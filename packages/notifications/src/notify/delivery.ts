@@ -1,14 +1,12 @@
 /** Delivers notifications by running the operator's program or by posting to a URL. */
-import { HttpError, requestHttp, type Exec, type Runtime } from '@baton/runtime'
+import { HttpError, requestHttp, type Exec, type Runtime, type TlsOptions } from '@baton/runtime'
 import type { Notification } from '../core/notification-core.ts'
+import { readHostAuthorities } from './host-authorities.ts'
 
 const WITHIN_MS = 30_000
 const HTTP_WITHIN_MS = 10_000
-/**
- * Empty TLS options, which select Node's default certificate authorities. These are the right ones
- * because a webhook URL is usually on the internet.
- */
-const ANY_AUTHORITY = {}
+/** Empty options select Node's certificate authorities, and those of `NODE_EXTRA_CA_CERTS`. */
+const NODE_AUTHORITIES: TlsOptions = {}
 const STDERR_LENGTH_MAX = 300
 
 /** Resolves with undefined on success, or with the reason why the delivery failed. */
@@ -38,21 +36,40 @@ export function byProgram(
 /**
  * Posts the notification as JSON. An error message names only the host, because the rest of a
  * webhook URL is often a secret.
+ *
+ * The host's certificate store takes megabytes, so it is loaded only if the TLS handshake fails
+ * without it. It is read again each time, so an authority that is added later needs no restart.
  */
-export function byHttp({ clock, network }: Pick<Runtime, 'clock' | 'network'>, url: URL): Deliver {
-  const access = { clock, network, httpsNetwork: network.secured(() => ANY_AUTHORITY) }
+export function byHttp(
+  runtime: Pick<Runtime, 'clock' | 'network' | 'disk' | 'logger'>,
+  url: URL,
+  environment: Readonly<Record<string, string>> = {},
+): Deliver {
+  const { clock, network } = runtime
   const whom = `${url.host} (baton.zkfc.notify)`
-  return async notification => {
-    const question = { method: 'POST', json: notification, withinMs: HTTP_WITHIN_MS } as const
+  // The same object is kept, because its TLS context is cached.
+  let ofHost: TlsOptions = {}
+  const post = async (json: Notification, tls: TlsOptions): Promise<number | HttpError> => {
+    const access = { clock, network, httpsNetwork: network.secured(() => tls) }
+    const question = { method: 'POST', json, withinMs: HTTP_WITHIN_MS } as const
     try {
-      const status = await requestHttp(access, url.href, question, async reply => reply.status)
-      return status >= 200 && status < 300
-        ? undefined
-        : `${whom} answers with HTTP status ${status}`
+      return await requestHttp(access, url.href, question, async reply => reply.status)
     } catch (error) {
       if (!(error instanceof HttpError)) throw error
-      const why = error.fault ?? error.code
+      return error
+    }
+  }
+  return async notification => {
+    let result = await post(notification, NODE_AUTHORITIES)
+    if (result instanceof HttpError && result.fault !== undefined) {
+      const bundle = await readHostAuthorities(runtime, environment['SSL_CERT_FILE'])
+      if (bundle && bundle !== ofHost.trusted?.[0]) ofHost = { trusted: [bundle] }
+      if (bundle) result = await post(notification, ofHost)
+    }
+    if (result instanceof HttpError) {
+      const why = result.fault ?? result.code
       return `${whom} does not answer${why === undefined ? '' : ` (${why})`}`
     }
+    return result >= 200 && result < 300 ? undefined : `${whom} answers with HTTP status ${result}`
   }
 }

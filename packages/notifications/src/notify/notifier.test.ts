@@ -51,7 +51,7 @@ function start({ looks = [], send }) {
     for (const one of events) notifier.listener(one)
     await sim.runFor(1)
   }
-  return { sim, sent, lines, tell }
+  return { sim, sent, lines, tell, notifier: () => notifier }
 }
 
 const judged = (outcome, text, rule) => ({
@@ -84,9 +84,9 @@ test('the operator is notified when two status polls in a row find no ready stan
   expect(sent.slice(1)).toEqual([lost, lost])
 })
 
-test('a notification that cannot be delivered is retried three times, then logged and skipped', async () => {
+test('a notification that cannot be delivered is retried three times, then logged, and reported for a day', async () => {
   let count = 0
-  const { sim, lines, tell } = start({ send: async () => `no (${(count += 1)})` })
+  const { sim, lines, tell, notifier } = start({ send: async () => `no (${(count += 1)})` })
   await tell(TAKES_OVER)
   await sim.runFor(120_000)
   expect(count).toBe(4)
@@ -95,6 +95,18 @@ test('a notification that cannot be delivered is retried three times, then logge
       /^a notification could not be delivered: "ns: nn2 took over.*: no \(4\)$/,
     ),
   ])
+  expect(notifier().problem).toMatch(/^a notification was lost .*"ns: nn2 took over[^"]*"$/)
+  await sim.runFor(24 * 3_600_000)
+  expect(notifier().problem).toBe('')
+})
+
+test('notifications that a full queue or a stop discards are logged too', async () => {
+  const { lines, tell, notifier } = start({ send: () => new Promise(() => {}) })
+  for (let count = 0; count < 110; count += 1) await tell([...CANNOT_FENCE, ...TAKES_OVER])
+  expect(lines[0]).toContain('100 newer ones are waiting')
+  expect(notifier().problem).toContain('was lost')
+  notifier().close()
+  expect(lines.filter(line => line.includes('the sender stopped'))).toHaveLength(101)
 })
 
 const NEWS = {

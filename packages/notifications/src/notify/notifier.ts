@@ -20,6 +20,8 @@ export interface NotifierOptions {
 
 const WAITING_MAX = 100
 const PAUSES_MS = [2_000, 10_000, 60_000] as const
+/** Notifications are rare, so the report of a loss cannot wait for the next one to end it. */
+const LOSS_SHOWN_MS = 24 * 3_600_000
 
 /** Sends notifications one at a time in the background. The controller never waits for them. */
 export class Notifier {
@@ -28,8 +30,9 @@ export class Notifier {
   readonly #options: NotifierOptions
   readonly #runner: CoreRunner<NotificationInput, NotificationEffect>
   #waiting: Notification[] = []
-  #isSending = false
+  #sending: Notification | undefined
   #isClosed = false
+  #problem = { text: '', untilMs: Infinity }
 
   constructor(options: NotifierOptions) {
     this.#options = options
@@ -41,9 +44,21 @@ export class Notifier {
     })
   }
 
-  /** Stops the notifier. Queued notifications are not sent. */
+  /**
+   * Says that notifications were lost, or is empty. It omits the reason, because everybody may read
+   * a controller's status, and the output of the operator's program can contain a secret.
+   */
+  get problem(): string {
+    return this.#options.runtime.clock.now() < this.#problem.untilMs ? this.#problem.text : ''
+  }
+
+  /** Stops the notifier. Queued notifications are only logged. */
   close(): void {
+    if (this.#isClosed) return
     this.#isClosed = true
+    for (const one of [this.#sending, ...this.#waiting.splice(0)]) {
+      if (one !== undefined) this.#onLost(one, 'the sender stopped before it had a confirmation')
+    }
     this.#runner.close()
   }
 
@@ -57,10 +72,12 @@ export class Notifier {
       this.#runner.step(input)
     } catch (error) {
       this.close()
+      const text = 'notifications have stopped because of an internal error'
+      this.#problem = { text, untilMs: Infinity }
       const why = error instanceof Error ? (error.stack ?? error.message) : String(error)
       this.#options.runtime.logger.error(
         {},
-        `notifications have stopped because of an internal error: ${why}`,
+        `${text}: ${why}`,
       )
     }
   }
@@ -68,8 +85,9 @@ export class Notifier {
   #carryOut(effect: NotificationEffect): void {
     if (effect.kind === 'poll') return void this.#poll()
     this.#waiting.push(effect.notification)
-    if (this.#waiting.length > WAITING_MAX) this.#waiting.shift()
-    if (!this.#isSending) void this.#sendAll()
+    const dropped = this.#waiting.length > WAITING_MAX ? this.#waiting.shift() : undefined
+    if (dropped !== undefined) this.#onLost(dropped, `${WAITING_MAX} newer ones are waiting`)
+    if (this.#sending === undefined) void this.#sendAll()
   }
 
   async #poll(): Promise<void> {
@@ -78,11 +96,7 @@ export class Notifier {
   }
 
   async #sendAll(): Promise<void> {
-    this.#isSending = true
-    for (let next = this.#waiting.shift(); next !== undefined; next = this.#waiting.shift()) {
-      await this.#sendOne(next)
-    }
-    this.#isSending = false
+    while ((this.#sending = this.#waiting.shift()) !== undefined) await this.#sendOne(this.#sending)
   }
 
   async #sendOne(notification: Notification): Promise<void> {
@@ -94,7 +108,14 @@ export class Notifier {
       why = await send(notification)
       if (why === undefined) return
     }
-    runtime.logger.warn(
+    if (!this.#isClosed) this.#onLost(notification, why)
+  }
+
+  #onLost(notification: Notification, why: string | undefined): void {
+    const { clock, logger } = this.#options.runtime
+    const text = `a notification was lost in the last 24 hours: "${notification.text}"`
+    this.#problem = { text, untilMs: clock.now() + LOSS_SHOWN_MS }
+    logger.warn(
       { news: notification },
       `a notification could not be delivered: "${notification.text}": ${why}`,
     )

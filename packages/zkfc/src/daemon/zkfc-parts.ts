@@ -55,6 +55,8 @@ export interface ZkfcOptions {
   readonly startHttp?: StartHttp
   /** Returns the number of events that each listener has dropped, by the listener's name. */
   readonly droppedEvents?: () => Readonly<Record<string, number>>
+  /** Says that notifications to the operator were lost. */
+  readonly notificationProblem?: () => string | undefined
   /**
    * Reads the configuration files again. If this function is absent, fencing always uses the
    * configuration that was loaded at startup.
@@ -258,6 +260,7 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
         { kind: 'other', text: pauses.problem } as const,
         ...fencers.problems,
         ...protections.check(),
+        { kind: 'notificationLost', text: options.notificationProblem?.() ?? '' } as const,
       ].filter(({ text }) => text !== ''),
     fencingProofs: () => fence.proofs(),
     lease: () => (lease ? { ...lease.own.offer, ...owner.core.lease.report } : null),

@@ -1,4 +1,5 @@
 import { silentLogger } from '@baton/runtime'
+import { Simulation } from '@baton/simulation'
 import { expect, test } from 'vitest'
 import { PauseStore } from './pause-store.ts'
 
@@ -43,4 +44,23 @@ test('the pause znode is read again after a delay if ZooKeeper is busy or the pa
   expect(asked).toHaveLength(count)
   timers.pop().run()
   expect(last().request.kind).toBe('getData')
+})
+
+test('a pause is written when the disk has room again, and the warning ends', async () => {
+  const sim = new Simulation({ seed: 1 })
+  const host = sim.host('nn1')
+  const warnings = []
+  sim.onLog = ({ message }) => void warnings.push(message)
+  host.disk.capacityBytes = 0
+  let store
+  host.spawn('zkfc', runtime => {
+    store = new PauseStore({ runtime, path: '/state/x.pauses', parentPath: '/hadoop-ha/ns' })
+    store.keep([RECORD])
+  })
+  await sim.runFor(60_000)
+  expect(store.problem).toMatch(/a pause cannot be written/)
+  expect(warnings).toHaveLength(1)
+  host.disk.capacityBytes = Infinity
+  await sim.runUntil(() => store.problem === '')
+  expect(new TextDecoder().decode(host.disk.peek('/state/x.pauses'))).toContain('disks')
 })

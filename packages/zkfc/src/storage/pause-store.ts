@@ -1,7 +1,7 @@
 import { CreateMode } from '@baton/client'
 import type { ACL, ZooKeeper } from '@baton/client'
 import { DiskError, parentDirectory, readFile, within } from '@baton/runtime'
-import type { Runtime } from '@baton/runtime'
+import type { Cancel, Runtime } from '@baton/runtime'
 import { decodeJson, encodeJson } from './stored-json.ts'
 import type { Pause, PauseRecord } from '../core/pause-requests.ts'
 import type { InputBody } from '../core/inputs-and-effects.ts'
@@ -21,6 +21,7 @@ const FILE_BYTES_MAX = 1024 * 1024
 /** The longest time that a pause request waits for the file to be written. */
 const WRITE_LIMIT_MS = 2000
 const RETRY_MS = 1000
+const REWRITE_MS = 5000
 
 export interface PauseStoreOptions {
   readonly runtime: Pick<Runtime, 'clock' | 'disk' | 'logger'>
@@ -38,6 +39,7 @@ export class PauseStore {
   readonly #znode: string
   #records: readonly PauseRecord[] = []
   #written: Promise<void> = Promise.resolve()
+  #cancelRewrite: Cancel | undefined
   #client: ZooKeeper | undefined
   /** The contents of the znode. Undefined before it is read and while it is being written. */
   #shared: { readonly records: readonly PauseRecord[]; readonly version: number } | undefined
@@ -68,8 +70,12 @@ export class PauseStore {
 
   keep(records: readonly PauseRecord[]): void {
     this.#records = records
-    this.#written = this.#written.then(() => this.#write(records))
+    this.#save()
     this.#share()
+  }
+
+  #save(): void {
+    this.#written = this.#written.then(() => this.#write(this.#records))
   }
 
   /** Resolves when all records are in the file, or when the time limit for that has passed. */
@@ -82,13 +88,17 @@ export class PauseStore {
 
   async #write(records: readonly PauseRecord[]): Promise<void> {
     const { runtime, path } = this.#options
+    this.#cancelRewrite?.()
     try {
       await runtime.disk.makeDirectory(parentDirectory(path))
       await replaceExclusively(runtime.disk, path, encodeJson({ pauses: records }))
       this.problem = ''
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      this.problem = `a pause cannot be written to ${path} (${error.message})`
+      this.#cancelRewrite = runtime.clock.every(REWRITE_MS, () => this.#save(), { inBackground: true })
+      const problem = `a pause cannot be written to ${path} (${error.message})`
+      if (problem === this.problem) return
+      this.problem = problem
       runtime.logger.warn(
         { path },
         `${this.problem}: the pause may be lost if this controller restarts`,

@@ -184,6 +184,11 @@ export const CONTROLLER_METRICS: readonly MetricRow[] = [
       ),
   ),
   row(
+    'baton_zkfc_notification_lost',
+    'Whether a notification was lost within 24 hours, or none can be sent.',
+    ({ report: { problemKinds = [] } }) => problemKinds.includes('notificationLost'),
+  ),
+  row(
     'baton_zkfc_events_dropped_total sink',
     'Events that were dropped from a full queue and are missing from the history.',
     ({ droppedEvents }) => Object.entries(droppedEvents).map(([sink, count]) => [[sink], count]),
