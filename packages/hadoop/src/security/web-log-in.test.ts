@@ -133,6 +133,7 @@ test.each([
   'if the keytab %s, the port admits or refuses a mere user name',
   async (_, keys, entries, status) => {
     const onUnprotected = vi.fn()
+    const warn = vi.spyOn(Configuration.prototype, 'warn').mockClear()
     const kerberos = {
       'hadoop.security.authentication': 'kerberos',
       'dfs.journalnode.keytab.file': keytabWith(keys),
@@ -140,5 +141,6 @@ test.each([
     const ask = await guarded({ ...kerberos, ...entries }, onUnprotected)
     expect((await ask('GET', {}, `/getJournal?user.name=${NN}`)).status).toBe(status)
     expect(onUnprotected).toHaveBeenCalledTimes(status === 200 ? 1 : 0)
+    expect(warn.mock.calls.join().includes('master keys of delegation tokens')).toBe(status === 200)
   },
 )

@@ -176,7 +176,7 @@ async function checkIdentity(
       'the keytab that contains the HTTP/ principal'
     const otherwise =
       '. Alternatively, to trust ?user.name= as Hadoop does without SPNEGO, set ' +
-      `${trustKey}=true`
+      `${trustKey}=true. Everybody can then read the edit log. ${TOKEN_KEYS}`
     throw conf.problem(KEYTAB, trustKey === undefined ? what : what + otherwise)
   }
 }

@@ -41,7 +41,7 @@ const FILES_PER_SECOND = 1_000
 const COST_OF_REFUSED = 20
 const INTERVAL_SECONDS_MAX = 60
 const ADVICE =
-  "If it is not an intact segment of this cluster, move it away before the JournalNode's next start, which would use it"
+  "If it is not an intact segment of this cluster, move it away before the JournalNode's next start, which checks less"
 
 export class DirectoryWatch {
   readonly #journal: WatchedJournal

@@ -1,7 +1,11 @@
+import { writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
+import { createServer as createHttpsServer } from 'node:https'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { Simulation } from '@baton/simulation'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
+import { CLIENT_TLS } from '../../../../test/support/certificates.ts'
+import { temporaryDirectory } from '../../../../test/support/paths.ts'
 import { byHttp, byProgram } from './delivery.ts'
 import { Notifier } from './notifier.ts'
 
@@ -149,4 +153,29 @@ test('a webhook receives the notification as JSON, and error messages omit the s
   )
   await new Promise(done => server.close(done))
   expect(await deliver(NEWS)).toMatch(/^127\.0\.0\.1:\d+ \(baton\.zkfc\.notify\) does not answer/)
+})
+
+test.each([
+  ['/etc/ssl/certs/ca-certificates.crt', {}],
+  ['/etc/pki/tls/certs/ca-bundle.crt', {}],
+  ['/company.pem', { SSL_CERT_FILE: '/company.pem' }],
+])('a webhook is trusted as soon as %s has its authority', async (store, environment) => {
+  const { path: directory, remove } = temporaryDirectory('webhook')
+  onTestFinished(remove)
+  const server = createHttpsServer(CLIENT_TLS, (_, response) => response.end())
+  onTestFinished(() => void server.close())
+  await new Promise<void>(done => server.listen(0, '127.0.0.1', done))
+  const runtime = createNodeRuntime()
+  const moved = path => `${directory}/${encodeURIComponent(path)}`
+  const disk = {
+    stat: path => runtime.disk.stat(moved(path)),
+    open: (path, mode) => runtime.disk.open(moved(path), mode),
+  }
+  const url = new URL(`https://localhost:${server.address().port}/`)
+  const deliver = byHttp({ ...runtime, disk }, url, environment)
+  expect(await deliver(NEWS)).toContain('not signed by a trusted authority')
+  writeFileSync(moved(store), 'no certificate')
+  expect(await deliver(NEWS)).toContain('not signed by a trusted authority')
+  writeFileSync(moved(store), `# The company\n${CLIENT_TLS.ca}`)
+  expect(await deliver(NEWS)).toBeUndefined()
 })

@@ -3,7 +3,7 @@ import { mkdtempSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { dumpJavaThreads } from './java-attach.ts'
 
 const newPath = () => join(mkdtempSync(join(tmpdir(), 'attach-')), 'socket')
@@ -27,4 +27,12 @@ test.each([
 ])('the answer %j gives %j', async (answer, expected) => {
   const path = await listen(socket => socket.end(answer))
   expect(await dumpJavaThreads(path)).toEqual(expected)
+})
+
+test("root asks again as the socket's owner if the JVM refuses it, as Java 8 does", async () => {
+  const asRoot = vi.spyOn(process, 'geteuid').mockReturnValue(0)
+  onTestFinished(() => asRoot.mockRestore())
+  const answers = ['', '0\nthe dump']
+  const path = await listen(socket => socket.end(answers.shift()))
+  expect(await dumpJavaThreads(path)).toEqual({ text: '0\nthe dump' })
 })

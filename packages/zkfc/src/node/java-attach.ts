@@ -1,3 +1,5 @@
+import { execFile } from 'node:child_process'
+import { stat } from 'node:fs/promises'
 import { connect } from 'node:net'
 import type { JavaDump } from '../process/process-sampler.ts'
 
@@ -11,6 +13,10 @@ const ANSWER_WITHIN_MS = 600_000
  * is not used, because it would halt a JVM with a large heap for too long.
  */
 const REQUEST = '1\0threaddump\0\0\0\0'
+const NO_ANSWER = 'no answer'
+const DUMP_BYTES_MAX = 256 * 1024 * 1024
+/** A program that sends the request to the socket in its argument, and prints the answer. */
+const RELAY = `const socket = net.connect(process.argv[1]); socket.write(${JSON.stringify(REQUEST)}); socket.pipe(process.stdout)`
 
 /**
  * Takes a thread dump like `jstack PID`, but without a JDK, through HotSpot's attach protocol.
@@ -21,19 +27,40 @@ const REQUEST = '1\0threaddump\0\0\0\0'
  *
  * Resolves to undefined if the JVM does not listen.
  */
-export function dumpJavaThreads(path: string): Promise<JavaDump | undefined> {
+export async function dumpJavaThreads(path: string): Promise<JavaDump | undefined> {
+  const dump = await ask(path)
+  const isRefused = dump !== undefined && 'problem' in dump && dump.problem !== NO_ANSWER
+  if (!isRefused || process.geteuid?.() !== 0) return dump
+  return askAsOwner(path).catch(({ message }: Error) => ({ problem: message }))
+}
+
+/** Java 8 answers only its own user and group, and not even root. */
+async function askAsOwner(path: string): Promise<JavaDump> {
+  const { uid, gid } = await stat(path)
+  const limits = { timeout: ANSWER_WITHIN_MS, maxBuffer: DUMP_BYTES_MAX }
+  return new Promise(resolve => {
+    const options = { uid, gid, cwd: '/', env: {}, ...limits }
+    execFile(process.execPath, ['-e', RELAY, path], options, (error, text) => {
+      const problem = `the JVM refused root, and asking as user ${uid} failed (${error?.code})`
+      resolve(error === null ? toDump(text) : { problem })
+    })
+  })
+}
+
+/** The first line of an answer is the result code. */
+function toDump(text: string): JavaDump {
+  return text.startsWith('0\n') ? { text } : { problem: 'the JVM refused the request' }
+}
+
+function ask(path: string): Promise<JavaDump | undefined> {
   return new Promise(resolve => {
     const parts: Buffer[] = []
     let isConnected = false
     const socket = connect(path, () => (isConnected = true))
-    socket.setTimeout(ANSWER_WITHIN_MS, () => socket.destroy(new Error('no answer')))
+    socket.setTimeout(ANSWER_WITHIN_MS, () => socket.destroy(new Error(NO_ANSWER)))
     socket.on('data', part => parts.push(part))
     socket.on('error', ({ message }) => resolve(isConnected ? { problem: message } : undefined))
-    socket.on('end', () => {
-      const text = Buffer.concat(parts).toString('utf8')
-      // The first line is the result code. Java 8 answers only its own user, and not even root.
-      resolve(text.startsWith('0\n') ? { text } : { problem: 'the JVM refused the request' })
-    })
+    socket.on('end', () => resolve(toDump(Buffer.concat(parts).toString('utf8'))))
     socket.write(REQUEST)
   })
 }

@@ -123,6 +123,9 @@ test('each Prometheus alert about controllers fires when the fault that it descr
   await expectAlert(prometheus, 'BatonNoActiveNameNode')
   await rig.controller('nn2').kill()
   await expectAlert(prometheus, 'BatonControllerDown')
+  rig.startController('nn2', [...more(second), '-D', `baton.zkfc.notify=@${directory}/missing`])
+  await expectAlert(prometheus, 'BatonNotificationLost')
+  expect((await rig.baton(['status', '--json'])).text).toContain('Correct baton.zkfc.notify')
 })
 
 test('each Prometheus alert about the lease fires when the fault that it describes happens', async () => {

@@ -101,6 +101,9 @@ export class EditLogSegment {
   /** Truncates the file after its last op, then syncs and closes it. */
   async close(): Promise<void> {
     try {
+      // A file that has replaced this one may lack edits, and must not get the finalized name.
+      const loss = this.#lossOfName()
+      if (loss !== undefined) throw loss
       await this.#file.truncate(this.#endBytes)
       await this.#sync()
       await this.#file.close()

@@ -1,0 +1,48 @@
+import { Simulation } from '@baton/simulation'
+import { expect, test } from 'vitest'
+import { ReadQueue } from './read-queue.ts'
+
+async function start() {
+  const sim = new Simulation({ seed: 1 })
+  let queue
+  sim.host('server').spawn('server', ({ clock }) => void (queue = new ReadQueue(clock)))
+  await sim.runFor(1)
+  const events = []
+  const read = (name, count, answerBytes = 0) => {
+    const reader = { queuedBytes: 0, whenDrained: async () => {} }
+    reader.reset = () => {
+      events.push(`reset ${name}`)
+      reader.queuedBytes = 0
+    }
+    for (let at = 0; at < count; at += 1) {
+      void queue.add(reader, async () => {
+        await queue.nextStep()
+        events.push(name)
+        reader.queuedBytes += answerBytes
+      })
+    }
+  }
+  return { sim, events, read }
+}
+
+test('connections take turns, however many reads one of them has sent', async () => {
+  const { sim, events, read } = await start()
+  read('a', 4)
+  read('b', 2)
+  await sim.runFor(100)
+  expect(events.join('')).toBe('ababaa')
+})
+
+test('a connection that takes no answers is reset only when another reader needs the memory', async () => {
+  const { sim, events, read } = await start()
+  read('a', 1, 20e6)
+  await sim.runFor(60_000)
+  read('b', 1, 40e6)
+  await sim.runFor(100)
+  expect(events).toEqual(['a', 'b'])
+  read('c', 1)
+  await sim.runFor(1_000)
+  expect(events).toEqual(['a', 'b', 'reset a'])
+  await sim.runFor(1_000)
+  expect(events).toEqual(['a', 'b', 'reset a', 'reset b', 'c'])
+})
