@@ -40,8 +40,10 @@ const FILES_PER_SECOND = 1_000
 /** Each refused file costs a system call, which takes as long as listing this many. */
 const COST_OF_REFUSED = 20
 const INTERVAL_SECONDS_MAX = 60
+/** Readers that miss a segment can cause this many times as many listings. */
+const MISS_SPEEDUP = 5
 const ADVICE =
-  "If it is not an intact segment of this cluster, move it away before the JournalNode's next start, which checks less"
+  'If baton journal verify finds no fault and the file is of this cluster, restart this JournalNode to use it. Otherwise move it away before the next start'
 
 export class DirectoryWatch {
   readonly #journal: WatchedJournal
@@ -49,8 +51,8 @@ export class DirectoryWatch {
   readonly #inTurn = oneByOne()
   readonly #abort = new AbortController()
   readonly #refusals = new Map<string, Refusal>()
-  /** The first txids of the segments that were served since the last listing. */
-  readonly #served = new Set<number>()
+  /** The first txids of the segments that were served since the last listing, with any damage. */
+  readonly #served = new Map<number, string | undefined>()
   #next: Promise<void> | undefined
   #idleSeconds = 0
   #lastError = ''
@@ -60,15 +62,23 @@ export class DirectoryWatch {
     this.#logger = logger
   }
 
-  onSecond(): void {
+  get #intervalSeconds(): number {
     const cost = this.#journal.state.segments.length + COST_OF_REFUSED * this.#refusals.size
-    const dueSeconds = Math.min(INTERVAL_SECONDS_MAX, cost / FILES_PER_SECOND)
-    if (++this.#idleSeconds >= dueSeconds) void this.refresh()
+    return Math.min(INTERVAL_SECONDS_MAX, cost / FILES_PER_SECOND)
+  }
+
+  onSecond(): void {
+    if (++this.#idleSeconds >= this.#intervalSeconds) void this.refresh()
+  }
+
+  /** Looks for a segment that a reader misses, unless a large directory has just been listed. */
+  async onMissed(): Promise<void> {
+    if (this.#idleSeconds >= Math.floor(this.#intervalSeconds / MISS_SPEEDUP)) await this.refresh()
   }
 
   /** A listing does not show that a file was overwritten, so the files that readers use are checked. */
   onServed(firstTxid: number): void {
-    this.#served.add(firstTxid)
+    if (!this.#served.has(firstTxid)) this.#served.set(firstTxid, undefined)
   }
 
   /** Resolves when the journal knows the changes up to now. Waiting callers share one listing. */
@@ -113,7 +123,7 @@ export class DirectoryWatch {
       this.#logger.info({ count: adoptedCount }, 'segments that were copied in are verified and in use')
     }
     if (this.#isActive) this.#report(unknown)
-    for (const firstTxid of [...this.#served]) await this.#checkServed(firstTxid)
+    for (const [txid, damage] of [...this.#served]) await this.#checkServed(txid, damage)
   }
 
   #forget(deleted: readonly Segment[]): void {
@@ -179,16 +189,18 @@ export class DirectoryWatch {
   }
 
   /** A damaged file stays in use, because a majority may depend on it. Readers notice the damage. */
-  async #checkServed(firstTxid: number): Promise<void> {
+  async #checkServed(firstTxid: number, earlier: string | undefined): Promise<void> {
     if (!this.#isActive) return
     this.#served.delete(firstTxid)
     const { outsideChanges, directory } = this.#journal.storage
     const file = await outsideChanges.findReplaced(firstTxid)
-    if (file === undefined) return
-    const damage = await outsideChanges.verify(file, this.#abort.signal).catch(describeUnreadable)
-    if (damage === undefined || this.#abort.signal.aborted) return
-    const advice = 'If another JournalNode has that segment, move the file away, and it is fetched again'
-    this.#logger.warn({ directory }, `${nameOf(file)} was changed, and now it ${damage}. ${advice}`)
+    if (file !== undefined) {
+      const damage = await outsideChanges.verify(file, this.#abort.signal).catch(describeUnreadable)
+      // The file may still be written, so the report waits for the next listing.
+      if (damage) this.#served.set(firstTxid, `${nameOf(file)} was changed, and now it ${damage}`)
+    } else if (earlier !== undefined) {
+      this.#logger.warn({ directory }, `${earlier}. Replace it with an intact copy from another JournalNode`)
+    }
   }
 }
 

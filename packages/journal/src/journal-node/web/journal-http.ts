@@ -128,7 +128,7 @@ async function openSegment(journal: JournalDriver, txid: number): Promise<Opened
   if (segmentAt(journal.state, txid)?.isInProgress === false) directoryWatch.onServed(txid)
   const found = await journal.storage.openSegment(txid)
   if (found !== undefined) return found
-  await within(clock, LISTING_WAIT_MS, directoryWatch.refresh())
+  await within(clock, LISTING_WAIT_MS, directoryWatch.onMissed())
   return journal.storage.openSegment(txid)
 }
 
