@@ -31,6 +31,7 @@ const SLOW = [
   'packages/diagnosis/src/core/status/consistency.test.ts',
   'packages/hadoop/src/conf/credentials.test.ts',
   'packages/journal/src/{journal-node/sync/damaged-copies,writer/quorum-journal-upgrade}.test.ts',
+  'packages/journal/src/journal-node/directory-watch.test.ts',
   'packages/recipes/src/{caches,locks,shared}.test.ts',
   'packages/reference-namenode/src/shared-journal.test.ts',
   'packages/runtime/src/node/{log-file,node-exec-group}.test.ts',

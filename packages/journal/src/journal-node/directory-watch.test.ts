@@ -20,7 +20,7 @@ async function start(options = {}) {
     await writer.segment(txid, txid + 4)
     if (txid < 16) await finalize(txid, txid + 4)
   }
-  await sim.runFor(2_000)
+  await sim.runFor(5_000)
   const warnings: string[] = []
   sim.onLog = ({ level, message }) => void (level === 'warn' && warnings.push(message))
   const { disk } = sim.host('jn1')
