@@ -13,7 +13,7 @@ import { afterEach, expect, test } from 'vitest'
 import { beginSegment, fillSegment } from '../../../bench/journal-edits.ts'
 import { JournalRig } from '../../../bench/journal-rig.ts'
 import { Teardown } from '../../../support/child.ts'
-import { TimedWriter, writeBacklog, writeEpochs, writeVersion } from '../../../support/journal-backlog.ts'
+import { TimedWriter, writeBacklog, writeEpochs, writeIdleSegment, writeVersion } from '../../../support/journal-backlog.ts'
 import { NAMESPACE } from '../../../support/journal-node-process.ts'
 import { kerberosSite, startRealm } from '../../../support/kerberos-cluster.ts'
 
@@ -72,6 +72,7 @@ async function start({ protection, segmentCount = 1 }) {
   teardown.add(() => rig.stop())
   const current = join(rig.directory, 'edits/ns/current')
   writeBacklog(current, segmentCount)
+  writeIdleSegment(current, OPEN_TXID - 2, OPEN_TXID - 1)
   writeEpochs(current)
   writeVersion(current)
   await rig.restart()
