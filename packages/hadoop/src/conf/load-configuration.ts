@@ -126,7 +126,12 @@ class ConfigurationLoader {
       const used = this.entries.get(key)
       if (used?.source !== 'default') continue
       const text = `is replaced by Hadoop's default "${used.value}": set it in hdfs-site.xml instead`
-      this.#warn({ text: `${key} = "${given}" (${file}): ${text}`, key, file, why: `"${given}": ${text}` })
+      this.#warn({
+        text: `${key} = "${given}" (${file}): ${text}`,
+        key,
+        file,
+        why: `"${given}": ${text}`,
+      })
     }
   }
 

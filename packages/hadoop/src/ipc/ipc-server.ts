@@ -211,10 +211,15 @@ export class IpcServer {
 
   async #nextStep(connection: ServerConnection): Promise<void> {
     await this.#reads.nextStep()
-    if (connection.isClosed) throw new ServiceException('java.io.IOException', 'the caller has gone')
+    if (connection.isClosed)
+      throw new ServiceException('java.io.IOException', 'the caller has gone')
   }
 
-  async #handle(call: Call, found: AnyHandler | ErrorAnswer, connection: ServerConnection): Promise<void> {
+  async #handle(
+    call: Call,
+    found: AnyHandler | ErrorAnswer,
+    connection: ServerConnection,
+  ): Promise<void> {
     const startedMs = this.#runtime.clock.now()
     const outcome = await this.#outcome(call, found, connection)
     if ('read' in found) this.#readCount -= 1
@@ -238,11 +243,17 @@ export class IpcServer {
     }
   }
 
-  async #outcome(call: Call, found: AnyHandler | ErrorAnswer, connection: ServerConnection): Promise<CallOutcome> {
+  async #outcome(
+    call: Call,
+    found: AnyHandler | ErrorAnswer,
+    connection: ServerConnection,
+  ): Promise<CallOutcome> {
     if ('className' in found) return { kind: 'error', error: found }
     try {
       if (call.request === undefined) throw new ProtocolError('the call has no request message')
-      const response = await ('read' in found ? found.read(call.request, () => this.#nextStep(connection)) : found.run(call.request, call.context))
+      const response = await ('read' in found
+        ? found.read(call.request, () => this.#nextStep(connection))
+        : found.run(call.request, call.context))
       return { kind: 'response', response }
     } catch (error) {
       return { kind: 'error', error: this.#describe(error, call) }

@@ -7,7 +7,8 @@ import { fetchedName, finalizedName, inProgressName, partName } from './storage/
 
 const ALL = ['jn1', 'jn2', 'jn3']
 const pathOf = (name: string): string => `/edits/j/current/${name}`
-const segment = (first: number, last: number) => new Uint8Array([...encodeHeader(-67), ...segmentOps(first, last)])
+const segment = (first: number, last: number) =>
+  new Uint8Array([...encodeHeader(-67), ...segmentOps(first, last)])
 const SECOND = finalizedName(6, 10)
 
 /** Writes the segments 1-5, 6-10 and 11-15, and leaves 16-20 open. */
@@ -25,10 +26,13 @@ async function start(options = {}) {
   sim.onLog = ({ level, message }) => void (level === 'warn' && warnings.push(message))
   const { disk } = sim.host('jn1')
   const put = (name, bytes, host = 'jn1') => sim.host(host).disk.put(pathOf(name), bytes)
-  const remove = (name, host = 'jn1') => sim.host(host).disk.remove(pathOf(name), '', sim.host(host))
+  const remove = (name, host = 'jn1') =>
+    sim.host(host).disk.remove(pathOf(name), '', sim.host(host))
   const offered = (host = 'jn1') => {
     const { state } = cluster.nodes.get(host).node.journals.get('j')
-    return manifestOf(state, { sinceTxId: 0 }).logs.map(log => `${log.startTxId}-${log.endTxId}`).join(' ')
+    return manifestOf(state, { sinceTxId: 0 })
+      .logs.map(log => `${log.startTxId}-${log.endTxId}`)
+      .join(' ')
   }
   const lose = async (name, hosts = ['jn1']) => {
     for (const host of hosts) remove(name, host)
@@ -64,21 +68,30 @@ test.each([
     ['a rival of the open segment', 16, 16, 'does not end before the open segment'],
     ['of a cluster with more edits', 90, 95, 'does not end before the open segment'],
     ['of a cluster with other segments', 7, 9, 'adjoins neither'],
-  ].map(([kind, first, last, why]) => [kind, finalizedName(first, last), segment(first, last), why]),
-])('a copy that is %s is reported once, and neither used nor changed', async (_, name, bytes, why) => {
-  const { cluster, sim, disk, writer, warnings, put, lose, offered } = await start()
-  await lose(SECOND)
-  put(name, bytes)
-  let openCount = 0
-  disk.onOperation = ({ kind, path }) => void (kind === 'open' && path.endsWith(name) && openCount++)
-  await sim.runFor(10_000)
-  expect(warnings).toEqual([expect.stringContaining(why)])
-  expect(openCount).toBeLessThanOrEqual(1)
-  expect(offered()).toBe('1-5 11-15')
-  expect(cluster.content('jn1', name)).toEqual(bytes)
-  cluster.kill('jn2')
-  await writer.write(21)
-})
+  ].map(([kind, first, last, why]) => [
+    kind,
+    finalizedName(first, last),
+    segment(first, last),
+    why,
+  ]),
+])(
+  'a copy that is %s is reported once, and neither used nor changed',
+  async (_, name, bytes, why) => {
+    const { cluster, sim, disk, writer, warnings, put, lose, offered } = await start()
+    await lose(SECOND)
+    put(name, bytes)
+    let openCount = 0
+    disk.onOperation = ({ kind, path }) =>
+      void (kind === 'open' && path.endsWith(name) && openCount++)
+    await sim.runFor(10_000)
+    expect(warnings).toEqual([expect.stringContaining(why)])
+    expect(openCount).toBeLessThanOrEqual(1)
+    expect(offered()).toBe('1-5 11-15')
+    expect(cluster.content('jn1', name)).toEqual(bytes)
+    cluster.kill('jn2')
+    await writer.write(21)
+  },
+)
 
 test('a copy does not extend the journal beyond the committed edits', async () => {
   const { sim, warnings, finalize, put } = await start()
@@ -119,18 +132,23 @@ test('a file that replaces a segment is served, and is reported if it is damaged
   const stat = disk.stat.bind(disk)
   const replace = async bytes => {
     const changedMs = cluster.nodes.get('jn1').node.options.runtime.clock.wallTime()
-    disk.stat = (path, shown) => (path.endsWith(SECOND) ? { ...stat(path, shown), changedMs } : stat(path, shown))
+    disk.stat = (path, shown) =>
+      path.endsWith(SECOND) ? { ...stat(path, shown), changedMs } : stat(path, shown)
     put(SECOND, bytes)
     const served = []
     const url = 'http://jn1:8480/getJournal?jid=j&segmentTxId=6'
     const limits = { timeoutMs: 1_000, bytesMax: 1_000, signal: new AbortController().signal }
-    await writer.run(() => writer.transfer(url, limits, async part => void served.push(Buffer.from(part))))
+    await writer.run(() =>
+      writer.transfer(url, limits, async part => void served.push(Buffer.from(part))),
+    )
     expect(Buffer.concat(served).equals(bytes)).toBe(true)
     await sim.runFor(3_000)
   }
   await replace(segment(6, 8))
   await replace(segment(6, 10))
-  expect(warnings).toEqual([expect.stringContaining('was changed, and now it can be read up to txid 8')])
+  expect(warnings).toEqual([
+    expect.stringContaining('was changed, and now it can be read up to txid 8'),
+  ])
 })
 
 test('a file that replaces the open segment is not finalized', async () => {
@@ -174,10 +192,15 @@ test('a wrong copy on one JournalNode does not spread to the others', async () =
 
 test('a purge removes the downloads of old recoveries, and a purged segment can be copied back', async () => {
   const { cluster, sim, writer, put, offered } = await start()
-  for (const name of [fetchedName(1, 1), partName(6, 1), fetchedName(16, 1)]) put(name, segment(1, 2))
+  for (const name of [fetchedName(1, 1), partName(6, 1), fetchedName(16, 1)])
+    put(name, segment(1, 2))
   writer.journal.purgeLogsOlderThan(11)
   await sim.runFor(2_000)
-  expect(cluster.segments('jn1')).toEqual([finalizedName(11, 15), inProgressName(16), fetchedName(16, 1)])
+  expect(cluster.segments('jn1')).toEqual([
+    finalizedName(11, 15),
+    inProgressName(16),
+    fetchedName(16, 1),
+  ])
   put(finalizedName(1, 5), segment(1, 5))
   await sim.runFor(1_100)
   expect(offered()).toBe('1-5 11-15')

@@ -120,7 +120,10 @@ export class DirectoryWatch {
     let adoptedCount = await this.#adoptAll(unknown)
     if (adoptedCount > 0) adoptedCount += await this.#adoptAll(unknown.toReversed())
     if (adoptedCount > 0) {
-      this.#logger.info({ count: adoptedCount }, 'segments that were copied in are verified and in use')
+      this.#logger.info(
+        { count: adoptedCount },
+        'segments that were copied in are verified and in use',
+      )
     }
     if (this.#isActive) this.#report(unknown)
     for (const [txid, damage] of [...this.#served]) await this.#checkServed(txid, damage)
@@ -130,7 +133,10 @@ export class DirectoryWatch {
     if (deleted.length === 0) return
     this.#journal.forget(deleted)
     const fields = { count: deleted.length, firstTxid: deleted[0]?.firstTxid }
-    this.#logger.info(fields, 'finalized segments were deleted from the disk and are no longer offered')
+    this.#logger.info(
+      fields,
+      'finalized segments were deleted from the disk and are no longer offered',
+    )
   }
 
   async #adoptAll(files: readonly UnknownFile[]): Promise<number> {
@@ -199,7 +205,10 @@ export class DirectoryWatch {
       // The file may still be written, so the report waits for the next listing.
       if (damage) this.#served.set(firstTxid, `${nameOf(file)} was changed, and now it ${damage}`)
     } else if (earlier !== undefined) {
-      this.#logger.warn({ directory }, `${earlier}. Replace it with an intact copy from another JournalNode`)
+      this.#logger.warn(
+        { directory },
+        `${earlier}. Replace it with an intact copy from another JournalNode`,
+      )
     }
   }
 }

@@ -62,7 +62,11 @@ export function registerJournalProtocols(server: IpcServer, node: CalledNode): v
   const { name, ...methods } = QJournalProtocol
   // A long manifest takes megabytes while it is being built.
   const asLong = atMost(1)
-  const manifest = async (journal: JournalDriver, request: GetEditLogManifestRequest, nextStep: NextStep): Promise<GetEditLogManifestResponse> => ({
+  const manifest = async (
+    journal: JournalDriver,
+    request: GetEditLogManifestRequest,
+    nextStep: NextStep,
+  ): Promise<GetEditLogManifestResponse> => ({
     manifest: await buildManifest(journal, request, { nextStep, asLong }),
     ...endPoint(node),
   })
@@ -152,7 +156,11 @@ function ask<Request extends OfJournal, Response>(
 function read<Request extends OfJournal, Response>(
   node: CalledNode,
   method: Method<Request, Response>,
-  answer: (journal: JournalDriver, request: Request, nextStep: NextStep) => Response | Promise<Response>,
+  answer: (
+    journal: JournalDriver,
+    request: Request,
+    nextStep: NextStep,
+  ) => Response | Promise<Response>,
 ): ReadHandler {
   return implementRead(method, async (request, nextStep) => {
     const journal = await journalInUse(node, request.jid.identifier, request.nameServiceId)

@@ -75,10 +75,7 @@ export class Notifier {
       const text = 'notifications have stopped because of an internal error'
       this.#problem = { text, untilMs: Infinity }
       const why = error instanceof Error ? (error.stack ?? error.message) : String(error)
-      this.#options.runtime.logger.error(
-        {},
-        `${text}: ${why}`,
-      )
+      this.#options.runtime.logger.error({}, `${text}: ${why}`)
     }
   }
 

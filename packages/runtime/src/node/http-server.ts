@@ -72,7 +72,9 @@ export function nodeHttp(
           // and discard the rest of the request body.
           void body.return?.().then(() => request.resume())
           const pieceBytes = ++sendingCount > FEW_ANSWERS ? SMALL_PIECE_BYTES : PIECE_BYTES
-          return send(response, result, { isHead: method === 'HEAD', pieceBytes }).finally(() => (sendingCount -= 1))
+          return send(response, result, { isHead: method === 'HEAD', pieceBytes }).finally(
+            () => (sendingCount -= 1),
+          )
         })
         .catch((error: unknown) => {
           if (error instanceof Error && error.name === 'AssertionFailure') throw error

@@ -1,4 +1,3 @@
-import { execFile } from 'node:child_process'
 import { stat } from 'node:fs/promises'
 import { connect } from 'node:net'
 import type { JavaDump } from '../process/process-sampler.ts'
@@ -13,8 +12,7 @@ const ANSWER_WITHIN_MS = 600_000
  * is not used, because it would halt a JVM with a large heap for too long.
  */
 const REQUEST = '1\0threaddump\0\0\0\0'
-const NO_ANSWER = 'no answer'
-const DUMP_BYTES_MAX = 256 * 1024 * 1024
+const NO_ANSWER: JavaDump = { problem: 'no answer' }
 /** A program that sends the request to the socket in its argument, and prints the answer. */
 const RELAY = `const socket = net.connect(process.argv[1]); socket.write(${JSON.stringify(REQUEST)}); socket.pipe(process.stdout)`
 
@@ -29,7 +27,7 @@ const RELAY = `const socket = net.connect(process.argv[1]); socket.write(${JSON.
  */
 export async function dumpJavaThreads(path: string): Promise<JavaDump | undefined> {
   const dump = await ask(path)
-  const isRefused = dump !== undefined && 'problem' in dump && dump.problem !== NO_ANSWER
+  const isRefused = dump !== undefined && 'problem' in dump && dump !== NO_ANSWER
   if (!isRefused || process.geteuid?.() !== 0) return dump
   return askAsOwner(path).catch(({ message }: Error) => ({ problem: message }))
 }
@@ -37,14 +35,12 @@ export async function dumpJavaThreads(path: string): Promise<JavaDump | undefine
 /** Java 8 answers only its own user and group, and not even root. */
 async function askAsOwner(path: string): Promise<JavaDump> {
   const { uid, gid } = await stat(path)
-  const limits = { timeout: ANSWER_WITHIN_MS, maxBuffer: DUMP_BYTES_MAX }
-  return new Promise(resolve => {
-    const options = { uid, gid, cwd: '/', env: {}, ...limits }
-    execFile(process.execPath, ['-e', RELAY, path], options, (error, text) => {
-      const problem = `the JVM refused root, and asking as user ${uid} failed (${error?.code})`
-      resolve(error === null ? toDump(text) : { problem })
-    })
-  })
+  const { execa } = await import('execa')
+  const options = { uid, gid, cwd: '/', env: {}, extendEnv: false, timeout: ANSWER_WITHIN_MS }
+  const ended = await execa(process.execPath, ['-e', RELAY, path], { ...options, reject: false })
+  if (!ended.failed) return toDump(ended.stdout)
+  const why = ended.code ?? ended.signal ?? `exit code ${ended.exitCode}`
+  return { problem: `the JVM refused root, and asking as user ${uid} failed (${why})` }
 }
 
 /** The first line of an answer is the result code. */
@@ -57,7 +53,10 @@ function ask(path: string): Promise<JavaDump | undefined> {
     const parts: Buffer[] = []
     let isConnected = false
     const socket = connect(path, () => (isConnected = true))
-    socket.setTimeout(ANSWER_WITHIN_MS, () => socket.destroy(new Error(NO_ANSWER)))
+    socket.setTimeout(ANSWER_WITHIN_MS, () => {
+      resolve(NO_ANSWER)
+      socket.destroy()
+    })
     socket.on('data', part => parts.push(part))
     socket.on('error', ({ message }) => resolve(isConnected ? { problem: message } : undefined))
     socket.on('end', () => resolve(toDump(Buffer.concat(parts).toString('utf8'))))

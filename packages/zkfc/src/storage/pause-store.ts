@@ -95,7 +95,9 @@ export class PauseStore {
       this.problem = ''
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      this.#cancelRewrite = runtime.clock.every(REWRITE_MS, () => this.#save(), { inBackground: true })
+      this.#cancelRewrite = runtime.clock.every(REWRITE_MS, () => this.#save(), {
+        inBackground: true,
+      })
       const problem = `a pause cannot be written to ${path} (${error.message})`
       if (problem === this.problem) return
       this.problem = problem

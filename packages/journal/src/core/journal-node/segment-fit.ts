@@ -37,7 +37,8 @@ export function describeMisfit(state: JournalState, copy: FinalizedSegment): str
   const other = others.find(segment => !isCompleted(segment))
   if (other !== undefined) return `overlaps the segment that begins at txid ${other.firstTxid}`
   // A writer begins a segment only after a majority has finalized the previous one.
-  if (next === undefined && endTxId > committedTxid) return 'has txids that are not known to be committed'
+  if (next === undefined && endTxId > committedTxid)
+    return 'has txids that are not known to be committed'
   const previous = segments[indexFrom(segments, startTxId) - 1]
   if (previous === undefined || others.length > 0) return undefined
   if (touchesNext || previous.lastTxid === startTxId - 1) return undefined

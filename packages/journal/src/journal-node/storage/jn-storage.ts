@@ -108,7 +108,12 @@ export class JNStorage {
     this.#options = options
     this.#directory = new JournalDirectory(disk, logger, directory)
     this.#segments = new SegmentFiles(this.#directory, clock)
-    this.outsideChanges = new OutsideChanges({ directory: this.#directory, segments: this.#segments, clock, asReader: this.#asReader })
+    this.outsideChanges = new OutsideChanges({
+      directory: this.#directory,
+      segments: this.#segments,
+      clock,
+      asReader: this.#asReader,
+    })
     this.#removal = new BackgroundRemoval(clock, logger)
     this.#recovery = new SegmentRecovery(this.#directory, this.#segments, options.fetch)
     this.#upgrade = new JournalUpgrade(this.#directory)

@@ -254,7 +254,10 @@ export class SegmentFiles {
     this.forget(firstTxid)
     this.#finalizing = file
     try {
-      await directory.rename(directory.path(inProgressName(firstTxid)), directory.path(nameOf(file)))
+      await directory.rename(
+        directory.path(inProgressName(firstTxid)),
+        directory.path(nameOf(file)),
+      )
       this.added(file)
     } finally {
       this.#finalizing = undefined

@@ -123,7 +123,10 @@ export class JournalHttp {
 }
 
 /** Opens a segment, also one that an operator has just copied in. */
-async function openSegment(journal: JournalDriver, txid: number): Promise<OpenedSegment | undefined> {
+async function openSegment(
+  journal: JournalDriver,
+  txid: number,
+): Promise<OpenedSegment | undefined> {
   const { clock, directoryWatch } = journal
   if (segmentAt(journal.state, txid)?.isInProgress === false) directoryWatch.onServed(txid)
   const found = await journal.storage.openSegment(txid)

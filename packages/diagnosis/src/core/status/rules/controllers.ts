@@ -78,7 +78,9 @@ export const CONTROLLER_RULES: readonly Rule[] = [
             remedy:
               kind === 'needsRestart'
                 ? adviseOnChangedKeys(view, host, controller)
-                : kind === 'notificationLost' ? `the controller's log on ${host} says why. Correct baton.zkfc.notify or its receiver. A restart of the controller reads that key again, and ends this warning` : `correct this on ${host}`,
+                : kind === 'notificationLost'
+                  ? `the controller's log on ${host} says why. Correct baton.zkfc.notify or its receiver. A restart of the controller reads that key again, and ends this warning`
+                  : `correct this on ${host}`,
           })),
       ),
   },
