@@ -50,7 +50,7 @@ const FOLDERS = {
   notifications: 'core',
   diagnosis: 'core status',
   console: 'web',
-  cli: 'shared client-config haadmin status pause history server demo switchover zkfc journalnode client-agent',
+  cli: 'shared client-config haadmin status pause history server demo switchover zkfc journalnode client-agent check',
 }
 
 /** The `core/` folders hold decision logic. It is synchronous, does no I/O and reads no clock. */

@@ -33,6 +33,7 @@ export { secureClientAddress } from './config/tls-config.ts'
 export { prepareServer }
 export { parseMyId, resolveQuorum, withMyId } from './config/my-id.ts'
 export type { QuorumConfig } from './config/quorum-config.ts'
+export { applyAssignments } from './config/shell-assignments.ts'
 export { readZooCfg } from './config/read-zoo-cfg.ts'
 export { AdminServer } from './admin/admin-server.ts'
 export { readUploadedSnapshot } from './admin/uploaded-snapshot.ts'

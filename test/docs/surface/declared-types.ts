@@ -21,6 +21,7 @@ const JSON_SOURCES = {
   ensemble: 'cli/src/ensemble/',
   haadmin: 'cli/src/haadmin/',
   'history,explain': 'cli/src/history/',
+  init: 'cli/src/init/init.ts',
   journal: 'cli/src/journal/',
   'pause,resume,retry': 'cli/src/pause/',
   server: 'cli/src/server/data/server-data',

@@ -1,14 +1,16 @@
+import { readFileSync } from 'node:fs'
 import { debianWith } from '../debian.ts'
 import { jarsOf } from '../../support/java.ts'
 import type { Teardown } from '../../support/child.ts'
 import { createSwitch, hostAddress, SYSTEMD, SystemdHost } from './host.ts'
 
-const NUMBERS = [1, 2, 3]
+const NUMBERS = [1, 2, 3, 4]
 
 /** The Debian packages of a host with Hadoop. `sshfence` needs OpenSSH, and `fuser` from psmisc. */
 const PACKAGES = [
   ...SYSTEMD,
   ...['openjdk-17-jdk-headless', 'openssh-server', 'psmisc', 'sudo', 'iproute2', 'curl', 'jq'],
+  ...['krb5-kdc', 'krb5-admin-server'],
 ]
 
 /** Host N has the names that the sample files in deploy/ give to the parts with the number N. */
@@ -17,23 +19,7 @@ const HOSTS_FILE = NUMBERS.map(number => {
   return `${hostAddress(number)} ${names.join(' ')} host${number}\n`
 }).join('')
 
-/** Hadoop's jars from Maven come without its scripts, so this script starts the main classes. */
-const HDFS = `#!/bin/sh
-case $1 in
-  namenode) class=hdfs.server.namenode.NameNode level=INFO ;;
-  datanode) class=hdfs.server.datanode.DataNode level=INFO ;;
-  dfs) class=fs.FsShell ;;
-  dfsadmin) class=hdfs.tools.DFSAdmin ;;
-  haadmin) class=hdfs.tools.DFSHAAdmin ;;
-  *) echo "usage: hdfs namenode|datanode|dfs|dfsadmin|haadmin ARGUMENTS" >&2; exit 2 ;;
-esac
-name=$1
-shift
-exec java "-Dproc_$name" -Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 \\
-  -Djava.net.preferIPv4Stack=true "-Dlevel=\${level:-ERROR}" \\
-  -cp "\${HADOOP_CONF_DIR:-/etc/hadoop/conf}:/opt/hadoop/conf:/opt/hadoop/lib/*" \\
-  "org.apache.hadoop.$class" "$@"
-`
+const HDFS = readFileSync(new URL('hdfs.sh', import.meta.url), 'utf8')
 
 const LOG4J = `log4j.rootLogger=\${level},console
 log4j.appender.console=org.apache.log4j.ConsoleAppender
@@ -59,11 +45,15 @@ WantedBy=multi-user.target
 `
 
 /**
- * Boots three hosts on one switch. Each has sshd, Java, Hadoop's jars, the command `hdfs`, and the
+ * Boots the hosts on one switch. Each has sshd, Java, Hadoop's jars, the command `hdfs`, and the
  * disabled units hadoop-hdfs-namenode and hadoop-hdfs-datanode. Baton is not installed, and Hadoop
  * has neither site files nor its account.
  */
-export async function bootHadoopHosts(folder: string, teardown: Teardown): Promise<SystemdHost[]> {
+export async function bootHadoopHosts(
+  folder: string,
+  teardown: Teardown,
+  count = 3,
+): Promise<SystemdHost[]> {
   const root = await debianWith(PACKAGES)
   const networkSwitch = await createSwitch()
   teardown.add(() => networkSwitch.close())
@@ -81,5 +71,5 @@ export async function bootHadoopHosts(folder: string, teardown: Teardown): Promi
     await host.mustRun('mkdir -p /etc/hadoop/conf; systemctl daemon-reload')
     return host
   }
-  return Promise.all(NUMBERS.map(boot))
+  return Promise.all(NUMBERS.slice(0, count).map(boot))
 }

@@ -27,6 +27,7 @@ const SLOW = [
   'packages/cli/src/client-agent/client-agent.test.ts',
   'packages/cli/src/fence/{agent,run-test}.test.ts',
   'packages/cli/src/drill/web-hdfs.test.ts',
+  'packages/cli/src/init/init.test.ts',
   'packages/client/src/zookeeper-node.test.ts',
   'packages/diagnosis/src/core/status/consistency.test.ts',
   'packages/hadoop/src/conf/credentials.test.ts',

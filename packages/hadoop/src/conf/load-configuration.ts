@@ -51,6 +51,8 @@ export interface LoadRequest {
   /** The `-D key=value` options, in order. They override every file, even for `final` keys. */
   readonly overrides?: readonly (readonly [string, string])[]
   readonly disk: Disk
+  /** Is told of each file that is read, and returns the content to use. Undefined means no file. */
+  readonly intercept?: (path: string, stored: Uint8Array | undefined) => Uint8Array | undefined
   readonly env: Readonly<Record<string, string | undefined>>
   readonly warn: (text: string, problem: ConfigurationProblem) => void
 }
@@ -192,7 +194,9 @@ class ConfigurationLoader {
 
   async #read(path: string): Promise<XmlElement | 'broken' | undefined> {
     try {
-      const bytes = await readFile(this.#request.disk, path, XML_BYTES_MAX)
+      const { disk, intercept } = this.#request
+      const stored = await readFile(disk, path, XML_BYTES_MAX)
+      const bytes = intercept === undefined ? stored : intercept(path, stored)
       if (bytes === undefined) return undefined
       const text = decodeXml(bytes)
       const known = this.#request.parsed?.get(path)
@@ -303,7 +307,7 @@ interface Property {
  * Reads a `<property>` element. Child elements override attributes, `final` must be exactly `true`
  * to take effect, and the value is not trimmed.
  */
-function readProperty(element: XmlElement): Property | undefined {
+export function readProperty(element: XmlElement): Property | undefined {
   let name = element.attributes.get('name')
   let value = element.attributes.get('value')
   let final = element.attributes.get('final')

@@ -19,6 +19,9 @@ export interface XmlElement {
   /** All text inside the element, including CDATA sections and excluding comments. */
   readonly text: string
   readonly children: readonly XmlElement[]
+  /** The offsets in the document of the element's first character, and of the one after its last. */
+  readonly start: number
+  readonly end: number
 }
 
 export class XmlError extends Error {
@@ -33,6 +36,7 @@ export class XmlError extends Error {
 
 interface OpenElement extends XmlElement {
   text: string
+  end: number
   readonly children: XmlElement[]
 }
 
@@ -66,11 +70,14 @@ export function parseXml(text: string): XmlElement {
       attributes: new Map(Object.entries(attributes)),
       text: '',
       children: [],
+      start: text.lastIndexOf('<', parser.position - 1),
+      end: parser.position,
     })
   })
   parser.on('closetag', () => {
     const element = open.pop()
     if (element === undefined) return
+    element.end = parser.position
     const parent = open.at(-1)
     if (parent === undefined) root = element
     else parent.children.push(element)

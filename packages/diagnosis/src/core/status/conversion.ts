@@ -15,7 +15,7 @@ import type { View } from './view.ts'
 /** The advice for site files that define no pair of NameNodes. */
 export const ADVICE_WITHOUT_HA =
   'to set up a standby, run baton init HOST1 HOST2 HOST3 on the host of the NameNode, which is HOST1.' +
-  ' It writes new files and prints the steps, but changes nothing: deploy/install.md. If you have run it, continue with its steps.txt'
+  ' It writes new files and prints the steps, but changes nothing: deploy/convert.md. If you have run it, continue with its steps.txt'
 
 const SHARE_EDITS = 'hdfs namenode -initializeSharedEdits -nonInteractive'
 
@@ -59,7 +59,7 @@ function adviseOnSingleNameNode(view: View, { id, host }: NameNodeFacts): string
   return (
     `with baton init: "step convert" on ${host}. HDFS is down meanwhile. By hand, there: save the namespace in safe mode,` +
     ' stop the NameNode, back up its directories, install the new files, and start all JournalNodes and coordination servers.' +
-    ` Then run ${SHARE_EDITS}, and check again: deploy/install.md`
+    ` Then run ${SHARE_EDITS}, and check again: deploy/convert.md`
   )
 }
 

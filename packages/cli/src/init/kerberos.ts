@@ -1,0 +1,111 @@
+/** What a cluster with Kerberos needs for its new daemons, following deploy/security.md. */
+import { isIpLiteral, type Configuration } from '@baton/hadoop'
+import { InputError } from '../shared/command-line/errors.ts'
+import type { Hosts } from './addresses.ts'
+import { ownValue, type Keys } from './site.ts'
+
+const PRINCIPAL = 'dfs.namenode.kerberos.principal'
+const KEYTAB = 'dfs.namenode.keytab.file'
+const JOURNAL_PRINCIPAL = 'dfs.journalnode.kerberos.principal'
+const JOURNAL_KEYTAB = 'dfs.journalnode.keytab.file'
+const WEB_KEYTABS = [
+  'dfs.web.authentication.kerberos.keytab',
+  'hadoop.http.authentication.kerberos.keytab',
+]
+const SERVER_KEYTAB = '/etc/baton/zookeeper.keytab'
+const ACL = 'ha.zookeeper.acl'
+
+export const KERBEROS_ZOO_CFG = `# Clients can log in with Kerberos, and the servers must.
+authProvider.sasl=org.apache.zookeeper.server.auth.SASLAuthenticationProvider
+kerberos.removeHostFromPrincipal=true
+kerberos.removeRealmFromPrincipal=true
+quorum.auth.enableSasl=true
+quorum.auth.learnerRequireSasl=true
+quorum.auth.serverRequireSasl=true
+quorum.auth.kerberos.servicePrincipal=zookeeper/_HOST
+`
+
+export const JAVA_ENV = 'SERVER_JVMFLAGS="-Djava.security.auth.login.config=/etc/baton/jaas.conf"\n'
+
+export interface Login {
+  readonly principal: string
+  readonly keytab: string
+}
+
+export interface NeededPrincipal extends Login {
+  readonly host: string
+  /** The account that must be able to read the keytab. */
+  readonly reader: string
+}
+
+interface Cluster {
+  readonly hosts: Hosts
+  readonly hasServers: boolean
+}
+
+/** The JournalNodes log in like the NameNodes, so the rules for user names need no change. */
+export function kerberosKeys(conf: Configuration, { hosts, hasServers }: Cluster): Keys {
+  const literal = hosts.find(host => isIpLiteral(host))
+  if (literal !== undefined)
+    throw new InputError(`Kerberos needs the full name of the host ${literal}`)
+  const [, service] = /^([^/@]+)\/_HOST@[^/@]+$/.exec(ownValue(conf, PRINCIPAL)) ?? []
+  if (service === undefined)
+    throw conf.problem(PRINCIPAL, 'must fit both NameNodes: write it as NAME/_HOST@REALM')
+  if (!ownValue(conf, KEYTAB).startsWith('/'))
+    throw conf.problem(KEYTAB, "set it to the absolute path of the NameNode's keytab")
+  if (!hasServers && ownValue(conf, ACL) === '') {
+    throw conf.problem(
+      ACL,
+      `everybody could take the lock. Give an ACL that your ZooKeeper understands, such as -D ${ACL}=sasl:${service}:rwcda`,
+    )
+  }
+  return new Map([
+    [JOURNAL_PRINCIPAL, ownValue(conf, PRINCIPAL)],
+    [JOURNAL_KEYTAB, ownValue(conf, KEYTAB)],
+    [ACL, `sasl:${service}:rwcda`],
+  ])
+}
+
+export function nameNodeLogin(conf: Configuration, host: string): Login {
+  return {
+    principal: ownValue(conf, PRINCIPAL).replace('_HOST', host),
+    keytab: ownValue(conf, KEYTAB),
+  }
+}
+
+function principalOf(conf: Configuration, name: string): string {
+  return ownValue(conf, PRINCIPAL).replace(/^[^@]*/, name)
+}
+
+export function neededPrincipals(
+  conf: Configuration,
+  { hosts, hasServers }: Cluster,
+  account: string,
+): readonly NeededPrincipal[] {
+  const all = hosts.flatMap((host, at) => {
+    const journal = {
+      principal: ownValue(conf, JOURNAL_PRINCIPAL).replace('_HOST', host),
+      keytab: ownValue(conf, JOURNAL_KEYTAB),
+    }
+    const daemons = at < 2 ? [nameNodeLogin(conf, host), journal] : [journal]
+    const named = WEB_KEYTABS.map(key => ownValue(conf, key)).filter(path => path !== '')
+    const webKeytabs = named.length > 0 ? named : daemons.map(({ keytab }) => keytab)
+    const web = webKeytabs.map(keytab => ({ principal: principalOf(conf, `HTTP/${host}`), keytab }))
+    const server = { principal: principalOf(conf, `zookeeper/${host}`), keytab: SERVER_KEYTAB }
+    return [
+      ...[...daemons, ...web].map(login => ({ host, ...login, reader: account })),
+      ...(hasServers ? [{ host, ...server, reader: 'baton' }] : []),
+    ]
+  })
+  return [...new Map(all.map(one => [JSON.stringify(one), one])).values()]
+}
+
+export function jaasFile(conf: Configuration, host: string): string {
+  const section = (name: string): string => `${name} {
+  com.sun.security.auth.module.Krb5LoginModule required
+  useKeyTab=true storeKey=true keyTab="${SERVER_KEYTAB}"
+  principal="${principalOf(conf, `zookeeper/${host}`)}";
+};
+`
+  return ['Server', 'QuorumServer', 'QuorumLearner'].map(section).join('')
+}

@@ -1,0 +1,47 @@
+/** The clusters that `baton init` does not set up, and what to do about each. */
+import type { Configuration } from '@baton/hadoop'
+import { ownValue } from './site.ts'
+
+interface Refusal {
+  readonly key: RegExp
+  /** The default is any value. */
+  readonly value?: RegExp
+  readonly why: string
+}
+
+const BY_HAND =
+  'baton init covers only a single NameNode: configure this cluster by hand, as in deploy/install.md'
+
+/** Only the first row that applies is reported, because the later ones often follow from it. */
+const REFUSALS: readonly Refusal[] = [
+  {
+    key: /^dfs\.nameservices$/,
+    value: /[^\s,]\s*[,\n][\s,]*[^\s,]/,
+    why: `these are several nameservices. ${BY_HAND}`,
+  },
+  {
+    key: /^dfs\.namenode\.shared\.edits\.dir/,
+    value: /^(?!qjournal:)/,
+    why: "the NameNodes already share their edits in a directory. To use Baton's controllers with it, see deploy/migrate.md",
+  },
+  {
+    key: /^dfs\.(?:ha\.namenodes\.|ha\.namenode\.id$|namenode\.shared\.edits\.dir)/,
+    why: "these files are already set up for high availability. baton status names the next step, and deploy/migrate.md says how to switch to Baton's daemons",
+  },
+  {
+    key: /^fs\.defaultFS$/,
+    value: /^(?!hdfs:|file:)[\w+.-]+:\//i,
+    why: `the default file system is not HDFS. ${BY_HAND}`,
+  },
+  { key: /^dfs\.federation\.router\.rpc-address$/, why: `this cluster has routers. ${BY_HAND}` },
+]
+
+/** Throws `ConfigurationError` unless the files describe a single NameNode, or none. */
+export function requireSupported(conf: Configuration): void {
+  for (const { key: pattern, value = /./, why } of REFUSALS) {
+    const key = [...conf.keys()].find(
+      one => pattern.test(one) && ownValue(conf, one) !== '' && value.test(ownValue(conf, one)),
+    )
+    if (key !== undefined) throw conf.problem(key, why)
+  }
+}

@@ -1,0 +1,131 @@
+/** What `baton init` tells the operator, as data and as text. */
+import { isKerberosOn } from '@baton/hadoop'
+import { formatAddress } from '@baton/runtime'
+import { plain, tableLines, wrap } from '../shared/io/text-page.ts'
+import { isLocalOnly } from './addresses.ts'
+import { neededPrincipals, type NeededPrincipal } from './kerberos.ts'
+import type { Plan } from './plan.ts'
+import { differences, ownValue, type Difference } from './site.ts'
+import { listSteps, OTHERS, type Operator, type Step, type Steps } from './steps.ts'
+import { isTemporary, type Storage } from './storage.ts'
+
+const PAGE = { columns: 80, hasColours: false }
+
+export interface Report extends Steps {
+  readonly kind: Plan['kind']
+  readonly nameservice: string
+  readonly source: string
+  readonly directory: string
+  readonly account: string
+  readonly differences: readonly Difference[]
+  readonly storage: Storage
+  readonly principals: readonly NeededPrincipal[]
+  readonly notes: readonly string[]
+}
+
+export function makeReport(plan: Plan, operator: Operator): Report {
+  const { kind, nameservice, storage, conf, old, site } = plan
+  const { account, confDirectory } = site.installation
+  return {
+    kind,
+    nameservice,
+    source: confDirectory,
+    directory: operator.directory,
+    account,
+    differences: differences(old, site),
+    storage,
+    principals: isKerberosOn(conf) ? neededPrincipals(conf, plan, account) : [],
+    notes: NOTES.flatMap(note => note(plan) || []),
+    ...listSteps(plan, operator),
+  }
+}
+
+const NOTES: readonly ((plan: Plan) => string | false | undefined)[] = [
+  ({ kind, oldAddress, site }) =>
+    kind === 'new' &&
+    oldAddress === undefined &&
+    `${site.installation.confDirectory} names no NameNode, so these steps are for a NEW cluster. If you have one, run baton init on its host, with --conf DIR.`,
+  ({ kind, hasNamespace }) =>
+    kind === 'conversion' &&
+    !hasNamespace &&
+    "The NameNode's data was not found. Run baton init as root on its host while it runs, or with --new if it was never formatted.",
+  ({ storage }) =>
+    Object.values(storage).flat().some(isTemporary) &&
+    'HDFS keeps data below /tmp, which a reboot may empty. The steps do not move it, so do that soon.',
+  ({ site: { outsideFiles } }) =>
+    outsideFiles.length > 0 && `Each host needs its own copy of ${outsideFiles.join(', ')}.`,
+  ({ site }) =>
+    ['rpc', 'servicerpc'].some(
+      kind => ownValue(site.conf, `dfs.namenode.${kind}-address`) !== '',
+    ) &&
+    "Remove dfs.namenode.rpc-address and servicerpc-address afterwards, because Hadoop's balancer takes them for a second file system.",
+  ({ hasServers, conf }) =>
+    !hasServers &&
+    `The controllers will use your ZooKeeper at ${ownValue(conf, 'ha.zookeeper.quorum')}. No other cluster there may have the same nameservice.`,
+  ({ conf }) =>
+    isKerberosOn(conf) &&
+    !conf.getBoolean('hadoop.security.authorization', false) &&
+    'Without hadoop.security.authorization, everybody with a ticket may write to the JournalNodes: see deploy/security.md.',
+  ({ site }) =>
+    site.installation.hadoopHome !== undefined &&
+    "systemd will run the NameNodes. Stop using start-dfs.sh and stop-dfs.sh, also at boot: they would run Hadoop's own JournalNodes and controllers.",
+  ({ kind }) =>
+    `If further hosts have DataNodes or clients, copy the folder "${OTHERS}" to each, and run its "step prepare"${kind === 'new' ? '' : ', one host at a time, before "step standby"'}.`,
+  ({ kind, oldAddress, nameservice }) =>
+    kind === 'conversion' &&
+    oldAddress &&
+    `hdfs://${formatAddress(oldAddress)} will ${isLocalOnly(oldAddress.host) ? 'not be reliable' : 'work only while nn1 is active'}. Change it to hdfs://${nameservice} in Hive, HBase and other applications: see deploy/convert.md.`,
+]
+
+export function noteLines(notes: readonly string[]): readonly string[] {
+  return notes.flatMap(note => wrap(`- ${note}`, PAGE, '  '))
+}
+
+function differenceLines(all: readonly Difference[]): readonly string[] {
+  return all.flatMap(({ file, key, before, after }, at) => [
+    ...(all[at - 1]?.file === file ? [] : [file]),
+    ...(before === undefined ? [] : [`  - ${plain(`${key} = ${before}`)}`]),
+    ...(after === undefined ? [] : [`  + ${plain(`${key} = ${after}`)}`]),
+  ])
+}
+
+function stepLines(steps: readonly Step[]): readonly string[] {
+  return steps.flatMap(({ host, purpose, command }, at) => [
+    `${String(at + 1).padStart(2)}. On ${host}: ${purpose}`,
+    `      ${command}`,
+  ])
+}
+
+export function reportLines(report: Report): readonly string[] {
+  const { kind, source, account, directory, storage, principals } = report
+  const table = (rows: readonly (readonly string[])[]) => tableLines(rows).map(line => `  ${line}`)
+  const kept = kind === 'conversion' ? 'as before' : 'new'
+  const sections: readonly (readonly [string, readonly string[]])[] = [
+    [`Differences from ${source}:`, differenceLines(report.differences)],
+    [
+      `Storage, for the user ${account}:`,
+      table([
+        ['NameNode', kept, storage.name.join(', ')],
+        ['DataNode', kept, storage.data.join(', ')],
+        ['JournalNode', 'new', storage.journal.join(', ')],
+      ]),
+    ],
+    [
+      'Before the steps, create those of these principals and keytabs that are missing:',
+      table(
+        principals.map(({ principal, host, keytab, reader }) => [
+          principal,
+          `${host}:${keytab}`,
+          `readable by ${reader}`,
+        ]),
+      ),
+    ],
+    ['Notes:', noteLines(report.notes)],
+    ['Steps. Go on only if a step succeeds. Repeating one does no harm.', stepLines(report.steps)],
+    ['The way back, which keeps all files in HDFS:', stepLines(report.wayBack)],
+  ]
+  return [
+    `Wrote ${directory}, and changed nothing else. This text is its steps.txt.`,
+    ...sections.flatMap(([title, lines]) => (lines.length === 0 ? [] : ['', title, ...lines])),
+  ]
+}

@@ -1,0 +1,193 @@
+/** Reads a host's site files as its NameNode would, and makes an edited copy of them in memory. */
+import { stat } from 'node:fs/promises'
+import { join, relative } from 'node:path'
+import { Configuration, hadoopDefault, isSecretKey } from '@baton/hadoop'
+import { readFile, type Disk } from '@baton/runtime'
+import { applyAssignments } from '@baton/server'
+import type { Installation } from './installation.ts'
+import { appendProperties, editProperty, EMPTY_SITE, ownProperties, siteText } from './site-xml.ts'
+
+export const SITE_FILES = ['core-site.xml', 'hdfs-site.xml'] as const
+export const ENV_FILE = 'hadoop-env.sh'
+const ENV_BYTES_MAX = 1_048_576
+const ATTACH_FLAG = '-XX:+StartAttachListener'
+const ATTACH_LINES = `
+# Added by baton init: lets the controller prove a deadlock. The first flag is Hadoop's default.
+export HDFS_NAMENODE_OPTS="\${HDFS_NAMENODE_OPTS:--Dhadoop.security.logger=INFO,RFAS} ${ATTACH_FLAG}"
+`
+
+export interface FileContent {
+  readonly bytes: Uint8Array
+  readonly mode: number
+}
+
+/** Files by their relative paths. */
+export type Files = ReadonlyMap<string, FileContent>
+export type Keys = ReadonlyMap<string, string>
+
+export interface Site {
+  readonly disk: Disk
+  readonly installation: Installation
+  readonly conf: Configuration
+  /** The files in the directory that the configuration consists of. */
+  readonly files: Files
+  /** The included files in other directories. */
+  readonly outsideFiles: readonly string[]
+}
+
+export interface Difference {
+  readonly file: string
+  readonly key: string
+  readonly before: string | undefined
+  readonly after: string | undefined
+}
+
+export function textFile(text: string, mode = 0o644): FileContent {
+  return { bytes: Buffer.from(text), mode }
+}
+
+export function isPublic(file: FileContent | undefined): boolean {
+  return file !== undefined && (file.mode & 0o004) !== 0
+}
+
+/** Returns the value of a key, or an empty text unless one of the operator's files sets it. */
+export function ownValue(conf: Configuration, key: string): string {
+  return conf.sourceOf(key) === 'default' ? '' : (conf.getTrimmed(key) ?? '')
+}
+
+/** Reads the files, with `replaced` in the place of those on the disk. A missing site file is empty. */
+export async function readSite(
+  { disk, installation }: Pick<Site, 'disk' | 'installation'>,
+  replaced: Files = new Map(),
+): Promise<Site> {
+  const directory = installation.confDirectory
+  const stored = new Map<string, Uint8Array>()
+  const outsideFiles: string[] = []
+  const intercept = (path: string, bytes: Uint8Array | undefined): Uint8Array | undefined => {
+    const name = relative(directory, path)
+    if (bytes !== undefined && name.startsWith('../')) outsideFiles.push(path)
+    else if (bytes !== undefined) stored.set(name, bytes)
+    const isSiteFile = SITE_FILES.some(one => one === name)
+    return replaced.get(name)?.bytes ?? bytes ?? (isSiteFile ? Buffer.from(EMPTY_SITE) : undefined)
+  }
+  const envPath = join(directory, ENV_FILE)
+  const script = intercept(envPath, await readFile(disk, envPath, ENV_BYTES_MAX))
+  const jvm = nameNodeJvm(installation, new TextDecoder().decode(script))
+  const conf = await Configuration.load({ disk, directory, intercept, ...jvm })
+  const files = new Map<string, FileContent>()
+  for (const [name, bytes] of stored) {
+    files.set(name, { bytes, mode: (await stat(join(directory, name))).mode & 0o777 })
+  }
+  return { disk, installation, conf, files: new Map([...files, ...replaced]), outsideFiles }
+}
+
+/**
+ * Returns what `${...}` stands for in a NameNode that systemd starts. hadoop-env.sh is not run, so
+ * the step `convert` compares the resulting directories with those of the running NameNode.
+ */
+function nameNodeJvm({ account, accountHome, hadoopHome }: Installation, script: string) {
+  const env: Record<string, string | undefined> = {
+    USER: account,
+    HOME: accountHome,
+    HADOOP_HOME: hadoopHome,
+  }
+  applyAssignments(script.replaceAll('\r\n', '\n'), env, [])
+  const flags = [env['HADOOP_OPTS'], env['HADOOP_NAMENODE_OPTS'] ?? env['HDFS_NAMENODE_OPTS']]
+  const given = [...flags.join(' ').matchAll(/(?<!\S)-D([^=\s]+)=(\S*)/g)]
+  const systemProperties: Record<string, string> = {
+    'user.name': account,
+    'java.io.tmpdir': '/tmp',
+    ...(accountHome && { 'user.home': accountHome }),
+    ...(env['HADOOP_HOME'] && { 'hadoop.home.dir': env['HADOOP_HOME'] }),
+    ...Object.fromEntries(given.map(match => match.slice(1))),
+  }
+  return { env, systemProperties }
+}
+
+export function textOf({ files }: Site, name: string): string {
+  const file = files.get(name)
+  return file === undefined ? EMPTY_SITE : siteText(file.bytes)
+}
+
+/** Returns the site with these keys. Throws `ConfigurationError` if one of them would not apply. */
+export async function withKeys(site: Site, keys: Keys): Promise<Site> {
+  const changed = [...keys].filter(([key, value]) => site.conf.getRaw(key) !== value)
+  const edited = await editSiteFiles(site, text => changed.reduce(setExisting, text))
+  const missing = changed.filter(([key, value]) => edited.conf.getRaw(key) !== value)
+  const result = await editSiteFiles(edited, (text, name) =>
+    appendProperties(
+      text,
+      missing.filter(([key]) => homeOf(key) === name),
+    ),
+  )
+  for (const [key, value] of changed) {
+    if (result.conf.getRaw(key) === value) continue
+    throw result.conf.problem(
+      key,
+      `must change, but is final or is read later. baton init edits no included file: move the key to ${homeOf(key)}`,
+    )
+  }
+  return result
+}
+
+/**
+ * The single NameNode's RPC addresses become those of nn1. If they stayed, Hadoop's balancer would
+ * take them for a second file system (`DFSUtil.getNameServiceUris`).
+ */
+function setExisting(text: string, [key, value]: readonly [string, string]): string {
+  const [, plain] = /^(dfs\.namenode\.(?:service)?rpc-address)\..+\.nn1$/.exec(key) ?? []
+  const isRenamed = plain !== undefined && !text.includes(`\${${plain}}`)
+  const renamed = isRenamed ? editProperty(text, plain, ['name', key]) : text
+  return editProperty(renamed, key, ['value', value])
+}
+
+export function homeOf(key: string): string {
+  return /^(?:dfs|baton)\./.test(key) ? 'hdfs-site.xml' : 'core-site.xml'
+}
+
+function editSiteFiles(site: Site, edit: (text: string, name: string) => string): Promise<Site> {
+  const files = new Map(site.files)
+  for (const name of SITE_FILES) {
+    files.set(name, textFile(edit(textOf(site, name), name), files.get(name)?.mode))
+  }
+  return readSite(site, files)
+}
+
+export function withAttachFlag(site: Site): Site {
+  const { bytes, mode } = site.files.get(ENV_FILE) ?? textFile('')
+  const code = new TextDecoder().decode(bytes).replace(/^\s*#.*/gm, '')
+  if (code.includes(ATTACH_FLAG)) return site
+  // Hadoop 2 reads only the older name, and Hadoop 3 lets it override the newer one.
+  const variable = `${code.includes('HADOOP_NAMENODE_OPTS=') ? 'HADOOP' : 'HDFS'}_NAMENODE_OPTS`
+  const added = Buffer.from(ATTACH_LINES.replaceAll('HDFS_NAMENODE_OPTS', variable))
+  const files = new Map(site.files).set(ENV_FILE, { bytes: Buffer.concat([bytes, added]), mode })
+  return { ...site, files }
+}
+
+/** Lists what has changed. Secret values are hidden. */
+export function differences(old: Site, site: Site): readonly Difference[] {
+  const ofKeys = SITE_FILES.flatMap(file => {
+    const before = ownProperties(textOf(old, file))
+    const after = ownProperties(textOf(site, file))
+    const shown = (key: string, value: string | undefined): string | undefined =>
+      value !== undefined && isSecretKey(key, site.conf) ? '(hidden)' : value?.trim()
+    return [...new Set([...before.keys(), ...after.keys()])]
+      .filter(key => before.get(key) !== after.get(key))
+      .map(key => ({
+        file,
+        key,
+        before: shown(key, before.get(key)),
+        after: shown(key, after.get(key)),
+      }))
+  })
+  if (old.files.get(ENV_FILE) === site.files.get(ENV_FILE)) return ofKeys
+  return [
+    ...ofKeys,
+    { file: ENV_FILE, key: 'a flag of the NameNode', before: undefined, after: ATTACH_FLAG },
+  ]
+}
+
+/** Adds Hadoop's default for a key that `Configuration` leaves out because no daemon of Baton reads it. */
+export function withDefault(conf: Configuration, key: string): Configuration {
+  return conf.has(key) ? conf : conf.with([[key, hadoopDefault(key) ?? '']], 'default')
+}

@@ -1,0 +1,120 @@
+/** The commands that the operator types, in their order. deploy/init/step does the work. */
+import { isKerberosOn } from '@baton/hadoop'
+import { nameNodeLogin } from './kerberos.ts'
+import type { Plan } from './plan.ts'
+
+/** The folder for all further hosts with DataNodes or clients. */
+export const OTHERS = 'others'
+
+export interface Step {
+  readonly host: string
+  readonly command: string
+  readonly purpose: string
+  /** The argument of the script `step`, if the command runs that. */
+  readonly name?: string
+}
+
+export interface Steps {
+  readonly steps: readonly Step[]
+  readonly wayBack: readonly Step[]
+}
+
+export interface Operator {
+  /** The absolute path of the new directory. */
+  readonly directory: string
+  /** False if the operator has logged in as another user, and needs sudo. */
+  readonly isRoot: boolean
+}
+
+export function shellWord(text: string): string {
+  return /^[\w./:=@+-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`
+}
+
+export function listSteps(plan: Plan, { directory, isRoot }: Operator): Steps {
+  const [first, second, third] = plan.hosts
+  const { account, confDirectory, hdfs, javaHome } = plan.site.installation
+  const step = (host: string, name: string, purpose: string): Step => {
+    const folder = host === first ? shellWord(`${directory}/${host}`) : `~/${host}`
+    return { host, command: `${isRoot ? '' : 'sudo '}${folder}/step ${name}`, purpose, name }
+  }
+  const onFirst = (words: readonly string[], purpose: string): Step => {
+    return { host: first, command: words.map(shellWord).join(' '), purpose }
+  }
+  const copies = [second, third].map(host =>
+    onFirst(['scp', '-rp', `${directory}/${host}`, `${host}:`], `copy the folder for ${host}`),
+  )
+  const asAccount = ['sudo', '-u', account]
+  const ticket = isKerberosOn(plan.conf)
+    ? ['env', `KRB5_CLIENT_KTNAME=${nameNodeLogin(plan.conf, first).keytab}`, 'KRB5CCNAME=MEMORY:']
+    : []
+  const conf = confDirectory === '/etc/hadoop/conf' ? [] : ['--conf', confDirectory]
+  const status = onFirst(
+    [...asAccount, ...ticket, 'baton', 'status', ...conf],
+    'see that a failover would work',
+  )
+  const standby = step(second, 'standby', 'copy the namespace, and start the standby')
+  const prepare = "install the files, and start Baton's daemons"
+  if (plan.kind === 'new') {
+    const java = javaHome ? ['env', `JAVA_HOME=${javaHome}`] : []
+    const format = [hdfs, '--config', confDirectory, 'namenode', '-format', '-nonInteractive']
+    const steps = [
+      ...copies,
+      ...plan.hosts.map(host => step(host, 'prepare', prepare)),
+      onFirst([...asAccount, ...java, ...format], 'create the file system, unless there is one'),
+      step(first, 'start', 'start the first NameNode'),
+      standby,
+      ...plan.hosts.map(host => step(host, 'datanode', 'start a DataNode, if you want one there')),
+      status,
+    ]
+    return { steps, wayBack: [] }
+  }
+  const steps = [
+    ...copies,
+    ...[second, third].map(host => step(host, 'prepare', `${prepare}; a DataNode restarts`)),
+    step(first, 'convert', 'checkpoint, back up and restart the NameNode; HDFS IS DOWN meanwhile'),
+    standby,
+    status,
+  ]
+  const wayBack = [
+    step(second, 'undo', 'make nn1 active, and stop the standby'),
+    step(first, 'undo', 'checkpoint and restart the NameNode; HDFS IS DOWN meanwhile'),
+    step(third, 'undo', "stop Baton's daemons"),
+  ]
+  return { steps, wayBack }
+}
+
+/** Returns the steps of one folder's script, each with the sentence that it prints at its end. */
+export function nextSteps(
+  { kind }: Plan,
+  { steps, wayBack }: Steps,
+  folder: string,
+): ReadonlyMap<string, string> {
+  if (folder === OTHERS) {
+    const last = 'This host needs no further step.'
+    return new Map(
+      kind === 'new'
+        ? [
+            ['prepare', 'To start a DataNode here, run "step datanode".'],
+            ['datanode', last],
+          ]
+        : [
+            ['prepare', 'Restart the applications of this host.'],
+            ['undo', last],
+          ],
+    )
+  }
+  const found = new Map<string, string>()
+  for (const list of [steps, wayBack]) {
+    for (const [at, { host, name }] of list.entries()) {
+      if (host !== folder || name === undefined) continue
+      const next = list[at + 1]
+      found.set(
+        name,
+        next
+          ? `Next, on ${next.host}: ${next.command}`
+          : 'Repeat this on any further host that you have prepared.',
+      )
+    }
+  }
+  return found
+}

@@ -1,0 +1,39 @@
+/** Resolves the directories in which HDFS stores its data, also those that come from defaults. */
+import { resolve } from 'node:path'
+import { effectiveKey, localPath, promoteKeys, type Configuration } from '@baton/hadoop'
+import { withDefault } from './site.ts'
+
+export const NAME_DIR = 'dfs.namenode.name.dir'
+export const DATA_DIR = 'dfs.datanode.data.dir'
+export const JOURNAL_DIR = 'dfs.journalnode.edits.dir'
+
+export type Storage = Readonly<Record<'name' | 'data' | 'journal', readonly string[]>>
+
+/** Both ids are empty for a NameNode that has none. Throws `ConfigurationError`. */
+export function storageOf(conf: Configuration, nameservice: string, namenodeId: string): Storage {
+  const own = promoteKeys(conf, nameservice, namenodeId)
+  const name = [NAME_DIR, 'dfs.namenode.edits.dir'].flatMap(key => directoriesOf(own, key))
+  return {
+    name: [...new Set(name)],
+    data: directoriesOf(conf, DATA_DIR),
+    journal: directoriesOf(conf, effectiveKey(conf, JOURNAL_DIR, nameservice)),
+  }
+}
+
+function directoriesOf(given: Configuration, key: string): readonly string[] {
+  const conf = withDefault(given, key)
+  return conf.getTrimmedStrings(key).map(entry => {
+    // A DataNode's directory may begin with its storage type, such as [SSD].
+    const location = entry.replace(/^(?:\[[^\]]*\]\s*)+/, '')
+    const path = location.includes('${') ? '' : conf.attempt(key, () => localPath(location))
+    if (path.startsWith('/')) return resolve(path)
+    throw conf.problem(
+      key,
+      `${location} depends on how the daemon is started, so a restart could move it. Write the absolute path that is in use`,
+    )
+  })
+}
+
+export function isTemporary(path: string): boolean {
+  return /^(?:\/var)?\/tmp\//.test(path)
+}

@@ -1,0 +1,237 @@
+/** Types the commands that `baton init` prints, on three hosts with systemd and real Hadoop. */
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
+import { Teardown } from '../../../support/child.ts'
+import { temporaryDirectory } from '../../../support/paths.ts'
+import { canBoot, type SystemdHost } from '../../systemd/host.ts'
+import { buildDeb } from '../../systemd/packages.ts'
+import { addPrincipal, bootWithPackage, NAMES } from './single-namenode.ts'
+import {
+  startFromTarball,
+  startFromUnits,
+  startWithKerberos,
+  type Hadoop,
+} from './single-namenode.ts'
+
+const LIMIT_MS = 1_800_000
+const COMMANDS_MAX = 15
+const PATIENTLY = { timeout: 180_000, interval: 2000 }
+
+const made = temporaryDirectory('deb')
+afterAll(() => made.remove())
+let deb = ''
+beforeAll(async () => {
+  if (canBoot) deb = await buildDeb(made.path)
+})
+
+function boot(count = 3): Promise<SystemdHost[]> {
+  const teardown = new Teardown()
+  onTestFinished(() => teardown.run())
+  const { path, remove } = temporaryDirectory('init')
+  teardown.add(remove)
+  return bootWithPackage(path, teardown, deb, count)
+}
+
+interface Step {
+  readonly host: SystemdHost
+  readonly command: string
+}
+
+/** Runs `baton init`, and reads the steps from its text, as the operator does. */
+async function init(hosts: readonly SystemdHost[]) {
+  const printed = await hosts[0].mustRun(`cd; baton init ${NAMES.join(' ')}`)
+  const [steps, wayBack = []] = printed.split('The way back').map(part =>
+    [...part.matchAll(/^ ?\d+\. On (\S+): .*\n +(.*)$/gm)].map(([, name, command]) => ({
+      host: hosts[NAMES.indexOf(name)],
+      command,
+    })),
+  )
+  expect(1 + steps.length).toBeLessThanOrEqual(COMMANDS_MAX)
+  for (const { command } of steps) expect(command).not.toMatch(/[;&|]/)
+  return { printed, steps, wayBack }
+}
+
+async function type(...steps: readonly Step[]): Promise<void> {
+  for (const { host, command } of steps) await host.mustRun(`cd; ${command}`)
+}
+
+async function expectRefusal({ host, command }: Step, reason: string): Promise<void> {
+  const { exitCode, text } = await host.run(command)
+  expect(text).toContain(reason)
+  expect(exitCode).not.toBe(0)
+}
+
+/** Uses HDFS from a host, which keeps a local copy of every file. */
+function clientOn(host: SystemdHost, { asSuperuser }: Hadoop) {
+  return {
+    write: (name: string) =>
+      host.mustRun(`mkdir -p /tmp/written/${name}
+        for n in $(seq 8); do head -c 50000 /dev/urandom >/tmp/written/${name}/$n; done
+        ${asSuperuser} hdfs dfs -put /tmp/written/${name} /`),
+    readAll: () =>
+      host.mustRun(`rm -rf /tmp/read; mkdir -m 777 /tmp/read
+        ${asSuperuser} hdfs dfs -get '/*' /tmp/read; diff -r /tmp/written /tmp/read`),
+  }
+}
+
+async function expectCleanCheck(hosts: readonly SystemdHost[], { asSuperuser }: Hadoop) {
+  for (const host of hosts) {
+    await host.mustRun(`${asSuperuser} baton check ${host === hosts[0] ? '' : '--offline'}`)
+  }
+}
+
+/** Kills nn1, and waits until nn2 is active and nn1 has returned as a standby. */
+async function failOver(status: Step, { asSuperuser }: Hadoop): Promise<void> {
+  await status.host.mustRun('systemctl kill -s KILL hadoop-hdfs-namenode')
+  await vi.waitFor(async () => {
+    const states = await status.host.mustRun(`${asSuperuser} baton haadmin -getAllServiceState`)
+    expect(states).toMatch(/nn1\S+ +standby\s+nn2\S+ +active/)
+    await type(status)
+  }, PATIENTLY)
+}
+
+/** Lists the files and daemons of each host that the way back must restore. */
+function describeHosts(hosts: readonly SystemdHost[], { conf }: Hadoop): Promise<string[]> {
+  const script = `find ${conf} /etc/baton /etc/systemd/system ! -type d -printf '%p %m %u\\n' -type f -exec md5sum {} + | sort
+    ps -eo user,args | sed -n 's/ java -Dproc_\\([a-z]*\\) .*/ \\1/p' | sort
+    systemctl list-units --no-legend --state=active 'baton-*'`
+  return Promise.all(hosts.map(host => host.mustRun(script)))
+}
+
+test.runIf(canBoot)(
+  'the printed steps convert a NameNode from a tarball and go back, and survive mistakes',
+  async () => {
+    const hosts = await boot()
+    const [first, second, third] = hosts
+    const hadoop = await startFromTarball(hosts)
+    const client = clientOn(second, hadoop)
+    await client.write('single')
+    const before = await describeHosts(hosts, hadoop)
+    const { steps, wayBack } = await init(hosts)
+    const [copy2, copy3, prepare2, prepare3, convert, standby, status] = steps
+    expect(steps).toHaveLength(7)
+    expect(await describeHosts(hosts, hadoop)).toEqual(before)
+    const expectAdvice = async (host: SystemdHost, next: string): Promise<void> => {
+      const { text } = await host.run(status.command)
+      expect.soft(text).toContain(next)
+      expect.soft(text).not.toMatch(/namenode -format/)
+    }
+    await expectAdvice(first, 'baton init')
+
+    await type(copy2, copy3, prepare2)
+    await expectRefusal(
+      { host: first, command: `~/baton-init/${NAMES[1]}/step prepare` },
+      'this host needs the folder',
+    )
+    await expectRefusal(convert, `No JournalNode answers at ${NAMES[2]}`)
+    await expectAdvice(second, 'step prepare')
+    await expectRefusal(standby, 'nn1 is not active')
+    await type(prepare3)
+    await expectAdvice(second, 'step convert')
+
+    // The backup fails when the NameNode has stopped already.
+    await first.write(
+      '/usr/local/bin/cp',
+      '#!/bin/sh\n[ "$1" != -a ] && exec /bin/cp "$@"\n',
+      0o755,
+    )
+    await expectRefusal(convert, 'Returning to the single NameNode')
+    await first.mustRun('rm /usr/local/bin/cp')
+    expect(await describeHosts([first], hadoop)).toEqual([before[0]])
+
+    await type(convert)
+    await first.mustRun('ls /var/lib/baton-init/backup-*/srv/hadoop/dfs/name/current/fsimage_*')
+    await expectAdvice(first, 'step standby')
+    await type(standby, status)
+    await expectCleanCheck(hosts, hadoop)
+    expect(await third.mustRun(`cat ${hadoop.conf}/hdfs-site.xml`)).toMatch(
+      /Of host3.*\/disk\/blocks/s,
+    )
+
+    await failOver(status, hadoop)
+    await client.write('on-nn2')
+    await type(...steps)
+    await expectRefusal(wayBack[1], 'Run "step undo" there first')
+    await expectRefusal(wayBack[2], 'Run "step undo" there first')
+    await client.readAll()
+
+    await second.mustRun(`echo >>${hadoop.conf}/hdfs-site.xml`)
+    await expectRefusal(wayBack[0], 'was edited after the conversion')
+    await second.mustRun(`touch /var/lib/baton-init/before${hadoop.conf}/hdfs-site.xml`)
+    await type(...wayBack, ...wayBack)
+    expect(await describeHosts(hosts, hadoop)).toEqual(before)
+    await client.write('single-again')
+    await client.readAll()
+  },
+  LIMIT_MS,
+)
+
+test.runIf(canBoot)(
+  'with Kerberos and units, the printed principals and steps are enough',
+  async () => {
+    const hosts = await boot()
+    const hadoop = await startWithKerberos(hosts)
+    const client = clientOn(hosts[0], hadoop)
+    await client.write('single')
+    const { printed, steps, wayBack } = await init(hosts)
+    await type(...steps.slice(0, 2))
+    await expectRefusal(steps[2], 'hdfs.keytab')
+    for (const [, principal, host, keytab, reader] of printed.matchAll(
+      /(\S+) +(\S+):(\S+) +readable by (\S+)/g,
+    )) {
+      await addPrincipal(hosts, { principal, host, keytab, reader })
+    }
+    const before = await describeHosts(hosts, hadoop)
+    await type(...steps.slice(2))
+    await expectCleanCheck(hosts, hadoop)
+    const stranger = `baton zkcli -server ${NAMES[2]}:2181 ls /hadoop-ha/mycluster`
+    await expectRefusal({ host: hosts[2], command: stranger }, 'Insufficient permission')
+
+    await failOver(steps.at(-1), hadoop)
+    await client.write('on-nn2')
+    await type(...wayBack)
+    expect(await describeHosts(hosts, hadoop)).toEqual(before)
+    await client.readAll()
+  },
+  LIMIT_MS,
+)
+
+test.runIf(canBoot)(
+  'the printed steps start a new cluster, and repeating its format loses nothing',
+  async () => {
+    const hosts = await boot()
+    const hadoop = { conf: '/etc/hadoop/conf', asSuperuser: 'runuser -u hdfs --' }
+    const { steps } = await init(hosts)
+    await type(...steps)
+    await expectCleanCheck(hosts, hadoop)
+    const client = clientOn(hosts[2], hadoop)
+    await client.write('new')
+    await expectRefusal(
+      steps.find(({ command }) => command.includes('-format')),
+      'Not formatting',
+    )
+    await client.readAll()
+  },
+  LIMIT_MS,
+)
+
+test.runIf(canBoot)(
+  'the way back also works if no NameNode has become active, and on a further host',
+  async () => {
+    const hosts = await boot(4)
+    const further = (name: string): Step => ({ host: hosts[3], command: `~/others/step ${name}` })
+    const client = clientOn(hosts[0], await startFromUnits(hosts))
+    await client.write('single')
+    const { steps, wayBack } = await init(hosts)
+    await hosts[0].write(
+      '/etc/systemd/system/baton-zkfc.service.d/fail.conf',
+      '[Service]\nExecStartPre=false\n',
+    )
+    await hosts[0].mustRun('scp -rp ~/baton-init/others host4:')
+    await type(...steps.slice(0, 4), further('prepare'))
+    await hosts[3].mustRun('hdfs dfs -ls hdfs://mycluster/single')
+    await expectRefusal(steps[4], 'HDFS MAY STILL BE DOWN')
+    await type(...wayBack, further('undo'))
+    await client.readAll()
+  },
+  LIMIT_MS,
+)
