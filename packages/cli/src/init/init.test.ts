@@ -204,6 +204,7 @@ test.each([
   [{ 'dfs.namenode.servicerpc-address': 'net5:8022' }, HOSTS, 'mycluster.nn2=HOST:PORT'],
   [{ ...KERBEROS, 'dfs.namenode.kerberos.principal': 'nn/h1@R' }, HOSTS, 'NAME/_HOST@REALM'],
   [KERBEROS, ['--zookeeper', 'z4,z5,z6', ...HOSTS], 'could take the lock'],
+  [{ ...KERBEROS, 'security.client.protocol.acl': 'bob' }, HOSTS, 'could lock users out'],
   [{}, ['h2', 'h1', 'h3'], 'name that host first'],
   [{}, ['h1', 'h2', 'H2'], 'three different hosts'],
   [{}, ['h1', 'h2:8020', 'h3'], 'without a port'],

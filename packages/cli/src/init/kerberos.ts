@@ -2,7 +2,8 @@
 import { isIpLiteral, type Configuration } from '@baton/hadoop'
 import { InputError } from '../shared/command-line/errors.ts'
 import type { Hosts } from './addresses.ts'
-import { ownValue, type Keys } from './site.ts'
+import { appendProperties, EMPTY_SITE } from './site-xml.ts'
+import { ownValue, readSite, textFile, type Keys, type Site } from './site.ts'
 
 const PRINCIPAL = 'dfs.namenode.kerberos.principal'
 const KEYTAB = 'dfs.namenode.keytab.file'
@@ -13,6 +14,8 @@ const WEB_KEYTABS = [
   'hadoop.http.authentication.kerberos.keytab',
 ]
 const SERVER_KEYTAB = '/etc/baton/zookeeper.keytab'
+const AUTHORIZATION = 'hadoop.security.authorization'
+const POLICY_FILE = 'hadoop-policy.xml'
 const ACL = 'ha.zookeeper.acl'
 
 export const KERBEROS_ZOO_CFG = `# Clients can log in with Kerberos, and the servers must.
@@ -62,8 +65,32 @@ export function kerberosKeys(conf: Configuration, { hosts, hasServers }: Cluster
   return new Map([
     [JOURNAL_PRINCIPAL, ownValue(conf, PRINCIPAL)],
     [JOURNAL_KEYTAB, ownValue(conf, KEYTAB)],
+    // Otherwise everybody with a ticket could write to the JournalNodes.
+    [AUTHORIZATION, 'true'],
     [ACL, `sasl:${service}:rwcda`],
   ])
+}
+
+export function authorizes({ conf }: Site): boolean {
+  return conf.getBoolean(AUTHORIZATION, false)
+}
+
+/** If the new keys turn authorization on, makes sure that its ACLs admit everybody, as before. */
+export async function withOpenPolicy(old: Site, site: Site): Promise<Site> {
+  if (authorizes(old) || !authorizes(site)) return site
+  const { conf, files } = site
+  const limit = [...conf.keys()].find(
+    key => /^security\..*\.(?:acl|hosts|blocked)$/.test(key) && !/^\*?$/.test(ownValue(conf, key)),
+  )
+  if (limit !== undefined) {
+    throw conf.problem(
+      limit,
+      `has no effect today, and could lock users out. Set ${AUTHORIZATION} in core-site.xml yourself: true protects the JournalNodes`,
+    )
+  }
+  if (files.has(POLICY_FILE)) return site
+  const policy = appendProperties(EMPTY_SITE, [['security.service.authorization.default.acl', '*']])
+  return readSite(site, new Map(files).set(POLICY_FILE, textFile(policy)))
 }
 
 export function nameNodeLogin(conf: Configuration, host: string): Login {

@@ -9,6 +9,7 @@ import { applyAssignments } from '@baton/server'
 import { read } from '../check/readable-files.ts'
 import { InputError } from '../shared/command-line/errors.ts'
 import { linesText } from '../shared/io/print.ts'
+import { withOpenPolicy } from './kerberos.ts'
 import { hasData } from './plan.ts'
 import { requireSupported } from './refusals.ts'
 import { ownProperties } from './site-xml.ts'
@@ -70,7 +71,9 @@ export async function mergeInto(own: Site, folder: string): Promise<Merged> {
     if (role !== 'nn1' && data.some(isChosen)) keys.delete(DATA_DIR)
   }
   if (!isBlank) requireNoLeak(model, own, keys)
-  const merged = isBlank ? await copyOf(model, own) : await withKeys(own, keys)
+  const merged = isBlank
+    ? await copyOf(model, own)
+    : await withOpenPolicy(own, await withKeys(own, keys))
   const isNameNode = role.startsWith('nn')
   const site = isNameNode ? withAttachFlag(merged) : merged
   if (role === 'nn2') requireFiles(site)

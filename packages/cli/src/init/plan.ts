@@ -14,7 +14,7 @@ import type { Address } from '@baton/runtime'
 import { InputError, UsageError } from '../shared/command-line/errors.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import { addressKeys, isLocalOnly, oldAddressKey, type Hosts, type Layout } from './addresses.ts'
-import { kerberosKeys } from './kerberos.ts'
+import { kerberosKeys, withOpenPolicy } from './kerberos.ts'
 import { requireSupported } from './refusals.ts'
 import { ownValue, withAttachFlag, withKeys, type Keys, type Site } from './site.ts'
 import { DATA_DIR, isTemporary, JOURNAL_DIR, NAME_DIR, storageOf, type Storage } from './storage.ts'
@@ -71,7 +71,7 @@ export async function makePlan(
     ...recommended.filter(([key]) => ownValue(given, key) === ''),
     ...chosen,
   ])
-  const site = withAttachFlag(await withKeys(old, keys))
+  const site = withAttachFlag(await withOpenPolicy(old, await withKeys(old, keys)))
   const storage = storageOf(site.conf, nameservice, 'nn1')
   if (kind === 'conversion') requireSameStorage(oldStorage, storage)
   requireValid(site)

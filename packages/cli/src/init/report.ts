@@ -3,7 +3,7 @@ import { isKerberosOn } from '@baton/hadoop'
 import { formatAddress } from '@baton/runtime'
 import { plain, tableLines, wrap } from '../shared/io/text-page.ts'
 import { isLocalOnly } from './addresses.ts'
-import { neededPrincipals, type NeededPrincipal } from './kerberos.ts'
+import { authorizes, neededPrincipals, type NeededPrincipal } from './kerberos.ts'
 import type { Plan } from './plan.ts'
 import { differences, ownValue, type Difference } from './site.ts'
 import { listSteps, OTHERS, type Operator, type Step, type Steps } from './steps.ts'
@@ -62,9 +62,13 @@ const NOTES: readonly ((plan: Plan) => string | false | undefined)[] = [
   ({ hasServers, conf }) =>
     !hasServers &&
     `The controllers will use your ZooKeeper at ${ownValue(conf, 'ha.zookeeper.quorum')}. No other cluster there may have the same nameservice.`,
-  ({ conf }) =>
+  ({ old, site }) =>
+    !authorizes(old) &&
+    authorizes(site) &&
+    "hadoop.security.authorization lets only NameNodes write to the JournalNodes. hadoop-policy.xml admits all users, but each daemon's principal must now match the reverse lookup of its address.",
+  ({ conf, site }) =>
     isKerberosOn(conf) &&
-    !conf.getBoolean('hadoop.security.authorization', false) &&
+    !authorizes(site) &&
     'Without hadoop.security.authorization, everybody with a ticket may write to the JournalNodes: see deploy/security.md.',
   ({ site }) =>
     site.installation.hadoopHome !== undefined &&
