@@ -6,6 +6,9 @@
  * A request starts a lookup unless the answer is younger than 2 s, so a changed address is followed
  * while the name servers work. If the lookup is slow or gets no answer, the request gets the previous answer, and
  * the lookup continues in the background. A name has at most one lookup at a time.
+ *
+ * Only another address replaces a known one, as in ZooKeeper. "No such name" does not, because
+ * stopped name servers give that answer too if nsswitch.conf names a source after `dns`.
  */
 import type { Cancel, Clock } from './clock.ts'
 import { isIpLiteral } from './ip-literal.ts'
@@ -29,7 +32,7 @@ export interface LookupResult {
 }
 
 interface Entry {
-  /** The last answer. It is undefined until the first lookup has ended. */
+  /** The last answer that was not empty, if any. It is undefined until the first lookup has ended. */
   found?: readonly string[]
   last?: Omit<SlowLookup, 'name'> & { readonly endedMs: number }
   running?: { readonly startedMs: number; readonly ended: Promise<unknown> } | undefined
@@ -78,6 +81,7 @@ export class HostNames {
     const entry = await this.#request(host, Infinity, isStrict ? STRICT_ANSWER_MS : FRESH_ANSWER_MS)
     const hasFallenSilent = entry.running !== undefined && paceOf(entry) === 'quick'
     if (isStrict && hasFallenSilent) throw unresolved(host, true)
+    if (isStrict && entry.last?.isWithdrawn === true) throw unresolved(host, false)
     return addressesIn(host, entry)
   }
 
@@ -99,8 +103,9 @@ export class HostNames {
       const tookMs = Math.max(runningMs, last?.tookMs ?? 0)
       const hasFailed = last?.hasFailed === true || runningMs >= FAILED_LOOKUP_MS
       const isServerSlow = last?.isServerSlow === true || runningMs >= SLOW_LOOKUP_MS
-      return hasFailed || tookMs >= FRESH_ANSWER_MS
-        ? [{ name, tookMs, hasFailed, isServerSlow }]
+      const isWithdrawn = last?.isWithdrawn === true
+      return hasFailed || isWithdrawn || tookMs >= FRESH_ANSWER_MS
+        ? [{ name, tookMs, hasFailed, isServerSlow, isWithdrawn }]
         : []
     })
   }
@@ -139,8 +144,10 @@ export class HostNames {
       entry.running = undefined
       const tookMs = endedMs - startedMs
       const isServerSlow = hasLeftServer === true || tookMs >= SLOW_LOOKUP_MS
-      entry.last = { endedMs, tookMs, hasFailed, isServerSlow }
-      entry.found = hasFailed ? (entry.found ?? []) : found
+      entry.found = found.length > 0 ? found : (entry.found ?? [])
+      const isWithdrawn = !hasFailed && found.length < entry.found.length
+      if (isWithdrawn && entry.last?.isWithdrawn !== true) this.#warnOfWithdrawal(name, entry.found)
+      entry.last = { endedMs, tookMs, hasFailed, isServerSlow, isWithdrawn }
       this.#warnIfSlow(name, entry)
     })
     entry.running = { startedMs, ended }
@@ -158,6 +165,16 @@ export class HostNames {
       oldestMs = entry.last.endedMs
     }
     if (oldest !== undefined) this.#start(oldest[0], oldest[1])
+  }
+
+  #warnOfWithdrawal(name: string, known: readonly string[]): void {
+    // The addresses of clients lose their names all the time.
+    if (isIpLiteral(name)) return
+    this.#logger.warn(
+      { host: name },
+      `${name} no longer resolves, so this process goes on using ${known.join(' and ')}. ` +
+        'Unless that host was removed, check the name servers in /etc/resolv.conf',
+    )
   }
 
   #warnIfSlow(name: string, { last, found = [] }: Entry): void {

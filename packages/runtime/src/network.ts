@@ -16,7 +16,7 @@ export interface Network {
   connect(address: Address, options: ConnectOptions): Promise<Connection>
   /**
    * Returns the IP addresses of a host name. An IP address is returned as it is. Rejects with
-   * `ENOTFOUND` if the name is unknown. While the name servers are slow or silent, this method,
+   * `ENOTFOUND` if the name is unknown. While lookups are slow or find nothing, this method,
    * `reverse` and `connect` use the previous answer: see `host-names.ts`.
    */
   resolve(host: string, options?: ResolveOptions): Promise<readonly string[]>
@@ -47,7 +47,7 @@ export function wrapNetwork(network: Network, changed: Partial<Network>): Networ
 export interface ResolveOptions {
   /**
    * If the name servers have just stopped answering, the request waits 1.5 s for them and then
-   * rejects, instead of using the previous answer.
+   * rejects, instead of using the previous answer. It also rejects if the name no longer exists.
    */
   readonly isStrict?: boolean
 }
@@ -61,6 +61,8 @@ export interface SlowLookup {
   readonly hasFailed: boolean
   /** True if a name server has caused the delay. Otherwise this host may only be busy. */
   readonly isServerSlow: boolean
+  /** True if the name once resolved, and the resolver now says that it does not exist. */
+  readonly isWithdrawn?: boolean
 }
 
 export interface SecuredOptions {

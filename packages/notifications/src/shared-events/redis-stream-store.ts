@@ -1,4 +1,4 @@
-import { isIpLiteral, type Network } from '@baton/runtime'
+import { isIpLiteral, preferredIp, type Network } from '@baton/runtime'
 import { Redis } from 'ioredis'
 import type { StreamConnection, StreamStore } from './redis-event-sink.ts'
 import type { StreamEntry } from './stream-entry.ts'
@@ -56,7 +56,9 @@ export class RedisStreamStore implements StreamStore {
     // ioredis gets an IP address, because its own lookup would wait for a dead name server.
     const host = new URL(this.#options.url).hostname.replace(/^\[(.*)\]$/, '$1')
     let failure: unknown
-    for (const ip of await this.#options.network.resolve(host)) {
+    const ips = await this.#options.network.resolve(host)
+    // IPv4 comes first, because a firewall may drop IPv6.
+    for (const ip of new Set([preferredIp(ips) ?? host, ...ips])) {
       try {
         return await this.#openAt({ host, ip }, signal)
       } catch (error) {

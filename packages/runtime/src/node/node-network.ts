@@ -9,6 +9,7 @@ import type { Connection, ConnectOptions, Listener, Network } from '../network.t
 import type { ResolveOptions, SecuredOptions, SlowLookup, SocketOptions } from '../network.ts'
 import { RepeatedWarnings } from '../repeated-warnings.ts'
 import type { TlsSource } from '../tls.ts'
+import { connectWithEitherVersion } from './ip-versions.ts'
 import { listenAt } from './listen-at.ts'
 import { nodeClock } from './node-clock.ts'
 import { NodeConnection } from './node-connection.ts'
@@ -114,7 +115,7 @@ export class NodeNetwork implements Network {
         .resolveToConnect(address.host)
         .finally(() => signal?.removeEventListener('abort', onAbort))
         .then(
-          ips => this.#connectTo(ips, address, options),
+          ips => this.#connectToHost(ips, address, options),
           (error: Error) => {
             const message = `could not connect to ${formatAddress(address)}: ${error.message}`
             throw new NetworkError('ENOTFOUND', address, message)
@@ -124,10 +125,26 @@ export class NodeNetwork implements Network {
     })
   }
 
+  /** A host that has addresses of both IP versions is tried only with that of the source address. */
+  #connectToHost(
+    ips: readonly string[],
+    address: Address,
+    options: ConnectOptions,
+  ): Promise<Connection> {
+    const ofVersion = (version: number): string[] => ips.filter(ip => isIP(ip) === version)
+    if (new Set(ips.map(isIP)).size === 1) return this.#connectTo(ips, address, options)
+    const ofSource = ofVersion(isIP(options.localAddress ?? ''))
+    if (ofSource.length > 0) return this.#connectTo(ofSource, address, options)
+    return connectWithEitherVersion(options.signal, (version, signal, onReached) =>
+      this.#connectTo(ofVersion(version), address, { ...options, signal }, onReached),
+    )
+  }
+
   #connectTo(
     ips: readonly string[],
     address: Address,
     options: ConnectOptions,
+    onReached?: () => void,
   ): Promise<Connection> {
     if (options.signal?.aborted === true) return Promise.reject(aborted(address))
     return new Promise((resolve, reject) => {
@@ -153,6 +170,7 @@ export class NodeNetwork implements Network {
       options.signal?.addEventListener('abort', onAbort, { once: true })
       socket.once('error', onError)
       socket.once('connect', () => {
+        onReached?.()
         if (this.#tls === undefined) return settle(undefined)
         socket.off('error', onError)
         socket.on('error', () => {}) // The TLS socket reports the errors from now on.
@@ -205,27 +223,9 @@ function ownAddresses(): readonly string[] {
   return Object.values(networkInterfaces()).flatMap(all => all?.map(own => own.address) ?? [])
 }
 
-/**
- * Returns the addresses that are worth trying. A host that has addresses of both IP versions is
- * tried only with the version of the source address, and only with IPv4 if this host has no IPv6.
- */
-function addressesToTry(
-  ips: readonly string[],
-  localAddress: string | undefined,
-): readonly string[] {
-  const [ipv4 = [], ipv6 = []] = [4, 6].map(version => ips.filter(ip => isIP(ip) === version))
-  if (ipv4.length === 0 || ipv6.length === 0) return ips
-  if (localAddress !== undefined) return isIP(localAddress) === 4 ? ipv4 : ipv6
-  const isUsable = (own: string): boolean => isIP(own) === 6 && !isLoopback(own)
-  return ipv6.every(isLoopback) || ownAddresses().some(isUsable) ? ips : ipv4
-}
-
 function open(all: readonly string[], address: Address, options: ConnectOptions): Socket {
   const { timeoutMs, localAddress = '' } = options
-  const ips = addressesToTry(all, options.localAddress).map(ip => ({
-    address: ip,
-    family: isIP(ip),
-  }))
+  const ips = all.map(ip => ({ address: ip, family: isIP(ip) }))
   const [first] = ips
   return connect({
     ...socketSettings(options),

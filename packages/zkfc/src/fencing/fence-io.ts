@@ -224,8 +224,12 @@ export class FenceIo {
         }
       }
       const code = error instanceof IpcError ? error.code : ''
-      const how = { unresolved: code === 'unknownHost', isUnreachable: UNREACHABLE.has(code) }
-      return { ok: false, text: describeError(error), ...how }
+      const isUnreachable = UNREACHABLE.has(code)
+      const isWithdrawn = this.#options.runtime.network
+        .slowLookups()
+        .some(lookup => lookup.name === node.host && lookup.isWithdrawn === true)
+      const unresolved = code === 'unknownHost' || (isUnreachable && isWithdrawn)
+      return { ok: false, text: describeError(error), unresolved, isUnreachable }
     }
   }
 
