@@ -132,6 +132,16 @@ groups:
         annotations:
           summary: 'The lease or another protection of {{ $labels.namenode }} in {{ $labels.nameservice }} is not in force: {{ $labels.cause }}'
           description: 'Without the lease, a failover after the loss of that host needs a fencing method. Run baton status, and follow its advice.'
+      - alert: BatonTicketsOverdue
+        # The console's finding covers the daemons whose web ports require a ticket from Prometheus.
+        expr: >-
+          baton_zkfc_tickets_overdue == 1 or baton_server_tickets_overdue == 1
+          or journal_node_tickets_overdue == 1 or baton_status_findings{rule="tickets-overdue"}
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ or $labels.about $labels.instance }} gets no new Kerberos tickets, which a failover needs'
+          description: 'The log of that daemon says why, and when its tickets expire. Repair the KDC or the keytab. A restart would lose the tickets.'
       - alert: BatonCheckpointOverdue
         expr: baton_zkfc_checkpoint_age_seconds and baton_zkfc_checkpoint_overdue == 1
         for: 10m

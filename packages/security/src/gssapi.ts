@@ -99,3 +99,11 @@ export class GssError extends Error {
 
 /** The KDC has another key for the principal. It may count the attempt toward a lockout. */
 export class WrongKeyError extends GssError {}
+
+/** No address of a KDC was found. The library cannot tell whether the name servers are down. */
+export class UnresolvedKdcError extends GssError {
+  constructor(detail: string, lacksCredential: boolean) {
+    const what = 'Cannot contact any KDC, because no address was found'
+    super(`${what} (${detail}); check krb5.conf and the name servers`, lacksCredential, true)
+  }
+}

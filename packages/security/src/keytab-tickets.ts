@@ -4,7 +4,7 @@
  * wait for the KDC, and which empties the cache before it has new tickets. Instead, the class fills
  * a new cache and switches to it when it is complete.
  */
-import { GssError } from './gssapi.ts'
+import { GssError, UnresolvedKdcError } from './gssapi.ts'
 import type { KeytabCredential, RenewedTickets } from './gssapi.ts'
 import {
   acquireCredential,
@@ -108,7 +108,9 @@ export class KeytabTickets {
         try {
           lives.push(await this.#fetch(service, credential))
         } catch (error) {
-          if (!(error instanceof GssError) || error.isKdcSilent) throw error
+          // Another realm that krb5.conf does not know must not cost the tickets of our own.
+          const isForeign = error instanceof UnresolvedKdcError && this.#isOfOtherRealm(service)
+          if (!(error instanceof GssError) || (error.isKdcSilent && !isForeign)) throw error
           this.#wanted.delete(service)
           refused.set(service, error.message)
         }
@@ -117,6 +119,11 @@ export class KeytabTickets {
       releaseCredential(this.#calls, credential)
     }
     return { lifeMs: lives.reduce((a, b) => Math.min(a, b), Infinity), refused }
+  }
+
+  #isOfOtherRealm(service: string): boolean {
+    const [own, other] = [this.#from.principal, service].map(name => name.split('@')[1])
+    return own !== undefined && other !== undefined && own !== other
   }
 
   /**

@@ -1,4 +1,4 @@
-import { GssError } from './gssapi.ts'
+import { GssError, UnresolvedKdcError } from './gssapi.ts'
 
 /** A queue for library calls that run on Node's thread pool. */
 export class Lane {
@@ -34,6 +34,8 @@ export class Lane {
         throw this.#kdcFailure.error
       }
       return await call().catch((error: unknown) => {
+        // A realm without an address says nothing about the realms of the other calls.
+        if (error instanceof UnresolvedKdcError) throw error
         if (error instanceof GssError && error.isKdcSilent) {
           this.#kdcFailure = { error, callCount: this.#callCount }
         }

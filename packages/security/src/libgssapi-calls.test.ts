@@ -4,9 +4,16 @@ import { Calls } from './libgssapi-calls.ts'
 
 const FAILURE = 0x000d_0000
 const KDC_UNREACHABLE = -1_765_328_228 >>> 0
+const native = { display_status: () => 0, release_buffer: () => 0, hungKdcs: { watch: run => run() } }
+
+test('a KDC whose name gets no answer from a name server counts as silent', () => {
+  const failWithEagain = minor => minor.fill(11) && FAILURE
+  expect(() => new Calls(native, new Lane(1)).run(failWithEagain)).toThrow(
+    expect.objectContaining({ isKdcSilent: true, message: expect.stringMatching(/name servers/) }),
+  )
+})
 
 test('if one GSSAPI call finds the KDC unreachable, the calls already queued fail too, but new calls try the KDC again', async () => {
-  const native = { display_status: () => 0, release_buffer: () => 0 }
   const calls = new Calls(native, new Lane(1))
   let askedCount = 0
   const ask = {
@@ -24,7 +31,7 @@ test('if one GSSAPI call finds the KDC unreachable, the calls already queued fai
 })
 
 test('a call that is given up while it waits for a thread never asks the KDC', async () => {
-  const calls = new Calls({}, new Lane(1))
+  const calls = new Calls(native, new Lane(1))
   const asked = []
   const ask = {
     async: (_minor, service, done) => setImmediate(() => asked.push(service) && done(null, 0)),

@@ -2,7 +2,7 @@
  * Wraps the functions of `libgssapi_krb5`: converts their arguments, and throws `GssError` on
  * failure.
  */
-import { GssError, WrongKeyError } from './gssapi.ts'
+import { GssError, UnresolvedKdcError, WrongKeyError } from './gssapi.ts'
 import type { TicketForm } from './gssapi.ts'
 import type { Lane } from './lanes.ts'
 import type { Functions, GssBuffer, NativeFunction, Pointer } from './libgssapi-functions.ts'
@@ -43,6 +43,16 @@ const CREDENTIALS_EXPIRED = 0x000b_0000
 const TICKET_EXPIRED = -1_765_328_352 >>> 0
 /** The GSSAPI minor status code for an unreachable KDC (KRB5_KDC_UNREACH). */
 const KDC_UNREACHABLE = -1_765_328_228 >>> 0
+/** Every KDC that answered is out of service (KRB5KDC_ERR_SVC_UNAVAILABLE). */
+const KDC_UNAVAILABLE = -1_765_328_355 >>> 0
+/** The minor status codes of a failed lookup (`translate_ai_error`, `k5_locate_server`). */
+const KDC_UNRESOLVED: ReadonlySet<number> = new Set([
+  11, // EAGAIN
+  16, // EBUSY, from some releases of nss-myhostname
+  111, // ECONNREFUSED
+  -1_765_328_164 >>> 0, // KRB5_REALM_CANT_RESOLVE
+  -1_765_328_230 >>> 0, // KRB5_REALM_UNKNOWN, if the KDCs are listed in DNS
+])
 /** The GSSAPI minor status code for a wrong key (KRB5KDC_ERR_PREAUTH_FAILED). */
 const PREAUTH_FAILED = -1_765_328_360 >>> 0
 const GSSAPI_STATUS = 1
@@ -72,7 +82,7 @@ export class Calls {
   }
 
   runOnThread(call: NativeFunction, ...values: unknown[]): Promise<number> {
-    return this.#lane.run(async () => {
+    const run = async (): Promise<number> => {
       if (this.#signal?.aborted === true) throw new GssError('the login was given up', false)
       const minor: [number] = [0]
       const major = await new Promise<number>((resolve, reject) => {
@@ -82,7 +92,8 @@ export class Calls {
         })
       })
       return this.#checkStatus(major, minor[0])
-    })
+    }
+    return this.#lane.run(() => this.native.hungKdcs.watch(run))
   }
 
   importName(name: string): Pointer {
@@ -128,7 +139,10 @@ export class Calls {
     const routine = major & ROUTINE_ERROR_MASK
     const isExpired = routine === CREDENTIALS_EXPIRED || minor === TICKET_EXPIRED
     const lacksCredential = routine === NO_CREDENTIAL || isExpired
-    const isKdcSilent = minor === KDC_UNREACHABLE
+    if (KDC_UNRESOLVED.has(minor)) {
+      throw new UnresolvedKdcError(this.#statusText(major, minor), lacksCredential)
+    }
+    const isKdcSilent = minor === KDC_UNREACHABLE || minor === KDC_UNAVAILABLE
     const Failure = minor === PREAUTH_FAILED ? WrongKeyError : GssError
     throw new Failure(this.#statusText(major, minor), lacksCredential, isKdcSilent)
   }

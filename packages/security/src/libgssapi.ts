@@ -48,8 +48,10 @@ export class LibGssapi implements Gssapi {
 
   private constructor(native: Functions) {
     this.#kdcCalls = new Calls(native, this.#kdcLane)
-    this.#localCalls = new Calls(native, new Lane(1))
-    native.exitDespite(this.#kdcLane)
+    const localLane = new Lane(1)
+    this.#localCalls = new Calls(native, localLane)
+    // A local call reaches a KDC too if its ticket expires at that moment.
+    native.exitDespite([this.#kdcLane, localLane])
   }
 
   /**

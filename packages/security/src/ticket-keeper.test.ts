@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { GssError } from './gssapi.ts'
 import { TicketKeeper } from './ticket-keeper.ts'
 
@@ -24,8 +24,9 @@ async function kept(isThere = true) {
     clock: {
       wallTime: () => nowMs,
       after: (delayMs, run) => {
-        due = { atMs: nowMs + delayMs, run }
-        return () => (due = { atMs: Infinity, run: () => {} })
+        const timer = { atMs: nowMs + delayMs, run }
+        due = timer
+        return () => (timer.atMs = Infinity)
       },
     },
     logger: { info: log, warn: log, error: log },
@@ -101,4 +102,31 @@ test('a daemon starts while the KDC is down, and gets its tickets soon after the
   kdc.isThere = true
   await passTo(0.01)
   expect(keeper.whyLockedOut()).toBeUndefined()
+})
+
+test('a hung KDC does not hold up the start, and the renewal is overdue until one succeeds', async () => {
+  vi.useFakeTimers()
+  onTestFinished(() => void vi.useRealTimers())
+  const [said, requests] = [[], []]
+  const log = (_fields, text) => said.push(text)
+  const after = (delayMs, run) => clearTimeout.bind(null, setTimeout(run, delayMs))
+  const keeper = new TicketKeeper({
+    gssapi: { renew: () => new Promise((resolve, reject) => requests.push({ resolve, reject })) },
+    credential: { keytab: '/nn.keytab', principal: 'nn/host@R' },
+    clock: { wallTime: Date.now, after },
+    logger: { info: log, warn: log, error: log },
+  })
+  await Promise.all([keeper.start([]), vi.advanceTimersByTimeAsync(2_000)])
+  expect(keeper.whyOverdue()).toBeUndefined()
+  await vi.advanceTimersByTimeAsync(28_000)
+  expect(keeper.whyOverdue()).toContain('the KDCs take over 30 s')
+  expect(said).toEqual([keeper.whyOverdue()])
+
+  requests[0].reject(new GssError('Preauthentication failed', true))
+  await expect(keeper.confirmLogin()).rejects.toThrow('Preauthentication failed')
+  await vi.advanceTimersByTimeAsync(5_000)
+  expect(keeper.whyOverdue()).toContain('Preauthentication failed')
+  requests[1].resolve({ lifeMs: HOUR_MS, refused: new Map() })
+  await vi.advanceTimersByTimeAsync(60_000)
+  expect(keeper.whyOverdue()).toBeUndefined()
 })

@@ -13,6 +13,10 @@ export interface TicketKeeperOptions extends Surroundings {
   readonly credential: KeytabCredential
 }
 
+/** A KDC that works rejects an outdated keytab within this time, which then ends the start. */
+const START_WAIT_MS = 2_000
+/** A renewal that runs for this long is reported like one that has failed. */
+const OVERDUE_MS = 30_000
 const RETRY_MS_MIN = 5_000
 const RETRY_MS_MAX = 60_000
 const CLOCK_CHECK_INTERVAL_MS = 5_000
@@ -26,36 +30,50 @@ const CLOCK_STEP_MS_MIN = 60_000
  */
 export class TicketKeeper {
   readonly #options: TicketKeeperOptions
+  /** Cancels the only timer, which either starts the next renewal or watches the running one. */
   #cancel = (): void => {}
+  #first: Promise<void> | undefined
   #lifeMs = 0
   #endsMs = 0
-  /**
-   * The last message that was logged about a failed renewal. An identical message is not repeated.
-   */
-  #lastLogged = ''
+  /** The last message about an overdue renewal. An identical message is not logged again. */
+  #overdue: string | undefined
 
   constructor(options: TicketKeeperOptions) {
     this.#options = options
   }
 
   /**
-   * Fetches the first Kerberos tickets for `services`. If no KDC responds and `isPatient` is true,
-   * the method resolves without tickets and keeps retrying in the background. Clients can log in to
-   * this process in the meantime, because accepting a login needs only the keytab. On any other
-   * failure, the method rejects with a `GssError` that names the principal and the keytab.
+   * Fetches the first Kerberos tickets for `services`. If `isPatient` is true, the method does not
+   * wait for a slow or silent KDC, and continues in the background. Clients can log in to this
+   * process in the meantime, because accepting a login needs only the keytab. On any other failure,
+   * the method rejects with a `GssError` that names the principal and the keytab.
    */
   async start(services: readonly string[], isPatient = true): Promise<void> {
-    try {
-      await this.#renew(services)
-    } catch (error) {
-      if (!(error instanceof GssError) || !error.isKdcSilent || !isPatient) throw error
+    if (!isPatient) return this.#renew(services)
+    const first = this.#renew(services).catch((error: unknown) => {
+      if (!(error instanceof GssError) || !error.isKdcSilent) throw error
       this.#onFailed(error)
-    }
+    })
+    this.#first = first
+    await new Promise<void>((resolve, reject) => {
+      const cancel = this.#options.clock.after(START_WAIT_MS, resolve)
+      void first.then(resolve, reject).finally(cancel)
+    })
+    void first.catch((error: unknown) => this.#onFailed(error))
+  }
+
+  /** Waits for the first attempt, and rejects as `start` would have with a quicker KDC. */
+  async confirmLogin(): Promise<void> {
+    await this.#first
+  }
+
+  /** Says why the tickets have not been renewed in time, or returns undefined if they have. */
+  whyOverdue(): string | undefined {
+    return this.#overdue
   }
 
   /** Adds services that this process may log in to, and fetches their tickets now. */
   expect(services: readonly string[]): void {
-    this.#cancel()
     void this.#renew(services).catch((error: unknown) => this.#onFailed(error))
   }
 
@@ -75,7 +93,12 @@ export class TicketKeeper {
 
   async #renew(services?: readonly string[]): Promise<void> {
     const { gssapi, credential, clock, logger } = this.#options
-    const { lifeMs, refused } = await gssapi.renew(credential, services)
+    const onOverdue = (): void => {
+      if (this.#overdue === undefined) this.#report(`the KDCs take over ${OVERDUE_MS / 1000} s`)
+    }
+    this.#cancel()
+    this.#cancel = clock.after(OVERDUE_MS, onOverdue)
+    const { lifeMs, refused } = await gssapi.renew(credential, services).finally(this.#cancel)
     if (this.#lifeMs < 0) return
     this.#lifeMs = lifeMs
     this.#endsMs = clock.wallTime() + lifeMs
@@ -85,7 +108,7 @@ export class TicketKeeper {
     }
     const text = `the Kerberos tickets of ${principal} are valid until ${this.#ends}`
     logger.info({ principal, validUntil: this.#ends }, text)
-    this.#lastLogged = ''
+    this.#overdue = undefined
     this.#plan(lifeMs / 2)
   }
 
@@ -104,6 +127,7 @@ export class TicketKeeper {
     const { clock } = this.#options
     const pieceMs = Math.min(leftMs, CLOCK_CHECK_INTERVAL_MS)
     const expectedMs = clock.wallTime() + pieceMs
+    this.#cancel()
     this.#cancel = clock.after(pieceMs, () => {
       const hasJumped = Math.abs(clock.wallTime() - expectedMs) >= CLOCK_STEP_MS_MIN
       if (leftMs > pieceMs && !hasJumped) return this.#plan(leftMs - pieceMs)
@@ -114,16 +138,20 @@ export class TicketKeeper {
   #onFailed(error: unknown): void {
     if (!(error instanceof GssError)) throw error
     if (this.#lifeMs < 0) return
+    this.#report(error.message)
+    this.#plan(Math.min(Math.max(this.#lifeMs / 20, RETRY_MS_MIN), RETRY_MS_MAX))
+  }
+
+  #report(cause: string): void {
     const { logger, credential } = this.#options
     const why = this.whyLockedOut()
-    const fields = { principal: credential.principal, error: error.message }
+    const fields = { principal: credential.principal, error: cause }
     const until =
       why === undefined
         ? `The current tickets expire at ${this.#ends}; after that, new connections cannot log in`
         : `Because ${why}, new connections cannot log in`
-    const text = `no new Kerberos tickets: ${error.message}. ${until}`
-    if (text !== this.#lastLogged) logger[why === undefined ? 'warn' : 'error'](fields, text)
-    this.#lastLogged = text
-    this.#plan(Math.min(Math.max(this.#lifeMs / 20, RETRY_MS_MIN), RETRY_MS_MAX))
+    const text = `no new Kerberos tickets: ${cause}. ${until}`
+    if (text !== this.#overdue) logger[why === undefined ? 'warn' : 'error'](fields, text)
+    this.#overdue = text
   }
 }

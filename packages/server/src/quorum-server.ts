@@ -141,6 +141,7 @@ export class EnsembleMember {
       recent: parts.recent,
       diskWatch: parts.diskWatch,
       quorum: () => this.#quorum,
+      areTicketsOverdue: () => parts.quorumAuth?.tickets?.whyOverdue() !== undefined,
       hostTimeoutMs: () => this.#peer.role?.hostTimeoutMs ?? 0,
       learners: () => {
         const { role } = this.#peer

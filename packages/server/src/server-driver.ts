@@ -23,7 +23,7 @@ import { SnapshotKeeper } from './serving/snapshot-keeper.ts'
 /** The behavior that differs between a standalone server and a member of an ensemble. */
 interface ServerKind extends Pick<
   ZooKeeperServerOptions,
-  'diskWatch' | 'quorum' | 'hostTimeoutMs' | 'learners' | 'onTurnEnd'
+  'diskWatch' | 'quorum' | 'areTicketsOverdue' | 'hostTimeoutMs' | 'learners' | 'onTurnEnd'
 > {
   readonly recent: CommittedLog
   readonly peerView?: () => PeerView
@@ -56,6 +56,7 @@ export class ServerDriver implements RunningServer {
       isBlank: () => store.blank,
       diskWatch: kind.diskWatch,
       quorum: kind.quorum,
+      areTicketsOverdue: kind.areTicketsOverdue,
       hostTimeoutMs: kind.hostTimeoutMs,
       learners: kind.learners,
       onTurnEnd: kind.onTurnEnd,

@@ -81,8 +81,10 @@ export function daemonsOf(site: Site, baton: readonly string[], controllers: Con
 
   const nameNodes = nameNodesOf(site).flatMap(({ id, suffix, host }): Daemon[] => {
     const sshd = sshServerCommand(hosts.address(host), join(hosts.directory, 'key'))
+    const krb5File = join(hosts.directory, `etc${host}`, 'krb5-namenode.conf')
+    const flags = [`-Djava.security.krb5.conf=${krb5File}`, ...(special.javaFlags ?? [])]
     const nameNode = [
-      ...java(hosts, host, special.nameNodeClass ?? MAIN.nn, special.javaFlags),
+      ...java(hosts, host, special.nameNodeClass ?? MAIN.nn, flags),
       ...['-D', `dfs.ha.namenode.id=${id}`],
     ]
     const zkfc =

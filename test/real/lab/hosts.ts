@@ -217,6 +217,7 @@ export class Hosts {
       ],
       group: ['root:x:0:', `hdfs:x:${HDFS_UID}:`, 'nogroup:x:65534:'],
       'krb5.conf': krb5Lines(this.of('kdcs').map(fullName)),
+      'krb5-namenode.conf': krb5Lines(this.of('kdcs').map(fullName), { isOfNameNode: true }),
     }
   }
 
@@ -231,18 +232,17 @@ export class Hosts {
   }
 }
 
-/** Returns a krb5.conf with the settings for a silent KDC that `baton check` advises. */
-export function krb5Lines(kdcs: readonly string[]): string[] {
+/** Returns a krb5.conf. A NameNode's has the settings for a silent KDC that `baton check` advises. */
+export function krb5Lines(kdcs: readonly string[], { isOfNameNode = false } = {}): string[] {
   return [
     '[libdefaults]',
     `default_realm = ${REALM}`,
     'dns_lookup_kdc = false',
     'dns_lookup_realm = false',
-    'kdc_timeout = 10000',
-    'max_retries = 1',
+    ...(isOfNameNode ? ['kdc_timeout = 10000', 'max_retries = 1'] : []),
     '[realms]',
     `${REALM} = {`,
-    ...Array.from({ length: 9 }, () => kdcs.map(kdc => `kdc = ${kdc}`)).flat(),
+    ...Array.from({ length: isOfNameNode ? 9 : 1 }, () => kdcs.map(kdc => `kdc = ${kdc}`)).flat(),
     '}',
   ]
 }

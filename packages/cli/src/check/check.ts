@@ -28,7 +28,7 @@ import {
   type Severity,
 } from '@baton/diagnosis/check'
 import { clientFindings, clientWaits, renderClientWaits } from './client-advice.ts'
-import { KDC_RULES, readKdcWait } from './kdc-wait.ts'
+import { KDC_RULES, readKdcFiles } from './kdc-wait.ts'
 import { readFiles } from './read-files.ts'
 import { readStorage } from './read-storage.ts'
 import { render } from './render.ts'
@@ -121,7 +121,7 @@ async function checkFiles(io: CliIo, files: Files): Promise<readonly Finding[]> 
     ...differences(files),
     ...applyRules(SERVER_RULES, files),
     ...applyRules(RIGHTS_RULES, await findSensitiveFiles(io, files)),
-    ...(here === undefined ? [] : applyRules(KDC_RULES, await readKdcWait(here.conf, io.env))),
+    ...(here === undefined ? [] : applyRules(KDC_RULES, await readKdcFiles(here, io))),
     ...(here === undefined ? [] : applyRules(UNIT_RULES, await nameNodeUnits())),
   ]
 }

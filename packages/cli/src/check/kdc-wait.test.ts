@@ -4,11 +4,18 @@ import { join } from 'node:path'
 import { Configuration } from '@baton/hadoop'
 import { afterAll, expect, test } from 'vitest'
 import { applyRules } from '@baton/diagnosis/check'
-import { KDC_RULES, readKdcWait } from './kdc-wait.ts'
+import { KDC_RULES, readKdcFiles } from './kdc-wait.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'baton-krb5-'))
 afterAll(() => rmSync(root, { recursive: true }))
 const TWO = 'kdc = a\n kdc = b'
+
+async function check(file, script = '') {
+  writeFileSync(join(root, 'hadoop-env.sh'), script)
+  const conf = Configuration.fromEntries([['hadoop.security.authentication', 'kerberos']])
+  const io = { env: { KRB5_CONFIG: file }, localAddresses: () => [] }
+  return applyRules(KDC_RULES, await readKdcFiles({ conf, directory: root }, io))
+}
 
 test.each([
   ['', TWO, '90 s'],
@@ -29,8 +36,24 @@ test.each([
       file,
       `includedir ${included}\n[realms]\n OTHER = {\n kdc = c\n }\n R = {\n ${realm}\n }\n`,
     )
-    const conf = Configuration.fromEntries([['hadoop.security.authentication', 'kerberos']])
-    const found = applyRules(KDC_RULES, await readKdcWait(conf, { KRB5_CONFIG: file }))
+    const found = (await check(file)).filter(({ rule }) => rule === 'kdc-timeout')
     expect(found.map(({ why }) => /\d+ s/.exec(why)[0])).toEqual(wait === undefined ? [] : [wait])
   },
 )
+
+const ADVISED = `kdc_timeout = 10000\n max_retries = 1\n${`${TWO}\n`.repeat(9)}`
+const FLAG = '-Djava.security.krb5.conf=${HADOOP_CONF_DIR}/own.conf'
+const NAMED = `export HDFS_NAMENODE_OPTS="-Xmx1g \\\r\n ${FLAG}"\r\n`
+
+test.each([
+  ['only the NameNode has the advised file', [], TWO, NAMED],
+  ['the flag is a comment', ['kdc-timeout'], TWO, `# HDFS_NAMENODE_OPTS=${FLAG}`],
+  ['another daemon has the flag', ['kdc-timeout'], TWO, `HDFS_SECONDARYNAMENODE_OPTS=${FLAG}`],
+  ["the host's file repeats the KDCs", ['kdc-repeated'], ADVISED, ''],
+  ["the NameNode's copy is outdated", ['kdc-missing'], `${TWO}\n kdc = c`, NAMED],
+])('if %s, baton check finds %j', async (_case, rules, ofHost, script) => {
+  for (const [name, realm] of Object.entries({ 'host.conf': ofHost, 'own.conf': ADVISED })) {
+    writeFileSync(join(root, name), `[libdefaults]\ndefault_realm = R\n[realms]\nR = {\n${realm}\n}`)
+  }
+  expect((await check(join(root, 'host.conf'), script)).map(({ rule }) => rule)).toEqual(rules)
+})

@@ -1,11 +1,15 @@
 /**
  * Checks how long a NameNode waits for a silent KDC before it asks the next one. A standby fetches
  * its tickets only when it needs them, and it may first need one to read the last edits during a
- * failover. Java reads these limits from krb5.conf (`sun.security.krb5.KdcComm`).
+ * failover. Java reads these limits from krb5.conf (`sun.security.krb5.KdcComm`). MIT Kerberos
+ * ignores them and tries each repeated KDC, so the advice is for a file of the NameNode's own.
  */
 import { join } from 'node:path'
 import { isKerberosOn, type Configuration } from '@baton/hadoop'
-import type { Rule } from '@baton/diagnosis/check'
+import type { Rule, Site } from '@baton/diagnosis/check'
+import type { CliIo } from '../shared/io/cli-io.ts'
+import { mayRunNameNode } from './local-name-node.ts'
+import { findNameNodeKrb5File } from './name-node-krb5-file.ts'
 import { list, read } from './readable-files.ts'
 
 const JAVA_TIMEOUT_MS = 30_000
@@ -22,26 +26,60 @@ const INCLUDE_DEPTH_MAX = 4
 
 interface KdcWait {
   readonly file: string
-  /** The number of KDCs that the file lists for the realm. With 0, they are found in DNS. */
-  readonly kdcCount: number
+  /** The KDCs that the file lists for the realm. Without any, they are found in DNS. */
+  readonly kdcs: readonly string[]
   /** How often the file lists each KDC, on average. */
   readonly roundCount: number
   readonly waitMs: number
 }
 
-const REMEDY = `if the realm has several KDCs, set kdc_timeout = ${TOLERABLE_MS} and max_retries = 1 in [libdefaults], or in the realm's entry if it has these keys. Also repeat the realm's list of kdc lines until it stands there ${ROUND_COUNT} times, because a NameNode exits if no KDC answers in time while it becomes active. Then restart the NameNodes one at a time`
+/** A file that cannot be read, or names no realm, is undefined. */
+interface KdcFiles {
+  readonly ofHost?: KdcWait | undefined
+  /** The same as `ofHost`, unless the NameNode has a file of its own. */
+  readonly ofNameNode?: KdcWait | undefined
+}
 
-export const KDC_RULES: readonly Rule<KdcWait | undefined>[] = [
+const OWN_FILE = '/etc/krb5-namenode.conf'
+const COPY = `copy the file to ${OWN_FILE}, and add -Djava.security.krb5.conf=${OWN_FILE} to HDFS_NAMENODE_OPTS in hadoop-env.sh`
+const SHORTEN = `set kdc_timeout = ${TOLERABLE_MS} and max_retries = 1 in [libdefaults], or in the realm's entry if it has these keys. Also repeat the realm's list of kdc lines until it stands there ${ROUND_COUNT} times, because a NameNode exits if no KDC answers in time while it becomes active`
+const RESTART = 'Then restart the NameNodes one at a time'
+
+export const KDC_RULES: readonly Rule<KdcFiles>[] = [
   {
     name: 'kdc-timeout',
     severity: 'warning',
-    find: found => {
+    find: ({ ofHost, ofNameNode }) => {
       // With only one KDC, a shorter wait would only fail sooner.
-      if (found === undefined || found.kdcCount === 1) return []
-      const why = describeRisk(found)
-      return why === undefined
-        ? []
-        : [{ key: 'kdc_timeout', files: [found.file], why, remedy: REMEDY }]
+      if (ofNameNode === undefined || ofNameNode.kdcs.length === 1) return []
+      const why = describeRisk(ofNameNode)
+      const where = ofNameNode === ofHost ? `${COPY}. In the copy, ` : ''
+      const remedy = `if the realm has several KDCs, ${where}${SHORTEN}. ${RESTART}`
+      return why === undefined ? [] : [{ key: 'kdc_timeout', files: [ofNameNode.file], why, remedy }]
+    },
+  },
+  {
+    name: 'kdc-repeated',
+    severity: 'warning',
+    find: ({ ofHost, ofNameNode }) => {
+      if (ofHost === undefined || ofHost.roundCount < 2) return []
+      const why =
+        'the KDCs are listed several times, so Baton, kinit and other programs wait much longer while none answers. Only a NameNode needs that'
+      const first = ofNameNode === ofHost ? `${COPY}. ${RESTART}. After that, ` : ''
+      const remedy = `${first}list each KDC once in ${ofHost.file}, and remove kdc_timeout and max_retries there`
+      return [{ key: 'kdc', files: [ofHost.file], why, remedy }]
+    },
+  },
+  {
+    name: 'kdc-missing',
+    severity: 'warning',
+    find: ({ ofHost, ofNameNode }) => {
+      if (ofHost === undefined || ofNameNode === undefined) return []
+      const missing = ofHost.kdcs.filter(kdc => !ofNameNode.kdcs.includes(kdc))
+      if (missing.length === 0 || ofNameNode.kdcs.length === 0) return []
+      const why = `the NameNode's file lacks ${missing.join(' and ')}, which ${ofHost.file} lists`
+      const remedy = `list the same KDCs in both files. ${RESTART}`
+      return [{ key: 'kdc', files: [ofNameNode.file], why, remedy }]
     },
   },
 ]
@@ -54,13 +92,20 @@ function describeRisk({ waitMs, roundCount }: KdcWait): string | undefined {
   return `a NameNode gives up after ${Math.round(totalMs / 1000)} s for each KDC instead of Java's ${JAVA_WAIT_MS / 1000} s, so a short outage of all KDCs can end it during a failover`
 }
 
-/** Reads this host's krb5.conf. Returns undefined without Kerberos, or if it names no realm. */
-export async function readKdcWait(
-  conf: Configuration,
-  env: Readonly<Record<string, string | undefined>>,
-): Promise<KdcWait | undefined> {
-  if (!isKerberosOn(conf)) return undefined
-  const file = env['KRB5_CONFIG']?.split(':')[0] ?? '/etc/krb5.conf'
+/** Reads the krb5.conf of this host, and that of its NameNode if it may have one. */
+export async function readKdcFiles(
+  { conf, directory }: Pick<Site, 'conf' | 'directory'>,
+  io: CliIo,
+): Promise<KdcFiles> {
+  if (!isKerberosOn(conf)) return {}
+  const ofHost = await readKdcWait(conf, io.env['KRB5_CONFIG']?.split(':')[0] ?? '/etc/krb5.conf')
+  if (!(await mayRunNameNode(io, conf))) return { ofHost }
+  const file = await findNameNodeKrb5File(directory)
+  const isShared = file === undefined || file === ofHost?.file
+  return { ofHost, ofNameNode: isShared ? ofHost : await readKdcWait(conf, file) }
+}
+
+async function readKdcWait(conf: Configuration, file: string): Promise<KdcWait | undefined> {
   const entries = await readEntries(file, INCLUDE_DEPTH_MAX)
   const values = (path: string): readonly string[] =>
     entries.filter(([name]) => name === path).map(([, value]) => value)
@@ -74,9 +119,9 @@ export async function readKdcWait(
   const timeoutMs = setting('kdc_timeout', text => Number(text.replace(/s$/, '000')))
   const tryCount = setting('max_retries', Number)
   const waitMs = (timeoutMs ?? JAVA_TIMEOUT_MS) * (tryCount ?? JAVA_TRY_COUNT)
-  const kdcs = values(`realms/${realm}/kdc`)
-  const kdcCount = new Set(kdcs).size
-  return { file, kdcCount, roundCount: kdcCount === 0 ? 1 : kdcs.length / kdcCount, waitMs }
+  const listed = values(`realms/${realm}/kdc`)
+  const kdcs = [...new Set(listed)]
+  return { file, kdcs, roundCount: kdcs.length === 0 ? 1 : listed.length / kdcs.length, waitMs }
 }
 
 type Entry = readonly [path: string, value: string]

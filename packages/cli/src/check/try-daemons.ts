@@ -74,7 +74,10 @@ export async function tryClientAgent(io: CliIo, { sites }: Files): Promise<Tried
     if (!isHere || !hasStandby) return []
     const hasLogin = Object.values(CLIENT_AGENT_KEYS).some(({ key }) => conf.has(key))
     const doubt = isKerberosOn(conf) && !hasLogin ? 'notSetUp' : undefined
-    const run = async () => (await prepareClientAgent(io, { conf, runtime })).kerberos?.close()
+    const run = async () => {
+      const { kerberos } = await prepareClientAgent(io, { conf, runtime })
+      await kerberos?.confirmLogin().finally(kerberos.close)
+    }
     return [{ daemon: CLIENT_AGENT, isHere, filesOf: filesIn(site), doubt, run }]
   })
   return runTrials(io, trials)
@@ -186,10 +189,10 @@ function serverTrial(
     const config = await readZooCfg(runtime.disk, file, options)
     const { metricsAddress, auditEnabled, auditLogFile } = config
     try {
-      const prepared = await withKrb5File(config.auth.krb5File, () =>
-        prepareServer({ runtime, config }),
-      )
-      prepared.quorumAuth?.close()
+      await withKrb5File(config.auth.krb5File, async () => {
+        const { quorumAuth } = await prepareServer({ runtime, config })
+        await quorumAuth?.tickets?.confirmLogin().finally(quorumAuth.close)
+      })
       for (const address of addressesOf(config)) await requireOwnAddress(runtime.network, address)
       for (const path of [config.dataDir, config.dataLogDir])
         await requireWritable(path, 'directory')

@@ -26,6 +26,7 @@ export async function askCoordinationServer(
     isDiskFull,
     isDiskHung,
     isBlank,
+    areTicketsOverdue: word.kind === 'text' && /^Tickets: overdue$/m.test(word.text),
     software,
   }
 }

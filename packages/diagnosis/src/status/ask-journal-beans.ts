@@ -25,6 +25,7 @@ export async function askJournalBeans(
     batchCount: numberOf('BatchesWritten'),
     writerEpoch: numberOf('LastWriterEpoch'),
     isDiskFull: journal['DiskFull'] === 1,
+    areTicketsOverdue: journal['TicketsOverdue'] === 1,
     isWebUnprotected: journal['WebUnprotected'] === 1,
   }
 }

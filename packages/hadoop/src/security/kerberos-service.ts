@@ -44,6 +44,10 @@ export interface KerberosService {
    * Returns the reason why the daemon can no longer authenticate, or undefined if it has tickets.
    */
   whyLockedOut(): string | undefined
+  /** Says why the tickets have not been renewed in time, or returns undefined if they have. */
+  whyOverdue(): string | undefined
+  /** Waits for a slow KDC, which a start does not. Rejects if that KDC refuses the keytab. */
+  confirmLogin(): Promise<void>
   /** Stops fetching tickets. */
   close(): void
 }
@@ -74,6 +78,8 @@ export async function openKerberosService(
       serverLogIn: kerberosServerLogIn({ ...login, identity: credential }),
       expect: (services: readonly string[]) => keeper.expect(services),
       whyLockedOut: () => keeper.whyLockedOut(),
+      whyOverdue: () => keeper.whyOverdue(),
+      confirmLogin: () => keeper.confirmLogin().catch(error => blameKeytab(options, error)),
       close: () => keeper.stop(),
     }
     await keeper.start(await peerPrincipals(options, gssapi), options.isPatient)
@@ -85,10 +91,14 @@ export async function openKerberosService(
       const text = `${error.message}: ${why} only the default realm of krb5.conf`
       throw conf.problem(keys.principal, text)
     }
-    if (!(error instanceof GssError)) throw error
+    return blameKeytab(options, error)
+  }
+}
+
+function blameKeytab({ conf, keys }: KerberosServiceOptions, error: unknown): never {
+  if (!(error instanceof GssError)) throw error
     const { message: text } = error
     throw new ConfigurationError([{ ...conf.explain(keys.keytab, text), text, why: text }])
-  }
 }
 
 function required(conf: Configuration, key: string, what: string): string {

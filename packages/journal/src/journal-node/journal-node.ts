@@ -24,7 +24,7 @@ export interface JournalNodeOptions extends JournalsOptions {
   /** The user name for calls to other JournalNodes. */
   readonly user: string
   /** The Kerberos logins. Without them, simple authentication is used. */
-  readonly kerberos?: Pick<KerberosService, 'logIn' | 'serverLogIn'>
+  readonly kerberos?: Pick<KerberosService, 'logIn' | 'serverLogIn' | 'whyOverdue'>
   /** Decides which users may call which protocol. By default, all calls are allowed. */
   readonly authorize?: IpcServerOptions['authorize'] | undefined
   /** Decides whether a caller may download edits over HTTP. By default, every caller may. */

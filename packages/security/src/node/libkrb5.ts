@@ -1,6 +1,8 @@
 /** The calls to `libkrb5` and to the C library for which GSSAPI has no counterpart. */
 import type koffi from 'koffi'
 import type { LibraryHandle } from 'koffi'
+import { HungKdcs } from './hung-kdcs.ts'
+import { kdcConnectionFinder } from './kdc-connections.ts'
 
 /** It is always installed with `libgssapi_krb5`, which depends on it. */
 const KRB5_LIBRARY = 'libkrb5.so.3'
@@ -14,6 +16,7 @@ const MFD_CLOEXEC = 1
 type Pointer = bigint | null
 
 export interface Krb5Functions {
+  readonly hungKdcs: Pick<HungKdcs, 'watch'>
   /**
    * Destroys an in-memory ticket cache. This call is needed because the library keeps such a cache
    * even after all credentials that use it have been released.
@@ -26,10 +29,10 @@ export interface Krb5Functions {
   /** Returns the entries of a GSSAPI credential store that keep the replay cache in memory. */
   replayCache(): Readonly<Record<string, string>>
   /**
-   * Lets the process exit while a call in `lane` waits for a KDC. Such a call cannot be canceled,
+   * Lets the process exit while a call in one of the `lanes` waits for a KDC. Such a call cannot be canceled,
    * and Node would wait for its thread.
    */
-  exitDespite(lane: { readonly isBusy: boolean }): void
+  exitDespite(lanes: readonly { readonly isBusy: boolean }[]): void
 }
 
 /**
@@ -48,9 +51,10 @@ export function loadKrb5(ffi: typeof koffi): Krb5Functions {
   return {
     ...cacheFunctions(ffi, krb5),
     replayCache: () => (replayCache ??= openReplayCache(krb5, libc)),
-    exitDespite(lane) {
+    hungKdcs: new HungKdcs(kdcConnectionFinder(libc)),
+    exitDespite(lanes) {
       process.on('exit', function onExit(code) {
-        if (!lane.isBusy) return
+        if (!lanes.some(lane => lane.isBusy)) return
         const listeners = process.listeners('exit')
         for (const later of listeners.slice(listeners.indexOf(onExit) + 1)) later(code)
         libc.func('_exit', 'void', ['int'])(code)

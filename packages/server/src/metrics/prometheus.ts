@@ -38,6 +38,7 @@ function metricsText(status: ServerStatus): string {
     ...metrics,
     stateMetric(status),
     diskMetric(status),
+    ticketMetric(status),
     ...status.processMetrics,
   ])
 }
@@ -52,6 +53,15 @@ function stateMetric({ isServing, serverState }: ServerStatus): Metric {
     help: 'Role of the server: 1 for the current role, 0 for the others',
     type: 'gauge',
     samples,
+  }
+}
+
+function ticketMetric({ areTicketsOverdue }: ServerStatus): Metric {
+  return {
+    name: 'baton_server_tickets_overdue',
+    help: '1 if the Kerberos tickets have not been renewed in time, else 0',
+    type: 'gauge',
+    samples: [{ value: Number(areTicketsOverdue) }],
   }
 }
 

@@ -30,6 +30,8 @@ interface ServerFigures {
   readonly isDiskFull: boolean
   /** True if one of these disks does not answer. */
   readonly isDiskHung: boolean
+  /** True if the Kerberos tickets for the other servers have not been renewed in time. */
+  readonly areTicketsOverdue: boolean
   readonly tree: DataTree
   /** The number of sessions in the whole ensemble, as far as this server knows. */
   readonly sessionCount: number

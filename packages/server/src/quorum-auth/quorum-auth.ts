@@ -20,6 +20,8 @@ export interface QuorumAuth {
   accept(): SaslAcceptance
   /** Whether the authenticated `user` is a server of the ensemble. */
   mayJoin(user: string): boolean
+  /** Undefined unless this server logs in with a keytab. */
+  readonly tickets: Pick<TicketKeeper, 'whyOverdue' | 'confirmLogin'> | undefined
   /** Stops renewing Kerberos tickets. */
   close(): void
 }
@@ -78,6 +80,7 @@ export async function openQuorumAuth(options: Options): Promise<QuorumAuth | und
       const [, host] = OF_A_HOST.exec(user) ?? []
       return host !== undefined && hosts.has(host.toLowerCase())
     },
+    tickets: keeper,
     close: () => keeper?.stop(),
   }
 }

@@ -100,6 +100,7 @@ export interface ZooKeeperServerOptions extends OpenedOptions {
   readonly isBlank?: () => boolean
   /** Returns the host timeout that is in force, or 0 for none. */
   readonly hostTimeoutMs?: (() => number) | undefined
+  readonly areTicketsOverdue?: (() => boolean) | undefined
   /** Returns the counts of followers and observers, if this server is the leader. */
   readonly learners?: (() => LeaderStatus | undefined) | undefined
   /**
@@ -372,6 +373,7 @@ export class ZooKeeperServer implements Deliveries {
       serverState: this.role?.name ?? 'looking',
       isServing: this.#takesClients,
       isBlank: this.#options.isBlank?.() ?? false,
+      areTicketsOverdue: this.#options.areTicketsOverdue?.() ?? false,
       isDiskHung: this.#options.diskWatch.isHung,
       isDiskFull: this.#options.diskWatch.isFull,
       tree: this.tree,

@@ -35,6 +35,7 @@ export async function prepareController(options: Options): Promise<Prepared> {
 export async function tryController(options: Options): Promise<Address> {
   const { config, kerberos, targets, rpcPort } = await prepareController(options)
   try {
+    await kerberos?.confirmLogin()
     // A controller takes these two steps later: it waits for a silent KDC, and it reports wrong
     // fencing only after it has reached ZooKeeper, because Hadoop's exit codes have that order.
     await whyNoLogin(config, kerberos, options.runtime)

@@ -94,6 +94,8 @@ export interface StartedWith extends Prepared {
   readonly key: SessionKey
   /** The stored session to reattach to. */
   readonly resume: SessionCredentials | undefined
+  /** Covers the tickets for Hadoop and those for ZooKeeper. */
+  readonly whyTicketsOverdue: () => string | undefined
 }
 
 /** The object that runs the controller's state machine, `ZkFailoverController`. */
@@ -258,6 +260,7 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     problems: () =>
       [
         { kind: 'other', text: pauses.problem } as const,
+        { kind: 'ticketsOverdue', text: start.whyTicketsOverdue() ?? '' } as const,
         ...fencers.problems,
         ...protections.check(),
         { kind: 'notificationLost', text: options.notificationProblem?.() ?? '' } as const,

@@ -1,6 +1,7 @@
 import type { KerberosService } from '@baton/hadoop'
+import type { TicketKeeper } from '@baton/security'
 import { DiskError, formatAddress } from '@baton/runtime'
-import type { Address, Cancel } from '@baton/runtime'
+import type { Address } from '@baton/runtime'
 import { znodeData } from '../core/election/active-breadcrumb.ts'
 import type { LastSeen } from '../core/events.ts'
 import { formatUnattended } from './format-zk.ts'
@@ -18,7 +19,7 @@ import {
   sharedEditsWarning,
 } from './start-checks.ts'
 import { StartError } from '../config/start-error.ts'
-import type { StartedWith, ZkfcOptions, ZkfcParts } from './zkfc-parts.ts'
+import type { Prepared, StartedWith, ZkfcOptions, ZkfcParts } from './zkfc-parts.ts'
 
 export type { ZkfcOptions } from './zkfc-parts.ts'
 
@@ -36,7 +37,7 @@ export class Zkfc {
   readonly #startAbort = new AbortController()
   /** Undefined if Kerberos is off. */
   #kerberos: KerberosService | undefined
-  #stopTickets: Cancel = () => {}
+  #zooKeeperTickets: TicketKeeper | undefined
   #store: SessionStore | undefined
   #controller: RunningController | undefined
   /** True if the start is complete. */
@@ -59,11 +60,14 @@ export class Zkfc {
    */
   async start(): Promise<void> {
     try {
-      const start = await this.#prepare()
+      const prepared = await prepareController(this.#options)
+      this.#kerberos = prepared.kerberos
+      const start = await this.#loadState(prepared)
       this.#controller = new RunningController(this.#options, start, {
         onFatal: text => this.#onFatal(text),
         onEnded: exitCode => void this.#finish(exitCode),
       })
+      await this.#awaitTickets(prepared, this.#controller.parts)
       await this.#enterElection(this.#controller)
     } catch (error) {
       this.#isOver = true
@@ -77,15 +81,11 @@ export class Zkfc {
     }
   }
 
-  /** Reads the configuration, logs in, and loads the state of the previous run. */
-  async #prepare(): Promise<StartedWith> {
+  /** Loads the state of the previous run. */
+  async #loadState(prepared: Prepared): Promise<StartedWith> {
     const { runtime, identity, localProcesses } = this.#options
     const { nameserviceId, namenodeId } = identity
-    const prepared = await prepareController(this.#options)
     const { kerberos, config: read } = prepared
-    this.#kerberos = kerberos
-    await untilLogin(read, kerberos, runtime, this.#startAbort.signal)
-    this.#stopTickets = await keepTickets(read, kerberos, runtime)
     const config = withZooKeeperLogin(read, kerberos, runtime)
 
     const { stateDirectory } = this.#options
@@ -106,7 +106,19 @@ export class Zkfc {
     // controller cannot tell whether the host has rebooted since the session was stored.
     const stored = bootId === undefined ? undefined : await store.load(key)
     const resume = stored && { id: stored.sessionId, password: stored.password }
-    return { ...prepared, config, statePath, store, key, resume }
+    const whyTicketsOverdue = () => kerberos?.whyOverdue() ?? this.#zooKeeperTickets?.whyOverdue()
+    return { ...prepared, config, statePath, store, key, resume, whyTicketsOverdue }
+  }
+
+  /**
+   * Waits for the tickets that ZooKeeper requires, if any. Meanwhile the HTTP port serves probes and
+   * metrics. The RPC port stays closed, from which a successor learns that nobody keeps the lease.
+   */
+  async #awaitTickets({ config, kerberos }: Prepared, { web }: ZkfcParts): Promise<void> {
+    const { runtime } = this.#options
+    const { signal } = this.#startAbort
+    await untilLogin(config, kerberos, runtime, { signal, onWaiting: () => web?.open() })
+    this.#zooKeeperTickets = await keepTickets(config, kerberos, runtime)
   }
 
   async #enterElection(controller: RunningController): Promise<void> {
@@ -226,7 +238,7 @@ export class Zkfc {
 
   async #close(isSessionOver: boolean): Promise<void> {
     this.#kerberos?.close()
-    this.#stopTickets()
+    this.#zooKeeperTickets?.stop()
     await this.#controller?.close(isSessionOver)
     await this.#store?.close()
   }

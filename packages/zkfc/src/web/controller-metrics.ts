@@ -96,6 +96,11 @@ export const CONTROLLER_METRICS: readonly MetricRow[] = [
     ],
   ),
   row(
+    'baton_zkfc_tickets_overdue',
+    'Whether the renewal of the Kerberos tickets is overdue.',
+    ({ report: { problemKinds = [] } }) => problemKinds.includes('ticketsOverdue'),
+  ),
+  row(
     'baton_zkfc_deadlock_detection_off',
     "Whether the NameNode's JVM has no attach socket, so that the controller cannot prove a deadlock.",
     ({ report }) => report.lacksAttachSocket === true,

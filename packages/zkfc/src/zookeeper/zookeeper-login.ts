@@ -1,8 +1,8 @@
 import { kerberosLogin, parseConnectString, saslServerPrincipal } from '@baton/client'
 import type { BeginSaslLogin } from '@baton/client'
 import type { KerberosService } from '@baton/hadoop'
-import { NetworkError, sleep } from '@baton/runtime'
-import type { Cancel, Runtime } from '@baton/runtime'
+import { NetworkError, sleep, within } from '@baton/runtime'
+import type { Runtime } from '@baton/runtime'
 import { GssError, LibGssapi, TicketKeeper } from '@baton/security'
 import type { SaslLogin } from '@baton/security'
 import type { ZkfcConfig } from '../config/config.ts'
@@ -68,13 +68,20 @@ export async function untilLogin(
   config: ZkfcConfig,
   kerberos: KerberosService | undefined,
   runtime: Pick<Runtime, 'clock' | 'network' | 'random' | 'logger'>,
-  signal: AbortSignal,
+  { signal, onWaiting }: { readonly signal: AbortSignal; readonly onWaiting: () => void },
 ): Promise<void> {
   let lastWarning = ''
   for (;;) {
-    const why = await whyNoLogin(config, kerberos, runtime)
+    const attempt = whyNoLogin(config, kerberos, runtime)
+    const ended = Promise.allSettled([attempt])
+    while ((await within(runtime.clock, TICKET_POLL_MS, ended)) === undefined) {
+      signal.throwIfAborted()
+      onWaiting()
+    }
+    const why = await attempt
     signal.throwIfAborted()
     if (why === undefined) return
+    onWaiting()
     const text = `waiting for Kerberos tickets to log in to ZooKeeper: ${why}`
     if (text !== lastWarning) runtime.logger.warn({}, text)
     lastWarning = text
@@ -107,16 +114,16 @@ function chooseLogin(
 /**
  * Fetches Kerberos tickets for all ZooKeeper servers in advance and keeps them fresh. The
  * controller may have to connect to another server during an outage, when it cannot wait for a KDC.
- * Resolves to a function that stops the refreshing.
+ * Resolves to a keeper that the caller must stop, unless `kerberos` keeps these tickets too.
  */
 export async function keepTickets(
   config: ZkfcConfig,
   kerberos: KerberosService | undefined,
   runtime: Pick<Runtime, 'clock' | 'network' | 'logger'>,
-): Promise<Cancel> {
+): Promise<TicketKeeper | undefined> {
   const login = chooseLogin(config, kerberos)?.kerberos
   const credential = login?.credential ?? 'ticketCache'
-  if (login === undefined || credential === 'ticketCache') return () => {}
+  if (login === undefined || credential === 'ticketCache') return undefined
   const services: string[] = []
   for (const server of parseConnectString(config.quorum).servers) {
     try {
@@ -132,11 +139,11 @@ export async function keepTickets(
     credential.keytab === kerberos.credential.keytab
   if (isSame) {
     kerberos.expect(services)
-    return () => {}
+    return undefined
   }
   const keeper = new TicketKeeper({ gssapi: await LibGssapi.load(), credential, ...runtime })
   await keeper.start(services)
-  return () => keeper.stop()
+  return keeper
 }
 
 /**

@@ -233,6 +233,7 @@ export interface CoordinationServerFacts {
   readonly software?: Software | undefined
   readonly isDiskFull?: boolean
   readonly isDiskHung?: boolean
+  readonly areTicketsOverdue?: boolean
   /** True if the server has neither a leader nor any data. */
   readonly isBlank?: boolean
   /**
@@ -288,6 +289,7 @@ export interface JournalFacts {
   readonly unchecked?: string | undefined
   /** True if its web port trusts user names despite Kerberos, and the operator has not chosen that. */
   readonly isWebUnprotected?: boolean
+  readonly areTicketsOverdue?: boolean
   /** True if the JournalNode reports the age of the last lease probe, as only Baton's does. */
   readonly reportsLeaseProbes?: boolean
 }

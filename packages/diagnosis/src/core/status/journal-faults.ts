@@ -68,6 +68,7 @@ export interface JournalBeans {
   /** Always false for Hadoop's JournalNode, which does not report it. */
   readonly isDiskFull: boolean
   readonly isWebUnprotected?: boolean
+  readonly areTicketsOverdue?: boolean
   readonly software?: Software
 }
 
@@ -122,6 +123,7 @@ export function judgeJournalNodes(
     const faults = (Object.keys(found) as JournalFault[]).filter(fault => found[fault])
     const isBehind = !found.otherCluster && lastTxid < (txids[0] ?? 0)
     const unchecked = beans.kind === 'answered' ? undefined : beans.why
+    const tickets = jmx?.areTicketsOverdue === true && { areTicketsOverdue: true }
     const web = jmx?.isWebUnprotected === true && { isWebUnprotected: true }
     return {
       address,
@@ -131,7 +133,7 @@ export function judgeJournalNodes(
       },
       answer: {
         kind: 'answered',
-        value: { lastTxid, epoch, reportsLeaseProbes, isBehind, faults, unchecked, ...web },
+        value: { lastTxid, epoch, reportsLeaseProbes, isBehind, faults, unchecked, ...web, ...tickets },
       },
     }
   })

@@ -864,6 +864,17 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     says: SERVES,
     finding: 'warning journalnode-behind jn1.example.com:8485',
   },
+  'a JournalNode gets no new Kerberos tickets': {
+    differs: {
+      journalNodes: [
+        ...journalNodes.slice(1),
+        journalNode(1, tell({ ...held, areTicketsOverdue: true })),
+      ],
+    },
+    outcome: 'ready',
+    says: SERVES,
+    finding: 'warning tickets-overdue jn1.example.com:8485',
+  },
   'the web port of a JournalNode trusts user names': {
     differs: {
       journalNodes: [

@@ -27,6 +27,7 @@ export interface JournalNodeView {
     readonly version: string
     readonly processFigures?: () => ProcessFigures
     readonly mayFetch?: (caller: HttpCaller) => boolean
+    readonly kerberos?: { whyOverdue(): string | undefined }
     readonly isWebUnprotected?: boolean
     readonly runtime: { readonly clock: Clock }
     readonly config: Pick<JournalNodeConfig, 'sentBytesPerSecMax' | 'peers'>

@@ -106,14 +106,15 @@ function serving(answer: Word['answer'], notServing = NOT_SERVING): Word {
 }
 
 /**
- * The answer to `srvr`. Baton adds a line if the disk is full or hangs, and one if the server
- * waits for a leader without any data. `baton status` reads them here, because `srvr` is the only word that is
- * allowed by default.
+ * The answer to `srvr`. Baton adds a line for a full or hung disk, for overdue Kerberos tickets, and
+ * if the server waits for a leader without any data. `baton status` reads them here, because `srvr`
+ * is the only word that is allowed by default.
  */
 function srvr(status: ServerStatus): string {
   const disk = (status.isDiskFull ? 'Disk: full\n' : '') + (status.isDiskHung ? 'Disk: hung\n' : '')
-  if (status.isServing) return head(status) + summary(status) + hostTimeout(status) + disk
-  return NOT_SERVING + (status.isBlank ? 'Data: none\n' : '') + disk
+  const faults = disk + (status.areTicketsOverdue ? 'Tickets: overdue\n' : '')
+  if (status.isServing) return head(status) + summary(status) + hostTimeout(status) + faults
+  return NOT_SERVING + (status.isBlank ? 'Data: none\n' : '') + faults
 }
 
 /** The handler of each four-letter word. */

@@ -71,7 +71,7 @@ export const CONTROLLER_RULES: readonly Rule[] = [
     find: view =>
       view.nameNodes.flatMap(({ id, host, controller }) =>
         listProblems(controller)
-          .filter(({ kind }) => !isWebRefusal(kind) && !isLeaseFault(kind))
+          .filter(({ kind }) => !isWebRefusal(kind) && !isLeaseFault(kind) && kind !== 'ticketsOverdue')
           .map(({ kind, text }) => ({
             about: controllerName(id),
             why: text,

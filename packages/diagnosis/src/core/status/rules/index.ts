@@ -12,6 +12,7 @@ import { PAUSE_RULES } from './pauses.ts'
 import { ACTIVE_SERVICE_RULES, READINESS_RULES } from './readiness.ts'
 import { DANGER_RULES, ROLE_RULES } from './role.ts'
 import type { Rule } from './rule.ts'
+import { TICKET_RULE } from './tickets.ts'
 import { NOTICE_RULES, UNCLEAR_RULES } from './unclear.ts'
 
 export const RULES: readonly Rule[] = [
@@ -21,6 +22,7 @@ export const RULES: readonly Rule[] = [
   ...PAUSE_RULES,
   ...LOST_JOURNAL_RULES,
   ...LOST_COORDINATION_RULES,
+  TICKET_RULE,
   ...NAMENODE_RULES,
   ...READINESS_RULES,
   ...CONTROLLER_RULES,
