@@ -1,4 +1,6 @@
+import { once } from 'node:events'
 import { existsSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { execaSync } from 'execa'
 import { canConnect, freePort, run, until } from './child.ts'
@@ -8,6 +10,8 @@ export const REALM = 'EXAMPLE.TEST'
 
 /** Debian installs the KDC and `kadmin.local` here, which may not be on the PATH. */
 const SBIN = '/usr/sbin'
+/** The KDC keeps the system's libraries when Baton is tested with another release of Kerberos. */
+const OWN_LIBRARIES = { env: { LD_LIBRARY_PATH: '' } }
 
 /**
  * Returns true if a Kerberos KDC is installed. Otherwise it prints why the Kerberos tests are
@@ -57,7 +61,7 @@ export class Kdc {
   async begin(): Promise<void> {
     const command = [join(SBIN, 'krb5kdc'), '-n']
     const logFile = join(this.#directory, 'krb5kdc.log')
-    const child = this.#teardown.start({ name: 'krb5kdc', command, logFile })
+    const child = this.#teardown.start({ name: 'krb5kdc', command, logFile, ...OWN_LIBRARIES })
     this.#child = child
     await until('the KDC listens', () => canConnect('127.0.0.1', this.#port), { watch: [child] })
   }
@@ -115,8 +119,20 @@ export class Kdc {
   }
 
   #administer(program: string, ...args: readonly string[]): void {
-    execaSync(join(SBIN, program), args)
+    execaSync(join(SBIN, program), args, OWN_LIBRARIES)
   }
+}
+
+/** Starts a KDC that accepts connections and never answers. `sockets` has all that it accepted. */
+export async function startHungKdc() {
+  const sockets = new Set()
+  const server = createServer(socket => void sockets.add(socket.on('error', () => {})))
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const close = (): void => {
+    server.close()
+    for (const socket of sockets) socket.destroy()
+  }
+  return { port: server.address().port, sockets, close }
 }
 
 /** Returns a krb5.conf for a realm whose KDC listens on `port`. */

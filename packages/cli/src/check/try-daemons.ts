@@ -157,7 +157,7 @@ async function journalNodeTrials(io: CliIo, runtime: Runtime, site: Site): Promi
 async function tryOwnJournalNode(io: CliIo, runtime: Runtime, conf: Configuration): Promise<void> {
   const config = readJournalNodeSettings(conf)
   const { kerberos } = await prepareJournalNode(io, { conf, config, runtime })
-  kerberos?.close()
+  await kerberos?.confirmLogin().finally(kerberos.close)
   const blame =
     (key: string) =>
     ({ message, code }: DiskError | NetworkError) => {

@@ -27,9 +27,9 @@ function playLibrary() {
   }
 }
 
-test('a hung KDC is left after 10 s, then sooner, and later gets its full time again', async () => {
+test('a hung KDC is left after 9 s, then sooner, and later gets its full time again', async () => {
   const request = playLibrary()
-  expect(await request({ a: Infinity, b: 10 })).toEqual(['b', 10_010])
+  expect(await request({ a: Infinity, b: 10 })).toEqual(['b', 9_010])
   expect(await request({ a: Infinity, b: 10 })).toEqual(['b', 510])
   vi.advanceTimersByTime(600_000)
   expect(await request({ a: 5_000, b: 10 })).toEqual(['a', 5_000])
@@ -37,7 +37,7 @@ test('a hung KDC is left after 10 s, then sooner, and later gets its full time a
 
 test('if all KDCs are slow, the next request waits as long as Java does', async () => {
   const request = playLibrary()
-  expect(await request({ a: 25_000, b: 25_000 })).toEqual(['nobody', 20_000])
+  expect(await request({ a: 25_000, b: 25_000 })).toEqual(['nobody', 18_000])
   expect(await request({ a: 25_000, b: 25_000 })).toEqual(['a', 25_000])
   expect(await request({ a: Infinity, b: Infinity })).toEqual(['nobody', 60_000])
 })

@@ -8,8 +8,8 @@ import { GssError } from '../gssapi.ts'
 import type { KdcConnection } from './kdc-connections.ts'
 
 const CHECK_EVERY_MS = 500
-/** After this time, earlier releases of the library ask the next KDC too. */
-const USUAL_WAIT_MS = 10_000
+/** Earlier releases move on after 10 s. Being just ahead of them treats all releases alike. */
+const USUAL_WAIT_MS = 9_000
 /** Each ticket begins at the first KDC again, so one that has just hung is left sooner. */
 const SHORT_WAIT_MS = 400
 /** If no other KDC has answered, all may merely be slow. They then get Java's `kdc_timeout`. */

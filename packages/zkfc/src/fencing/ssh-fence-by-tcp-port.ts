@@ -215,14 +215,16 @@ export class SshFenceByTcpPort implements FenceMethod {
   }
 
   /**
-   * Returns the arguments that name the host. While its lookups are slow, ssh gets the known address,
-   * and checks the host key under the name, which has the form `[name]:port` for other ports than 22.
+   * Returns the arguments that name the host. ssh gets the known address while lookups are slow or
+   * fail, and if it would try IPv6 before IPv4, which Hadoop does not. It still checks the host key
+   * under the name, which has the form `[name]:port` for other ports than 22.
    * These options would override ssh's configuration, so `ssh -G` first tells what that says.
    */
   async #destination({ host }: FenceTarget): Promise<readonly string[]> {
-    const ip = preferredIp(await findAddresses(this.#runtime, host, 0))
+    const ips = await findAddresses(this.#runtime, host, 0)
+    const ip = preferredIp(ips)
     const isSlow = this.#runtime.network.slowLookups().some(({ name }) => name === host)
-    if (ip === undefined || !isSlow) return ['--', host]
+    if (ip === undefined || (!isSlow && ip === ips[0])) return ['--', host]
     const options = { timeoutMs: SHOW_CONFIG_TIMEOUT_MS, env: this.#environment() }
     const { stdout } = await this.#runtime.exec.run(
       [...this.#command(false), '-G', '--', host],
@@ -232,6 +234,7 @@ export class SshFenceByTcpPort implements FenceMethod {
       new RegExp(`^${key} (.+)`, 'm').exec(stdout)?.[1]
     const [name, port] = [value('hostname'), value('port')]
     if (name !== host.toLowerCase()) return ['--', host]
+    if (value('addressfamily') === 'inet6' && !ip.includes(':')) return ['--', host]
     const alias = value('hostkeyalias') ?? (port === '22' ? name : `[${name}]:${port}`)
     return ['-o', `HostName=${ip}`, '-o', `HostKeyAlias=${alias}`, '--', host]
   }

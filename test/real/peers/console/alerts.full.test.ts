@@ -1,7 +1,7 @@
 import { chmodSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { execa } from 'execa'
-import { afterEach, beforeEach, expect, test } from 'vitest'
+import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest'
 import { Rig } from '../../e2e/rig.ts'
 import { freePorts, Teardown, until } from '../../../support/child.ts'
 import {
@@ -11,6 +11,7 @@ import {
 } from '../../../support/journal-node-process.ts'
 import { HadoopCluster } from '../../../support/hadoop-cluster.ts'
 import { editOps } from '../../../support/edit-ops.ts'
+import { Kdc } from '../../../support/kdc.ts'
 import { watchFrame } from '../../../support/load/frames.ts'
 import { RawConnection } from '../../../support/load/raw-connection.ts'
 import { BATON, ROOT, temporaryDirectory } from '../../../support/paths.ts'
@@ -204,11 +205,23 @@ test('each Prometheus alert about a coordination server fires when the fault tha
   const others = [1, 2, 3].map(
     id => `server.${id}=127.0.0.1:${peers[2 * id - 2]}:${peers[2 * id - 1]}`,
   )
+  // Its KDC is down too.
+  const environment = { ...process.env }
+  const kdc = await Kdc.start(directory, teardown)
+  onTestFinished(() => void (process.env = environment))
+  const jaas = join(directory, 'jaas.conf')
+  const login = `{ com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true storeKey=true
+    keyTab="${kdc.keytab('zkquorum/localhost')}" principal="zkquorum/localhost"; };`
+  writeFileSync(jaas, `QuorumServer ${login}\nQuorumLearner ${login}\n`)
+  await kdc.stop()
+  lines.push('quorum.auth.enableSasl=true', 'quorum.auth.learnerRequireSasl=true')
+  lines.push(`java.security.auth.login.config=${jaas}`)
   writeFileSync(file, [...lines, ...others].join('\n'))
   writeFileSync(join(directory, 'data/myid'), '1\n')
   const member = start('member')
   await until('it answers', () => prometheus.answers('up{job="baton-server"} == 1'))
   await expectAlert(prometheus, 'BatonCoordinationServerDown')
+  await expectAlert(prometheus, 'BatonTicketsOverdue')
   expect(member.exitCode).toBeUndefined()
 })
 

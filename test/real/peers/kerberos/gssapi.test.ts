@@ -1,7 +1,6 @@
 import { copyFileSync, writeFileSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
-import { createServer } from 'node:net'
-import type { AddressInfo, Socket } from 'node:net'
+import { connect } from 'node:net'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
@@ -15,7 +14,7 @@ import type { SecurityContext } from '@baton/security'
 import { openAccess } from '../../../../packages/cli/src/console/console-access.ts'
 import { PAGE_DIRECTORY } from '../../../../packages/cli/src/shared/about.ts'
 import { Teardown } from '../../../support/child.ts'
-import { clientFile, hasKdc, Kdc, REALM } from '../../../support/kdc.ts'
+import { clientFile, hasKdc, Kdc, REALM, startHungKdc } from '../../../support/kdc.ts'
 import { temporaryDirectory } from '../../../support/paths.ts'
 
 const KERBEROS = Buffer.from('2a864886f712010202', 'hex')
@@ -259,17 +258,35 @@ describe.skipIf(!hasKdc())('GSSAPI', () => {
     close()
   })
 
+  test('every kind of request leaves a hung KDC for the next one, and no other connection is ended', async () => {
+    const { port, sockets, close } = await startHungKdc()
+    teardown.add(close)
+    const usual = await readFile(kdc.configuration, 'utf8')
+    const file = join(directory, 'two.conf')
+    writeFileSync(file, usual.replace('  kdc =', `  kdc = 127.0.0.1:${port}\n$&`))
+    process.env['KRB5_CONFIG'] = file
+    kdc.keytab('late/localhost')
+    const keytab = { keytab: keytabs.alice, principal: `alice@${REALM}` }
+    const renewal = gssapi.renew(keytab, [service])
+    const bystander = connect(port, '127.0.0.1').resume()
+    bystander.write('a request')
+    expect((await renewal).lifeMs).toBeGreaterThan(0)
+    for (const credential of ['ticketCache', keytab]) {
+      const [startedMs, count] = [performance.now(), sockets.size]
+      const token = await gssapi.initiate('late/localhost', credential).step()
+      expect([token.length > 500, sockets.size > count]).toEqual([true, true])
+      // By itself, no release of the library waits less than 10 s.
+      expect(performance.now() - startedMs).toBeLessThan(10_000)
+    }
+    expect(bystander.readyState).toBe('open')
+    bystander.destroy()
+  })
+
   /** Starts a KDC that accepts connections and never answers. `file` is a krb5.conf that names it. */
   async function startSilentKdc() {
-    const sockets = new Set<Socket>()
-    const silent = createServer(socket => void sockets.add(socket.on('error', () => {})))
-    await new Promise<void>(resolve => silent.listen(0, '127.0.0.1', resolve))
+    const { port, sockets, close } = await startHungKdc()
     const file = join(directory, 'silent.conf')
-    writeFileSync(file, clientFile((silent.address() as AddressInfo).port))
-    const close = (): void => {
-      silent.close()
-      for (const socket of sockets) socket.destroy()
-    }
+    writeFileSync(file, clientFile(port))
     return { sockets, file, close }
   }
 })

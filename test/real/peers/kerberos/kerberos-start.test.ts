@@ -1,9 +1,10 @@
 /** Starts a controller and a JournalNode while Kerberos does not work for them. Needs no Java. */
+import { copyFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { freePorts, run, Teardown, until } from '../../../support/child.ts'
 import type { Child } from '../../../support/child.ts'
-import { hasKdc, REALM } from '../../../support/kdc.ts'
+import { clientFile, hasKdc, REALM } from '../../../support/kdc.ts'
 import type { Kdc } from '../../../support/kdc.ts'
 import { startRealm } from '../../../support/kerberos-cluster.ts'
 import type { Realm } from '../../../support/kerberos-cluster.ts'
@@ -102,6 +103,26 @@ describe.skipIf(!hasKdc())('a start with Kerberos', () => {
       expect(ended.stderr).toMatch(/nn\/localhost@OTHER\.TEST/)
     },
   )
+
+  test('a JournalNode exits with code 1 if the KDC rejects its keytab', async () => {
+    const outdated = join(directory, 'outdated.keytab')
+    copyFileSync(kdc.keytab('old/localhost'), outdated)
+    kdc.keytab('old/localhost')
+    const { exitCode, stderr } = await run([
+      ...[...BATON, '--conf', directory, '-D', `dfs.journalnode.keytab.file=${outdated}`],
+      ...['-D', 'dfs.journalnode.kerberos.principal=old/localhost', 'journalnode'],
+    ])
+    expect([exitCode, stderr]).toEqual([1, expect.stringContaining(`with ${outdated}`)])
+  })
+
+  test('a JournalNode starts although it finds no address of a KDC', async () => {
+    const file = join(directory, 'no-address.conf')
+    writeFileSync(file, clientFile(0).replace(/ kdc = .*/, ''))
+    const node = start('journalnode', { KRB5_CONFIG: file })
+    await until('it lets in', async () => LET_IN.test(await ask(ports.journalnode)), { watch: [node] })
+    expect(node.log).toContain('check krb5.conf and the name servers')
+    await node.stop()
+  })
 
   test('a JournalNode with a skewed clock refuses every login, and logs why', async () => {
     const { stdout } = await run(['faketime', '-f', '+30m', 'printenv', 'LD_PRELOAD'])
