@@ -47,6 +47,7 @@ const NAMED = `export HDFS_NAMENODE_OPTS="-Xmx1g \\\r\n ${FLAG}"\r\n`
 
 test.each([
   ['only the NameNode has the advised file', [], TWO, NAMED],
+  ['the named file is missing', ['krb5-file-unreadable'], TWO, `HADOOP_OPTS=${FLAG}.gone`],
   ['the flag is a comment', ['kdc-timeout'], TWO, `# HDFS_NAMENODE_OPTS=${FLAG}`],
   ['another daemon has the flag', ['kdc-timeout'], TWO, `HDFS_SECONDARYNAMENODE_OPTS=${FLAG}`],
   ["the host's file repeats the KDCs", ['kdc-repeated'], ADVISED, ''],

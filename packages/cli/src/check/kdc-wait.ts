@@ -4,6 +4,7 @@
  * failover. Java reads these limits from krb5.conf (`sun.security.krb5.KdcComm`). MIT Kerberos
  * ignores them and tries each repeated KDC, so the advice is for a file of the NameNode's own.
  */
+import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isKerberosOn, type Configuration } from '@baton/hadoop'
 import type { Rule, Site } from '@baton/diagnosis/check'
@@ -38,14 +39,26 @@ interface KdcFiles {
   readonly ofHost?: KdcWait | undefined
   /** The same as `ofHost`, unless the NameNode has a file of its own. */
   readonly ofNameNode?: KdcWait | undefined
+  /** The NameNode's own file, if it is missing or only root can read it. */
+  readonly unreadable?: string
 }
 
 const OWN_FILE = '/etc/krb5-namenode.conf'
-const COPY = `copy the file to ${OWN_FILE}, and add -Djava.security.krb5.conf=${OWN_FILE} to HDFS_NAMENODE_OPTS in hadoop-env.sh`
+const COPY = `copy the file to ${OWN_FILE} with mode 644 on each NameNode's host, and add -Djava.security.krb5.conf=${OWN_FILE} to HDFS_NAMENODE_OPTS in hadoop-env.sh`
 const SHORTEN = `set kdc_timeout = ${TOLERABLE_MS} and max_retries = 1 in [libdefaults], or in the realm's entry if it has these keys. Also repeat the realm's list of kdc lines until it stands there ${ROUND_COUNT} times, because a NameNode exits if no KDC answers in time while it becomes active`
 const RESTART = 'Then restart the NameNodes one at a time'
 
 export const KDC_RULES: readonly Rule<KdcFiles>[] = [
+  {
+    name: 'krb5-file-unreadable',
+    severity: 'error',
+    find: ({ unreadable }) => {
+      if (unreadable === undefined) return []
+      const why = 'the NameNode needs this file to start, but it is missing or only root can read it'
+      const remedy = 'put the file on this host with mode 644, or remove that flag of the NameNode'
+      return [{ key: 'java.security.krb5.conf', files: [unreadable], why, remedy }]
+    },
+  },
   {
     name: 'kdc-timeout',
     severity: 'warning',
@@ -101,8 +114,13 @@ export async function readKdcFiles(
   const ofHost = await readKdcWait(conf, io.env['KRB5_CONFIG']?.split(':')[0] ?? '/etc/krb5.conf')
   if (!(await mayRunNameNode(io, conf))) return { ofHost }
   const file = await findNameNodeKrb5File(directory)
-  const isShared = file === undefined || file === ofHost?.file
-  return { ofHost, ofNameNode: isShared ? ofHost : await readKdcWait(conf, file) }
+  if (file === undefined || file === ofHost?.file) return { ofHost, ofNameNode: ofHost }
+  const isUnreadable = await stat(file).then(
+    ({ uid, gid, mode }) => uid === 0 && (mode & (gid === 0 ? 0o004 : 0o044)) === 0,
+    ({ code }: NodeJS.ErrnoException) => code === 'ENOENT',
+  )
+  if (isUnreadable) return { ofHost, unreadable: file }
+  return { ofHost, ofNameNode: await readKdcWait(conf, file) }
 }
 
 async function readKdcWait(conf: Configuration, file: string): Promise<KdcWait | undefined> {

@@ -16,7 +16,9 @@ export async function findNameNodeKrb5File(directory: string): Promise<string | 
   if (named !== undefined && !named.includes('$')) return named
   for (const pid of (await list('/proc')).filter(name => /^\d+$/.test(name))) {
     const words = (await read(`/proc/${pid}/cmdline`)).split('\0')
-    if (words.includes('-Dproc_namenode')) return lastFile(words)
+    const file = words.includes('-Dproc_namenode') ? lastFile(words) : undefined
+    // A process in another container has files that cannot be seen from here.
+    if (file !== undefined && (await read(file)) !== '') return file
   }
   return undefined
 }

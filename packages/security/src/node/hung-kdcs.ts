@@ -45,6 +45,8 @@ export class HungKdcs {
   }
 
   #check(startedMs: number): void {
+    // The search takes time in a server with many clients.
+    if (this.#hungAtMs.size === 0 && performance.now() - startedMs < USUAL_WAIT_MS) return
     const connections = this.#findConnections()
     const nowMs = performance.now()
     const fullMs = nowMs < this.#patientUntilMs ? LONG_WAIT_MS : USUAL_WAIT_MS

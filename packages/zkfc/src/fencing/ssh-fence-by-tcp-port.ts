@@ -223,8 +223,10 @@ export class SshFenceByTcpPort implements FenceMethod {
   async #destination({ host }: FenceTarget): Promise<readonly string[]> {
     const ips = await findAddresses(this.#runtime, host, 0)
     const ip = preferredIp(ips)
-    const isSlow = this.#runtime.network.slowLookups().some(({ name }) => name === host)
-    if (ip === undefined || (!isSlow && ip === ips[0])) return ['--', host]
+    const slow = this.#runtime.network.slowLookups().find(({ name }) => name === host)
+    // The address of a name that no longer exists may belong to another machine by now.
+    if (slow?.isWithdrawn === true) return ['--', host]
+    if (ip === undefined || (slow === undefined && ip === ips[0])) return ['--', host]
     const options = { timeoutMs: SHOW_CONFIG_TIMEOUT_MS, env: this.#environment() }
     const { stdout } = await this.#runtime.exec.run(
       [...this.#command(false), '-G', '--', host],

@@ -31,6 +31,11 @@ test.skipIf(!hasKdc())(
         'baton.zkfc.state-dir': path,
         'baton.zkfc.http-address': `127.0.0.1:${metrics}`,
         'dfs.namenode.rpc-address.mycluster.nn1': `127.0.0.1:${rpc}`,
+        'dfs.namenode.rpc-address.mycluster.nn2': `127.0.0.2:${rpc}`,
+        'dfs.namenode.http-address.mycluster.nn1': `127.0.0.1:${rpc}`,
+        'dfs.namenode.http-address.mycluster.nn2': `127.0.0.2:${rpc}`,
+        'dfs.namenode.shared.edits.dir': `qjournal://127.0.0.1:${journal}/mycluster`,
+        'dfs.ha.zkfc.port.mycluster.nn2': String(rpc),
         'dfs.ha.zkfc.port.mycluster.nn1': String(zkfc),
         'dfs.journalnode.edits.dir': join(path, 'edits'),
         'dfs.journalnode.rpc-address': `127.0.0.1:${journal}`,
@@ -90,7 +95,7 @@ test.skipIf(!hasKdc())(
       return [await gauge(`${metrics}/metrics`), await gauge(`${web}/prom?user.name=nn`), ...found.map(({ about }) => about)]
     }
     const patience = { timeout: 90_000, interval: 3_000 }
-    await expect.poll(report, patience).toEqual(['1', '1', expect.stringContaining('nn1'), `127.0.0.1:${client}`])
+    await expect.poll(report, patience).toEqual(['1', '1', expect.stringContaining('nn1'), `127.0.0.1:${journal}`, `127.0.0.1:${client}`])
     for (const { log } of daemons) expect(log).toContain('no new Kerberos tickets')
     writeFileSync(env.KRB5_CONFIG, readFileSync(kdc.configuration))
     hung.close()
