@@ -55,6 +55,8 @@ const KDC_UNRESOLVED: ReadonlySet<number> = new Set([
 ])
 /** The GSSAPI minor status code for a wrong key (KRB5KDC_ERR_PREAUTH_FAILED). */
 const PREAUTH_FAILED = -1_765_328_360 >>> 0
+/** The text for a Kerberos status of 0, with the system's libcom_err and with MIT's own. */
+const NO_DETAIL: ReadonlySet<string> = new Set(['Success', 'Unknown code 0'])
 const GSSAPI_STATUS = 1
 const MECHANISM_STATUS = 2
 
@@ -155,7 +157,7 @@ export class Calls {
     // means that the peer tried to use another mechanism.
     if ((major & ROUTINE_ERROR_MASK) === NO_CREDENTIAL && minor === 0) return OTHER_MECHANISM
     const said = this.#display(minor, MECHANISM_STATUS)
-    return said === 'Success' ? this.#display(major, GSSAPI_STATUS) : said
+    return NO_DETAIL.has(said) ? this.#display(major, GSSAPI_STATUS) : said
   }
 
   #display(code: number, kind: number): string {
