@@ -4,7 +4,11 @@ import { Calls } from './libgssapi-calls.ts'
 
 const FAILURE = 0x000d_0000
 const KDC_UNREACHABLE = -1_765_328_228 >>> 0
-const native = { display_status: () => 0, release_buffer: () => 0, hungKdcs: { watch: run => run() } }
+const native = {
+  display_status: () => 0,
+  release_buffer: () => 0,
+  hungKdcs: { watch: run => run() },
+}
 
 test('a KDC whose name gets no answer from a name server counts as silent', () => {
   const failWithEagain = minor => minor.fill(11) && FAILURE

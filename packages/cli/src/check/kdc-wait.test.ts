@@ -54,7 +54,10 @@ test.each([
   ["the NameNode's copy is outdated", ['kdc-missing'], `${TWO}\n kdc = c`, NAMED],
 ])('if %s, baton check finds %j', async (_case, rules, ofHost, script) => {
   for (const [name, realm] of Object.entries({ 'host.conf': ofHost, 'own.conf': ADVISED })) {
-    writeFileSync(join(root, name), `[libdefaults]\ndefault_realm = R\n[realms]\nR = {\n${realm}\n}`)
+    writeFileSync(
+      join(root, name),
+      `[libdefaults]\ndefault_realm = R\n[realms]\nR = {\n${realm}\n}`,
+    )
   }
   expect((await check(join(root, 'host.conf'), script)).map(({ rule }) => rule)).toEqual(rules)
 })

@@ -54,7 +54,8 @@ export const KDC_RULES: readonly Rule<KdcFiles>[] = [
     severity: 'error',
     find: ({ unreadable }) => {
       if (unreadable === undefined) return []
-      const why = 'the NameNode needs this file to start, but it is missing or only root can read it'
+      const why =
+        'the NameNode needs this file to start, but it is missing or only root can read it'
       const remedy = 'put the file on this host with mode 644, or remove that flag of the NameNode'
       return [{ key: 'java.security.krb5.conf', files: [unreadable], why, remedy }]
     },
@@ -68,7 +69,9 @@ export const KDC_RULES: readonly Rule<KdcFiles>[] = [
       const why = describeRisk(ofNameNode)
       const where = ofNameNode === ofHost ? `${COPY}. In the copy, ` : ''
       const remedy = `if the realm has several KDCs, ${where}${SHORTEN}. ${RESTART}`
-      return why === undefined ? [] : [{ key: 'kdc_timeout', files: [ofNameNode.file], why, remedy }]
+      return why === undefined
+        ? []
+        : [{ key: 'kdc_timeout', files: [ofNameNode.file], why, remedy }]
     },
   },
   {

@@ -97,8 +97,8 @@ export async function openKerberosService(
 
 function blameKeytab({ conf, keys }: KerberosServiceOptions, error: unknown): never {
   if (!(error instanceof GssError)) throw error
-    const { message: text } = error
-    throw new ConfigurationError([{ ...conf.explain(keys.keytab, text), text, why: text }])
+  const { message: text } = error
+  throw new ConfigurationError([{ ...conf.explain(keys.keytab, text), text, why: text }])
 }
 
 function required(conf: Configuration, key: string, what: string): string {

@@ -78,14 +78,17 @@ test.each([
 test.each([
   ['any', true],
   ['inet6', false],
-])('with AddressFamily %s, ssh gets the IPv4 address of a host with both: %s', async (family, isIpv4) => {
-  const stdout = `hostname host1\nport 22\naddressfamily ${family}`
-  const exec = new FakeExec(({ command }) => (command.includes('-G') ? { stdout } : FENCED))
-  const network = { ...closed, resolve: async () => ['2001:db8::1', '192.0.2.1'] }
-  const conf = configuration({ 'dfs.ha.fencing.methods': 'sshfence(hdfs)' })
-  await NodeFencer.create(conf, fencingRuntime(exec, [], network)).fence(NN1, { signal: never() })
-  expect(exec.runs[1].command.includes('HostName=192.0.2.1')).toBe(isIpv4)
-})
+])(
+  'with AddressFamily %s, ssh gets the IPv4 address of a host with both: %s',
+  async (family, isIpv4) => {
+    const stdout = `hostname host1\nport 22\naddressfamily ${family}`
+    const exec = new FakeExec(({ command }) => (command.includes('-G') ? { stdout } : FENCED))
+    const network = { ...closed, resolve: async () => ['2001:db8::1', '192.0.2.1'] }
+    const conf = configuration({ 'dfs.ha.fencing.methods': 'sshfence(hdfs)' })
+    await NodeFencer.create(conf, fencingRuntime(exec, [], network)).fence(NN1, { signal: never() })
+    expect(exec.runs[1].command.includes('HostName=192.0.2.1')).toBe(isIpv4)
+  },
+)
 
 test.each([
   ['sshfence(hdfs)', '-l hdfs'],

@@ -18,6 +18,8 @@ test.skipIf(!hasKdc())(
     const { path, remove } = temporaryDirectory('hung-kdc')
     teardown.add(remove)
     const { kdc, keytabs, jaas } = await startRealm(teardown)
+    // Baton also reads the JVM's flags, which name the working KDC and the JAAS file.
+    delete process.env['JAVA_TOOL_OPTIONS']
     const hung = await startHungKdc()
     teardown.add(hung.close)
     const place = { directory: join(path, 'zookeeper'), teardown }
@@ -69,7 +71,8 @@ test.skipIf(!hasKdc())(
         start(`journalnode${round}`, [...baton, 'journalnode']),
         start(`server${round}`, [...BATON, 'server', join(path, 'zoo.cfg')]),
       ]
-      for (const port of ports) await until('it listens', () => canConnect('127.0.0.1', port), { watch })
+      for (const port of ports)
+        await until('it listens', () => canConnect('127.0.0.1', port), { watch })
       return watch
     }
 
@@ -83,19 +86,34 @@ test.skipIf(!hasKdc())(
     const daemons = await startAll(2, [zkfc, metrics, journal, web, client])
     const library = join(process.env['LD_LIBRARY_PATH'] ?? '', 'libkrb5.so.3')
     const expected = existsSync(library) ? realpathSync(library) : 'libkrb5.so.3'
-    for (const { pid } of daemons) expect(readFileSync(`/proc/${pid}/maps`, 'utf8')).toContain(expected)
+    for (const { pid } of daemons)
+      expect(readFileSync(`/proc/${pid}/maps`, 'utf8')).toContain(expected)
 
     const gauge = async url =>
-      /^\w+_tickets_overdue\S* (\d)$/m.exec(await (await fetch(`http://127.0.0.1:${url}`)).text())?.[1]
+      /^\w+_tickets_overdue\S* (\d)$/m.exec(
+        await (await fetch(`http://127.0.0.1:${url}`)).text(),
+      )?.[1]
     const report = async () => {
       const servers = `ha.zookeeper.quorum=${connectString},127.0.0.1:${client}`
       const { stdout } = await run([...baton, '-D', servers, 'status', '--json'])
       const [{ findings }] = JSON.parse(stdout).nameservices
       const found = findings.filter(({ rule }) => rule === 'tickets-overdue')
-      return [await gauge(`${metrics}/metrics`), await gauge(`${web}/prom?user.name=nn`), ...found.map(({ about }) => about)]
+      return [
+        await gauge(`${metrics}/metrics`),
+        await gauge(`${web}/prom?user.name=nn`),
+        ...found.map(({ about }) => about),
+      ]
     }
     const patience = { timeout: 90_000, interval: 3_000 }
-    await expect.poll(report, patience).toEqual(['1', '1', expect.stringContaining('nn1'), `127.0.0.1:${journal}`, `127.0.0.1:${client}`])
+    await expect
+      .poll(report, patience)
+      .toEqual([
+        '1',
+        '1',
+        expect.stringContaining('nn1'),
+        `127.0.0.1:${journal}`,
+        `127.0.0.1:${client}`,
+      ])
     for (const { log } of daemons) expect(log).toContain('no new Kerberos tickets')
     writeFileSync(env.KRB5_CONFIG, readFileSync(kdc.configuration))
     hung.close()

@@ -119,7 +119,9 @@ describe.skipIf(!hasKdc())('a start with Kerberos', () => {
     const file = join(directory, 'no-address.conf')
     writeFileSync(file, clientFile(0).replace(/ kdc = .*/, ''))
     const node = start('journalnode', { KRB5_CONFIG: file })
-    await until('it lets in', async () => LET_IN.test(await ask(ports.journalnode)), { watch: [node] })
+    await until('it lets in', async () => LET_IN.test(await ask(ports.journalnode)), {
+      watch: [node],
+    })
     expect(node.log).toContain('check krb5.conf and the name servers')
     await node.stop()
   })

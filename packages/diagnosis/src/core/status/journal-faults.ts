@@ -133,7 +133,16 @@ export function judgeJournalNodes(
       },
       answer: {
         kind: 'answered',
-        value: { lastTxid, epoch, reportsLeaseProbes, isBehind, faults, unchecked, ...web, ...tickets },
+        value: {
+          lastTxid,
+          epoch,
+          reportsLeaseProbes,
+          isBehind,
+          faults,
+          unchecked,
+          ...web,
+          ...tickets,
+        },
       },
     }
   })

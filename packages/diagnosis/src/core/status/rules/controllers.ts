@@ -71,7 +71,9 @@ export const CONTROLLER_RULES: readonly Rule[] = [
     find: view =>
       view.nameNodes.flatMap(({ id, host, controller }) =>
         listProblems(controller)
-          .filter(({ kind }) => !isWebRefusal(kind) && !isLeaseFault(kind) && kind !== 'ticketsOverdue')
+          .filter(
+            ({ kind }) => !isWebRefusal(kind) && !isLeaseFault(kind) && kind !== 'ticketsOverdue',
+          )
           .map(({ kind, text }) => ({
             about: controllerName(id),
             why: text,
