@@ -100,7 +100,13 @@ export interface ControllerReport {
  * means that a NameNode does not let the controller read `/jmx`.
  */
 export interface ControllerProblem {
-  readonly kind: 'needsRestart' | WebRefusal | LeaseFault | 'notificationLost' | 'ticketsOverdue' | 'other'
+  readonly kind:
+    | 'needsRestart'
+    | WebRefusal
+    | LeaseFault
+    | 'notificationLost'
+    | 'ticketsOverdue'
+    | 'other'
   readonly text: string
 }
 
