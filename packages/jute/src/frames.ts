@@ -14,10 +14,19 @@ const LENGTH_BYTES = 4
  */
 export class FrameDecoder extends StreamDecoder<Buffer> {
   readonly frameBytesMax: number
+  #isPutBack = false
 
   constructor(frameBytesMax: number = FRAME_BYTES_MAX) {
     super()
     this.frameBytesMax = frameBytesMax
+  }
+
+  /**
+   * Makes the next `push` deliver the current frame again. Only the callback of `push` may call
+   * this, and it must then return false.
+   */
+  putBack(): void {
+    this.#isPutBack = true
   }
 
   /** Counts the complete frames in the buffered bytes. Counting stops at a negative length. */
@@ -33,6 +42,7 @@ export class FrameDecoder extends StreamDecoder<Buffer> {
   }
 
   protected cut(all: Buffer, onFrame: (payload: Buffer) => boolean | void): number {
+    this.#isPutBack = false
     let at = 0
     while (all.length - at >= LENGTH_BYTES) {
       const length = all.readInt32BE(at)
@@ -45,7 +55,9 @@ export class FrameDecoder extends StreamDecoder<Buffer> {
         return at
       }
       at = begin + length
-      if (onFrame(all.subarray(begin, at)) === false) return at
+      if (onFrame(all.subarray(begin, at)) === false) {
+        return this.#isPutBack ? begin - LENGTH_BYTES : at
+      }
     }
     return at
   }

@@ -1,6 +1,7 @@
 import { highHalf, lowHalf } from './long64.ts'
 
 const INITIAL_BYTES = 256
+const SPARE_BYTES = 128
 
 /** Writes jute's big-endian primitives into a buffer that grows by doubling. */
 export class Writer {
@@ -16,7 +17,8 @@ export class Writer {
     const at = this.offset
     const needed = at + length
     if (needed > this.buffer.length) {
-      const larger = Buffer.allocUnsafe(Math.max(needed, this.buffer.length * 2))
+      // The spare bytes keep the small fields after a large one from causing another copy.
+      const larger = Buffer.allocUnsafe(Math.max(needed + SPARE_BYTES, this.buffer.length * 2))
       this.buffer.copy(larger, 0, 0, at)
       this.buffer = larger
     }

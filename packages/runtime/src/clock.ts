@@ -21,4 +21,9 @@ export interface Clock {
    * Callers use this to combine the work for many events into one write or one sync.
    */
   afterTurn(run: () => void): void
+  /**
+   * The time that each `TimeShare` gets in a turn, if it is not the default. Simulated code takes
+   * no time, so a simulation sets this to 0 to imitate a busy process, in which every job waits.
+   */
+  readonly shareMs?: number
 }

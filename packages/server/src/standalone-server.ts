@@ -7,6 +7,7 @@
  * answering unsynced writes, and `whenEnded` reports the error. If the disk is only full, the
  * server waits for space.
  */
+import { TimeShare } from '@baton/runtime'
 import { CommittedLog } from './core/zab/committed-log.ts'
 import { ServedMembershipsFile } from './storage/quorum-state/served-memberships-file.ts'
 import { ServerDriver } from './server-driver.ts'
@@ -36,24 +37,29 @@ async function serve(
   opened: ServerStore,
   openingMs: number,
 ): Promise<RunningServer> {
-  const { logger } = options.runtime
+  const { clock, logger } = options.runtime
   const { dataDir, dataLogDir } = options.config
   const { recovered } = opened
+  const endTurn = (): void => {
+    serving.endTurn()
+    keeper.onTurnEnd()
+  }
+  const commits = new TimeShare(clock, endTurn)
   const driver: ServerDriver = new ServerDriver(options, recovered, {
     // A standalone server has no learners to synchronize, so it needs no cache of recent txns.
     recent: new CommittedLog(1),
     diskWatch: opened.diskWatch,
     onTurnEnd: () => log.kick(),
     onSynced: zxid => {
-      for (const entry of log.deliverUpTo(zxid)) proposer.deliver(entry)
-      serving.endTurn()
-      keeper.onTurnEnd()
+      for (const entry of log.deliverUpTo(zxid)) commits.run(() => proposer.deliver(entry))
+      endTurn()
     },
     logFailure: error => logger.error({ error: error.message, dataLogDir }, LOG_FAILED),
     shutDown: async error => {
       serving.stopServing()
       opened.fullDisk.giveUp()
       if (error === undefined) await log.settle()
+      commits.catchUp()
       await serving.stop('the server stops')
       await keeper.stop()
       await opened.close()

@@ -9,6 +9,7 @@ import { isIP, type Socket } from 'node:net'
 import { checkServerIdentity, connect, createSecureContext, createServer } from 'node:tls'
 import { DEFAULT_CIPHERS, rootCertificates } from 'node:tls'
 import type { PeerCertificate, SecureContext, Server, TLSSocket } from 'node:tls'
+import { Fifo } from '../fifo.ts'
 import type { TlsOptions, TlsSource } from '../tls.ts'
 
 const HANDSHAKE_MS = 10_000
@@ -83,9 +84,15 @@ export interface TlsAcceptorHost {
   readonly onRefused: (remote: string, why: string) => void
 }
 
-/** Performs the server side of the TLS handshake on accepted sockets. */
+/**
+ * Performs the server side of the TLS handshake on accepted sockets. Node computes a handshake on
+ * the event loop as soon as the client's first message arrives, and thousands of them at once would
+ * silence the process. So that message is read here, and each turn begins only one handshake.
+ */
 export class TlsAcceptor {
   readonly #host: TlsAcceptorHost
+  /** The sockets whose first message waits for its turn. */
+  readonly #waiting = new Fifo<Socket>()
   #server: { readonly of: TlsOptions; readonly server: Server } | undefined
 
   constructor(host: TlsAcceptorHost) {
@@ -94,20 +101,35 @@ export class TlsAcceptor {
 
   accept(socket: Socket): void {
     socket.on('error', () => {}) // The owner of the connection sees an error as a close event.
-    const options = this.#host.tls()
-    if (!this.#host.acceptsPlain) return this.#secure(socket, options)
-    const timer = setTimeout(() => socket.destroy(), HANDSHAKE_MS)
-    socket.once('close', () => clearTimeout(timer))
-    socket.once('end', () => socket.destroy())
+    const { acceptsPlain } = this.#host
+    const remote = socket.remoteAddress ?? ''
+    let code = 'ECONNRESET'
+    const timer = setTimeout(() => {
+      code = 'ERR_TLS_HANDSHAKE_TIMEOUT'
+      socket.destroy()
+    }, HANDSHAKE_MS)
+    const onEnd = (): void => void socket.destroy()
+    const onClose = (): void => {
+      clearTimeout(timer)
+      if (!acceptsPlain) this.#host.onRefused(remote, tlsFault({ code }))
+    }
+    socket.once('end', onEnd).once('close', onClose)
     socket.once('data', (bytes: Buffer) => {
       clearTimeout(timer)
-      socket.removeAllListeners('end')
+      socket.off('end', onEnd).off('close', onClose)
       socket.pause()
       socket.unshift(bytes)
-      if (bytes[0] === TLS_HANDSHAKE) this.#secure(socket, options)
-      else this.#host.onAccepted(socket)
+      if (acceptsPlain && bytes[0] !== TLS_HANDSHAKE) return this.#host.onAccepted(socket)
+      this.#waiting.push(socket)
+      if (this.#waiting.length === 1) setImmediate(() => this.#secureNext())
     })
     socket.resume()
+  }
+
+  #secureNext(): void {
+    const socket = this.#waiting.shift()
+    if (this.#waiting.length > 0) setImmediate(() => this.#secureNext())
+    if (socket?.destroyed === false) this.#secure(socket, this.#host.tls())
   }
 
   #secure(socket: Socket, options: TlsOptions): void {

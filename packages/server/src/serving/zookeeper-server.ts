@@ -6,6 +6,9 @@
  * writes. Committed txns arrive through `deliver`, with or without a role. `ServerDriver` owns this
  * object. All calls are synchronous, and their output is sent by `endTurn`.
  *
+ * No load may keep the server from its quorum. So three kinds of work each have a `TimeShare`: the
+ * clients' requests, output to many connections, and the committed txns, which fire the watches.
+ *
  * The server gives its clients these guarantees:
  * - It replies to a write only after the txn is synced and applied. A failed write is a txn too.
  * - It replies to a read only after all earlier writes of the same session.
@@ -24,7 +27,7 @@
  */
 import { OpCode } from '@baton/jute'
 import type { TxnHeader } from '@baton/jute'
-import { RepeatedWarnings, type Address } from '@baton/runtime'
+import { RepeatedWarnings, TimeShare, type Address } from '@baton/runtime'
 import type { ServerOptions } from '../config/server-options.ts'
 import type { SaslAcceptor } from '../clients/sasl/sasl-acceptor.ts'
 import type { ServerNetworks } from '../network/networks.ts'
@@ -48,9 +51,10 @@ import { ServerCnxnFactory } from '../clients/connections/server-cnxn-factory.ts
 import type { ServerCnxn } from '../clients/connections/server-cnxn.ts'
 import { Proposer, type ProposerOptions } from '../core/requests/proposer.ts'
 import { LearnerProposer, type LearnerProposerOptions } from '../core/requests/learner-proposer.ts'
+import { isLargeRead, LARGE_BYTES } from '../core/requests/large-reads.ts'
 import { operationOf } from '../core/requests/operations.ts'
 import { PrepRequestProcessor } from '../core/requests/prep-request-processor.ts'
-import { RequestPipeline, type TurnTime } from '../core/requests/request-pipeline.ts'
+import { RequestPipeline, type Obstacle, type TurnTime } from '../core/requests/request-pipeline.ts'
 import type { Request } from '../core/requests/request.ts'
 import { isOrdering, type Deliveries, type ServingRole } from '../core/requests/serving-role.ts'
 import { SaslLogins } from '../clients/sasl/sasl-logins.ts'
@@ -112,6 +116,7 @@ export interface ZooKeeperServerOptions extends OpenedOptions {
 
 /** The offset of the session id in a connect request, after the version, zxid and timeout. */
 const SESSION_ID_OFFSET = 16
+const REQUEST_BYTES_MIN = 8
 
 export class ZooKeeperServer implements Deliveries {
   readonly metrics: ServerMetrics
@@ -128,6 +133,7 @@ export class ZooKeeperServer implements Deliveries {
   readonly #warnings: RepeatedWarnings
   readonly #quotaWarnings: QuotaWarnings
   readonly #connectionThrottle: ConnectionThrottle
+  readonly #requestTime: TimeShare
   readonly #gate: SessionGate
   readonly #pipeline: RequestPipeline
   readonly #factory: ServerCnxnFactory
@@ -164,6 +170,7 @@ export class ZooKeeperServer implements Deliveries {
     this.#quotaWarnings = new QuotaWarnings(options.runtime.clock, options.runtime.logger)
     this.sessions = new SessionTracker(expiryStepMs(config.tickTimeMs))
     this.sessions.stopExpiring()
+    this.#requestTime = new TimeShare(clock, () => this.#flush())
     this.#pipeline = this.#makePipeline(tree)
     this.#gate = this.#makeGate()
     this.#factory = this.#makeFactory()
@@ -176,7 +183,10 @@ export class ZooKeeperServer implements Deliveries {
       logger: options.runtime.logger,
       warnings: this.#warnings,
       onFailed: () => void this.metrics.authFailedCount++,
-      onAnswered: () => this.endTurn(),
+      onAnswered: cnxn => {
+        cnxn.resume()
+        this.#flush()
+      },
     })
     this.setSessions(sessions)
   }
@@ -463,6 +473,7 @@ export class ZooKeeperServer implements Deliveries {
       warnings: this.#warnings,
       host: {
         clock,
+        requestTime: this.#requestTime,
         metrics: this.metrics,
         frameBytesMax: config.frameBytesMax,
         outputQueueBytesMax: config.outputQueueBytesMax,
@@ -475,6 +486,7 @@ export class ZooKeeperServer implements Deliveries {
           answerFourLetterWord(word, config.fourLetterWords, () => this.words(), argument),
         lastZxid: () => this.tree.lastProcessedZxid,
         mustWait: cnxn => this.#mustWait(cnxn),
+        obstacleTo: (cnxn, payload) => this.#obstacleTo(cnxn, payload),
         onHeld: cnxn => this.#onHeld(cnxn),
         onClosed: cnxn => this.#onClosed(cnxn),
         onTurnEnd: () => this.#flush(),
@@ -557,11 +569,12 @@ export class ZooKeeperServer implements Deliveries {
 
   #onRequest(cnxn: ServerCnxn, payload: Buffer): void {
     if (this.#stopped || this.role === undefined) return
-    if (payload.length < 8)
+    if (payload.length < REQUEST_BYTES_MIN)
       return cnxn.reject('the client sent a frame that is too short for a request')
     this.metrics.packetsReceivedCount++
     this.metrics.bytesReceivedCount += payload.length
     const type = payload.readInt32BE(4)
+    if (cnxn.isClientGone && operationOf(type)?.kind === 'read') return
     if (type === OpCode.auth) {
       if (!answerAuth(cnxn, payload, this.#config)) this.metrics.authFailedCount++
       return
@@ -587,6 +600,13 @@ export class ZooKeeperServer implements Deliveries {
     return this.#pipeline.isFull(queue, this.#options.unsyncedBytes())
   }
 
+  #obstacleTo(cnxn: ServerCnxn, payload: Buffer): Obstacle | undefined {
+    if (payload.length < REQUEST_BYTES_MIN || cnxn.isClientGone) return undefined
+    const { isCongested } = this.#factory.unread
+    if (isCongested() && (cnxn.queuedBytes > LARGE_BYTES || isLargeRead(this.tree, payload))) return isCongested
+    return this.#pipeline.obstacleTo(cnxn, payload)
+  }
+
   /** Sends the buffered output, and tells `ServerDriver` to process the submitted requests. */
   #flush(): void {
     this.#turn = undefined
@@ -595,7 +615,8 @@ export class ZooKeeperServer implements Deliveries {
   }
 
   #onClosed(cnxn: ServerCnxn): void {
-    this.tree.removeWatcher(cnxn)
+    // Clients with millions of watches can disconnect together. A closed connection ignores events.
+    this.#requestTime.run(() => this.tree.removeWatcher(cnxn))
     this.#gate.onClosed(cnxn)
     this.#logins.onClosed(cnxn)
     this.#held?.onClosed(cnxn)

@@ -2,6 +2,9 @@
  * The driver of a follower or an observer (the I/O half of ZooKeeper 3.9 `Learner`). It connects to
  * the leader, passes the leader's packets to the core, and carries out the effects in order. It
  * reads no packets while the history is being replaced, so nothing is appended to the old history.
+ *
+ * A txn can fire thousands of watches, so commits get a limited time in each turn. The leader's
+ * answers for clients stay in order with them, while proposals and pings are answered at once.
  */
 import {
   decodeIfValid,
@@ -14,7 +17,7 @@ import {
   Revalidated,
   TouchedSessions,
 } from '@baton/jute'
-import { assert, CoreRunner, formatAddress, NetworkError, unreachable } from '@baton/runtime'
+import { assert, CoreRunner, formatAddress, NetworkError, TimeShare, unreachable } from '@baton/runtime'
 import type { Address, Cancel, Connection } from '@baton/runtime'
 import { HostWatch } from './host-watch.ts'
 import { LearnerCnxn } from './learner-cnxn.ts'
@@ -43,6 +46,8 @@ import { RoleDisk } from './role-disk.ts'
 import { SnapshotReceiver } from './snapshot-receiver.ts'
 
 const QUEUED_BYTES_MAX = 64 * 1024 * 1024
+/** If more commits wait, they are applied at once. That slows the leader down, and bounds memory. */
+const WAITING_COMMITS_MAX = 20_000
 const WARN_OF_CONNECT_MS = 1_500
 const CONNECT_TIMEOUT_MS_MAX = 5_000
 /** The packets with which a leader continues this server's history, instead of replacing it. */
@@ -83,6 +88,7 @@ export class Following implements PeerRole {
   readonly #connecting = new AbortController()
   readonly #begunMs: number
   readonly #deadlineMs: number
+  readonly #commits: TimeShare
   readonly #disk: RoleDisk
   readonly #watch: HostWatch
   /** The leader's quorum configuration, from NEWLEADER. */
@@ -139,6 +145,7 @@ export class Following implements PeerRole {
       leaderMembership: leader.list,
     }
     this.#core = Follower.begin(options, begin.history, nowMs)
+    this.#commits = new TimeShare(runtime.clock, context.endTurn)
     this.#run = new CoreRunner({
       core: this.#core,
       clock: runtime.clock,
@@ -208,6 +215,7 @@ export class Following implements PeerRole {
 
   async close(reason: string): Promise<void> {
     this.#run.close()
+    this.#commits.clear()
     this.#watch.stop()
     this.#cancelRetry()
     this.#connecting.abort()
@@ -293,25 +301,21 @@ export class Following implements PeerRole {
     switch (effect.kind) {
       case 'append':
         return this.#append(effect.zxid, effect.data)
-      case 'deliver': {
-        const { header, txn } = this.#context.log.deliver(effect.zxid)
-        this.#context.serving.deliver(header, txn)
+      case 'deliver':
+        this.#commits.run(() => this.#deliver(effect.zxid))
         return this.#onCommitted(effect.zxid)
-      }
       case 'send': {
         const { type, zxid, data } = effect.packet
         return this.#cnxn?.send(type, zxid, data)
       }
       case 'syncDone':
-        if (this.#proposer?.onSync() === false)
-          this.#onEnd('the leader sent SYNC, but no sync was pending')
-        return
+        return this.#commits.run(() => this.#onSyncDone())
       case 'pong':
         return this.#pong(effect.zxid)
       case 'hostTimeout':
         return this.#watch.setTimeoutMs(effect.timeoutMs)
       case 'revalidated':
-        return this.#onRevalidated(effect.data)
+        return this.#commits.run(() => this.#onRevalidated(effect.data))
       case 'saveEpoch':
         return void this.#disk.saveEpoch(effect)
       case 'saveMemberships':
@@ -323,10 +327,21 @@ export class Following implements PeerRole {
       case 'serve':
         return this.#serve(effect.committedZxid)
       case 'end':
+        this.#commits.catchUp()
         return this.#onEnd(effect.reason)
       default:
         unreachable(effect)
     }
+  }
+
+  #deliver(zxid: number): void {
+    const { header, txn } = this.#context.log.deliver(zxid)
+    this.#context.serving.deliver(header, txn)
+  }
+
+  #onSyncDone(): void {
+    if (this.#proposer?.onSync() === false)
+      this.#onEnd('the leader sent SYNC, but no sync was pending')
   }
 
   #append(zxid: number, data: Uint8Array): void {
@@ -358,6 +373,7 @@ export class Following implements PeerRole {
   /** Called when all txns up to `zxid` are committed. */
   #onCommitted(zxid: number): void {
     const updates = this.#context.lists.onCommitted(zxid)
+    this.#commits.catchUp(updates.length > 0 ? 0 : WAITING_COMMITS_MAX)
     if (updates.length > 0) this.#context.applyMembership(updates)
     this.#reconnectIfTypeChanged()
   }

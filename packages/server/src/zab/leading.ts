@@ -1,6 +1,10 @@
 /**
  * The driver of a leader (the I/O half of ZooKeeper 3.9 `Leader` and `LearnerHandler`). It passes
  * each learner's packets to the core, and carries out the core's effects in order.
+ *
+ * A txn can fire thousands of watches, so commits get a limited time in each turn. Proposals, pings
+ * and requests overtake the commits that wait, as if the quorum had answered later. Anything else
+ * comes after them. If the role ends first, their txns stay in the log for the next role.
  */
 import {
   decode,
@@ -16,7 +20,7 @@ import {
   TouchedSessions,
 } from '@baton/jute'
 import type { QuorumPacket } from '@baton/jute'
-import { CoreRunner, formatAddress, maxOf, unreachable } from '@baton/runtime'
+import { CoreRunner, formatAddress, maxOf, TimeShare, unreachable } from '@baton/runtime'
 import type { Address, Connection } from '@baton/runtime'
 import type { LeaderStatus } from '../metrics/server-status.ts'
 import { HostWatch } from './host-watch.ts'
@@ -79,6 +83,7 @@ export class Leading implements PeerRole {
   readonly #changesMembership: boolean
   readonly #onEnd: (reason: string) => void
   readonly #learners = new Map<number, Learner>()
+  readonly #commits: TimeShare
   readonly #disk: RoleDisk
   /** The creation time of each proposal, indexed by zxid modulo the array's length. */
   readonly #madeWallMs = new Float64Array(TIMED_PROPOSALS_MAX)
@@ -106,10 +111,11 @@ export class Leading implements PeerRole {
       ...computeLimitsMs(context),
     }
     this.#core = Leader.begin(this.#options, begin.history, runtime.clock.now())
+    this.#commits = new TimeShare(runtime.clock, context.endTurn)
     this.#run = new CoreRunner({
       core: this.#core,
       clock: runtime.clock,
-      carryOut: effect => this.#carryOut(effect),
+      carryOut: effect => this.#schedule(effect),
       wake: () => this.#onWake(),
     })
     this.#disk = new RoleDisk(context, begin.founding, done => this.#run.step(done), onEnd)
@@ -306,6 +312,7 @@ export class Leading implements PeerRole {
 
   async close(reason: string): Promise<void> {
     this.#run.close()
+    this.#commits.clear()
     const learners = [...this.#learners.values()]
     this.#learners.clear()
     for (const { cnxn } of learners) cnxn.close(reason)
@@ -344,6 +351,25 @@ export class Leading implements PeerRole {
     serving.metrics.ackLatency.of(String(sid))?.add(latencyMs)
   }
 
+  #schedule(effect: LeaderEffect): void {
+    switch (effect.kind === 'send' ? effect.packet.type : effect.kind) {
+      case 'deliver':
+      case PacketType.commit:
+      case PacketType.inform:
+        this.#commits.run(() => this.#carryOut(effect))
+        if (effect.kind === 'deliver') this.#onCommitted(effect.zxid)
+        return
+      case 'fromLearner':
+      case 'close':
+      case PacketType.proposal:
+      case PacketType.ping:
+        return this.#carryOut(effect)
+      default:
+        this.#commits.catchUp()
+        if (!this.#run.isClosed) this.#carryOut(effect)
+    }
+  }
+
   #carryOut(effect: LeaderEffect): void {
     switch (effect.kind) {
       case 'send': {
@@ -361,8 +387,7 @@ export class Leading implements PeerRole {
         return
       }
       case 'deliver':
-        this.#proposer?.deliver(this.#context.log.deliver(effect.zxid))
-        return this.#onCommitted(effect.zxid)
+        return this.#proposer?.deliver(this.#context.log.deliver(effect.zxid))
       case 'fromLearner':
         return this.#onLearnerPacket(effect.learner, effect.packet)
       case 'saveEpoch':
@@ -445,7 +470,9 @@ export class Leading implements PeerRole {
 
   #onCommitted(zxid: number): void {
     const updates = this.#context.lists.onCommitted(zxid)
-    if (updates.length > 0) this.#context.applyMembership(updates)
+    if (updates.length === 0) return
+    this.#commits.catchUp()
+    this.#context.applyMembership(updates)
   }
 
   #propose(request: Request): void {

@@ -33,6 +33,11 @@ const CHANGES_OF_LIST = ['changeList', 'reconfigure']
 const DIFFERS = /^the tree of this server is not the leader's/
 const EXPECTED = new Set(['PersistenceError', 'ConfigError', 'EpochFileError'])
 
+/** Returns the clock of a busy server, on which every request and every commit waits for a turn. */
+function busyClock({ clock, random }) {
+  return { ...clock, shareMs: 0, afterTurn: run => void clock.after(random.int(4) / 4, run) }
+}
+
 export class Ensemble {
   sim
   options
@@ -62,12 +67,14 @@ export class Ensemble {
   #slots = new Map()
   #valueCounts = new Map()
   #stopSpying
+  #isBusy
 
   /** `options.config` has extra lines for zoo.cfg. `options.count` counts events for the report. */
   constructor(options) {
     this.options = { count: () => {}, ...options }
     this.sim = new Simulation({ seed: options.seed, traceMax: options.traceMax ?? 2000 })
     this.random = this.sim.random.fork('ensemble')
+    this.#isBusy = this.sim.random.fork('busy').int(3) === 0
     const count = options.voterCount + options.observerCount
     const sids = Array.from({ length: count }, (_, at) => at + 1)
     const [voters, observers] = [sids.slice(0, options.voterCount), sids.slice(options.voterCount)]
@@ -180,7 +187,8 @@ export class Ensemble {
       const lines = ['dataDir=/data', LIMITS, ...this.operator.linesOf(sid), this.options.config]
       const zooCfg = parseZooCfg(lines.join('\n'), 'zoo.cfg')
       const config = await resolveQuorum(runtime.disk, zooCfg)
-      const server = await startServer({ runtime, config })
+      const clock = this.#isBusy ? busyClock(runtime) : runtime.clock
+      const server = await startServer({ runtime: { ...runtime, clock }, config })
       if (!self.alive) return
       this.running.set(sid, server)
       const { error } = await server.whenEnded

@@ -3,7 +3,7 @@
  * the configured limits, and closes those that send no connect request in time. At the end of each
  * turn of the event loop, it sends each connection's output in a single write.
  */
-import { formatAddress } from '@baton/runtime'
+import { formatAddress, TimeShare } from '@baton/runtime'
 import type {
   Address,
   Cancel,
@@ -35,6 +35,8 @@ export interface FactoryOptions {
   readonly host: Omit<CnxnHost, 'onRejected' | 'onOutput' | 'onSent' | 'onWaiting'>
 }
 
+/** If more connections than this have output, as when many watches fire, they share the time. */
+const FLUSHED_AT_ONCE_MAX = 64
 const REFUSED = 'a connection was refused'
 const ENDED = 'a connection was closed'
 
@@ -43,6 +45,7 @@ export class ServerCnxnFactory {
   address: Address
   /** The port numbers that were actually bound, or -1 for a port that is not open. */
   readonly ports = { plain: -1, secure: -1 }
+  readonly unread: UnreadOutput
   readonly #options: FactoryOptions
   /**
    * Each open connection, with a function that cancels its handshake timer. That timer closes the
@@ -52,7 +55,7 @@ export class ServerCnxnFactory {
   readonly #countByHost = new Map<string, number>()
   readonly #host: CnxnHost
   readonly #waiting = new Set<ServerCnxn>()
-  readonly #unread: UnreadOutput
+  readonly #sending: TimeShare
   #dirty: ServerCnxn[] = []
   #holding = false
   /** The listener of the main client port, which `reconfig` can move. */
@@ -63,13 +66,26 @@ export class ServerCnxnFactory {
   constructor(options: FactoryOptions) {
     this.#options = options
     this.address = options.config.clientAddress
-    this.#unread = new UnreadOutput(options.config.outputQueueBytesMax, () => this.#cnxns.keys())
+    this.#sending = new TimeShare(options.clock, options.host.onTurnEnd)
+    this.unread = new UnreadOutput({
+      clock: options.clock,
+      cnxnBytesMax: options.config.outputQueueBytesMax,
+      cnxns: () => this.#cnxns.keys(),
+      onRoom: () => {
+        this.resumeWaiting()
+        options.host.onTurnEnd()
+      },
+    })
     this.#host = {
       ...options.host,
       onRejected: (cnxn, reason, fields) => this.#onRejected(cnxn, reason, fields),
       onOutput: cnxn => void this.#dirty.push(cnxn),
-      onSent: cnxn => this.#unread.onSent(cnxn),
-      onWaiting: cnxn => void this.#waiting.add(cnxn),
+      onSent: cnxn => this.unread.onSent(cnxn),
+      onWaiting: cnxn => {
+        // A connection that was served goes to the end of the line.
+        this.#waiting.delete(cnxn)
+        this.#waiting.add(cnxn)
+      },
       onClosed: cnxn => this.#onClosed(cnxn),
     }
   }
@@ -170,7 +186,7 @@ export class ServerCnxnFactory {
     cancel()
     this.#cnxns.delete(cnxn)
     this.#waiting.delete(cnxn)
-    this.#unread.onClosed(cnxn)
+    this.unread.onClosed(cnxn)
     const { host } = cnxn.remote
     const left = (this.#countByHost.get(host) ?? 1) - 1
     if (left === 0) this.#countByHost.delete(host)
@@ -183,6 +199,10 @@ export class ServerCnxnFactory {
     const dirty = this.#dirty
     if (dirty.length === 0) return
     this.#dirty = []
+    if (dirty.length > FLUSHED_AT_ONCE_MAX) {
+      for (const cnxn of dirty) this.#sending.run(() => cnxn.flush(true))
+      return
+    }
     // Writes to several sockets wait for the next tick, so that the next sync of the log starts first.
     for (const cnxn of dirty) cnxn.flush(dirty.length === 1)
   }

@@ -13,6 +13,8 @@
  * answered except four-letter words.
  *
  * Limits:
+ * - All connections share a limited time in each turn, and take turns in it. Only a connect request
+ *   and a single ping are handled at once, because they cost little more than reading them.
  * - `jute.maxbuffer` limits the size of a frame.
  * - When the socket's buffer is full, no further frame is read until the client has caught up.
  * - The connection is reset if more than `outputQueueBytesMax` of watch events are unread. Replies
@@ -20,12 +22,14 @@
  *   client reads.
  * - `UnreadOutput` limits the unread output of all connections together.
  */
-import { frame, FrameDecoder, JuteError, Perms, ReplyHeader, Writer, Xid } from '@baton/jute'
+import { frame, FrameDecoder, JuteError, OpCode, Perms, ReplyHeader, Writer, Xid } from '@baton/jute'
 import { WatcherEvent, type ACL, type Id } from '@baton/jute'
-import type { Cancel, Clock, Connection } from '@baton/runtime'
+import type { Cancel, Clock, Connection, TimeShare } from '@baton/runtime'
 import { ipId, permits, type AclRules } from '../../core/tree/acl.ts'
 import type { Session } from '../../core/tree/session-tracker.ts'
 import type { WatchEvent } from '../../core/tree/watch-manager.ts'
+import { LARGE_BYTES } from '../../core/requests/large-reads.ts'
+import type { Obstacle } from '../../core/requests/request-pipeline.ts'
 import type { ClientCnxn, SessionQueue } from '../../core/requests/request.ts'
 import { detectForeignProtocol, detectFourLetterWord } from '../../core/clients/first-bytes.ts'
 import type { FourLetterWord, WordAnswer } from '../../core/clients/first-bytes.ts'
@@ -38,6 +42,8 @@ export interface CnxnHost {
   readonly outputQueueBytesMax: number
   readonly aclRules: AclRules
   readonly clock: Pick<Clock, 'now' | 'afterTurn' | 'every'>
+  /** The time for the requests of all connections. It calls `onTurnEnd` after jobs that waited. */
+  readonly requestTime: TimeShare
   readonly metrics: ServerMetrics
   /** Handles the first frame, which is the connect request. */
   onConnectRequest(cnxn: ServerCnxn, payload: Buffer): void
@@ -56,9 +62,11 @@ export interface CnxnHost {
    * progress have finished.
    */
   mustWait(cnxn: ServerCnxn): boolean
+  /** Returns what keeps this particular request from beginning, if anything. */
+  obstacleTo(cnxn: ServerCnxn, payload: Buffer): Obstacle | undefined
   /**
-   * Is called when the connection stops reading requests. The server must then call `resume` on the
-   * connection after it has sent replies.
+   * Is called when the connection stops reading requests, and again whenever it has processed some
+   * and still waits. The server must call `resume` on the connection after it has sent replies.
    */
   onWaiting(cnxn: ServerCnxn): void
   /** Is called when the connection has output to flush at the end of this event loop iteration. */
@@ -80,14 +88,10 @@ const EMPTY = Buffer.alloc(0)
 const WORD_BYTES = 4
 const TRACE_MASK_BYTES = 8
 const OUTPUT_BYTES_MIN = 128
-/**
- * If a connection has buffered more output than this, it sends the output at once. Less output is
- * sent at the end of the event loop iteration.
- */
-const OUTPUT_GATHER_BYTES_MAX = 256 * 1024
+const PING_BYTES = 12
 /**
  * The maximum number of frames that a connection processes in a row. It then lets other connections
- * run, so that one busy client cannot starve the others.
+ * run, so that one busy client cannot starve the others. Large output also ends the row.
  */
 const FRAMES_IN_A_ROW_MAX = 64
 /** The offset of `err` in a reply, after the length, the xid and the zxid. */
@@ -117,6 +121,10 @@ export class ServerCnxn implements ClientCnxn {
   statistics = new CnxnStatistics()
   /** The number of output bytes that the client had not yet read when they were last measured. */
   unreadBytes = 0
+  /** The time at which this connection last sent more than `LARGE_BYTES` at once. */
+  largeOutputAtMs = Number.NEGATIVE_INFINITY
+  /** True once the client has disconnected. Its last requests may still be processed. */
+  isClientGone = false
   readonly #connection: Connection
   readonly #host: CnxnHost
   readonly #decoder: FrameDecoder
@@ -138,12 +146,12 @@ export class ServerCnxn implements ClientCnxn {
   #full = false
   #waiting = false
   #decoding = false
-  #framesInARow = 0
-  /**
-   * True while this connection pauses for one event loop iteration, so that the server can serve
-   * other connections.
-   */
-  #isYielding = false
+  /** The number of frames that this connection may still process before it lets others run. */
+  #framesLeft = 0
+  /** True while this connection waits for its part of `requestTime`. */
+  #isInLine = false
+  /** What the first buffered request waits for. */
+  #obstacle: Obstacle | undefined
   #held = false
   /** Is set once the session has moved to another server. */
   #cancelSilenceCheck: Cancel | undefined
@@ -206,8 +214,24 @@ export class ServerCnxn implements ClientCnxn {
   #onData(bytes: Uint8Array): void {
     if (this.#phase === 'closed') return
     if (this.#phase === 'new') this.#onFirstBytes(bytes)
-    else this.#decode(bytes)
+    else this.#onFrameBytes(bytes)
     this.#host.onTurnEnd()
+  }
+
+  #onFrameBytes(bytes: Uint8Array): void {
+    const isSinglePing = isPing(bytes) && this.#decoder.pendingBytes === 0
+    this.#decoder.keep(bytes)
+    if (this.#held) {
+      this.#wait()
+      this.#host.onHeld(this)
+    } else if (this.#phase === 'handshake') {
+      this.#decode(1)
+    } else if (isSinglePing && this.#mayContinue()) {
+      this.#decode(1)
+      this.flush(true)
+    } else {
+      this.resume()
+    }
   }
 
   /**
@@ -235,7 +259,7 @@ export class ServerCnxn implements ClientCnxn {
         )
       }
       this.#phase = 'handshake'
-      return this.#decode(all)
+      return this.#onFrameBytes(all)
     }
     this.statistics.receivedCount++
     const argument = Buffer.from(all.subarray(WORD_BYTES))
@@ -258,12 +282,13 @@ export class ServerCnxn implements ClientCnxn {
     else this.#pieces = pieces
   }
 
-  #decode(bytes: Uint8Array): void {
-    if (this.#held) return this.#keepBytes(bytes)
+  /** Processes buffered frames, and then reads on, waits, or gets in line for the rest. */
+  #decode(framesMax: number): void {
+    const { receivedCount } = this.statistics
     this.#decoding = true
-    this.#framesInARow = 0
+    this.#framesLeft = framesMax
     try {
-      this.#decoder.push(bytes, payload => this.#onFrame(payload))
+      if (this.#decoder.pendingBytes > 0) this.#decoder.push(EMPTY, this.#onFrame)
     } catch (error) {
       if (!(error instanceof JuteError)) throw error
       const { frameBytesMax } = this.#host
@@ -271,6 +296,10 @@ export class ServerCnxn implements ClientCnxn {
       this.reject(reason, { error: error.message })
     }
     this.#decoding = false
+    if (this.#phase === 'handshake') this.#readOn()
+    else if (this.#framesLeft <= 0) this.resume()
+    else if (this.#mayContinue()) this.#readOn()
+    if (this.isWaiting && this.statistics.receivedCount > receivedCount) this.#host.onWaiting(this)
   }
 
   /** True if this connection's input and output are paused until a leader election has ended. */
@@ -278,9 +307,9 @@ export class ServerCnxn implements ClientCnxn {
     return this.#held
   }
 
-  /** Whether the connection has buffered input or output. */
+  /** Whether the connection has buffered input or output, or may have input that was not read. */
   get hasPending(): boolean {
-    return this.#output !== undefined || this.#decoder.pendingBytes > 0
+    return this.#output !== undefined || this.#decoder.pendingBytes > 0 || this.#waiting
   }
 
   get pendingBytes(): number {
@@ -306,41 +335,33 @@ export class ServerCnxn implements ClientCnxn {
     this.#held = false
     this.flush()
     if (this.#phase === 'established') this.resume()
-    else if (this.#phase === 'handshake') this.#readOn()
-  }
-
-  #keepBytes(bytes: Uint8Array): void {
-    this.#decoder.keep(bytes)
-    this.#wait()
-    this.#host.onHeld(this)
+    else if (this.#phase === 'handshake') this.#decode(1)
   }
 
   /** Processes one frame. Returns false if the next frame has to wait. */
-  #onFrame(payload: Buffer): boolean {
-    this.statistics.receivedCount++
+  readonly #onFrame = (payload: Buffer): boolean => {
+    const host = this.#host
     if (this.#phase === 'handshake') {
       this.#phase = 'connecting'
-      this.#host.onConnectRequest(this, payload)
+      host.onConnectRequest(this, payload)
     } else {
-      this.#host.onRequest(this, payload)
+      this.#obstacle = host.obstacleTo(this, payload)
+      if (this.#obstacle !== undefined) {
+        this.#decoder.putBack()
+        return false
+      }
+      host.onRequest(this, payload)
     }
-    if (++this.#framesInARow === FRAMES_IN_A_ROW_MAX) this.#yieldToOthers()
-    return this.#mayContinue()
-  }
-
-  #yieldToOthers(): void {
-    this.#isYielding = true
-    this.#host.clock.afterTurn(() => {
-      this.#isYielding = false
-      this.resume()
-      this.#host.onTurnEnd()
-    })
+    this.statistics.receivedCount++
+    if (this.isClientGone) return this.#mayContinue()
+    if (--this.#framesLeft > 0 && host.requestTime.isSpent) this.#framesLeft = 0
+    return this.#framesLeft > 0 && this.#mayContinue()
   }
 
   #mayContinue(): boolean {
     if (this.#phase === 'closed') return false
-    const isFree = this.#phase === 'established' && !this.#held && !this.#full && !this.#isYielding
-    if (isFree && !this.#host.mustWait(this)) return true
+    const isFree = this.#phase === 'established' && !this.#held && !this.#full && !this.#isInLine
+    if (isFree && this.#obstacle?.() !== true && !this.#host.mustWait(this)) return true
     this.#wait()
     return false
   }
@@ -357,17 +378,22 @@ export class ServerCnxn implements ClientCnxn {
    * connection still has to wait.
    */
   resume(): void {
-    if (this.#phase !== 'established' || this.#held || this.#decoding || !this.#mayContinue())
-      return
-    this.#readOn()
+    if (this.#phase === 'handshake' || this.#held || this.#decoding || !this.#mayContinue()) return
+    if (this.#decoder.pendingBytes === 0) return this.#readOn()
+    this.#isInLine = true
+    this.#host.requestTime.run(this.#takeTurn)
+    if (this.#isInLine) this.#wait()
+  }
+
+  readonly #takeTurn = (): void => {
+    this.#isInLine = false
+    if (this.#mayContinue()) this.#decode(FRAMES_IN_A_ROW_MAX)
   }
 
   #readOn(): void {
-    if (this.#waiting) {
-      this.#waiting = false
-      this.#connection.resume()
-    }
-    if (this.#decoder.pendingBytes > 0) this.#decode(EMPTY)
+    if (!this.#waiting) return
+    this.#waiting = false
+    this.#connection.resume()
   }
 
   /**
@@ -459,7 +485,15 @@ export class ServerCnxn implements ClientCnxn {
     writer.buffer.writeInt32BE(bytes, at)
     this.statistics.sentCount++
     this.#host.metrics.onResponse(bytes)
-    if (writer.offset > OUTPUT_GATHER_BYTES_MAX) this.flush()
+    this.#flushIfLarge(writer)
+  }
+
+  /** Sends large output at once, so that its time and its memory count toward the limits. */
+  #flushIfLarge({ offset }: Writer): void {
+    if (offset <= LARGE_BYTES || this.#held) return
+    this.largeOutputAtMs = this.#host.clock.now()
+    this.#framesLeft = 0
+    this.flush(true)
   }
 
   /** Queues a watch event, unless the client lacks permission to read the znode. */
@@ -468,10 +502,12 @@ export class ServerCnxn implements ClientCnxn {
     const { acl } = event
     if (acl !== undefined && !this.#maySee(acl)) return
     event.encoded ??= encodeEvent(event)
-    this.#writer().raw(event.encoded)
+    const writer = this.#writer()
+    writer.raw(event.encoded)
     this.statistics.sentCount++
     this.#eventBytes += event.encoded.byteLength
     this.#host.metrics.onEvent(event, event.encoded.byteLength - 4)
+    this.#flushIfLarge(writer)
   }
 
   #maySee(acl: readonly ACL[]): boolean {
@@ -486,10 +522,8 @@ export class ServerCnxn implements ClientCnxn {
     if (this.#held && this.#phase !== 'closed') return this.#holdOutput(output.offset)
     this.#output = undefined
     if (this.#phase === 'closed') return
-    this.#outputSizeHint = Math.min(
-      OUTPUT_GATHER_BYTES_MAX,
-      Math.max(OUTPUT_BYTES_MIN, output.offset),
-    )
+    const isLarge = output.offset > LARGE_BYTES
+    this.#outputSizeHint = isLarge ? OUTPUT_BYTES_MIN : Math.max(OUTPUT_BYTES_MIN, output.offset)
     const isTaken = this.#connection.send(output.finish(), isUrgent)
     this.#host.onSent(this)
     if (isTaken) {
@@ -548,11 +582,9 @@ export class ServerCnxn implements ClientCnxn {
 
   #onClose(): void {
     // A client may send its last requests and disconnect at once. Process the frames that were
-    // waiting only because this connection had yielded to others.
-    while (this.#isYielding && !this.#decoding) {
-      this.#isYielding = false
-      this.resume()
-    }
+    // waiting only for their turn.
+    this.isClientGone = true
+    if (this.#isInLine && !this.#decoding) this.#takeTurn()
     if (this.#phase !== 'closed') this.#host.metrics.connectionDropCount++
     this.#end()
     this.#host.onTurnEnd()
@@ -566,6 +598,11 @@ export class ServerCnxn implements ClientCnxn {
     this.#cancelSilenceCheck?.()
     this.#host.onClosed(this)
   }
+}
+
+/** A ping is a frame with a length, an xid and its type. Other bytes of that size cost as little. */
+function isPing(bytes: Uint8Array): boolean {
+  return bytes.length === PING_BYTES && bytes[PING_BYTES - 1] === OpCode.ping
 }
 
 /** Encodes the frame of a watch event. The result is cached and shared by all its watchers. */

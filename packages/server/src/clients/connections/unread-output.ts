@@ -1,8 +1,13 @@
 /**
  * Limits the total output that clients have not read. Thousands of connections could each stay
- * below their own limit and still exhaust the memory. The connections with the most unread output
- * are closed first.
+ * below their own limit and still exhaust the memory.
+ *
+ * A burst of large reads is slowed down to the speed of the network: while much of the recent output
+ * is unread, the server is congested, and begins no large read. Older output does not count, so that
+ * clients that have stopped reading cannot block the others. If the total still passes its limit,
+ * the connections with the most unread output are closed.
  */
+import type { Clock } from '@baton/runtime'
 import type { ServerCnxn } from './server-cnxn.ts'
 
 /**
@@ -10,25 +15,43 @@ import type { ServerCnxn } from './server-cnxn.ts'
  * connection.
  */
 const CNXNS_FACTOR = 8
+const CONGESTED_BYTES = 32 * 1024 * 1024
+const RECENT_MS = 2000
+/** A socket does not report its progress, so it is measured this often while much is unread. */
+const MEASURE_EACH_MS = 10
+
+interface Options {
+  readonly clock: Pick<Clock, 'now' | 'after'>
+  readonly cnxnBytesMax: number
+  readonly cnxns: () => Iterable<ServerCnxn>
+  /** Is called when large reads may begin again. */
+  readonly onRoom: () => void
+}
 
 export class UnreadOutput {
   readonly #bytesMax: number
-  readonly #cnxns: () => Iterable<ServerCnxn>
+  readonly #options: Options
   /**
    * The sum of `unreadBytes` over all connections. The sum may be too high, because clients may
    * have read some output since it was measured. It is therefore measured again before a connection
    * is closed for exceeding the limit.
    */
   #bytes = 0
+  /** The part of `#bytes` on connections that have had no large output recently. */
+  #oldBytes = 0
+  #isMeasurementDue = false
 
-  constructor(cnxnBytesMax: number, cnxns: () => Iterable<ServerCnxn>) {
-    this.#bytesMax = CNXNS_FACTOR * cnxnBytesMax
-    this.#cnxns = cnxns
+  constructor(options: Options) {
+    this.#bytesMax = CNXNS_FACTOR * options.cnxnBytesMax
+    this.#options = options
   }
+
+  readonly isCongested = (): boolean => this.#bytes - this.#oldBytes > CONGESTED_BYTES
 
   onSent(cnxn: ServerCnxn): void {
     this.#measure(cnxn)
     if (this.#bytes > this.#bytesMax) this.#drop()
+    this.#measureLater()
   }
 
   onClosed(cnxn: ServerCnxn): void {
@@ -42,12 +65,31 @@ export class UnreadOutput {
     cnxn.unreadBytes = queuedBytes
   }
 
+  #measureLater(): void {
+    if (this.#bytes <= CONGESTED_BYTES || this.#isMeasurementDue) return
+    this.#isMeasurementDue = true
+    this.#options.clock.after(MEASURE_EACH_MS, () => {
+      this.#isMeasurementDue = false
+      this.#measureAll()
+      this.#measureLater()
+      if (!this.isCongested()) this.#options.onRoom()
+    })
+  }
+
+  #measureAll(): void {
+    const recentMs = this.#options.clock.now() - RECENT_MS
+    this.#oldBytes = 0
+    for (const cnxn of this.#options.cnxns()) {
+      this.#measure(cnxn)
+      if (cnxn.largeOutputAtMs < recentMs) this.#oldBytes += cnxn.unreadBytes
+    }
+  }
+
   #drop(): void {
-    const cnxns = [...this.#cnxns()]
-    for (const cnxn of cnxns) this.#measure(cnxn)
+    this.#measureAll()
     if (this.#bytes <= this.#bytesMax) return
     const reason = `the client is not reading, and all clients together have over ${this.#bytesMax} bytes queued`
-    for (const cnxn of cnxns.toSorted((a, b) => b.unreadBytes - a.unreadBytes)) {
+    for (const cnxn of [...this.#options.cnxns()].sort((a, b) => b.unreadBytes - a.unreadBytes)) {
       if (this.#bytes <= this.#bytesMax) return
       cnxn.drop(reason)
     }

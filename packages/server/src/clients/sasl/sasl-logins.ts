@@ -20,10 +20,10 @@ interface Options {
   readonly warnings: RepeatedWarnings
   readonly onFailed: () => void
   /**
-   * Is called after a SASL reply was buffered asynchronously. The server must then flush the
-   * connection's output.
+   * Is called after a SASL reply was buffered asynchronously. The server must then resume the
+   * connection and flush its output.
    */
-  readonly onAnswered: () => void
+  readonly onAnswered: (cnxn: ServerCnxn) => void
 }
 
 const NO_TOKEN = new Uint8Array(0)
@@ -83,7 +83,7 @@ export class SaslLogins {
       if (login.user !== undefined) this.#admit(cnxn, acceptor.idOf(login.user))
       answer(cnxn, xid, challenge)
     }
-    this.#options.onAnswered()
+    this.#options.onAnswered(cnxn)
   }
 
   #admit(cnxn: ServerCnxn, id: string): void {

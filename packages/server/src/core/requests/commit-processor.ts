@@ -22,6 +22,7 @@ export class CommitProcessor {
   readonly #queues = new Map<bigint, SessionQueue>()
   readonly #largeBytesMin: number
   #outstandingCount = 0
+  #outstandingBytes = 0
   #largeBytes = 0
 
   /**
@@ -36,6 +37,11 @@ export class CommitProcessor {
   /** The number of unanswered requests of all sessions. */
   get outstandingCount(): number {
     return this.#outstandingCount
+  }
+
+  /** The total size of the unanswered requests. */
+  get outstandingBytes(): number {
+    return this.#outstandingBytes
   }
 
   /** The total size of the unanswered large requests. */
@@ -135,11 +141,13 @@ export class CommitProcessor {
       else this.#dropIfDone(queue)
     }
     this.#outstandingCount = 0
+    this.#outstandingBytes = 0
     this.#largeBytes = 0
   }
 
   #count({ payload }: Request, sign: 1 | -1): void {
     this.#outstandingCount += sign
+    this.#outstandingBytes += sign * payload.length
     if (payload.length > this.#largeBytesMin) this.#largeBytes += sign * payload.length
   }
 

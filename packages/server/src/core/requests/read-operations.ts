@@ -163,11 +163,18 @@ export const listIdentities: Answer = (_context, cnxn, _reader, writer) => {
 }
 
 /**
+ * A small multiRead can ask for gigabytes, so it fails when its reply passes this size. By default,
+ * ZooKeeper's client accepts only 1 MiB.
+ */
+const MULTI_READ_BYTES_MAX = 64 * 1024 * 1024
+
+/**
  * Answers a multiRead request. Each read in it gets its own result code. The watch flags of the
  * reads are ignored.
  */
 export const multiRead: Answer = (context, cnxn, reader, writer, rights) => {
   for (const part of MultiRequest.read(reader)) {
+    if (writer.offset > MULTI_READ_BYTES_MAX) return ErrorCode.marshallingError
     if (part.type !== OpCode.getData && part.type !== OpCode.getChildren) {
       return ErrorCode.marshallingError
     }

@@ -9,6 +9,8 @@
  * - more than 64 MiB of txns wait for the disk, or
  * - 128 reads of that connection wait behind a write.
  *
+ * Large requests, and reads with large replies, can also wait before they begin: see `obstacleTo`.
+ *
  * A txn may be at most twice `jute.maxbuffer`, because followers refuse larger ones. So a
  * closeSession txn lists only as many ephemeral znodes as fit, although all are deleted. The limits
  * of a single connection are in `clients/connections/server-cnxn.ts`.
@@ -21,6 +23,7 @@ import type { DataTree } from '../tree/data-tree.ts'
 import { CommitProcessor } from './commit-processor.ts'
 import { FinalRequestProcessor } from './final-request-processor.ts'
 import type { FinalOptions } from './final-request-processor.ts'
+import { isLargeRead, LARGE_BYTES } from './large-reads.ts'
 import { operationOf, type Operation } from './operations.ts'
 import { RequestThrottler } from './request-throttler.ts'
 import { makesEphemeral } from './prep-operations.ts'
@@ -78,6 +81,14 @@ const QUEUED_READS_MAX = 128
  * connections with requests in progress. This limits its memory use.
  */
 const UNSYNCED_BYTES_MAX = 64 * 1024 * 1024
+/**
+ * A large request waits while the requests in progress have more than this size. They travel on the
+ * connections between the servers, where the pings must not wait long behind them.
+ */
+const OUTSTANDING_BYTES_MAX = 32 * 1024 * 1024
+
+/** Returns true for as long as a request may not begin. */
+export type Obstacle = () => boolean
 
 export class RequestPipeline {
   /** The server's role, such as leader or follower, which orders writes. Undefined in elections. */
@@ -108,6 +119,18 @@ export class RequestPipeline {
     if (queue.readsCount >= QUEUED_READS_MAX || unsyncedBytes > UNSYNCED_BYTES_MAX) return true
     return this.commit.outstandingCount >= this.#outstandingMax
   }
+
+  /**
+   * Returns what keeps a request from beginning, if anything. A large read is not queued behind a
+   * write, because the commit would have to answer all such reads at once.
+   */
+  obstacleTo({ queue }: SessionCnxn, payload: Buffer): Obstacle | undefined {
+    if (payload.length > LARGE_BYTES && this.#hasTooManyBytes()) return this.#hasTooManyBytes
+    if (queue === undefined || queue.length === 0) return undefined
+    return isLargeRead(this.tree, payload) ? () => queue.length > 0 : undefined
+  }
+
+  readonly #hasTooManyBytes = (): boolean => this.commit.outstandingBytes > OUTSTANDING_BYTES_MAX
 
   get tree(): DataTree {
     return this.#final.tree

@@ -4,12 +4,14 @@
  */
 import type { Reader } from '@baton/jute'
 import type { AclCache } from './acl-cache.ts'
+import { ChildLists } from './child-lists.ts'
 import { Slabs, type Slab } from './slabs.ts'
 import { aclAt, copy, dataAt, endOf, LENGTH_BYTES } from './znode-record.ts'
 import { Column, ZnodeRows } from './znode-rows.ts'
 
 export class ZnodeStore {
   readonly rows = new ZnodeRows()
+  readonly childLists = new ChildLists()
   readonly acls: AclCache
   /** Whether TTL znodes are enabled (`zookeeper.extendedTypesEnabled`). */
   readonly extendedTypes: boolean

@@ -120,6 +120,7 @@ export class ZnodeTable {
   /** Removes a znode, which must have no children. */
   remove(node: Znode): void {
     const { id } = node
+    this.#store.childLists.forget(this.#store.rows.get(id, Column.parent))
     this.#store.rows.leaveParent(id)
     this.#index.remove(id)
     this.#store.remove(id)
@@ -139,6 +140,7 @@ export class ZnodeTable {
 
   #join(id: number, hash: number, parent: number): Znode {
     this.#index.add(id, hash)
+    this.#store.childLists.forget(parent)
     if (parent !== NONE) this.#store.rows.addChild(parent, id)
     return new Znode(this.#store, id)
   }

@@ -9,7 +9,7 @@ import type { Writer } from '@baton/jute'
 import type { AclEntry } from './acl-cache.ts'
 import { computeRecordCrc } from './digest.ts'
 import { baseName } from './path.ts'
-import { ACL_BYTES, dataAt, getLong, LENGTH_BYTES, LOOPED_BYTES_MAX } from './znode-record.ts'
+import { ACL_BYTES, copy, dataAt, getLong, LENGTH_BYTES, LOOPED_BYTES_MAX } from './znode-record.ts'
 import { setLong, STAT_PERSISTED_BYTES, statAt, StatOffset, writeData } from './znode-record.ts'
 import type { Bytes } from './znode-record.ts'
 import { Column } from './znode-rows.ts'
@@ -44,6 +44,10 @@ export interface NewStat {
   readonly zxid: number
   readonly time: number
   readonly ephemeralOwner: bigint
+}
+
+function bytesOf({ buffer }: Writer): Bytes {
+  return { buffer, view: new DataView(buffer.buffer, buffer.byteOffset, buffer.length) }
 }
 
 export class Znode {
@@ -240,13 +244,33 @@ export class Znode {
   /** Writes the names of the children as a jute vector of strings, unsorted. */
   writeChildren(writer: Writer): void {
     writer.int(this.childCount)
-    const above = this.#data - this.#at
-    for (const child of this.children()) {
-      // The child's name starts after the parent's path and a slash.
-      const name = child.#at + above + 1
-      writer.int(child.#data - name)
-      child.#write(writer, name, child.#data)
+    if (this.childCount === 0) return
+    const { childLists } = this.#store
+    const known = childLists.get(this.id)
+    if (known === undefined) childLists.offer(this.id, this.#writeNames(writer))
+    else writer.raw(known)
+  }
+
+  /** Returns the written bytes. A list can be very long, so this creates no view of a child. */
+  #writeNames(writer: Writer): Uint8Array {
+    const store = this.#store
+    const start = writer.offset
+    // A child's name starts after the parent's path and a slash.
+    const nameOffset = this.#data - this.#at + 1
+    let out = bytesOf(writer)
+    let id = store.rows.get(this.id, Column.firstChild)
+    for (let left = this.childCount; left > 0; left--) {
+      const slab = store.slabOf(id)
+      const record = store.offsetOf(id)
+      const name = record + nameOffset
+      const end = dataAt(slab.view, record)
+      const to = writer.reserve(LENGTH_BYTES + end - name)
+      if (out.buffer !== writer.buffer) out = bytesOf(writer)
+      out.view.setInt32(to, end - name)
+      copy(slab, name, end, out, to + LENGTH_BYTES)
+      id = store.rows.get(id, Column.next)
     }
+    return writer.buffer.subarray(start, writer.offset)
   }
 
   /** Writes the znode's record for a snapshot: path, data, ACL number and stat. */

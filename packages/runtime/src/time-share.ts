@@ -1,0 +1,92 @@
+/**
+ * Limits the time that one kind of work takes in each turn of the event loop, so that timers and
+ * sockets are served however much of that work there is. Jobs run one after the other, in the order
+ * in which they were given, and at once while there is time. A job is never interrupted.
+ *
+ * The time is elapsed time, so the limit also holds in a process that gets only a part of a core.
+ */
+import type { Clock } from './clock.ts'
+import { Fifo } from './fifo.ts'
+
+const SHARE_MS = 5
+
+type ShareClock = Pick<Clock, 'now' | 'afterTurn' | 'shareMs'>
+
+export class TimeShare {
+  readonly #clock: ShareClock
+  readonly #shareMs: number
+  readonly #afterWaitingJobs: (() => void) | undefined
+  readonly #waiting = new Fifo<() => void>()
+  #spentMs = 0
+  #jobBeganMs = 0
+  #isRunning = false
+  #isRenewalDue = false
+
+  /** `afterWaitingJobs` is called in each turn in which jobs have run that had to wait. */
+  constructor(clock: ShareClock, afterWaitingJobs?: () => void) {
+    this.#clock = clock
+    this.#shareMs = clock.shareMs ?? SHARE_MS
+    this.#afterWaitingJobs = afterWaitingJobs
+  }
+
+  /** Tells the running job that the time is used up. It should leave the rest to a new job. */
+  get isSpent(): boolean {
+    return this.#spentMs + this.#clock.now() - this.#jobBeganMs >= this.#shareMs
+  }
+
+  /** Runs the job now, or later if the time is used up or an earlier job has not finished. */
+  run(job: () => void): void {
+    if (this.#isRunning || this.#waiting.length > 0 || this.#spentMs >= this.#shareMs) {
+      this.#waiting.push(job)
+      return this.#renewAfterTurn()
+    }
+    this.#measure(job)
+    // Under a light load, the time of many turns adds up. That saves a callback in each of them.
+    if (this.#spentMs > this.#shareMs / 8) this.#renewAfterTurn()
+  }
+
+  /**
+   * Runs waiting jobs regardless of the time, until at most `leftCount` are left. Does nothing if a
+   * job calls it.
+   */
+  catchUp(leftCount = 0): void {
+    while (!this.#isRunning && this.#waiting.length > leftCount) this.#runOldest()
+  }
+
+  /** Drops the waiting jobs. */
+  clear(): void {
+    this.#waiting.takeAll()
+  }
+
+  #renewAfterTurn(): void {
+    if (this.#isRenewalDue) return
+    this.#isRenewalDue = true
+    this.#clock.afterTurn(() => this.#renew())
+  }
+
+  #renew(): void {
+    this.#isRenewalDue = false
+    this.#spentMs = 0
+    if (this.#waiting.length === 0) return
+    do this.#runOldest()
+    while (this.#waiting.length > 0 && this.#spentMs < this.#shareMs)
+    this.#afterWaitingJobs?.()
+    this.#renewAfterTurn()
+  }
+
+  #runOldest(): void {
+    const job = this.#waiting.shift()
+    if (job !== undefined) this.#measure(job)
+  }
+
+  #measure(job: () => void): void {
+    this.#isRunning = true
+    this.#jobBeganMs = this.#clock.now()
+    try {
+      job()
+    } finally {
+      this.#isRunning = false
+      this.#spentMs += this.#clock.now() - this.#jobBeganMs
+    }
+  }
+}
