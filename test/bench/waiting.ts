@@ -5,6 +5,8 @@
  */
 import type { Address } from '@baton/runtime'
 import { Teardown } from '../support/child.ts'
+import { changeList, createList, meanwhile, openClients, repeated } from '../support/load/burst.ts'
+import { getChildrenFrame } from '../support/load/frames.ts'
 import type { LoadOptions } from '../support/load/load.ts'
 import { EnsembleRig, runChecked } from './ensemble-rig.ts'
 import { startFloor } from './floor/floor.ts'
@@ -41,6 +43,7 @@ const RUN_MS = 500
 /** The number of znodes that each run creates. A fixed number keeps both trees equally large. */
 const RUN_CREATES = 30_000
 const WARM_CREATES = 300_000
+const BURST = { clientCount: 200, childCount: 5000, listCount: 10, warmCount: 4 }
 const JAVA_FLAGS = ['-Xmx3g']
 /** The sides start in this order, so a missing C compiler is reported before the first warm-up. */
 const ALL_SIDES: readonly Side[] = ['c', 'node', 'java', 'baton']
@@ -76,6 +79,18 @@ const FIGURES: Readonly<Record<string, Figure>> = {
       return { warmUp: () => create(WARM_CREATES), run: () => create(RUN_CREATES) }
     },
   },
+  lists: {
+    title: 'one server, 200 clients that each list 5,000 children ten times at once',
+    service: 'alone',
+    sides: ['java', 'baton'],
+    open: ([server], teardown) => listBursts(server, teardown, { isChanging: false }),
+  },
+  changing: {
+    title: 'the same while one client changes the list',
+    service: 'alone',
+    sides: ['java', 'baton'],
+    open: ([server], teardown) => listBursts(server, teardown, { isChanging: true }),
+  },
   journal: {
     title: 'JournalNode, one `journal()` call at a time',
     service: 'journal',
@@ -93,6 +108,28 @@ export const WAITING_FIGURES: readonly string[] = Object.keys(FIGURES)
 function timed(servers: readonly Address[], shape: Shape): Load {
   const runFor = (forMs: number): Promise<Run> => runChecked({ servers, ...shape, forMs })
   return { warmUp: () => runFor(WARM_MS), run: () => runFor(RUN_MS) }
+}
+
+async function listBursts(server: Address, teardown: Teardown, { isChanging }): Promise<Load> {
+  const clients = await openClients(server, BURST.clientCount + 1)
+  teardown.add(() => clients.forEach(({ link }) => link.destroy()))
+  const [writer, ...readers] = clients
+  await createList(writer, '/list', BURST.childCount)
+  const lists = repeated(getChildrenFrame('/list'), BURST.listCount)
+  const burst = async (): Promise<Run> => {
+    const [beganMs, cpu] = [performance.now(), process.cpuUsage()]
+    await Promise.all(readers.map(reader => reader.ask(lists)))
+    const seconds = (performance.now() - beganMs) / 1000
+    const { user, system } = process.cpuUsage(cpu)
+    const perSecond = (readers.length * lists.length) / seconds
+    return { perSecond, generatorCores: (user + system) / 1e6 / seconds }
+  }
+  const run = (): Promise<Run> =>
+    isChanging ? meanwhile(burst(), () => changeList(writer, '/list')) : burst()
+  const warmUp = async (): Promise<void> => {
+    for (let count = 0; count < BURST.warmCount; count++) await run()
+  }
+  return { warmUp, run }
 }
 
 /** Runs the benchmarks in `only`, or all if it is empty, and returns a Markdown table. */

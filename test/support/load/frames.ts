@@ -1,6 +1,7 @@
 import {
   ConnectRequest,
   CreateRequest,
+  DeleteRequest,
   encode,
   frame,
   OPEN_ACL_UNSAFE,
@@ -40,7 +41,7 @@ export function connectFrame(options: {
   return frame(Buffer.concat([request, Buffer.from([0])]))
 }
 
-function requestFrame(type: number, body: Uint8Array, xid: number): Buffer {
+export function requestFrame(type: number, body: Uint8Array, xid = 0): Buffer {
   return frame(Buffer.concat([encode(RequestHeader, { xid, type }), body]))
 }
 
@@ -49,6 +50,12 @@ export const setDataFrame = (path: string, data: Uint8Array, xid = 0): Buffer =>
 
 export const getDataFrame = (path: string, xid = 0, watch = false): Buffer =>
   requestFrame(OpCode.getData, encode(PathAndWatchRequest, { path, watch }), xid)
+
+export const getChildrenFrame = (path: string): Buffer =>
+  requestFrame(OpCode.getChildren, encode(PathAndWatchRequest, { path, watch: true }))
+
+export const deleteFrame = (path: string): Buffer =>
+  requestFrame(OpCode.delete, encode(DeleteRequest, { path, version: -1 }))
 
 export const watchFrame = (path: string, xid = 0): Buffer =>
   requestFrame(OpCode.exists, encode(PathAndWatchRequest, { path, watch: true }), xid)

@@ -14,7 +14,7 @@ const READ_BUFFER = Buffer.allocUnsafeSlow(65_536)
 
 /**
  * A callback for each reply. `frame` is a view of a reused buffer, so it is valid only during the
- * call.
+ * call. Of a reply that is larger than that buffer, it has only the header.
  */
 export type OnReply = (xid: number, err: number, frame: Buffer) => void
 
@@ -35,6 +35,8 @@ export class RawConnection {
   lastZxid = 0
   readonly #socket: Socket
   #rest: Buffer | undefined
+  /** A reply whose body is being skipped, because collecting it would cost more than sending it. */
+  #large: { readonly header: Buffer; missingBytes: number } | undefined
   #onGranted: ((granted: Granted) => void) | undefined
   #onRefused: (error: Error) => void = () => {}
   #closed = false
@@ -107,11 +109,28 @@ export class RawConnection {
   }
 
   #read(chunk: Buffer): void {
+    const large = this.#large
+    if (large === undefined) return this.#readFrames(chunk)
+    const { header, missingBytes } = large
+    large.missingBytes -= chunk.length
+    if (large.missingBytes > 0) return
+    this.#large = undefined
+    this.#reply(header, 0, header.length)
+    if (!this.#closed) this.#readFrames(chunk.subarray(missingBytes))
+  }
+
+  #readFrames(chunk: Buffer): void {
     const bytes = this.#rest === undefined ? chunk : Buffer.concat([this.#rest, chunk])
     let at = 0
     while (bytes.length - at >= 4) {
       const end = at + 4 + bytes.readInt32BE(at)
-      if (end > bytes.length) break
+      if (end > bytes.length) {
+        if (end - at <= READ_BUFFER.length || bytes.length - at < REPLY_HEADER_BYTES) break
+        const header = Buffer.from(bytes.subarray(at, at + REPLY_HEADER_BYTES))
+        this.#large = { header, missingBytes: end - bytes.length }
+        at = bytes.length
+        break
+      }
       if (this.#onGranted === undefined) this.#reply(bytes, at, end)
       else this.#connected(bytes.subarray(at, end))
       if (this.#closed) return

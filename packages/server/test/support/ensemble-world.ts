@@ -1,7 +1,7 @@
 /**
  * A simulated ensemble that runs the real drivers, with one host per server and one for clients.
  */
-import type { Runtime } from '@baton/runtime'
+import type { Clock, Runtime } from '@baton/runtime'
 import { Simulation, type SimProcess } from '@baton/simulation'
 import { parseZooCfg, type OtherSettings } from '../../src/config/config.ts'
 import { startServer } from '../../src/index.ts'
@@ -22,6 +22,8 @@ export interface EnsembleOptions {
   /** Additional lines for the zoo.cfg of every server. */
   readonly config?: string
   readonly jvmFlags?: OtherSettings['jvmFlags']
+  /** Returns the clock that a server gets instead of that of its process. */
+  readonly clock?: (clock: Clock) => Clock
   /** Returns additional lines of zoo.cfg and the JAAS file for one server. */
   readonly own?: (sid: number) => { readonly config: string; readonly jaas: string }
 }
@@ -36,6 +38,7 @@ export class EnsembleWorld {
   readonly #config: string
   readonly #settings: OtherSettings
   readonly #own: EnsembleOptions['own']
+  readonly #clock: EnsembleOptions['clock']
 
   constructor(sim: Simulation, client: Runtime, options: EnsembleOptions) {
     this.sim = sim
@@ -43,6 +46,7 @@ export class EnsembleWorld {
     const { voters = 3, observers = 0, config = '', jvmFlags = [] } = options
     this.#settings = { jvmFlags }
     this.#own = options.own
+    this.#clock = options.clock
     this.sids = options.sids ?? Array.from({ length: voters + observers }, (_, at) => at + 1)
     const servers = this.sids.map((sid, at) => {
       const role = at >= voters ? ':observer' : ''
@@ -73,7 +77,8 @@ tickTime=1000\ninitLimit=10\nsyncLimit=5\npreAllocSize=64`
         const text = `${this.#config}${own?.config ?? ''}`
         const parsed = parseZooCfg(text, 'zoo.cfg', this.#settings)
         const config = await resolveQuorum(runtime.disk, await resolveJaas(runtime.disk, parsed))
-        const server = await startServer({ runtime, config })
+        const clock = this.#clock?.(runtime.clock) ?? runtime.clock
+        const server = await startServer({ runtime: { ...runtime, clock }, config })
         this.running.set(sid, server)
         const { error } = await server.whenEnded
         if (error !== undefined) this.errors.push(`server ${sid}: ${error.message}`)

@@ -1,6 +1,6 @@
 import { EventType, FrameDecoder, ReplyHeader, WatcherEvent } from '@baton/jute'
 import { frame, Reader } from '@baton/jute'
-import type { CloseCause, Connection } from '@baton/runtime'
+import { TimeShare, type CloseCause, type Connection } from '@baton/runtime'
 import { describe, expect, test } from 'vitest'
 import { OWN_SCHEMES } from '../../core/tree/acl.ts'
 import { ServerMetrics } from '../../metrics/metrics.ts'
@@ -71,7 +71,9 @@ function world(afterTurn = run => run()): World {
       return `answer to ${word}`
     },
     onRejected: (_cnxn, reason) => void words.push(reason),
-    mustWait: () => state.wait,
+    mustWait: () => state.wait && frames.length > 0,
+    obstacleTo: () => undefined,
+    requestTime: new TimeShare({ now: () => 0, afterTurn }),
     onWaiting: () => {},
     onOutput: cnxn => void state.dirty.push(cnxn),
     onTurnEnd: () => {

@@ -1,0 +1,136 @@
+/** Tests the order and the limits under bursts. `bursts.full.test.ts` measures real servers. */
+import * as jute from '@baton/jute'
+import { decode, encode, ErrorCode, OpCode, Xid } from '@baton/jute'
+import { expect, test } from 'vitest'
+import { aFollower, withEnsemble } from '../test/support/ensemble-world.ts'
+import { create, path, read, remove, setData } from '../test/support/pipeline-world.ts'
+import { requestFrame } from '../test/support/raw-client.ts'
+import { withServer } from '../test/support/server-world.ts'
+
+const MEGABYTE = 'x'.repeat(1_000_000)
+/** Each turn of these servers takes 20 ms, and has time for one job of each kind. */
+const BUSY = {
+  clock: clock => ({ ...clock, shareMs: 0, afterTurn: run => void clock.after(20, run) }),
+}
+
+const times = (count, make) => Array.from({ length: count }, (_, at) => make(at))
+
+function sendAll(client, requests): void {
+  client.raw(Buffer.concat(requests.map(([type, body], at) => requestFrame(type, body, at + 1))))
+}
+
+test('a ping overtakes the requests of other clients, and each client gets its turn', () =>
+  withEnsemble(async world => {
+    const { leader } = await aFollower(world)
+    const [bystander, ...clients] = await Promise.all(times(11, () => world.session(leader)))
+    for (const client of clients) sendAll(client, times(10, () => [OpCode.getChildren, read('/')]))
+    await world.sleep(10)
+    await bystander.call(OpCode.ping)
+    expect(clients.filter(client => client.pendingCount > 0).length).toBeLessThan(2)
+    await bystander.call(OpCode.getData, read('/'))
+    await world.sleep(10)
+    for (const client of clients) expect([1, 2]).toContain(client.pendingCount)
+  }, BUSY))
+
+test.each(['leader', 'follower'])(
+  'commits that wait for longer than syncLimit end no role, and keep the order of events, syncs and reads on a %s',
+  role =>
+    withEnsemble(async world => {
+      const client = await world.session((await aFollower(world))[role], { timeoutMs: 20_000 })
+      const others = await Promise.all(world.sids.map(sid => world.session(sid, { timeoutMs: 20_000 })))
+      await client.call(OpCode.create, create('/a'))
+      await client.call(OpCode.addWatch, encode(jute.AddWatchRequest, { path: '/a', mode: 0 }))
+      const beganMs = world.sim.now
+      for (const other of others) sendAll(other, times(100, () => [OpCode.setData, setData('/', 'x')]))
+      const round = at => [
+        [OpCode.setData, setData('/a', `${at}`)],
+        [OpCode.sync, path('/a')],
+        [OpCode.getData, read('/a')],
+      ]
+      sendAll(client, times(40, round).flat())
+      for (let at = 0; at < 40; at++) {
+        for (const xid of [Xid.notification, 3 * at + 1, 3 * at + 2]) {
+          expect(await client.reply()).toMatchObject({ xid, err: 0 })
+        }
+        const { data } = decode(jute.GetDataResponse, (await client.reply()).body)
+        expect(Buffer.from(data).toString()).toBe(`${at}`)
+      }
+      expect(world.sim.now - beganMs).toBeGreaterThan(10_000)
+      expect(others.filter(other => other.closed)).toEqual([])
+    }, BUSY),
+)
+
+test('a burst of large reads waits for slow readers instead of disconnecting them, also behind writes', () =>
+  withServer(
+    async world => {
+      const [writer, ...readers] = await Promise.all(times(31, () => world.session()))
+      await writer.call(OpCode.setData, setData('/', MEGABYTE))
+      for (const [at, reader] of readers.entries()) {
+        reader.connection.pause()
+        sendAll(reader, [[OpCode.create, create(`/${at}`)], ...times(3, () => [OpCode.getData, read('/')])])
+      }
+      await world.sleep(1000)
+      expect((await writer.call(OpCode.exists, read('/'))).err).toBe(ErrorCode.ok)
+      for (const reader of readers) reader.connection.resume()
+      for (const reader of readers) {
+        for (const xid of [1, 2, 3, 4]) expect((await reader.reply()).xid).toBe(xid)
+      }
+    },
+    { config: 'baton.server.outputQueueBytesMax=4500000' },
+  ))
+
+test('clients that have stopped reading delay the large reads of others only for a moment', () =>
+  withServer(async world => {
+    const [client, ...stuck] = await Promise.all(times(31, () => world.session()))
+    await client.call(OpCode.setData, setData('/', MEGABYTE))
+    for (const reader of stuck) {
+      reader.connection.pause()
+      sendAll(reader, times(3, () => [OpCode.getData, read('/')]))
+    }
+    await world.sleep(500)
+    const beganMs = world.sim.now
+    await client.call(OpCode.getData, read('/'))
+    expect(world.sim.now - beganMs).toBeLessThan(2500)
+  }))
+
+test('a follower forwards only a limited amount of large writes to a leader that does not answer', () =>
+  withEnsemble(async world => {
+    const { leader, follower } = await aFollower(world)
+    const clients = await Promise.all(times(40, () => world.session(follower)))
+    world.process(leader).pause()
+    for (const client of clients) client.send(OpCode.setData, setData('/none', MEGABYTE))
+    await world.sleep(1000)
+    expect(await world.word(follower, 'srvr')).toContain('Outstanding: 34\n')
+    world.process(leader).resume()
+    for (const client of clients) expect((await client.reply()).err).toBe(ErrorCode.noNode)
+  }))
+
+test('a multiRead that asks for gigabytes fails, and its connection goes on', () =>
+  withServer(async world => {
+    const client = await world.session()
+    await client.call(OpCode.setData, setData('/', MEGABYTE))
+    const parts = times(10_000, () => ({ type: OpCode.getData, body: { path: '/', watch: false } }))
+    const { err } = await client.call(OpCode.multiRead, encode(jute.MultiRequest, parts))
+    expect(err).toBe(ErrorCode.marshallingError)
+    expect((await client.call(OpCode.exists, read('/'))).err).toBe(ErrorCode.ok)
+  }))
+
+test('a long list shows every change, also when it is read repeatedly', () =>
+  withServer(async world => {
+    const client = await world.session()
+    const [a, b, c] = ['a', 'b', 'ç'].map(letter => letter.repeat(5000))
+    await client.call(OpCode.create, create('/list'))
+    for (const [type, body, expected] of [
+      [OpCode.create, create(`/list/${a}`), [a]],
+      [OpCode.create, create(`/list/${b}`), [a, b]],
+      [OpCode.delete, remove(`/list/${a}`), [b]],
+      [OpCode.delete, remove(`/list/${b}`), []],
+      [OpCode.create, create(`/list/${c}`), [c]],
+    ]) {
+      await client.call(type, body)
+      for (const list of [OpCode.getChildren, OpCode.getChildren2]) {
+        const reply = await client.call(list, read('/list'))
+        expect(decode(jute.GetChildrenResponse, reply.body).children).toEqual(expected)
+      }
+    }
+  }))
