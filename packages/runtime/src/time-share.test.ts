@@ -41,8 +41,9 @@ test('a job never runs inside another job', () => {
 
 test('waiting jobs can be run regardless of the time, or dropped', () => {
   const { share, give, endTurn, takeDone } = world()
-  give('abcdefghi')
-  share.catchUp(1)
+  give('abcdefgh')
+  share.catchUp()
+  give('i')
   share.clear()
   endTurn()
   expect(takeDone()).toBe('abcdefgh')

@@ -45,12 +45,9 @@ export class TimeShare {
     if (this.#spentMs > this.#shareMs / 8) this.#renewAfterTurn()
   }
 
-  /**
-   * Runs waiting jobs regardless of the time, until at most `leftCount` are left. Does nothing if a
-   * job calls it.
-   */
-  catchUp(leftCount = 0): void {
-    while (!this.#isRunning && this.#waiting.length > leftCount) this.#runOldest()
+  /** Runs all waiting jobs regardless of the time. Does nothing if a job calls it. */
+  catchUp(): void {
+    while (!this.#isRunning && this.#waiting.length > 0) this.#runOldest()
   }
 
   /** Drops the waiting jobs. */

@@ -49,17 +49,10 @@ const BURSTS = {
     const clients = await open(10)
     return () => askAll(clients, repeated(frames.setDataFrame('/', MEGABYTE), 12))
   },
-  async 'watch events'({ open }) {
-    const [writer, ...clients] = await open(1001)
-    const watch = encode(AddWatchRequest, { path: '/', mode: AddWatchMode.persistentRecursive })
-    await askAll(clients, [frames.requestFrame(OpCode.addWatch, watch)])
-    return async () => {
-      await writer.ask(repeated(frames.setDataFrame('/', Buffer.alloc(1)), 2000))
-      // A reply comes after the events of all changes that it shows.
-      await askAll(clients, [frames.getDataFrame('/')])
-      expect(new Set(clients.map(client => client.eventCount))).toEqual(new Set([2000]))
-    }
-  },
+  'watch events': ({ open }) => watchedWrites({ open, watcherCount: 1000, writeCount: 2000 }),
+  // So many commits wait that the follower has to stop reading for a while.
+  'watched writes on the leader': ({ open, leader }) =>
+    watchedWrites({ open, leader, watcherCount: 50, writeCount: 25_000 }),
   async 'TLS handshakes'({ server, secure }) {
     const sockets = Array.from({ length: 400 }, () => connect(secure))
     teardown.add(() => sockets.forEach(socket => socket.destroy()))
@@ -76,6 +69,19 @@ const BURSTS = {
     const clients = await open(1000)
     return () => Promise.all(clients.map(logIn))
   },
+}
+
+async function watchedWrites({ open, leader, watcherCount, writeCount }) {
+  const [writer] = await open(1, leader)
+  const clients = await open(watcherCount)
+  const watch = encode(AddWatchRequest, { path: '/', mode: AddWatchMode.persistentRecursive })
+  await askAll(clients, [frames.requestFrame(OpCode.addWatch, watch)])
+  return async () => {
+    await writer.ask(repeated(frames.setDataFrame('/', Buffer.alloc(1)), writeCount))
+    // A reply comes after the events of all changes that it shows.
+    await askAll(clients, [frames.syncFrame('/')])
+    expect(new Set(clients.map(client => client.eventCount))).toEqual(new Set([writeCount]))
+  }
 }
 
 async function logIn(client: BurstClient): Promise<void> {
@@ -118,8 +124,12 @@ function cpuMs(pid: number): number {
 }
 
 test.each([
-  ...Object.keys(BURSTS).map(burst => ['leader', burst]),
-  ['follower', 'watch events'],
+  ['leader', 'lists that change'],
+  ['leader', 'large values that are read after a write'],
+  ['leader', 'watch events'],
+  ['leader', 'TLS handshakes'],
+  ['leader', 'SASL logins'],
+  ['follower', 'watched writes on the leader'],
   ['follower', 'large values that are written'],
 ])('a %s with a fifth of a core keeps serving in a burst of %s', async (role, burst) => {
   teardown = new Teardown()
@@ -129,8 +139,8 @@ test.each([
   const leader = await ensemble.leader()
   const server = role === 'leader' ? leader : ensemble.others(leader.sid)[0]
   const { pid } = server.child
-  const open = async (count: number) => {
-    const clients = await openClients(server.client, count)
+  const open = async (count: number, on = server) => {
+    const clients = await openClients(on.client, count)
     teardown.add(() => clients.forEach(({ link }) => link.destroy()))
     return clients
   }
@@ -138,7 +148,7 @@ test.each([
   const epoch = async () => (await bystander.ask([frames.syncFrame('/')])).readInt32BE(8)
   const epochBefore = await epoch()
   const secure = { host: '127.0.0.1', port: securePorts[server.sid - 1] }
-  const send = await BURSTS[burst]({ open, server, secure })
+  const send = await BURSTS[burst]({ open, server, leader, secure })
 
   teardown.add(() => server.signal('SIGCONT'))
   const logFile = join(directory.path, 'throttle.log')

@@ -9,10 +9,11 @@ import { isIP, type Socket } from 'node:net'
 import { checkServerIdentity, connect, createSecureContext, createServer } from 'node:tls'
 import { DEFAULT_CIPHERS, rootCertificates } from 'node:tls'
 import type { PeerCertificate, SecureContext, Server, TLSSocket } from 'node:tls'
-import { Fifo } from '../fifo.ts'
 import type { TlsOptions, TlsSource } from '../tls.ts'
 
 const HANDSHAKE_MS = 10_000
+/** Node accepts one connection in each turn, so a larger number makes any backlog shrink. */
+const HANDSHAKES_IN_A_TURN = 2
 /** The first byte of a TLS handshake. None of Baton's plaintext protocols starts with it. */
 const TLS_HANDSHAKE = 0x16
 
@@ -87,12 +88,13 @@ export interface TlsAcceptorHost {
 /**
  * Performs the server side of the TLS handshake on accepted sockets. Node computes a handshake on
  * the event loop as soon as the client's first message arrives, and thousands of them at once would
- * silence the process. So that message is read here, and each turn begins only one handshake.
+ * silence the process. So that message is read here, and each turn begins only a few handshakes.
+ * The newest go first, because after a long wait the oldest clients have given up.
  */
 export class TlsAcceptor {
   readonly #host: TlsAcceptorHost
   /** The sockets whose first message waits for its turn. */
-  readonly #waiting = new Fifo<Socket>()
+  readonly #waiting: Socket[] = []
   #server: { readonly of: TlsOptions; readonly server: Server } | undefined
 
   constructor(host: TlsAcceptorHost) {
@@ -127,9 +129,9 @@ export class TlsAcceptor {
   }
 
   #secureNext(): void {
-    const socket = this.#waiting.shift()
+    const sockets = this.#waiting.splice(-HANDSHAKES_IN_A_TURN)
     if (this.#waiting.length > 0) setImmediate(() => this.#secureNext())
-    if (socket?.destroyed === false) this.#secure(socket, this.#host.tls())
+    for (const socket of sockets) if (!socket.destroyed) this.#secure(socket, this.#host.tls())
   }
 
   #secure(socket: Socket, options: TlsOptions): void {

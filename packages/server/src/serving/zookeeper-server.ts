@@ -430,6 +430,7 @@ export class ZooKeeperServer implements Deliveries {
       onRead: (type, payload, bodyBytes) => this.#traffic.onRead(type, payload, bodyBytes),
       tree,
       aclRules: this.#aclRules,
+      frameBytesMax: this.#config.frameBytesMax,
       audit: this.#options.audit,
       outstandingMax: this.#config.globalOutstandingMax,
       requestThrottle: this.#config.requestThrottle,

@@ -46,8 +46,10 @@ import { RoleDisk } from './role-disk.ts'
 import { SnapshotReceiver } from './snapshot-receiver.ts'
 
 const QUEUED_BYTES_MAX = 64 * 1024 * 1024
-/** If more commits wait, they are applied at once. That slows the leader down, and bounds memory. */
-const WAITING_COMMITS_MAX = 20_000
+/** While the waiting commits count for more than this, no packet is read from the leader. */
+const BACKLOG_BYTES_MAX = 64 * 1024 * 1024
+/** Each commit counts for this much besides its txn, which limits their number too. */
+const COMMIT_BYTES = 4096
 const WARN_OF_CONNECT_MS = 1_500
 const CONNECT_TIMEOUT_MS_MAX = 5_000
 /** The packets with which a leader continues this server's history, instead of replacing it. */
@@ -95,6 +97,9 @@ export class Following implements PeerRole {
   #leaderMembership = ''
   #hasWarnedOfConnect = false
   #connectedMs = 0
+  #backlogBytes = 0
+  /** The size of the txns that were logged since the last commit. The next one counts for them. */
+  #appendedBytes = 0
   #needsSnapshot = false
   #replacing = false
   #receiver: SnapshotReceiver | undefined
@@ -145,7 +150,10 @@ export class Following implements PeerRole {
       leaderMembership: leader.list,
     }
     this.#core = Follower.begin(options, begin.history, nowMs)
-    this.#commits = new TimeShare(runtime.clock, context.endTurn)
+    this.#commits = new TimeShare(runtime.clock, () => {
+      if (this.isServing && this.#backlogBytes <= BACKLOG_BYTES_MAX) this.#cnxn?.resume()
+      context.endTurn()
+    })
     this.#run = new CoreRunner({
       core: this.#core,
       clock: runtime.clock,
@@ -276,8 +284,7 @@ export class Following implements PeerRole {
           this.#leaderMembership = packet.data?.toString() ?? ''
         this.#run.step({ kind: 'packet', packet })
         if (packet.type === PacketType.ping && this.isServing) {
-          this.#context.comparison.compare(packet.data)
-          this.#context.serving.metrics.digestMismatchCount = this.#context.comparison.mismatchCount
+          this.#commits.run(() => this.#compareTrees(packet.data))
         }
       },
       onGarbage: fault =>
@@ -302,7 +309,7 @@ export class Following implements PeerRole {
       case 'append':
         return this.#append(effect.zxid, effect.data)
       case 'deliver':
-        this.#commits.run(() => this.#deliver(effect.zxid))
+        this.#deliverInTurn(effect.zxid)
         return this.#onCommitted(effect.zxid)
       case 'send': {
         const { type, zxid, data } = effect.packet
@@ -334,9 +341,21 @@ export class Following implements PeerRole {
     }
   }
 
-  #deliver(zxid: number): void {
-    const { header, txn } = this.#context.log.deliver(zxid)
-    this.#context.serving.deliver(header, txn)
+  #deliverInTurn(zxid: number): void {
+    const bytes = COMMIT_BYTES + this.#appendedBytes
+    this.#appendedBytes = 0
+    this.#backlogBytes += bytes
+    this.#commits.run(() => {
+      this.#backlogBytes -= bytes
+      const { header, txn } = this.#context.log.deliver(zxid)
+      this.#context.serving.deliver(header, txn)
+    })
+  }
+
+  #compareTrees(digest: Buffer | null): void {
+    const { comparison, serving } = this.#context
+    comparison.compare(digest)
+    serving.metrics.digestMismatchCount = comparison.mismatchCount
   }
 
   #onSyncDone(): void {
@@ -348,6 +367,7 @@ export class Following implements PeerRole {
     try {
       const { header, txn } = decodeTxn(data)
       if (header.zxid === zxid) {
+        this.#appendedBytes += data.length
         this.#countProposal(header.time)
         this.#context.log.appendEncoded(header, txn, data)
         if (txn.type === OpCode.reconfig) this.#context.lists.onLogged(txn.body.data)
@@ -373,8 +393,11 @@ export class Following implements PeerRole {
   /** Called when all txns up to `zxid` are committed. */
   #onCommitted(zxid: number): void {
     const updates = this.#context.lists.onCommitted(zxid)
-    this.#commits.catchUp(updates.length > 0 ? 0 : WAITING_COMMITS_MAX)
-    if (updates.length > 0) this.#context.applyMembership(updates)
+    if (updates.length > 0) {
+      this.#commits.catchUp()
+      this.#context.applyMembership(updates)
+    }
+    if (this.#backlogBytes > BACKLOG_BYTES_MAX) this.#cnxn?.pause()
     this.#reconnectIfTypeChanged()
   }
 

@@ -30,6 +30,7 @@ export interface FinalOptions {
   readonly tree: DataTree
   readonly applied: Applied
   readonly aclRules: AclRules
+  readonly frameBytesMax: number
   /** The audit log, or undefined if auditing is off. */
   readonly audit?: Auditor | undefined
   /** Is called after each successful read, with the request and the size of the reply's body. */
@@ -41,6 +42,7 @@ export interface FinalOptions {
 export class FinalRequestProcessor {
   tree: DataTree
   readonly aclRules: AclRules
+  readonly frameBytesMax: number
   readonly #applied: Applied
   readonly #audit: Auditor | undefined
   readonly #onRead: FinalOptions['onRead']
@@ -49,6 +51,7 @@ export class FinalRequestProcessor {
   constructor(options: FinalOptions) {
     this.tree = options.tree
     this.aclRules = options.aclRules
+    this.frameBytesMax = options.frameBytesMax
     this.#applied = options.applied
     this.#audit = options.audit
     this.#onRead = options.onRead

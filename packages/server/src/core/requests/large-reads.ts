@@ -8,7 +8,20 @@ import { bodyOf } from './request.ts'
 export const LARGE_BYTES = 64 * 1024
 const LARGE_CHILD_COUNT = 1000
 
+/** These reads can take long, although their replies are usually small. */
+const SLOW_TYPES: ReadonlySet<number> = new Set([
+  OpCode.getAllChildrenNumber,
+  OpCode.getEphemerals,
+  OpCode.setWatches,
+  OpCode.setWatches2,
+])
+
 /** `payload` is the frame of a request of any type. */
+export function isCostlyRead(tree: DataTree, payload: Buffer): boolean {
+  return SLOW_TYPES.has(payload.readInt32BE(4)) || isLargeRead(tree, payload)
+}
+
+/** Returns true if the request may have a large reply. */
 export function isLargeRead(tree: DataTree, payload: Buffer): boolean {
   switch (payload.readInt32BE(4)) {
     case OpCode.getData:
@@ -16,12 +29,7 @@ export function isLargeRead(tree: DataTree, payload: Buffer): boolean {
     case OpCode.getChildren:
     case OpCode.getChildren2:
       return (znodeOf(tree, payload)?.childCount ?? 0) > LARGE_CHILD_COUNT
-    // The cost of these is known only afterwards.
     case OpCode.multiRead:
-    case OpCode.getAllChildrenNumber:
-    case OpCode.getEphemerals:
-    case OpCode.setWatches:
-    case OpCode.setWatches2:
       return true
     default:
       return false

@@ -15,6 +15,7 @@ import type { ClientCnxn } from './request.ts'
 export interface ReadContext {
   readonly tree: DataTree
   readonly aclRules: AclRules
+  readonly frameBytesMax: number
 }
 
 /** Handles one read. `rights` are the permissions from the operation's row in `operations.ts`. */
@@ -163,8 +164,8 @@ export const listIdentities: Answer = (_context, cnxn, _reader, writer) => {
 }
 
 /**
- * A small multiRead can ask for gigabytes, so it fails when its reply passes this size. By default,
- * ZooKeeper's client accepts only 1 MiB.
+ * A small multiRead can ask for gigabytes, so it fails when its reply passes both this size and
+ * `jute.maxbuffer`. By default, ZooKeeper's client accepts only 1 MiB.
  */
 const MULTI_READ_BYTES_MAX = 64 * 1024 * 1024
 
@@ -173,8 +174,9 @@ const MULTI_READ_BYTES_MAX = 64 * 1024 * 1024
  * reads are ignored.
  */
 export const multiRead: Answer = (context, cnxn, reader, writer, rights) => {
+  const offsetMax = writer.offset + Math.max(MULTI_READ_BYTES_MAX, context.frameBytesMax)
   for (const part of MultiRequest.read(reader)) {
-    if (writer.offset > MULTI_READ_BYTES_MAX) return ErrorCode.marshallingError
+    if (writer.offset > offsetMax) return ErrorCode.marshallingError
     if (part.type !== OpCode.getData && part.type !== OpCode.getChildren) {
       return ErrorCode.marshallingError
     }

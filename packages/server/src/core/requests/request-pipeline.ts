@@ -23,7 +23,7 @@ import type { DataTree } from '../tree/data-tree.ts'
 import { CommitProcessor } from './commit-processor.ts'
 import { FinalRequestProcessor } from './final-request-processor.ts'
 import type { FinalOptions } from './final-request-processor.ts'
-import { isLargeRead, LARGE_BYTES } from './large-reads.ts'
+import { isCostlyRead, LARGE_BYTES } from './large-reads.ts'
 import { operationOf, type Operation } from './operations.ts'
 import { RequestThrottler } from './request-throttler.ts'
 import { makesEphemeral } from './prep-operations.ts'
@@ -121,13 +121,13 @@ export class RequestPipeline {
   }
 
   /**
-   * Returns what keeps a request from beginning, if anything. A large read is not queued behind a
+   * Returns what keeps a request from beginning, if anything. A costly read is not queued behind a
    * write, because the commit would have to answer all such reads at once.
    */
   obstacleTo({ queue }: SessionCnxn, payload: Buffer): Obstacle | undefined {
     if (payload.length > LARGE_BYTES && this.#hasTooManyBytes()) return this.#hasTooManyBytes
     if (queue === undefined || queue.length === 0) return undefined
-    return isLargeRead(this.tree, payload) ? () => queue.length > 0 : undefined
+    return isCostlyRead(this.tree, payload) ? () => queue.length > 0 : undefined
   }
 
   readonly #hasTooManyBytes = (): boolean => this.commit.outstandingBytes > OUTSTANDING_BYTES_MAX
