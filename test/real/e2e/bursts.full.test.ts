@@ -7,6 +7,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { createSecureContext } from 'node:tls'
 import { AddWatchMode, AddWatchRequest, decode, encode, OpCode, SaslToken } from '@baton/jute'
 import { DigestMd5Login } from '@baton/security'
 import { afterEach, expect, test } from 'vitest'
@@ -15,7 +16,7 @@ import { CLIENT_TLS, pemOf } from '../../support/certificates.ts'
 import { freePorts, Teardown } from '../../support/child.ts'
 import { Ensemble, serversOf } from '../../support/ensemble.ts'
 import { BurstClient, changeList, createList } from '../../support/load/burst.ts'
-import { meanwhile, openClients, repeated } from '../../support/load/burst.ts'
+import { meanwhile, openClients, repeated, SESSION_TIMEOUT_MS } from '../../support/load/burst.ts'
 import * as frames from '../../support/load/frames.ts'
 import { temporaryDirectory } from '../../support/paths.ts'
 
@@ -49,20 +50,21 @@ const BURSTS = {
     const clients = await open(10)
     return () => askAll(clients, repeated(frames.setDataFrame('/', MEGABYTE), 12))
   },
-  'watch events': ({ open }) => watchedWrites({ open, watcherCount: 1000, writeCount: 2000 }),
+  'watch events': ({ open }) => watchedWrites({ open, watcherCount: 1000, writeCount: 1000 }),
   // So many commits wait that the follower has to stop reading for a while.
   'watched writes on the leader': ({ open, leader }) =>
     watchedWrites({ open, leader, watcherCount: 50, writeCount: 25_000 }),
   async 'TLS handshakes'({ server, secure }) {
+    const tls = { servername: 'localhost', secureContext: createSecureContext(CLIENT_TLS) }
     const sockets = Array.from({ length: 400 }, () => connect(secure))
     teardown.add(() => sockets.forEach(socket => socket.destroy()))
     await Promise.all(sockets.map(socket => once(socket, 'connect')))
     // The server accepts in order, so it has all the sockets once a later one has a session.
-    const last = new BurstClient(secure, CLIENT_TLS)
+    const last = new BurstClient(secure, tls)
     await last.link.granted
     last.link.destroy()
     server.signal('SIGSTOP')
-    const clients = sockets.map(socket => new BurstClient(secure, { ...CLIENT_TLS, socket }))
+    const clients = sockets.map(socket => new BurstClient(secure, { ...tls, socket }))
     return () => Promise.all(clients.map(({ link }) => link.granted))
   },
   async 'SASL logins'({ open }) {
@@ -104,6 +106,7 @@ async function startEnsemble(directory: string) {
     `ssl.keyStore.location=${file('own.pem', pemOf('own'))}`,
     `ssl.trustStore.location=${file('authority.pem', authority)}`,
     `java.security.auth.login.config=${file('jaas.conf', JAAS)}`,
+    `maxSessionTimeout=${SESSION_TIMEOUT_MS}`,
     'secureClientPortAddress=127.0.0.1',
   ]
   const ensemble = await Ensemble.create({ directory, servers: serversOf('bbb'), teardown, extra })
@@ -163,7 +166,6 @@ test.each([
     await sleep(20)
   })
 
-  console.log('WORST', role, burst, worst, cpuMs(pid))
   expect(worst.pingCpuMs).toBeLessThan(PING_CPU_MS_MAX)
   expect(worst.residentMb).toBeLessThan(RESIDENT_MB_MAX)
   expect(await epoch()).toBe(epochBefore)

@@ -4,6 +4,8 @@ import type { Address } from '@baton/runtime'
 import { createFrame, deleteFrame, XID_AT } from './frames.ts'
 import { RawConnection } from './raw-connection.ts'
 
+/** These clients send no pings. A server grants this only if its `maxSessionTimeout` allows it. */
+export const SESSION_TIMEOUT_MS = 600_000
 const NO_DATA = Buffer.alloc(0)
 /** ZooKeeper's listener has a backlog of 50. */
 const OPENED_AT_ONCE = 40
@@ -16,7 +18,7 @@ export class BurstClient {
   #pending: { resolve: (last: Buffer) => void; reject: (error: Error) => void } | undefined
 
   constructor(server: Address, tls?) {
-    this.link = new RawConnection(server, { sessionTimeoutMs: 40_000, tls })
+    this.link = new RawConnection(server, { sessionTimeoutMs: SESSION_TIMEOUT_MS, tls })
     this.link.onClose = cause => this.#pending?.reject(new Error(cause))
     this.link.onReply = (xid, err, frame) => this.#onReply(xid, err, frame)
   }
