@@ -23,7 +23,11 @@ test('a ping overtakes the requests of other clients, and each client gets its t
   withEnsemble(async world => {
     const { leader } = await aFollower(world)
     const [bystander, ...clients] = await Promise.all(times(11, () => world.session(leader)))
-    for (const client of clients) sendAll(client, times(10, () => [OpCode.getChildren, read('/')]))
+    for (const client of clients)
+      sendAll(
+        client,
+        times(10, () => [OpCode.getChildren, read('/')]),
+      )
     await world.sleep(10)
     await bystander.call(OpCode.ping)
     expect(clients.filter(client => client.pendingCount > 0).length).toBeLessThan(2)
@@ -37,11 +41,17 @@ test.each(['leader', 'follower'])(
   role =>
     withEnsemble(async world => {
       const client = await world.session((await aFollower(world))[role], { timeoutMs: 20_000 })
-      const others = await Promise.all(world.sids.map(sid => world.session(sid, { timeoutMs: 20_000 })))
+      const others = await Promise.all(
+        world.sids.map(sid => world.session(sid, { timeoutMs: 20_000 })),
+      )
       await client.call(OpCode.create, create('/a'))
       await client.call(OpCode.addWatch, encode(jute.AddWatchRequest, { path: '/a', mode: 0 }))
       const beganMs = world.sim.now
-      for (const other of others) sendAll(other, times(100, () => [OpCode.setData, setData('/', 'x')]))
+      for (const other of others)
+        sendAll(
+          other,
+          times(100, () => [OpCode.setData, setData('/', 'x')]),
+        )
       const round = at => [
         [OpCode.setData, setData('/a', `${at}`)],
         [OpCode.sync, path('/a')],
@@ -67,7 +77,10 @@ test('a burst of large reads waits for slow readers instead of disconnecting the
       await writer.call(OpCode.setData, setData('/', MEGABYTE))
       for (const [at, reader] of readers.entries()) {
         reader.connection.pause()
-        sendAll(reader, [[OpCode.create, create(`/${at}`)], ...times(3, () => [OpCode.getData, read('/')])])
+        sendAll(reader, [
+          [OpCode.create, create(`/${at}`)],
+          ...times(3, () => [OpCode.getData, read('/')]),
+        ])
       }
       await world.sleep(1000)
       expect((await writer.call(OpCode.exists, read('/'))).err).toBe(ErrorCode.ok)
@@ -85,7 +98,10 @@ test('clients that have stopped reading delay the large reads of others only for
     await client.call(OpCode.setData, setData('/', MEGABYTE))
     for (const reader of stuck) {
       reader.connection.pause()
-      sendAll(reader, times(3, () => [OpCode.getData, read('/')]))
+      sendAll(
+        reader,
+        times(3, () => [OpCode.getData, read('/')]),
+      )
     }
     await world.sleep(500)
     const beganMs = world.sim.now

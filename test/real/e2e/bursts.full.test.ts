@@ -91,7 +91,7 @@ async function logIn(client: BurstClient): Promise<void> {
     { username: 'bob', password: 'secret' },
     { service: 'zookeeper', server: 'zk-sasl-md5', randomBytes: count => new Uint8Array(count) },
   )
-  for (let token = await login.evaluate(); token !== undefined; ) {
+  for (let token = await login.evaluate(); token !== undefined;) {
     const reply = await client.ask([frames.requestFrame(OpCode.sasl, encode(SaslToken, { token }))])
     token = await login.evaluate(decode(SaslToken, reply.subarray(frames.REPLY_HEADER_BYTES)).token)
   }

@@ -604,7 +604,8 @@ export class ZooKeeperServer implements Deliveries {
   #obstacleTo(cnxn: ServerCnxn, payload: Buffer): Obstacle | undefined {
     if (payload.length < REQUEST_BYTES_MIN || cnxn.isClientGone) return undefined
     const { isCongested } = this.#factory.unread
-    if (isCongested() && (cnxn.queuedBytes > LARGE_BYTES || isLargeRead(this.tree, payload))) return isCongested
+    if (isCongested() && (cnxn.queuedBytes > LARGE_BYTES || isLargeRead(this.tree, payload)))
+      return isCongested
     return this.#pipeline.obstacleTo(cnxn, payload)
   }
 

@@ -17,7 +17,14 @@ import {
   Revalidated,
   TouchedSessions,
 } from '@baton/jute'
-import { assert, CoreRunner, formatAddress, NetworkError, TimeShare, unreachable } from '@baton/runtime'
+import {
+  assert,
+  CoreRunner,
+  formatAddress,
+  NetworkError,
+  TimeShare,
+  unreachable,
+} from '@baton/runtime'
 import type { Address, Cancel, Connection } from '@baton/runtime'
 import { HostWatch } from './host-watch.ts'
 import { LearnerCnxn } from './learner-cnxn.ts'

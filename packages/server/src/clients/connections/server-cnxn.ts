@@ -22,7 +22,16 @@
  *   client reads.
  * - `UnreadOutput` limits the unread output of all connections together.
  */
-import { frame, FrameDecoder, JuteError, OpCode, Perms, ReplyHeader, Writer, Xid } from '@baton/jute'
+import {
+  frame,
+  FrameDecoder,
+  JuteError,
+  OpCode,
+  Perms,
+  ReplyHeader,
+  Writer,
+  Xid,
+} from '@baton/jute'
 import { WatcherEvent, type ACL, type Id } from '@baton/jute'
 import type { Cancel, Clock, Connection, TimeShare } from '@baton/runtime'
 import { ipId, permits, type AclRules } from '../../core/tree/acl.ts'
