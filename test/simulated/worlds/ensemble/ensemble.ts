@@ -67,14 +67,12 @@ export class Ensemble {
   #slots = new Map()
   #valueCounts = new Map()
   #stopSpying
-  #isBusy
 
   /** `options.config` has extra lines for zoo.cfg. `options.count` counts events for the report. */
   constructor(options) {
     this.options = { count: () => {}, ...options }
     this.sim = new Simulation({ seed: options.seed, traceMax: options.traceMax ?? 2000 })
     this.random = this.sim.random.fork('ensemble')
-    this.#isBusy = this.sim.random.fork('busy').int(3) === 0
     const count = options.voterCount + options.observerCount
     const sids = Array.from({ length: count }, (_, at) => at + 1)
     const [voters, observers] = [sids.slice(0, options.voterCount), sids.slice(options.voterCount)]
@@ -187,7 +185,7 @@ export class Ensemble {
       const lines = ['dataDir=/data', LIMITS, ...this.operator.linesOf(sid), this.options.config]
       const zooCfg = parseZooCfg(lines.join('\n'), 'zoo.cfg')
       const config = await resolveQuorum(runtime.disk, zooCfg)
-      const clock = this.#isBusy ? busyClock(runtime) : runtime.clock
+      const clock = this.options.isBusy ? busyClock(runtime) : runtime.clock
       const server = await startServer({ runtime: { ...runtime, clock }, config })
       if (!self.alive) return
       this.running.set(sid, server)

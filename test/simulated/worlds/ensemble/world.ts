@@ -18,6 +18,7 @@ export const ensemble = {
     durationMs: random.between(3_000, 10_000),
     /** The longest pause of a client between two calls. */
     pauseMsMax: sampleScale(random, 25, 300),
+    isBusy: random.fork('busy').chance(1 / 3),
   }),
   open: options => new Ensemble(options),
   settle,
