@@ -68,6 +68,8 @@ export class RawConnection {
     const place = { host: address.host, port: address.port, noDelay: true, onread }
     const { tls } = options
     this.#socket = tls === undefined ? connect(place) : connectTls({ ...place, ...tls })
+    // Node ignores `onread` if TLS begins on a socket that exists already.
+    if (tls?.socket !== undefined) this.#socket.on('data', bytes => this.#read(bytes))
     this.#socket.on(tls === undefined ? 'connect' : 'secureConnect', () => {
       this.#socket.setNoDelay(true)
       this.#socket.write(connectFrame(options))
