@@ -486,6 +486,7 @@ export class ZooKeeperServer implements Deliveries {
         onFourLetterWord: (word, argument) =>
           answerFourLetterWord(word, config.fourLetterWords, () => this.words(), argument),
         lastZxid: () => this.tree.lastProcessedZxid,
+        turnMs: () => this.#time().nowMs,
         mustWait: cnxn => this.#mustWait(cnxn),
         obstacleTo: (cnxn, payload) => this.#obstacleTo(cnxn, payload),
         onHeld: cnxn => this.#onHeld(cnxn),

@@ -83,6 +83,7 @@ function world(afterTurn = run => run()): World {
     metrics: new ServerMetrics(),
     onSent: () => {},
     lastZxid: () => 0,
+    turnMs: () => 0,
     onHeld: () => {},
     onClosed: () => void state.closedCount++,
   }

@@ -88,6 +88,8 @@ export interface CnxnHost {
   onSent(cnxn: ServerCnxn): void
   /** Returns the zxid of the last txn applied to the tree. */
   lastZxid(): number
+  /** Returns the time at which the current batch of input began. It is cheaper than the clock. */
+  turnMs(): number
   onClosed(cnxn: ServerCnxn): void
 }
 
@@ -447,7 +449,7 @@ export class ServerCnxn implements ClientCnxn {
     if (xid >= 0) statistics.lastCxid = xid
     statistics.lastType = type
     statistics.lastZxid = this.#host.lastZxid()
-    statistics.lastAnsweredMs = this.#host.clock.now()
+    statistics.lastAnsweredMs = this.#host.turnMs()
     statistics.lastLatencyMs = latencyMs
     statistics.latencies.add(latencyMs)
     this.#host.metrics.onAnswered(type, latencyMs)
