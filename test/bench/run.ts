@@ -75,7 +75,7 @@ bench('large', LARGE_FIGURES, benchLarge, 1, wholeNumber)
   .option('--files <count>', 'files with one block each', wholeNumber, 2_000_000)
   .option('--datanodes <count>', 'simulated DataNodes', dataNodeCount, 2000)
   .option('--clients <count>', 'simulated clients with one connection each', wholeNumber, 15_000)
-  .option('--rest-seconds <count>', 'how long the share of a core is measured', positiveNumber, 40)
+  .option('--rest-seconds <count>', 'how long the share of a core is measured', positiveNumber, 30)
   .option(
     '--controllers <kind,...>',
     'the controllers to measure, in this order',
