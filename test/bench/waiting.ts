@@ -43,7 +43,7 @@ const RUN_MS = 500
 /** The number of znodes that each run creates. A fixed number keeps both trees equally large. */
 const RUN_CREATES = 30_000
 const WARM_CREATES = 300_000
-const BURST = { clientCount: 200, childCount: 5000, listCount: 10, warmCount: 4 }
+const BURST = { clientCount: 200, childCount: 5000, listCount: 10, warmCount: 3 }
 const JAVA_FLAGS = ['-Xmx3g']
 /** The sides start in this order, so a missing C compiler is reported before the first warm-up. */
 const ALL_SIDES: readonly Side[] = ['c', 'node', 'java', 'baton']
