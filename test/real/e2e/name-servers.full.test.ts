@@ -52,17 +52,18 @@ asRoot(
 )
 
 asRoot(
-  'a name server that needs 3 s is waited for, and a name that it has removed is forgotten',
+  'a name server that needs 3 s is waited for, and a name that it has removed fails only strict requests',
   async () => {
     const found = await inNamespaces(`
     const { network } = createNodeRuntime()
-    const before = await network.resolve('h1.test')
+    await network.resolve('h1.test')
     delete zone['h1.test']
     let after
     const { setTimeout } = await import('node:timers/promises')
-    while (after === undefined) await network.resolve('h1.test').then(() => setTimeout(100), error => (after = error.code))
+    while (after === undefined) await network.resolve('h1.test', { isStrict: true }).then(() => setTimeout(100), error => (after = error.code))
+    const kept = await network.resolve('h1.test')
     first.delayMs = second.delayMs = 3000
-    console.log(JSON.stringify([before, after, await network.resolve('h2.test')]))`)
+    console.log(JSON.stringify([kept, after, await network.resolve('h2.test')]))`)
     expect(found).toEqual([['127.0.1.1'], 'ENOTFOUND', ['127.0.1.2']])
   },
 )
