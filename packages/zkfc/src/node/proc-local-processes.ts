@@ -45,6 +45,8 @@ function readNow(path: string): string {
 }
 
 async function* pieces(path: string): AsyncIterable<string> {
+  // The last read of one table and the first read of the next can each walk over all sockets of the host.
+  await nextTurn()
   const file = openSync(path, 'r')
   try {
     let rest = ''
