@@ -40,7 +40,11 @@ async function ask(call: unknown, resolve: Resolve, whyLockedOut?: string): Prom
   const conf = configuration({ 'dfs.ha.fencing.methods': 'shell(fence)' })
   const fencer = NodeFencer.create(conf, fencingRuntime(exec))
   const io = new FenceIo({
-    runtime: { ...fencingRuntime(exec), clock, network: { resolve, connect: refuse } as never },
+    runtime: {
+      ...fencingRuntime(exec),
+      clock,
+      network: { resolve, connect: refuse, slowLookups: () => [] } as never,
+    },
     ipc: { call } as IpcClient,
     connectTimeoutMs: 1,
     whyLockedOut: () => whyLockedOut,
