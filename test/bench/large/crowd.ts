@@ -35,7 +35,7 @@ function encode(message: Message): Uint8Array {
   return writer.finish()
 }
 
-/** Of a repeated field, only the last value is returned. */
+/** Decodes a protobuf message. A repeated field keeps only its last value. */
 function decode(bytes: Uint8Array = new Uint8Array()): Message {
   const message = {}
   for (const reader = new WireReader(bytes); !reader.atEnd;) {

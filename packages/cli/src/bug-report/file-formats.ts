@@ -19,7 +19,7 @@ export type Format = (text: string) => ParsedFile
 
 const XML_COMMENT = /<!--([^]*?)(?:-->|$)/g
 
-/** Of a file that is not well formed, the report gets each property that is. */
+/** Parses a site file. If its XML is broken, the result has only the intact properties. */
 export function readSiteFile(text: string): ParsedFile {
   const root = tryXml(text)
   const isBroken = root instanceof XmlError
