@@ -1,6 +1,6 @@
 import { formatAddress, messageOf } from '@baton/runtime'
 import type { Address, HttpServer, Runtime } from '@baton/runtime'
-import { createLogger, NodeDisk } from '@baton/runtime/node'
+import { createLogger } from '@baton/runtime/node'
 import {
   answerWeb,
   ConfigError,
@@ -54,7 +54,7 @@ async function runOne(
   if (krb5File !== undefined) process.env['KRB5_CONFIG'] = krb5File
   const logger = await createLogger({ level: given.level, fields: { component: 'server' } })
   if (config.skipAcl) logger.warn({}, 'skipACL=yes is set, so the server checks no ACLs')
-  const runtime = { ...(await io.runtime(logger)), disk: new NodeDisk({ leavesThreadFree: true }) }
+  const runtime = await io.runtime(logger)
   const describeState = await logStateOnQuit(io, 'server')
   let server: RestorableServer
   let stopMetrics: () => Promise<void>
