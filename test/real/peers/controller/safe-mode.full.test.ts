@@ -120,8 +120,9 @@ test('the role is handed over only when the standby hears all DataNodes that the
   const args = [cluster.address(CLIENT_HOST), join(cluster.disk(CLIENT_HOST), 'dn4')]
   const rackNodes = cluster.startJava('DataNodes', 'rack', CLIENT_HOST, args)
   await untilLive('nn2', 4)
-  await lab.step(`drop ${rack} host2`)
+  // The rack goes last. If it fell silent 3 s before the others, it would count as dead already.
   await lab.step('cut datanodes host2')
+  await lab.step(`drop ${rack} host2`)
   const { remedy } = await untilFinding('active-cannot-serve')
   expect(remedy).toMatch(/^let the DataNodes connect.*nn1 lacks DataNodes that nn2 had/)
   await untilLive('nn2', 0)
