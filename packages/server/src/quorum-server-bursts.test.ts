@@ -7,6 +7,7 @@ import { create, path, read, remove, setData } from '../test/support/pipeline-wo
 import { requestFrame } from '../test/support/raw-client.ts'
 import { withServer } from '../test/support/server-world.ts'
 
+const EPHEMERAL = 1
 const MEGABYTE = 'x'.repeat(1_000_000)
 /** Each turn of these servers takes 20 ms, and has time for one job of each kind. */
 const BUSY = {
@@ -69,6 +70,27 @@ test.each(['leader', 'follower'])(
       expect(others.filter(other => other.closed)).toEqual([])
     }, BUSY),
 )
+
+test('a follower with so many waiting commits that it stops reading keeps its sessions alive', () =>
+  withEnsemble(
+    async world => {
+      const { leader, follower } = await aFollower(world)
+      expect(follower).toBe(1)
+      const writer = await world.session(leader, { timeoutMs: 20_000 })
+      const owner = await world.session(follower, { timeoutMs: 2000 })
+      await owner.call(OpCode.create, create('/lock', EPHEMERAL))
+      const writes = times(17_000, () => [OpCode.setData, setData('/', 'x')])
+      sendAll(writer, writes)
+      for (let count = 0; count < 8; count++) {
+        await owner.call(OpCode.ping)
+        await world.sleep(600)
+      }
+      expect(writer.pendingCount).toBe(writes.length)
+      const rival = await world.session(leader)
+      expect((await rival.call(OpCode.create, create('/lock'))).err).toBe(ErrorCode.nodeExists)
+    },
+    { clock: (clock, sid) => (sid === 1 ? BUSY.clock(clock) : clock) },
+  ))
 
 test('a burst of large reads waits for slow readers instead of disconnecting them, also behind writes', () =>
   withServer(

@@ -104,6 +104,7 @@ export class Following implements PeerRole {
   #leaderMembership = ''
   #hasWarnedOfConnect = false
   #connectedMs = 0
+  #lastPongMs = 0
   #backlogBytes = 0
   /** The size of the txns that were logged since the last commit. The next one counts for them. */
   #appendedBytes = 0
@@ -157,10 +158,7 @@ export class Following implements PeerRole {
       leaderMembership: leader.list,
     }
     this.#core = Follower.begin(options, begin.history, nowMs)
-    this.#commits = new TimeShare(runtime.clock, () => {
-      if (this.isServing && this.#backlogBytes <= BACKLOG_BYTES_MAX) this.#cnxn?.resume()
-      context.endTurn()
-    })
+    this.#commits = new TimeShare(runtime.clock, () => this.#afterWaitingCommits())
     this.#run = new CoreRunner({
       core: this.#core,
       clock: runtime.clock,
@@ -357,6 +355,16 @@ export class Following implements PeerRole {
       const { header, txn } = this.#context.log.deliver(zxid)
       this.#context.serving.deliver(header, txn)
     })
+  }
+
+  #afterWaitingCommits(): void {
+    const { config, runtime, log, endTurn } = this.#context
+    if (this.isServing && this.#backlogBytes <= BACKLOG_BYTES_MAX) this.#cnxn?.resume()
+    // The leader's pings wait among the unread packets. Without the answers, the leader would expire
+    // the sessions of this server's clients. Every leader accepts an answer that comes unasked.
+    const isPongDue = runtime.clock.now() - this.#lastPongMs >= config.tickTimeMs / 2
+    if (isPongDue && this.#backlogBytes > BACKLOG_BYTES_MAX) this.#pong(log.lastLoggedZxid)
+    endTurn()
   }
 
   #compareTrees(digest: Buffer | null): void {
@@ -556,6 +564,7 @@ export class Following implements PeerRole {
   }
 
   #pong(zxid: number): void {
+    this.#lastPongMs = this.#context.runtime.clock.now()
     const touched = encode(TouchedSessions, this.#context.serving.takeTouched())
     this.#cnxn?.send(
       PacketType.ping,

@@ -23,7 +23,7 @@ export interface EnsembleOptions {
   readonly config?: string
   readonly jvmFlags?: OtherSettings['jvmFlags']
   /** Returns the clock that a server gets instead of that of its process. */
-  readonly clock?: (clock: Clock) => Clock
+  readonly clock?: (clock: Clock, sid: number) => Clock
   /** Returns additional lines of zoo.cfg and the JAAS file for one server. */
   readonly own?: (sid: number) => { readonly config: string; readonly jaas: string }
 }
@@ -77,7 +77,7 @@ tickTime=1000\ninitLimit=10\nsyncLimit=5\npreAllocSize=64`
         const text = `${this.#config}${own?.config ?? ''}`
         const parsed = parseZooCfg(text, 'zoo.cfg', this.#settings)
         const config = await resolveQuorum(runtime.disk, await resolveJaas(runtime.disk, parsed))
-        const clock = this.#clock?.(runtime.clock) ?? runtime.clock
+        const clock = this.#clock?.(runtime.clock, sid) ?? runtime.clock
         const server = await startServer({ runtime: { ...runtime, clock }, config })
         this.running.set(sid, server)
         const { error } = await server.whenEnded
