@@ -72,7 +72,8 @@ function world(afterTurn = run => run()): World {
     },
     onRejected: (_cnxn, reason) => void words.push(reason),
     mustWait: () => state.wait && frames.length > 0,
-    obstacleTo: () => undefined,
+    obstacleTo: (cnxn, payload) =>
+      String(payload) === 'large' && !cnxn.isClientGone ? () => true : undefined,
     requestTime: new TimeShare({ now: () => 0, afterTurn }),
     onWaiting: () => {},
     onOutput: cnxn => void state.dirty.push(cnxn),
@@ -179,6 +180,15 @@ test.each(['stays connected', 'disconnects'])(
     expect([made.frames.map(String), made.link.paused]).toEqual([texts, false])
   },
 )
+
+test('a client that disconnects loses no request that was waiting behind a large one', () => {
+  const made = established()
+  const texts = ['write', 'large', 'closeSession']
+  made.link.onData(Buffer.concat(texts.map(text => frame(Buffer.from(text)))))
+  expect(made.frames.map(String)).toEqual(['write'])
+  made.link.onClose({ kind: 'end' })
+  expect(made.frames.map(String)).toEqual(texts)
+})
 
 test('a reply with an error has no body', () => {
   const made = established()

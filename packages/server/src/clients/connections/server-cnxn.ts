@@ -593,9 +593,10 @@ export class ServerCnxn implements ClientCnxn {
 
   #onClose(): void {
     // A client may send its last requests and disconnect at once. Process the frames that were
-    // waiting only for their turn.
+    // waiting only for their turn, or behind a large request.
     this.isClientGone = true
-    if (this.#isInLine && !this.#decoding) this.#takeTurn()
+    this.#obstacle = undefined
+    if (this.#phase === 'established' && !this.#decoding) this.#takeTurn()
     if (this.#phase !== 'closed') this.#host.metrics.connectionDropCount++
     this.#end()
     this.#host.onTurnEnd()
