@@ -34,9 +34,19 @@ export class TimeShare {
     return this.#spentMs + this.#clock.now() - this.#jobBeganMs >= this.#shareMs
   }
 
+  /** True if no job runs or waits. */
+  get isIdle(): boolean {
+    return !this.#isRunning && this.#waiting.length === 0
+  }
+
+  /** The time at which the running job began, if there is one. It is cheaper than the clock. */
+  get jobBeganMs(): number | undefined {
+    return this.#isRunning ? this.#jobBeganMs : undefined
+  }
+
   /** Runs the job now, or later if the time is used up or an earlier job has not finished. */
   run(job: () => void): void {
-    if (this.#isRunning || this.#waiting.length > 0 || this.#spentMs >= this.#shareMs) {
+    if (!this.isIdle || this.#spentMs >= this.#shareMs) {
       this.#waiting.push(job)
       return this.#renewAfterTurn()
     }

@@ -163,9 +163,9 @@ export class SessionGate {
   }
 
   /** Extends the timeout of a session. Returns false if the session is closed or closing. */
-  touch(session: Session): boolean {
+  touch(session: Session, heardAtMs = this.#options.clock.now()): boolean {
     const tracker = session.isLocal ? this.#local : this.#options.sessions
-    return tracker.touch(session, this.now())
+    return tracker.touch(session, heardAtMs - this.#pausedMs)
   }
 
   #onPause(lateMs: number): void {

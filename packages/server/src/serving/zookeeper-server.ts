@@ -585,7 +585,8 @@ export class ZooKeeperServer implements Deliveries {
     if (!mayRequest(cnxn, payload, this.#config)) return
     const { session } = cnxn
     // Drop requests that follow a closeSession or belong to an expired session.
-    if (cnxn.isEnding || session === undefined || !this.#gate.touch(session)) return
+    if (cnxn.isEnding || session === undefined) return
+    if (!this.#gate.touch(session, this.#requestTime.jobBeganMs)) return
     if (type === OpCode.closeSession) cnxn.isEnding = true
     // After a move, ZooKeeper's leader closes the old connection at its next request. A learner
     // does so only at a write. Both still let that connection close the session.

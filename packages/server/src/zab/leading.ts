@@ -352,13 +352,15 @@ export class Leading implements PeerRole {
   }
 
   #schedule(effect: LeaderEffect): void {
+    if (effect.kind === 'deliver') {
+      this.#carryOutInTurn(effect)
+      return this.#onCommitted(effect.zxid)
+    }
+    if (this.#commits.isIdle) return this.#carryOut(effect)
     switch (effect.kind === 'send' ? effect.packet.type : effect.kind) {
-      case 'deliver':
       case PacketType.commit:
       case PacketType.inform:
-        this.#commits.run(() => this.#carryOut(effect))
-        if (effect.kind === 'deliver') this.#onCommitted(effect.zxid)
-        return
+        return this.#carryOutInTurn(effect)
       case 'fromLearner':
       case 'close':
       case PacketType.proposal:
@@ -368,6 +370,10 @@ export class Leading implements PeerRole {
         this.#commits.catchUp()
         if (!this.#run.isClosed) this.#carryOut(effect)
     }
+  }
+
+  #carryOutInTurn(effect: LeaderEffect): void {
+    this.#commits.run(() => this.#carryOut(effect))
   }
 
   #carryOut(effect: LeaderEffect): void {
