@@ -9,6 +9,7 @@ import {
 } from '@baton/jute'
 import { expect, test } from 'vitest'
 import { aFollower, withEnsemble, type EnsembleWorld } from '../test/support/ensemble-world.ts'
+import { setData } from '../test/support/pipeline-world.ts'
 import type { RawClient } from '../test/support/raw-client.ts'
 
 const KINDS = ['append', 'write', 'sync'] as const
@@ -71,6 +72,36 @@ test("if only the leader's disk is full, another server leads and the old leader
     expect(await read(back, '/b')).toBe(0)
   })
 })
+
+test('a leader whose disk is full synchronizes a follower that is far behind, and hands over', () =>
+  withEnsemble(
+    async world => {
+      const { leader } = await aFollower(world)
+      const [behind, lost, other] = world.sids.filter(sid => sid !== leader)
+      const client = await world.session(other)
+      // With a large snapshot, the leader prefers to send its log.
+      await create(client, `/${'x'.repeat(500_000)}`)
+      await world.sleep(100)
+      await world.running.get(leader).takeSnapshot()
+      await create(client, '/first')
+      await world.sleep(100)
+      world.kill(behind)
+      // A leader keeps 500 txns in memory.
+      for (let at = 0; at < 510; at++) client.send(OpCode.setData, setData('/first', 'x'))
+      for (let at = 0; at < 510; at++) await client.reply()
+      fill(world, leader)
+      expect(await create(client, '/last')).toBe(0)
+      world.kill(lost)
+      world.start(behind)
+      await world.until('another leads', 30_000, async () => {
+        await world.sleep(500)
+        return (await world.leader()) !== leader
+      })
+      await world.until('it serves', 10_000, async () => (await world.mode(behind)) !== '')
+      expect(await read(await world.session(behind), '/last')).toBe(0)
+    },
+    { voters: 5 },
+  ))
 
 const NO_ROOM = 'the disk of dataDir is full'
 

@@ -42,7 +42,7 @@ export function synchronizeLearner(context: PeerContext, learner: Synchronized):
     logBytes: undefined,
     snapshotBytes: log.store.newestSnapshotBytes,
     snapshotSizeFactor: quorum.snapshotSizeFactor,
-    isDiskHung: context.diskWatch.isHung,
+    isLogStuck: context.diskWatch.isHung || context.fullDisk.isLogWaiting,
     forceSnapshotSync: quorum.forceSnapshotSync || learner.needsSnapshot === true,
   }
   if (!needsLog(peerZxid, view)) {

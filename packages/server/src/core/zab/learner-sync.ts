@@ -76,10 +76,11 @@ export interface SyncView {
   readonly snapshotSizeFactor: number
   readonly forceSnapshotSync: boolean
   /**
-   * True if the leader's disk hangs. A snapshot comes from memory, and the leader can hand over only
-   * to synchronized followers. A transfer that already waits for the disk is repeated after `initLimit`.
+   * True if the leader's disk hangs or is full, so that its newest txns cannot reach the log files. A
+   * snapshot comes from memory, and the leader can hand over only to synchronized followers. A
+   * transfer that already waits for the disk is repeated after `initLimit`.
    */
-  readonly isDiskHung: boolean
+  readonly isLogStuck: boolean
 }
 
 /**
@@ -102,10 +103,10 @@ export function needsLog(
   peerZxid: number,
   view: Pick<
     SyncView,
-    'upToZxid' | 'recent' | 'forceSnapshotSync' | 'snapshotSizeFactor' | 'isDiskHung'
+    'upToZxid' | 'recent' | 'forceSnapshotSync' | 'snapshotSizeFactor' | 'isLogStuck'
   >,
 ): boolean {
-  if (view.forceSnapshotSync || view.snapshotSizeFactor < 0 || view.isDiskHung) return false
+  if (view.forceSnapshotSync || view.snapshotSizeFactor < 0 || view.isLogStuck) return false
   return peerZxid < view.upToZxid && !reachesBackTo(peerZxid, view)
 }
 
@@ -145,7 +146,7 @@ function planFromLog(peerZxid: number, view: SyncView, isEpochZero: boolean): Sy
   const { upToZxid, log, logBytes, snapshotBytes, snapshotSizeFactor } = view
   if (snapshotSizeFactor < 0)
     return snap('snapshotSizeFactor turns off synchronization from the log')
-  if (view.isDiskHung) return snap('the log cannot be read, because the disk hangs')
+  if (view.isLogStuck) return snap('the log cannot be read, because the disk hangs or is full')
   if (log === undefined || logBytes === undefined)
     return snap('the log does not reach back to the last zxid of the learner')
   if (logBytes > snapshotBytes * snapshotSizeFactor) {

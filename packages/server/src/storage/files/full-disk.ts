@@ -41,6 +41,11 @@ export class FullDisk {
     this.#logger = logger
   }
 
+  /** True while the txn log waits for space. */
+  get isLogWaiting(): boolean {
+    return this.#shortages.has('log')
+  }
+
   /**
    * Retries `write` until the disk has space, and calls `onFull` after each failed attempt. Rejects
    * on any other error, and on a full disk after `giveUp`.
