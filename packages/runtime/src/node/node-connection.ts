@@ -92,6 +92,11 @@ export class NodeConnection implements Connection {
 
   send(bytes: Uint8Array, isUrgent = false): boolean {
     if (this.#closed) return false
+    if (isUrgent && !this.#drainDue && this.queuedBytes === 0 && bytes.length <= SEND_MARK_BYTES) {
+      // This is the path of most replies, which need no queue.
+      if (!this.#socket.destroyed) this.#socket.write(bytes)
+      return true
+    }
     this.#pending.push(bytes)
     this.#pendingBytes += bytes.length
     const queuedBytes = this.queuedBytes

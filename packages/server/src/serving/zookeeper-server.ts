@@ -539,7 +539,8 @@ export class ZooKeeperServer implements Deliveries {
   #time(): TurnTime {
     if (this.#turn !== undefined) return this.#turn
     const { clock } = this.#options.runtime
-    return (this.#turn = { nowMs: clock.now(), wallTimeMs: clock.wallTime() })
+    const nowMs = this.#requestTime.jobBeganMs ?? clock.now()
+    return (this.#turn = { nowMs, wallTimeMs: clock.wallTime() })
   }
 
   /** A server whose disk hangs cannot take a role, so its clients should move on at once. */

@@ -309,7 +309,7 @@ export class ServerCnxn implements ClientCnxn {
     this.#decoding = false
     if (this.#phase === 'handshake') this.#readOn()
     else if (this.#framesLeft <= 0) this.resume()
-    else if (this.#mayContinue()) this.#readOn()
+    else if (this.#waiting && this.#mayContinue()) this.#readOn()
     if (this.isWaiting && this.statistics.receivedCount > receivedCount) this.#host.onWaiting(this)
   }
 
@@ -359,6 +359,7 @@ export class ServerCnxn implements ClientCnxn {
       this.#obstacle = host.obstacleTo(this, payload)
       if (this.#obstacle !== undefined) {
         this.#decoder.putBack()
+        this.#wait()
         return false
       }
       host.onRequest(this, payload)

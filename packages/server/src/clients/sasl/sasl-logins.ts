@@ -39,7 +39,7 @@ export class SaslLogins {
 
   /** Returns true if the server is still evaluating the last SASL token from this connection. */
   isEvaluating(cnxn: ServerCnxn): boolean {
-    return this.#evaluating.has(cnxn)
+    return this.#evaluating.size > 0 && this.#evaluating.has(cnxn)
   }
 
   onToken(cnxn: ServerCnxn, payload: Buffer): void {
