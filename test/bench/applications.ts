@@ -16,11 +16,20 @@ import { median } from './statistics.ts'
 /** The time between the failures in different clusters. */
 const STAGGER_MS = 3_000
 /** Hadoop's guide to the Quorum Journal Manager advises a last method that always succeeds. */
-const SETUP = 'servers=shared fencing=sshfence,true clients=timed variant=short-write-timeout'
+const SETUP = 'servers=shared fencing=sshfence,true clients=timed variant=benchmark'
 const LIMITS = 'failover=required within=180 watch=180 awaits=all'
 
 const failure = (title: string, steps: string, setup = '') =>
   row(title, `${SETUP} ${setup}`, LIMITS, `until-ready; measure; ${steps}`)
+
+const SECURED = 'dns=apart kerberos=apart web=https ports=3 user=hdfs'
+
+/** Returns three rows for a secured site. A name server or a KDC falls silent with the failure. */
+const secured = (name: string, title: string, step: string) => ({
+  [`secured-${name}`]: failure(`A secured site: ${title}`, step, SECURED),
+  [`dns-${name}`]: failure('The same with a silent name server', `stop dns1; ${step}`, SECURED),
+  [`kdc-${name}`]: failure('The same with a silent KDC', `stop kdc1; ${step}`, SECURED),
+})
 
 const ROWS = {
   off: failure("The active NameNode's host loses power", 'power-off host1'),
@@ -40,21 +49,25 @@ const ROWS = {
     'power-off host1',
     'journal=hadoop',
   ),
-  hang: failure('The active NameNode hangs', 'stop nn1'),
-  kill: failure('The active NameNode is killed', 'kill nn1'),
+  deadlock: failure('The active NameNode deadlocks', 'deadlock nn1'),
+  hang: failure('It is suspended', 'stop nn1'),
+  gc: failure('It collects garbage for two minutes', 'collect nn1 120'),
+  kill: failure('It is killed', 'kill nn1'),
   million: failure(
     'It is killed, and HDFS has a million files',
     'kill nn1',
     'variant=million-files',
   ),
   switchover: failure('An operator requests a switchover', 'for 0s: switchover nn2'),
+  ...secured('off', "the active NameNode's host loses power", 'power-off host1'),
+  ...secured('kill', 'the active NameNode is killed', 'kill nn1'),
 }
 
 export const ROW_NAMES = Object.keys(ROWS)
 /** The rows that are measured unless `--only` selects others. */
-export const MAIN_ROWS = ['off', 'cut', 'hang', 'kill', 'switchover']
+export const MAIN_ROWS = ['off', 'cut', 'deadlock', 'hang', 'gc', 'kill', 'switchover']
 /** No timeout delays these failovers. They depend on the processors, so each has them alone. */
-const QUICK_ROWS = ['kill', 'million', 'switchover']
+const QUICK_ROWS = ['kill', 'million', 'switchover', 'secured-kill', 'kdc-kill']
 
 interface Options {
   readonly runs: number

@@ -49,6 +49,7 @@ export const SETUPS = {
     'other-user',
     'other-group',
     'short-write-timeout',
+    'benchmark',
     'short-timeouts',
     'million-files',
   ],
@@ -146,7 +147,7 @@ const ACTIONS = {
   /** Restarts the leader of the coordination service until this server leads. */
   elect: [['zk2', 'zk3']],
 
-  /* These need the variant that NEEDS names. The repair of the first three restarts the NameNode. */
+  /* These need a variant that NEEDS names. The repair of the first three restarts the NameNode. */
   deadlock: [NAME_NODES],
   /** Garbage collections of these lengths, 2 s apart. The step ends early after a failover. */
   collect: [NAME_NODES, SECONDS],
@@ -188,15 +189,15 @@ const ACTIONS = {
 } satisfies Record<string, readonly (readonly string[])[]>
 
 const NEEDS = {
-  deadlock: 'own-jdk',
-  busy: 'own-jdk',
-  'delete-jdk': 'own-jdk',
-  'delete-attach-socket': 'own-jdk',
-  collect: 'long-collections',
-  lock: 'long-collections',
-  'long-gc': 'long-collections',
-  lag: 'rare-tailing',
-  save: 'slow-image',
+  deadlock: ['own-jdk', 'benchmark'],
+  busy: ['own-jdk'],
+  'delete-jdk': ['own-jdk'],
+  'delete-attach-socket': ['own-jdk'],
+  collect: ['long-collections', 'benchmark'],
+  lock: ['long-collections'],
+  'long-gc': ['long-collections'],
+  lag: ['rare-tailing'],
+  save: ['slow-image'],
 }
 
 const NEED_DURATION = ['lock', 'long-gc']
@@ -312,8 +313,8 @@ function parseStep(line: string, setup: Setup, earlier: readonly string[]): Step
     )
   }
   for (const [index, words] of expected.entries()) expectOneOf(line, args[index] ?? '', words)
-  if (action in NEEDS && NEEDS[action] !== setup.variant) {
-    throw new Error(`"${line}": this step needs variant=${NEEDS[action]}`)
+  if (action in NEEDS && !NEEDS[action].includes(setup.variant)) {
+    throw new Error(`"${line}": this step needs variant=${NEEDS[action][0]}`)
   }
   if (NEED_LIMITS.includes(action) && !earlier.some(each => /^limits\b/.test(each))) {
     throw new Error(`"${line}": this step needs a limits line`)

@@ -117,6 +117,12 @@ export const VARIANTS: Readonly<Record<string, (hosts: Hosts) => Special | Promi
   }),
 
   'short-write-timeout': () => ({ hdfs: WRITE_TIMEOUT }),
+  /** One such cluster serves all main rows of `npm run bench -- applications`. */
+  async benchmark(hosts) {
+    const special = await VARIANTS['long-collections'](hosts)
+    const javaFlags = [...special.javaFlags, '-XX:+StartAttachListener']
+    return { ...special, javaFlags, hdfs: WRITE_TIMEOUT }
+  },
   /** The timeouts that the manual gives for a reliable network. */
   'short-timeouts': () => ({
     core: { 'ha.zookeeper.session-timeout.ms': '4000' },
