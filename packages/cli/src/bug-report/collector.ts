@@ -2,6 +2,7 @@
 import { isUtf8 } from 'node:buffer'
 import { constants, open, readdir } from 'node:fs/promises'
 import { messageOf, within, type Clock } from '@baton/runtime'
+import { childDirectory } from '@baton/runtime/node'
 import { execa } from 'execa'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import type { ParsedFile } from './file-formats.ts'
@@ -68,6 +69,7 @@ export class Collector {
     const [program = '', ...args] = command
     await this.attempt(source, async () => {
       const ended = await execa(program, args, {
+        cwd: childDirectory(),
         env: this.#env,
         extendEnv: false,
         stdin: 'ignore',

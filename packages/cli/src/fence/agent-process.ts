@@ -1,4 +1,5 @@
 /** Runs a fence agent as ClusterLabs' `FenceAgentAPI.md` describes: `name=value` lines on standard input. */
+import { childDirectory } from '@baton/runtime/node'
 import { execa } from 'execa'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import type { Agent } from './agent-file.ts'
@@ -28,6 +29,7 @@ export function runAgent(
   return new Promise((resolve, reject) => {
     if (deadline.aborted) return resolve({ exitCode: undefined, output: '' })
     const child = execa('/bin/sh', ['-c', WITH_LIFELINE, program], {
+      cwd: childDirectory(),
       detached: true,
       extendEnv: false,
       buffer: false,

@@ -60,7 +60,7 @@ export async function findInstallation({
       `"${odd}" cannot be written into a systemd unit: use a name with only letters, digits and . _ - /`,
     )
   }
-  const { stdout = '' } = await execa('getent', ['passwd', user], { reject: false })
+  const { stdout = '' } = await execa('getent', ['passwd', user], { cwd: '/', reject: false })
   const [name, , , , , accountHome] = stdout.split(':')
   const javaHome = env['JAVA_HOME']
   const variables = INHERITED.filter(one => running?.env[one]).map(one => `${one}=${env[one]}`)

@@ -6,6 +6,7 @@ import { loadExec, NodeExec } from './node-exec.ts'
 import { NodeNetwork, type NodeNetworkOptions } from './node-network.ts'
 import { nodeRandom } from './node-random.ts'
 
+export { childDirectory } from './child-directory.ts'
 export * from './create-logger.ts'
 export { nodeHttp } from './http-server.ts'
 export { LogFile } from './log-file.ts'

@@ -1,5 +1,6 @@
 import { constants } from 'node:os'
 import type { Exec, ExecOptions, ExecResult } from '../exec.ts'
+import { childDirectory } from './child-directory.ts'
 import { OutputCapture } from './output-capture.ts'
 
 /**
@@ -37,6 +38,7 @@ export class NodeExec implements Exec {
     }
     const { execa } = await import('execa')
     const child = execa(program, rest, {
+      cwd: childDirectory(),
       detached: true,
       env: { ...options.env },
       extendEnv: false,

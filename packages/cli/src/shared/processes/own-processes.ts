@@ -5,6 +5,7 @@
  * children in order. If the command is killed, the children see their standard input end.
  */
 import { createInterface } from 'node:readline'
+import { childDirectory } from '@baton/runtime/node'
 import { execa } from 'execa'
 
 const STOP_WITHIN_MS = 10_000
@@ -37,6 +38,7 @@ export class OwnProcesses {
   start(command: readonly string[], onLine: (line: string) => void): OwnProcess {
     const [program = '', ...args] = command
     const started = execa(program, args, {
+      cwd: childDirectory(),
       detached: true,
       stdin: 'pipe',
       all: true,
