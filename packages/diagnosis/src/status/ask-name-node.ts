@@ -10,6 +10,7 @@ import {
   fetchSafeModeByRpc,
   HAServiceProtocol,
   type IpcClient,
+  isLockHeld,
   nameNodeAttribute,
   readStaleIntervalMs,
   RemoteException,
@@ -40,7 +41,7 @@ export async function askNameNode(
   const { lastAnswers } = tools
   const { namenodeId: id } = target.ref
   const web = { access: tools.web, url: target.web }
-  const [status, health, lastTxid, safeMode, software] = await Promise.all([
+  const [state, health, lastTxid, safeMode, software, isLocked] = await Promise.all([
     lastAnswers.orLast(
       `state of ${id}`,
       askState(tools, target),
@@ -50,7 +51,12 @@ export async function askNameNode(
     lastAnswers.orLastSilence(`txid of ${id}`, toAnswer(askLastTxid(tools, target))),
     lastAnswers.orLastSilence(`safe mode of ${id}`, askSafeMode(tools, target)),
     lastAnswers.orLast(`software of ${id}`, fetchNameNodeSoftware(web), () => true),
+    lastAnswers.orLast(`lock of ${id}`, isLockHeld(web), () => true),
   ])
+  const status: NameNodeFacts['status'] =
+    isLocked && state.kind === 'answered'
+      ? { ...state, value: { ...state.value, isBusy: true } }
+      : state
   return { status, health, lastTxid, safeMode, software }
 }
 
@@ -122,6 +128,20 @@ export function askState(
 ): Promise<NameNodeFacts['status']> {
   const ports = { ...target, web: { access, url: target.web } }
   return toAnswer(askServiceStatus({ ipc, clock }, ports, ANSWER_WITHIN_MS))
+}
+
+/** Waits until a busy NameNode answers a call and releases its lock. Returns false after `limitMs`. */
+export async function awaitAnswer(
+  { client, clock, web: access }: NameNodeTools,
+  { address, web: url }: HaServiceTarget,
+  limitMs: number,
+): Promise<boolean> {
+  const deadlineMs = clock.now() + limitMs
+  const limits = { ...CALL_LIMITS, rpcTimeoutMs: limitMs }
+  const asked = client.call(address, HAServiceProtocol.getServiceStatus, {}, limits)
+  if ((await toAnswer(asked)).kind !== 'answered') return false
+  while (await isLockHeld({ access, url })) if (clock.now() > deadlineMs) return false
+  return true
 }
 
 async function askHealth({ client }: NameNodeTools, target: HaServiceTarget): Promise<string> {

@@ -28,7 +28,7 @@ import {
   withTicketLogin,
 } from '@baton/zkfc'
 import type { EventsPage, EventsRequest, HaServiceTarget, TakeoverVerdict } from '@baton/zkfc'
-import { CALL_LIMITS, toAnswer } from './answer-of.ts'
+import { CALL_LIMITS } from './answer-of.ts'
 import { askController } from './ask-controller.ts'
 import { askCoordinationServer } from './ask-coordination-server.ts'
 import { askJournalNodes, askNamespace } from './ask-journal-nodes.ts'
@@ -38,6 +38,7 @@ import {
   askNameNode,
   askPendingReportCount,
   askState,
+  awaitAnswer,
   dataNodeReader,
 } from './ask-name-node.ts'
 import type { NameNodeTools } from './ask-name-node.ts'
@@ -266,10 +267,7 @@ export class NameserviceWatch {
   async awaitAnswer(namenodeId: string): Promise<boolean> {
     const part = this.#parts.find(({ target }) => target.ref.namenodeId === namenodeId)
     assert(part !== undefined, 'only a configured NameNode can be busy')
-    const limits = { ...CALL_LIMITS, rpcTimeoutMs: this.#healthTimeoutMs }
-    const { getServiceStatus } = HAServiceProtocol
-    const asked = this.#tools.client.call(part.target.address, getServiceStatus, {}, limits)
-    return (await toAnswer(asked)).kind === 'answered'
+    return awaitAnswer(this.#tools, part.target, this.#healthTimeoutMs)
   }
 
   get #healthTimeoutMs(): number {

@@ -1,5 +1,6 @@
 export * from './data-node-contact.ts'
 export * from './edit-log-tailer.ts'
+export * from './held-lock.ts'
 export * from './jmx.ts'
 export * from './journal-channels.ts'
 export * from './name-node-beans.ts'

@@ -17,8 +17,8 @@ import { fetchText, SAFE_MODE } from './name-node-beans.ts'
 
 export interface ObservedStatus extends ServiceStatus {
   /**
-   * Present if the status comes from another port. It then proves no role, because the web port
-   * reports a new state as soon as a transition begins (Hadoop 3.4.3 `HAState.setStateInternal`).
+   * Present if calls have to wait. The status then proves no role, because it may come from the web
+   * port, which reports a new state when a transition begins (Hadoop 3.4.3 `HAState.setStateInternal`).
    */
   readonly isBusy?: true
 }

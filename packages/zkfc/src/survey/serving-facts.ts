@@ -4,6 +4,7 @@ import {
   fetchPendingReportCount,
   fetchText,
   fetchTxid,
+  isLockHeld,
   SAFE_MODE,
 } from '@baton/hadoop'
 import type { WebEndpoint } from '@baton/hadoop'
@@ -49,5 +50,8 @@ async function query(
     fetchDataNodeContact(web, staleIntervalMs, mustList),
     fetchTxid(web),
   ])
-  return { id, status, safeMode, dataNodes, lastTxid }
+  // Heartbeats wait for the lock, so a NameNode that holds it does not know who reaches it.
+  const hasLostAll = dataNodes?.heardCount === 0 && dataNodes.liveCount > 0
+  const isUnknown = hasLostAll && (await isLockHeld(web))
+  return { id, status, safeMode, dataNodes: isUnknown ? undefined : dataNodes, lastTxid }
 }

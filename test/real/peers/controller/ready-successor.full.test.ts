@@ -63,6 +63,23 @@ test('an active NameNode that is too busy to process heartbeats keeps its role',
   expect(kinds()).not.toContain('cedeRequested')
 })
 
+test('a standby that holds its lock is busy although it answers calls, and switchover waits for it', async () => {
+  const lockMs = 30_000
+  const lockedAt = Date.now()
+  await lab.step(`busy nn2 ${lockMs / 1000}`)
+  const hearsNobody = async (): Promise<boolean> => {
+    const nodes = JSON.parse(String((await lab.bean('nn2', 'NameNodeInfo'))['LiveNodes']))
+    return Object.values(nodes).every(({ lastContact }) => lastContact > 8)
+  }
+  await until('the heartbeats to nn2 are overdue', hearsNobody, { everyMs: 500 })
+  const { status } = await untilFinding('namenode-busy', 'nn2')
+  expect(status.verdict.survival).toContain('nn2 can take over')
+  const { text, exitCode } = await lab.baton('switchover --dry-run')
+  expect(text).toContain('Waiting: nn2 is busy')
+  expect(Date.now() - lockedAt).toBeGreaterThan(lockMs)
+  expect(exitCode).toBe(0)
+})
+
 test('status reports a standby that no DataNode reaches, and switchover refuses it', async () => {
   await lab.step('cut datanodes host2')
   const { exitCode, status } = await untilFinding('not-ready', 'nn2')

@@ -51,7 +51,7 @@ export const START_RULES: readonly Rule<readonly Refusal[]>[] = [
       describe(
         all.filter(({ doubt }) => doubt === 'otherUser'),
         daemons =>
-          `run the check as the user of ${daemons}, to see whether it would start. If you did, it will not`,
+          `run the check as the user of ${daemons}, to see whether it would start. If you are that user, it cannot start until it may read this`,
       ),
   },
   {

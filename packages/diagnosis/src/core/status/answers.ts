@@ -77,7 +77,7 @@ export function causeOf(answer: Answer<unknown>) {
   return answer.kind === 'answered' ? undefined : answer.cause
 }
 
-/** True if calls wait at the RPC port of a NameNode, while another of its ports answers. */
+/** True if calls wait for a NameNode's handlers or its lock, while another of its ports answers. */
 export function isBusy({ status }: Pick<NameNodeFacts, 'status'>): boolean {
   return valueOf(status)?.isBusy === true
 }

@@ -69,7 +69,7 @@ export interface NameNodeStatus extends Silence {
   readonly webUrl: string | null
   readonly software: Software
   readonly state: ServiceState | null
-  /** Present if calls have to wait at its RPC port. `state` then comes from another port. */
+  /** Present if calls have to wait at its RPC port. `state` may then come from another port. */
   readonly isBusy?: true
   /** Present if it runs as a single NameNode, and therefore has no `state`. */
   readonly isWithoutHa?: true

@@ -4,6 +4,7 @@ import { fencesNothing, requiresOperator } from '@baton/zkfc'
 import {
   aboutFencing,
   collectProofs,
+  isBusy,
   reportOf,
   describeSpareMethod,
   valueOf,
@@ -90,13 +91,19 @@ export const FENCING_RULES: readonly Rule[] = [
         ? []
         : active.map(node => {
             const { id, host, controller } = node
+            const why = `if ${host} loses its power or its network, ${hostLoss.text}`
+            const lease = reportOf(controller)?.lease
+            if (isBusy(node) && lease?.problem === null && lease.freezeProblem === undefined) {
+              const remedy = `wait: a controller that has just started takes its lease once ${id} answers`
+              return { about: id, why, remedy }
+            }
             const forLease =
               reportOf(controller)?.lease?.freezeProblem?.remedy ??
               findLeaseFault(node)?.remedy ??
               "run Baton's controller with a lease beside each NameNode"
             return {
               about: id,
-              why: `if ${host} loses its power or its network, ${hostLoss.text}`,
+              why,
               remedy: `${forLease}, or add a method that can switch the host off: deploy/fencing.md`,
             }
           }),
@@ -223,7 +230,7 @@ function fencing(view: View, node: NameNodeFacts): FencingFaults {
             ...about,
             why: `${why}. ${spare}`,
             remedy: isLast
-              ? 'correct this cause, or dfs.ha.fencing.methods (no restart is needed). If the cause is already gone, this warning ends with the next rehearsal'
+              ? 'correct this cause, or dfs.ha.fencing.methods (no restart is needed). If the cause is already gone, this warning ends with the next rehearsal, or when you restart that controller'
               : 'correct this method too, or remove it from dfs.ha.fencing.methods',
           },
     ),
