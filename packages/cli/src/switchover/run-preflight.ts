@@ -55,13 +55,11 @@ async function checkRepeatedly(
     const [status, events] = await Promise.all([tools.watch.poll(), fetchAllEvents(tools)])
     const pauses = status.nameNodes.flatMap(({ controller }) => controller?.report?.pauses ?? [])
     const first = preflight(status, to, pauses, isForced)
+    const isSaving = 'obstacle' in first ? undefined : await tools.watch.askIsSaving(first.from.id)
     const found =
       'obstacle' in first
         ? first
-        : withStepDownCheck(
-            withBusyChecks(first, answeredIds ?? []),
-            await tools.watch.askIsSaving(first.from.id),
-          )
+        : withStepDownCheck(withBusyChecks(first, answeredIds ?? []), isSaving)
     const refusal = 'obstacle' in found ? undefined : await probeAccess(tools, found.to.id)
     const plan = 'obstacle' in found || !refusal ? found : refused(found, refusal)
     const isReady = 'isReady' in plan && plan.isReady
@@ -71,7 +69,7 @@ async function checkRepeatedly(
       pauses.length > 0 || refusal !== undefined || (to !== undefined && isActive(status, to))
     if (isReady || isFinal || attempt === ATTEMPTS_MAX) return { status, plan, events }
     const busy = 'obstacle' in plan ? [] : [plan.from, plan.to].filter(({ isBusy }) => isBusy)
-    if (busy.length > 0) answeredIds ??= await awaitAnswers(tools, busy)
+    if (busy.length > 0 && !isSaving) answeredIds ??= await awaitAnswers(tools, busy)
     await sleep(PAUSE_MS)
   }
 }

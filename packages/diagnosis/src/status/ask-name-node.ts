@@ -51,7 +51,7 @@ export async function askNameNode(
     lastAnswers.orLastSilence(`txid of ${id}`, toAnswer(askLastTxid(tools, target))),
     lastAnswers.orLastSilence(`safe mode of ${id}`, askSafeMode(tools, target)),
     lastAnswers.orLast(`software of ${id}`, fetchNameNodeSoftware(web), () => true),
-    lastAnswers.orLast(`lock of ${id}`, isLockHeld(web), () => true),
+    lastAnswers.orLast(`lock of ${id}`, isLockHeld(web), last => last !== false),
   ])
   const status: NameNodeFacts['status'] =
     isLocked && state.kind === 'answered'

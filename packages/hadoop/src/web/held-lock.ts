@@ -1,7 +1,7 @@
 /*
  * Notices a long lock of a NameNode that still answers calls. That happens if there are too few
  * DataNodes and clients to occupy all its handlers. A question that needs the lock would occupy one
- * more, so this only reads how many threads wait. The redundancy monitor joins them within 3 s.
+ * more, so this only reads how many threads wait. The next heartbeat is among them.
  */
 import { nameNodeAttribute } from './jmx.ts'
 import type { WebEndpoint } from './jmx.ts'
@@ -13,11 +13,13 @@ const PAUSE_MS = 200
 
 /**
  * Resolves with true if threads wait for the namespace's lock for 2 s, and their number never falls,
- * as it does under ordinary load. If none waits, this costs one request.
+ * as it does under ordinary load. If none waits, this costs one request. Resolves with undefined if
+ * the web port does not tell.
  */
-export async function isLockHeld(web: WebEndpoint): Promise<boolean> {
+export async function isLockHeld(web: WebEndpoint): Promise<boolean | undefined> {
   for (let sample = 1, least = 1; ; sample++) {
-    const count = (await fetchNumber(web, WAITING_COUNT)) ?? 0
+    const count = await fetchNumber(web, WAITING_COUNT)
+    if (count === undefined) return undefined
     if (count < least) return false
     if (sample === SAMPLE_COUNT) return true
     least = count

@@ -51,7 +51,7 @@ async function query(
     fetchTxid(web),
   ])
   // Heartbeats wait for the lock, so a NameNode that holds it does not know who reaches it.
-  const hasLostAll = dataNodes?.heardCount === 0 && dataNodes.liveCount > 0
-  const isUnknown = hasLostAll && (await isLockHeld(web))
+  const hasLostMost = dataNodes !== undefined && dataNodes.heardCount < dataNodes.liveCount / 2
+  const isUnknown = hasLostMost && (await isLockHeld(web))
   return { id, status, safeMode, dataNodes: isUnknown ? undefined : dataNodes, lastTxid }
 }
