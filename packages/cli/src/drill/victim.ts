@@ -44,7 +44,13 @@ export class Freeze {
     const pids = victims.map(({ pid }) => String(pid))
     const args = ['-c', GUARD, String(Math.ceil(withinMs / 1_000)), ...pids]
     const stdio = ['pipe', 'ignore', 'ignore'] as const
-    const guard = execa('sh', args, { cwd: '/', detached: true, stdio, reject: false, cleanup: false })
+    const guard = execa('sh', args, {
+      cwd: '/',
+      detached: true,
+      stdio,
+      reject: false,
+      cleanup: false,
+    })
     this.#endGuard = () => void guard.stdin.end()
     if (guard.pid === undefined)
       throw new Error('sh cannot be started, so the drill has changed nothing')
