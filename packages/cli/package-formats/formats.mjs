@@ -106,7 +106,8 @@ esac`,
   }
   await makePlain(root, env)
   const file = join(out, `baton-ha_${version}_${PROCESSORS[processor].deb}.deb`)
-  await execa('dpkg-deb', ['-Zgzip', '--root-owner-group', '--build', root, file], { env })
+  // The other formats use level 6 too. dpkg's level 9 takes much longer and saves under 1%.
+  await execa('dpkg-deb', ['-Zgzip', '-z6', '--root-owner-group', '--build', root, file], { env })
   return file
 }
 
