@@ -33,11 +33,10 @@ export type JavaPeer =
 
 /**
  * JVM flags that make Java start faster. Use them for daemons whose speed the test does not
- * measure.
+ * measure. With these flags, `javaCommand` also gives Hadoop an archive of its classes.
  */
 export const QUICK_JAVA: readonly string[] = ['-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1']
 
-const ARCHIVE_FLAG = '-XX:SharedArchiveFile='
 let archive: string | undefined
 
 export interface JavaOptions {
@@ -58,27 +57,25 @@ export function javaCommand(
   // directory explicitly, and its file of performance counters is turned off.
   const places = ['-XX:-UsePerfData', `-Djava.io.tmpdir=${tmpdir()}`]
   const network = '-Djava.net.preferIPv4Stack=true'
+  const java = ['java', ...flags, ...places, network]
+  const isQuickHadoop = peers === 'hadoop' && QUICK_JAVA.every(flag => flags.includes(flag))
+  if (!isQuickHadoop) return [...java, '-cp', [...classPath, ...jars].join(':'), main]
+  archive ??= hadoopArchive()
   // The JVM uses an archive only if the class path begins with the jars from which it was made.
-  const hasArchive = flags.some(flag => flag.startsWith(ARCHIVE_FLAG))
-  const paths = hasArchive ? [...jars, ...classPath] : [...classPath, ...jars]
-  return ['java', ...flags, ...places, network, '-cp', paths.join(':'), main]
+  const paths = [...jars, ...classPath].join(':')
+  return [...java, `-XX:SharedArchiveFile=${archive}`, '-cp', paths, main]
 }
 
 /**
- * Returns `QUICK_JAVA` and a flag with which the JVM maps Hadoop's classes from an archive. That
- * halves the CPU time of a start. The archive is made on first use, and kept in the user's cache.
+ * Returns an archive from which the JVM maps Hadoop's classes. That halves the CPU time of a start.
+ * The archive is made on first use, and kept in the user's cache.
  */
-export function quickestHadoop(): readonly string[] {
-  archive ??= hadoopArchive()
-  return [...QUICK_JAVA, ARCHIVE_FLAG + archive]
-}
-
 function hadoopArchive(): string {
   const source = join(ROOT, 'test/real/peers/java/LoadClasses.java')
   const jdk = execaSync('java', ['--version']).stdout
   const hash = createHash('sha256').update(readFileSync(source)).update(jarsOf('hadoop'))
   const folder = cached(`archive-${hash.update(jdk).digest('hex').slice(0, 12)}`, aside => {
-    const flags = [...QUICK_JAVA, `-XX:ArchiveClassesAtExit=${join(aside, 'hadoop.jsa')}`]
+    const flags = ['-XX:+UseSerialGC', `-XX:ArchiveClassesAtExit=${join(aside, 'hadoop.jsa')}`]
     execaSync('java', [...javaCommand('hadoop', source, { flags }).slice(1), aside])
   })
   return join(folder, 'hadoop.jsa')
@@ -140,11 +137,12 @@ export function peersCache(): string {
   return join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'baton-peers')
 }
 
-/** Fetches the jars before any test starts, so that no test waits for a download. */
+/** Fetches the jars and archives Hadoop's classes beforehand, so that no test waits for that. */
 export function fetchPeers(): void {
   const files = readdirSync(join(ROOT, 'test/real/peers/maven')).map(file =>
     file.replace('.xml', ''),
   )
   const rarelyNeeded = ['hadoop-benchmark', 'hbase']
   for (const peer of files) if (!rarelyNeeded.includes(peer)) jarsOf(peer as JavaPeer)
+  hadoopArchive()
 }

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { execaSync } from 'execa'
 import { MAIN } from '../../support/hadoop-cluster.ts'
 import type { ControllerKind } from '../../support/hadoop-cluster.ts'
-import { cached, classesOf, javaCommand, quickestHadoop } from '../../support/java.ts'
+import { cached, classesOf, javaCommand, QUICK_JAVA } from '../../support/java.ts'
 import { sshServerCommand } from '../../support/ssh-server.ts'
 import { DATA_NODE_HOST } from './hosts.ts'
 import type { Hosts } from './hosts.ts'
@@ -38,7 +38,7 @@ function hadoopJava(main: string, flags: readonly string[], classPath: readonly 
   const name = main.split('.').at(-1)
   const isOurs = name === main || name === 'FormatWithFiles'
   return javaCommand('hadoop', main, {
-    flags: [...quickestHadoop(), ...flags],
+    flags: [...QUICK_JAVA, ...flags],
     classPath: [...classPath, ...(isOurs ? [classesOf(name)] : [])],
   })
 }

@@ -30,7 +30,7 @@ export async function installKazoo(directory: string): Promise<string | undefine
   // kazoo.
   for (const command of [
     ['python3', '-m', 'venv', '--without-pip', join(directory, 'python')],
-    ['python3', '-m', 'pip', '--python', python, 'install', ...PACKAGES],
+    ['python3', '-m', 'pip', '--python', python, 'install', '--no-compile', ...PACKAGES],
   ]) {
     const { exitCode, text } = await run(command, { limitMs: 600_000 })
     if (exitCode !== 0) return text
@@ -53,9 +53,9 @@ export async function runKazoo(
       TMPDIR: directory,
       ZOOKEEPER_CLASSPATH: 'none',
       ZOOKEEPER_VERSION: '3.9.5',
-      // Choose ports below the kernel's ephemeral range. The offset depends on the process id, so
-      // that concurrent test runs on this host use different ports.
-      ZOOKEEPER_PORT_OFFSET: String(20_000 + 40 * (process.pid % 300)),
+      // Choose ports between those of `freePorts` and the kernel's ephemeral range. The offset
+      // depends on the process id, so that concurrent test runs use different ports.
+      ZOOKEEPER_PORT_OFFSET: String(30_000 + 40 * (process.pid % 60)),
     },
   })
   const failed = [...text.matchAll(/^(?:FAILED|ERROR) \S*?::(\S+)/gm)].map(([, name = '']) => name)

@@ -8,8 +8,8 @@ import { ZooKeeper } from '@baton/client'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { afterAll, expect, test } from 'vitest'
 import { Teardown, until } from '../../../support/child.ts'
-import { javaCommand } from '../../../support/java.ts'
-import { ROOT, temporaryDirectory } from '../../../support/paths.ts'
+import { classesOf, javaCommand } from '../../../support/java.ts'
+import { temporaryDirectory } from '../../../support/paths.ts'
 import { startCoordination } from '../../../support/zookeeper.ts'
 
 const teardown = new Teardown()
@@ -18,8 +18,9 @@ const { path: directory, remove } = temporaryDirectory('recipes')
 teardown.add(remove)
 const file = join(directory, 'seen')
 
+const classPath = [classesOf('Recipes', 'curator')]
 const COMMANDS = {
-  java: () => javaCommand('curator', join(ROOT, 'test/real/peers/java/Recipes.java')),
+  java: () => javaCommand('curator', 'Recipes', { classPath }),
   ours: () => [process.execPath, new URL('recipes-contender.mjs', import.meta.url).pathname],
 }
 const KILLS = 2

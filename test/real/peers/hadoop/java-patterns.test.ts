@@ -8,7 +8,7 @@ import { SimRandom } from '@baton/simulation'
 import { afterAll, expect, test } from 'vitest'
 import { globPattern } from '../../../../packages/hadoop/src/security/glob-pattern.ts'
 import { run } from '../../../support/child.ts'
-import { javaCommand } from '../../../support/java.ts'
+import { classesOf, javaCommand } from '../../../support/java.ts'
 import { ROOT, temporaryDirectory } from '../../../support/paths.ts'
 
 /*
@@ -50,8 +50,8 @@ async function askJava(kind, questions) {
   const encode = text => Buffer.from(text).toString('base64')
   const lines = questions.map(([a, b, c = '']) => [kind, a, b, c].map(encode).join(' '))
   writeFileSync(file, lines.join('\n'))
-  const program = join(ROOT, 'test/real/peers/java/Patterns.java')
-  const { stdout } = await run([...javaCommand('hadoop', program), file])
+  const program = javaCommand('hadoop', 'Patterns', { classPath: [classesOf('Patterns')] })
+  const { stdout } = await run([...program, file])
   const answers = stdout.split('\n').slice(0, -1)
   expect(answers).toHaveLength(questions.length)
   return answers.map(line => Buffer.from(line, 'base64').toString())
