@@ -18,10 +18,12 @@ test.each([
 ])(
   'if IPv4 ends with %j and IPv6 with %j, the result is %s after %i ms',
   async (ipv4, ipv6, expected, expectedMs) => {
+    let lastEventMs
     const attempt = (version, signal, onReached) =>
       new Promise((resolve, reject) => {
         const [code, delayMs] = version === 4 ? ipv4 : ipv6
         const timer = setTimeout(() => {
+          lastEventMs = Date.now()
           if (code.startsWith('E')) return reject({ code })
           onReached()
           resolve({ code })
@@ -32,10 +34,12 @@ test.each([
         })
       })
     const startedMs = Date.now()
-    const ended = connectWithEitherVersion(undefined, attempt).catch(error => error)
-    // An attempt that is left behind would advance the time too.
-    await vi.runAllTimersAsync()
+    const ended = connectWithEitherVersion(undefined, attempt)
+      .catch(error => error)
+      .finally(() => (lastEventMs = Date.now()))
+    await vi.advanceTimersByTimeAsync(60_000)
     expect((await ended).code).toBe(expected)
-    expect(Date.now() - startedMs).toBeCloseTo(expectedMs, -1)
+    // An attempt that is left behind would end later.
+    expect(lastEventMs - startedMs).toBeCloseTo(expectedMs, -1)
   },
 )
