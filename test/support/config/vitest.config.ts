@@ -2,7 +2,9 @@ import { availableParallelism } from 'node:os'
 import { defineConfig } from 'vitest/config'
 import { parseCLI, type Reporter } from 'vitest/node'
 import { REFUSE_SKIPS } from './allowed-skips.ts'
+import { LongestFirst } from './longest-first.ts'
 
+const ROOT = new URL('../../..', import.meta.url).pathname
 const PEERS = 'test/*/peers/**'
 /**
  * Matches the tests that take long, because they try new random seeds, reinsert known bugs, or
@@ -26,19 +28,23 @@ const SLOW = [
   'packages/cli/src/bug-report/bug-report.test.ts',
   'packages/cli/src/client-agent/client-agent.test.ts',
   'packages/cli/src/fence/{agent,run-test}.test.ts',
-  'packages/cli/src/drill/web-hdfs.test.ts',
+  'packages/cli/src/drill/{only-drill,web-hdfs}.test.ts',
+  'packages/cli/src/{demo/measure/gauge,history/history,shared/zookeeper/explain-servers}.test.ts',
   'packages/cli/src/init/init.test.ts',
   'packages/client/src/zookeeper-node.test.ts',
   'packages/diagnosis/src/core/status/consistency.test.ts',
   'packages/hadoop/src/conf/credentials.test.ts',
   'packages/journal/src/{journal-node/sync/damaged-copies,writer/quorum-journal-upgrade}.test.ts',
-  'packages/journal/src/journal-node/directory-watch.test.ts',
-  'packages/recipes/src/{caches,locks,shared}.test.ts',
-  'packages/reference-namenode/src/shared-journal.test.ts',
-  'packages/runtime/src/node/{log-file,node-exec-group}.test.ts',
+  'packages/journal/src/journal-node/{directory-watch,journal-node-restoring}.test.ts',
+  'packages/journal/src/journal-node/sync/{long-manifest,wanted-segments}.test.ts',
+  'packages/journal/src/writer/quorum-input-stream.test.ts',
+  'packages/recipes/src/{caches,locks,presence,shared}.test.ts',
+  'packages/reference-namenode/src/{shared-journal,take-over}.test.ts',
+  'packages/runtime/src/node/{log-file,node-exec-group,node-tls}.test.ts',
   'packages/security/src/key-store/read-key-store.test.ts',
   'packages/server/src/serving/zookeeper-server-{connections,ensemble}.test.ts',
-  'packages/server/src/quorum-server.test.ts',
+  'packages/server/src/quorum-server{,-garbage,-kinds}.test.ts',
+  'packages/server/src/core/election/fast-leader-election-rounds.test.ts',
   'packages/server/src/quorum-server-{bursts,full-disk,hung-leader,last-copy,port,stuck}.test.ts',
   'packages/server/src/storage/*/{backup,file-snap,log-rewrite,snapshot-stream,torn-tail}.test.ts',
   'packages/server/src/storage/{file-txn-snap-log-rewritten,txn-log/txn-log-range}.test.ts',
@@ -57,6 +63,8 @@ const { filter, options } = parseCLI(['vitest', ...process.argv.slice(2)])
 const selectsFiles = filter.length > 0
 /** Watch mode and coverage see only the modules that Vitest loads itself. */
 const needsSources = process.argv.includes('watch') || Boolean(options.watch || options.coverage)
+/** True for plain `npm test`. */
+const isQuick = options.mode === undefined && !selectsFiles && !needsSources
 
 /** The files of each suite, by the value of `--mode`. */
 const SUITES: Readonly<Record<string, { include: string[]; exclude: string[] }>> = {
@@ -81,9 +89,14 @@ export default defineConfig(({ mode }) => ({
   test: {
     ...SUITES[mode],
     setupFiles: ['test/support/config/setup.ts'],
-    root: new URL('../../..', import.meta.url).pathname,
+    root: ROOT,
     globalSetup: ['test/support/clean-up.ts', 'test/support/config/bundle-program.ts'],
-    provide: { needsSources },
+    provide: { needsSources, isQuick },
+    sequence: { sequencer: LongestFirst },
+    // The quick tests end before V8's most expensive optimization has paid off.
+    execArgv: isQuick ? ['--no-turbo-inlining', '--min-semi-space-size=16'] : [],
+    // These tests start `baton` hundreds of times, and the cache saves a fifth of each start.
+    env: mode === 'peers' ? { NODE_COMPILE_CACHE: `${ROOT}node_modules/.cache/compiled` } : {},
     // Tests read these files and do not import them, so watch mode would not notice a change.
     watchTriggerPatterns: [
       { pattern: /\/simulated\/scenarios\/.*\.txt$/, testsToRun: () => SCENARIOS },
@@ -103,13 +116,12 @@ export default defineConfig(({ mode }) => ({
     // files, starting a process would take longer than running the tests.
     isolate: mode.startsWith('peers'),
     // Use one more worker than there are processors, because many tests spend their time waiting
-    // for child processes and disks.
-    maxWorkers: availableParallelism() + 1,
+    // for child processes and disks. Hadoop and ZooKeeper need much memory and processor time, so
+    // only two of their files run at once, or one if the suite includes the largest clusters.
+    maxWorkers: { peers: 2, 'peers-all': 1 }[mode] ?? availableParallelism() + 1,
     reporters: [
       ...(mode.startsWith('peers') ? [PRINT_FILE_NAME, 'verbose'] : ['default']),
       ...(process.env['BATON_TEST_REFUSE_SKIPS'] ? [REFUSE_SKIPS] : []),
     ],
-    // Hadoop and ZooKeeper need much memory and processor time, so their files run one at a time.
-    fileParallelism: !mode.startsWith('peers'),
   },
 }))

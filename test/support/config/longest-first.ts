@@ -1,0 +1,37 @@
+import { BaseSequencer, type TestSpecification } from 'vitest/node'
+
+/** Parts of the paths of the test files that start first, in this order. */
+const FIRST = [
+  'scenarios.test',
+  'worlds/simulation.test',
+  'package-systemd',
+  'package-install',
+  // The table keeps the processors busy, so the files that run beside it have no tight time limits.
+  'failure-table',
+  'peers/hadoop/',
+  'journal-upgrade',
+  'kerberos-haadmin',
+  'journal-exchange',
+  'mixed-controllers',
+  'kerberos-cluster',
+  'controller/chaos',
+  'controller/applications',
+  'server-differential-random',
+  'peers/clients/',
+  'peers/console/',
+]
+
+function rankOf({ moduleId }: TestSpecification): number {
+  const index = FIRST.findIndex(part => moduleId.includes(part))
+  return index === -1 ? FIRST.length : index
+}
+
+/**
+ * Starts the long test files first, so that none is left to run alone at the end. In a new checkout,
+ * Vitest guesses a file's duration from its size, but the longest tests have very short files.
+ */
+export class LongestFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    return (await super.sort(files)).toSorted((a, b) => rankOf(a) - rankOf(b))
+  }
+}
