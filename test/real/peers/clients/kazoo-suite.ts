@@ -55,7 +55,7 @@ export async function runKazoo(
       ZOOKEEPER_VERSION: '3.9.5',
       // Choose ports between those of `freePorts` and the kernel's ephemeral range. The offset
       // depends on the process id, so that concurrent test runs use different ports.
-      ZOOKEEPER_PORT_OFFSET: String(30_000 + 40 * (process.pid % 60)),
+      ZOOKEEPER_PORT_OFFSET: String(30_000 + 40 * (process.pid % 50)),
     },
   })
   const failed = [...text.matchAll(/^(?:FAILED|ERROR) \S*?::(\S+)/gm)].map(([, name = '']) => name)
