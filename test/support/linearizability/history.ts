@@ -2,22 +2,10 @@
  * The input of the linearizability checker: when each operation was called, and when and how it was
  * answered. Only the clients' observations count, not what a server reports about itself.
  *
- * All recorders share one clock, and no two times are equal. An operation with an unknown outcome,
+ * All clients share one clock, and no two times are equal. An operation with an unknown outcome,
  * after a lost connection or a client's crash, may have happened at any time between its call and
  * its `returnedMs`, or never.
  */
-export class Moments {
-  #last = 0
-
-  /** Returns `nowMs`, increased slightly if necessary so that no two times are equal. */
-  next(nowMs: number): number {
-    this.#last = Math.max(nowMs, this.#last + STEP_MS)
-    return this.#last
-  }
-}
-
-const STEP_MS = 1e-6
-
 export type ZnodeOp =
   | { readonly kind: 'create'; readonly value: string; readonly owner?: string }
   | { readonly kind: 'set'; readonly value: string; readonly version: number }

@@ -12,9 +12,9 @@ import type { Ensemble } from '../../../support/ensemble.ts'
 import type { EnsembleServer } from '../../../support/ensemble-server.ts'
 import { checkHistory } from '../../../support/linearizability/check-history.ts'
 import { callsOf, isWrite } from '../../../support/linearizability/client-history.ts'
-import type { FinalTree } from '../../../support/linearizability/client-history.ts'
+import type { Answer, FinalTree, Request } from '../../../support/linearizability/client-history.ts'
+import { RecordedClient, Recorder, statSeen } from '../../../support/linearizability/recorded-client.ts'
 import { Dice } from '../server/differential/random-script.ts'
-import { RecordedClient, Recorder, statSeen } from './recorded-client.ts'
 
 export const ROOT = '/history'
 const PATHS_AT_ONCE = 4
@@ -32,29 +32,22 @@ export interface WorkloadOptions {
 }
 
 export class Workload {
-  readonly recorder = new Recorder()
-  readonly clients: readonly RecordedClient[]
+  readonly recorder = new Recorder(() => performance.now())
   readonly seed: number
-  readonly #ensemble: Ensemble
+  expiredSessions = 0
+  readonly #options: WorkloadOptions
+  readonly #clients: RecordedClient[]
   readonly #loops: readonly Promise<void>[]
   readonly #beganAt = performance.now()
   #running = true
+  #closing = false
   #value = 0
 
   private constructor(options: WorkloadOptions) {
     this.seed = options.seed
-    this.#ensemble = options.ensemble
-    this.clients = Array.from(
-      { length: options.clients },
-      (_, at) =>
-        new RecordedClient({
-          name: `client-${at}`,
-          recorder: this.recorder,
-          connectString: options.connectString?.(at) ?? options.ensemble.connectString,
-          sessionTimeoutMs: options.sessionTimeoutMs ?? 10_000,
-        }),
-    )
-    this.#loops = this.clients.map((client, at) => this.#loop(client, new Dice(options.seed + at)))
+    this.#options = options
+    this.#clients = Array.from({ length: options.clients }, (_, at) => this.#open(at))
+    this.#loops = this.#clients.map((_, at) => this.#loop(at, new Dice(options.seed + at)))
   }
 
   static async start(options: WorkloadOptions): Promise<Workload> {
@@ -70,18 +63,15 @@ export class Workload {
     await until(`${count} more acknowledged writes (seed ${this.seed})`, enough)
   }
 
-  get expiredSessions(): number {
-    return this.clients.reduce((sum, client) => sum + client.expiredCount, 0)
-  }
-
   /**
    * Stops the clients, reads the tree of each of these servers, and fails if any guarantee was
    * violated.
    */
-  async judge(servers: readonly EnsembleServer[] = this.#ensemble.servers): Promise<void> {
+  async judge(servers: readonly EnsembleServer[] = this.#options.ensemble.servers): Promise<void> {
     this.#running = false
     await Promise.all(this.#loops)
-    await Promise.all(this.clients.map(client => client.close()))
+    this.#closing = true
+    await Promise.all(this.#clients.map(client => client.close()))
     const finals: FinalTree[] = []
     for (const server of servers) finals.push(await this.#finalTree(server))
     const kinds = new Set(callsOf(this.recorder.history).map(call => call.request.kind))
@@ -98,38 +88,63 @@ export class Workload {
     ).length
   }
 
-  async #loop(client: RecordedClient, dice: Dice): Promise<void> {
-    await client.create(ROOT, 'root')
+  /** Opens a session for the client with the index `at`, and the next one when that has expired. */
+  #open(at: number): RecordedClient {
+    const { connectString, ensemble, sessionTimeoutMs = 10_000 } = this.#options
+    const client = new RecordedClient({
+      client: `client-${at}`,
+      recorder: this.recorder,
+      runtime: createNodeRuntime(),
+      connectString: connectString?.(at) ?? ensemble.connectString,
+      sessionTimeoutMs,
+    })
+    client.zk.onState(state => {
+      if (state !== 'expired' || this.#closing) return
+      this.expiredSessions += 1
+      this.#clients[at] = this.#open(at)
+    })
+    return client
+  }
+
+  #call(at: number, request: Request): Promise<Answer> {
+    return new Promise(resolve => this.#clients[at].call(request, resolve))
+  }
+
+  async #loop(at: number, dice: Dice): Promise<void> {
+    await this.#call(at, { kind: 'create', path: ROOT, value: 'root', ephemeral: false })
     while (this.#running) {
-      await this.#step(client, dice)
+      await this.#step(at, dice)
       await sleep(dice.below(2 * THINK_MS))
     }
   }
 
-  async #step(client: RecordedClient, dice: Dice): Promise<void> {
+  #step(at: number, dice: Dice): Promise<unknown> {
     const round = Math.floor((performance.now() - this.#beganAt) / PATHS_FOR_MS)
     const path = `${ROOT}/${round}-${dice.below(PATHS_AT_ONCE)}`
+    const ownPath = `${path}-client-${at}`
     const value = `v${this.#value++}`
-    const kind = dice.below(100)
-    if (kind < 35) await this.#write(client, path, value)
-    else if (kind < 45) await this.#compareAndSet(client, path, value)
-    else if (kind < 50) await client.create(`${path}-${client.name}`, value, true)
-    else if (kind < 53) await client.delete(path)
-    else if (kind < 60) await client.sync(ROOT)
-    else if (kind < 80) await client.getData(path, dice.chance(50))
-    else if (kind < 90) await client.exists(path, dice.chance(50))
-    else await client.getChildren(ROOT, dice.chance(50))
+    const roll = dice.below(100)
+    if (roll < 35) return this.#write(at, path, value)
+    if (roll < 45) return this.#compareAndSet(at, path, value)
+    if (roll < 50) return this.#call(at, { kind: 'create', path: ownPath, value, ephemeral: true })
+    if (roll < 53) return this.#call(at, { kind: 'delete', path, version: -1 })
+    if (roll < 60) return this.#call(at, { kind: 'sync', path: ROOT })
+    const watch = dice.chance(50)
+    if (roll < 80) return this.#call(at, { kind: 'getData', path, watch })
+    if (roll < 90) return this.#call(at, { kind: 'exists', path, watch })
+    return this.#call(at, { kind: 'getChildren', path: ROOT, watch })
   }
 
-  async #write(client: RecordedClient, path: string, value: string): Promise<void> {
-    const answer = await client.set(path, value)
+  async #write(at: number, path: string, value: string): Promise<void> {
+    const answer = await this.#call(at, { kind: 'set', path, value, version: -1 })
     if (answer.kind !== 'refused' || answer.why !== 'noNode') return
-    await client.create(path, `${value}-new`)
+    await this.#call(at, { kind: 'create', path, value: `${value}-new`, ephemeral: false })
   }
 
-  async #compareAndSet(client: RecordedClient, path: string, value: string): Promise<void> {
-    const seen = await client.getData(path)
-    if (seen.kind === 'ok' && seen.stat) await client.set(path, value, seen.stat.version)
+  async #compareAndSet(at: number, path: string, value: string): Promise<void> {
+    const seen = await this.#call(at, { kind: 'getData', path, watch: false })
+    if (seen.kind !== 'ok' || !seen.stat) return
+    await this.#call(at, { kind: 'set', path, value, version: seen.stat.version })
   }
 
   async #finalTree(server: EnsembleServer): Promise<FinalTree> {
@@ -150,7 +165,7 @@ export class Workload {
         }),
       )
       const name = `server ${server.sid} (${server.kind})`
-      return { server: name, at: this.recorder.now(), znodes: new Map(rows) }
+      return { server: name, at: this.recorder.moment(), znodes: new Map(rows) }
     } finally {
       await zookeeper.close()
     }

@@ -10,7 +10,7 @@ import { parseZooCfg, resolveQuorum, startServer } from '@baton/server'
 import { Slot } from '../slot.ts'
 import { ListOperator } from './list-operator.ts'
 import { LEDGER, Load } from './load.ts'
-import { Recorder } from './recorded-client.ts'
+import { Recorder } from '../../../support/linearizability/recorded-client.ts'
 import { ZabChecker } from './zab-checker.ts'
 import { spyOnZab } from './zab-spy.ts'
 

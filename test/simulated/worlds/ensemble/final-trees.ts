@@ -1,7 +1,7 @@
 /* Reads the final tree of each server, through a session that is connected only to that server. */
 import { ErrorCode, ZooKeeper, ZooKeeperError } from '@baton/client'
 import { CLIENT_PORT, SESSION_TIMEOUT_MS } from './ensemble.ts'
-import { seen } from './recorded-client.ts'
+import { statSeen } from '../../../support/linearizability/recorded-client.ts'
 
 const READ_LIMIT_MS = 60_000
 
@@ -37,7 +37,7 @@ async function readBelow(zk, path, znodes) {
     if (below === '/zookeeper') continue
     try {
       const { data, stat } = await zk.getData(below)
-      znodes.set(below, { value: Buffer.from(data ?? []).toString(), stat: seen(stat) })
+      znodes.set(below, { value: Buffer.from(data ?? []).toString(), stat: statSeen(stat) })
       await readBelow(zk, below, znodes)
     } catch (error) {
       if (!(error instanceof ZooKeeperError) || error.code !== ErrorCode.noNode) throw error

@@ -4,7 +4,7 @@
  * with and without watches, and syncs. Several calls are pending at a time. When its session ends,
  * it opens a new one.
  */
-import { RecordedClient } from './recorded-client.ts'
+import { RecordedClient } from '../../../support/linearizability/recorded-client.ts'
 
 export const REGISTERS = ['/r0', '/r1', '/r2']
 export const LOCKS = ['/lock0', '/lock1']

@@ -1,13 +1,14 @@
 /*
- * A client that records every call, reply, watch event and state change in order. The recorder is
- * outside the simulated process, so the record survives when the client is killed.
+ * A real or simulated client that records every call, reply, watch event and state change in order.
+ * The recorder is outside a simulated process, so the record survives when the client is killed.
  */
 import { CreateMode, EventType, OpCode, ZooKeeper } from '@baton/client'
-import { Moments } from '../../../support/linearizability/history.ts'
 
-/** The history of one simulation, shared by all of its clients. */
+const STEP_MS = 1e-6
+
+/** The history of one run, shared by all of its clients. */
 export class Recorder {
-  #moments = new Moments()
+  #lastMs = 0
   #nowMs
   #entries = []
   #open = new Set()
@@ -22,8 +23,10 @@ export class Recorder {
     return [...this.#entries, ...open]
   }
 
+  /** Returns the time, increased slightly if necessary so that no two times are equal. */
   moment() {
-    return this.#moments.next(this.#nowMs())
+    this.#lastMs = Math.max(this.#nowMs(), this.#lastMs + STEP_MS)
+    return this.#lastMs
   }
 
   begin(open) {
@@ -184,25 +187,25 @@ function classifyFailure(error) {
 function answerOf(request, value) {
   switch (request.kind) {
     case 'create':
-      return { kind: 'ok', stat: seen(value.stat) }
+      return { kind: 'ok', stat: statSeen(value.stat) }
     case 'set':
-      return { kind: 'ok', stat: seen(value) }
+      return { kind: 'ok', stat: statSeen(value) }
     case 'exists':
-      return { kind: 'ok', stat: value === undefined ? null : seen(value) }
+      return { kind: 'ok', stat: value === undefined ? null : statSeen(value) }
     case 'getData': {
       const { data, stat } = value
-      return { kind: 'ok', stat: seen(stat), value: Buffer.from(data ?? []).toString() }
+      return { kind: 'ok', stat: statSeen(stat), value: Buffer.from(data ?? []).toString() }
     }
     case 'getChildren': {
       const { children, stat } = value
-      return { kind: 'ok', stat: seen(stat), children: [...children].sort() }
+      return { kind: 'ok', stat: statSeen(stat), children: [...children].sort() }
     }
     default:
       return { kind: 'ok' }
   }
 }
 
-export function seen({ czxid, mzxid, pzxid, version, cversion, ephemeralOwner }) {
+export function statSeen({ czxid, mzxid, pzxid, version, cversion, ephemeralOwner }) {
   const owner = ephemeralOwner === 0n ? '' : ephemeralOwner.toString(16)
   return { czxid, mzxid, pzxid, version, cversion, owner }
 }
