@@ -92,8 +92,7 @@ describe.concurrent('a cluster started with the files of deploy/', () => {
     const before = await rig.snapshot()
     const eventCount = { nn1: rig.events('nn1').length, nn2: rig.events('nn2').length }
     await rig.server.kill()
-    rig.startServer()
-    await rig.untilServes()
+    await rig.startServer()
     for (const id of ['nn1', 'nn2'] as const) await connectedSince(id, eventCount[id])
     expect(await rig.snapshot()).toEqual(before)
     const kinds = rig

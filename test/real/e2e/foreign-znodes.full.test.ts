@@ -203,7 +203,7 @@ describe.concurrent('with a failing disk or a foreign znode', () => {
       await rig.untilActive('nn1')
       expect(rig.fenced).toEqual([])
     } finally {
-      await rig.controllers.get('nn1')?.kill()
+      await rig.controller('nn1').kill()
       execaSync('chmod', ['-R', 'u+w', directory], { reject: false })
       await rig.stop()
     }

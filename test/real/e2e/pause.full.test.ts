@@ -43,8 +43,7 @@ test("while failover is paused, restarting the server and all controllers change
   const from = { nn1: mark('nn1'), nn2: mark('nn2') }
   await rig.server.kill()
   for (const id of IDS) await rig.controller(id).kill()
-  rig.startServer()
-  await rig.untilServes()
+  await rig.startServer()
   rig.startController('nn2')
   await rig.untilHeard('nn2', 'electionJoined', from.nn2)
   // The killed controller's lock disappears when its session expires.

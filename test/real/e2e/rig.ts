@@ -1,30 +1,21 @@
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { decodeActiveNodeInfo } from '@baton/hadoop'
 import type { ControllerEvent } from '@baton/zkfc'
-import { canConnect, freePorts, run, Teardown, until } from '../../support/child.ts'
+import { Teardown, until } from '../../support/child.ts'
 import type { Child, Ended } from '../../support/child.ts'
 import { eventsIn } from '../../support/controller-events.ts'
 import { LockWatch } from '../../support/lock-watch.ts'
 import type { LockState } from '../../support/lock-watch.ts'
 import { NameNodeProbe } from '../../support/name-node-probe.ts'
-import { BATON, ROOT, temporaryDirectory } from '../../support/paths.ts'
-import { writeSite } from '../../support/site.ts'
-import { unitSetting } from '../../support/systemd-unit.ts'
+import { ROOT } from '../../support/paths.ts'
+import { NAMESERVICE, StandInCluster, StandInHost } from '../../support/stand-in-cluster.ts'
+import type { SiteKeys } from '../../support/stand-in-cluster.ts'
 
-/*
- * Runs all of Baton as real processes on loopback: a server, a JournalNode, two reference NameNodes
- * and two controllers. It uses the files and command lines of deploy/, with other hosts, ports,
- * directories and timeouts. The fencing method really kills the NameNode, and records that it ran.
- */
-
+export { NAMESERVICE }
 export type NameNodeId = 'nn1' | 'nn2'
 export const IDS: readonly NameNodeId[] = ['nn1', 'nn2']
-export const NAMESERVICE = 'mycluster'
-export const SESSION_TIMEOUT_MS = 5_000
 export const otherThan = (id: NameNodeId): NameNodeId => (id === 'nn1' ? 'nn2' : 'nn1')
-
-type PortsOf = Readonly<Record<NameNodeId, { rpc: number; http: number; zkfc: number }>>
 
 /** The part of the cluster's state that must stay the same when a test sends invalid input. */
 export interface Snapshot {
@@ -34,63 +25,39 @@ export interface Snapshot {
   readonly fenced: readonly string[]
 }
 
-export interface RigOptions {
-  readonly core?: Readonly<Record<string, string>>
-  readonly hdfs?: Readonly<Record<string, string>>
-}
-
-export class Rig {
-  readonly directory: string
-  readonly serverPort: number
-  readonly ports: PortsOf
-  readonly probe: NameNodeProbe
-  readonly lock: LockWatch
-  readonly nameNodes = new Map<NameNodeId, Child>()
-  readonly controllers = new Map<NameNodeId, Child>()
-  readonly #journalNode: { readonly rpc: number; readonly http: number }
-  readonly #teardown = new Teardown()
-  #server: Child | undefined
-  /** The JournalNode's process. It is undefined until the JournalNode has been started. */
-  journalNode!: Child
-
-  private constructor(
-    { path: directory, remove }: ReturnType<typeof temporaryDirectory>,
-    ports: readonly number[],
-    options: RigOptions,
-  ) {
-    this.#teardown.add(remove)
-    const port = (at: number): number => ports[at] ?? 0
-    this.directory = directory
-    this.serverPort = port(0)
-    this.ports = {
-      nn1: { rpc: port(1), http: port(2), zkfc: port(3) },
-      nn2: { rpc: port(4), http: port(5), zkfc: port(6) },
-    }
-    this.#journalNode = { rpc: port(7), http: port(8) }
-    for (const name of ['conf', 'logs', 'pids', 'state']) mkdirSync(join(directory, name))
-    this.#writeFiles(options)
-    this.probe = new NameNodeProbe(this.ports)
-    this.lock = new LockWatch(this.connectString, NAMESERVICE)
-    this.#teardown.add(() => this.probe.close())
-    this.#teardown.add(() => this.lock.close())
-  }
+/**
+ * The smallest stand-in cluster: a server, a JournalNode, two NameNodes and their controllers, with
+ * one address and one set of files. Tests start its daemons one by one, and watch the election.
+ */
+export class Rig extends StandInCluster {
+  readonly conf = join(this.directory, 'conf')
+  readonly ports = {} as Record<NameNodeId, { rpc: number; http: number; zkfc: number }>
+  probe!: NameNodeProbe
+  lock!: LockWatch
 
   /** Starts the server and the JournalNode, and formats the election znode and the journal. */
-  static async create(name: string, options: RigOptions = {}): Promise<Rig> {
-    const rig = new Rig(temporaryDirectory(name), await freePorts(9), options)
-    rig.startServer()
-    await Promise.all([rig.untilServes(), rig.#startJournalNode()])
-    const formatJournal = ['reference-namenode', '--conf', rig.conf, '--id', 'nn1', '--format']
-    const formats = [['zkfc', '-D', 'dfs.ha.namenode.id=nn1', '-formatZK'], formatJournal]
-    for (const { exitCode, text } of await Promise.all(formats.map(args => rig.baton(args)))) {
-      if (exitCode !== 0) throw new Error(`cannot format: ${text}`)
+  static async create(name: string, keys: SiteKeys = {}): Promise<Rig> {
+    const rig = new Rig(name, new Teardown())
+    const shared = { address: '127.0.0.1', directory: rig.directory }
+    rig.nameNodes = IDS.map(namenodeId => new StandInHost(rig, { namenodeId, ...shared }))
+    rig.servers = [rig.#host('nn1')]
+    for (const id of IDS) {
+      await rig.#host(id).choosePorts()
+      const { 8020: rpc, 9870: http, 8019: zkfc } = rig.#host(id).ports
+      rig.ports[id] = { rpc, http, zkfc }
     }
+    rig.#writeFiles(keys)
+    rig.probe = new NameNodeProbe(rig.ports)
+    rig.lock = new LockWatch(rig.connectString, NAMESERVICE)
+    rig.teardown.add(() => rig.probe.close())
+    rig.teardown.add(() => rig.lock.close())
+    await rig.format()
     return rig
   }
 
   /** Starts all daemons. Waits until nn1 is active and nn2's controller watches the lock znode. */
-  static async start(name: string, options: RigOptions = {}): Promise<Rig> {
-    const rig = await Rig.create(name, options)
+  static async start(name: string, keys: SiteKeys = {}): Promise<Rig> {
+    const rig = await Rig.create(name, keys)
     for (const id of IDS) rig.startNameNode(id)
     rig.startController('nn1')
     await rig.untilActive('nn1')
@@ -99,60 +66,34 @@ export class Rig {
     return rig
   }
 
-  get connectString(): string {
-    return `127.0.0.1:${this.serverPort}`
-  }
-
-  get conf(): string {
-    return join(this.directory, 'conf')
+  get serverPort(): number {
+    return this.#host('nn1').ports[2181]
   }
 
   get server(): Child {
-    if (this.#server === undefined) throw new Error('the server was not started')
-    return this.#server
+    return this.#host('nn1').running('baton-server')
   }
 
-  startServer(): void {
-    const command = serviceCommand('baton-server.service', {
-      '/etc/baton/zoo.cfg': join(this.conf, 'zoo.cfg'),
-    })
-    this.#server = this.#child('server', command)
+  get journalNode(): Child {
+    return this.#host('nn1').running('baton-journalnode')
   }
 
-  async untilServes(): Promise<void> {
-    await until('the server listens', () => canConnect('127.0.0.1', this.serverPort), {
-      watch: [this.server],
-    })
-  }
-
-  async #startJournalNode(): Promise<void> {
-    const child = this.#child('journalnode', [...BATON, 'journalnode'])
-    this.journalNode = child
-    const { rpc } = this.#journalNode
-    await until('the JournalNode listens', () => canConnect('127.0.0.1', rpc), { watch: [child] })
+  startServer(): Promise<void> {
+    return this.#host('nn1').start('baton-server')
   }
 
   /** Starts a NameNode. `prefix` is a wrapper command, such as `env`. */
   startNameNode(id: NameNodeId, prefix: readonly string[] = []): Child {
-    const args = ['--conf', this.conf, '--id', id]
-    const child = this.#child(id, [...prefix, ...BATON, 'reference-namenode', ...args])
-    writeFileSync(join(this.directory, 'pids', id), `${child.pid}\n`)
-    this.nameNodes.set(id, child)
-    return child
+    return this.#host(id).spawn('namenode', [...prefix, ...this.#host(id).command('namenode')])
   }
 
   stateDirectory(id: NameNodeId): string {
-    return join(this.directory, 'state', id)
+    return this.#host(id).stateDirectory
   }
 
-  /**
-   * Returns the command with which the systemd unit starts a controller. In this test cluster both
-   * controllers run on one host, so a controller cannot find its NameNode by the host name. The
-   * command therefore also sets the NameNode's id.
-   */
-  controllerCommand(id: NameNodeId, extra: readonly string[] = []): readonly string[] {
-    const command = serviceCommand('baton-zkfc.service', { '%S': this.stateDirectory(id) })
-    return [...command, '-D', `dfs.ha.namenode.id=${id}`, ...extra]
+  /** Returns a controller's command. It names the NameNode, because both have the same address. */
+  controllerCommand(id: NameNodeId): readonly string[] {
+    return [...this.#host(id).command('baton-zkfc'), '-D', `dfs.ha.namenode.id=${id}`]
   }
 
   /** Starts a controller. `prefix` is a wrapper command, such as `env`. */
@@ -161,29 +102,20 @@ export class Rig {
     extra: readonly string[] = [],
     prefix: readonly string[] = [],
   ): Child {
-    const child = this.#child(`zkfc-${id}`, [...prefix, ...this.controllerCommand(id, extra)])
-    this.controllers.set(id, child)
-    return child
+    return this.#host(id).spawn('baton-zkfc', [...prefix, ...this.controllerCommand(id), ...extra])
   }
 
   controller(id: NameNodeId): Child {
-    const child = this.controllers.get(id)
-    if (child === undefined) throw new Error(`no controller beside ${id}`)
-    return child
+    return this.#host(id).running('baton-zkfc')
   }
 
   nameNode(id: NameNodeId): Child {
-    const child = this.nameNodes.get(id)
-    if (child === undefined) throw new Error(`NameNode ${id} was not started`)
-    return child
+    return this.#host(id).running('namenode')
   }
 
-  /**
-   * Returns the events that the controller of `id` has logged across all its restarts, the oldest
-   * first.
-   */
+  /** Returns the events that a controller has logged across all its restarts, the oldest first. */
   events(id: NameNodeId): readonly ControllerEvent[] {
-    return eventsIn(readFileSync(this.#logFile(`zkfc-${id}`), 'utf8'))
+    return eventsIn(this.controller(id).log)
   }
 
   async untilHeard(
@@ -217,7 +149,7 @@ export class Rig {
    */
   async untilSettled(): Promise<NameNodeId> {
     return until('one active, one standby', () => this.#settled(), {
-      watch: [...this.controllers.values()],
+      watch: IDS.map(id => this.controller(id)),
     })
   }
 
@@ -233,14 +165,6 @@ export class Rig {
     return holder === active && isDone ? active : undefined
   }
 
-  /**
-   * The ids of the NameNodes against which the fencing script has run so far, the oldest run first.
-   */
-  get fenced(): readonly string[] {
-    const marks = readFileSync(join(this.directory, 'fenced'), 'utf8')
-    return marks.split('\n').filter(line => line !== '')
-  }
-
   async snapshot(): Promise<Snapshot> {
     const [states, lock, breadcrumb] = await Promise.all([
       Promise.all(IDS.map(async id => (await this.probe.state(id)) ?? 'down')),
@@ -250,34 +174,26 @@ export class Rig {
     return { states, lock, breadcrumb, fenced: this.fenced }
   }
 
-  /**
-   * Runs a `baton` command with this test cluster's configuration. `input` is the command's
-   * standard input.
-   */
-  async baton(args: readonly string[], input = ''): Promise<Ended> {
-    return run([...BATON, ...args], { env: { HADOOP_CONF_DIR: this.conf }, input })
+  baton(args: readonly string[], input = ''): Promise<Ended> {
+    return this.#host('nn1').baton(args, input)
   }
 
-  async stop(): Promise<void> {
-    await this.#teardown.run()
+  stop(): Promise<void> {
+    return this.teardown.run()
+  }
+
+  #host(id: NameNodeId): StandInHost {
+    return this.nameNodes[IDS.indexOf(id)]
   }
 
   #watched(id: NameNodeId): Child[] {
-    return [this.nameNodes.get(id), this.controllers.get(id)].filter(child => child !== undefined)
+    const { daemons } = this.#host(id)
+    return [daemons.get('namenode'), daemons.get('baton-zkfc')].filter(child => child !== undefined)
   }
 
-  #logFile(name: string): string {
-    return join(this.directory, 'logs', `${name}.log`)
-  }
-
-  #child(name: string, command: readonly string[]): Child {
-    const env = { HADOOP_CONF_DIR: this.conf }
-    return this.#teardown.start({ name, command, logFile: this.#logFile(name), env })
-  }
-
-  #writeFiles(options: RigOptions): void {
-    writeFileSync(join(this.directory, 'fenced'), '')
-    writeFileSync(join(this.directory, 'fence.sh'), FENCE_SCRIPT, { mode: 0o755 })
+  #writeFiles(keys: SiteKeys): void {
+    const core = { 'ha.zookeeper.session-timeout.ms': '5000', ...keys.core }
+    this.#host('nn1').writeSite({ ...keys, core })
     const zoo = sampleZooCfg({
       tickTime: '1000',
       dataDir: join(this.directory, 'server'),
@@ -285,61 +201,7 @@ export class Rig {
       clientPortAddress: '127.0.0.1',
     })
     writeFileSync(join(this.conf, 'zoo.cfg'), `${zoo}admin.enableServer=false\n`)
-    const core = {
-      'hadoop.tmp.dir': join(this.directory, 'tmp'),
-      'ha.zookeeper.quorum': this.connectString,
-      'ha.zookeeper.session-timeout.ms': String(SESSION_TIMEOUT_MS),
-      // Give the controller more time to see that a killed NameNode process is gone. On a busy
-      // machine, the kernel may need longer than the default limit to end the process.
-      'baton.zkfc.process-evidence.limit.ms': '5000',
-      ...options.core,
-    }
-    const fence = `shell(${this.directory}/fence.sh ${this.directory} $target_namenodeid)`
-    const journalNode = `127.0.0.1:${this.#journalNode.rpc}`
-    const hdfs: Record<string, string> = {
-      'dfs.ha.fencing.methods': fence,
-      'dfs.journalnode.edits.dir': join(this.directory, 'edits'),
-      'dfs.journalnode.rpc-address': journalNode,
-      'dfs.journalnode.http-address': `127.0.0.1:${this.#journalNode.http}`,
-      'dfs.namenode.shared.edits.dir': `qjournal://${journalNode}/${NAMESERVICE}`,
-      'dfs.ha.tail-edits.in-progress': 'true',
-      ...options.hdfs,
-    }
-    for (const id of IDS) {
-      const { rpc, http, zkfc } = this.ports[id]
-      const suffix = `${NAMESERVICE}.${id}`
-      hdfs[`dfs.namenode.rpc-address.${suffix}`] ??= `127.0.0.1:${rpc}`
-      hdfs[`dfs.namenode.http-address.${suffix}`] ??= `127.0.0.1:${http}`
-      hdfs[`dfs.namenode.name.dir.${suffix}`] ??= `file://${this.directory}/name-${id}`
-      hdfs[`dfs.ha.zkfc.port.${suffix}`] ??= String(zkfc)
-    }
-    writeSite(this.conf, { core, hdfs })
   }
-}
-
-/**
- * The fencing script. It records that it ran, kills the NameNode whose pid is in a file, and waits
- * until that process is gone.
- */
-const FENCE_SCRIPT = `#!/bin/sh
-echo "$2" >> "$1/fenced"
-pid=$(cat "$1/pids/$2") || exit 2
-kill -9 "$pid" 2>/dev/null
-tries=0
-while kill -0 "$pid" 2>/dev/null && ! grep -q '^State:.Z' "/proc/$pid/status" 2>/dev/null; do
-  tries=$((tries + 1))
-  [ "$tries" -lt 250 ] || exit 1
-  sleep 0.02
-done
-exit 0
-`
-
-function serviceCommand(unit: string, places: Readonly<Record<string, string>>): string[] {
-  const [, , ...args] = unitSetting(unit, 'ExecStart').split(' ') // after `/usr/bin/env baton`
-  const placed = args.map(word =>
-    Object.entries(places).reduce((text, [from, to]) => text.replace(from, to), word),
-  )
-  return [...BATON, ...placed]
 }
 
 /**

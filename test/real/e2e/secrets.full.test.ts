@@ -224,9 +224,9 @@ test('no configured secret appears in a log, a response or an error message', as
     outputs.set(name, readFileSync(join(rig.directory, 'logs', name), 'utf8'))
   }
   outputs.set('server.log', server.log)
-  expect(outputs.get('zkfc-nn2.log')).toContain('Fencing successful')
-  expect(outputs.get('journalnode.log')).toContain('serves NameNodes')
-  expect(outputs.get('zkfc-nn2.log')).toContain('events cannot be written')
+  expect(outputs.get('baton-zkfc-nn2.log')).toContain('Fencing successful')
+  expect(outputs.get('baton-journalnode-nn1.log')).toContain('serves NameNodes')
+  expect(outputs.get('baton-zkfc-nn2.log')).toContain('events cannot be written')
 
   const secrets = [...Object.values(SECRETS).map(text => Buffer.from(text)), ...passwords]
   const forms = secrets.flatMap(bytes => ['latin1', 'hex', 'base64'].map(as => bytes.toString(as)))

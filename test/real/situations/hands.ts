@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { DAEMONS, type Host, type Hosts } from './hosts.ts'
+import { DAEMONS } from '../../support/stand-in-cluster.ts'
+import type { Host, Hosts } from './hosts.ts'
 import { freeSpace, moveJournalAway } from './troubles.ts'
 
 /*
@@ -32,7 +33,7 @@ const COMMANDS: readonly (readonly [RegExp, Run])[] = [
   [/started again/, host => host.startAndWait('namenode')],
   [
     /let the DataNodes connect to ([\d.]+)/,
-    ({ hosts }, [address = '']) => (hosts.host(address).blocksDataNodes = false),
+    ({ cluster }, [address = '']) => (cluster.host(address).blocksDataNodes = false),
   ],
   [
     /restart these daemons/,
@@ -41,17 +42,17 @@ const COMMANDS: readonly (readonly [RegExp, Run])[] = [
       for (const daemon of DAEMONS) await host.startAndWait(daemon)
     },
   ],
-  [/hdfs dfsadmin -rollEdits/, host => host.hosts.rollEdits()],
+  [/hdfs dfsadmin -rollEdits/, host => host.cluster.rollEdits()],
   [/free some space/, freeSpace],
   [/move the directory of the journal/, moveJournalAway],
   [
     /create the file initialize in dataDir/,
     host => writeFileSync(join(host.directory, 'server/initialize'), ''),
   ],
-  [/restore the network/, host => host.hosts.setNetworkDown(false)],
+  [/restore the network/, host => host.cluster.setNetworkDown(false)],
   [/systemd is restarting [\w-]+/, host => host.restartUnit()],
   [/sudo -u USER baton status|this host are overloaded/, host => (host.operatorEnvironment = {})],
-  [/hdfs dfsadmin -safemode leave/, host => host.hosts.leaveSafeMode()],
+  [/hdfs dfsadmin -safemode leave/, host => host.cluster.leaveSafeMode()],
   [/baton (resume|retry|switchover|zkfc -formatZK)/, (host, [args = '']) => host.baton(args, 'Y')],
   [
     /delete the breadcrumb: baton (zkcli -server \S+ delete \S+|zkfc -formatZK -force)/,

@@ -4,37 +4,20 @@ import { join } from 'node:path'
 import { IpcClient } from '@baton/hadoop'
 import { NamespaceProtocol } from '@baton/reference-namenode'
 import { createNodeRuntime } from '@baton/runtime/node'
-import { canConnect, freePorts, run, until } from '../../support/child.ts'
-import type { Child, ChildOptions, Ended, Teardown } from '../../support/child.ts'
+import { until } from '../../support/child.ts'
+import type { Teardown } from '../../support/child.ts'
 import { eventsIn } from '../../support/controller-events.ts'
-import { BATON, temporaryDirectory } from '../../support/paths.ts'
-import { writeSite } from '../../support/site.ts'
+import { DAEMONS, SERVICES, USUAL_PORTS, type Daemon } from '../../support/stand-in-cluster.ts'
+import { StandInCluster, StandInHost } from '../../support/stand-in-cluster.ts'
 import type { Client } from './client.ts'
 import { startDataNodes } from './data-nodes.ts'
 
 /*
- * A small cluster of three hosts. Each host is a loopback address with its own files and processes.
- * All run a coordination server and a JournalNode, and normally the first two also a NameNode and
- * its controller. The methods of `Host` are the things that an operator can do there.
+ * A stand-in cluster of three hosts, each with its own loopback address and files. All run a
+ * coordination server and a JournalNode, and normally the first two also a NameNode and its
+ * controller. The methods of `Host` are the things that an operator can do there.
  */
 
-export const DAEMONS = ['baton-server', 'baton-journalnode', 'namenode', 'baton-zkfc'] as const
-export type Daemon = (typeof DAEMONS)[number]
-
-/** The default ports of Hadoop and ZooKeeper. Each host uses free ports in their place. */
-const USUAL_PORTS = [2181, 2888, 3888, 8485, 8480, 8020, 9870, 8019] as const
-type UsualPort = (typeof USUAL_PORTS)[number]
-
-/**
- * The daemons that must be listening before the other daemons start, each with its default port.
- */
-const LISTENS_AT: Readonly<Partial<Record<Daemon, UsualPort>>> = {
-  'baton-server': 2181,
-  'baton-journalnode': 8485,
-}
-
-const NUMBERS = [1, 2, 3]
-const NAMESERVICE = 'mycluster'
 const EVERY_HOST = {
   core: {
     'ha.zookeeper.session-timeout.ms': '6000',
@@ -42,13 +25,9 @@ const EVERY_HOST = {
     'ha.failover-controller.graceful-fence.rpc-timeout.ms': '1000',
   },
   hdfs: {
-    'dfs.ha.tail-edits.in-progress': 'true',
     'dfs.ha.fencing.ssh.private-key-files': undefined,
     'baton.fencing.ssh.rehearsal': undefined,
     'baton.zkfc.fencing-rehearsal.interval.ms': '1000',
-    // Give the controller more time to see that a killed NameNode process is gone. On a busy
-    // machine, the kernel may need longer than the default limit to end the process.
-    'baton.zkfc.process-evidence.limit.ms': '5000',
   },
 }
 
@@ -59,42 +38,19 @@ interface RestartingUnit {
   readonly journal: string
 }
 
-export class Hosts {
-  readonly directory: string
-  readonly all: readonly Host[]
+export class Hosts extends StandInCluster<Host> {
+  readonly all = [1, 2, 3].map(number => new Host(this, number))
+  override servers = this.all
   /** The client that measures the outage, if the current test case has one. */
   client: Client | undefined
-  /** The number of hosts that the files list as NameNodes. */
-  #nameNodeCount = 2
-  readonly #teardown: Teardown
   #hasDataNodes = false
-
-  private constructor(directory: string, ports: readonly number[], teardown: Teardown) {
-    this.directory = directory
-    this.#teardown = teardown
-    writeFileSync(join(directory, 'fence.sh'), FENCE_SCRIPT, { mode: 0o755 })
-    this.all = NUMBERS.map(number => {
-      const own = ports.slice((number - 1) * USUAL_PORTS.length)
-      return new Host(this, number, new Map(USUAL_PORTS.map((port, at) => [port, own[at] ?? 0])))
-    })
-    for (const host of this.all) host.writeFiles()
-  }
 
   /** Formats the cluster and starts all daemons. Does not wait for an active NameNode. */
   static async start(teardown: Teardown): Promise<Hosts> {
-    const { path, remove } = temporaryDirectory('hosts')
-    teardown.add(remove)
-    const ports = await freePorts(NUMBERS.length * USUAL_PORTS.length)
-    const hosts = new Hosts(path, ports, teardown)
-    const [first] = hosts.all
-    if (first === undefined) throw new Error('there is no host')
-    for (const daemon of ['baton-server', 'baton-journalnode'] as const) {
-      await Promise.all(hosts.all.map(host => host.start(daemon)))
-    }
-    const formats = ['zkfc -formatZK', 'reference-namenode --id nn1 --format']
-    for (const { exitCode, text } of await Promise.all(formats.map(one => first.baton(one)))) {
-      if (exitCode !== 0) throw new Error(`cannot format: ${text}`)
-    }
+    const hosts = new Hosts('hosts', teardown)
+    for (const host of hosts.all) await host.choosePorts()
+    hosts.listNameNodes(2)
+    await hosts.format()
     for (const daemon of ['namenode', 'baton-zkfc'] as const) {
       for (const host of hosts.all) await host.start(daemon)
     }
@@ -108,19 +64,11 @@ export class Hosts {
     return found
   }
 
-  start(options: ChildOptions): Child {
-    return this.#teardown.start(options)
-  }
-
-  atTeardown(cleanUp: () => void): void {
-    this.#teardown.add(cleanUp)
-  }
-
   /** Cuts or restores the network between the NameNodes and the services and clients. */
   setNetworkDown(isDown: boolean): void {
     if (this.client !== undefined) this.client.isCutOff = isDown
     for (const host of this.all) {
-      for (const daemon of ['baton-server', 'baton-journalnode'] as const) {
+      for (const daemon of SERVICES) {
         host.running(daemon).signal(isDown ? 'SIGSTOP' : 'SIGCONT')
       }
     }
@@ -138,11 +86,6 @@ export class Hosts {
     }
   }
 
-  /** Returns `host:port` of the same service on each host. */
-  addresses(port: UsualPort): readonly string[] {
-    return this.all.map(host => `${host.address}:${host.port(port)}`)
-  }
-
   /** Makes both NameNodes leave safe mode, like `hdfs dfsadmin -safemode leave`. */
   async leaveSafeMode(): Promise<void> {
     for (const host of this.nameNodes) await host.setSafeMode(false)
@@ -153,16 +96,12 @@ export class Hosts {
     if (this.#hasDataNodes) return
     this.#hasDataNodes = true
     const reachable = () => this.nameNodes.filter(host => !host.blocksDataNodes)
-    this.#teardown.add(startDataNodes(() => reachable().map(host => host.rpcAddress)))
-  }
-
-  get nameNodes(): readonly Host[] {
-    return this.all.slice(0, this.#nameNodeCount)
+    this.teardown.add(startDataNodes(() => reachable().map(host => host.rpcAddress)))
   }
 
   /** Adds the third NameNode to the files of every host, or removes it. */
   listNameNodes(count: 2 | 3): void {
-    this.#nameNodeCount = count
+    this.nameNodes = this.all.slice(0, count)
     for (const host of this.all) host.writeFiles()
   }
 
@@ -171,8 +110,7 @@ export class Hosts {
     return text.replaceAll(/host\d(?::\d+)?/g, name => {
       const [host = '', usual] = name.split(':')
       const port = USUAL_PORTS.find(one => String(one) === usual)
-      const { address } = this.host(host)
-      return port === undefined ? address : `${address}:${this.host(host).port(port)}`
+      return port === undefined ? this.host(host).address : this.host(host).endpoint(port)
     })
   }
 
@@ -180,21 +118,16 @@ export class Hosts {
   named(text: string): string {
     let named = text.replaceAll(this.directory, '/etc/baton')
     for (const host of this.all) {
-      for (const port of USUAL_PORTS) named = named.replaceAll(String(host.port(port)), `${port}`)
+      for (const port of USUAL_PORTS) named = named.replaceAll(String(host.ports[port]), `${port}`)
       named = named.replaceAll(host.address, host.name)
     }
     return named
   }
 }
 
-export class Host {
+export class Host extends StandInHost<Hosts> {
   readonly name: string
-  readonly address: string
-  readonly namenodeId: string
-  readonly hosts: Hosts
   readonly #number: number
-  readonly #ports: Map<UsualPort, number>
-  readonly #daemons = new Map<Daemon, Child>()
   /**
    * Additional configuration keys that the current test case sets on purpose. Unlike the wrong
    * values below, the simulated operator does not correct them.
@@ -211,26 +144,19 @@ export class Host {
    */
   readonly #wrong = new Map<string, string>()
 
-  constructor(hosts: Hosts, number: number, ports: Map<UsualPort, number>) {
-    this.hosts = hosts
+  constructor(hosts: Hosts, number: number) {
+    const name = `host${number}`
+    const directory = join(hosts.directory, name)
+    super(hosts, { namenodeId: `nn${number}`, address: `127.0.0.${number}`, directory })
+    this.name = name
     this.#number = number
-    this.#ports = ports
-    this.name = `host${number}`
-    this.address = `127.0.0.${number}`
-    this.namenodeId = `nn${number}`
-    for (const name of ['bin', 'conf', 'logs', 'server']) {
-      mkdirSync(join(this.directory, name), { recursive: true })
-    }
+    for (const folder of ['bin', 'server']) mkdirSync(join(directory, folder))
     this.setRestartingUnit(undefined)
   }
 
-  get directory(): string {
-    return join(this.hosts.directory, this.name)
-  }
-
-  get environment(): Readonly<Record<string, string>> {
+  override get environment(): Readonly<Record<string, string>> {
     return {
-      HADOOP_CONF_DIR: join(this.directory, 'conf'),
+      ...super.environment,
       PATH: `${join(this.directory, 'bin')}:${process.env['PATH']}`,
       ...this.operatorEnvironment,
     }
@@ -263,36 +189,14 @@ export class Host {
    */
   async startAndWait(daemon: Daemon): Promise<void> {
     await this.start(daemon)
-    if (daemon !== 'namenode' && daemon !== 'baton-zkfc') return
     const child = this.running(daemon)
     const isUp = async (): Promise<boolean> =>
-      child.exitCode !== undefined || this.listens(daemon === 'namenode' ? 8020 : 8019)
+      child.exitCode !== undefined || this.listens(daemon)
     await until(`${daemon} listens on ${this.name}`, isUp)
   }
 
-  port(usual: UsualPort): number {
-    return this.#ports.get(usual) ?? 0
-  }
-
   get rpcAddress(): { readonly host: string; readonly port: number } {
-    return { host: this.address, port: this.port(8020) }
-  }
-
-  async listens(port: UsualPort): Promise<boolean> {
-    return canConnect(this.address, this.port(port))
-  }
-
-  /**
-   * Starts a daemon unless it is running, like `systemctl start`. Waits until a server or
-   * JournalNode listens.
-   */
-  async start(daemon: Daemon): Promise<void> {
-    this.#run(daemon)
-    const port = LISTENS_AT[daemon]
-    if (port === undefined) return
-    await until(`${daemon} listens on ${this.name}`, () => this.listens(port), {
-      watch: [this.running(daemon)],
-    })
+    return { host: this.address, port: this.ports[8020] }
   }
 
   /**
@@ -321,35 +225,6 @@ export class Host {
     await until('the controller watches the lock', () => count('lockHeldByOther') > watchCount)
   }
 
-  /**
-   * Starts a daemon's process. It does nothing for the NameNode and the controller of a host that
-   * the files do not list as a NameNode.
-   */
-  #run(daemon: Daemon): void {
-    const isHere =
-      this.hosts.nameNodes.includes(this) ||
-      daemon === 'baton-server' ||
-      daemon === 'baton-journalnode'
-    const running = this.#daemons.get(daemon)
-    if (!isHere || (running !== undefined && running.exitCode === undefined)) return
-    const args = {
-      'baton-server': ['server', join(this.directory, 'conf/zoo.cfg')],
-      'baton-journalnode': ['journalnode'],
-      'baton-zkfc': ['zkfc'],
-      namenode: ['reference-namenode', '--id', this.namenodeId],
-    }[daemon]
-    const child = this.hosts.start({
-      name: `${daemon} on ${this.name}`,
-      command: [...BATON, ...args],
-      logFile: join(this.directory, 'logs', `${daemon}.log`),
-      env: this.environment,
-    })
-    this.#daemons.set(daemon, child)
-    if (daemon === 'namenode') {
-      writeFileSync(join(this.hosts.directory, this.namenodeId), `${child.pid}\n`)
-    }
-  }
-
   /** Returns `name` as a `Daemon`. Throws if there is no daemon with that name. */
   daemon(name = ''): Daemon {
     const found = DAEMONS.find(one => one === name)
@@ -358,34 +233,19 @@ export class Host {
   }
 
   async restart(daemon: Daemon): Promise<void> {
-    await this.#daemons.get(daemon)?.stop()
+    await this.daemons.get(daemon)?.stop()
     await this.start(daemon)
   }
 
   /** Sends a signal to a daemon, if this host has one. */
   async signal(daemon: Daemon, signal: 'SIGKILL' | 'SIGSTOP'): Promise<void> {
-    const child = this.#daemons.get(daemon)
+    const child = this.daemons.get(daemon)
     child?.signal(signal)
     if (signal === 'SIGKILL') await child?.exited
   }
 
   async untilNameNodeEnds(): Promise<void> {
-    await this.#daemons.get('namenode')?.exited
-  }
-
-  running(daemon: Daemon): Child {
-    const child = this.#daemons.get(daemon)
-    if (child === undefined) throw new Error(`there is no ${daemon} on ${this.name}`)
-    return child
-  }
-
-  /**
-   * Runs the `baton` command on this host. `args` is one string, which a shell splits into
-   * arguments.
-   */
-  async baton(args: string, input = ''): Promise<Ended> {
-    const command = ['sh', '-c', `exec ${BATON.join(' ')} ${args}`]
-    return run(command, { env: this.environment, input })
+    await this.daemons.get('namenode')?.exited
   }
 
   async setSafeMode(isOn: boolean): Promise<void> {
@@ -417,10 +277,10 @@ export class Host {
    * missed a write.
    */
   async leadEnsemble(): Promise<void> {
-    const [current, outdated] = this.hosts.all.filter(host => host !== this)
+    const [current, outdated] = this.cluster.all.filter(host => host !== this)
     if (current === undefined || outdated === undefined) throw new Error('a host is missing')
     const writes = async (): Promise<boolean> => {
-      const server = `${this.address}:${this.port(2181)}`
+      const server = this.endpoint(2181)
       return (await this.baton(`zkcli -server ${server} set /hadoop-ha x`)).exitCode === 0
     }
     await outdated.signal('baton-server', 'SIGKILL')
@@ -433,9 +293,8 @@ export class Host {
 
   /** Gives the NameNode another RPC address in the files of every host. */
   async moveNameNode(): Promise<void> {
-    const [port = 0] = await freePorts(1)
-    this.#ports.set(8020, port)
-    for (const host of this.hosts.all) host.writeFiles()
+    await this.choosePorts([8020])
+    for (const host of this.cluster.all) host.writeFiles()
   }
 
   /** Deletes the data of the coordination server, which must not be running. */
@@ -447,7 +306,7 @@ export class Host {
    * Imitates a power loss: stops all processes, and makes the fencing script fail for this host.
    */
   async cutPower(): Promise<void> {
-    rmSync(join(this.hosts.directory, this.namenodeId))
+    rmSync(this.pidFile)
     for (const daemon of DAEMONS) await this.signal(daemon, 'SIGSTOP')
   }
 
@@ -472,57 +331,25 @@ export class Host {
   }
 
   writeFiles(): void {
-    const hosts = this.hosts
-    const conf = join(this.directory, 'conf')
-    const core: Record<string, string | undefined> = {
-      ...EVERY_HOST.core,
-      'hadoop.tmp.dir': join(this.directory, 'tmp'),
-      'ha.zookeeper.quorum': hosts.addresses(2181).join(','),
-    }
-    const hdfs: Record<string, string | undefined> = {
+    const core = { ...EVERY_HOST.core, 'ha.zookeeper.quorum': this.cluster.connectString }
+    const hdfs = {
       ...EVERY_HOST.hdfs,
       'dfs.ha.namenode.id': this.namenodeId,
-      [`dfs.ha.namenodes.${NAMESERVICE}`]: hosts.nameNodes.map(host => host.namenodeId).join(),
-      'dfs.ha.fencing.methods': `shell(${hosts.directory}/fence.sh ${hosts.directory}/$target_namenodeid)`,
-      'dfs.journalnode.edits.dir': join(this.directory, 'edits'),
-      'dfs.journalnode.rpc-address': `${this.address}:${this.port(8485)}`,
-      'dfs.journalnode.http-address': `${this.address}:${this.port(8480)}`,
-      'dfs.namenode.shared.edits.dir': `qjournal://${hosts.addresses(8485).join(';')}/${NAMESERVICE}`,
-      'baton.zkfc.state-dir': join(this.directory, 'state'),
-    }
-    for (const host of hosts.nameNodes) {
-      const suffix = `${NAMESERVICE}.${host.namenodeId}`
-      hdfs[`dfs.namenode.rpc-address.${suffix}`] = `${host.address}:${host.port(8020)}`
-      hdfs[`dfs.namenode.http-address.${suffix}`] = `${host.address}:${host.port(9870)}`
-      hdfs[`dfs.namenode.name.dir.${suffix}`] = `file://${host.directory}/name`
-      hdfs[`dfs.ha.zkfc.port.${suffix}`] = String(host.port(8019))
+      // Commands find the history of a stopped controller through this key.
+      'baton.zkfc.state-dir': join(this.stateDirectory, 'baton-zkfc'),
     }
     for (const [key, value] of [...this.usual, ...this.#wrong])
       (key in core ? core : hdfs)[key] = value
-    writeSite(conf, { core, hdfs })
-    const servers = hosts.all.map(
-      (host, at) => `server.${at + 1}=${host.address}:${host.port(2888)}:${host.port(3888)}`,
+    this.writeSite({ core, hdfs })
+    const servers = this.cluster.all.map(
+      (host, at) => `server.${at + 1}=${host.endpoint(2888)}:${host.ports[3888]}`,
     )
     const zoo = [
       ...['tickTime=1000', 'initLimit=10', 'syncLimit=5', 'admin.enableServer=false'],
       `dataDir=${this.directory}/server`,
-      ...[`clientPort=${this.port(2181)}`, `clientPortAddress=${this.address}`, ...servers],
+      ...[`clientPort=${this.ports[2181]}`, `clientPortAddress=${this.address}`, ...servers],
     ]
-    writeFileSync(join(conf, 'zoo.cfg'), `${zoo.join('\n')}\n`)
+    writeFileSync(join(this.conf, 'zoo.cfg'), `${zoo.join('\n')}\n`)
     writeFileSync(join(this.directory, 'server/myid'), `${this.#number}\n`)
   }
 }
-
-/** Kills the process whose id is in the given file, and waits until it is gone. */
-const FENCE_SCRIPT = `#!/bin/sh
-[ -e "$1" ] || { echo "that host does not answer" >&2; exit 2; }
-pid=$(cat "$1")
-kill -9 "$pid" 2>/dev/null
-tries=0
-while kill -0 "$pid" 2>/dev/null && ! grep -q '^State:.Z' "/proc/$pid/status" 2>/dev/null; do
-  tries=$((tries + 1))
-  [ "$tries" -lt 250 ] || exit 1
-  sleep 0.02
-done
-exit 0
-`

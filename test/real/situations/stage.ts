@@ -2,9 +2,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { NameserviceStatus } from '@baton/diagnosis/status'
 import type { WithoutActive } from '@baton/zkfc'
 import { until, type Teardown } from '../../support/child.ts'
+import { DAEMONS } from '../../support/stand-in-cluster.ts'
 import { Client, type Gap } from './client.ts'
 import { actionsFor } from './hands.ts'
-import { DAEMONS, Hosts } from './hosts.ts'
+import { Hosts } from './hosts.ts'
 import type { Host } from './hosts.ts'
 import { followManual } from './manual.ts'
 import { isAsExpected, type Says, type Situation } from './read-table.ts'
@@ -108,7 +109,7 @@ export class Stage {
   async #startClient(): Promise<Client> {
     const client = new Client(this.hosts.nameNodes.map(({ rpcAddress }) => rpcAddress))
     this.hosts.client = client
-    this.hosts.atTeardown(() => client.close())
+    this.hosts.teardown.add(() => client.close())
     await client.untilAnswered()
     return client
   }
@@ -312,7 +313,7 @@ async function doAt(host: Host, what: string): Promise<void> {
   if (key !== undefined) return host.set(key, value)
   if (what === 'no power') return host.cutPower()
   if (what === 'lose the data of baton-server') return host.loseCoordinationData()
-  if (what === 'start the DataNodes') return host.hosts.startDataNodes()
+  if (what === 'start the DataNodes') return host.cluster.startDataNodes()
   if (what === 'block the DataNodes') return void (host.blocksDataNodes = true)
   if (what === 'lead the ensemble') return host.leadEnsemble()
   const [, editCount] = /^write (\d+) edits$/.exec(what) ?? []

@@ -2,7 +2,8 @@ import { cpSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs
 import { connect, createServer, type AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { execaSync } from 'execa'
-import type { Daemon, Host } from './hosts.ts'
+import type { Daemon } from '../../support/stand-in-cluster.ts'
+import type { Host } from './hosts.ts'
 
 /* Faults of a host's disks, files and load, each with the repair that an operator would make. */
 
@@ -18,7 +19,7 @@ export async function fillDisk(host: Host, daemon: Daemon): Promise<void> {
   await host.running(daemon).stop()
   cpSync(directory, `${directory}.copy`, { recursive: true })
   execaSync('mount', ['-t', 'tmpfs', '-o', 'size=200m', 'tmpfs', directory])
-  host.hosts.atTeardown(() => void execaSync('umount', ['--lazy', directory]))
+  host.cluster.teardown.add(() => void execaSync('umount', ['--lazy', directory]))
   cpSync(`${directory}.copy`, directory, { recursive: true })
   await host.start(daemon)
   // dd ends with an error when the file system is full.
@@ -60,20 +61,20 @@ export async function overload(host: Host): Promise<void> {
     socket.on('error', () => socket.destroy())
     socket.once('data', bytes => {
       if (String(bytes) !== 'srvr') return
-      const server = connect(host.port(2181), host.address)
+      const server = connect(host.ports[2181], host.address)
       server.on('error', () => socket.destroy()).pipe(socket)
       server.write(bytes)
     })
   })
   await new Promise<void>(resolve => proxy.listen(0, host.address, resolve))
-  host.hosts.atTeardown(() => void proxy.close())
+  host.cluster.teardown.add(() => void proxy.close())
   const conf = join(host.directory, 'overloaded')
   cpSync(join(host.directory, 'conf'), conf, { recursive: true })
   const path = join(conf, 'core-site.xml')
   const address = `${host.address}:${(proxy.address() as AddressInfo).port}`
   writeFileSync(
     path,
-    readFileSync(path, 'utf8').replace(host.hosts.addresses(2181).join(','), address),
+    readFileSync(path, 'utf8').replace(host.cluster.connectString, address),
   )
   host.operatorEnvironment = { HADOOP_CONF_DIR: conf }
 }

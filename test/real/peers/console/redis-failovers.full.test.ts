@@ -73,7 +73,7 @@ async function readHistory(): Promise<readonly Entry[]> {
 
 /** Waits until the stream contains the last event of each controller, and returns all entries. */
 async function untilWritten(): Promise<readonly Entry[]> {
-  const options = { watch: [...rig.controllers.values()] }
+  const options = { watch: IDS.map(id => rig.controller(id)) }
   const written = async (): Promise<readonly Entry[] | undefined> => {
     const history = await readHistory()
     const isLast = (id: NameNodeId): boolean =>
