@@ -25,6 +25,12 @@ const FORMATS = [
   { format: 'rpm', upgrade: 'rpm -U --nodeps', downgrade: 'rpm -U --nodeps --oldpackage' },
 ] as const
 
+/** Makes each failover wait for a script, so that the history records the steps of fencing. */
+const SLOW_FENCING = {
+  'dfs.ha.fencing.methods': 'shell(sleep 3)',
+  'baton.zkfc.fence-dead-process': 'true',
+}
+
 test.runIf(canBoot).each(FORMATS)(
   'the $format upgrades the previous release without a failover, and that release still reads the data',
   async ({ format, upgrade, downgrade }) => {
@@ -47,7 +53,7 @@ test.runIf(canBoot).each(FORMATS)(
     }
 
     await host.mustRun(`${upgrade} ${previous}`)
-    await configureHadoop(host, { core: LONG_SESSION })
+    await configureHadoop(host, { core: LONG_SESSION, hdfs: SLOW_FENCING })
     await startCluster(host)
     await zkcli('create /previous old')
     const previousVersion = await baton('--version')
@@ -66,12 +72,14 @@ test.runIf(canBoot).each(FORMATS)(
       .toMatchObject({ exitCode: 0 })
     expect(await untilLease(host)).toBe('nn1')
     // The previous release must also accept what only this one stores.
+    await host.mustRun('grep fencingStep /var/lib/baton-zkfc-nn2/*.events')
     expect(await zkcli('get /hadoop-ha/mycluster')).toContain('nn2.example.com')
 
     await expectRestart(host, () => host.mustRun(`${downgrade} ${previous}`))
     expect(await baton('--version')).toBe(previousVersion)
     expect([await zkcli('get /previous'), await zkcli('get /current')]).toEqual(['old', 'new'])
     expect(await baton('history')).toContain('after the upgrade')
+    expect(await baton('explain 2')).toContain('fencing waits for shell(sleep')
     await failOver()
   },
 )
