@@ -10,8 +10,7 @@ import type { Cluster } from './cluster.ts'
 /** The names of each stage of `images/Dockerfile` in the registry, which stands in for Docker Hub. */
 const STAND_INS = {
   pause: ['library/pause:latest'],
-  // The manifests of the previous release name 3.4.1.
-  hadoop: ['apache/hadoop:3.4.3', 'apache/hadoop:3.4.1'],
+  hadoop: ['apache/hadoop:3.4.3'],
   'hadoop-user-1001': ['apache/hadoop:3.5.0'],
   prometheus: ['prom/prometheus:v3.5.0'],
 }

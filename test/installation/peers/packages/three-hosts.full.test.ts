@@ -22,7 +22,7 @@ async function untilSucceeds(host: SystemdHost, script: string): Promise<void> {
   await vi.waitFor(succeeds, { timeout: 120_000, interval: 1000 })
 }
 
-/** Follows "First start" of the manual, with the sample files of the installed package. */
+/** Follows the manual's first start by hand, with the sample files of the installed package. */
 async function firstStart(hosts: readonly SystemdHost[], nameNodes: readonly SystemdHost[]) {
   for (const [at, host] of hosts.entries()) {
     // The hosts have no BMC, so only the lease allows a failover after a power loss.
