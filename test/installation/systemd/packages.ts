@@ -27,10 +27,12 @@ export async function buildPackage(folder: string, format: Format): Promise<stri
 
 /** Returns the path of a package of an earlier commit, built with the scripts of that commit. */
 export function packageOfCommit(commit: string, format: Format): Promise<string> {
+  // The script of the older commit always builds all formats.
+  const only = commit === OLDER_COMMIT ? '' : `--format ${format}`
   const script = `git -C "$1" archive -o "$work/source.tar" ${commit}
     cd "$work"; mkdir source; tar -C source -xf source.tar; cd source
     npm ci --no-audit --no-fund --prefer-offline
-    node packages/cli/package-formats/build.mjs --processor ${process.arch} --out ../packages
+    node packages/cli/package-formats/build.mjs ${only} --processor ${process.arch} --out ../packages
     mv ../packages/*.${format} "$made"`
   return cached(`baton-ha-${commit}.${format}`, script, ROOT)
 }
