@@ -20,7 +20,12 @@ export const SERVICES = DAEMONS.slice(0, 2)
 /** The default ports of Hadoop and ZooKeeper. Each host uses free ports in their place. */
 export const USUAL_PORTS = [2181, 2888, 3888, 8485, 8480, 8020, 9870, 8019] as const
 type UsualPort = (typeof USUAL_PORTS)[number]
-const PORT_OF = { 'baton-server': 2181, 'baton-journalnode': 8485, namenode: 8020, 'baton-zkfc': 8019 } as const
+const PORT_OF = {
+  'baton-server': 2181,
+  'baton-journalnode': 8485,
+  namenode: 8020,
+  'baton-zkfc': 8019,
+} as const
 
 /** Keys that replace those of the cluster's site files. */
 export type SiteKeys = Partial<Parameters<typeof writeSite>[1]>
@@ -45,7 +50,10 @@ export class StandInCluster<Host extends StandInHost = StandInHost> {
   /** Starts the servers and JournalNodes, and formats the election znode and the journal. */
   protected async format(): Promise<void> {
     await Promise.all(this.servers.flatMap(host => SERVICES.map(daemon => host.start(daemon))))
-    const formats = ['zkfc -D dfs.ha.namenode.id=nn1 -formatZK', 'reference-namenode --id nn1 --format']
+    const formats = [
+      'zkfc -D dfs.ha.namenode.id=nn1 -formatZK',
+      'reference-namenode --id nn1 --format',
+    ]
     const ended = await Promise.all(formats.map(line => this.nameNodes[0].baton(line)))
     for (const { exitCode, text } of ended) {
       if (exitCode !== 0) throw new Error(`cannot format: ${text}`)
@@ -149,7 +157,10 @@ export class StandInHost<Cluster extends StandInCluster = StandInCluster> {
 
   /** Runs `baton` with this host's files. If `args` is one string, a shell splits it. */
   baton(args: string | readonly string[], input = ''): Promise<Ended> {
-    const command = typeof args === 'string' ? ['sh', '-c', `exec "$@" ${args}`, 'sh', ...BATON] : [...BATON, ...args]
+    const command =
+      typeof args === 'string'
+        ? ['sh', '-c', `exec "$@" ${args}`, 'sh', ...BATON]
+        : [...BATON, ...args]
     return run(command, { env: this.environment, input })
   }
 

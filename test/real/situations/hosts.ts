@@ -190,8 +190,7 @@ export class Host extends StandInHost<Hosts> {
   async startAndWait(daemon: Daemon): Promise<void> {
     await this.start(daemon)
     const child = this.running(daemon)
-    const isUp = async (): Promise<boolean> =>
-      child.exitCode !== undefined || this.listens(daemon)
+    const isUp = async (): Promise<boolean> => child.exitCode !== undefined || this.listens(daemon)
     await until(`${daemon} listens on ${this.name}`, isUp)
   }
 

@@ -72,9 +72,6 @@ export async function overload(host: Host): Promise<void> {
   cpSync(join(host.directory, 'conf'), conf, { recursive: true })
   const path = join(conf, 'core-site.xml')
   const address = `${host.address}:${(proxy.address() as AddressInfo).port}`
-  writeFileSync(
-    path,
-    readFileSync(path, 'utf8').replace(host.cluster.connectString, address),
-  )
+  writeFileSync(path, readFileSync(path, 'utf8').replace(host.cluster.connectString, address))
   host.operatorEnvironment = { HADOOP_CONF_DIR: conf }
 }

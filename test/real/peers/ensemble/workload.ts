@@ -13,7 +13,11 @@ import type { EnsembleServer } from '../../../support/ensemble-server.ts'
 import { checkHistory } from '../../../support/linearizability/check-history.ts'
 import { callsOf, isWrite } from '../../../support/linearizability/client-history.ts'
 import type { Answer, FinalTree, Request } from '../../../support/linearizability/client-history.ts'
-import { RecordedClient, Recorder, statSeen } from '../../../support/linearizability/recorded-client.ts'
+import {
+  RecordedClient,
+  Recorder,
+  statSeen,
+} from '../../../support/linearizability/recorded-client.ts'
 import { Dice } from '../server/differential/random-script.ts'
 
 export const ROOT = '/history'
