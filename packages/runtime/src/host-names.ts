@@ -29,6 +29,8 @@ export interface LookupResult {
   readonly hasFailed: boolean
   /** True if the answer came only after a silent name server was left. */
   readonly hasLeftServer?: boolean
+  /** True if the question or the answer is the name that the kernel has for this host. */
+  readonly isOwnName?: boolean
 }
 
 interface Entry {
@@ -139,12 +141,13 @@ export class HostNames {
 
   #start(name: string, entry: Entry): NonNullable<Entry['running']> {
     const startedMs = this.#clock.now()
-    const ended = this.#lookUp(name, paceOf(entry)).then(({ found, hasFailed, hasLeftServer }) => {
+    const ended = this.#lookUp(name, paceOf(entry)).then(result => {
+      const { found, hasFailed, hasLeftServer } = result
       const endedMs = this.#clock.now()
       entry.running = undefined
       const tookMs = endedMs - startedMs
       const isServerSlow = hasLeftServer === true || tookMs >= SLOW_LOOKUP_MS
-      entry.found = found.length > 0 ? found : (entry.found ?? [])
+      entry.found = chooseAnswer(name, entry.found ?? [], result)
       const isWithdrawn = !hasFailed && found.length < entry.found.length
       if (isWithdrawn && entry.last?.isWithdrawn !== true) this.#warnOfWithdrawal(name, entry.found)
       entry.last = { endedMs, tookMs, hasFailed, isServerSlow, isWithdrawn }
@@ -190,6 +193,21 @@ export class HostNames {
         'but NameNodes and their clients wait for each lookup. Check the name servers in /etc/resolv.conf',
     )
   }
+}
+
+/**
+ * While the name servers are down, Red Hat's source `myhostname` answers for this host. It gives the
+ * addresses of all interfaces, and for each address the kernel's name, which may lack the domain.
+ * A controller would then call its NameNode at a wrong address, or with a wrong principal.
+ */
+function chooseAnswer(
+  name: string,
+  known: readonly string[],
+  { found, isOwnName = false }: LookupResult,
+): readonly string[] {
+  if (found.length === 0) return known
+  if (!isOwnName || known.length === 0) return found
+  return isIpLiteral(name) || known.every(ip => found.includes(ip)) ? known : found
 }
 
 function paceOf({ last }: Entry): 'none' | 'quick' | 'slow' {

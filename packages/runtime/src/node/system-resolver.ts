@@ -11,6 +11,7 @@
  * instead of 5 s. That one gives up too early for a slow name server, so only its success counts.
  */
 import { lookup, lookupService } from 'node:dns/promises'
+import { hostname } from 'node:os'
 import type { LookUp, LookupResult } from '../host-names.ts'
 import { isIpLiteral, isLoopback } from '../ip-literal.ts'
 import { within } from '../waiting.ts'
@@ -38,12 +39,12 @@ let programCount = 0
  * program is expensive in a large process. A command uses `getent`, so that it can exit at any time.
  */
 export function systemResolver(first: 'pool' | 'getent'): LookUp {
-  return (requested, previous) => {
+  return async (requested, previous) => {
     const name = nameToLookUp(requested)
     const isLikelyQuick =
       previous === 'none' ? first === 'pool' || isLoopback(name) : previous === 'quick'
     const ended = new AbortController()
-    return new Promise<LookupResult>(resolve => {
+    const result = await new Promise<LookupResult>(resolve => {
       const timer = setTimeout(async () => {
         const joinedMs = performance.now()
         const found = await runGetent(name, ended.signal, 'timeout:1')
@@ -53,6 +54,8 @@ export function systemResolver(first: 'pool' | 'getent'): LookUp {
       ended.signal.addEventListener('abort', () => clearTimeout(timer))
       void (isLikelyQuick ? askInPoolIfFree : askGetent)(name, ended.signal).then(resolve)
     }).finally(() => ended.abort())
+    const hostName = isIpLiteral(name) ? result.found[0] : name
+    return { ...result, isOwnName: hostName?.toLowerCase() === hostname().toLowerCase() }
   }
 }
 
