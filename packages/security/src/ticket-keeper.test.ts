@@ -104,19 +104,34 @@ test('a daemon starts while the KDC is down, and gets its tickets soon after the
   expect(keeper.whyLockedOut()).toBeUndefined()
 })
 
-test('a hung KDC does not hold up the start, and the renewal is overdue until one succeeds', async () => {
+/** Creates a keeper whose requests wait until the test answers them. */
+function keptWaiting() {
   vi.useFakeTimers()
   onTestFinished(() => void vi.useRealTimers())
   const [said, requests] = [[], []]
   const log = (_fields, text) => said.push(text)
   const after = (delayMs, run) => clearTimeout.bind(null, setTimeout(run, delayMs))
   const keeper = new TicketKeeper({
-    gssapi: { renew: () => new Promise((resolve, reject) => requests.push({ resolve, reject })) },
+    gssapi: { renew: (_, services) => new Promise((resolve, reject) => requests.push({ services, resolve, reject })) },
     credential: { keytab: '/nn.keytab', principal: 'nn/host@R' },
     clock: { wallTime: Date.now, after },
     logger: { info: log, warn: log, error: log },
   })
-  await Promise.all([keeper.start([]), vi.advanceTimersByTimeAsync(2_000)])
+  return { keeper, said, requests }
+}
+
+test('a starting daemon can log in before it has the tickets for all its peers', async () => {
+  const { keeper, requests } = keptWaiting()
+  await Promise.all([keeper.start(['jn/a', 'jn/b']), vi.advanceTimersByTimeAsync(2_000)])
+  requests[0].resolve({ lifeMs: HOUR_MS, refused: new Map() })
+  await vi.advanceTimersByTimeAsync(0)
+  expect(keeper.whyLockedOut()).toBeUndefined()
+  expect(requests.map(({ services }) => services)).toEqual([[], ['jn/a', 'jn/b']])
+})
+
+test('a hung KDC does not hold up the start, and the renewal is overdue until one succeeds', async () => {
+  const { keeper, said, requests } = keptWaiting()
+  await Promise.all([keeper.start(['jn/a']), vi.advanceTimersByTimeAsync(2_000)])
   expect(keeper.whyOverdue()).toBeUndefined()
   await vi.advanceTimersByTimeAsync(28_000)
   expect(keeper.whyOverdue()).toContain('the KDCs take over 30 s')
@@ -126,6 +141,7 @@ test('a hung KDC does not hold up the start, and the renewal is overdue until on
   await expect(keeper.confirmLogin()).rejects.toThrow('Preauthentication failed')
   await vi.advanceTimersByTimeAsync(5_000)
   expect(keeper.whyOverdue()).toContain('Preauthentication failed')
+  expect(requests[1].services).toEqual(['jn/a'])
   requests[1].resolve({ lifeMs: HOUR_MS, refused: new Map() })
   await vi.advanceTimersByTimeAsync(60_000)
   expect(keeper.whyOverdue()).toBeUndefined()

@@ -33,6 +33,8 @@ export class TicketKeeper {
   /** Cancels the only timer, which either starts the next renewal or watches the running one. */
   #cancel = (): void => {}
   #first: Promise<void> | undefined
+  /** The services that the next renewal adds. `Gssapi` remembers those of earlier renewals. */
+  #newServices: readonly string[] = []
   #lifeMs = 0
   #endsMs = 0
   /** The last message about an overdue renewal. An identical message is not logged again. */
@@ -50,7 +52,7 @@ export class TicketKeeper {
    */
   async start(services: readonly string[], isPatient = true): Promise<void> {
     if (!isPatient) return this.#renew(services)
-    const first = this.#renew(services).catch((error: unknown) => {
+    const first = this.#logInFirst(services).catch((error: unknown) => {
       if (!(error instanceof GssError) || !error.isKdcSilent) throw error
       this.#onFailed(error)
     })
@@ -91,7 +93,21 @@ export class TicketKeeper {
     this.#lifeMs = -1
   }
 
-  async #renew(services?: readonly string[]): Promise<void> {
+  /**
+   * Logs in before it fetches the tickets for `services`, so that a connection waits only for its
+   * own ticket. While the first KDC is down, each ticket takes a second, and all of them together
+   * would outlast the session of a restarting controller.
+   */
+  async #logInFirst(services: readonly string[]): Promise<void> {
+    const login = this.#renew()
+    this.#newServices = services
+    await login
+    if (this.#newServices.length > 0 && this.#lifeMs >= 0) await this.#renew()
+  }
+
+  async #renew(more: readonly string[] = []): Promise<void> {
+    const services = [...this.#newServices, ...more]
+    this.#newServices = []
     const { gssapi, credential, clock, logger } = this.#options
     const onOverdue = (): void => {
       if (this.#overdue === undefined) this.#report(`the KDCs take over ${OVERDUE_MS / 1000} s`)
