@@ -7,8 +7,6 @@
 # remove it. To keep one part in Java, delete its hdfs_subcommand_ function from a copy.
 
 function hdfs_subcommand_zkfc {
-  # The log goes to a file here, so a hung disk occupies one more thread than under systemd.
-  export UV_THREADPOOL_SIZE=${UV_THREADPOOL_SIZE:-12}
   baton_replace_java
 }
 

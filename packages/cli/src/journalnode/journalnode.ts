@@ -65,7 +65,7 @@ async function serve(io: CliIo, generic: GenericOptions): Promise<number> {
     fields: { component: 'journalnode' },
   })
   const describeState = await logStateOnQuit(io, 'journalnode')
-  const disk = new NodeDisk({ ...config.editsModes, leavesThreadFree: true })
+  const disk = new NodeDisk({ ...config.editsModes, freeThreadCount: 1 })
   const runtime = { ...(await io.runtime(logger)), disk }
   await loadExec()
   for (const directory of await moveLiteralDirectories(conf, runtime.disk)) {

@@ -45,7 +45,8 @@ async function runWith(io: CliIo, generic: GenericOptions): Promise<number> {
   const conf = await loadUnlessHelp(io, generic)
   const { own, nameservice } = await promoteLocalKeys(conf, io)
   const logger = await createLogger({ level: own.read(LOG_LEVEL), fields: { component: 'zkfc' } })
-  const runtime = await io.runtime(logger)
+  // A controller must take over while its disk hangs, on which its log may occupy a thread too.
+  const runtime = await io.runtime(logger, { freeThreadCount: 2 })
   const describeState = await logStateOnQuit(io, 'zkfc')
   await loadExec()
   const sink = await openEventSink(own, runtime)

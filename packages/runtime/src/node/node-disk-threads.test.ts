@@ -7,21 +7,22 @@ import {
   rmSync,
   writeFileSync,
 } from 'node:fs'
-import { stat } from 'node:fs/promises'
+import { open, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { expect, onTestFinished, test } from 'vitest'
 import { NodeDisk } from './node-disk.ts'
 
-test('operations that hang leave a thread of the pool free, and all complete afterwards', async () => {
+test('operations that hang leave threads for a hung log and for other work, and all complete afterwards', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'baton-threads-'))
   onTestFinished(() => rmSync(directory, { recursive: true }))
   // To open a named pipe for reading hangs until it has a writer.
   const pipe = join(directory, 'pipe')
   await execa('mkfifo', [pipe])
-  const disk = new NodeDisk({ leavesThreadFree: true })
+  const disk = new NodeDisk({ freeThreadCount: 2 })
   const opening = Array.from({ length: 50 }, () => disk.open(pipe, 'read'))
+  opening.push(open(pipe))
   expect((await stat(directory)).isDirectory()).toBe(true)
   const writer = openSync(pipe, 'r+')
   for (const file of await Promise.all(opening)) await file.close()

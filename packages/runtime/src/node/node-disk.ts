@@ -29,9 +29,9 @@ export interface NodeDiskOptions {
   readonly directoryMode?: number
   /**
    * Each operation on a hung disk occupies a thread of Node's pool, which also writes the log and
-   * looks up names. If this is true, operations wait rather than take the last thread.
+   * looks up names. Operations wait rather than take the last threads, of which this is the number.
    */
-  readonly leavesThreadFree?: boolean
+  readonly freeThreadCount?: number
 }
 
 /** The part of `fs-native-extensions` that this file uses. */
@@ -85,7 +85,8 @@ export class NodeDisk implements Disk {
     this.#fileMode = options.fileMode ?? 0o600
     this.#directoryMode = options.directoryMode ?? 0o700
     const threadCount = Number(process.env['UV_THREADPOOL_SIZE']) || THREAD_COUNT
-    this.#inThread = options.leavesThreadFree ? atMost(Math.max(1, threadCount - 1)) : run => run()
+    const { freeThreadCount = 0 } = options
+    this.#inThread = freeThreadCount > 0 ? atMost(Math.max(1, threadCount - freeThreadCount)) : run => run()
   }
 
   #guard<T>(path: string, run: () => Promise<T>): Promise<T> {
