@@ -101,6 +101,22 @@ test('a copy does not extend the journal beyond the committed edits', async () =
   expect(warnings).toEqual([expect.stringContaining('not known to be committed')])
 })
 
+test('until a writer calls, copies continue a journal that was started from an old backup', async () => {
+  const { cluster, sim, put, offered } = await start()
+  for (const host of ALL) await cluster.restart(host)
+  const next = await cluster.writer()
+  await next.read(1)
+  await sim.runFor(1_000)
+  for (const host of ALL) {
+    for (const first of [16, 26, 50]) put(finalizedName(first, first + 9), segment(first, first + 9), host)
+  }
+  await sim.runFor(1_100)
+  expect(offered()).toBe('1-5 6-10 11-15 16-25 26-35')
+  await next.run(journal => journal.recoverUnfinalizedSegments())
+  expect((await next.read(1)).lastTxid).toBe(35)
+  await next.segment(36)
+})
+
 test('an unreadable copy is used when its owner has been corrected', async () => {
   const { sim, disk, warnings, put, lose, offered } = await start()
   await lose(SECOND)

@@ -30,6 +30,7 @@ export function onOutcome(
       j.log('info', `promised epoch ${operation.epoch} to ${j.client}, was ${state.promisedEpoch}`)
       state.promisedEpoch = operation.epoch
       state.ipcSerial = -1
+      state.hasWriter = true
       return j.effects.emit({ kind: 'emptyCache' })
     case 'saveWriterEpoch':
       state.writerEpoch = operation.epoch
@@ -54,6 +55,7 @@ export function onOutcome(
     case 'adopt':
     case 'addFinalized': {
       const { startTxid: firstTxid, endTxid: lastTxid } = operation
+      if (operation.kind === 'adopt') state.highestWrittenTxid = Math.max(state.highestWrittenTxid, lastTxid)
       return putSegment(state.segments, { firstTxid, lastTxid, isInProgress: false })
     }
     case 'saveAccepted': {
@@ -82,7 +84,7 @@ export function onOutcome(
         outcome.kind === 'stored',
         'an operation that changes the journal directory must return the new stored state',
       )
-      j.state = { ...toJournalState(outcome.stored), ipcSerial: state.ipcSerial }
+      j.state = { ...toJournalState(outcome.stored), ipcSerial: state.ipcSerial, hasWriter: state.hasWriter }
       return j.effects.emit({ kind: 'emptyCache' })
   }
 }

@@ -30,6 +30,8 @@ export interface JournalState {
   halfDone: PersistedRecoveryPaxosData | undefined
   /** The IPC serial number of the last call from the writer that has the promised epoch. */
   ipcSerial: number
+  /** True if a writer has called since the journal was opened. */
+  hasWriter: boolean
   current: CurrentSegment | undefined
   highestWrittenTxid: number
   readonly counts: JournalCounts
@@ -63,6 +65,7 @@ export function toJournalState(stored: StoredJournal): JournalState {
     accepted: new Map(stored.accepted.map(data => [data.segmentState.startTxId, data])),
     halfDone: undefined,
     ipcSerial: -1,
+    hasWriter: false,
     current: undefined,
     highestWrittenTxid: newest?.lastTxid ?? 0,
     counts: { batchesWritten: 0, txnsWritten: 0, bytesWritten: 0, batchesWrittenWhileLagging: 0 },

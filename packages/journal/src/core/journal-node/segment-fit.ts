@@ -18,13 +18,15 @@ export function overlapping(
 
 /**
  * Returns why the journal cannot adopt a segment that an operator has copied in, or undefined if it
- * can. A copy never affects a segment that a writer may still use or recover.
+ * can. Once a writer has called, a copy never affects a segment that it may still use or recover.
+ * Until then, a copy may continue the log, as it would if it had been there at the start.
  */
 export function describeMisfit(state: JournalState, copy: FinalizedSegment): string | undefined {
   const { segments, current, committedTxid } = state
   const { startTxId, endTxId } = copy
   if (startTxId < 1 || endTxId < startTxId) return 'has no valid txids in its name'
   const newest = segments.at(-1)
+  if (!state.hasWriter && newest !== undefined && continuesLog(newest, copy)) return undefined
   const open = current ?? (newest?.isInProgress === true ? newest : undefined)
   if (open !== undefined && endTxId >= open.firstTxid) {
     return `does not end before the open segment, which begins at txid ${open.firstTxid}`
@@ -43,4 +45,12 @@ export function describeMisfit(state: JournalState, copy: FinalizedSegment): str
   if (previous === undefined || others.length > 0) return undefined
   if (touchesNext || previous.lastTxid === startTxId - 1) return undefined
   return 'adjoins neither of the segments around it'
+}
+
+/** True if the copy completes the newest segment, or directly follows a finalized one. */
+function continuesLog(
+  { firstTxid, lastTxid = Infinity, isInProgress }: Segment,
+  { startTxId, endTxId }: FinalizedSegment,
+): boolean {
+  return isInProgress ? startTxId === firstTxid && endTxId >= lastTxid : startTxId === lastTxid + 1
 }
