@@ -1,3 +1,4 @@
+import { sleep } from '@baton/runtime'
 import { expect, test } from 'vitest'
 import { segmentOps } from '../../test/journal-world.ts'
 import { QuorumCluster } from '../../test/quorum-cluster.ts'
@@ -115,6 +116,23 @@ test('until a writer calls, copies continue a journal that was started from an o
   await next.run(journal => journal.recoverUnfinalizedSegments())
   expect((await next.read(1)).lastTxid).toBe(35)
   await next.segment(36)
+})
+
+test.each(['copied in', 'downloaded'])('the long sync of a large segment that is %s is no hung disk', async how => {
+  const { cluster, sim, put, lose, offered } = await start({ isSynced: how === 'downloaded' })
+  const { node } = cluster.nodes.get('jn1')
+  const { disk, clock } = node.options.runtime
+  const open = disk.open.bind(disk)
+  const hangs = []
+  disk.open = async (path, mode) => {
+    const file = await open(path, mode)
+    if (path.endsWith(SECOND)) file.sync = () => sleep(clock, 30_000).then(() => hangs.push(node.journals.get('j').hungDisk))
+    return file
+  }
+  await lose(SECOND)
+  if (how === 'copied in') put(SECOND, segment(6, 10))
+  await sim.runUntil(() => offered() === '1-5 6-10 11-15')
+  expect(hangs).toEqual([undefined])
 })
 
 test('an unreadable copy is used when its owner has been corrected', async () => {

@@ -13,7 +13,7 @@ const HUNG_AFTER_MS = 7_000
 const CHECK_INTERVAL_MS = 1_000
 
 export class DiskWatch {
-  /** The journal must use this disk for all its operations. */
+  /** The journal must use this disk for all operations that are normally quick. */
   readonly disk: WatchedDisk
   readonly stop: Cancel
   readonly #clock: Clock

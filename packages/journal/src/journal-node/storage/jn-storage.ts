@@ -49,6 +49,8 @@ const DONE: StorageOutcome = { kind: 'done' }
 
 export interface JNStorageOptions {
   readonly disk: Disk
+  /** The disk without its `DiskWatch`, if it has one. */
+  readonly unwatchedDisk?: Disk
   readonly clock: Clock
   readonly logger: Logger
   /** The journal's directory: `<edits.dir>/<journal id>`. */
@@ -106,7 +108,7 @@ export class JNStorage {
   private constructor(options: JNStorageOptions) {
     const { disk, clock, logger, directory, isRollback = false } = options
     this.#options = options
-    this.#directory = new JournalDirectory(disk, logger, directory)
+    this.#directory = new JournalDirectory(disk, logger, directory, options.unwatchedDisk)
     this.#segments = new SegmentFiles(this.#directory, clock)
     this.outsideChanges = new OutsideChanges({
       directory: this.#directory,

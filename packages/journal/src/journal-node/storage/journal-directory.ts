@@ -20,6 +20,11 @@ const ABSENT_FILE = '.baton-never-creates-this-file'
 
 export class JournalDirectory {
   readonly disk: Disk
+  /**
+   * The same disk, for whole segments that are copied in or downloaded. To sync gigabytes takes long
+   * on a healthy disk, so this must not count as a hang. The probes notice a real one.
+   */
+  readonly unwatchedDisk: Disk
   readonly logger: Logger
   readonly root: string
   readonly current: string
@@ -27,8 +32,9 @@ export class JournalDirectory {
   /** The directory that holds the old `current` during an upgrade. */
   readonly beforeUpgrade: string
 
-  constructor(disk: Disk, logger: Logger, root: string) {
+  constructor(disk: Disk, logger: Logger, root: string, unwatchedDisk: Disk = disk) {
     this.disk = disk
+    this.unwatchedDisk = unwatchedDisk
     this.logger = logger
     this.root = root
     this.current = `${root}/current`

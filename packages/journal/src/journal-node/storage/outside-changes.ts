@@ -74,7 +74,7 @@ export class OutsideChanges {
   /** Returns what is wrong with the content of a file. A good file is made durable. */
   verify(file: FinalizedFile, signal: AbortSignal): Promise<string | undefined> {
     const { directory, asReader } = this.#parts
-    return withFile(directory.disk, directory.path(nameOf(file)), 'read', async opened => {
+    return withFile(directory.unwatchedDisk, directory.path(nameOf(file)), 'read', async opened => {
       const read: DiskFile['read'] = async (at, length) =>
         signal.aborted ? new Uint8Array(0) : asReader(() => opened.read(at, length))
       const { lastTxid, why = 'ends' } = await scanFile({ read }, file.firstTxid, file.lastTxid)

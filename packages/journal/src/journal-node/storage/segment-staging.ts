@@ -34,7 +34,7 @@ export async function stageDownload(
   const path = `${staging}/${stagedName(segment)}`
   // The sync of an earlier attempt may have failed, so its file is not used again.
   await directory.removeIfThere(path)
-  const damage = await withFile(directory.disk, path, 'create', async file => {
+  const damage = await withFile(directory.unwatchedDisk, path, 'create', async file => {
     const scanner = new SegmentScanner(firstTxid, isInProgress ? undefined : lastTxid)
     await download(bytes => {
       scanner.push(bytes)
