@@ -24,7 +24,7 @@ export interface Collected {
  */
 export async function collectEvents(
   conf: Configuration,
-  runtime: Pick<Runtime, 'disk' | 'network'>,
+  runtime: Pick<Runtime, 'disk' | 'network' | 'logger'>,
   nameservice: string | undefined,
   asked: readonly (readonly ControllerEvent[])[] = [],
 ): Promise<Collected> {
@@ -61,7 +61,7 @@ export async function collectEvents(
 }
 
 async function readShared(
-  { conf, runtime }: { readonly conf: Configuration; readonly runtime: Pick<Runtime, 'network'> },
+  { conf, runtime }: { readonly conf: Configuration; readonly runtime: Pick<Runtime, 'disk' | 'network' | 'logger'> },
   nameservices: readonly string[],
   problems: string[],
 ): Promise<readonly ControllerEvent[]> {

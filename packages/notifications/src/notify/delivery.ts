@@ -1,7 +1,7 @@
 /** Delivers notifications by running the operator's program or by posting to a URL. */
 import { HttpError, requestHttp, type Exec, type Runtime, type TlsOptions } from '@baton/runtime'
 import type { Notification } from '../core/notification-core.ts'
-import { readHostAuthorities } from './host-authorities.ts'
+import { readHostAuthorities } from '../host-authorities.ts'
 
 const WITHIN_MS = 30_000
 const HTTP_WITHIN_MS = 10_000

@@ -3,6 +3,7 @@ import type { Runtime } from '@baton/runtime'
 import { readSetting, readSettings, type ValuesOf } from '@baton/runtime/settings'
 import { parseEventLine } from '@baton/zkfc'
 import type { ControllerEvent } from '@baton/zkfc'
+import { readHostAuthorities } from '../host-authorities.ts'
 import { REDIS_KEYS, REDIS_URL } from './event-settings.ts'
 import { RedisEventSink } from './redis-event-sink.ts'
 import { RedisStreamStore } from './redis-stream-store.ts'
@@ -11,7 +12,10 @@ import { SharedEventReader } from './shared-event-reader.ts'
 /** The part of a `Configuration` that this module reads. */
 export interface SinkConfiguration {
   getTrimmed(key: string): string | undefined
+  environment?(name: string): string | undefined
 }
+
+type StoreRuntime = Pick<Runtime, 'network' | 'disk' | 'logger'>
 
 /**
  * Creates a controller's event sink, or returns undefined if `baton.events.redis.url` is not set.
@@ -19,7 +23,7 @@ export interface SinkConfiguration {
  */
 export function createRedisEventSink(
   conf: SinkConfiguration,
-  runtime: Pick<Runtime, 'clock' | 'random' | 'logger' | 'network'>,
+  runtime: StoreRuntime & Pick<Runtime, 'clock' | 'random'>,
 ): RedisEventSink | undefined {
   const configured = readSinkConfiguration(conf, runtime)
   return configured && new RedisEventSink(runtime, configured.store, configured)
@@ -31,7 +35,7 @@ export function createRedisEventSink(
  */
 export async function readSharedEvents(
   conf: SinkConfiguration,
-  runtime: Pick<Runtime, 'network'>,
+  runtime: StoreRuntime,
   nameserviceId: string,
 ): Promise<readonly ControllerEvent[] | undefined> {
   const configured = readSinkConfiguration(conf, runtime)
@@ -42,7 +46,7 @@ export async function readSharedEvents(
 /** Creates a reader that connects on first use. Undefined if no Redis URL is configured. */
 export function createSharedEventReader(
   conf: SinkConfiguration,
-  runtime: Pick<Runtime, 'clock' | 'network'>,
+  runtime: StoreRuntime & Pick<Runtime, 'clock'>,
 ): SharedEventReader | undefined {
   const configured = readSinkConfiguration(conf, runtime)
   return configured && new SharedEventReader(runtime.clock, configured.store, configured.keyPrefix)
@@ -54,7 +58,7 @@ export function createSharedEventReader(
  */
 function readSinkConfiguration(
   conf: SinkConfiguration,
-  { network }: Pick<Runtime, 'network'>,
+  runtime: StoreRuntime,
 ): (ValuesOf<typeof REDIS_KEYS> & { readonly store: RedisStreamStore }) | undefined {
   const source = {
     getTrimmed: (key: string) => conf.getTrimmed(key) || undefined,
@@ -66,7 +70,9 @@ function readSinkConfiguration(
   const found = new ProblemCollector()
   const values = readSettings(REDIS_KEYS, source, error => found.take(error))
   const { commandTimeoutMs: timeoutMs, streamLengthMax } = values
-  const store = found.read(() => makeStore({ url, streamLengthMax, timeoutMs, network }), undefined)
+  const readAuthorities = () => readHostAuthorities(runtime, conf.environment?.('SSL_CERT_FILE'))
+  const options = { url, streamLengthMax, timeoutMs, network: runtime.network, readAuthorities }
+  const store = found.read(() => makeStore(options), undefined)
   if (store !== undefined && found.problems.length === 0) return { ...values, store }
   throw new ConfigurationError([found.problems.join('; ')])
 }

@@ -11,6 +11,15 @@ import type { StreamEntry } from './stream-entry.ts'
 
 const DISCONNECT_TIMEOUT_MS = 50
 
+/** The codes with which Node refuses a certificate because it does not know the authority. */
+const UNKNOWN_AUTHORITY: ReadonlySet<string | undefined> = new Set([
+  'DEPTH_ZERO_SELF_SIGNED_CERT',
+  'SELF_SIGNED_CERT_IN_CHAIN',
+  'UNABLE_TO_GET_ISSUER_CERT',
+  'UNABLE_TO_GET_ISSUER_CERT_LOCALLY',
+  'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
+])
+
 export interface RedisStreamOptions {
   /** A `redis://` or `rediss://` URL. It may contain a password, so it is never printed. */
   readonly url: string
@@ -18,6 +27,8 @@ export interface RedisStreamOptions {
   readonly streamLengthMax: number
   readonly timeoutMs: number
   readonly network: Pick<Network, 'resolve'>
+  /** Returns the host's certificate store as PEM, if it has one. */
+  readonly readAuthorities: () => Promise<string | undefined>
 }
 
 export class RedisStreamStore implements StreamStore {
@@ -68,13 +79,14 @@ export class RedisStreamStore implements StreamStore {
     throw failure
   }
 
-  async #openAt({ host, ip }: { host: string; ip: string }, signal: AbortSignal): Promise<Redis> {
+  /** Without `ca`, it tries Node's authorities first, because the host's store takes megabytes. */
+  async #openAt({ host, ip, ca }: { host: string; ip: string; ca?: string }, signal: AbortSignal): Promise<Redis> {
     signal.throwIfAborted()
     const { timeoutMs } = this.#options
     const url = new URL(this.#options.url)
     url.hostname = ip.includes(':') ? `[${ip}]` : ip
     const redis = new Redis(url.href, {
-      ...(url.protocol === 'rediss:' && !isIpLiteral(host) && { tls: { servername: host } }),
+      ...(url.protocol === 'rediss:' && { tls: { ca, ...(!isIpLiteral(host) && { servername: host }) } }),
       lazyConnect: true,
       connectTimeout: timeoutMs,
       commandTimeout: timeoutMs,
@@ -88,7 +100,7 @@ export class RedisStreamStore implements StreamStore {
       retryStrategy: () => null,
     })
     // Only the `error` event says why a connect failed. `connect()` just rejects with "closed".
-    let cause: Error | undefined
+    let cause: NodeJS.ErrnoException | undefined
     redis.on('error', (error: Error) => {
       cause = error
     })
@@ -100,6 +112,9 @@ export class RedisStreamStore implements StreamStore {
       await redis.ping()
     } catch (error) {
       redis.disconnect()
+      const isUnknown = ca === undefined && UNKNOWN_AUTHORITY.has(cause?.code)
+      const ofHost = isUnknown ? await this.#options.readAuthorities() : undefined
+      if (ofHost) return await this.#openAt({ host, ip, ca: ofHost }, signal)
       throw plainError(cause ?? error)
     } finally {
       signal.removeEventListener('abort', onAbort)

@@ -1,3 +1,8 @@
+import { once } from 'node:events'
+import { writeFileSync } from 'node:fs'
+import { connect } from 'node:net'
+import { pipeline } from 'node:stream'
+import { createServer } from 'node:tls'
 import {
   createRedisEventSink,
   createSharedEventReader,
@@ -6,8 +11,9 @@ import {
 import type { RedisEventSink } from '@baton/notifications'
 import type { Logger } from '@baton/runtime'
 import { createNodeRuntime, nodeClock } from '@baton/runtime/node'
-import { afterEach, beforeEach, expect, test } from 'vitest'
+import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest'
 import { run } from '../../../../packages/cli/test/test-io.ts'
+import { CLIENT_TLS } from '../../../support/certificates.ts'
 import { until } from '../../../support/child.ts'
 import { temporaryDirectory } from '../../../support/paths.ts'
 import { RedisServer } from '../../../support/redis.ts'
@@ -264,4 +270,21 @@ test('a reader of the Redis streams gets each event of every nameservice exactly
   tell('two', 'second')
   await expect.poll(read).toEqual({ one: ['first'], two: ['first', 'second'] })
   reader?.close()
+})
+
+test("rediss:// trusts an authority once it is in the host's certificate store", async () => {
+  const { key, cert, ca } = CLIENT_TLS
+  const proxy = createServer({ key, cert }, socket =>
+    pipeline(socket, connect(redis.port, '127.0.0.1'), socket, () => socket.destroy()),
+  )
+  await once(proxy.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => void proxy.close())
+  const values = {
+    'baton.events.redis.url': `rediss://:${PASSWORD}@localhost:${proxy.address().port}`,
+    SSL_CERT_FILE: `${place.path}/store.pem`,
+  }
+  const conf = { getTrimmed: name => values[name], environment: name => values[name] }
+  await expect(readSharedEvents(conf, runtime, 'mycluster')).rejects.toThrow('certificate')
+  writeFileSync(values.SSL_CERT_FILE, ca)
+  expect(await readSharedEvents(conf, runtime, 'mycluster')).toEqual([])
 })
