@@ -1,4 +1,4 @@
-import { chmodSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { chmodSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest'
@@ -124,13 +124,18 @@ test('each Prometheus alert about controllers fires when the fault that it descr
   await expectAlert(prometheus, 'BatonNoActiveNameNode')
   await rig.controller('nn2').kill()
   await expectAlert(prometheus, 'BatonControllerDown')
+  // A controller opens its ports only when it has a session.
+  rig.startServer()
+  await rig.untilServes()
   rig.startController('nn2', [...more(second), '-D', `baton.zkfc.notify=@${directory}/missing`])
   await expectAlert(prometheus, 'BatonNotificationLost')
   expect((await rig.baton(['status', '--json'])).text).toContain('Correct baton.zkfc.notify')
 })
 
 test('each Prometheus alert about the lease fires when the fault that it describes happens', async () => {
-  const rig = await Rig.create('lease-alerts')
+  // Without this key, a suspended NameNode is killed only after the health timeout.
+  const hdfs = { 'baton.zkfc.hung-namenode.limit.ms': '12000' }
+  const rig = await Rig.create('lease-alerts', { hdfs })
   teardown.add(() => rig.stop())
   const [first, second] = await freePorts(2)
   const serve = port => ['-D', `baton.zkfc.http-address=127.0.0.1:${port}`]
@@ -265,8 +270,9 @@ test('each Prometheus alert about JournalNodes fires when the fault that it desc
     first.directoryOf('ns1'),
     `current/edits_${'1'.padStart(19, '0')}-${'7'.padStart(19, '0')}`,
   )
-  rmSync(segment)
-  await execa('mkfifo', [segment])
+  // The JournalNode would forget a segment that is missing for a moment.
+  await execa('mkfifo', [`${segment}.pipe`])
+  renameSync(`${segment}.pipe`, segment)
   const download = first.get('/getJournal?jid=ns1&segmentTxId=1').catch(error => error)
   await expectAlert(prometheus, 'BatonJournalNodeDiskHangs')
   await first.kill()
