@@ -112,7 +112,10 @@ function keptWaiting() {
   const log = (_fields, text) => said.push(text)
   const after = (delayMs, run) => clearTimeout.bind(null, setTimeout(run, delayMs))
   const keeper = new TicketKeeper({
-    gssapi: { renew: (_, services) => new Promise((resolve, reject) => requests.push({ services, resolve, reject })) },
+    gssapi: {
+      renew: (_, services) =>
+        new Promise((resolve, reject) => requests.push({ services, resolve, reject })),
+    },
     credential: { keytab: '/nn.keytab', principal: 'nn/host@R' },
     clock: { wallTime: Date.now, after },
     logger: { info: log, warn: log, error: log },

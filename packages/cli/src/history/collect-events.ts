@@ -61,7 +61,13 @@ export async function collectEvents(
 }
 
 async function readShared(
-  { conf, runtime }: { readonly conf: Configuration; readonly runtime: Pick<Runtime, 'disk' | 'network' | 'logger'> },
+  {
+    conf,
+    runtime,
+  }: {
+    readonly conf: Configuration
+    readonly runtime: Pick<Runtime, 'disk' | 'network' | 'logger'>
+  },
   nameservices: readonly string[],
   problems: string[],
 ): Promise<readonly ControllerEvent[]> {

@@ -109,7 +109,8 @@ test('until a writer calls, copies continue a journal that was started from an o
   await next.read(1)
   await sim.runFor(1_000)
   for (const host of ALL) {
-    for (const first of [16, 26, 50]) put(finalizedName(first, first + 9), segment(first, first + 9), host)
+    for (const first of [16, 26, 50])
+      put(finalizedName(first, first + 9), segment(first, first + 9), host)
   }
   await sim.runFor(1_100)
   expect(offered()).toBe('1-5 6-10 11-15 16-25 26-35')
@@ -118,22 +119,27 @@ test('until a writer calls, copies continue a journal that was started from an o
   await next.segment(36)
 })
 
-test.each(['copied in', 'downloaded'])('the long sync of a large segment that is %s is no hung disk', async how => {
-  const { cluster, sim, put, lose, offered } = await start({ isSynced: how === 'downloaded' })
-  const { node } = cluster.nodes.get('jn1')
-  const { disk, clock } = node.options.runtime
-  const open = disk.open.bind(disk)
-  const hangs = []
-  disk.open = async (path, mode) => {
-    const file = await open(path, mode)
-    if (path.endsWith(SECOND)) file.sync = () => sleep(clock, 30_000).then(() => hangs.push(node.journals.get('j').hungDisk))
-    return file
-  }
-  await lose(SECOND)
-  if (how === 'copied in') put(SECOND, segment(6, 10))
-  await sim.runUntil(() => offered() === '1-5 6-10 11-15')
-  expect(hangs).toEqual([undefined])
-})
+test.each(['copied in', 'downloaded'])(
+  'the long sync of a large segment that is %s is no hung disk',
+  async how => {
+    const { cluster, sim, put, lose, offered } = await start({ isSynced: how === 'downloaded' })
+    const { node } = cluster.nodes.get('jn1')
+    const { disk, clock } = node.options.runtime
+    const open = disk.open.bind(disk)
+    const hangs = []
+    disk.open = async (path, mode) => {
+      const file = await open(path, mode)
+      if (path.endsWith(SECOND))
+        file.sync = () =>
+          sleep(clock, 30_000).then(() => hangs.push(node.journals.get('j').hungDisk))
+      return file
+    }
+    await lose(SECOND)
+    if (how === 'copied in') put(SECOND, segment(6, 10))
+    await sim.runUntil(() => offered() === '1-5 6-10 11-15')
+    expect(hangs).toEqual([undefined])
+  },
+)
 
 test('an unreadable copy is used when its owner has been corrected', async () => {
   const { sim, disk, warnings, put, lose, offered } = await start()

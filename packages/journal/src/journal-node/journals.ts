@@ -254,7 +254,12 @@ export class Journals {
   ): Promise<OpenedJournal> {
     const { directory, logger } = given
     const { runtime, ...options } = this.#options
-    const storage = await JNStorage.open({ ...options, ...runtime, ...given, unwatchedDisk: runtime.disk })
+    const storage = await JNStorage.open({
+      ...options,
+      ...runtime,
+      ...given,
+      unwatchedDisk: runtime.disk,
+    })
     try {
       const stored = await storage.load()
       const { promisedEpoch, writerEpoch, committedTxid } = stored

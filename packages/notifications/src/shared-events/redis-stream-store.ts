@@ -80,13 +80,18 @@ export class RedisStreamStore implements StreamStore {
   }
 
   /** Without `ca`, it tries Node's authorities first, because the host's store takes megabytes. */
-  async #openAt({ host, ip, ca }: { host: string; ip: string; ca?: string }, signal: AbortSignal): Promise<Redis> {
+  async #openAt(
+    { host, ip, ca }: { host: string; ip: string; ca?: string },
+    signal: AbortSignal,
+  ): Promise<Redis> {
     signal.throwIfAborted()
     const { timeoutMs } = this.#options
     const url = new URL(this.#options.url)
     url.hostname = ip.includes(':') ? `[${ip}]` : ip
     const redis = new Redis(url.href, {
-      ...(url.protocol === 'rediss:' && { tls: { ca, ...(!isIpLiteral(host) && { servername: host }) } }),
+      ...(url.protocol === 'rediss:' && {
+        tls: { ca, ...(!isIpLiteral(host) && { servername: host }) },
+      }),
       lazyConnect: true,
       connectTimeout: timeoutMs,
       commandTimeout: timeoutMs,

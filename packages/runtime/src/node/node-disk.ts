@@ -86,7 +86,8 @@ export class NodeDisk implements Disk {
     this.#directoryMode = options.directoryMode ?? 0o700
     const threadCount = Number(process.env['UV_THREADPOOL_SIZE']) || THREAD_COUNT
     const { freeThreadCount = 0 } = options
-    this.#inThread = freeThreadCount > 0 ? atMost(Math.max(1, threadCount - freeThreadCount)) : run => run()
+    this.#inThread =
+      freeThreadCount > 0 ? atMost(Math.max(1, threadCount - freeThreadCount)) : run => run()
   }
 
   #guard<T>(path: string, run: () => Promise<T>): Promise<T> {

@@ -55,7 +55,8 @@ export function onOutcome(
     case 'adopt':
     case 'addFinalized': {
       const { startTxid: firstTxid, endTxid: lastTxid } = operation
-      if (operation.kind === 'adopt') state.highestWrittenTxid = Math.max(state.highestWrittenTxid, lastTxid)
+      if (operation.kind === 'adopt')
+        state.highestWrittenTxid = Math.max(state.highestWrittenTxid, lastTxid)
       return putSegment(state.segments, { firstTxid, lastTxid, isInProgress: false })
     }
     case 'saveAccepted': {
@@ -84,7 +85,11 @@ export function onOutcome(
         outcome.kind === 'stored',
         'an operation that changes the journal directory must return the new stored state',
       )
-      j.state = { ...toJournalState(outcome.stored), ipcSerial: state.ipcSerial, hasWriter: state.hasWriter }
+      j.state = {
+        ...toJournalState(outcome.stored),
+        ipcSerial: state.ipcSerial,
+        hasWriter: state.hasWriter,
+      }
       return j.effects.emit({ kind: 'emptyCache' })
   }
 }
