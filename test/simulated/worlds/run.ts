@@ -44,7 +44,8 @@ const results = await runMany(tasks, {
   onResult: (result, doneCount) => {
     if (result.failure !== undefined) {
       failedCount += 1
-      process.stderr.write(`failed: ${result.failure.split('\n')[0]}\n`)
+      const name = story ?? `seed ${result.task.seed}`
+      process.stderr.write(`${name} failed: ${result.failure.split('\n')[0]}\n`)
     }
     for (const [what, times] of Object.entries(result.counts ?? {})) {
       counts[what] = (counts[what] ?? 0) + times
