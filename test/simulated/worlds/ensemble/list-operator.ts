@@ -72,6 +72,11 @@ export class ListOperator {
    * request may still arrive.
    */
   #asksUntilMs = 0
+  /**
+   * True from the undoing of a `reconfig` until the request for the old configuration succeeds. The
+   * first request may still be committed, even if the leader shows the old configuration.
+   */
+  #isUndoing = false
 
   constructor(world, { voters, observers, spare }) {
     this.#world = world
@@ -116,7 +121,7 @@ export class ListOperator {
       if (byReconfig !== this.#byReconfig || !this.#random.chance(TAKES_BACK_CHANCE))
         return undefined
       ;[this.#before, this.#target] = [this.#target, this.#before]
-      this.#asksUntilMs = 0
+      this.#isUndoing = byReconfig
       return 'is taken back'
     }
     if (!this.#target.all.every(sid => whole.has(sid))) return undefined
@@ -257,7 +262,7 @@ export class ListOperator {
       this.#restart(this.#random.pick(old))
       return true
     }
-    if (this.#byReconfig && !this.#isInForceAt(this.#world.leader())) {
+    if (this.#isUndoing || (this.#byReconfig && !this.#isInForceAt(this.#world.leader()))) {
       this.#reconfigure()
       return true
     }
@@ -285,21 +290,22 @@ export class ListOperator {
   }
 
   /**
-   * Sends a `reconfig` request. The operator does not rely on the answer. It later reads the
+   * Sends a `reconfig` request. The answer may be lost, so the operator later reads the
    * leader's quorum configuration to see whether the request took effect.
    */
   #reconfigure() {
     const { sim, connectString } = this.#world
     if (sim.now < this.#asksUntilMs) return
     this.#asksUntilMs = sim.now + ASKS_FOR_MS
-    const members = linesOf(this.#target)
+    const target = this.#target
     sim.note('operator', 'reconfig', this.#target.text)
     this.onReconfigure()
     sim.host('admin').spawn('reconfig', async (runtime, self) => {
       runtime.clock.after(ASKS_FOR_MS, () => self.exit(0))
       const zk = new ZooKeeper({ runtime, connectString, sessionTimeoutMs: SESSION_TIMEOUT_MS })
       try {
-        await zk.reconfig({ members })
+        await zk.reconfig({ members: linesOf(target) })
+        if (target === this.#target) this.#isUndoing = false
         this.#world.options.count('reconfig ok')
       } catch (error) {
         this.#world.options.count(`reconfig ${error.codeName}`)
