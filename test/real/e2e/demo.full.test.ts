@@ -105,7 +105,9 @@ describe.concurrent('the demo', () => {
     ['SIGTERM', demo, 'Starting', ['SIGTERM']],
     ['a SIGINT to the playground', playground, 'baton switchover', ['SIGINT']],
   ] as const
-  test('baton drill injects faults into the playground, and repairs it afterwards', async () => {
+  test('baton drill injects faults into the playground, and repairs it afterwards', async ({
+    expect,
+  }) => {
     const { child, temporary, remove } = startDemo(playground)
     let byHand: Child | undefined
     try {
