@@ -1,5 +1,5 @@
 import { ROWS } from '../../lab/rows.ts'
 import { testRows } from '../../lab/table.ts'
 
-// The rows of CI run here again, so that one run prints the whole table.
+// The row of CI runs here again, so that one run prints the whole table.
 testRows(ROWS)
