@@ -134,13 +134,26 @@ test('clients that have stopped reading delay the large reads of others only for
 test('a follower forwards only a limited amount of large writes to a leader that does not answer', () =>
   withEnsemble(async world => {
     const { leader, follower } = await aFollower(world)
-    const clients = await Promise.all(times(40, () => world.session(follower)))
+    const clients = await Promise.all(times(20, () => world.session(follower)))
     world.process(leader).pause()
     for (const client of clients) client.send(OpCode.setData, setData('/none', MEGABYTE))
     await world.sleep(1000)
-    expect(await world.word(follower, 'srvr')).toContain('Outstanding: 34\n')
+    expect(await world.word(follower, 'srvr')).toContain('Outstanding: 9\n')
     world.process(leader).resume()
     for (const client of clients) expect((await client.reply()).err).toBe(ErrorCode.noNode)
+  }))
+
+test('a follower with a slow disk accepts large writes only as fast as it logs them, and keeps its role', () =>
+  withEnsemble(async world => {
+    const { leader, follower } = await aFollower(world)
+    const client = await world.session(follower, { timeoutMs: 20_000 })
+    world.sim.host(`s${follower}`).disk.setLatency({ maxMs: 1, syncMaxMs: 400 })
+    const writes = times(40, () => [OpCode.setData, setData('/', MEGABYTE)])
+    for (const write of writes) expect((await client.call(...write)).err).toBe(ErrorCode.ok)
+    for (let count = 0; count < 80; count++) {
+      await world.sleep(100)
+      expect(await world.word(leader, 'mntr')).toContain('zk_synced_followers\t2')
+    }
   }))
 
 test('a multiRead that asks for gigabytes fails, and its connection goes on', () =>

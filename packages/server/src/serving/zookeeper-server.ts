@@ -433,6 +433,7 @@ export class ZooKeeperServer implements Deliveries {
       frameBytesMax: this.#config.frameBytesMax,
       audit: this.#options.audit,
       outstandingMax: this.#config.globalOutstandingMax,
+      unsyncedBytes: this.#options.unsyncedBytes,
       requestThrottle: this.#config.requestThrottle,
       now: () => this.#options.runtime.clock.now(),
       applied: {
@@ -601,7 +602,7 @@ export class ZooKeeperServer implements Deliveries {
     if (this.#logins.isEvaluating(cnxn) || this.#pipeline.isThrottled(cnxn)) return true
     const { queue } = cnxn
     if (queue === undefined || queue.length === 0) return false
-    return this.#pipeline.isFull(queue, this.#options.unsyncedBytes())
+    return this.#pipeline.isFull(queue)
   }
 
   #obstacleTo(cnxn: ServerCnxn, payload: Buffer): Obstacle | undefined {

@@ -133,6 +133,7 @@ export class PipelineWorld {
       },
       upgradeSession: () => false,
       outstandingMax: 1000,
+      unsyncedBytes: () => 0,
       requestThrottle: { ...NO_THROTTLE, ...options.requestThrottle },
     })
     const quotaRules = {

@@ -37,6 +37,8 @@ export interface PipelineOptions extends FinalOptions {
    * still waiting for a reply.
    */
   readonly outstandingMax: number
+  /** Returns the size of the logged txns that are not yet on this server's disk. */
+  readonly unsyncedBytes: () => number
   readonly requestThrottle: RequestThrottleValues
   /**
    * Upgrades a local session to a global one, because it is about to create an ephemeral znode.
@@ -82,10 +84,11 @@ const QUEUED_READS_MAX = 128
  */
 const UNSYNCED_BYTES_MAX = 64 * 1024 * 1024
 /**
- * A large request waits while the requests in progress have more than this size. They travel on the
- * connections between the servers, where the pings must not wait long behind them.
+ * A large request waits while the requests in progress and the unsynced txns exceed this size. Pings
+ * between the servers must not wait long behind the requests. The txns count because the other
+ * servers can commit them, while this one falls behind and loses its role after `syncLimit`.
  */
-const OUTSTANDING_BYTES_MAX = 32 * 1024 * 1024
+const OUTSTANDING_BYTES_MAX = 8 * 1024 * 1024
 
 /** Returns true for as long as a request may not begin. */
 export type Obstacle = () => boolean
@@ -98,12 +101,14 @@ export class RequestPipeline {
   readonly commit: CommitProcessor
   readonly #upgradeSession: PipelineOptions['upgradeSession']
   readonly #outstandingMax: number
+  readonly #unsyncedBytes: () => number
   /** The request throttler, or undefined if throttling is off. */
   readonly #throttler: RequestThrottler<SessionCnxn> | undefined
 
   constructor(options: PipelineOptions) {
     this.#upgradeSession = options.upgradeSession
     this.#outstandingMax = options.outstandingMax
+    this.#unsyncedBytes = options.unsyncedBytes
     this.#final = new FinalRequestProcessor(options)
     const { requestThrottle } = options
     const { requestsMax, largeBytesMin } = requestThrottle
@@ -115,8 +120,9 @@ export class RequestPipeline {
   }
 
   /** Whether a session that has requests in progress must wait before it sends more. */
-  isFull(queue: SessionQueue, unsyncedBytes: number): boolean {
-    if (queue.readsCount >= QUEUED_READS_MAX || unsyncedBytes > UNSYNCED_BYTES_MAX) return true
+  isFull(queue: SessionQueue): boolean {
+    if (queue.readsCount >= QUEUED_READS_MAX) return true
+    if (this.#unsyncedBytes() > UNSYNCED_BYTES_MAX) return true
     return this.commit.outstandingCount >= this.#outstandingMax
   }
 
@@ -130,7 +136,8 @@ export class RequestPipeline {
     return isCostlyRead(this.tree, payload) ? () => queue.length > 0 : undefined
   }
 
-  readonly #hasTooManyBytes = (): boolean => this.commit.outstandingBytes > OUTSTANDING_BYTES_MAX
+  readonly #hasTooManyBytes = (): boolean =>
+    this.commit.outstandingBytes + this.#unsyncedBytes() > OUTSTANDING_BYTES_MAX
 
   get tree(): DataTree {
     return this.#final.tree

@@ -111,6 +111,8 @@ export class FileTxnLog {
   readonly #options: FileTxnLogOptions
   #arena = new Writer(0)
   #groups: Group[] = []
+  /** The size of the groups that wait or are being written. */
+  #unsyncedBytes = 0
   #rollNext = true
   #appendedZxid: number
   #syncedZxid: number
@@ -152,7 +154,7 @@ export class FileTxnLog {
     return this.#syncedZxid
   }
   get unsyncedBytes(): number {
-    return this.#groups.reduce((sum, { start, end }) => sum + end - start, 0)
+    return this.#unsyncedBytes
   }
   /** The last appended txn, encoded as in PROPOSAL. The bytes are never overwritten. */
   get lastTxn(): Buffer {
@@ -202,6 +204,7 @@ export class FileTxnLog {
     this.#lastStart = from
     this.#lastEnd = to
     this.#plannedBytes += offset - start
+    this.#unsyncedBytes += offset - start
     return offset - start
   }
 
@@ -299,6 +302,7 @@ export class FileTxnLog {
         const write = (): Promise<void> => this.#writeGroup(group)
         await (this.#options.fullDisk?.retryWhileFull('log', write) ?? write())
         this.#syncedZxid = group.lastZxid
+        this.#unsyncedBytes -= group.end - group.start
       }
     } catch (error) {
       throw this.fail(error)
