@@ -133,8 +133,7 @@ test('each Prometheus alert about controllers fires when the fault that it descr
   await rig.controller('nn2').kill()
   await expectAlert(prometheus, 'BatonControllerDown')
   // A controller opens its ports only when it has a session.
-  rig.startServer()
-  await rig.untilServes()
+  await rig.startServer()
   rig.startController('nn2', [...more(second), '-D', `baton.zkfc.notify=@${directory}/missing`])
   await expectAlert(prometheus, 'BatonNotificationLost')
   expect((await rig.baton(['status', '--json'])).text).toContain('Correct baton.zkfc.notify')
