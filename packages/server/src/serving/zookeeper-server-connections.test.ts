@@ -35,12 +35,12 @@ test('the server limits the bytes of writes that wait for a slow disk, and still
     const client = await world.session({ timeoutMs: 20_000 })
     slowSync(world, 10_000)
     const data = 'x'.repeat(1_000_000)
-    for (let xid = 1; xid <= 80; xid++) client.send(OpCode.setData, setData('/', data), xid)
+    for (let xid = 1; xid <= 20; xid++) client.send(OpCode.setData, setData('/', data), xid)
     await world.sleep(5000)
-    expect(await counter(world, 'outstanding_requests')).toBeGreaterThan(20)
-    expect(await counter(world, 'outstanding_requests')).toBeLessThan(75)
+    // Each write counts twice against the 8 MiB: as a request, and as an unsynced txn.
+    expect(await counter(world, 'outstanding_requests')).toBe(5)
     slowSync(world, 10)
-    for (let xid = 1; xid <= 80; xid++) expect(await client.reply()).toMatchObject({ xid, err: 0 })
+    for (let xid = 1; xid <= 20; xid++) expect(await client.reply()).toMatchObject({ xid, err: 0 })
   }))
 
 test('reads that waited for a write are all answered, even if their replies together exceed the output limit of the connection', () =>
