@@ -3,10 +3,9 @@ import { readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { expect, onTestFinished } from 'vitest'
 import { Teardown, until } from '../support/child.ts'
-import { debianWith } from './debian.ts'
 import { ROOT, temporaryDirectory } from '../support/paths.ts'
 import { writeSite } from '../support/site.ts'
-import { createSwitch, SYSTEMD, SystemdHost } from './systemd/host.ts'
+import { createSwitch, singleHostDebian, SystemdHost } from './systemd/host.ts'
 import { untilLease } from './systemd/status.ts'
 
 /** Boots a Debian without Node.js, which is switched off at the end of the current test. */
@@ -17,7 +16,7 @@ export async function bootHost(): Promise<SystemdHost> {
   teardown.add(remove)
   const networkSwitch = await createSwitch()
   teardown.add(() => networkSwitch.close())
-  const root = await debianWith([...SYSTEMD, 'rpm', 'krb5-kdc', 'krb5-admin-server', 'curl'])
+  const root = await singleHostDebian()
   const host = new SystemdHost({ number: 1, networkSwitch, root, folder })
   teardown.add(() => host.powerOff())
   await host.powerOn()

@@ -93,7 +93,8 @@ export function jarsOf(peer: JavaPeer): string {
     process.stderr.write(`Fetching ${peer} from Maven into ${peersCache()}\n`)
     const other = release === undefined ? [] : [`-D${file}.version=${release}`]
     const args = ['-q', '-B', '-f', pom, `-DoutputDirectory=${folder}`, ...other]
-    execaSync('mvn', args, { stdio: ['ignore', 'inherit', 'inherit'] })
+    const env = { MAVEN_OPTS: process.env['MAVEN_OPTS'] ?? QUICK_JAVA.join(' ') }
+    execaSync('mvn', args, { env, stdio: ['ignore', 'inherit', 'inherit'] })
   })
 }
 

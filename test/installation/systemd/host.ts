@@ -5,11 +5,15 @@ import { execa } from 'execa'
 import type { ResultPromise } from 'execa'
 import { mustRun, run, until } from '../../support/child.ts'
 import type { Ended } from '../../support/child.ts'
-import { PATH } from '../debian.ts'
+import { debianWith, PATH } from '../debian.ts'
 import { Namespace, NETWORK } from '../../support/namespace.ts'
 
 /** The Debian packages that a host needs to boot. */
 export const SYSTEMD = ['systemd', 'systemd-sysv', 'dbus', 'procps']
+
+/** Returns the root folder for a host that installs both package formats, and is its own KDC. */
+export const singleHostDebian = (): Promise<string> =>
+  debianWith([...SYSTEMD, 'rpm', 'krb5-kdc', 'krb5-admin-server', 'curl'])
 
 /** True if this machine can boot hosts. The tests that need them are skipped otherwise. */
 export const canBoot =
