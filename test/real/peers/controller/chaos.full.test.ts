@@ -1,6 +1,6 @@
 /*
- * Replays the schedules in `test/real/lab/found`, each of which has found a fault. The first line of a file
- * is a comment with the title of its test.
+ * Replays the schedules in `test/real/lab/found`, each of which has found a fault. The first line of
+ * a file is a comment with the title of its test. A schedule mostly waits, so several run at once.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -40,8 +40,9 @@ for (const file of readdirSync(FOUND)) {
   const text = readFileSync(join(FOUND, file), 'utf8')
   const [title] = text.slice('# '.length).split('\n')
 
-  test(title, { timeout: SCHEDULE_MS_MAX }, async () => {
+  test.concurrent(title, { timeout: SCHEDULE_MS_MAX }, async () => {
     expect(await campaign.judge(file, parseSchedule(text))).toEqual([])
-    FURTHER[file]?.(campaign.results.findLast(({ controllers }) => controllers === 'baton'))
+    const isOwn = ({ name, controllers }) => name === file && controllers === 'baton'
+    FURTHER[file]?.(campaign.results.findLast(isOwn))
   })
 }
