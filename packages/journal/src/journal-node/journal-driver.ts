@@ -17,6 +17,7 @@ import type {
 } from '../core/journal-node/inputs-and-effects.ts'
 import type { Journal } from '../core/journal-node/journal.ts'
 import { showsSkipping } from '../core/journal-node/awaited-writer.ts'
+import { RECOVERY_CALLS } from '../core/journal-node/journal-recovery.ts'
 import type { JournalState } from '../core/journal-node/journal-state.ts'
 import { DirectoryWatch } from './directory-watch.ts'
 import type { DiskWatch } from './storage/disk-watch.ts'
@@ -68,6 +69,7 @@ export class JournalDriver {
   #missedWriteAtMs = -Infinity
   readonly #waiting = new Map<number, Waiting>()
   #ticket = 0
+  #recovery: Promise<unknown> = Promise.resolve()
   #idle: (() => void) | undefined
   #isBusy = false
   #isReopening = false
@@ -181,10 +183,17 @@ export class JournalDriver {
       this.#missedWriteAtMs = this.#parts.clock.now()
     }
     const ticket = this.#ticket++
-    return new Promise((resolve, reject) => {
+    const response = new Promise<object>((resolve, reject) => {
       this.#waiting.set(ticket, { resolve, reject })
       this.#run.step({ kind: 'call', ticket, client, call })
     })
+    if (call.method in RECOVERY_CALLS) this.#recovery = Promise.allSettled([response])
+    return response
+  }
+
+  /** Resolves when the calls of a recovery that have arrived so far are answered or refused. */
+  afterRecoveryCalls(): Promise<unknown> {
+    return this.#recovery
   }
 
   /**

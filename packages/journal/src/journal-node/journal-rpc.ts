@@ -152,8 +152,15 @@ function ask<Request extends OfJournal, Response>(
   })
 }
 
-/** Like `ask`, for a call whose answer can be large. Writes and lease probes go ahead of it. */
-function read<Request extends OfJournal, Response>(
+/**
+ * Like `ask`, for a call whose answer can be large. Writes and lease probes go ahead of it.
+ *
+ * A JournalNode that is late with a recovery may hold edits that the majority has abandoned, and the
+ * new active NameNode exits if it is offered those. So a read waits for the recovery's calls, as it
+ * waits for the journal's monitor in Hadoop. A read from txid 0 comes from no NameNode, and does not
+ * wait, so that `baton status` can still report a hung disk.
+ */
+function read<Request extends OfJournal & { readonly sinceTxId: number }, Response>(
   node: CalledNode,
   method: Method<Request, Response>,
   answer: (
@@ -164,6 +171,7 @@ function read<Request extends OfJournal, Response>(
 ): ReadHandler {
   return implementRead(method, async (request, nextStep) => {
     const journal = await journalInUse(node, request.jid.identifier, request.nameServiceId)
+    if (request.sinceTxId > 0) await journal.afterRecoveryCalls()
     await nextStep()
     return answer(inUse(journal), request, nextStep)
   })
@@ -249,7 +257,7 @@ async function buildInParts(
   formatted(inUse(journal))
   const { segments, current, committedTxid } = journal.state
   // All parts describe the journal as it is now.
-  const state = { segments: segments.slice(), current: current && { ...current }, committedTxid }
+  const state = { ...journal.state, segments: segments.slice(), current: current && { ...current } }
   const parts: Uint8Array[] = []
   let { sinceTxId, oldestCount: leftCount = Infinity } = request
   for (;;) {

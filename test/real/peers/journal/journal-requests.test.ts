@@ -1,5 +1,6 @@
+import { once } from 'node:events'
 import { existsSync, readFileSync } from 'node:fs'
-import { connect } from 'node:net'
+import { connect, createServer } from 'node:net'
 import { join } from 'node:path'
 import { Configuration, IpcClient, QJournalProtocol, RemoteException } from '@baton/hadoop'
 import type { Method } from '@baton/hadoop'
@@ -236,6 +237,35 @@ test("Baton's JournalNode gives the same answers and writes the same files as Ja
   expect(ours).toEqual(theirs)
   // Baton's JournalNode removes purged files in the background.
   await expect.poll(() => readJournalFiles(baton)).toEqual(readJournalFiles(java))
+})
+
+test('neither JournalNode offers the edits that a recovery abandons, although its download fails', async () => {
+  const own = { identifier: 'late' }
+  for (const node of [java, baton]) {
+    const ask = (name, { reqInfo, ...rest }) =>
+      answer(node, name, { ...rest, jid: own, reqInfo: { ...reqInfo, journalId: own } })
+    const listLater = () => ask('getEditLogManifest', { sinceTxId: 4, inProgressOk: true })
+    await ask('format', { nsInfo: NAMESPACE })
+    await ask('newEpoch', { nsInfo: NAMESPACE, epoch: 1 })
+    await ask('startLogSegment', begin(1, 1))
+    await ask('journal', edits(1, 1, 1, 1))
+    await ask('journal', edits(1, 1, 2, 4))
+    await ask('newEpoch', { nsInfo: NAMESPACE, epoch: 2 })
+    expect(await listLater()).toContain('"endTxId":5')
+
+    const source = createServer()
+    await once(source.listen(0, '127.0.0.1'), 'listening')
+    const fromURL = `http://127.0.0.1:${source.address().port}/`
+    const stateToAccept = { startTxId: 1, endTxId: 3, isInProgress: true }
+    const accepted = ask('acceptRecovery', { reqInfo: info(2), stateToAccept, fromURL })
+    const [download] = await once(source, 'connection')
+    const meanwhile = listLater()
+    source.close()
+    download.destroy()
+    expect(await accepted).toContain('Exception')
+    expect(await meanwhile).toContain('"logs":[]')
+    expect(await listLater()).toContain('"logs":[]')
+  }
 })
 
 const runWith = (site, ...command) =>

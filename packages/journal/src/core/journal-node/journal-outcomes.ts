@@ -39,6 +39,7 @@ export function onOutcome(
       const { txid, layoutVersion } = operation
       putSegment(state.segments, { firstTxid: txid, lastTxid: txid - 1, isInProgress: true })
       state.current = { firstTxid: txid, layoutVersion, nextTxid: txid }
+      state.proposed = undefined
       return
     }
     case 'append':

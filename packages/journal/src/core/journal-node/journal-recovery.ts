@@ -37,8 +37,10 @@ export const RECOVERY_CALLS: Calls<'newEpoch' | 'prepareRecovery' | 'acceptRecov
       scanIfNeeded(txid),
       () => {
         const segment = segmentAt(j.state, txid)
-        if (segment?.lastTxid === endTxid) return [{ kind: 'settleSegment', txid, endTxid }]
-        checkShortening(j, segment, stateToAccept)
+        const isSame = segment?.lastTxid === endTxid
+        if (!isSame) checkShortening(j, segment, stateToAccept)
+        j.state.proposed = stateToAccept
+        if (isSame) return [{ kind: 'settleSegment', txid, endTxid }]
         return [{ kind: 'fetchSegment', txid, endTxid, epoch, url }]
       },
       // Once this step has saved the recovery decision, the recovery survives a crash: the

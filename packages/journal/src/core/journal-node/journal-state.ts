@@ -5,6 +5,7 @@ import type {
   PersistedRecoveryPaxosData,
   RemoteEditLog,
   RemoteEditLogManifest,
+  SegmentState,
   StorageInfo,
 } from '@baton/hadoop'
 import type { Segment, StoredJournal } from './inputs-and-effects.ts'
@@ -28,6 +29,11 @@ export interface JournalState {
    * replaced the local copy.
    */
   halfDone: PersistedRecoveryPaxosData | undefined
+  /**
+   * What the latest recovery has proposed for the open segment, even if this JournalNode could not
+   * download it. A proposal includes every committed edit, so readers are offered none beyond it.
+   */
+  proposed: SegmentState | undefined
   /** The IPC serial number of the last call from the writer that has the promised epoch. */
   ipcSerial: number
   /** True if a writer has called since the journal was opened. */
@@ -64,6 +70,7 @@ export function toJournalState(stored: StoredJournal): JournalState {
     minTxidToKeep: 0,
     accepted: new Map(stored.accepted.map(data => [data.segmentState.startTxId, data])),
     halfDone: undefined,
+    proposed: undefined,
     ipcSerial: -1,
     hasWriter: false,
     current: undefined,
@@ -98,7 +105,7 @@ export function hasTxns({ firstTxid, lastTxid = -1 }: Segment): boolean {
  * would reject it. Hadoop's own JournalNode fails the call in this situation.
  */
 export function manifestOf(
-  state: Pick<JournalState, 'segments' | 'current' | 'committedTxid'>,
+  state: Pick<JournalState, 'segments' | 'current' | 'proposed' | 'committedTxid'>,
   request: Omit<GetEditLogManifestRequest, 'jid'>,
 ): RemoteEditLogManifest {
   const {
@@ -107,7 +114,7 @@ export function manifestOf(
     newestCount = Infinity,
     oldestCount = Infinity,
   } = request
-  const { segments, current } = state
+  const { segments, current, proposed } = state
   const logs: RemoteEditLog[] = []
   const from = Math.max(0, indexFrom(segments, sinceTxId) - 1, segments.length - newestCount)
   for (let at = from; logs.length < oldestCount; at += 1) {
@@ -115,8 +122,9 @@ export function manifestOf(
     if (segment === undefined) break
     const { firstTxid, isInProgress, lastTxid = firstTxid - 1 } = segment
     const writtenTxid = current?.firstTxid === firstTxid ? current.nextTxid - 1 : lastTxid
-    const nextTxid = segments[at + 1]?.firstTxid
-    const endTxId = nextTxid === undefined ? writtenTxid : Math.min(writtenTxid, nextTxid - 1)
+    const nextTxid = segments[at + 1]?.firstTxid ?? Infinity
+    const isProposed = isInProgress && proposed?.startTxId === firstTxid
+    const endTxId = Math.min(writtenTxid, nextTxid - 1, isProposed ? proposed.endTxId : Infinity)
     const isWanted = (inProgressOk || !isInProgress) && Math.max(firstTxid, endTxId) >= sinceTxId
     if (isWanted) logs.push({ startTxId: firstTxid, endTxId, isInProgress })
   }
