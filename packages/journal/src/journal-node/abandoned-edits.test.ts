@@ -31,24 +31,25 @@ async function startCluster() {
         rpcTimeoutMs: 60_000,
       }),
     )
-    await sim.runFor(1_000)
+    await sim.runFor(200)
     return outcome
   }
   const edits = { segmentTxnId: 1, firstTxnId: 4, numTxns: 2, records: ops(4, 2) }
   expect(await call('journal', { epoch: 1, ...edits })).toEqual({ result: {} })
-  const acceptRecovery = () =>
+  const acceptRecovery = (startTxId = 1, endTxId = 3) =>
     call('acceptRecovery', {
-      stateToAccept: { startTxId: 1, endTxId: 3, isInProgress: true },
+      stateToAccept: { startTxId, endTxId, isInProgress: true },
       fromURL: 'http://jn2:8480/getJournal?jid=j&segmentTxId=1&inProgressOk=true',
     })
   return { cluster, sim, call, acceptRecovery }
 }
 
-test('a JournalNode does not offer abandoned edits while it downloads the recovered segment', async () => {
+test('a JournalNode does not offer abandoned edits while it is late with the recovery', async () => {
   const { cluster, sim, call, acceptRecovery } = await startCluster()
   cluster.nodes.get('jn2').process.stall(5_000)
-  const accepted = await acceptRecovery()
+  expect(await call('newEpoch', { jid, nsInfo: NAMESPACE })).toHaveProperty('result')
   const listed = await call('getEditLogManifest', AFTER_RECOVERY)
+  const accepted = await acceptRecovery()
   expect(accepted).toEqual({})
   await sim.runFor(5_000)
   expect(accepted).toEqual({ result: {} })
@@ -65,13 +66,22 @@ test('a JournalNode does not offer abandoned edits after that download has faile
   expect(result.segmentState.endTxId).toBe(5)
 })
 
+test('a JournalNode does not offer abandoned edits if it cannot download the next segment', async () => {
+  const { cluster, call, acceptRecovery } = await startCluster()
+  cluster.kill('jn2')
+  expect(await acceptRecovery(4, 4)).toHaveProperty('error')
+  expect((await call('getEditLogManifest', AFTER_RECOVERY)).result.manifest.logs).toEqual([])
+})
+
 test.each(['getEditLogManifest', 'getJournaledEdits'])(
   'a JournalNode whose disk hangs in a recovery answers `baton status`, but no NameNode that calls %s',
   async name => {
     const { sim, call } = await startCluster()
     sim.host('jn1').disk.hang()
     await call('newEpoch', { jid, nsInfo: NAMESPACE })
-    expect(await call('getEditLogManifest', { jid, sinceTxId: 0 })).toHaveProperty('result')
+    await sim.runFor(10_000)
+    const all = { jid, sinceTxId: 0, inProgressOk: true }
+    expect(await call('getEditLogManifest', all)).toHaveProperty('result')
     expect(await call(name, AFTER_RECOVERY)).toEqual({})
   },
 )

@@ -17,13 +17,13 @@ import type {
 } from '../core/journal-node/inputs-and-effects.ts'
 import type { Journal } from '../core/journal-node/journal.ts'
 import { showsSkipping } from '../core/journal-node/awaited-writer.ts'
-import { RECOVERY_CALLS } from '../core/journal-node/journal-recovery.ts'
 import type { JournalState } from '../core/journal-node/journal-state.ts'
 import { DirectoryWatch } from './directory-watch.ts'
 import type { DiskWatch } from './storage/disk-watch.ts'
 import type { JNStorage } from './storage/jn-storage.ts'
 import type { JournalMetrics } from './journal-metrics.ts'
 import type { JournaledEditsCache } from '../core/journal-node/journaled-edits-cache.ts'
+import { RecoveryGate } from './recovery-gate.ts'
 import { RestorationProgress } from './sync/restoration-progress.ts'
 import type { RestorationView } from './sync/restoration-progress.ts'
 
@@ -69,7 +69,6 @@ export class JournalDriver {
   #missedWriteAtMs = -Infinity
   readonly #waiting = new Map<number, Waiting>()
   #ticket = 0
-  #recovery: Promise<unknown> = Promise.resolve()
   #idle: (() => void) | undefined
   #isBusy = false
   #isReopening = false
@@ -83,6 +82,7 @@ export class JournalDriver {
    */
   readonly restoration: RestorationProgress
   readonly directoryWatch: DirectoryWatch
+  readonly recoveryGate: RecoveryGate
 
   constructor(opened: OpenedJournal, parts: JournalParts) {
     this.#opened = opened
@@ -91,6 +91,7 @@ export class JournalDriver {
     this.#openedMs = parts.clock.now()
     this.restoration = new RestorationProgress(parts.clock)
     this.directoryWatch = new DirectoryWatch(this, parts.logger)
+    this.recoveryGate = new RecoveryGate(parts.clock)
     this.#scheduleCheck()
   }
 
@@ -187,13 +188,8 @@ export class JournalDriver {
       this.#waiting.set(ticket, { resolve, reject })
       this.#run.step({ kind: 'call', ticket, client, call })
     })
-    if (call.method in RECOVERY_CALLS) this.#recovery = Promise.allSettled([response])
+    this.recoveryGate.onCall(call, response)
     return response
-  }
-
-  /** Resolves when the calls of a recovery that have arrived so far are answered or refused. */
-  afterRecoveryCalls(): Promise<unknown> {
-    return this.#recovery
   }
 
   /**

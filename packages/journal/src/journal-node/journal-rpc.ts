@@ -54,6 +54,11 @@ interface OfJournal {
    */
   readonly nameserviceId?: string
 }
+interface OfReader extends OfJournal {
+  readonly sinceTxId: number
+  readonly inProgressOk?: boolean | undefined
+  readonly maxTxns?: number
+}
 interface OfWriter {
   readonly reqInfo: RequestInfo
 }
@@ -153,14 +158,15 @@ function ask<Request extends OfJournal, Response>(
 }
 
 /**
- * Like `ask`, for a call whose answer can be large. Writes and lease probes go ahead of it.
- *
- * A JournalNode that is late with a recovery may hold edits that the majority has abandoned, and the
- * new active NameNode exits if it is offered those. So a read waits for the recovery's calls, as it
- * waits for the journal's monitor in Hadoop. A read from txid 0 comes from no NameNode, and does not
- * wait, so that `baton status` can still report a hung disk.
+ * True if a NameNode may be asking for the edits of an open segment. Only Baton's own programs ask
+ * from txid 0, and `baton status` must get an answer even if a recovery hangs with the disk.
  */
-function read<Request extends OfJournal & { readonly sinceTxId: number }, Response>(
+function wantsOpenSegment({ sinceTxId, inProgressOk, maxTxns }: OfReader): boolean {
+  return sinceTxId > 0 && (inProgressOk === true || maxTxns !== undefined)
+}
+
+/** Like `ask`, for a call whose answer can be large. Writes and lease probes go ahead of it. */
+function read<Request extends OfReader, Response>(
   node: CalledNode,
   method: Method<Request, Response>,
   answer: (
@@ -171,7 +177,7 @@ function read<Request extends OfJournal & { readonly sinceTxId: number }, Respon
 ): ReadHandler {
   return implementRead(method, async (request, nextStep) => {
     const journal = await journalInUse(node, request.jid.identifier, request.nameServiceId)
-    if (request.sinceTxId > 0) await journal.afterRecoveryCalls()
+    if (wantsOpenSegment(request)) await journal.recoveryGate.pass()
     await nextStep()
     return answer(inUse(journal), request, nextStep)
   })

@@ -123,12 +123,17 @@ export function manifestOf(
     const { firstTxid, isInProgress, lastTxid = firstTxid - 1 } = segment
     const writtenTxid = current?.firstTxid === firstTxid ? current.nextTxid - 1 : lastTxid
     const nextTxid = segments[at + 1]?.firstTxid ?? Infinity
-    const isProposed = isInProgress && proposed?.startTxId === firstTxid
-    const endTxId = Math.min(writtenTxid, nextTxid - 1, isProposed ? proposed.endTxId : Infinity)
+    const endTxId = Math.min(writtenTxid, nextTxid - 1, proposedEndOf(segment, proposed))
     const isWanted = (inProgressOk || !isInProgress) && Math.max(firstTxid, endTxId) >= sinceTxId
     if (isWanted) logs.push({ startTxId: firstTxid, endTxId, isInProgress })
   }
   return { logs, committedTxnId: state.committedTxid }
+}
+
+/** Returns the last txid that a recovery's proposal leaves to this segment. */
+function proposedEndOf({ firstTxid, isInProgress }: Segment, proposed?: SegmentState): number {
+  if (!isInProgress || proposed === undefined || firstTxid > proposed.startTxId) return Infinity
+  return firstTxid === proposed.startTxId ? proposed.endTxId : proposed.startTxId - 1
 }
 
 /** The number of committed txns that this JournalNode lacks (`Journal.getCurrentLagTxns`). */
