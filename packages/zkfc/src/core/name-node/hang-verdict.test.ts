@@ -62,6 +62,12 @@ describe('process samples that prove a hang', () => {
   })
 })
 
+test('late in a silence, a long garbage collection counts as work, but a short one does not', () => {
+  const collectsFor = ms => at => ({ cpuMs: at * 20 + Math.min(ms, Math.max(0, at - 37) * 1000) })
+  expect(judged(40, collectsFor(60_000)).kind).toBe('busy')
+  expect(judged(40, collectsFor(300)).kind).toBe('idle')
+})
+
 describe('process samples that prove no hang', () => {
   const rows: readonly (readonly [string, Change, string])[] = [
     ['holds a lock and works', at => ({ cpuMs: at * 990 }), 'busy'],

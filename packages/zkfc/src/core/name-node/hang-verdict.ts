@@ -15,7 +15,8 @@
  * are missing, because the process cannot be inspected or the controller was stalled.
  *
  * Only `hung` allows killing the process. Garbage collection uses a lot of CPU time, so it counts
- * as busy. The background work of a JVM whose threads all wait stays below `BUSY_SHARE`.
+ * as busy. The background work of a JVM whose threads all wait stays below `BUSY_SHARE`, but
+ * only on average. So the use of the CPU or a disk must also show over the whole silence.
  */
 export interface NameNodeSample {
   /** The time at which the sample was taken, on the controller's monotonic clock. */
@@ -95,7 +96,9 @@ export function judgeSilence(samples: readonly NameNodeSample[], silence: Silenc
   if (last === undefined || silence.nowMs - last.atMs > GAP_MAX_MS) return { kind: 'unknown' }
   const [first] = recent(samples)
   if (first === undefined || first === last) return { kind: 'unknown' }
-  return { kind: works(first, last) ? 'busy' : 'idle' }
+  const writesEdits = (last.txid ?? 0) > (first.txid ?? Infinity)
+  const keepsWorking = works(first, last) && works(samples[0] ?? first, last)
+  return { kind: writesEdits || keepsWorking ? 'busy' : 'idle' }
 }
 
 /** `seen` are those of the `samples` that cover the limit. */
@@ -192,7 +195,6 @@ function works(first: NameNodeSample, last: NameNodeSample): boolean {
   const spanMs = last.atMs - first.atMs
   return (
     last.cpuMs - first.cpuMs >= spanMs * BUSY_SHARE ||
-    last.readBytes - first.readBytes >= spanMs * BUSY_READ_BYTES_PER_MS ||
-    (last.txid ?? 0) > (first.txid ?? Infinity)
+    last.readBytes - first.readBytes >= spanMs * BUSY_READ_BYTES_PER_MS
   )
 }
