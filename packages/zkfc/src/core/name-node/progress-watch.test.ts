@@ -229,9 +229,9 @@ describe('what the samples cost the NameNode', () => {
   test('thread dumps end if they show no deadlock, so that they do not make a silent NameNode look busy', () => {
     beside.answers = silent
     beside.sample = () => ({ cpuMs: beside.asked.dumps * 400 })
-    beside.run(61_500)
+    beside.run(48_500)
     expect(beside.asked.dumps).toBe(1)
-    expect(beside.verdicts).toEqual(['notResponding: silence @59'])
+    expect(beside.verdicts).toEqual(['notResponding: silence @46'])
   })
 })
 
