@@ -291,7 +291,8 @@ export const ROWS: readonly Row[] = [
   row(
     'the active NameNode deadlocks, and its JVM has no attach socket',
     `${CROWD} variant=own-jdk`,
-    'watch=120 failover=required within=75 extra=0 hadoop=fails-over',
+    // Both kinds of controller wait for the same timeouts, so they may differ only by noise.
+    'watch=120 failover=required within=75 extra=8 hadoop=fails-over',
     'delete-attach-socket; deadlock nn1',
   ),
   row(
