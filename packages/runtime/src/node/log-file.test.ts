@@ -30,10 +30,10 @@ test('the log file receives all lines whole and in order before the process exit
 
 test('the last lines wait for a write that is still pending when the process exits', async () => {
   const path = join(directory, 'pending')
-  // The hashes occupy Node's four background threads for a moment.
+  // The hashes occupy Node's four background threads, for far less than the flush's limit of 1 s.
   const program = `import { pbkdf2 } from 'node:crypto'
     const log = new LogFile(${JSON.stringify(path)}, 1000)
-    for (let at = 0; at < 4; at++) pbkdf2('', '', 100_000, 32, 'sha256', () => {})
+    for (let at = 0; at < 4; at++) pbkdf2('', '', 20_000, 32, 'sha256', () => {})
     log.write('first\\n')
     log.write('last\\n')
     process.exit(3)`
