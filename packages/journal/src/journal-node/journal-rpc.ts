@@ -158,8 +158,8 @@ function ask<Request extends OfJournal, Response>(
 }
 
 /**
- * True if a NameNode may be asking for the edits of an open segment. Only Baton's own programs ask
- * from txid 0, and `baton status` must get an answer even if a recovery hangs with the disk.
+ * True if a NameNode may be asking for the edits of an open segment. A NameNode's txids begin
+ * at 1. `baton status` asks from 0, and must get an answer even if a recovery hangs with the disk.
  */
 function wantsOpenSegment({ sinceTxId, inProgressOk, maxTxns }: OfReader): boolean {
   return sinceTxId > 0 && (inProgressOk === true || maxTxns !== undefined)

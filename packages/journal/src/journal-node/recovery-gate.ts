@@ -9,7 +9,7 @@ import type { Clock } from '@baton/runtime'
 import type { JournalCall } from '../core/journal-node/inputs-and-effects.ts'
 import { RECOVERY_CALLS } from '../core/journal-node/journal-recovery.ts'
 
-/** A writer that is ahead sends its next call at once. After this time, none is expected. */
+/** How long readers wait for the next call of a recovery. A late JournalNode gets it at once. */
 const NEXT_CALL_MS = 500
 
 export class RecoveryGate {
