@@ -73,6 +73,17 @@ test('a JournalNode does not offer abandoned edits if it cannot download the nex
   expect((await call('getEditLogManifest', AFTER_RECOVERY)).result.manifest.logs).toEqual([])
 })
 
+test('a JournalNode does not offer abandoned edits after a disk error has made it reload its files', async () => {
+  const { cluster, sim, call, acceptRecovery } = await startCluster()
+  const journal = cluster.nodes.get('jn1').node.journals.get('j')
+  const repair = sim.host('jn1').disk.fail({ code: 'EIO', kinds: ['rename'], pathPart: 'paxos' })
+  expect(await acceptRecovery()).toHaveProperty('error')
+  expect(journal.outOfUse).toContain('EIO')
+  repair()
+  await sim.runUntil(() => journal.outOfUse === undefined, { limitMs: 3_000 })
+  expect((await call('getEditLogManifest', AFTER_RECOVERY)).result.manifest.logs).toEqual([])
+})
+
 test.each(['getEditLogManifest', 'getJournaledEdits'])(
   'a JournalNode whose disk hangs in a recovery answers `baton status`, but no NameNode that calls %s',
   async name => {

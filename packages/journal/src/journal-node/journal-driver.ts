@@ -243,8 +243,10 @@ export class JournalDriver {
         await this.#opened.storage.close()
         const opened = await open()
         if (this.#isClosed) return await opened.storage.close()
+        const { proposed } = this.state
         this.#opened = opened
         this.#run = this.#createRunner(opened)
+        this.#run.step({ kind: 'reopened', proposed })
         this.#openedMs = clock.now()
         this.#writtenEpoch = undefined
         this.#isReopening = false

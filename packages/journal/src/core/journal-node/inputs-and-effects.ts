@@ -15,6 +15,7 @@ import type {
   PrepareRecoveryRequest,
   PurgeLogsRequest,
   RequestInfo,
+  SegmentState,
   StartLogSegmentRequest,
   StorageInfo,
 } from '@baton/hadoop'
@@ -220,6 +221,8 @@ export type JournalInput =
    * been downloaded again in the meantime is a new object and therefore stays.
    */
   | { readonly kind: 'deleted'; readonly segments: ReadonlySet<Segment> }
+  /** Gives a journal that was reloaded after a disk error the proposal that it had only in memory. */
+  | { readonly kind: 'reopened'; readonly proposed: SegmentState | undefined }
 
 export type JournalEffect =
   | { readonly kind: 'storage'; readonly operation: StorageOperation }

@@ -71,6 +71,7 @@ export class Journal implements Core<JournalInput, JournalEffect> {
   step(input: JournalInput): readonly JournalEffect[] {
     const effects = this.#context.effects.begin()
     if (input.kind === 'waits') this.#context.state.waitsFor = input.why
+    else if (input.kind === 'reopened') this.#context.state.proposed = input.proposed
     else if (input.kind === 'call') this.#onCall(input)
     else if (input.kind === 'deleted') this.#onDeleted(input.segments)
     else this.#onOutcome(input.outcome)
