@@ -1,10 +1,11 @@
 /** Runs the `baton` program in a pipe, without a terminal, and with signals that a JVM survives. */
-import { readFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { execa } from 'execa'
-import { expect, test } from 'vitest'
-import { until } from '../../support/child.ts'
-import { BATON } from '../../support/paths.ts'
+import { expect, onTestFinished, test } from 'vitest'
+import { Child, freePorts, until } from '../../support/child.ts'
+import { fourLetterWord } from '../../support/four-letter-word.ts'
+import { BATON, temporaryDirectory } from '../../support/paths.ts'
 import { calmRig } from './calm-rig.ts'
 
 const undisturbed = calmRig()
@@ -24,6 +25,20 @@ test('every daemon logs a state report on SIGQUIT, and survives SIGPIPE and SIGX
       expect(child.exitCode).toBeUndefined()
     }
   }))
+
+test('a server stops cleanly on SIGTERM as soon as it serves clients', async () => {
+  const { path, remove } = temporaryDirectory('early-stop')
+  onTestFinished(remove)
+  const [port, admin] = await freePorts(2)
+  const file = join(path, 'zoo.cfg')
+  writeFileSync(file, `dataDir=${path}/data\nclientPort=${port}\nadmin.serverPort=${admin}\n`)
+  const command = [...BATON, 'server', file]
+  const server = new Child({ name: 'server', command, logFile: join(path, 'log') })
+  const address = { host: '127.0.0.1', port }
+  const isServing = async () => (await fourLetterWord(address, 'srvr')).includes('standalone')
+  await until('the server serves clients', isServing, { everyMs: 1, watch: [server] })
+  expect(await server.stop(), server.log).toBe(0)
+})
 
 test('baton journal compare prints no progress messages if it does not run in a terminal', () =>
   undisturbed(async rig => {

@@ -59,14 +59,24 @@ async function runOne(
   let server: RestorableServer
   let stopMetrics: () => Promise<void>
   let stopAdmin: () => Promise<void>
+  let cancel: (() => void) | undefined
+  const stop = async (fields: object, why: string): Promise<void> => {
+    logger.info(fields, why)
+    await server.stop().catch((error: unknown) => {
+      logger.error({ error: messageOf(error) }, 'the server did not stop cleanly')
+    })
+  }
   try {
     await waitForOwnName(runtime, config)
     await tryAddresses(runtime.network, config)
     const owner = io.process
     server = await RestorableServer.start(() => startServer({ runtime, config, owner }))
+    // The server has clients from now on, so a signal must stop it in an orderly way.
+    cancel = io.onSignal(['SIGTERM', 'SIGINT'], signal => void stop({ signal }, 'stopping'))
     stopMetrics = await serveMetrics(server, config, runtime)
     stopAdmin = await serveAdmin({ server, config, runtime, owner })
   } catch (caught) {
+    cancel?.()
     const error = await refinePortError(runtime.disk, config, caught)
     const context = { file: given.file, locations: config, own: io.process }
     const cause = startFailure(context, error) ?? messageOf(error)
@@ -76,13 +86,6 @@ async function runOne(
   describeState(() => describeServer(server.current))
   const watchCount = (): number => server.current.status().tree.watchCount
   const stopHeapWatch = watchHeap({ ...runtime, heapFlag: config.heapFlag, watchCount })
-  const stop = async (fields: object, why: string): Promise<void> => {
-    logger.info(fields, why)
-    await server.stop().catch((error: unknown) => {
-      logger.error({ error: messageOf(error) }, 'the server did not stop cleanly')
-    })
-  }
-  const cancel = io.onSignal(['SIGTERM', 'SIGINT'], signal => void stop({ signal }, 'stopping'))
   // A member of an ensemble is ready without a quorum. Otherwise the first server to start would
   // wait for the others.
   io.reportReady()
