@@ -104,14 +104,19 @@ describe.each(RELEASES)('Hadoop $release', ({ release, layoutVersion }) => {
     await writer.format(false)
     await writer.recoverUnfinalizedSegments()
     await segment(writer)
+    const unfinished = 'edits_inprogress_0000000000000000012'
     await segment(writer, async () => {
+      // The writer waits only for a majority, so this JournalNode may still be behind.
+      const path = join(node.directoryOf(JOURNAL), 'current', unfinished)
+      const hasEdits = (): boolean => readFileSync(path).includes(editOps(13, 5))
+      await until('it has written the edits', () => existsSync(path) && hasEdits())
       await node.stop()
       await start(node, 'java')
     })
     await segment(writer)
     // Before Hadoop 3.0, a JournalNode does not fetch the segments that it missed.
     if (!release.startsWith('2.')) await untilItHas(node, 12)
-    expect(listJournalFiles(node)).toContain('edits_inprogress_0000000000000000012')
+    expect(listJournalFiles(node)).toContain(unfinished)
     writer.close()
     await node.stop()
     await start(node, 'baton')
