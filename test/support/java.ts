@@ -122,7 +122,6 @@ export function cached(name: string, fill: (folder: string) => void): string {
 }
 
 function create(folder: string, fill: (folder: string) => void): void {
-  mkdirSync(peersCache(), { recursive: true })
   const aside = mkdtempSync(`${folder}.`)
   try {
     fill(aside)
@@ -133,9 +132,11 @@ function create(folder: string, fill: (folder: string) => void): void {
   }
 }
 
-/** Returns the cache folder for the third-party programs that the tests compare Baton with. */
+/** Returns the cache folder for the tests' third-party programs, and creates it if it is missing. */
 export function peersCache(): string {
-  return join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'baton-peers')
+  const path = join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'baton-peers')
+  mkdirSync(path, { recursive: true })
+  return path
 }
 
 /** Fetches the jars and archives Hadoop's classes beforehand, so that no test waits for that. */

@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join, resolve } from 'node:path'
 import { cleanUpAfterUs } from '../../support/clean-up.ts'
+import { classesOf } from '../../support/java.ts'
 import { ROOT } from '../../support/paths.ts'
 import { program, someOf, wholeNumber } from '../../support/program.ts'
 import { Campaign, readResults } from './campaign.ts'
@@ -99,6 +100,8 @@ if (options.print) {
 } else {
   cleanUpAfterUs()
   tell(`# The results go to ${options.results}, and the logs to ${options.results}.logs.`)
+  // On a new machine this fetches Hadoop, which must not stall a cluster or use up the minutes.
+  if (minutes > 0) for (const name of ['Application', 'TroubledNameNode']) classesOf(name)
   const campaign = new Campaign({ ...options, deadline: Date.now() + minutes * 60_000, tell })
   const errors = []
   for (const { name, schedule, share = name } of schedules) {
