@@ -87,6 +87,10 @@ function lock(sim, node, forMs) {
   node.onRequest = () => sim.now < untilMs && sim.sleep(untilMs - sim.now)
 }
 
+function rejectAsTooBusy() {
+  throw new ServiceException('org.apache.hadoop.ipc.StandbyException', 'Server too busy')
+}
+
 const TWO = { nn1: 'active', nn2: 'standby' }
 const FOUR = { ...TWO, nn3: 'standby', nn4: 'observer' }
 const kept = reason =>
@@ -121,6 +125,15 @@ describe('after the host of the active NameNode is lost', () => {
       expect([...open]).toEqual([toSuccessor])
     },
   )
+
+  test('the agent waits for a successor that rejects two of three calls as too busy', async () => {
+    const { sim, nodes, open, failOver } = await world(TWO)
+    await failOver()
+    let count = 0
+    nodes.nn2.onRequest = () => ++count % 3 > 0 && rejectAsTooBusy()
+    await sim.runUntil(() => open.size === 0, { limitMs: 12_000 })
+    expect(open.size).toBe(0)
+  })
 
   test('a lock of 30 s at the successor delays the reset only until its end', async () => {
     const { sim, nodes, open, failOver } = await world(TWO)
@@ -465,6 +478,16 @@ describe('the requests of the agent', () => {
     await sim.runFor(20_000)
     expect(requests.filter(each => each.startsWith('nn1'))).toHaveLength(1)
     expect(requests.length).toBeLessThanOrEqual(20)
+  })
+
+  test('are repeated once a second if rejected as too busy, which is no silence', async () => {
+    const { sim, nodes, requests, open, lines } = await world(TWO)
+    nodes.nn1.onRequest = rejectAsTooBusy
+    nodes.nn2.state = 'active'
+    requests.length = lines.length = 0
+    await sim.runFor(50_000)
+    expect(requests.filter(each => each.startsWith('nn1')).length).toBeLessThanOrEqual(50)
+    expect([open.size, lines]).toEqual([1, []])
   })
 
   test.each([

@@ -1,5 +1,12 @@
 /** One NameNode as `baton client-agent` knows it: its addresses, and how it has answered. */
-import { ClientProtocol, GssError, IpcError, RemoteException, SAFEMODE_GET } from '@baton/hadoop'
+import {
+  ClientProtocol,
+  GssError,
+  IpcError,
+  isTooBusy,
+  RemoteException,
+  SAFEMODE_GET,
+} from '@baton/hadoop'
 import type { IpcClient, IpcErrorCode, ServiceState } from '@baton/hadoop'
 import { ipv6Groups, isSilence, NetworkError } from '@baton/runtime'
 import type { Address, RepeatedWarnings, Runtime } from '@baton/runtime'
@@ -12,10 +19,11 @@ const OVERDUE_MS = 1_000
  * not fill the queues of a NameNode that pauses or is in a transition.
  */
 const CALL = { connectTimeoutMs: 2_000, rpcTimeoutMs: 20_000 }
+const TOO_BUSY_PAUSE_MS = 1_000
 const TIMEOUTS: ReadonlySet<IpcErrorCode> = new Set(['connectTimeout', 'timeout'])
 /** With these errors the NameNode is down, which is none of the agent's business. */
 const DOWN: ReadonlySet<IpcErrorCode> = new Set(['refused', 'reset', 'closed', 'aborted'])
-/** A NameNode rejects calls with this exception while it starts, or if its queue is full. */
+/** A NameNode rejects calls with this exception while it starts. */
 const TRY_LATER = 'org.apache.hadoop.ipc.RetriableException'
 
 export interface Surroundings {
@@ -34,6 +42,14 @@ export class WatchedNameNode {
   readonly #world: Surroundings
   #ips: ReadonlySet<string> = new Set()
   #unansweredSinceMs = Infinity
+  readonly #options = {
+    ...CALL,
+    // A NameNode that rejects a call is not silent. Its silence can begin with the next attempt.
+    onTooBusy: (): number => {
+      this.#unansweredSinceMs = this.#world.runtime.clock.now() + TOO_BUSY_PAUSE_MS
+      return TOO_BUSY_PAUSE_MS
+    },
+  }
 
   constructor(id: string, address: Address, world: Surroundings) {
     this.id = id
@@ -67,7 +83,12 @@ export class WatchedNameNode {
   askState(): Promise<ServiceState | undefined> {
     const { runtime, client } = this.#world
     return this.#ask(async lastRequestMs => {
-      const state = await client.call(this.address, ClientProtocol.getHAServiceState, {}, CALL)
+      const state = await client.call(
+        this.address,
+        ClientProtocol.getHAServiceState,
+        {},
+        this.#options,
+      )
       const firstAnswerMs = this.activePeriod?.firstAnswerMs ?? runtime.clock.now()
       this.activePeriod = state === 'active' ? { firstAnswerMs, lastRequestMs } : undefined
       if (state !== 'active') this.inactiveMs = lastRequestMs
@@ -78,7 +99,7 @@ export class WatchedNameNode {
   async askSafeMode(): Promise<boolean | undefined> {
     const request = { action: SAFEMODE_GET }
     const answer = await this.#ask(() =>
-      this.#world.client.call(this.address, ClientProtocol.setSafeMode, request, CALL),
+      this.#world.client.call(this.address, ClientProtocol.setSafeMode, request, this.#options),
     )
     return answer?.result
   }
@@ -101,6 +122,7 @@ export class WatchedNameNode {
   }
 
   #failed(error: unknown): undefined {
+    if (isTooBusy(error)) this.#unansweredSinceMs = Infinity
     if (error instanceof IpcError && (TIMEOUTS.has(error.code) || isSilence(error.cause))) return
     this.#unansweredSinceMs = Infinity
     if (error instanceof IpcError && error.code === 'refused') this.activePeriod = undefined

@@ -1,11 +1,18 @@
 import { ZooKeeperError } from '@baton/client'
-import { IpcError, ProtocolError, RemoteException, type IpcErrorCode } from '@baton/hadoop'
+import {
+  IpcError,
+  isTooBusy,
+  ProtocolError,
+  RemoteException,
+  type IpcErrorCode,
+} from '@baton/hadoop'
 import type { WebRefusal } from '@baton/hadoop'
 import type { ControllerAnswer } from '@baton/zkfc'
 import {
   ANSWER_WITHIN_MS,
   NO_ANSWER,
   REFUSED,
+  TOO_BUSY,
   type Answer,
   type Silent,
 } from '../core/status/facts.ts'
@@ -71,7 +78,9 @@ export function toControllerAnswer<T>(answer: ControllerAnswer<T>): Answer<T | n
   return silence?.kind === 'silent' ? silence : { kind: 'answered', value: null }
 }
 
-function ipcErrorToAnswer({ code, message }: IpcError): Answer<never> {
+function ipcErrorToAnswer(error: IpcError): Answer<never> {
+  const { code, message } = error
+  if (isTooBusy(error)) return TOO_BUSY
   return code === 'login' ? withheld(message) : SILENCES[code]
 }
 

@@ -54,6 +54,8 @@ export interface ConnectionCallOptions {
 export interface IpcConnection {
   readonly remote: Address
   readonly local: Address
+  /** The server's fatal error or violation of the protocol, if that has ended the connection. */
+  readonly failure: Error | undefined
   call<Request, Response>(
     method: Method<Request, Response>,
     request: Request,
@@ -139,6 +141,10 @@ export class ClientConnection implements IpcConnection {
 
   get ended(): boolean {
     return this.#ended !== undefined || this.#failure !== undefined
+  }
+
+  get failure(): Error | undefined {
+    return this.#failure
   }
 
   get pendingCount(): number {

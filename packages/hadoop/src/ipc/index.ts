@@ -12,3 +12,4 @@ export {
   type Handler,
 } from './ipc-server.ts'
 export type { LoggedIn, LogIn, LogInOptions, ServerLogIn } from './log-in.ts'
+export { isTooBusy } from './too-busy.ts'

@@ -15,6 +15,7 @@ import {
   type IpcConnection,
 } from './client-connection.ts'
 import { IpcError, ipcError, type IpcErrorCode } from './ipc-error.ts'
+import { repeatWhileTooBusy, type Patience } from './too-busy.ts'
 
 export interface IpcClientOptions {
   /** The user name that is sent with simple authentication. */
@@ -41,7 +42,7 @@ export interface IpcClientOptions {
   readonly requestBytesMax?: number
 }
 
-export interface CallOptions extends ConnectionCallOptions {
+export interface CallOptions extends ConnectionCallOptions, Patience {
   /** How many times to retry after a connection attempt has timed out. Default: 0. */
   readonly connectRetriesOnTimeouts?: number
   readonly connectTimeoutMs?: number
@@ -105,9 +106,21 @@ export class IpcClient {
 
   /**
    * Makes a call over the pooled connection. Rejects with `RemoteException` if the server returns
-   * an error, and with `IpcError` for any other failure. A call is never sent twice.
+   * an error, and with `IpcError` for any other failure. A call is sent again only if the server
+   * says that it is too busy.
    */
-  async call<Request, Response>(
+  call<Request, Response>(
+    address: Address,
+    method: Method<Request, Response>,
+    request: Request,
+    options: CallOptions,
+  ): Promise<Response> {
+    return repeatWhileTooBusy(this.#runtime.clock, address, options, rpcTimeoutMs =>
+      this.#callOnce(address, method, request, { ...options, rpcTimeoutMs }),
+    )
+  }
+
+  async #callOnce<Request, Response>(
     address: Address,
     method: Method<Request, Response>,
     request: Request,
@@ -136,7 +149,18 @@ export class IpcClient {
    * all. This method instead waits for an equal call that is still unanswered. That call is given
    * up only when the connection ends, or when an ordinary call on it times out.
    */
-  async poll<Request, Response>(
+  poll<Request, Response>(
+    address: Address,
+    method: Method<Request, Response>,
+    request: Request,
+    options: Pick<CallOptions, 'rpcTimeoutMs' | 'connectTimeoutMs'>,
+  ): Promise<Response> {
+    return repeatWhileTooBusy(this.#runtime.clock, address, options, rpcTimeoutMs =>
+      this.#pollOnce(address, method, request, { ...options, rpcTimeoutMs }),
+    )
+  }
+
+  async #pollOnce<Request, Response>(
     address: Address,
     method: Method<Request, Response>,
     request: Request,

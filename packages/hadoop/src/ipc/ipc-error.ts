@@ -95,6 +95,11 @@ export class ServiceException extends Error {
 }
 
 /** Creates an `IpcError` whose message ends with the server's address in parentheses. */
-export function ipcError(code: IpcErrorCode, address: Address, what: string): IpcError {
-  return new IpcError(code, address, `${what} (${formatAddress(address)})`)
+export function ipcError(
+  code: IpcErrorCode,
+  address: Address,
+  what: string,
+  options?: ErrorOptions,
+): IpcError {
+  return new IpcError(code, address, `${what} (${formatAddress(address)})`, options)
 }

@@ -4,6 +4,7 @@
  * While a NameNode holds its lock, heartbeats occupy all its handlers, and every call waits. But a
  * call also waits if the process is stopped, or if the host is lost after it has accepted the
  * connection. So a NameNode is *busy* only if its web port or its lifeline port answers meanwhile.
+ * A call that is rejected as too busy waits in the same way (`ipc/too-busy.ts`).
  */
 import { formatAddress, within } from '@baton/runtime'
 import type { Address, Clock } from '@baton/runtime'

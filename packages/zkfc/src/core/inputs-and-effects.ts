@@ -120,7 +120,8 @@ export type HealthInput =
   | {
       readonly kind: 'healthCallFailed'
       readonly id: number
-      readonly how: 'unhealthy' | 'error'
+      /** `busy` is a rejection for overload. An end of the connection is not reported with it. */
+      readonly how: 'unhealthy' | 'busy' | 'error'
       readonly text: string
     }
 

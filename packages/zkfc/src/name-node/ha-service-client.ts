@@ -2,6 +2,7 @@ import {
   HAServiceProtocol,
   IpcError,
   isLoopbackOrAny,
+  isTooBusy,
   NamenodeProtocol,
   RemoteException,
   unlessOfPeer,
@@ -28,6 +29,8 @@ export class HaServiceClient {
   #connecting: AbortController | undefined
   #active: IpcConnection | undefined
   #opening: AbortController | undefined
+  /** Ends the repetitions of a rejected step-down, which must not overtake the next transition. */
+  #steppingDown: AbortController | undefined
 
   constructor(
     ipc: IpcClient,
@@ -65,6 +68,8 @@ export class HaServiceClient {
     connection.onClose = ({ kind }) => {
       if (this.#health !== connection) return
       this.#health = undefined
+      // The rejected call reports this end, which must not restart the health timeout.
+      if (isTooBusy(connection.failure)) return
       this.#step({ kind: 'healthConnectionEnded', id, how: kind === 'local' ? 'other' : kind })
     }
   }
@@ -101,7 +106,7 @@ export class HaServiceClient {
   /**
    * Checks that the namespace lock is free. `versionRequest` takes that lock and writes nothing to
    * the audit log. It goes to the same port as transitions, not to the lifeline port. An error
-   * counts as an answer.
+   * counts as an answer, unless it is a rejection for overload.
    */
   askNamespace(id: number): void {
     void this.#ipc
@@ -115,7 +120,7 @@ export class HaServiceClient {
     // that once for all pending calls.
     if (error instanceof IpcError && ENDED.has(error.code)) return
     const unhealthy = error instanceof RemoteException && error.className === HEALTH_CHECK_FAILED
-    const how = unhealthy ? 'unhealthy' : 'error'
+    const how = unhealthy ? 'unhealthy' : isTooBusy(error) ? 'busy' : 'error'
     this.#step({ kind: 'healthCallFailed', id, how, text: describeError(error) })
   }
 
@@ -137,16 +142,28 @@ export class HaServiceClient {
     const options = { rpcTimeoutMs: limitMs, ...connectLimit, callerContext }
     const done =
       call === 'transitionToStandby'
-        ? this.#ipc
-            .call(this.#address, HAServiceProtocol.transitionToStandby, BY_CONTROLLER, options)
-            .then(() => ({ ok: true }) as const)
+        ? this.#stepDown(options)
         : this.#ipc
             .call(this.#address, HAServiceProtocol.getServiceStatus, {}, options)
             .then(({ state }) => ({ ok: true, state }) as const)
     this.#finish(id, done)
   }
 
+  async #stepDown(limits: CallOptions): Promise<CallOutcome> {
+    this.#steppingDown?.abort()
+    this.#steppingDown = new AbortController()
+    const options = { ...limits, signal: this.#steppingDown.signal }
+    await this.#ipc.call(
+      this.#address,
+      HAServiceProtocol.transitionToStandby,
+      BY_CONTROLLER,
+      options,
+    )
+    return { ok: true }
+  }
+
   openForActive(id: number, limitMs: number): void {
+    this.#steppingDown?.abort()
     this.closeForActive()
     const opening = new AbortController()
     this.#opening = opening

@@ -149,7 +149,7 @@ async function answersRequests({ ipc, local }: Sources, limitMs: number): Promis
   } catch (error) {
     if (error instanceof IpcError) return false
     if (!(error instanceof RemoteException)) throw error
-    // An overloaded NameNode may reject a call before it has tried to take the lock.
+    // A NameNode that is starting rejects a call before it has tried to take the lock.
     return !error.className.endsWith('RetriableException')
   }
 }

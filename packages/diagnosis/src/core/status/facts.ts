@@ -47,6 +47,11 @@ export interface Silent {
  */
 export const ANSWER_WITHIN_MS = 2_000
 
+export const TOO_BUSY: Silent = {
+  kind: 'silent',
+  cause: 'late',
+  why: 'it runs, but rejects calls as too busy',
+}
 export const NO_ANSWER: Silent = {
   kind: 'silent',
   cause: 'late',

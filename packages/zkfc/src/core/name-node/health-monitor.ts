@@ -29,6 +29,9 @@ import type { StepContext } from '../step-context.ts'
  * - it is silent for the health timeout, which `ProgressWatch` extends for a NameNode that works;
  * - its process is proven to hang. The controller then kills the process.
  *
+ * "Server too busy" is neither an answer nor an error. The monitor asks again on a new connection,
+ * and the silence goes on as if the first call were still in the NameNode's queue.
+ *
  * A failed login leaves the verdict unchanged: the NameNode is running, and a missing ticket is no
  * reason to fence it. Silence does not count while this controller has frozen the NameNode, or
  * while a transition that it requested is within its time limit. A refused connection always
@@ -74,6 +77,13 @@ interface HealthMonitorState {
    * True if this controller has frozen the NameNode with SIGSTOP, so that no answer is expected.
    */
   isFrozen: boolean
+  /** True if the NameNode has rejected a call as too busy since its last answer. */
+  isRejecting: boolean
+  /**
+   * The process that was recorded before the last rejection. It stays watched, because during an
+   * overload no connection may last long enough to record it again.
+   */
+  overloaded: ProcessIdentity | null
 }
 
 /**
@@ -117,6 +127,10 @@ const QUICK_PAUSE_MS = 10
 /** A health call is overdue if it has taken longer than this. */
 const ANSWER_MS_MAX = 200
 
+const REJECTED_PAUSE_MS = 250
+const REJECTIONS_REPORTED_EVERY_MS = 600_000
+const REJECTS_CALLS = 'the NameNode rejects calls as too busy'
+
 const ANSWERS: Readonly<Record<HealthMonitorState['phase'], readonly HealthInput['kind'][]>> = {
   off: [],
   connecting: ['healthConnected', 'healthConnectFailed'],
@@ -140,12 +154,15 @@ export class HealthMonitor implements TransitionListener {
     graceMs: 0,
     reportedFailure: '',
     isFrozen: false,
+    isRejecting: false,
+    overloaded: null,
   }
   readonly watch: ProgressWatch
   readonly #settings: FailoverSettings
   readonly #context: StepContext
   readonly #process: WatchedProcess
   #begunMs = Infinity
+  #rejectionReportedMs = -Infinity
 
   constructor(settings: FailoverSettings, context: StepContext, process: WatchedProcess) {
     this.#settings = settings
@@ -160,7 +177,8 @@ export class HealthMonitor implements TransitionListener {
 
   /** Returns the process that may be killed if it hangs, or null if there is none. */
   #target({ canFailOver }: HangFacts): ProcessIdentity | null {
-    return canFailOver && !this.state.isFrozen ? this.#process.identity : null
+    const { isFrozen, overloaded } = this.state
+    return canFailOver && !isFrozen ? (this.#process.identity ?? overloaded) : null
   }
 
   get health(): HealthState {
@@ -227,7 +245,7 @@ export class HealthMonitor implements TransitionListener {
         this.#pause()
         return this.#enter('healthy', { how: 'replied', text: 'both health calls were answered' })
       case 'healthCallFailed':
-        return this.#onCallFailed(input.how, input.text)
+        return input.how === 'busy' ? this.#onRejected() : this.#onCallFailed(input.how, input.text)
       default:
         return unreachable(input)
     }
@@ -275,7 +293,9 @@ export class HealthMonitor implements TransitionListener {
     s.phase = call
     if (call === 'status') s.askedMs = this.#context.now
     s.waiting = this.#context.nextId()
-    s.dueMs = this.#context.now + this.#settings.healthTimeoutMs
+    s.dueMs = s.isRejecting
+      ? this.#timeoutAtMs()
+      : this.#context.now + this.#settings.healthTimeoutMs
     this.watch.onAsked('health')
     this.#context.emit({ kind: call === 'status' ? 'getStatus' : 'checkHealth', id: s.waiting })
   }
@@ -291,6 +311,7 @@ export class HealthMonitor implements TransitionListener {
     this.state.graceMs = 0
     this.state.retryAtOnceUntilMs = -Infinity
     this.state.reportedFailure = ''
+    this.state.isRejecting = false
     this.watch.onAnswered('health')
   }
 
@@ -359,7 +380,10 @@ export class HealthMonitor implements TransitionListener {
 
   #onEnded(how: 'end' | 'reset' | 'other'): HealthNews | undefined {
     const s = this.state
+    // The server closes the connection with a rejection, and a reset can overtake that.
+    if (s.isRejecting) return this.#onRejected()
     s.connection = 0
+    s.overloaded = null
     if (s.fresh) {
       this.#reportOnce(how, undefined)
       if (how !== 'other' && this.#mayAskAtOnce()) {
@@ -390,6 +414,23 @@ export class HealthMonitor implements TransitionListener {
     return this.#enter('unhealthy', { how: 'unhealthy', text })
   }
 
+  /** Most rejections end the connection, so all are treated as if they did. */
+  #onRejected(): undefined {
+    const s = this.state
+    const { now } = this.#context
+    if (now >= this.#rejectionReportedMs + REJECTIONS_REPORTED_EVERY_MS) {
+      this.#rejectionReportedMs = now
+      const text = `${REJECTS_CALLS}. The controller waits as for any busy NameNode`
+      this.#context.event({ kind: 'decision', text })
+    }
+    s.isRejecting = true
+    s.overloaded = this.#process.identity ?? s.overloaded
+    s.connection = 0
+    this.#process.onConnectionEnded()
+    this.#context.emit({ kind: 'closeHealth' })
+    return this.#connectAfter(REJECTED_PAUSE_MS)
+  }
+
   #onSilence(): HealthNews | undefined {
     const s = this.state
     if (s.phase === 'connecting' && s.waiting === 0 && this.#context.now < this.#timeoutAtMs()) {
@@ -400,7 +441,7 @@ export class HealthMonitor implements TransitionListener {
       return undefined
     }
     const silentMs = Math.round(this.#context.now - s.silentSinceMs)
-    const what = s.phase === 'connecting' ? 'connect' : s.phase
+    const what = s.isRejecting ? REJECTS_CALLS : s.phase === 'connecting' ? 'connect' : s.phase
     return this.#giveUp({ how: 'silence', text: `no answer for ${silentMs} ms (${what})` })
   }
 
@@ -423,11 +464,12 @@ export class HealthMonitor implements TransitionListener {
   onTransitionEnded(isAlive: boolean): void {
     const s = this.state
     this.watch.endTransition()
-    if (!isAlive || (s.phase !== 'status' && s.phase !== 'health')) return
+    const isAsking = s.phase === 'status' || s.phase === 'health'
+    if (!isAlive || !(isAsking || s.isRejecting)) return
     // The NameNode has finished the state transition. A health call may have been blocked behind
     // that transition, so it gets a full timeout from now.
     this.#heard()
-    s.dueMs = Math.max(s.dueMs, this.#context.now + this.#settings.healthTimeoutMs)
+    if (isAsking) s.dueMs = Math.max(s.dueMs, this.#context.now + this.#settings.healthTimeoutMs)
   }
 
   /**
@@ -463,6 +505,8 @@ export class HealthMonitor implements TransitionListener {
         ? this.#settings.connectRetryIntervalMs
         : this.#settings.sleepAfterDisconnectMs
     s.phase = 'down'
+    s.isRejecting = false
+    s.overloaded = null
     s.retryAtOnceUntilMs = -Infinity
     s.waiting = 0
     s.connection = 0
