@@ -97,13 +97,13 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Failovers of {{ $labels.nameservice }} have been paused for more than two hours'
-          description: 'When the work is done, run baton resume. If a stopped controller has set the pause, start that controller instead.'
+          description: 'When the work is done, run baton resume -ns {{ $labels.nameservice }}. If a stopped controller has set the pause, start that controller instead.'
       - alert: BatonFailover
         expr: increase(baton_zkfc_failovers_total{result="success",cause="automatic"}[10m]) > 0
         labels: { severity: warning }
         annotations:
           summary: 'NameNode {{ $labels.namenode }} of {{ $labels.nameservice }} has taken over automatically'
-          description: 'baton explain says why. Then check the NameNode that was active before.'
+          description: 'baton explain -ns {{ $labels.nameservice }} says why. Then check the NameNode that was active before.'
       - alert: BatonNameNodeFrozen
         expr: baton_zkfc_namenode_frozen == 1
         labels: { severity: critical }
@@ -197,7 +197,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The JournalNode at {{ $labels.instance }} has no data of journal {{ $labels.journalid }}'
-          description: 'It does not count for a majority, so stop no other JournalNode. Do not format it: baton journal ls says what its restore waits for.'
+          description: 'It does not count for a majority, so stop no other JournalNode. Do not format it: baton journal ls --journal {{ $labels.journalid }} says what its restore waits for.'
       - alert: BatonJournalNodeBehind
         expr: journal_node_current_lag_txns > 0
         for: 10m

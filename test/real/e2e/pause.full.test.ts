@@ -1,5 +1,7 @@
+import { execa } from 'execa'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { until } from '../../support/child.ts'
+import { BATON } from '../../support/paths.ts'
 import { IDS, Rig } from './rig.ts'
 
 /*
@@ -82,4 +84,13 @@ test('baton pause warns if no NameNode is active', async () => {
   expect([exitCode, stdout]).toEqual([0, expect.stringMatching(/^BUT NO NAMENODE IS ACTIVE NOW/m)])
   const status = await rig.baton(['status'])
   expect(status.stdout).toMatch(/end the pause, so that a NameNode becomes active: baton resume/)
+})
+
+test('the advised command ends the pause of the cluster that --conf has named', async () => {
+  const [node, program] = BATON
+  const baton = args =>
+    execa(node, [program, ...args], { env: { HADOOP_CONF_DIR: '/no/such/cluster' }, reject: false })
+  const { stdout } = await baton(['--conf', rig.conf, 'status'])
+  const [, advice] = /so that a NameNode becomes active: baton (.*?resume)/.exec(stdout)
+  expect((await baton(advice.split(' '))).stdout).toMatch(/^mycluster is not paused any more/)
 })

@@ -51,7 +51,7 @@ const COMMANDS: readonly (readonly [RegExp, Run])[] = [
   ],
   [/restore the network/, host => host.cluster.setNetworkDown(false)],
   [/systemd is restarting [\w-]+/, host => host.restartUnit()],
-  [/sudo -u USER baton status|this host are overloaded/, host => (host.operatorEnvironment = {})],
+  [/sudo -u USER baton|this host are overloaded/, host => (host.operatorEnvironment = {})],
   [/hdfs dfsadmin -safemode leave/, host => host.cluster.leaveSafeMode()],
   [/baton (resume|retry|switchover|zkfc -formatZK)/, (host, [args = '']) => host.baton(args, 'Y')],
   [

@@ -26,6 +26,7 @@ const EVERY_HOST = {
   },
   hdfs: {
     'dfs.ha.fencing.ssh.private-key-files': undefined,
+    'fs.defaultFS': 'hdfs://mycluster',
     'baton.fencing.ssh.rehearsal': undefined,
     'baton.zkfc.fencing-rehearsal.interval.ms': '1000',
   },

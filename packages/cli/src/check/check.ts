@@ -1,6 +1,6 @@
 /** `baton check`: compares the configuration of all hosts with each other and with the daemons. */
 import { dirname } from 'node:path'
-import { ConfigurationError, GssError } from '@baton/hadoop'
+import { commandCompleter, completeFields, ConfigurationError, GssError } from '@baton/hadoop'
 import { maxOf } from '@baton/runtime'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { missingConfigurationHint } from '../shared/cluster/load-configuration.ts'
@@ -69,11 +69,13 @@ export async function runCheck({
   const found = client ? unreadableFiles(files) : await checkFiles(io, files)
   const refusals = withoutReported([...files.refusals, ...tried.refusals], found)
   const asked = offline || client ? [] : await checkRunningDaemons(io, files)
+  const here = files.sites.find(({ isHere }) => isHere) ?? files.sites[0]
+  const complete = here === undefined ? String : commandCompleter(here.conf, ns)
   const findings = merged([
     ...(await clientFindings(files)),
     ...applyRules(START_RULES, refusals),
     ...joinFindings(found, asked),
-  ])
+  ]).map(one => completeFields(complete, one, ['remedy']))
   const clients = await clientWaits(files)
   const page = detectPage(io)
   if (json) printJson(io, { ...toJson(files, findings), daemons: tried.daemons, clients })

@@ -72,7 +72,7 @@ interface Flags {
 
 async function serve(io: CliIo, generic: GenericOptions, options: Options): Promise<number> {
   const { nameservice } = options
-  const conf = await loadNearest(io, generic)
+  const conf = (await loadNearest(io, generic)).forOtherShells()
   requireOffered(conf, ['rpc'])
   const runtime = await io.runtime()
   const access = await openAccess(options, {

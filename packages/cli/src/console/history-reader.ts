@@ -2,7 +2,7 @@ import type { SharedEventReader } from '@baton/notifications'
 import { atMostEvery, type NameserviceWatch } from '@baton/diagnosis/status'
 import { EventTail, buildConsoleHistory, type ConsoleHistory } from '@baton/console/web'
 import { REDIS_URL } from '@baton/notifications/settings'
-import type { Configuration } from '@baton/hadoop'
+import { commandCompleter, completeFields, type Configuration } from '@baton/hadoop'
 import type { Runtime } from '@baton/runtime'
 import { mergeEvents, type ControllerEvent } from '@baton/zkfc'
 import { collectEvents, type Collected } from '../history/collect-events.ts'
@@ -76,7 +76,12 @@ export class HistoryReader {
     const fingerprint = JSON.stringify([lists.map(list => [list.length, list.at(-1)]), problems])
     if (fingerprint === this.#fingerprint) return undefined
     this.#fingerprint = fingerprint
-    return buildConsoleHistory(mergeEvents(lists), kept.nodes, problems)
+    const history = buildConsoleHistory(mergeEvents(lists), kept.nodes, problems)
+    const failovers = history.failovers.map(one => {
+      const complete = commandCompleter(this.#options.conf, one.nameservice)
+      return { ...one, steps: one.steps.map(step => completeFields(complete, step, ['what'])) }
+    })
+    return { ...history, failovers }
   }
 
   close(): void {

@@ -1,8 +1,8 @@
 /** The demo's fencing script and its check. Like `sshfence`, they need a host that answers. */
+import { shellWord } from '@baton/runtime'
 import { accessSync, constants, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { FENCING_METHODS_KEY } from '@baton/zkfc'
-import { shellWord } from './shell-word.ts'
 
 const FIND_PROCESS = `id=$target_namenodeid
 [ ! -e "\${0%/*}/$id.unreachable" ] || { echo "the host of $id does not answer" >&2; exit 2; }

@@ -1,8 +1,8 @@
 /** Tells the user how to work with a demo cluster that stays up. */
+import { shellWord } from '@baton/runtime'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { DemoCluster } from './demo-cluster.ts'
-import { shellWord } from './shell-word.ts'
 
 /**
  * Writes the file that prepares a shell for the playground, and returns the commands to try. The

@@ -72,7 +72,11 @@ export async function drillCluster(
   } catch (error) {
     if (!(error instanceof Refusal) && !(error instanceof RunFailure)) throw error
     const isBefore = error instanceof Refusal
-    io.stderr(`${isBefore ? 'Nothing was done: ' : ''}${error.message}. See baton status\n`)
+    io.stderr(
+      tools.completeCommands(
+        `${isBefore ? 'Nothing was done: ' : ''}${error.message}. See baton status\n`,
+      ),
+    )
     return EXIT.problem
   }
 }
@@ -190,7 +194,11 @@ async function measure(
       return gauge.measure([() => prepareFault(scene, gauge, watch)], startedAt)
     })
     if (result !== undefined) return result
-    io.stderr(`Interrupted: all frozen processes have been resumed. See baton status\n`)
+    io.stderr(
+      tools.completeCommands(
+        `Interrupted: all frozen processes have been resumed. See baton status\n`,
+      ),
+    )
     return undefined
   } finally {
     await writer.stop()
@@ -232,7 +240,11 @@ async function prepareFault(
     settleMs: SETTLE_MS,
     afterwards: () => {
       if (watch.stateOf(from) !== 'down') return
-      say(`\n${from} is down. Start it again, unless that happens by itself: baton status says how`)
+      say(
+        tools.completeCommands(
+          `\n${from} is down. Start it again, unless that happens by itself: baton status says how`,
+        ),
+      )
     },
   }
 }

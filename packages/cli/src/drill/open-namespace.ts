@@ -28,7 +28,7 @@ export interface OpenedNamespace {
  * `Refusal` if the active NameNode supports neither.
  */
 export async function openNamespace(
-  { io, runtime, conf, nameservice }: Tools,
+  { io, runtime, conf, nameservice, completeCommands }: Tools,
   active: string,
 ): Promise<OpenedNamespace> {
   const ids = getNameNodeIds(conf, nameservice)
@@ -44,7 +44,11 @@ export async function openNamespace(
     const parent = `/tmp/baton-drill-${runtime.clock.wallTime()}`
     const clean = async (id: string): Promise<void> => {
       if (await hdfs.remove(id, parent)) return
-      io.stderr(`${parent} could not be removed. Remove it with: hdfs dfs -rm -r ${parent}\n`)
+      io.stderr(
+        completeCommands(
+          `${parent} could not be removed. Remove it with: hdfs dfs -rm -r ${parent}\n`,
+        ),
+      )
     }
     return { namespace: hdfs, directory: `${parent}/`, webOf, clean }
   }

@@ -1,4 +1,5 @@
 /** Collects the results of `baton fence test`. It prints text as they come, or JSON at the end. */
+import { commandCompleter } from '@baton/hadoop'
 import { durationText } from '@baton/runtime'
 import type { MethodTrial } from '@baton/zkfc'
 import { linesText, printJson } from '../shared/io/print.ts'
@@ -71,8 +72,9 @@ export class TestReport {
   }
 
   /** Prints the conclusion, and returns the exit code. */
-  conclude(exitCode: number, text: string): number {
-    const { io, nameservice } = this.#site
+  conclude(exitCode: number, conclusion: string): number {
+    const { io, conf, nameservice } = this.#site
+    const text = commandCompleter(conf, nameservice)(conclusion)
     if (this.#isJson)
       printJson(io, { nameservice, methods: this.#methods, isOk: exitCode === 0, text })
     this.#print([text])

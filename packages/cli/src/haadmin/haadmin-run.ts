@@ -1,5 +1,5 @@
 /** The context of a haadmin invocation, and the steps that several commands share. */
-import { getNameNodeIds, isAutomaticFailoverEnabled } from '@baton/hadoop'
+import { commandCompleter, getNameNodeIds, isAutomaticFailoverEnabled } from '@baton/hadoop'
 import type { Configuration, HaTarget, RequestSource } from '@baton/hadoop'
 import type { Runtime } from '@baton/runtime'
 import type { CliIo } from '../shared/io/cli-io.ts'
@@ -89,7 +89,10 @@ function suggestFailover(
   const ids = getNameNodeIds(conf, target.nameserviceId)
   if (command !== '-transitionToActive' || ids.length < 2 || !ids.includes(to)) return ''
   const ns = nameserviceId === undefined ? '' : `-ns ${nameserviceId} `
-  return `To fail over, run: baton switchover ${ns}${to}\n`
+  return commandCompleter(
+    conf,
+    target.nameserviceId,
+  )(`To fail over, run: baton switchover ${ns}${to}\n`)
 }
 
 /**

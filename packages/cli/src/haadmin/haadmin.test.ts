@@ -86,7 +86,7 @@ describe('manual transitions', () => {
   test('with automatic failover, a manual transition is refused and -failover is suggested', async () => {
     const found = await automatic('-transitionToActive nn2')
     expect(found.rc).toBe(255)
-    expect(found.stderr).toMatch(/flag\.\nTo fail over, run: baton switchover nn2\n$/)
+    expect(found.stderr).toMatch(/flag\.\nTo fail over, run: baton switchover -ns mycluster nn2\n$/)
   })
 
   test('with --forcemanual, haadmin asks the user to confirm and then sends the transition request marked as forced', async () => {

@@ -1,4 +1,5 @@
 /** `baton history` and `baton explain`: show which NameNode became active when, and why. */
+import { commandCompleter } from '@baton/hadoop'
 import type { Configuration } from '@baton/hadoop'
 import { actionIn, roleChanges, type AutomaticAction } from '@baton/zkfc'
 import type { CliIo } from '../shared/io/cli-io.ts'
@@ -152,12 +153,18 @@ async function withOutage(
   return status?.lastActive ? { ...one, outage: status.lastActive.outage } : one
 }
 
-async function explain(given: Query, collected: EventsAndAnswers, io: CliIo): Promise<number> {
+async function explain(
+  given: Query,
+  collected: EventsAndAnswers,
+  io: CliIo,
+  conf: Configuration,
+): Promise<number> {
   const { number } = given
   const changes = numbered(collected)
   const found = changes[number - 1]
   if (found === undefined) {
-    io.stderr(`there is no change ${number}: \`baton history\` lists only ${changes.length}\n`)
+    const command = commandCompleter(conf, given.ns)('baton history')
+    io.stderr(`there is no change ${number}: \`${command}\` lists only ${changes.length}\n`)
     return EXIT.problem
   }
   const { change } = found
@@ -168,10 +175,11 @@ async function explain(given: Query, collected: EventsAndAnswers, io: CliIo): Pr
   )
   const asked = collected.asked.filter(one => one.nameserviceId === change.nameserviceId)
   const unanswered = asked.flatMap(({ namenodeId, gap }) => (gap === undefined ? [] : namenodeId))
-  const advice = adviseAfter(change, collected.events, unanswered)
+  const complete = commandCompleter(conf, change.nameserviceId)
+  const advice = adviseAfter(change, collected.events, unanswered).map(complete)
   const alone = `these are only the events of the controller of ${change.events[0]?.namenodeId}. For those of the others, run \`baton explain\` on their hosts`
   const gaps = unanswered.length === 0 && controllerIds.size === 1 ? [alone] : describeGaps(asked)
   if (given.json) printJson(io, { number, ...change, advice })
-  else io.stdout(renderChange(change, { advice, gaps }))
+  else io.stdout(complete(renderChange(change, { advice, gaps })))
   return EXIT.ok
 }

@@ -2,6 +2,7 @@
  * `baton explain --why-not`: shows the findings of `baton status`, and what each controller is
  * waiting for.
  */
+import { commandCompleter, completeFields } from '@baton/hadoop'
 import type { Configuration } from '@baton/hadoop'
 import { whyNot } from '@baton/zkfc'
 import type { CliIo } from '../shared/io/cli-io.ts'
@@ -32,7 +33,9 @@ export async function explainWhyNot(
       controller?.isAlive === false ? `${nameservice} ${id}` : [],
     ),
   )
-  const findings = whyNot(events, nodes, stopped, new Set(silent))
+  const findings = whyNot(events, nodes, stopped, new Set(silent)).map(one =>
+    completeFields(commandCompleter(conf, one.nameserviceId), one, ['reason', 'advice']),
+  )
   if (findings.length === 0 && nameservices.length === 0) return false
   if (json) {
     printJson(io, { findings, nameservices })

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { addressOf, isKerberosOn, secretKeys, zkfcAddress } from '@baton/hadoop'
-import { formatAddress } from '@baton/runtime'
+import { shellWord, formatAddress } from '@baton/runtime'
 import { DEPLOY_DIRECTORY } from '../shared/about.ts'
 import { linesText } from '../shared/io/print.ts'
 import { jaasFile, JAVA_ENV, KERBEROS_ZOO_CFG, nameNodeLogin } from './kerberos.ts'
@@ -20,7 +20,7 @@ import {
   type Files,
 } from './site.ts'
 import { createSshKey } from './ssh-key.ts'
-import { nextSteps, OTHERS, shellWord } from './steps.ts'
+import { nextSteps, OTHERS } from './steps.ts'
 
 const ROLES = ['nn1', 'nn2', 'third']
 

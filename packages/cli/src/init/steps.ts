@@ -1,4 +1,5 @@
 /** The commands that the operator types, in their order. deploy/init/step does the work. */
+import { shellWord } from '@baton/runtime'
 import { isKerberosOn } from '@baton/hadoop'
 import { nameNodeLogin } from './kerberos.ts'
 import type { Plan } from './plan.ts'
@@ -24,10 +25,6 @@ export interface Operator {
   readonly directory: string
   /** False if the operator has logged in as another user, and needs sudo. */
   readonly isRoot: boolean
-}
-
-export function shellWord(text: string): string {
-  return /^[\w./:=@+-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`
 }
 
 export function listSteps(plan: Plan, { directory, isRoot }: Operator): Steps {

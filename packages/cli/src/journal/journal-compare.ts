@@ -1,3 +1,4 @@
+import { commandCompleter, completeFields } from '@baton/hadoop'
 import { createHash } from 'node:crypto'
 import { askPeer, FetchError, SegmentScanner, segmentUrl } from '@baton/journal'
 import type { JournalPeers, PeerJournal, PeerTools } from '@baton/journal'
@@ -36,7 +37,9 @@ export async function compare(run: JournalRun): Promise<number> {
       compared.push(await compareRange(reading, range))
     }
     const differences = findDifferences(compared, peers.all.length)
-    return { segments: compared, problems: [...missing, ...differences] }
+    const complete = commandCompleter(run.conf, peers.nameServiceId)
+    const all = [...missing, ...differences].map(one => completeFields(complete, one, ['advice']))
+    return { segments: compared, problems: all }
   })
   if (options.json) printJson(io, { segments, problems })
   else {

@@ -1,3 +1,4 @@
+import { commandCompleter, completeFields } from '@baton/hadoop'
 import type { PeerJournal, SilentPeer } from '@baton/journal'
 import { formatAddress, maxOf, softwareText, UNKNOWN_SOFTWARE, type Software } from '@baton/runtime'
 import { printJson, table } from '../shared/io/print.ts'
@@ -28,7 +29,9 @@ export async function ls(run: JournalRun): Promise<number> {
     return reported.get(address) ?? seen?.software ?? UNKNOWN_SOFTWARE
   }
   const unusable = statuses.flatMap(findUnusableJournalNodes)
-  const problems = unusable.length > 0 ? unusable : await findUnready(run, answered)
+  const found = unusable.length > 0 ? unusable : await findUnready(run, answered)
+  const complete = commandCompleter(run.conf, peers.nameServiceId)
+  const problems = found.map(one => completeFields(complete, one, ['why', 'remedy']))
   if (options.json) {
     const journalNodes = answers.map(one => ({ ...asData(one), software: softwareOf(one) }))
     printJson(io, { journal: peers.journalId, journalNodes, problems })

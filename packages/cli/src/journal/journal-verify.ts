@@ -1,8 +1,10 @@
-import type { Configuration } from '@baton/hadoop'
+import { basename } from 'node:path'
+import { commandCompleter, type Configuration } from '@baton/hadoop'
 import { readEditsDirectories, verifyJournal } from '@baton/journal'
 import type { VerifiedJournal } from '@baton/journal'
 import { parentDirectory } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
+import { nameserviceOfJournal } from '../shared/cluster/journal-nameservice.ts'
 import { printJson } from '../shared/io/print.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { InputError } from '../shared/command-line/errors.ts'
@@ -10,13 +12,15 @@ import type { JournalRun } from './journal-run.ts'
 
 /** `baton journal verify`: checks the files of a JournalNode on this machine. */
 export async function verify(run: JournalRun): Promise<number> {
-  const { io, options, runtime } = run
+  const { io, conf, options, runtime } = run
   const directories = await journalDirectories(run)
   const verified: VerifiedJournal[] = []
   for (const directory of directories) {
-    const found = await verifyJournal(runtime.disk, directory, name => {
+    const result = await verifyJournal(runtime.disk, directory, name => {
       if (!options.json) io.progress(`reading ${directory}/current/${name}\n`)
     })
+    const complete = commandCompleter(conf, nameserviceOfJournal(conf, basename(directory)))
+    const found = { ...result, problems: result.problems.map(complete) }
     verified.push(found)
     if (!options.json) io.stdout(describe(found))
   }

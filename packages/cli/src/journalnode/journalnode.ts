@@ -9,6 +9,8 @@ import {
   missingConfigurationHint,
   loadConfiguration,
 } from '../shared/cluster/load-configuration.ts'
+import { advisingLogger } from '../shared/cluster/advising-logger.ts'
+import { nameserviceOfJournal } from '../shared/cluster/journal-nameservice.ts'
 import { LOG_LEVEL } from '@baton/diagnosis/settings'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { logStateOnQuit } from '../shared/processes/state-report.ts'
@@ -60,10 +62,11 @@ async function serve(io: CliIo, generic: GenericOptions): Promise<number> {
     io.stderr(`WARN: ${EDITS_DIR} is not set: ${where}. Files in /tmp may be deleted at a reboot\n`)
   }
   const config = readJournalNodeSettings(conf, text => io.stderr(`WARN: ${text}\n`))
-  const logger = await createLogger({
+  const log = await createLogger({
     level: conf.read(LOG_LEVEL),
     fields: { component: 'journalnode' },
   })
+  const logger = advisingLogger(log, conf, ({ journal }) => nameserviceOfJournal(conf, journal))
   const describeState = await logStateOnQuit(io, 'journalnode')
   const disk = new NodeDisk({ ...config.editsModes, freeThreadCount: 1 })
   const runtime = { ...(await io.runtime(logger)), disk }

@@ -1,5 +1,5 @@
 /** `baton pause`, `baton resume` and `baton retry`, which send requests to the controllers. */
-import { requireOffered } from '@baton/hadoop'
+import { commandCompleter, requireOffered } from '@baton/hadoop'
 import { sleep, type Address } from '@baton/runtime'
 import {
   causeOfPause,
@@ -112,7 +112,7 @@ async function pause(io: CliIo, controllers: Controllers, given: Asked): Promise
     ? [
         'Until then there is no failover, even if the active NameNode dies. `baton resume` ends the pause',
         ...(isNoneActive(answered) ? [NONE_ACTIVE] : []),
-      ]
+      ].map(commandCompleter(controllers.conf, controllers.nameservice))
     : []
   return show(io, given, { head, answered, foot, describeProblem: whyNotPaused })
 }
@@ -258,12 +258,11 @@ async function retry(io: CliIo, controllers: Controllers, given: Asked): Promise
     await sleep(clock, POLL_INTERVAL_MS)
     found = await controllers.ask(askStatus, begun)
   }
+  const complete = commandCompleter(controllers.conf, controllers.nameservice)
   const outcomes = answered.map(one => {
     const isIt = ({ namenodeId }: Controller): boolean => namenodeId === one.namenodeId
-    return {
-      ...describeOutcome(found.find(isIt) ?? one, before.find(isIt)?.answer),
-      hasBegun: begun.some(isIt),
-    }
+    const outcome = describeOutcome(found.find(isIt) ?? one, before.find(isIt)?.answer)
+    return { ...outcome, text: complete(outcome.text), hasBegun: begun.some(isIt) }
   })
   if (given.json) printJson(io, { controllers: outcomes })
   else

@@ -89,7 +89,7 @@ function renderActions({ actions, atMs: nowMs }: NameserviceStatus): readonly st
       ({ atMs, text }) =>
         `  ${timeOfDay(atMs)}, ${ageText(Math.max(0, nowMs - atMs))} ago: ${text}`,
     )
-  return ['', 'recent automatic actions (baton explain says more):', ...lines]
+  return ['', 'recent automatic actions (the command explain says more):', ...lines]
 }
 
 export function renderFinding(

@@ -87,7 +87,7 @@ async function requestMove(tools: Tools, { from, to }: Move): Promise<string | u
  * needed because the failover request can time out while a slow transition continues.
  */
 async function untilSettled(
-  { io, runtime: { clock }, watch }: Tools,
+  { io, runtime: { clock }, watch, completeCommands }: Tools,
   signal: AbortSignal | undefined,
 ): Promise<NameserviceStatus> {
   let busyAtMs = clock.now()
@@ -100,7 +100,7 @@ async function untilSettled(
     const isSettled = work === undefined && (hasActive || clock.now() - busyAtMs > GAP_MS_MAX)
     if (isSettled || signal?.aborted) return status
     if (work !== undefined && work !== printed) {
-      io.stderr(`Waiting: ${work}. baton status shows the progress\n`)
+      io.stderr(completeCommands(`Waiting: ${work}. baton status shows the progress\n`))
       printed = work
     }
     await sleep(clock, POLL_MS, signal)

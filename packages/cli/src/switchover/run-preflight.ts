@@ -1,3 +1,4 @@
+import { completeFields } from '@baton/hadoop'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { NameNodeStatus, NameserviceStatus } from '@baton/diagnosis/status'
 import { PENDING_COUNT_AGE_MS_MAX, type ControllerEvent } from '@baton/zkfc'
@@ -67,10 +68,23 @@ async function checkRepeatedly(
     // denied access, or the target is already active.
     const isFinal =
       pauses.length > 0 || refusal !== undefined || (to !== undefined && isActive(status, to))
-    if (isReady || isFinal || attempt === ATTEMPTS_MAX) return { status, plan, events }
+    if (isReady || isFinal || attempt === ATTEMPTS_MAX)
+      return { status, plan: withCompleteCommands(tools, plan), events }
     const busy = 'obstacle' in plan ? [] : [plan.from, plan.to].filter(({ isBusy }) => isBusy)
     if (busy.length > 0 && !isSaving) answeredIds ??= await awaitAnswers(tools, busy)
     await sleep(PAUSE_MS)
+  }
+}
+
+function withCompleteCommands(
+  { completeCommands }: Tools,
+  plan: Preflight | NoSwitchover,
+): Preflight | NoSwitchover {
+  if ('obstacle' in plan) return plan
+  return {
+    ...plan,
+    checks: plan.checks.map(one => completeFields(completeCommands, one, ['value'])),
+    findings: plan.findings.map(one => completeFields(completeCommands, one, ['remedy'])),
   }
 }
 

@@ -123,7 +123,9 @@ class Switchover {
     const isReady = 'to' in plan && status.verdict.outcome === 'ready' && !plan.to.safeModeRisk
     const lines = isReady
       ? [
-          `To fail over manually, run: baton haadmin -ns ${nameservice} -failover ${plan.from.id} ${plan.to.id}`,
+          this.#tools.completeCommands(
+            `To fail over manually, run: baton haadmin -ns ${nameservice} -failover ${plan.from.id} ${plan.to.id}`,
+          ),
         ]
       : render([status], detectPage(io))
     io.stderr(linesText(lines))
@@ -194,7 +196,11 @@ class Switchover {
     const { error, status } = await moveRole(this.#tools, move, interrupt.signal)
     cancel()
     if (interrupt.signal.aborted) {
-      io.stderr(`Interrupted: the controller of ${to.id} continues by itself. See baton status\n`)
+      io.stderr(
+        this.#tools.completeCommands(
+          `Interrupted: the controller of ${to.id} continues by itself. See baton status\n`,
+        ),
+      )
       return undefined
     }
     if (error !== undefined) return { isDone: false, error, status }
@@ -231,7 +237,7 @@ class Switchover {
       return `${to.id} is active, ${from.id} is ${old}${outage}\n${fenced}`
     }
     const lines = [
-      `the switchover failed: ${error}`,
+      `the switchover failed: ${this.#tools.completeCommands(error ?? '')}`,
       '',
       'This is the state now:',
       ...render([status], detectPage(this.#tools.io)),

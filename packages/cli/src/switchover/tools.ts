@@ -1,6 +1,13 @@
 /** The connections that a switchover or a drill uses to query and command the controllers. */
 import type { NameserviceStatus, NameserviceWatch } from '@baton/diagnosis/status'
-import { requireOffered, zkfcAddress, type Configuration, type IpcClient } from '@baton/hadoop'
+import {
+  commandCompleter,
+  type CompleteCommands,
+  requireOffered,
+  zkfcAddress,
+  type Configuration,
+  type IpcClient,
+} from '@baton/hadoop'
 import { assert, type Runtime } from '@baton/runtime'
 import { formatCallerContext, ControlClient, type ControllerEvent } from '@baton/zkfc'
 import type { CliIo } from '../shared/io/cli-io.ts'
@@ -18,6 +25,7 @@ export interface Tools {
   readonly runtime: Runtime
   readonly conf: Configuration
   readonly nameservice: string
+  readonly completeCommands: CompleteCommands
   readonly watch: NameserviceWatch
   readonly client: IpcClient
   /** Opens an additional Hadoop RPC client, which the caller must close. */
@@ -42,8 +50,18 @@ export async function withTools<T>(
     assert(watch !== undefined, 'a nameservice that was selected by name must have a watch')
     const openClient = await ipcClients(io, conf, formatCallerContext(reason))
     const client = openClient()
+    const completeCommands = commandCompleter(conf, nameservice)
     try {
-      return await task({ io, runtime, conf, nameservice, watch, client, openClient })
+      return await task({
+        io,
+        runtime,
+        conf,
+        nameservice,
+        completeCommands,
+        watch,
+        client,
+        openClient,
+      })
     } finally {
       client.close()
     }

@@ -2,6 +2,8 @@
 import type { Deliver, Notifier } from '@baton/notifications/notify'
 import type { NameserviceStatus } from '@baton/diagnosis/status'
 import {
+  commandCompleter,
+  completeFields,
   ConfigurationError,
   getIndirect,
   getNameNodeIds,
@@ -48,9 +50,11 @@ async function buildNotifier(
   const environment = Object.fromEntries(
     Object.entries(io.env).flatMap(([name, value]) => (value === undefined ? [] : [[name, value]])),
   )
-  const send: Deliver = isUrl(destination)
+  const deliver: Deliver = isUrl(destination)
     ? byHttp(runtime, parseUrl(conf, destination), environment)
     : byProgram(runtime.exec, destination, environment)
+  const complete = commandCompleter(conf.forOtherShells(), nameservice)
+  const send: Deliver = one => deliver(completeFields(complete, one, ['text']))
   const nodes = Object.fromEntries(
     getNameServiceIds(conf).map(id => [id, getNameNodeIds(conf, id)] as const),
   )

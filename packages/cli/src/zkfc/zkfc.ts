@@ -12,6 +12,7 @@ import {
   loadConfiguration,
   readConfiguration,
 } from '../shared/cluster/load-configuration.ts'
+import { advisingLogger } from '../shared/cluster/advising-logger.ts'
 import { LOG_LEVEL } from '@baton/diagnosis/settings'
 import { openEventSink } from './event-sink.ts'
 import { createNotifier } from './notify.ts'
@@ -44,7 +45,8 @@ async function runWith(io: CliIo, generic: GenericOptions): Promise<number> {
   }
   const conf = await loadUnlessHelp(io, generic)
   const { own, nameservice } = await promoteLocalKeys(conf, io)
-  const logger = await createLogger({ level: own.read(LOG_LEVEL), fields: { component: 'zkfc' } })
+  const log = await createLogger({ level: own.read(LOG_LEVEL), fields: { component: 'zkfc' } })
+  const logger = advisingLogger(log, conf, () => nameservice)
   // A controller must take over while its disk hangs, on which its log may occupy a thread too.
   const runtime = await io.runtime(logger, { freeThreadCount: 2 })
   const describeState = await logStateOnQuit(io, 'zkfc')

@@ -1,5 +1,7 @@
 import { parseConnectString, saslServerPrincipal, withTls } from '@baton/client'
 import {
+  commandCompleter,
+  completeFields,
   canonicalHostName,
   ConfigurationError,
   CONTROLLER_KEYS,
@@ -184,6 +186,15 @@ export class NameserviceWatch {
   }
 
   async poll(): Promise<NameserviceStatus> {
+    const status = await this.#query()
+    const complete = commandCompleter(this.#options.conf, status.nameservice)
+    const findings = status.findings.map(one =>
+      completeFields(complete, one, ['why', 'remedy', 'never']),
+    )
+    return { ...status, findings }
+  }
+
+  async #query(): Promise<NameserviceStatus> {
     const { runtime, nameservice, conf } = this.#options
     const { clock } = runtime
     const { lastAnswers } = this.#tools

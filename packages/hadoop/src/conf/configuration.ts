@@ -18,6 +18,17 @@ export interface LoadOptions extends Omit<LoadRequest, 'warn'> {
   readonly systemProperties?: Readonly<Record<string, string>>
   /** Receives a warning for each ignored value, such as an override of a final key. */
   readonly warn?: ConfigurationSurroundings['warn']
+  readonly origin?: ConfigurationOrigin
+}
+
+/** Says how another command finds the same files. The paths are absolute. */
+export interface ConfigurationOrigin {
+  /** The directory of the site files. Undefined if a command finds it without help. */
+  readonly directory?: string | undefined
+  /** True if HADOOP_CONF_DIR names `directory`. */
+  readonly isFromEnvironment?: boolean
+  /** The file that is read after the site files. */
+  readonly file?: string | undefined
 }
 
 /** Supplies the values for `${...}` variables, and receives warnings. */
@@ -25,6 +36,7 @@ export interface ConfigurationSurroundings {
   readonly env: Readonly<Record<string, string | undefined>>
   readonly systemProperties: Readonly<Record<string, string>>
   readonly warn: (text: string, problem: ConfigurationProblem) => void
+  readonly origin?: ConfigurationOrigin | undefined
 }
 
 const NO_SURROUNDINGS: ConfigurationSurroundings = { env: {}, systemProperties: {}, warn() {} }
@@ -66,8 +78,8 @@ export class Configuration {
       given.add(text)
     }
     const entries = await loadEntries({ ...options, warn })
-    const { env, systemProperties = {} } = options
-    return new Configuration(entries, { env, systemProperties, warn })
+    const { env, systemProperties = {}, origin } = options
+    return new Configuration(entries, { env, systemProperties, warn, origin })
   }
 
   /**
@@ -203,6 +215,16 @@ export class Configuration {
     const copy = new Map(this.#entries)
     for (const [key, value] of entries) copy.set(currentName(key), { value, source, file })
     return new Configuration(copy, this.#surroundings)
+  }
+
+  get origin(): ConfigurationOrigin {
+    return this.#surroundings.origin ?? {}
+  }
+
+  /** Returns a copy for advice in a log or on a page, whose reader lacks our HADOOP_CONF_DIR. */
+  forOtherShells(): Configuration {
+    const origin = { ...this.origin, isFromEnvironment: false }
+    return new Configuration(this.#entries, { ...this.#surroundings, origin })
   }
 
   /** Returns an environment variable of the process that loaded this configuration. */

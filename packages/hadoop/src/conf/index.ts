@@ -1,3 +1,4 @@
+export * from './advised-commands.ts'
 export type { ParsedFiles } from './load-configuration.ts'
 export * from './configuration-error.ts'
 export * from './configuration.ts'

@@ -411,13 +411,16 @@ export function timeOfDay(wallTime: number): string {
   return `${parts.map(part => String(part).padStart(2, '0')).join(':')} UTC`
 }
 
-/** Describes a pause and how to end it. */
+/**
+ * Describes a pause. The text advises no command that changes anything, because Hadoop's `haadmin`
+ * shows it too, and cannot add the nameservice.
+ */
 export function describePause(pause: Pause): string {
   const whom = pause.namenodeId ?? 'the nameservice'
   const end =
     pause.cause === 'safeMode'
       ? `it ends by itself when the controller of ${whom} runs again and ${whom} is still active`
-      : '`baton resume` ends it'
+      : '`baton status` says how to end it'
   return `${whom} is ${pausedUntil(pause)}. No role moves until then; ${end}`
 }
 

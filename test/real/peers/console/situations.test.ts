@@ -40,12 +40,14 @@ async function onShown({ text, advice }: Shown): Promise<void> {
     },
     { timeout: 60_000 },
   )
-  const onPage = advice.map(line => `→ ${line}`).join('\n')
+  // The reader of a page does not have the console's HADOOP_CONF_DIR, so the page names the directory.
+  const comparable = (lines: readonly string[]): string =>
+    withoutTimes(lines.join('\n')).replaceAll(/ --conf(ig)? \S+/g, '')
   await withPage(async page => {
     const remedies = page.locator('.findings .remedy')
     await expect
-      .poll(async () => withoutTimes((await remedies.allTextContents()).join('\n')))
-      .toBe(withoutTimes(onPage))
+      .poll(async () => comparable(await remedies.allTextContents()))
+      .toBe(comparable(advice.map(line => `→ ${line}`)))
   })
 }
 

@@ -1,6 +1,7 @@
 import { Configuration, type ConfigurationProblem, type ParsedFiles } from '@baton/hadoop'
 import type { Disk } from '@baton/runtime'
 import { tmpdir } from 'node:os'
+import { resolve } from 'node:path'
 import { userName, type CliIo } from '../io/cli-io.ts'
 import type { GenericOptions } from '../command-line/generic-options.ts'
 import { unknownKeyWarnings } from '@baton/diagnosis/settings'
@@ -45,6 +46,7 @@ export async function readConfiguration(
   parsed?: ParsedFiles,
 ): Promise<Configuration> {
   const { disk } = await io.runtime()
+  const paths = await findConfiguration(disk, io, options)
   return Configuration.load({
     disk,
     env: io.env,
@@ -56,8 +58,19 @@ export async function readConfiguration(
     },
     warn,
     parsed,
-    ...(await findConfiguration(disk, io, options)),
+    ...paths,
+    origin: originOf(io, paths),
   })
+}
+
+function originOf(io: CliIo, paths: ConfigurationPaths): Configuration['origin'] {
+  const [directory, file, inherited] = [
+    paths.directory,
+    paths.files?.[0],
+    io.env['HADOOP_CONF_DIR'],
+  ].map(path => (path ? resolve(path) : undefined))
+  const isDefault = directory === io.defaultConfDirectory && (inherited ?? directory) === directory
+  return isDefault ? { file } : { directory, file, isFromEnvironment: directory === inherited }
 }
 
 /**

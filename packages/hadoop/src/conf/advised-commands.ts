@@ -1,0 +1,74 @@
+/**
+ * Makes the commands in advice act on the cluster that the advice is about.
+ *
+ * Rules and daemons write a command in its short form, such as `baton resume`, because they do not
+ * know how the reader finds the cluster. The program that shows the advice adds the nameservice and
+ * the configuration. That also works for advice from a daemon of an earlier release.
+ */
+import { shellWord } from '@baton/runtime'
+import type { Configuration } from './configuration.ts'
+
+/** Returns `text` with the necessary options in each command. A second call changes nothing. */
+export type CompleteCommands = (text: string) => string
+
+/**
+ * The commands that act on a cluster, by the option that selects a nameservice. Commands that start
+ * a daemon or change its directories are not listed: they must use the files of the daemon's host.
+ */
+const COMMANDS = {
+  '-ns ':
+    'status|check|switchover|pause|resume|retry|history|explain|haadmin|client-config|fence test|journal (?:ls|verify|compare)',
+  '-D dfs.nameservice.id=': 'zkfc(?= (?:-D \\S+ )?-formatZK)',
+  '-fs hdfs://': 'dfsadmin|dfs(?= -)',
+}
+const PATTERNS = Object.entries(COMMANDS).map(([option, names]) => ({
+  option,
+  pattern: new RegExp(`(sudo -u \\S+ )?(?<![\\w/-])(baton|hdfs) (${names})(?![\\w-])`, 'g'),
+}))
+
+/** `nameservice` is undefined if the advice is about all nameservices. */
+export function commandCompleter(
+  conf: Configuration,
+  nameservice: string | undefined,
+): CompleteCommands {
+  const { directory, file, isFromEnvironment } = conf.origin
+  const complete = (text: string, { option, pattern }: (typeof PATTERNS)[number]): string =>
+    text.replace(pattern, (all, sudo: string | undefined, program, command, at: number) => {
+      // sudo removes HADOOP_CONF_DIR from the environment.
+      const isInherited = isFromEnvironment && sudo === undefined
+      const named = isInherited ? undefined : directory
+      const rest = text.slice(at + all.length)
+      const add = (flag: string, value: string | undefined): string =>
+        value === undefined || rest.startsWith(` ${flag}`) ? '' : ` ${flag}${shellWord(value)}`
+      const selection = isImplied(conf, nameservice, program) ? '' : add(option, nameservice)
+      if (program === 'baton')
+        return `${sudo ?? ''}baton${add('--conf ', file ?? named)} ${command}${selection}`
+      if (rest.startsWith(' -conf ')) return all
+      return `${sudo ?? ''}hdfs${add('--config ', named)} ${command}${add('-conf ', file)}${selection}`
+    })
+  return text => PATTERNS.reduce(complete, text)
+}
+
+/** Returns true if `program` finds this nameservice in the site files without an option. */
+function isImplied(conf: Configuration, nameservice: string | undefined, program: string): boolean {
+  const isOnly = (key: string, ...values: readonly string[]): boolean =>
+    conf.sourceOf(key) !== '-D' && values.includes(conf.getRaw(key)?.trim() ?? '')
+  const uri = `hdfs://${nameservice}`
+  return (
+    isOnly('dfs.nameservices', nameservice ?? '') &&
+    (program === 'baton' || isOnly('fs.defaultFS', uri, `${uri}/`))
+  )
+}
+
+/** Returns a copy of `record` with complete commands in those of `fields` that it has. */
+export function completeFields<Field extends string, T extends Partial<Record<Field, string>>>(
+  complete: CompleteCommands,
+  record: T,
+  fields: readonly Field[],
+): T {
+  const completed = fields.flatMap(field => {
+    const text = record[field]
+    return text === undefined ? [] : [[field, complete(text)]]
+  })
+  return { ...record, ...Object.fromEntries(completed) }
+}
