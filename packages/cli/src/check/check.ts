@@ -14,27 +14,30 @@ import {
   applyRules,
   differences,
   joinFindings,
+  KDC_RULES,
   merged,
   nameNodesOf,
+  RIGHTS_RULES,
   RUNNING_RULES,
   SERVER_RULES,
   SITE_RULES,
   START_RULES,
   STORAGE_RULES,
   toFound,
+  UNIT_RULES,
   withoutReported,
   type Files,
   type Finding,
   type Severity,
 } from '@baton/diagnosis/check'
 import { clientFindings, clientWaits, renderClientWaits } from './client-advice.ts'
-import { KDC_RULES, readKdcFiles } from './kdc-wait.ts'
+import { readKdcFiles } from './kdc-wait.ts'
 import { readFiles } from './read-files.ts'
 import { readStorage } from './read-storage.ts'
 import { render } from './render.ts'
-import { findSensitiveFiles, RIGHTS_RULES } from './rights.ts'
+import { findSensitiveFiles } from './rights.ts'
 import { tryClientAgent, tryDaemons } from './try-daemons.ts'
-import { nameNodeUnits, UNIT_RULES } from './units.ts'
+import { nameNodeUnits } from './units.ts'
 
 const EXIT: Readonly<Record<Severity, number>> = { notice: 0, warning: 1, error: 2 }
 

@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Configuration } from '@baton/hadoop'
 import { afterAll, expect, test } from 'vitest'
-import { applyRules } from '@baton/diagnosis/check'
-import { KDC_RULES, readKdcFiles } from './kdc-wait.ts'
+import { KDC_RULES, applyRules } from '@baton/diagnosis/check'
+import { readKdcFiles } from './kdc-wait.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'baton-krb5-'))
 afterAll(() => rmSync(root, { recursive: true }))

@@ -1,13 +1,13 @@
-/** Checks the permissions of the keys, passwords and controller state on this host. */
 import { access, constants, stat } from 'node:fs/promises'
 import { isKerberosOn, isSecretKey, type Configuration } from '@baton/hadoop'
 import { parentDirectory } from '@baton/runtime'
 import type { ServerConfig } from '@baton/server'
 import { FENCING_METHODS_KEY, stateDirectories } from '@baton/zkfc'
 import {
+  AUTH_KEY,
   nameNodesOf,
+  STATE_KEY,
   type Files,
-  type Rule,
   type SensitiveFile,
   type Site,
 } from '@baton/diagnosis/check'
@@ -15,9 +15,7 @@ import type { CliIo } from '../shared/io/cli-io.ts'
 import { mayRunNameNode } from './local-name-node.ts'
 
 const KEY_FILES = 'dfs.ha.fencing.ssh.private-key-files'
-const AUTH = 'ha.zookeeper.auth'
 const KEYTAB = 'dfs.namenode.keytab.file'
-const STATE = 'baton.zkfc.state-dir'
 const STORE_PASSWORD = 'hadoop.security.credstore.java-keystore-provider.password-file'
 /** The keys that name files which only the host of a NameNode needs. */
 const NAME_NODE_KEYS: ReadonlySet<string> = new Set([KEY_FILES, FENCING_METHODS_KEY, KEYTAB])
@@ -89,7 +87,7 @@ function siteSecrets({ conf }: Site): readonly Named[] {
     .filter(key => isSecretKey(key, conf) && holdsPassword(key, conf.getTrimmed(key) ?? ''))
     .map(key => {
       const value = conf.getTrimmed(key) ?? ''
-      const what = key.startsWith(AUTH) ? 'password of the znodes' : `password ${key}`
+      const what = key.startsWith(AUTH_KEY) ? 'password of the znodes' : `password ${key}`
       return named(key, value.startsWith('@') ? value.slice(1).trim() : conf.sourceOf(key), what)
     })
   const scripts = [...(own.get(FENCING_METHODS_KEY) ?? '').matchAll(SCRIPT)]
@@ -107,7 +105,7 @@ function siteSecrets({ conf }: Site): readonly Named[] {
       isKerberosOn(own) ? (own.getTrimmed(KEYTAB) ?? '') : '',
       "NameNode's Kerberos key",
     ),
-    ...stateDirectories(conf).map(path => named(STATE, path, "controller's session")),
+    ...stateDirectories(conf).map(path => named(STATE_KEY, path, "controller's session")),
   ]
 }
 
@@ -145,83 +143,4 @@ async function readFileMode(path: string): Promise<number | undefined> {
     if (code === 'ENOENT' || code === 'ENOTDIR') return undefined
     throw error
   }
-}
-
-export const RIGHTS_RULES: readonly Rule<readonly SensitiveFile[]>[] = [
-  {
-    name: 'key-missing',
-    severity: 'error',
-    find: guarded =>
-      guarded
-        .filter(({ key, mode }) => mode === undefined && key !== STATE)
-        .map(({ key, source, path, what }) => {
-          const why =
-            key === FENCING_METHODS_KEY
-              ? `the fencing script ${path} does not exist`
-              : `${path}, which should hold the ${what}, does not exist`
-          return { key, files: [source], why, remedy: 'create the file, or correct the path' }
-        }),
-  },
-  {
-    name: 'not-readable',
-    severity: 'notice',
-    find: guarded =>
-      guarded
-        .filter(({ mode, isReadable, key }) => {
-          return mode !== undefined && !isReadable && key !== FENCING_METHODS_KEY
-        })
-        .map(({ key, source, path, what }) => {
-          const why = `this user cannot read ${path}, which holds the ${what}`
-          const remedy =
-            "run the check as the controllers' user. If you did, make that user the owner of the file with chown"
-          return { key, files: isPath(source) ? [source] : [], why, remedy }
-        }),
-  },
-  {
-    name: 'open-to-others',
-    severity: 'warning',
-    find: guarded =>
-      guarded
-        .filter(
-          ({ mode = 0, ...one }) =>
-            one.key !== FENCING_METHODS_KEY && (mode & forbiddenBits(one)) !== 0,
-        )
-        .map(({ key, source, path, what, mode = 0 }) => {
-          const why = `other users of this host have access to the ${what} in ${path} (mode ${mode.toString(8)})`
-          const remedy =
-            path === source
-              ? adviseSeparateFile(key)
-              : `chmod ${key === STATE ? '700' : '600'} ${path}, as the controllers' user`
-          return { key, files: isPath(source) ? [source] : [], why, remedy }
-        }),
-  },
-]
-
-/**
- * Returns the permission bits that must not be set on a file that contains a secret. Normally only
- * the owner may have access. As an exception, the group may read a configuration file with a
- * password, because several daemons share that file. The exception does not apply if the secret is
- * a ZooKeeper credential.
- */
-function forbiddenBits({
-  key,
-  path,
-  source,
-}: Pick<SensitiveFile, 'key' | 'path' | 'source'>): number {
-  return path === source && !key.startsWith(AUTH) ? 0o007 : 0o077
-}
-
-/**
- * Returns a configuration line to suggest to the operator. With that line, the password of `key` is
- * read from a separate file instead of being written in the configuration file.
- */
-function adviseSeparateFile(key: string): string {
-  const move = 'move it into a separate file with mode 600, and refer to that file with'
-  if (key.startsWith(AUTH)) return `${move} ${key}=@/path/file`
-  if (/^ssl\..*Store\.password$/.test(key)) return `${move} ${key}Path=/path/file`
-  return `move it into a store (hadoop credential create ${key}) that hadoop.security.credential.provider.path names`
-}
-
-function isPath(source: string): boolean {
-  return source.startsWith('/')
 }

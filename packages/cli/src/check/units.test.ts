@@ -2,8 +2,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { applyRules } from '@baton/diagnosis/check'
-import { nameNodeUnits, UNIT_RULES } from './units.ts'
+import { UNIT_RULES, applyRules } from '@baton/diagnosis/check'
+import { nameNodeUnits } from './units.ts'
 
 let root = ''
 beforeAll(() => {
