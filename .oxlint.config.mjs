@@ -19,6 +19,7 @@ const LAYERS = {
   'reference-namenode': ['runtime', 'hadoop', 'journal'],
   notifications: ['runtime', 'hadoop', 'zkfc'],
   diagnosis: ['runtime', 'hadoop', 'server', 'client', 'journal', 'zkfc', 'notifications'],
+  setup: ['runtime', 'hadoop', 'server', 'diagnosis'],
   console: ['runtime', 'zkfc', 'diagnosis'],
   cli: [
     'runtime',
@@ -32,6 +33,7 @@ const LAYERS = {
     'reference-namenode',
     'notifications',
     'diagnosis',
+    'setup',
     'console',
   ],
 }
@@ -127,6 +129,7 @@ const NO_NODE = {
     '!node:zlib',
     '!node:crypto',
     '!node:buffer',
+    '!node:path',
     '!node:async_hooks',
     '@baton/runtime/node',
   ],
@@ -212,7 +215,7 @@ const config = {
     },
     {
       files: [
-        'packages/{zkfc,notifications,diagnosis,console,cli}/src/**',
+        'packages/{zkfc,notifications,diagnosis,setup,console,cli}/src/**',
         'packages/console/page/**',
       ],
       excludeFiles: [...TESTS, ...PARSERS],

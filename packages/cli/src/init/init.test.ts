@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { wrapNetwork } from '@baton/runtime'
 import { createNodeRuntime } from '@baton/runtime/node'
+import { ownProperties } from '@baton/setup'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { run } from '../../test/test-io.ts'
-import { ownProperties } from './site-xml.ts'
 
 const HOSTS = ['h1', 'h2', 'h3']
 const SINGLE = { 'fs.defaultFS': 'hdfs://h1:9000' }

@@ -1,20 +1,19 @@
 /** `baton init`: writes the files and the steps that make HDFS highly available. */
 import { resolve } from 'node:path'
 import { ConfigurationError } from '@baton/hadoop'
-import { locateManual } from '../shared/about.ts'
-import { InputError, UsageError } from '../shared/command-line/errors.ts'
+import { makeFolders, makePlan, makeReport, mergeInto, readSite, SetupError } from '@baton/setup'
+import type { PlanOptions } from '@baton/setup'
+import { createNodeMachine, findInstallation, writeDirectory, type Owner } from '@baton/setup/node'
+import { DEPLOY_DIRECTORY, locateManual } from '../shared/about.ts'
+import { CommandFailure, InputError, UsageError } from '../shared/command-line/errors.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { parseGenericOptions } from '../shared/command-line/generic-options.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { linesText, printJson } from '../shared/io/print.ts'
-import { makeFolders } from './folders.ts'
-import { findInstallation } from './installation.ts'
-import { mergeInto } from './merge.ts'
-import { makePlan, type PlanOptions } from './plan.ts'
-import { makeReport, noteLines, reportLines } from './report.ts'
-import { readSite } from './site.ts'
-import { writeDirectory, type Owner } from './write-directory.ts'
+import { noteLines, reportLines } from './report-text.ts'
+
+const ERRORS = { usage: UsageError, input: InputError, failure: CommandFailure }
 
 interface Options extends PlanOptions {
   readonly conf?: string
@@ -29,6 +28,7 @@ export async function runInit(given: Invocation<Options>): Promise<number> {
   try {
     return await init(given)
   } catch (error) {
+    if (error instanceof SetupError) throw new ERRORS[error.kind](error.message)
     // The usual report would add that no files were found, because init looks in more places.
     throw error instanceof ConfigurationError ? new InputError(error.message) : error
   }
@@ -38,13 +38,14 @@ async function init(typed: Invocation<Options>): Promise<number> {
   const { io, runtime, args, options } = typed
   // Messages advise adding these two options, so they also work at the end of the line.
   const { overrides } = parseGenericOptions((options.D ?? []).flatMap(pair => ['-D', pair]))
-  const given = {
-    ...typed,
-    conf: options.conf ?? typed.conf,
-    overrides: [...typed.overrides, ...overrides],
-  }
   const directory = resolve(options.out)
-  const site = await readSite({ disk: runtime.disk, installation: await findInstallation(given) })
+  const installation = await findInstallation(runtime, {
+    conf: options.conf ?? typed.conf,
+    user: options.user,
+    env: io.env,
+    defaultConfDirectory: io.defaultConfDirectory,
+  })
+  const site = await readSite({ machine: createNodeMachine(runtime), installation })
   if (options.like !== undefined) {
     if (args.length > 0) throw new UsageError('--like takes the hosts from its folder: name none')
     const { files, notes } = await mergeInto(site, options.like)
@@ -53,10 +54,15 @@ async function init(typed: Invocation<Options>): Promise<number> {
     else io.stdout(linesText(noteLines(notes)))
     return EXIT.ok
   }
-  const plan = await makePlan(given, site)
+  const plan = await makePlan(
+    { args, options, overrides: [...typed.overrides, ...overrides] },
+    site,
+  )
   const owner = userOfSudo(io)
   const report = makeReport(plan, { directory, isRoot: io.processUser === 'root' && !owner })
-  await writeDirectory(directory, makeFolders(plan, report), owner)
+  const stepsText = linesText(reportLines(report))
+  const folders = await makeFolders(plan, report, { deployDirectory: DEPLOY_DIRECTORY, stepsText })
+  await writeDirectory(directory, folders, owner)
   if (options.json) printJson(io, report)
   else
     io.stdout(

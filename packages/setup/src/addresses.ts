@@ -1,8 +1,7 @@
 /** Derives the addresses of both NameNodes from those of the single one. */
 import { addressOf, effectiveKey, httpPolicy, isLoopbackOrAny, suffixed } from '@baton/hadoop'
 import type { Configuration } from '@baton/hadoop'
-import { formatAddress, type Address, type Runtime } from '@baton/runtime'
-import { resolveHosts } from '../check/resolve-hosts.ts'
+import { findAddresses, formatAddress, type Address, type Runtime } from '@baton/runtime'
 import { ownValue, type Keys } from './site.ts'
 
 export type Hosts = readonly [string, string, string]
@@ -12,6 +11,7 @@ export interface Layout {
   readonly hosts: Hosts
 }
 
+const LOOKUP_MS_MAX = 5000
 const ANY = '0.0.0.0'
 
 /** Returns the key that has the single NameNode's RPC address, or undefined if there is none. */
@@ -77,6 +77,8 @@ export function isLocalOnly(host: string): boolean {
 
 async function isSameHost(runtime: Runtime, names: readonly [string, string]): Promise<boolean> {
   if (names[0].toLowerCase() === names[1].toLowerCase()) return true
-  const [one = [], other = []] = (await resolveHosts(runtime, names)).values()
+  const [one = [], other = []] = await Promise.all(
+    names.map(name => findAddresses(runtime, name.toLowerCase(), LOOKUP_MS_MAX)),
+  )
   return one.some(address => other.includes(address))
 }

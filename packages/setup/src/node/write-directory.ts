@@ -1,7 +1,7 @@
 import { chmod, lchown, mkdir, mkdtemp, readdir, rename, rm, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { CommandFailure, InputError } from '../shared/command-line/errors.ts'
-import type { Files } from './site.ts'
+import { SetupError } from '../setup-error.ts'
+import type { Files } from '../site.ts'
 
 export interface Owner {
   readonly uid: number
@@ -39,11 +39,13 @@ export async function writeDirectory(
     const { code, syscall } = error as NodeJS.ErrnoException
     if (code === undefined) throw error
     if (syscall === 'rename') {
-      throw new InputError(
+      throw new SetupError(
+        'input',
         `${directory} exists, and was left as it is. If it is from an earlier run, follow its steps.txt. Otherwise name a new directory with --out`,
       )
     }
-    throw new CommandFailure(
+    throw new SetupError(
+      'failure',
       `${directory} cannot be written (${code}): name another one with --out`,
     )
   }

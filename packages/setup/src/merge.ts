@@ -2,13 +2,10 @@
  * `baton init --like FOLDER`, which the steps run on each host. Hosts differ, above all in their
  * disks, so a host keeps its own site files and gets only the keys that `baton init` has changed.
  */
-import { existsSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
 import { isSecretKey, onlyNameServiceId } from '@baton/hadoop'
 import { applyAssignments } from '@baton/server'
-import { read } from '../check/readable-files.ts'
-import { InputError } from '../shared/command-line/errors.ts'
-import { linesText } from '../shared/io/print.ts'
+import { SetupError } from './setup-error.ts'
 import { withOpenPolicy } from './kerberos.ts'
 import { hasData } from './plan.ts'
 import { requireSupported } from './refusals.ts'
@@ -17,6 +14,7 @@ import {
   ENV_FILE,
   homeOf,
   isPublic,
+  linesFile,
   ownValue,
   readSite,
   SITE_FILES,
@@ -48,10 +46,13 @@ export interface Merged {
 
 export async function mergeInto(own: Site, folder: string): Promise<Merged> {
   const plan: Record<string, string | undefined> = {}
-  applyAssignments(await read(join(folder, 'plan.sh')), plan, [])
+  applyAssignments(await own.machine.readText(join(folder, 'plan.sh')), plan, [])
   const { ROLE: role } = plan
   if (role === undefined)
-    throw new InputError(`${folder} is not a host's folder from baton init: it has no plan.sh`)
+    throw new SetupError(
+      'input',
+      `${folder} is not a host's folder from baton init: it has no plan.sh`,
+    )
   requireSupported(own.conf)
   const model = await readSite({
     ...own,
@@ -66,7 +67,7 @@ export async function mergeInto(own: Site, folder: string): Promise<Merged> {
   ])
   if (plan['KIND'] === 'new') {
     const { name, data } = storageOf(own.conf, '', '')
-    const isChosen = (path: string): boolean => !isTemporary(path) || hasData(path)
+    const isChosen = (path: string): boolean => !isTemporary(path) || hasData(own, path)
     if (role !== 'nn1' && name.some(isChosen)) keys.delete(NAME_DIR)
     if (role !== 'nn1' && data.some(isChosen)) keys.delete(DATA_DIR)
   }
@@ -84,7 +85,7 @@ export async function mergeInto(own: Site, folder: string): Promise<Merged> {
   })
   const files = new Map(changed.map(([name, file]) => [join('conf', name), file]))
   for (const [kind, paths] of Object.entries(storage))
-    files.set(`${kind}-directories`, textFile(linesText(paths)))
+    files.set(`${kind}-directories`, linesFile(paths))
   if (isBlank) files.set('was-blank', textFile(''))
   return { files, notes: role === 'nn2' ? compareNameNodes(model, site) : [] }
 }
@@ -95,15 +96,16 @@ function requireNoLeak({ conf, files, installation }: Site, own: Site, keys: Key
     const isSensitive = isSecretKey(key, conf) || !SITE_FILES.some(name => name === source)
     const target = own.files.get(homeOf(key))
     if (!isSensitive || isPublic(files.get(source)) || (target && !isPublic(target))) continue
-    throw new InputError(
+    throw new SetupError(
+      'input',
       `${key} is in the private file ${conf.sourceOf(key)}, and everybody may read this host's ${homeOf(key)}: set the key on this host yourself, in a private file`,
     )
   }
 }
 
-function requireFiles({ conf }: Site): void {
+function requireFiles({ conf, machine }: Site): void {
   const key = FILE_KEYS.find(
-    one => ownValue(conf, one).startsWith('/') && !existsSync(ownValue(conf, one)),
+    one => ownValue(conf, one).startsWith('/') && !machine.exists(ownValue(conf, one)),
   )
   if (key !== undefined)
     throw conf.problem(
@@ -122,9 +124,9 @@ async function changedKeys(model: Site, folder: string): Promise<Keys> {
   const changed = new Map<string, string>()
   for (const name of SITE_FILES) {
     const path = join(folder, `${name}.before`)
-    const text = await read(path)
+    const text = await model.machine.readText(path)
     if (text === '')
-      throw new InputError(`${path} is missing or unreadable: copy the whole folder again`)
+      throw new SetupError('input', `${path} is missing or unreadable: copy the whole folder again`)
     const before = ownProperties(text)
     for (const [key, value] of ownProperties(textOf(model, name))) {
       if (before.get(key) !== value || key === 'dfs.nameservices') changed.set(key, value)

@@ -1,15 +1,9 @@
 import { generateKeyPairSync } from 'node:crypto'
+import type { SshKey } from '../machine.ts'
 
 const TYPE = 'ecdsa-sha2-nistp256'
 /** The length of an uncompressed point of P-256, with which its SPKI encoding ends. */
 const POINT_BYTES = 65
-
-export interface SshKey {
-  /** ECDSA in PEM format, which Hadoop's controller can read too. */
-  readonly privateKey: string
-  /** The line for `authorized_keys`. The step `undo` finds it by its comment. */
-  readonly authorizedKey: string
-}
 
 /** Creates a key for `sshfence`. The public key is encoded as in RFC 5656, section 3.1. */
 export function createSshKey(): SshKey {

@@ -1,15 +1,12 @@
-/** What `baton init` tells the operator, as data and as text. */
+/** What `baton init` tells the operator. */
 import { isKerberosOn } from '@baton/hadoop'
 import { formatAddress } from '@baton/runtime'
-import { plain, tableLines, wrap } from '../shared/io/text-page.ts'
 import { isLocalOnly } from './addresses.ts'
 import { authorizes, neededPrincipals, type NeededPrincipal } from './kerberos.ts'
 import type { Plan } from './plan.ts'
 import { differences, ownValue, type Difference } from './site.ts'
-import { listSteps, OTHERS, type Operator, type Step, type Steps } from './steps.ts'
+import { listSteps, OTHERS, type Operator, type Steps } from './steps.ts'
 import { isTemporary, type Storage } from './storage.ts'
-
-const PAGE = { columns: 80, hasColours: false }
 
 export interface Report extends Steps {
   readonly kind: Plan['kind']
@@ -80,56 +77,3 @@ const NOTES: readonly ((plan: Plan) => string | false | undefined)[] = [
     oldAddress &&
     `hdfs://${formatAddress(oldAddress)} will ${isLocalOnly(oldAddress.host) ? 'not be reliable' : 'work only while nn1 is active'}. Change it to hdfs://${nameservice} in Hive, HBase and other applications: see deploy/convert.md.`,
 ]
-
-export function noteLines(notes: readonly string[]): readonly string[] {
-  return notes.flatMap(note => wrap(`- ${note}`, PAGE, '  '))
-}
-
-function differenceLines(all: readonly Difference[]): readonly string[] {
-  return all.flatMap(({ file, key, before, after }, at) => [
-    ...(all[at - 1]?.file === file ? [] : [file]),
-    ...(before === undefined ? [] : [`  - ${plain(`${key} = ${before}`)}`]),
-    ...(after === undefined ? [] : [`  + ${plain(`${key} = ${after}`)}`]),
-  ])
-}
-
-function stepLines(steps: readonly Step[]): readonly string[] {
-  return steps.flatMap(({ host, purpose, command }, at) => [
-    `${String(at + 1).padStart(2)}. On ${host}: ${purpose}`,
-    `      ${command}`,
-  ])
-}
-
-export function reportLines(report: Report): readonly string[] {
-  const { kind, source, account, directory, storage, principals } = report
-  const table = (rows: readonly (readonly string[])[]) => tableLines(rows).map(line => `  ${line}`)
-  const kept = kind === 'conversion' ? 'as before' : 'new'
-  const sections: readonly (readonly [string, readonly string[]])[] = [
-    [`Differences from ${source}:`, differenceLines(report.differences)],
-    [
-      `Storage, for the user ${account}:`,
-      table([
-        ['NameNode', kept, storage.name.join(', ')],
-        ['DataNode', kept, storage.data.join(', ')],
-        ['JournalNode', 'new', storage.journal.join(', ')],
-      ]),
-    ],
-    [
-      'Before the steps, create those of these principals and keytabs that are missing:',
-      table(
-        principals.map(({ principal, host, keytab, reader }) => [
-          principal,
-          `${host}:${keytab}`,
-          `readable by ${reader}`,
-        ]),
-      ),
-    ],
-    ['Notes:', noteLines(report.notes)],
-    ['Steps. Go on only if a step succeeds. Repeating one does no harm.', stepLines(report.steps)],
-    ['The way back, which keeps all files in HDFS:', stepLines(report.wayBack)],
-  ]
-  return [
-    `Wrote ${directory}, and changed nothing else. This text is its steps.txt.`,
-    ...sections.flatMap(([title, lines]) => (lines.length === 0 ? [] : ['', title, ...lines])),
-  ]
-}

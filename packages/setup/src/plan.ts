@@ -1,5 +1,4 @@
 /** Decides on the configuration of the highly available cluster. */
-import { existsSync } from 'node:fs'
 import { applyRules, SITE_RULES } from '@baton/diagnosis/check'
 import {
   addressOf,
@@ -11,8 +10,7 @@ import {
   type Configuration,
 } from '@baton/hadoop'
 import type { Address } from '@baton/runtime'
-import { InputError, UsageError } from '../shared/command-line/errors.ts'
-import type { Invocation } from '../shared/command-line/invocation.ts'
+import { SetupError } from './setup-error.ts'
 import { addressKeys, isLocalOnly, oldAddressKey, type Hosts, type Layout } from './addresses.ts'
 import { kerberosKeys, withOpenPolicy } from './kerberos.ts'
 import { requireSupported } from './refusals.ts'
@@ -26,6 +24,12 @@ export interface PlanOptions {
   readonly ns?: string
   readonly zookeeper?: string
   readonly new?: true
+}
+
+interface PlanRequest {
+  readonly args: readonly string[]
+  readonly options: PlanOptions
+  readonly overrides: readonly (readonly [string, string])[]
 }
 
 export interface Plan extends Layout {
@@ -44,7 +48,7 @@ export interface Plan extends Layout {
 }
 
 export async function makePlan(
-  { runtime, args, options, overrides }: Invocation<PlanOptions>,
+  { args, options, overrides }: PlanRequest,
   old: Site,
 ): Promise<Plan> {
   const hosts = parseHosts(args)
@@ -54,7 +58,7 @@ export async function makePlan(
   const oldStorage = storageOf(old.conf, oldName, '')
   const addressKey = oldAddressKey(old.conf, oldName)
   const kind = addressKey === undefined || options.new ? 'new' : 'conversion'
-  if (kind === 'new') requireNoData(oldStorage)
+  if (kind === 'new') requireNoData(old, oldStorage)
 
   const chosen = new Map(overrides.map(([key, value]) => [currentName(key), value]))
   if (options.zookeeper !== undefined) chosen.set(QUORUM, options.zookeeper)
@@ -67,7 +71,7 @@ export async function makePlan(
   ]
   const keys = new Map([
     ...requiredKeys(given, layout),
-    ...(await addressKeys(runtime, old.conf.with(chosen), layout)),
+    ...(await addressKeys(old.machine.runtime, old.conf.with(chosen), layout)),
     ...recommended.filter(([key]) => ownValue(given, key) === ''),
     ...chosen,
   ])
@@ -83,7 +87,7 @@ export async function makePlan(
     conf: promoteKeys(site.conf, nameservice, 'nn1'),
     oldAddress: addressKey === undefined ? undefined : addressOf(old.conf, addressKey),
     storage,
-    hasNamespace: storage.name.some(hasData),
+    hasNamespace: storage.name.some(path => hasData(old, path)),
     needsSshKeys: ownValue(given, SSH_KEY) === '',
   }
 }
@@ -92,14 +96,16 @@ function parseHosts(args: readonly string[]): Hosts {
   const hosts = args.flatMap(arg => arg.toLowerCase().match(/[^\s,]+/g) ?? [])
   const odd = hosts.find(host => !/^[a-z\d][a-z\d.-]*$/.test(host) || isLocalOnly(host))
   if (odd !== undefined) {
-    throw new UsageError(
+    throw new SetupError(
+      'usage',
       `"${odd}" is not a host name that other hosts can use: write only letters, digits, "." and "-", without a port`,
     )
   }
   const [first, second, third] = hosts
   if (first && second && third && hosts.length === 3 && new Set(hosts).size === 3)
     return [first, second, third]
-  throw new UsageError(
+  throw new SetupError(
+    'usage',
     "name three different hosts: the NameNode's, the standby's, and a third one, so that a majority remains if one fails",
   )
 }
@@ -107,10 +113,14 @@ function parseHosts(args: readonly string[]): Hosts {
 function chooseName(oldName: string, { ns }: PlanOptions, hosts: Hosts): string {
   const name = ns ?? (oldName || 'mycluster')
   if (oldName !== '' && name !== oldName) {
-    throw new InputError(`dfs.nameservices already names this cluster ${oldName}: leave out -ns`)
+    throw new SetupError(
+      'input',
+      `dfs.nameservices already names this cluster ${oldName}: leave out -ns`,
+    )
   }
   if (/^[a-z](?:[a-z\d-]*[a-z\d])?$/i.test(name) && !hosts.includes(name.toLowerCase())) return name
-  throw new UsageError(
+  throw new SetupError(
+    'usage',
     `"${name}" cannot be the nameservice: use letters, digits and "-", and not the name of a host`,
   )
 }
@@ -153,14 +163,15 @@ function lastingStorage({ name, data }: Storage): Keys {
   return keys
 }
 
-export function hasData(directory: string): boolean {
-  return existsSync(`${directory}/current`)
+export function hasData({ machine }: Site, directory: string): boolean {
+  return machine.exists(`${directory}/current`)
 }
 
-function requireNoData({ name, data }: Storage): void {
-  const used = [...name, ...data].find(hasData)
+function requireNoData(old: Site, { name, data }: Storage): void {
+  const used = [...name, ...data].find(path => hasData(old, path))
   if (used === undefined) return
-  throw new InputError(
+  throw new SetupError(
+    'input',
     `${used} has data of HDFS, so this is not a new cluster. To convert it, leave out --new, and give its site files with --conf DIR`,
   )
 }
@@ -168,7 +179,8 @@ function requireNoData({ name, data }: Storage): void {
 function requireSameStorage(before: Storage, after: Storage): void {
   for (const kind of ['name', 'data'] as const) {
     if (before[kind].join() === after[kind].join()) continue
-    throw new InputError(
+    throw new SetupError(
+      'input',
       `the new keys would move the ${kind} directories from ${before[kind].join()} to ${after[kind].join()}: remove the key or the -D option that has the second path`,
     )
   }

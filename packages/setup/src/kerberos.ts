@@ -1,6 +1,6 @@
 /** What a cluster with Kerberos needs for its new daemons, following deploy/security.md. */
 import { isIpLiteral, type Configuration } from '@baton/hadoop'
-import { InputError } from '../shared/command-line/errors.ts'
+import { SetupError } from './setup-error.ts'
 import type { Hosts } from './addresses.ts'
 import { appendProperties, EMPTY_SITE } from './site-xml.ts'
 import { ownValue, readSite, textFile, type Keys, type Site } from './site.ts'
@@ -50,7 +50,7 @@ interface Cluster {
 export function kerberosKeys(conf: Configuration, { hosts, hasServers }: Cluster): Keys {
   const literal = hosts.find(host => isIpLiteral(host))
   if (literal !== undefined)
-    throw new InputError(`Kerberos needs the full name of the host ${literal}`)
+    throw new SetupError('input', `Kerberos needs the full name of the host ${literal}`)
   const [, service] = /^([^/@]+)\/_HOST@[^/@]+$/.exec(ownValue(conf, PRINCIPAL)) ?? []
   if (service === undefined)
     throw conf.problem(PRINCIPAL, 'must fit both NameNodes: write it as NAME/_HOST@REALM')

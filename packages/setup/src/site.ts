@@ -1,10 +1,9 @@
 /** Reads a host's site files as its NameNode would, and makes an edited copy of them in memory. */
-import { stat } from 'node:fs/promises'
 import { join, relative } from 'node:path'
 import { Configuration, hadoopDefault, isSecretKey } from '@baton/hadoop'
-import { readFile, type Disk } from '@baton/runtime'
+import { readFile } from '@baton/runtime'
 import { applyAssignments } from '@baton/server'
-import type { Installation } from './installation.ts'
+import type { Installation, Machine } from './machine.ts'
 import { appendProperties, editProperty, EMPTY_SITE, ownProperties, siteText } from './site-xml.ts'
 
 export const SITE_FILES = ['core-site.xml', 'hdfs-site.xml'] as const
@@ -26,7 +25,7 @@ export type Files = ReadonlyMap<string, FileContent>
 export type Keys = ReadonlyMap<string, string>
 
 export interface Site {
-  readonly disk: Disk
+  readonly machine: Machine
   readonly installation: Installation
   readonly conf: Configuration
   /** The files in the directory that the configuration consists of. */
@@ -46,6 +45,10 @@ export function textFile(text: string, mode = 0o644): FileContent {
   return { bytes: Buffer.from(text), mode }
 }
 
+export function linesFile(lines: readonly string[], mode?: number): FileContent {
+  return textFile(lines.map(line => `${line}\n`).join(''), mode)
+}
+
 export function isPublic(file: FileContent | undefined): boolean {
   return file !== undefined && (file.mode & 0o004) !== 0
 }
@@ -57,9 +60,10 @@ export function ownValue(conf: Configuration, key: string): string {
 
 /** Reads the files, with `replaced` in the place of those on the disk. A missing site file is empty. */
 export async function readSite(
-  { disk, installation }: Pick<Site, 'disk' | 'installation'>,
+  { machine, installation }: Pick<Site, 'machine' | 'installation'>,
   replaced: Files = new Map(),
 ): Promise<Site> {
+  const { disk } = machine.runtime
   const directory = installation.confDirectory
   const stored = new Map<string, Uint8Array>()
   const outsideFiles: string[] = []
@@ -76,9 +80,9 @@ export async function readSite(
   const conf = await Configuration.load({ disk, directory, intercept, ...jvm })
   const files = new Map<string, FileContent>()
   for (const [name, bytes] of stored) {
-    files.set(name, { bytes, mode: (await stat(join(directory, name))).mode & 0o777 })
+    files.set(name, { bytes, mode: machine.modeOf(join(directory, name)) })
   }
-  return { disk, installation, conf, files: new Map([...files, ...replaced]), outsideFiles }
+  return { machine, installation, conf, files: new Map([...files, ...replaced]), outsideFiles }
 }
 
 /**

@@ -1,22 +1,18 @@
 /** Finds out where Hadoop is installed on this host, and which account runs it. */
 import { existsSync, realpathSync } from 'node:fs'
-import { readFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
+import { unlessMissing, type Runtime } from '@baton/runtime'
 import { execa } from 'execa'
-import { list } from '../check/readable-files.ts'
-import { InputError } from '../shared/command-line/errors.ts'
-import type { Invocation } from '../shared/command-line/invocation.ts'
+import type { Installation } from '../machine.ts'
+import { SetupError } from '../setup-error.ts'
+import { readText } from './node-machine.ts'
 
-export interface Installation {
-  readonly confDirectory: string
-  readonly hadoopHome: string | undefined
-  /** The path of Hadoop's command, or only `hdfs` if it must be looked up in the PATH. */
-  readonly hdfs: string
-  readonly javaHome: string | undefined
-  /** The running NameNode's heap and paths, which may come from a shell instead of hadoop-env.sh. */
-  readonly variables: readonly string[]
-  readonly account: string
-  readonly accountHome: string | undefined
+/** What the command line and the environment say about the installation. */
+interface Hints {
+  readonly conf: string | undefined
+  readonly user: string | undefined
+  readonly env: Readonly<Record<string, string | undefined>>
+  readonly defaultConfDirectory: string
 }
 
 interface RunningNameNode {
@@ -30,33 +26,32 @@ const INHERITED = ['HADOOP_HEAPSIZE_MAX', 'HADOOP_CLASSPATH', 'HADOOP_LOG_DIR', 
 const PLAIN_WORD = /^[\w/][\w./+@-]*$/
 
 /** The command line counts most, then the NameNode that runs here, and then the environment. */
-export async function findInstallation({
-  io,
-  runtime,
-  conf,
-  options,
-}: Invocation<{ readonly user?: string }>): Promise<Installation> {
-  const named = conf ?? (io.env['HADOOP_CONF_DIR'] || undefined)
+export async function findInstallation(runtime: Runtime, hints: Hints): Promise<Installation> {
+  const named = hints.conf ?? (hints.env['HADOOP_CONF_DIR'] || undefined)
   if (named !== undefined && (await runtime.disk.stat(named))?.isDirectory !== true) {
-    throw new InputError(`${named} is not a directory: name that of the site files with --conf DIR`)
+    throw new SetupError(
+      'input',
+      `${named} is not a directory: name that of the site files with --conf DIR`,
+    )
   }
   const confOf = ({ HADOOP_CONF_DIR, HADOOP_HOME }: RunningNameNode['env']): string =>
     [HADOOP_CONF_DIR, HADOOP_HOME && join(HADOOP_HOME, 'etc/hadoop')].find(
       path => path && existsSync(path),
-    ) ?? io.defaultConfDirectory
-  const running = (await runningNameNodes()).find(
+    ) ?? hints.defaultConfDirectory
+  const running = (await runningNameNodes(runtime)).find(
     ({ env }) => named === undefined || isSameFile(confOf(env), named),
   )
-  const env = { ...io.env, ...running?.env }
+  const env = { ...hints.env, ...running?.env }
   const confDirectory = resolve(named ?? confOf(env))
   const hadoopHome = [env['HADOOP_HOME'], resolve(confDirectory, '../..')].find(
     path => path && existsSync(join(path, 'bin/hdfs')),
   )
   const hdfs = hadoopHome === undefined ? 'hdfs' : resolve(hadoopHome, 'bin/hdfs')
-  const user = options.user ?? running?.uid ?? 'hdfs'
+  const user = hints.user ?? running?.uid ?? 'hdfs'
   const odd = [confDirectory, hdfs, user].find(word => !PLAIN_WORD.test(word))
   if (odd !== undefined) {
-    throw new InputError(
+    throw new SetupError(
+      'input',
       `"${odd}" cannot be written into a systemd unit: use a name with only letters, digits and . _ - /`,
     )
   }
@@ -79,9 +74,10 @@ function isSameFile(one: string, other: string): boolean {
   return existsSync(one) && realpathSync(one) === realpathSync(other)
 }
 
-async function runningNameNodes(): Promise<readonly RunningNameNode[]> {
+async function runningNameNodes({ disk }: Runtime): Promise<readonly RunningNameNode[]> {
   const found: RunningNameNode[] = []
-  for (const pid of (await list('/proc')).filter(name => /^\d+$/.test(name))) {
+  const names = (await disk.list('/proc').catch(unlessMissing)) ?? []
+  for (const pid of names.filter(name => /^\d+$/.test(name))) {
     const args = (await readOfProcess(pid, 'cmdline')).split('\0')
     if (!args.includes('-Dproc_namenode')) continue
     const status = await readOfProcess(pid, 'status')
@@ -96,10 +92,6 @@ async function runningNameNodes(): Promise<readonly RunningNameNode[]> {
   return found
 }
 
-/** Returns an empty text if the process has ended, or belongs to another user. */
 function readOfProcess(pid: string, name: string): Promise<string> {
-  return readFile(`/proc/${pid}/${name}`, 'utf8').catch((error: NodeJS.ErrnoException) => {
-    if (['ENOENT', 'ESRCH', 'EACCES', 'EPERM'].includes(error.code ?? '')) return ''
-    throw error
-  })
+  return readText(`/proc/${pid}/${name}`)
 }

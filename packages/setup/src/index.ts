@@ -1,0 +1,8 @@
+export { makeFolders } from './folders.ts'
+export { mergeInto } from './merge.ts'
+export { makePlan, type PlanOptions } from './plan.ts'
+export { makeReport, type Report } from './report.ts'
+export { SetupError } from './setup-error.ts'
+export { ownProperties } from './site-xml.ts'
+export { readSite, type Difference } from './site.ts'
+export type { Step } from './steps.ts'

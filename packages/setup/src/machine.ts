@@ -1,0 +1,32 @@
+/** What the set-up needs from the host that it runs on. `node/` has the real implementation. */
+import type { Runtime } from '@baton/runtime'
+
+export interface Installation {
+  readonly confDirectory: string
+  readonly hadoopHome: string | undefined
+  /** The path of Hadoop's command, or only `hdfs` if it must be looked up in the PATH. */
+  readonly hdfs: string
+  readonly javaHome: string | undefined
+  /** The running NameNode's heap and paths, which may come from a shell instead of hadoop-env.sh. */
+  readonly variables: readonly string[]
+  readonly account: string
+  readonly accountHome: string | undefined
+}
+
+export interface SshKey {
+  /** ECDSA in PEM format, which Hadoop's controller can read too. */
+  readonly privateKey: string
+  /** The line for `authorized_keys`. The step `undo` finds it by its comment. */
+  readonly authorizedKey: string
+}
+
+export interface Machine {
+  readonly runtime: Runtime
+  exists(path: string): boolean
+  /** Returns the permission bits of an existing file. */
+  modeOf(path: string): number
+  /** Returns an empty text for a file that is missing, or that this user cannot read. */
+  readText(path: string): Promise<string>
+  createSshKey(): SshKey
+  createId(): string
+}

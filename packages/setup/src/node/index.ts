@@ -1,0 +1,3 @@
+export { findInstallation } from './installation.ts'
+export { createNodeMachine } from './node-machine.ts'
+export { writeDirectory, type Owner } from './write-directory.ts'
