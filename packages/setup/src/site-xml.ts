@@ -1,5 +1,13 @@
 /** Edits the text of a site file, and leaves every other character of it as it is. */
-import { currentName, decodeXml, parseXml, readProperty, type XmlElement } from '@baton/hadoop'
+import {
+  currentName,
+  decodeXml,
+  escapeXml,
+  parseXml,
+  readProperty,
+  xmlAttribute,
+  type XmlElement,
+} from '@baton/hadoop'
 
 export const EMPTY_SITE = '<?xml version="1.0"?>\n<configuration>\n</configuration>\n'
 
@@ -30,7 +38,7 @@ export function editProperty(
     const attribute = new RegExp(`(?<=\\s${field}\\s*=\\s*)(?:"[^"]*"|'[^']*')`)
     const replacement =
       child === undefined
-        ? edited.slice(start, end).replace(attribute, () => `"${escapeXml(content)}"`)
+        ? edited.slice(start, end).replace(attribute, () => xmlAttribute(content))
         : `<${field}>${escapeXml(content)}</${field}>`
     return edited.slice(0, start) + replacement + edited.slice(end)
   }, text)
@@ -70,8 +78,4 @@ function propertiesIn(element: XmlElement): readonly Property[] {
   if (element.name !== 'property') return element.children.flatMap(propertiesIn)
   const found = readProperty(element)
   return found === undefined ? [] : [{ key: currentName(found.name), value: found.value, element }]
-}
-
-function escapeXml(text: string): string {
-  return text.replace(/[&<>"]/g, found => `&#${found.charCodeAt(0)};`)
 }

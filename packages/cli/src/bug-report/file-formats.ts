@@ -2,9 +2,9 @@
  * Reads configuration files for a bug report. No file is copied. Its settings are parsed and written
  * anew, so that comments and anything that is not understood stay out of the report.
  */
-import { parseXml, XmlError, type XmlElement } from '@baton/hadoop'
+import { escapeXml, parseXml, xmlAttribute, XmlError, type XmlElement } from '@baton/hadoop'
 import { parseProperties } from '@baton/runtime'
-import { escapeXml, type Secrets, type Setting } from './secrets.ts'
+import type { Secrets, Setting } from './secrets.ts'
 
 export interface ParsedFile {
   /** Includes the settings in comments and in broken parts, whose values may recur in logs. */
@@ -95,7 +95,7 @@ function settingOf(element: XmlElement): Setting {
 
 function renderElement(element: XmlElement, secrets: Secrets): string {
   if (element.name === 'include') {
-    return `<include href="${escapeXml(secrets.clean(fieldOf(element, 'href')))}"/>`
+    return `<include href=${xmlAttribute(secrets.clean(fieldOf(element, 'href')))}/>`
   }
   const setting = settingOf(element)
   const name = `<name>${escapeXml(secrets.clean(setting.name))}</name>`

@@ -3,7 +3,7 @@
  * And each value that they find in the configuration is removed wherever else it appears.
  */
 import { unescape } from 'node:querystring'
-import { hadoopDefault, keysWithDefault, secretKeys } from '@baton/hadoop'
+import { escapeXml, hadoopDefault, keysWithDefault, secretKeys } from '@baton/hadoop'
 import { findArguments, findGroups, findSecrets, isSecretName } from './secret-patterns.ts'
 import type { Span } from './secret-patterns.ts'
 
@@ -176,10 +176,6 @@ function spellingsOf(value: string): readonly string[] {
     // Java writes this if its locale lacks a character.
     value.replace(/[^\0-\x7f]/g, '?'),
   ]
-}
-
-export function escapeXml(text: string): string {
-  return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;')
 }
 
 function compile(values: ReadonlySet<string>, keyNames: string): readonly RegExp[] {

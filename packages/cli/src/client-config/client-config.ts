@@ -1,4 +1,5 @@
 /** `baton client-config`: prints the settings for HDFS clients as Hadoop XML or as JSON. */
+import { escapeXml } from '@baton/hadoop'
 import { loadNearest } from '../shared/cluster/load-nearest.ts'
 import { oneNameservice } from '../shared/cluster/named-nameservice.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
@@ -59,8 +60,4 @@ function propertyLines({ key, value, reason }: ClientSetting): readonly string[]
     `    <description>${escapeXml(reason)}</description>`,
     '  </property>',
   ]
-}
-
-function escapeXml(text: string): string {
-  return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;')
 }
