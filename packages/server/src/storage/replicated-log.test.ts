@@ -2,7 +2,7 @@ import { OpCode } from '@baton/jute'
 import { expect, test } from 'vitest'
 import type { FileTxnSnapLog } from './file-txn-snap-log.ts'
 import { ReplicatedLog } from './replicated-log.ts'
-import type { CommittedLog } from './committed-log.ts'
+import type { CommittedLog } from '../core/zab/committed-log.ts'
 
 /** A minimal fake store. Appended txns are synced only when the test says so. */
 class FakeStore {
