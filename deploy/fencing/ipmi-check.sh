@@ -58,4 +58,6 @@ if [ $? -eq 124 ] && [[ ${options[*]-} != *-C* ]]; then
     state="$state. Add -C 3 to its line in $list, which saves $command_seconds s"
 fi
 [[ $state == *'Power is'* ]] || fail "the BMC $bmc of $host does not answer as $user"
+# An account that may read the power is not always allowed to switch it.
+echo BATON_FENCING_PROOF=partly
 echo "the BMC $bmc answers for $host: $state"

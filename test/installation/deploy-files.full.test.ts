@@ -198,7 +198,7 @@ describe('the fencing examples', () => {
     ])('%s with the variables %j only reads the power state', async (script, more) => {
       expect(run(script, { ...variables(), ...more })).toMatchObject({
         exitCode: 0,
-        all: 'the BMC bmc1.example.com answers for nn1.example.com: Chassis Power is on',
+        all: 'BATON_FENCING_PROOF=partly\nthe BMC bmc1.example.com answers for nn1.example.com: Chassis Power is on',
       })
       expect(await readFile(join(directory, 'power'), 'utf8')).toBe('on')
       await program('ipmitool', 'echo "Unable to establish a session" >&2; exit 1')

@@ -12,6 +12,8 @@ import { InputError } from '../shared/command-line/errors.ts'
 import type { CliIo } from '../shared/io/cli-io.ts'
 
 export interface AgentTarget extends Address {
+  /** The address that the controller has resolved, which spares a lookup during the failover. */
+  readonly ip?: string | undefined
   /** The names that its section may have, the most specific first. */
   readonly names: readonly string[]
 }
@@ -36,7 +38,7 @@ export function findTarget(env: CliIo['env']): AgentTarget {
   const port = Number(env[`${prefix}_port`] ?? 0)
   const ip = /\/\[?([\da-f.:]+?)\]?:\d+$/i.exec(env[`${prefix}_address`] ?? '')?.[1]
   const hosts = [...new Set([host, ip ?? host])]
-  return { host, port, names: [...hosts.map(name => `${name}:${port}`), ...hosts] }
+  return { host, ip, port, names: [...hosts.map(name => `${name}:${port}`), ...hosts] }
 }
 
 /** Hadoop 3.5 replaces dots and hyphens in the names of variables, and older releases only dots. */

@@ -52,7 +52,7 @@ test.each([
   ['the old NameNode of haadmin -failover', { env: { source_host: 'host1' } }],
 ])('the agent switches the host off and confirms it, given %s', async (_what, given) => {
   const { rc, calls, stdout } = await fence(['agent'], given)
-  expect([rc, calls]).toEqual([0, [callFor('off'), callFor('status')]])
+  expect([rc, calls]).toEqual([0, [`${callFor('off')} power_timeout=25`, callFor('status')]])
   expect(stdout).toMatch(/^BATON_FENCING_LIMIT_SECONDS=25\n/)
 })
 
@@ -103,6 +103,16 @@ test('a missing agent is reported with the package to install', async () => {
   expect(ran).toMatchObject({ rc: 1, stderr: expect.stringContaining('package fence-agents') })
 })
 
+test("the file's power_timeout takes precedence over --timeout", async () => {
+  const { calls } = await fence(['agent'], { text: `power_timeout = 7\n${FILE}` })
+  expect(calls[0].match(/power_timeout=\d+/g)).toEqual(['power_timeout=7'])
+})
+
+test('as a check, agent-status says that it proves only part', async () => {
+  const env = { ...OF_CONTROLLER, BATON_FENCING_REHEARSAL: 'true' }
+  expect((await fence(['agent-status'], { env })).stdout).toMatch(/^BATON_FENCING_PROOF=partly\n/)
+})
+
 test('agent-status runs only the status action', async () => {
   const ran = await fence(['agent-status', 'host2'], { script: 'echo Status: ON' })
   expect(ran).toMatchObject({ rc: 0, calls: [callFor('status', 'bmc2')] })
@@ -114,14 +124,20 @@ test('agent-status fails if the agent ignores a line', async () => {
   expect(ran).toMatchObject({ rc: 1, stderr: expect.stringContaining('ignores "pasword"') })
 })
 
-test('agent-status fails if the device is off while the NameNode runs', async () => {
-  const listener = await new NodeNetwork().listen({ host: '127.0.0.1', port: 0 }, link =>
-    link.destroy(),
-  )
-  const env = { source_host: '127.0.0.1', source_port: String(listener.address.port) }
-  const check = () => fence(['agent-status'], { env, text: FILE.replace('host1', '127.0.0.1') })
-  const whileRunning = await check()
-  await listener.close()
-  expect(whileRunning).toMatchObject({ rc: 1, stderr: expect.stringContaining('another machine') })
-  expect((await check()).rc).toBe(0)
-})
+test.each(['agent', 'agent-status'])(
+  '%s fails if the device is off while the NameNode runs',
+  async command => {
+    const listener = await new NodeNetwork().listen({ host: '127.0.0.1', port: 0 }, link =>
+      link.destroy(),
+    )
+    const env = { source_host: '127.0.0.1', source_port: String(listener.address.port) }
+    const check = () => fence([command], { env, text: FILE.replace('host1', '127.0.0.1') })
+    const whileRunning = await check()
+    await listener.close()
+    expect(whileRunning).toMatchObject({
+      rc: 1,
+      stderr: expect.stringContaining('another machine'),
+    })
+    expect((await check()).rc).toBe(0)
+  },
+)

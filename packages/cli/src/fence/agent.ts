@@ -1,11 +1,11 @@
 /** `baton fence agent` and `baton fence agent-status`. */
-import { NetworkError, type Address, type Network } from '@baton/runtime'
+import { NetworkError, type Network } from '@baton/runtime'
 import { CommandFailure, InputError } from '../shared/command-line/errors.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import { readAgent, type Agent } from './agent-file.ts'
 import { runAgent, type AgentResult } from './agent-process.ts'
-import { findTarget } from './agent-target.ts'
+import { findTarget, type AgentTarget } from './agent-target.ts'
 
 interface Options {
   readonly file: string
@@ -14,26 +14,33 @@ interface Options {
 }
 
 const MISSING_PROGRAM = 127
-const CONNECT_TIMEOUT_MS = 2000
+/** Allows for one lost SYN. A host without power uses up this time, so it must stay short. */
+const CONNECT_TIMEOUT_MS = 1500
 const TIMER_MS_MAX = 2 ** 31 - 1
 
-export async function switchOff({ io, options }: Invocation<Options>): Promise<number> {
+export async function switchOff({ io, runtime, options }: Invocation<Options>): Promise<number> {
   if (io.env['BATON_FENCING_REHEARSAL']) {
     throw new InputError(
       'this command cuts the power, so it is no check. Use baton fence agent-status',
     )
   }
-  const { host, names } = findTarget(io.env)
+  const target = findTarget(io.env)
+  const { host, names } = target
   const agent = await readAgent(options.file, names)
   const limits = { env: io.env, deadline: deadlineOf(options) }
   // Baton's controller reads this line, and waits that long even if the lease has fenced.
   io.stdout(`BATON_FENCING_LIMIT_SECONDS=${options.timeout}\n`)
   io.stdout(`switching ${host} off with ${agent.program}\n`)
-  const off = await runAgent(agent, 'off', limits)
+  const off = await runAgent(withPowerTimeout(agent, options), 'off', limits)
   if (off.exitCode !== 0) throw failure(agent, `could not switch ${host} off`, off, options)
-  const status = await runAgent(agent, 'status', limits)
+  const [status, wasOpen] = await Promise.all([
+    runAgent(agent, 'status', limits),
+    accepts(runtime.network, target),
+  ])
   if (status.power !== 'off')
     throw failure(agent, `does not confirm that ${host} is off`, status, options)
+  // An agent also succeeds for a machine that was off already, such as one that has been replaced.
+  if (wasOpen && (await accepts(runtime.network, target))) throw otherMachine(agent, host, options)
   io.stdout(`${agent.program} confirms that the power of ${host} is off\n`)
   return EXIT.ok
 }
@@ -58,15 +65,27 @@ export async function showStatus({
   if (status.power === undefined)
     throw failure(agent, `cannot read the power of ${target.host}`, status, options)
   const said = `${agent.program} reports that the power of ${target.host} is ${status.power}`
-  if (status.power === 'off' && target.port > 0 && (await accepts(runtime.network, target))) {
-    throw new CommandFailure(
-      `${said}, but its NameNode accepts connections. Does ${file} name another machine?`,
-    )
+  if (status.power === 'off' && (await accepts(runtime.network, target))) {
+    throw otherMachine(agent, target.host, options)
   }
+  // An account that may read the power is not always allowed to switch it.
+  if (io.env['BATON_FENCING_REHEARSAL']) io.stdout('BATON_FENCING_PROOF=partly\n')
   io.stdout(
     `${said}${agent.isExposed ? `; all users can read the password: chmod 600 ${file}` : ''}\n`,
   )
   return EXIT.ok
+}
+
+/** An agent gives up after its own `power_timeout`, usually 20 s. The file's value takes precedence. */
+function withPowerTimeout(agent: Agent, { timeout }: Options): Agent {
+  if (agent.parameters.some(line => /^power[_-]timeout=/.test(line))) return agent
+  return { ...agent, parameters: [...agent.parameters, `power_timeout=${timeout}`] }
+}
+
+function otherMachine({ program }: Agent, host: string, { file }: Options): CommandFailure {
+  return new CommandFailure(
+    `${program} reports that the power of ${host} is off, but its NameNode accepts connections. Does ${file} name another machine?`,
+  )
 }
 
 function deadlineOf({ timeout }: Options): AbortSignal {
@@ -94,9 +113,10 @@ function failure(
   return new CommandFailure(`${program} ${what}: ${how}. Check the device and ${file}${said}`)
 }
 
-async function accepts(network: Network, address: Address): Promise<boolean> {
+async function accepts(network: Network, { host, ip = host, port }: AgentTarget): Promise<boolean> {
+  if (port === 0) return false
   try {
-    const link = await network.connect(address, { timeoutMs: CONNECT_TIMEOUT_MS })
+    const link = await network.connect({ host: ip, port }, { timeoutMs: CONNECT_TIMEOUT_MS })
     link.destroy()
     return true
   } catch (error) {

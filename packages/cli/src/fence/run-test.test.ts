@@ -43,6 +43,13 @@ test('baton fence test shows each method with its variables, and the output and 
 
 test.each([
   ['the check fails', [], { [CHECKS]: `${FENCE} => exit 4` }, 1, 'method 1 against nn2'],
+  [
+    'the check proves only part',
+    [],
+    { [CHECKS]: `${FENCE} => echo BATON_FENCING_PROOF=partly` },
+    3,
+    'partly tried',
+  ],
   ['there is no check', [], { [CHECKS]: '' }, 3, 'not tried'],
   [
     'rehearsals are off',

@@ -227,7 +227,7 @@ export class ShellCommandFencer implements FenceMethod {
       env: shellEnvironment(this.#sources, { ...variables, [REHEARSAL_VARIABLE]: 'true' }),
       signal,
     })
-    const output = boundedOutput(result.stdout, result.stderr)
+    const output = boundedOutput(result.stdout.replace(PARTIAL_PROOF, ''), result.stderr)
     onOutput?.(output)
     if (result.timedOut || signal.aborted) {
       const limit = `${REHEARSAL_LIMIT_MS / 1000} s`
@@ -235,7 +235,8 @@ export class ShellCommandFencer implements FenceMethod {
     }
     const lastLine = (output.split('\n').at(-1) ?? '').slice(0, LAST_LINE_LENGTH_MAX)
     if (result.exitCode === 0) {
-      return { outcome: 'proven', text: lastLine || `${name} has passed` }
+      const outcome = PARTIAL_PROOF.test(result.stdout) ? 'partly' : 'proven'
+      return { outcome, text: lastLine || `${name} has passed` }
     }
     const why = `${name} failed: ${this.#describeExit(result, signal)}`
     return { outcome: 'failed', text: lastLine === '' ? why : `${lastLine} (${why})` }
@@ -259,6 +260,9 @@ export class ShellCommandFencer implements FenceMethod {
     return `the command ended with exit code ${exitCode}`
   }
 }
+
+/** A check prints this line if its success does not show that the method would work. */
+const PARTIAL_PROOF = /^BATON_FENCING_PROOF=partly$\r?\n?/m
 
 function declaredMsIn(line: string): number | undefined {
   const seconds = DECLARATION.exec(line)?.[1]
