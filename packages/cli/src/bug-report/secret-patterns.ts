@@ -4,7 +4,7 @@
 export type Span = readonly [start: number, end: number]
 
 const SECRET_NAME =
-  /passw|passphrase|(?<!by)pass(?![a-z])|[._-]pwd?(?![a-z])|secret|token|credential|superdigest|community|webhook|cookie|^(?:authorization|delegation|sig)$|(?:api|access|account|private|encryption|session)[._-]?key|[._-](?:key|auth|pin)$|\.sas\.|^user_(?!name$)/i
+  /passw|passphrase|(?<!by)pass(?![a-z])|[._-]pwd?(?![a-z])|secret|token|credential|superdigest|community|webhook|cookie|^(?:authorization|delegation|sig)$|(?:api|access|account|private|encryption|session)[._-]?key|[._-](?:key|auth|pin)$|\.job\.ugi$|\.sas\.|^user_(?!name$)/i
 /** Such a setting says where a secret is, or how it is used. */
 const ABOUT_A_SECRET =
   /(?:files?|path|location|provider|enabled?|interval|lifetime|validity|timeout|domain|\.ms)$/i
@@ -28,8 +28,13 @@ const PATTERNS: readonly RegExp[] = [
   /:([\w+/]{27}=|[\w+/]{43}=)/dg,
   /\bBearer ([\w.~+/=-]+)/dg,
   /\b(?:sshpass|ipmitool|curl|fence_\w+)\b[^\n]{0,300}? -[Ppu] ?(?:"([^"]*)"|'([^']*)'|(\S+))/dg,
-  /<name>[^<]{0,200}(?:password|secret)\s*<\/name>\s*<value>([^<]+)/dgi,
+  /\bbeeline\b[^\n]{0,500}? -p (?:"([^"]*)"|'([^']*)'|(\S+))/dg,
+  /\bjdbc:oracle:\w+:[^\s/@]{1,200}\/(\S{1,200})@/dgi,
 ]
+
+/** A key and its value, as Hadoop prints its configuration in XML and in JSON. */
+const PROPERTY =
+  /<name>([^<]{1,300})<\/name>\s*<value>(<!\[CDATA\[.{0,4000}?\]\]>|[^<]+)|"(?:key|name)"\s*:\s*"([^"]{1,300})"\s*,\s*"value"\s*:\s*"((?:\\.|[^"\\\n])+)/dgi
 
 /**
  * The arguments of a fencing command. They can contain any character, so the rest of the line counts.
@@ -46,7 +51,10 @@ export function findSecrets(text: string): readonly Span[] {
     VALUE.lastIndex = index + all.length
     return groupsOf(VALUE.exec(text))
   })
-  return [...named, ...findGroups(text, PATTERNS)]
+  const properties = [...text.matchAll(PROPERTY)].flatMap(match =>
+    isSecretName((match[1] ?? match[3] ?? '').trim()) ? groupsOf(match).slice(1) : [],
+  )
+  return [...named, ...properties, ...findGroups(text, PATTERNS)]
 }
 
 export function findArguments(text: string): readonly Span[] {

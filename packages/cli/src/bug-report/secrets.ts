@@ -79,6 +79,7 @@ export class Secrets {
   #cleanJson(text: string, indent: number): string | undefined {
     const cleanField = (name: string, value: unknown): unknown => {
       if (isSecretName(name) && typeof value !== 'boolean') return REMOVED
+      if (isSecretProperty(value)) return { ...value, value: REMOVED }
       return typeof value === 'string' ? this.#cleanText(value) : value
     }
     try {
@@ -147,6 +148,13 @@ export class Secrets {
       }
     }
   }
+}
+
+/** Recognizes a secret in the JSON form of Hadoop's configuration. */
+function isSecretProperty(value: unknown): value is object {
+  if (typeof value !== 'object' || value === null || !('value' in value)) return false
+  const name = 'key' in value ? value.key : 'name' in value && value.name
+  return typeof name === 'string' && isSecretName(name)
 }
 
 /** A fencing command gets the key `a.b` as the variable `a_b`. */
