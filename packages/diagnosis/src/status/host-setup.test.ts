@@ -37,6 +37,12 @@ test.each([
     'systemctl start hdfs-zkfc',
   ],
   [
+    'has a ZooKeeper without a unit',
+    'server',
+    [unit('baton-server', STOPPED), unit('baton-zkfc', `${STOPPED} UnitFileState=enabled`)],
+    /^zkServer.sh start/,
+  ],
+  [
     'is starting the daemon',
     'server',
     [unit('baton-server', 'ActiveState=activating NRestarts=0')],

@@ -119,7 +119,13 @@ export async function readHostSetup(
       lastError: hasExited ? findLastError((await run(journal)).stdout, daemon) : '',
     }
   }
-  return { units, isWithoutSystemd: loaded.length === 0 && Object.keys(hosts).length > 0 }
+  const isUsed = (daemon: Daemon): boolean =>
+    loaded.some(one => UNIT_NAMES[daemon].test(one['Id'] ?? '') && rankUse(one) > 0)
+  return {
+    units,
+    isWithoutSystemd: loaded.length === 0 && Object.keys(hosts).length > 0,
+    ...(isUsed('zkfc') && !isUsed('server') && { isServerUnitUnused: true }),
+  }
 }
 
 /** If a daemon has both Baton's unit and Java's, the one that runs or is enabled counts. */

@@ -118,6 +118,8 @@ export interface HostSetup {
   readonly units: Readonly<Partial<Record<Daemon, Unit>>>
   /** True if this host belongs to the cluster, and has no unit for any of the daemons. */
   readonly isWithoutSystemd: boolean
+  /** Present if this host uses a controller's unit, but none of a coordination server. */
+  readonly isServerUnitUnused?: true
 }
 
 /** A systemd unit of this host. */

@@ -817,6 +817,22 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     finding: 'warning active-in-safe-mode nn1',
     never: /^fail over/,
   },
+  'the active NameNode is in safe mode after a reboot, and no DataNode runs': {
+    differs: {
+      nameNodes: [
+        nameNode('nn1', 'active', {
+          safeMode: tell('is ON'),
+          dataNodes: { liveCount: 0, heardCount: 0 },
+        }),
+        nn2,
+      ],
+    },
+    outcome: 'ready',
+    says: 'nn1 is active and in safe mode, so clients cannot write. nn2 can take over',
+    finding: 'warning active-in-safe-mode nn1',
+    advice: /^start the DataNodes/,
+    never: /^fail over/,
+  },
   'a coordination server was replaced while the others served': {
     differs: {
       coordinationServers: serving.slice(1),

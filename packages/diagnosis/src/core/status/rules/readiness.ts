@@ -20,6 +20,9 @@ import { adviseOnSafeModePause } from './pauses.ts'
 import { delayMove, errorIfNoCandidate, lacksElection, type Found, type Rule } from './rule.ts'
 
 const LEAVE_BY_HAND = 'If somebody put it there by hand: hdfs dfsadmin -safemode leave'
+const START_DATA_NODES =
+  'start the DataNodes unless they run already, because none sends heartbeats to this NameNode. Without a unit, they do not return after a reboot:' +
+  ' run hdfs --daemon start datanode (Hadoop 2: hadoop-daemon.sh start datanode) on each worker. Then '
 const IF_BLOCKS_STAY_AWAY =
   '. If the DataNodes run but report no blocks, a changed key may hide their directories: run baton check on their hosts'
 const ADVICE_ON_FUTURE_BLOCKS = {
@@ -103,7 +106,7 @@ export const ACTIVE_SERVICE_RULES: readonly Rule[] = [
         const why = valueOf(safeMode) ?? ''
         if (why === '' || view.dueHandover !== undefined) return []
         const doubt = (dataNodes?.heardCount ?? 0) > 0 ? IF_BLOCKS_STAY_AWAY : ''
-        const remedy = `wait: after a start it leaves safe mode once enough DataNodes have reported their blocks${doubt}. ${LEAVE_BY_HAND}`
+        const remedy = `${adviseStartOfDataNodes(view, dataNodes)}wait: after a start it leaves safe mode once enough DataNodes have reported their blocks${doubt}. ${LEAVE_BY_HAND}`
         const advice = {
           ...forbidRiskyFailover(view),
           ...(adviseOnLastingSafeMode(why) ?? { remedy }),
@@ -207,9 +210,13 @@ function explainDataNodes(view: View, node: NameNodeFacts, { text }: Obstacle): 
   return { why, remedy: `if it has just started, wait. Otherwise ${adviseConnection(view, node)}` }
 }
 
+function adviseStartOfDataNodes(view: View, dataNodes: NameNodeFacts['dataNodes']): string {
+  return dataNodes?.heardCount === 0 && !runsInPods(view) ? START_DATA_NODES : ''
+}
+
 function explainSafeMode(
-  _: View,
-  { id, status, safeMode }: NameNodeFacts,
+  view: View,
+  { id, status, safeMode, dataNodes }: NameNodeFacts,
   { text }: Obstacle,
 ): Explanation {
   const message = valueOf(safeMode) ?? ''
@@ -217,7 +224,7 @@ function explainSafeMode(
   const remedy =
     message === ''
       ? 'wait until it is ready. If that does not happen, check its log'
-      : `wait: it leaves safe mode once enough DataNodes have reported their blocks. ${LEAVE_BY_HAND}`
+      : `${adviseStartOfDataNodes(view, dataNodes)}wait: it leaves safe mode once enough DataNodes have reported their blocks. ${LEAVE_BY_HAND}`
   const advice = adviseOnLastingSafeMode(message) ?? { remedy }
   return {
     why: `it is not ready to become active: ${reason}`,
