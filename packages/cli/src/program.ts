@@ -3,7 +3,11 @@ import { BUILD, nearest } from '@baton/runtime'
 import { DEPLOY_DIRECTORY, versionText } from './shared/about.ts'
 import { BatonCommand, type Context } from './shared/command-line/baton-command.ts'
 import { UsageError } from './shared/command-line/errors.ts'
-import { parseGenericOptions, refuseScriptOption } from './shared/command-line/generic-options.ts'
+import {
+  parseGenericOptions,
+  refuseScriptOption,
+  withLateConf,
+} from './shared/command-line/generic-options.ts'
 import type { GenericOptions } from './shared/command-line/generic-options.ts'
 import type { CliIo } from './shared/io/cli-io.ts'
 
@@ -32,7 +36,7 @@ export async function loadProgram(
     .version(versionText(BUILD), '-v, --version', 'version, commit and date of this program')
     .option(
       '--conf <dir>',
-      'directory with core-site.xml and hdfs-site.xml (default: HADOOP_CONF_DIR or /etc/hadoop/conf)',
+      'directory with core-site.xml and hdfs-site.xml (default: HADOOP_CONF_DIR, /etc/hadoop/conf, that of HADOOP_HOME or of hdfs, or that of the unit baton-zkfc)',
     )
     .option('-D <key=value>', 'set a configuration key; takes precedence over the files')
     .helpOption('-h, --help', 'show this text; after a command, show the help of that command')
@@ -83,7 +87,9 @@ export async function runProgram(
     }
     // Generic options may come before or directly after the command's name, so parse them again
     // without that name. If an option is repeated, its last value wins.
-    const generic = parseGenericOptions(argv.toSpliced(argv.length - leading.rest.length, 1))
+    const early = parseGenericOptions(argv.toSpliced(argv.length - leading.rest.length, 1))
+    // An argument of zkcli may be the data of a znode.
+    const generic = name === 'zkcli' ? early : withLateConf(early)
     const program = await loadProgram(commands, [name])
     return await program.execute([name, ...generic.rest], createContext(io, generic))
   } catch (error) {

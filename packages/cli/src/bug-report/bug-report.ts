@@ -16,6 +16,7 @@ import { dirname, join, resolve } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { BUILD, messageOf } from '@baton/runtime'
 import { versionText } from '../shared/about.ts'
+import { findHadoopHome } from '../shared/cluster/installed-configuration.ts'
 import { findConfiguration } from '../shared/cluster/load-configuration.ts'
 import { CommandFailure } from '../shared/command-line/errors.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
@@ -103,7 +104,7 @@ ${distribution}, ${type()} ${release()} ${machine()}
 ${availableParallelism()} processors, load ${loadavg().join(' ')}, ${Math.round(totalmem() / 2 ** 20)} MiB of memory
 `,
   )
-  const home = io.env['HADOOP_HOME']
+  const home = await findHadoopHome(io.env)
   const hadoop = home ? join(home, 'bin/hadoop') : 'hadoop'
   await collector.run({ name: 'hadoop-version.txt', source: 'hadoop version' }, [hadoop, 'version'])
 }

@@ -32,6 +32,7 @@ import {
 } from '@baton/diagnosis/check'
 import { clientFindings, clientWaits, renderClientWaits } from './client-advice.ts'
 import { readKdcFiles } from './kdc-wait.ts'
+import { findDetachedNameNodes } from './name-node-processes.ts'
 import { readFiles } from './read-files.ts'
 import { readStorage } from './read-storage.ts'
 import { render } from './render.ts'
@@ -127,7 +128,12 @@ async function checkFiles(io: CliIo, files: Files): Promise<readonly Finding[]> 
     ...applyRules(SERVER_RULES, files),
     ...applyRules(RIGHTS_RULES, await findSensitiveFiles(io, files)),
     ...(here === undefined ? [] : applyRules(KDC_RULES, await readKdcFiles(here, io))),
-    ...(here === undefined ? [] : applyRules(UNIT_RULES, await nameNodeUnits())),
+    ...(here === undefined
+      ? []
+      : applyRules(UNIT_RULES, {
+          units: await nameNodeUnits(),
+          processes: await findDetachedNameNodes(io),
+        })),
   ]
 }
 

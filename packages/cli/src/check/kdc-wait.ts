@@ -6,7 +6,7 @@ import type { KdcFiles, KdcWait, Site } from '@baton/diagnosis/check'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { mayRunNameNode } from './local-name-node.ts'
 import { findNameNodeKrb5File } from './name-node-krb5-file.ts'
-import { list, read } from './readable-files.ts'
+import { list, read } from '../shared/io/readable-files.ts'
 
 const INCLUDE_DEPTH_MAX = 4
 

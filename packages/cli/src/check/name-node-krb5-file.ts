@@ -1,9 +1,8 @@
 /** Finds the krb5.conf that the JVM of this host's NameNode is told to read. */
 import { join } from 'node:path'
-import { atMost } from '@baton/runtime'
-import { list, read } from './readable-files.ts'
+import { read } from '../shared/io/readable-files.ts'
+import { listNameNodeProcesses } from './name-node-processes.ts'
 
-const OPEN_FILES_MAX = 64
 const FLAG = /-Djava\.security\.krb5\.conf=["']?([^\s"']+)/g
 /** Hadoop puts the NameNode's flags after the common ones, and the last one counts. */
 const VARIABLES = [/\bHADOOP_OPTS\+?=/, /\b(HDFS|HADOOP)_NAMENODE_OPTS\+?=/]
@@ -16,11 +15,8 @@ export async function findNameNodeKrb5File(directory: string): Promise<string | 
     .split('\n')
   const named = lastFile(VARIABLES.flatMap(variable => lines.filter(line => variable.test(line))))
   if (named !== undefined && !named.includes('$')) return named
-  const pids = (await list('/proc')).filter(name => /^\d+$/.test(name))
-  const admit = atMost(OPEN_FILES_MAX)
-  const commands = await Promise.all(pids.map(pid => admit(() => read(`/proc/${pid}/cmdline`))))
-  for (const words of commands.map(command => command.split('\0'))) {
-    const file = words.includes('-Dproc_namenode') ? lastFile(words) : undefined
+  for (const { words } of await listNameNodeProcesses()) {
+    const file = lastFile(words)
     // A process in another container has files that cannot be seen from here.
     if (file !== undefined && (await read(file)) !== '') return file
   }

@@ -5,7 +5,7 @@ import { ConfigurationError, getNameServiceIds } from '@baton/hadoop'
 import type { Configuration, Identity } from '@baton/hadoop'
 import { DiskError, NetworkError, type Disk } from '@baton/runtime'
 import type { CliIo } from '../shared/io/cli-io.ts'
-import { list } from './readable-files.ts'
+import { list } from '../shared/io/readable-files.ts'
 import { findOwnNameNodes } from './try-daemons.ts'
 
 export async function readStorage(io: CliIo, conf: Configuration): Promise<StorageFacts> {

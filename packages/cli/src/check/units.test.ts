@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { UNIT_RULES, applyRules } from '@baton/diagnosis/check'
+import { findDetachedNameNodes } from './name-node-processes.ts'
 import { nameNodeUnits } from './units.ts'
 
 let root = ''
@@ -16,15 +17,52 @@ beforeAll(() => {
     'lib/hadoop-secondarynamenode.service': '[Service]\n',
     'lib/namenode.service': '[Service]\nType=simple\n',
   }
-  for (const [name, text] of Object.entries(files)) {
-    mkdirSync(dirname(join(root, name)), { recursive: true })
-    writeFileSync(join(root, name), text)
-  }
+  writeFiles(root, files)
 })
 afterAll(() => rmSync(root, { recursive: true }))
 
 test('baton check reports a systemd unit that would not restart its NameNode after a failure', async () => {
   const units = await nameNodeUnits(['etc', 'none', 'lib'].map(name => join(root, name)))
-  const found = applyRules(UNIT_RULES, units).map(({ why }) => why.replace(/:.*/, ''))
+  const found = applyRules(UNIT_RULES, { units, processes: [] }).map(({ why }) =>
+    why.replace(/:.*/, ''),
+  )
   expect(found.sort()).toEqual(['"no" in hadoop-namenode.service', '"no" in namenode.service'])
 })
+
+test.each([
+  ['start-dfs.sh in a login', 1, 'session-3.scope', '', true],
+  [
+    'start-dfs.sh over ssh without a login session',
+    1,
+    'ssh.service',
+    'MainPID=5\nRestart=on-failure',
+    true,
+  ],
+  ['an init script', 1, 'hdfs.service', 'MainPID=0\nRestart=no', true],
+  ['a unit that restarts it', 1, 'hdfs.service', 'MainPID=7\nRestart=always', false],
+  ['a supervisor', 5, 'supervisor.service', 'MainPID=5\nRestart=no', false],
+])(
+  'baton check knows whether anything restarts a NameNode from %s',
+  async (_, parent, group, stdout, isWarned) => {
+    const proc = join(root, 'proc')
+    writeFiles(proc, {
+      '1/comm': 'systemd\n',
+      '7/cmdline': 'java\0-Dproc_namenode\0',
+      '7/status': `PPid:\t${parent}\nNSpid:\t7\n`,
+      '7/cgroup': `0::/system.slice/${group}\n`,
+    })
+    const io = { env: {}, runtime: async () => ({ exec: { run: async () => ({ stdout }) } }) }
+    const found = applyRules(UNIT_RULES, {
+      units: [],
+      processes: await findDetachedNameNodes(io, proc),
+    })
+    expect(found.map(({ rule }) => rule)).toEqual(isWarned ? ['namenode-not-supervised'] : [])
+  },
+)
+
+function writeFiles(directory, files) {
+  for (const [name, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(directory, name)), { recursive: true })
+    writeFileSync(join(directory, name), text)
+  }
+}

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import type { Unit } from '@baton/diagnosis/check'
-import { list, read } from './readable-files.ts'
+import { list, read } from '../shared/io/readable-files.ts'
 
 /** The unit directories in systemd's order of precedence. */
 const DIRECTORIES = ['/etc/systemd/system', '/usr/lib/systemd/system', '/lib/systemd/system']

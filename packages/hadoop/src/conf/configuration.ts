@@ -25,7 +25,7 @@ export interface LoadOptions extends Omit<LoadRequest, 'warn'> {
 export interface ConfigurationOrigin {
   /** The directory of the site files. Undefined if a command finds it without help. */
   readonly directory?: string | undefined
-  /** True if HADOOP_CONF_DIR names `directory`. */
+  /** True if a command with the same environment finds `directory` too. */
   readonly isFromEnvironment?: boolean
   /** The file that is read after the site files. */
   readonly file?: string | undefined

@@ -1,6 +1,6 @@
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { CliIo } from '../../index.ts'
 import { run } from '../../../test/test-io.ts'
@@ -65,4 +65,35 @@ test('HADOOP_CONF_DIR takes precedence over the default directory', async () => 
   const io = { defaultConfDirectory: directory }
   const found = await run(['haadmin', '-getAllServiceState'], { env, io })
   expect(found.stderr).toContain('configuration directory /no/such')
+})
+
+test('a command finds the installed Hadoop last, and accepts --conf in any position', async () => {
+  const at = path => join(directory, path)
+  const site = name =>
+    `<configuration><property><name>dfs.nameservices</name><value>${name}</value></property></configuration>`
+  const files = {
+    'home/etc/hadoop/hdfs-site.xml': site('home'),
+    'home/bin/hdfs': '',
+    'fresh/etc/hadoop/hdfs-site.xml': '<configuration/>',
+    'my unit/hdfs-site.xml': site('unit'),
+    'other/hdfs-site.xml': site('other'),
+    'bin/systemctl': `#!/bin/sh\necho 'Environment=A=1 "HADOOP_CONF_DIR=${at('my unit')}"'`,
+  }
+  for (const [name, text] of Object.entries(files)) {
+    await mkdir(dirname(at(name)), { recursive: true })
+    await writeFile(at(name), text, { mode: 0o755 })
+  }
+  const found = async (env, args = [], io = {}) => {
+    const { stderr } = await run(['fence', 'test', '-ns', 'unknown', ...args], {
+      env: { PATH: at('bin'), ...env },
+      io,
+    })
+    return /dfs\.nameservices = "(\w+)"/.exec(stderr)?.[1] ?? stderr
+  }
+  const HADOOP_HOME = at('home')
+  expect(await found({ HADOOP_HOME })).toBe('home')
+  expect(await found({ PATH: at('home/bin') })).toBe('home')
+  expect(await found({ HADOOP_HOME: at('fresh') })).toBe('unit')
+  expect(await found({ HADOOP_HOME }, [], { defaultConfDirectory: at('other') })).toBe('other')
+  expect(await found({ HADOOP_HOME }, ['--conf', at('other'), '--json'])).toBe('other')
 })

@@ -4,12 +4,13 @@ import { tmpdir } from 'node:os'
 import { resolve } from 'node:path'
 import { userName, type CliIo } from '../io/cli-io.ts'
 import type { GenericOptions } from '../command-line/generic-options.ts'
+import { findInstalledConfiguration, SITE_FILES } from './installed-configuration.ts'
+import { connectToDemo } from './running-demo.ts'
 import { unknownKeyWarnings } from '@baton/diagnosis/settings'
 
 type Named = Pick<GenericOptions, 'conf' | 'overrides'>
 type Warn = (text: string, problem: ConfigurationProblem) => void
 
-const SITE_FILES = ['core-site.xml', 'hdfs-site.xml']
 const NOTHING_READ =
   'no configuration was read: give --conf DIR or set HADOOP_CONF_DIR' +
   ' (a directory with core-site.xml and hdfs-site.xml)\n'
@@ -24,7 +25,8 @@ const SUFFICIENT_KEYS: ReadonlySet<string> = new Set([
 
 /**
  * Loads core-site.xml and hdfs-site.xml. They are read from the directory of `--conf DIR`, else
- * from HADOOP_CONF_DIR, else from the default directory if it contains one of them. With
+ * from HADOOP_CONF_DIR, else from the default directory if it contains one of them, else from
+ * the installed Hadoop. With
  * `--conf FILE`, that file is read after those two. Warnings are passed to `warn`, or by default
  * printed on standard error.
  */
@@ -70,7 +72,9 @@ function originOf(io: CliIo, paths: ConfigurationPaths): Configuration['origin']
     io.env['HADOOP_CONF_DIR'],
   ].map(path => (path ? resolve(path) : undefined))
   const isDefault = directory === io.defaultConfDirectory && (inherited ?? directory) === directory
-  return isDefault ? { file } : { directory, file, isFromEnvironment: directory === inherited }
+  return isDefault
+    ? { file }
+    : { directory, file, isFromEnvironment: paths.isInstalled ?? directory === inherited }
 }
 
 /**
@@ -86,6 +90,8 @@ export async function missingConfigurationHint(io: CliIo, options: Named): Promi
 
 export interface ConfigurationPaths {
   readonly directory?: string
+  /** Present if the directory is that of the installed Hadoop, or of the controller's unit. */
+  readonly isInstalled?: true
   readonly files?: readonly string[]
 }
 
@@ -96,16 +102,29 @@ export interface ConfigurationPaths {
 export async function findConfiguration(
   disk: Disk,
   io: CliIo,
-  { conf: named }: Named,
+  { conf: named, overrides }: Named,
 ): Promise<ConfigurationPaths> {
   const fromEnvironment = io.env['HADOOP_CONF_DIR']
   const otherwise = fromEnvironment === '' ? undefined : fromEnvironment
   if (named === undefined) {
     const directory = otherwise ?? (await defaultDirectory(disk, io.defaultConfDirectory))
-    return directory === undefined ? {} : { directory }
+    return directory === undefined ? installedDirectory(io, overrides) : { directory }
   }
   if ((await disk.stat(named))?.isDirectory !== false) return { directory: named }
   return { files: [named], ...(otherwise === undefined ? {} : { directory: otherwise }) }
+}
+
+/** A cluster that is given with -D, and a running demo, come before the installed Hadoop. */
+async function installedDirectory(
+  io: CliIo,
+  overrides: Named['overrides'],
+): Promise<ConfigurationPaths> {
+  if (overrides.some(([key]) => SUFFICIENT_KEYS.has(key))) return {}
+  const directory = await findInstalledConfiguration(io)
+  if (directory === undefined) return {}
+  const demo = await connectToDemo()
+  demo?.socket.destroy()
+  return demo === undefined ? { directory, isInstalled: true } : {}
 }
 
 async function defaultDirectory(disk: Disk, path: string): Promise<string | undefined> {

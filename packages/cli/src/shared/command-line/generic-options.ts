@@ -98,6 +98,16 @@ export function parseGenericOptions(argv: readonly string[]): GenericOptions {
   return { ...collected, conf: collected.confs.at(-1), rest: argv.slice(at) }
 }
 
+/** Also takes `--conf` from among the command's own arguments, up to a `--`. */
+export function withLateConf(generic: GenericOptions): GenericOptions {
+  const { rest } = generic
+  const at = rest.findIndex(arg => /^--(?:conf(?:=.+)?)?$/s.test(arg))
+  const count = rest[at] === '--conf' ? 2 : 1
+  if (at === -1 || rest[at] === '--' || at + count > rest.length) return generic
+  const confs = [...generic.confs, ...parseGenericOptions(rest.slice(at, at + count)).confs]
+  return withLateConf({ ...generic, confs, conf: confs.at(-1), rest: rest.toSpliced(at, count) })
+}
+
 /** Throws `UsageError` if `arg` is an option of the `hdfs` script that Baton does not support. */
 export function refuseScriptOption(arg = ''): void {
   const [name = ''] = arg.split('=')

@@ -21,11 +21,25 @@ export interface Unit {
   readonly restart: string
 }
 
-export const UNIT_RULES: readonly Rule<readonly Unit[]>[] = [
+/** A running NameNode that has no supervisor other than systemd. */
+export interface DetachedNameNode {
+  readonly pid: string
+  /** The service that contains the process, if any. */
+  readonly unit: string | undefined
+  /** The value of `Restart=` that applies to this process. */
+  readonly restart: string
+}
+
+interface Supervision {
+  readonly units: readonly Unit[]
+  readonly processes: readonly DetachedNameNode[]
+}
+
+export const UNIT_RULES: readonly Rule<Supervision>[] = [
   {
     name: 'namenode-not-restarted',
     severity: 'warning',
-    find: units =>
+    find: ({ units }) =>
       units
         .filter(({ restart }) => !RESTARTING.has(restart))
         .map(({ name, files, restart }) => ({
@@ -34,5 +48,28 @@ export const UNIT_RULES: readonly Rule<readonly Unit[]>[] = [
           why: `"${restart}" in ${name}: a NameNode exits when it is replaced, and there is no standby until somebody starts it again`,
           remedy: `systemctl edit ${name}, and add the lines [Service] and Restart=on-failure`,
         })),
+  },
+  {
+    name: 'namenode-not-supervised',
+    severity: 'warning',
+    find: ({ units, processes }) =>
+      processes
+        .filter(
+          ({ unit, restart }) =>
+            !RESTARTING.has(restart) && units.every(({ name }) => name !== unit),
+        )
+        .map(({ pid }) => {
+          const [unit, another] = units
+          const start =
+            unit === undefined || another !== undefined
+              ? 'start it from a systemd unit with Restart=on-failure, such as deploy/init/hadoop-hdfs-namenode.service'
+              : `run systemctl start ${unit.name}`
+          return {
+            key: 'Restart',
+            files: [],
+            why: `systemd would not restart the NameNode of this host (process ${pid}), as after start-dfs.sh or an init script. After it has been fenced, there is no standby until somebody starts it again`,
+            remedy: `unless a cluster manager restarts it: if it is active, baton switchover must succeed first. Then stop it in the way in which it was started, and ${start}`,
+          }
+        }),
   },
 ]

@@ -10,7 +10,7 @@ export async function read(path: string): Promise<string> {
 }
 
 /** Ignores errors for files that are missing, unreadable or broken links, or whose process ended. */
-function notReadable(error: unknown): undefined {
+export function notReadable(error: unknown): undefined {
   const { code = '' } = error as NodeJS.ErrnoException
   if (!['ENOENT', 'EACCES', 'ENOTDIR', 'EISDIR', 'ELOOP', 'EPERM', 'ESRCH'].includes(code))
     throw error

@@ -1,0 +1,46 @@
+/** Finds the site files of the Hadoop that is installed on this host. */
+import { existsSync } from 'node:fs'
+import { realpath } from 'node:fs/promises'
+import { delimiter, isAbsolute, join } from 'node:path'
+import type { CliIo } from '../io/cli-io.ts'
+import { notReadable, read } from '../io/readable-files.ts'
+import { showUnit } from '../processes/show-unit.ts'
+
+export const SITE_FILES = ['core-site.xml', 'hdfs-site.xml']
+
+/** Looks where `hdfs` looks without HADOOP_CONF_DIR, and then in the unit of the controller. */
+export async function findInstalledConfiguration(io: CliIo): Promise<string | undefined> {
+  const home = await findHadoopHome(io.env)
+  if (home !== undefined) {
+    const inHome = join(home, existsSync(join(home, 'conf/hadoop-env.sh')) ? 'conf' : 'etc/hadoop')
+    if (await hasSettings(inHome)) return inHome
+  }
+  const { ExecStart = '', Environment = '' } = await showUnit(io, 'baton-zkfc', [
+    'ExecStart',
+    'Environment',
+  ])
+  const [, word, quoted] =
+    / --conf(?:ig)?[ =](\/\S+)/.exec(ExecStart) ??
+    /(?:^| )(?:HADOOP_CONF_DIR=(\S+)|"HADOOP_CONF_DIR=([^"]+)")/.exec(Environment) ??
+    []
+  const directory = word ?? quoted
+  return directory !== undefined && (await hasSettings(directory)) ? directory : undefined
+}
+
+/** Returns the folder that the environment names, or else the one whose `bin/hdfs` is in PATH. */
+export async function findHadoopHome(env: CliIo['env']): Promise<string | undefined> {
+  const named = env['HADOOP_HOME'] || env['HADOOP_PREFIX']
+  if (named) return named
+  for (const directory of (env['PATH'] ?? '').split(delimiter).filter(isAbsolute)) {
+    const hdfs = await realpath(join(directory, 'hdfs')).catch(notReadable)
+    if (hdfs !== undefined) return join(hdfs, '../..')
+  }
+  return undefined
+}
+
+/** A tarball comes with empty site files, which must not hide those that the controller uses. */
+async function hasSettings(directory: string): Promise<boolean> {
+  const texts = await Promise.all(SITE_FILES.map(name => read(join(directory, name))))
+  // A file in UTF-16 has a zero byte beside each of these letters.
+  return texts.some(text => /<(?:property|\w+:include)\b/.test(text.replaceAll('\0', '')))
+}
