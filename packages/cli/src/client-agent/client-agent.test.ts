@@ -231,6 +231,21 @@ describe('after the active NameNode is frozen on a host that answers', () => {
     expect([...open]).toEqual([toSuccessor])
   })
 
+  test('a failover and failback that looked like two active NameNodes delays resets only for a while', async () => {
+    const { sim, lines, nodes, open } = await world(TWO)
+    for (const active of ['nn2', 'nn1']) {
+      await sim.runFor(1_500)
+      for (const id of ['nn1', 'nn2']) nodes[id].state = id === active ? 'active' : 'standby'
+    }
+    await sim.runFor(240_000)
+    nodes.nn1.process.pause()
+    await sim.runFor(7_000)
+    nodes.nn2.state = 'active'
+    await sim.runFor(10_000)
+    expect(lines.at(-1)).toEqual(kept('.* side by side in the last 5 minutes'))
+    await sim.runUntil(() => open.size === 0, { limitMs: 50_000 })
+  })
+
   test('the agent waits for a successor that needs 10 s for each call', async () => {
     const { sim, nodes, open } = await world(TWO)
     nodes.nn2.onRequest = () => sim.sleep(10_000)

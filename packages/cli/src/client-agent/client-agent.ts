@@ -76,7 +76,7 @@ class NameserviceWatch {
   #readUpToMs = -Infinity
   /** The first and the last of the listings that have found a socket without a gap. */
   readonly #watched = { sinceMs: -Infinity, untilMs: -Infinity }
-  #hasSeenTwoActive = false
+  #twoActiveMs = -Infinity
   #nextRequestMs = -Infinity
   /** Infinite while an inquiry runs. */
   #nextInquiryMs = -Infinity
@@ -106,7 +106,7 @@ class NameserviceWatch {
     if (listedMs - this.#watched.untilMs > GAP_MS_MAX) this.#watched.sinceMs = listedMs
     this.#watched.untilMs = listedMs
     const periods = this.nameNodes.flatMap(({ activePeriod }) => activePeriod ?? [])
-    this.#hasSeenTwoActive ||= showsTwoActive(periods, this.#watched.sinceMs)
+    if (showsTwoActive(periods, this.#watched.sinceMs)) this.#twoActiveMs = listedMs
     const suspects = this.nameNodes.filter(each =>
       (each.isOverdue ? listed : stuck).some(socket => each.isPeerOf(socket)),
     )
@@ -158,7 +158,7 @@ class NameserviceWatch {
     const hasReset = this.#carryOut({
       ...evidence,
       watchedSinceMs: this.#watched.sinceMs,
-      hasSeenTwoActive: this.#hasSeenTwoActive,
+      twoActiveMs: this.#twoActiveMs,
     })
     // After a reset, the next socket to the silent host is a new client's, which should not wait.
     this.#nextInquiryMs = listedMs + (hasReset ? 0 : REQUEST_INTERVAL_MS)

@@ -17,7 +17,7 @@
  *    unless it has been silent ever since it stepped down.
  * 2. After that, the successor said that it was not active, and now says that it is. So it has become
  *    active later, and has the newer epoch.
- * 3. It has never seen two of them active side by side. Routers are, and one that leaves its safe
+ * 3. It has not lately seen two of them active side by side. Routers are, and one that leaves its safe
  *    mode beside a slow one would pass for a successor (`RouterClientProtocol.getHAServiceState`).
  *
  * The kernel of a frozen NameNode acknowledges calls, so here only data counts as an answer. To accept
@@ -32,6 +32,11 @@ import type { ServiceState } from '@baton/hadoop'
 
 /** The answer "active" counts for this long, in case the role moves back and that packet is lost. */
 const EVIDENCE_MS_MAX = 2_000
+/**
+ * How long the sight of two active NameNodes counts. Routers renew it all the time, and their safe
+ * mode lasts 30 s by default. A quick failover and failback can give the same answers, but only once.
+ */
+const TWO_ACTIVE_MINUTES = 5
 
 /** A TCP socket of another process on this host, at the time of one listing. */
 export interface ClientSocket {
@@ -72,8 +77,8 @@ export interface Evidence<Socket = ClientSocket> {
   readonly answeredMs: number
   /** Since this time, the agent has asked the NameNodes without a gap. */
   readonly watchedSinceMs: number
-  /** True if `showsTwoActive` has ever held for this nameservice. */
-  readonly hasSeenTwoActive: boolean
+  /** The last time at which `showsTwoActive` held for this nameservice. */
+  readonly twoActiveMs: number
   readonly nameNodes: readonly NameNodeEvidence<Socket>[]
   /** The answer of the only active NameNode, or undefined if there is none. */
   readonly isInSafeMode: boolean | undefined
@@ -88,6 +93,7 @@ export interface Evidence<Socket = ClientSocket> {
 export const REASONS_TO_KEEP = {
   answers: 'its host answers',
   busy: 'its host answers, and the agent has not seen it lose the active role, so it may only be busy',
+  twoWereActive: `its host answers, and two NameNodes seemed active side by side in the last ${TWO_ACTIVE_MINUTES} minutes, so it may be a busy Router`,
   ended: 'they have ended meanwhile',
   noActive: 'no other NameNode says that it is active',
   severalActive: 'two NameNodes say that they are active',
@@ -114,9 +120,9 @@ export function decideReset(
   if (successor === undefined) return keep('noActive')
   if (rival !== undefined) return keep('severalActive')
   const isHostSilent = evidence.silentAddresses.has(formatAddress(socket.remote))
-  const isReplaced =
-    !evidence.hasSeenTwoActive && wasReplaced(nameNode, successor, evidence.watchedSinceMs)
-  if (!isHostSilent && !isReplaced) return keep('busy')
+  const seemsReplaced = wasReplaced(nameNode, successor, evidence.watchedSinceMs)
+  const isReplaced = seemsReplaced && nowMs - evidence.twoActiveMs > TWO_ACTIVE_MINUTES * 60_000
+  if (!isHostSilent && !isReplaced) return keep(seemsReplaced ? 'twoWereActive' : 'busy')
   const current = evidence.current.find(({ cookie }) => cookie === socket.cookie)
   if (current === undefined) return keep('ended')
   // A frozen NameNode's host seems silent too, once its backlog of connections is full.
