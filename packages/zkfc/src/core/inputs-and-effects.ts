@@ -328,7 +328,8 @@ export type Effect =
   | { readonly kind: 'transitionToActive'; readonly id: number; readonly limitMs: number }
   | { readonly kind: 'closeForActive' }
   | { readonly kind: 'sampleProgress'; readonly id: number; readonly withThreads?: true }
-  | Question<'gracefulFence'>
+  /** `breadcrumbZxid` is the `mzxid` of the breadcrumb that names the NameNode. */
+  | (Question<'gracefulFence'> & { readonly breadcrumbZxid: number | undefined })
   /** Queries the HA state of another NameNode. The result arrives as the input `called`. */
   | Question<'askState'>
   /**

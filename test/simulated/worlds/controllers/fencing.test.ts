@@ -5,12 +5,16 @@ import { HINDRANCES, TakeoverCluster } from './takeover-cluster.ts'
 
 /* Hard takeovers with the timeouts of production. The cluster's checkers watch each of them. */
 
+const RECOVERY_CALLS = ['new-epoch', 'prepare-recovery', 'accept-recovery', 'finalize-segment']
 const DEFAULTS = Object.entries({
   'ha.zookeeper.session-timeout.ms': '10000',
   'ha.health-monitor.rpc-timeout.ms': '45000',
   'ha.failover-controller.graceful-fence.rpc-timeout.ms': '5000',
   'ipc.client.connect.timeout': '20000',
   'dfs.qjournal.write-txns.timeout.ms': '20000',
+  ...Object.fromEntries(RECOVERY_CALLS.map(call => [`dfs.qjournal.${call}.timeout.ms`, '120000'])),
+  'dfs.qjournal.start-segment.timeout.ms': '20000',
+  'ha.failover-controller.new-active.rpc-timeout.ms': '60000',
   'dfs.ha.nn.not-become-active-in-safemode': 'false',
   'baton.zkfc.lease.ms': '4000',
   'baton.zkfc.graceful-fence.connect-timeout.ms': '2000',
@@ -119,4 +123,50 @@ test('the record of an earlier step-down does not continue a NameNode that was r
   expect(nn1.frozen).toBe(true)
   sim.network.healAll()
   await sim.runUntil(() => !nn1.alive, { limitMs: 30_000 })
+})
+
+test("a late step-down does not make the successor's NameNode propose its controller's epoch", async () => {
+  const options = { methods: ['sshfence'], fenceMode: () => 'really', fenceRangeMs: [2000, 2500] }
+  const { sim } = await start(options)
+  const nn2 = cluster.nameNodes.get('nn2').process
+  for (const name of JOURNAL_HOSTS)
+    sim.host(name).disk.setLatency({ syncMinMs: 2000, syncMaxMs: 2000 })
+  sim.network.cut('nn1', 'zk')
+  await sim.runUntil(() => !nn2.alive || cluster.activeNameNodes().includes('nn2'))
+  expect(nn2.alive).toBe(true)
+})
+
+const untilLockIsWith = id => cluster.sim.runUntil(() => cluster.znodes.lock?.names === id)
+
+test('an unready successor holds back anew in a second outage, after it lost the lock in the first', async () => {
+  const { sim, methodRuns } = await start({}, TakeoverCluster)
+  HINDRANCES.journalNameLost(cluster, 'nn2')
+  const endOutage = cluster.cutOff(['nn1'])
+  await untilLockIsWith('nn2')
+  await sim.runFor(3000)
+  sim.network.cut('nn2', 'zk')
+  await untilLockIsWith(undefined)
+  endOutage()
+  await untilLockIsWith('nn1')
+  sim.network.healAll()
+  await sim.runUntil(() => cluster.watchesLock('nn2') && cluster.isAnswering('nn1'))
+  cluster.cutOff(['nn1'])
+  await untilLockIsWith('nn2')
+  await sim.runFor(35_000)
+  expect(methodRuns).toEqual([])
+})
+
+test("a successor that loses a JournalNode's name during its safe mode does not fence when that ends", async () => {
+  const { sim, nn1, methodRuns } = await start({ methods: ['sshfence'] }, TakeoverCluster)
+  await HINDRANCES.safeMode(cluster, 'nn2')
+  const endOutage = cluster.cutOff(['nn1'])
+  await untilLockIsWith('nn2')
+  await sim.runFor(3000)
+  HINDRANCES.journalNameLost(cluster, 'nn2')
+  await sim.runFor(1000)
+  cluster.runningNameNodes.get('nn2').setSafeMode(false)
+  await sim.runFor(5000)
+  endOutage()
+  await untilLockIsWith('nn1')
+  expect([methodRuns, nn1.alive]).toEqual([[], true])
 })

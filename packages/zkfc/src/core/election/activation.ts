@@ -263,7 +263,7 @@ export class Activation implements SessionUser {
         return this.#breadcrumb.read()
       case 'gracefulFence':
       case 'fence':
-        return this.fencing.run(step)
+        return this.fencing.run(step, this.#breadcrumb.zxid)
       case 'writeCrumb':
         return this.#breadcrumb.write([this.#settings.local])
       case 'open':

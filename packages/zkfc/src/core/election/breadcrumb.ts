@@ -25,7 +25,7 @@ import type { ZkSession } from './zk-session.ts'
  */
 interface BreadcrumbState {
   /** The breadcrumb as it was last read. */
-  found: { readonly data: Uint8Array; readonly version: number }
+  found: { readonly data: Uint8Array; readonly version: number; readonly zxid?: number | undefined }
   /** The write that was sent since that read, and whether ZooKeeper has confirmed it. */
   write: { readonly data: Uint8Array; readonly isApplied: boolean } | null
   ownZxid: number | undefined
@@ -86,6 +86,11 @@ export class Breadcrumb {
     return namedIn(this.state.found.data)
   }
 
+  /** The `mzxid` that the last read has found. Every activation changes it. */
+  get zxid(): number | undefined {
+    return this.state.found.zxid
+  }
+
   /** True if ZooKeeper has confirmed a write since the last read. */
   get isWritten(): boolean {
     return this.state.write?.isApplied === true
@@ -110,7 +115,7 @@ export class Breadcrumb {
     if (refusal !== undefined) return refusal
     const isUnchanged = this.#isOwnWrite(result) && this.#parts.session.hasOwnData(result)
     if (hasLeaseRunOut && !isUnchanged) return { text: MAY_BE_REPLACED }
-    this.state.found = { data: dataIn(result), version }
+    this.state.found = { data: dataIn(result), version, zxid: result.ok ? result.zxid : undefined }
     return undefined
   }
 

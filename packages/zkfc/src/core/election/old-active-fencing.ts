@@ -45,7 +45,7 @@ export class OldActiveFencing {
   }
 
   /** Asks the next target to step down, or runs the fencing methods against it. */
-  run(how: 'gracefulFence' | 'fence'): void {
+  run(how: 'gracefulFence' | 'fence', breadcrumbZxid: number | undefined): void {
     const s = this.state
     const [node] = s.targets
     assert(node !== undefined, 'only a NameNode that the breadcrumb names may be fenced')
@@ -58,7 +58,7 @@ export class OldActiveFencing {
     if (!s.isGraceful) return this.#context.emit({ kind: 'runFencing', id, node })
     const limitMs = this.#settings.gracefulFenceTimeoutMs
     this.#context.event({ kind: 'gracefulFenceStarted', target })
-    this.#context.emit({ kind: 'gracefulFence', id, node, limitMs })
+    this.#context.emit({ kind: 'gracefulFence', id, node, limitMs, breadcrumbZxid })
   }
 
   /** Returns undefined if the result belongs to an operation that was aborted. */

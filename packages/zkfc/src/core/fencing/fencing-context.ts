@@ -1,14 +1,23 @@
 import { assert, Effects } from '@baton/runtime'
 import type { NodeRef } from '../inputs-and-effects.ts'
+import { EVIDENCE_VALID_MS } from '../lease/lease-as-fence.ts'
 import type { Answered, Answers, FencingEffect, Request } from './fencing-messages.ts'
 
 /** The usual pause between an answer and the next request of its kind. */
 export const POLL_MS = 400
 
+interface Sent {
+  /** The time at which the request was sent or answered. */
+  readonly atMs: number
+  readonly isPending: boolean
+  /** The time from which the last answer of this kind is no longer current. */
+  readonly staleMs?: number
+}
+
 interface RequestsState {
   node: NodeRef | undefined
-  /** The last request of each kind, with the time at which it was sent or answered. */
-  sent: { [R in Request]?: { readonly atMs: number; readonly isPending: boolean } }
+  /** The last request of each kind. */
+  sent: { [R in Request]?: Sent }
   answers: { -readonly [R in Request]?: Answers[R] }
 }
 
@@ -58,11 +67,19 @@ export class FencingContext {
     return this.state.sent[request] !== undefined
   }
 
+  /**
+   * True until the next answer to a polled request is overdue. It may take as long as the last one,
+   * because two slow peers would otherwise never have current answers at the same time.
+   */
+  isCurrent(request: Request): boolean {
+    return this.now < (this.state.sent[request]?.staleMs ?? -Infinity)
+  }
+
   /** Sends a request, unless the last one of its kind is pending or has ended within `pauseMs`. */
   poll(request: Request, pauseMs = POLL_MS): void {
     const last = this.state.sent[request]
     if (last !== undefined && (last.isPending || !this.isDue(last.atMs + pauseMs))) return
-    this.state.sent[request] = { atMs: this.now, isPending: true }
+    this.state.sent[request] = { ...last, atMs: this.now, isPending: true }
     this.emit({ kind: 'send', request, node: this.node })
   }
 
@@ -74,9 +91,11 @@ export class FencingContext {
   onAnswered({ request, answer }: Answered): number {
     const sent = this.state.sent[request]
     assert(sent?.isPending === true, `the request ${request} must be pending when it is answered`)
-    this.state.sent[request] = { atMs: this.now, isPending: false }
+    const tookMs = this.now - sent.atMs
+    const staleMs = this.now + tookMs + EVIDENCE_VALID_MS
+    this.state.sent[request] = { atMs: this.now, isPending: false, staleMs }
     Object.assign(this.state.answers, { [request]: answer })
-    return this.now - sent.atMs
+    return tookMs
   }
 
   /** Cancels a request, and drops its last answer. */

@@ -58,7 +58,7 @@ function answerTo(request, w, now) {
     names: [0, succeed()],
     namespace: [0, succeed()],
     journal: [0, journal],
-    raiseEpoch: [0, journal],
+    raiseEpoch: [w.syncMs ?? 0, w.raiseEpoch ?? journal],
   }[request]
 }
 
@@ -232,6 +232,6 @@ test('the events name the running method with its time limit, and every method t
 })
 
 test('a wait for safe mode does not use up the time for which the epoch is tried again', () => {
-  const { actions } = run({ ...UNREADY, after10s: { journal: fail('timeout') } })
+  const { actions } = run({ ...UNREADY, raiseEpoch: fail('timeout') })
   expect(actions).toMatch(/^40 shell\(true\), 40 epoch, .* 80 fenced$/)
 })

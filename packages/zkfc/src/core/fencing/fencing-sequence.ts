@@ -4,15 +4,15 @@ import { isSameAddress } from '../election/active-breadcrumb.ts'
 import type { NodeRef } from '../inputs-and-effects.ts'
 import { SILENCE_CHECK_MS } from '../lease/lease-as-fence.ts'
 import { CALLED_OFF, HOST_IS_SILENT, LEASE_WAS_FIRST } from './fence-results.ts'
-import type { MethodTraits, MethodVerdict } from './fence-results.ts'
+import type { FencingStep, MethodTraits, MethodVerdict } from './fence-results.ts'
 import { FencingContext } from './fencing-context.ts'
 import type { Answered, FencingEffect, FencingInput, FencingResult } from './fencing-messages.ts'
 import { FencingRecord } from './fencing-record.ts'
-import { LeaseWait } from './lease-wait.ts'
+import { LeaseWait, NEW_EPOCH } from './lease-wait.ts'
 import type { LeaseProgress, MethodsProgress } from './lease-wait.ts'
 import { fencesNothing } from './method-names.ts'
 import { OldActiveWatch } from './old-active-watch.ts'
-import { awaitPrerequisites, isPrerequisite, TO_SERVE } from './prerequisites.ts'
+import { awaitPrerequisites, isMet, isPrerequisite, TO_SERVE } from './prerequisites.ts'
 
 /*
  * Leads from "we hold the lock" to "the old NameNode is fenced". The election starts the sequence,
@@ -20,10 +20,14 @@ import { awaitPrerequisites, isPrerequisite, TO_SERVE } from './prerequisites.ts
  *
  * 1. The gentlest sufficient step wins: the request to step down, and then the lease and the methods
  *    in the operator's order. On a host that answers, no method follows one that we have stopped.
- * 2. Evidence is fresh. A method starts only just after the old NameNode was asked again.
+ * 2. Evidence is fresh. A method starts only just after the old NameNode was asked again, and the
+ *    successor's own readiness is asked until it acts.
  * 3. "There is no lease" differs from "we cannot take over yet", which is asked again. A successor
  *    that cannot serve acts no sooner than Hadoop's controller would.
  * 4. That deadline belongs to the takeover, not to one attempt. Every long wait is reported.
+ *
+ * No attempt ends by itself while our request for a new epoch is pending. The next NameNode to become
+ * active would propose the same epoch, and exit.
  *
  * Methods run one at a time, or a slow power-off could hit a host whose NameNode was fenced and has
  * restarted. The lease runs beside them. A script runs even if the lease has fenced, because it may
@@ -53,7 +57,7 @@ const PHASES: PhaseTable<Phase> = {
   checkingLock: { next: ['readingMethods', 'idle'] },
   readingMethods: { next: ['holdingBack', 'idle'] },
   holdingBack: { next: ['askingAgain', 'idle'] },
-  askingAgain: { next: ['runningMethod', 'awaitingLease', 'idle'] },
+  askingAgain: { next: ['holdingBack', 'runningMethod', 'awaitingLease', 'idle'] },
   runningMethod: { next: ['askingAgain', 'awaitingLease', 'finishing', 'idle'] },
   awaitingLease: { next: ['finishing', 'idle'] },
   finishing: { next: ['idle'] },
@@ -81,7 +85,8 @@ interface SequenceState {
   /** The id of the election's order. */
   id: number
   stepDown: { readonly sinceMs: number; readonly limitMs: number }
-  /** It outlives the attempts that fail. */
+  breadcrumbZxid: number | undefined
+  /** It outlives the attempts that fail or are called off, while the breadcrumb stays the same. */
   takeover: Takeover | undefined
   methods: readonly MethodTraits[]
   nextIndex: number
@@ -118,6 +123,7 @@ export class FencingSequence implements Core<FencingInput, FencingEffect> {
     phase: 'idle',
     id: 0,
     stepDown: { sinceMs: 0, limitMs: 0 },
+    breadcrumbZxid: undefined,
     takeover: undefined,
     methods: [],
     nextIndex: 0,
@@ -149,7 +155,7 @@ export class FencingSequence implements Core<FencingInput, FencingEffect> {
   step(input: FencingInput, now: number): readonly FencingEffect[] {
     const effects = this.context.begin(now)
     this.#dispatch(input)
-    // This loop ends, because every cycle in `PHASES` waits for an input.
+    // This loop ends, because every cycle in `PHASES` needs a new input or a later time.
     for (let before: Phase | undefined; before !== this.state.phase;) {
       before = this.state.phase
       this.#advance[before]()
@@ -166,6 +172,9 @@ export class FencingSequence implements Core<FencingInput, FencingEffect> {
         this.#callOff()
         this.context.reset(input.node)
         s.id = input.id
+        // Another controller has held the lock since our last attempt, even if we did not see that.
+        if (input.breadcrumbZxid !== s.breadcrumbZxid) s.takeover = undefined
+        s.breadcrumbZxid = input.breadcrumbZxid
         s.stepDown = { sinceMs: this.context.now, limitMs: input.limitMs }
         return this.#enter('steppingDown')
       case 'runFencing':
@@ -193,20 +202,19 @@ export class FencingSequence implements Core<FencingInput, FencingEffect> {
   #onAnswered(input: Answered): void {
     const { context, old } = this
     const { request } = input
-    const isRepeated = request in context.answers
-    const isLate = context.onAnswered(input) > SILENCE_CHECK_MS || isRepeated
+    const isAwaited = isPrerequisite(request) && !isMet(context, request)
+    const last = isPrerequisite(request) ? context.answers[request] : undefined
+    const hasWaited = context.onAnswered(input) > SILENCE_CHECK_MS || last?.ok === false
     old.onAnswered(input)
     this.lease.onAnswered(input)
-    const hasWaitEnded = isLate && isPrerequisite(request) && context.answers[request]?.ok === true
+    const hasWaitEnded = isAwaited && hasWaited && isMet(context, request)
     if (hasWaitEnded && old.wasUnreachable) old.forgetEvidence()
     const { takeover } = this.state
-    if (
-      takeover &&
-      (request === 'namespace' || request === 'journal' || request === 'raiseEpoch')
-    ) {
-      if (!input.answer.ok) takeover.giveUpMs ??= context.now + this.#patienceMs
-      else if (isRepeated || request === 'journal') takeover.giveUpMs = undefined
-    }
+    if (takeover === undefined) return
+    const { namespace, journal, raiseEpoch } = context.answers
+    const isRefused = [namespace, journal, raiseEpoch].some(answer => answer?.ok === false)
+    if (isRefused) takeover.giveUpMs ??= context.now + this.#patienceMs
+    else if (journal !== undefined) takeover.giveUpMs = undefined
   }
 
   #onMethodEnded(verdict: MethodVerdict): void {
@@ -294,25 +302,30 @@ export class FencingSequence implements Core<FencingInput, FencingEffect> {
     this.#enter('holdingBack')
   }
 
+  #holdBack(): void {
+    const { context, old } = this
+    const step = this.#whyHoldBack()
+    if (step === undefined) return this.#enter('askingAgain')
+    if (old.comeback !== undefined || context.answers.oldState?.ok) return this.#startOver()
+    old.pollHost()
+    old.pollNameNode()
+    this.record?.onStep(step, this.#takeover.deadlineMs)
+  }
+
   /**
    * A short outage must not cost us the only NameNode that can serve. After the deadline the methods
    * run all the same, as in Hadoop: the JVM may have cached the names, and safe mode allows reads.
    */
-  #holdBack(): void {
+  #whyHoldBack(): FencingStep | undefined {
     const { context, old } = this
     const { outage, deadlineMs } = this.#takeover
-    const isGone = old.isPortClosed
-    if (outage === 'none' || isGone || context.isDue(deadlineMs)) return this.#enter('askingAgain')
-    if (old.comeback !== undefined || context.answers.oldState?.ok) return this.#startOver()
+    const isGone = old.isPortClosed || context.wasSent('raiseEpoch')
+    if (outage === 'none' || isGone || context.isDue(deadlineMs)) return undefined
     const lease = this.lease.read()
-    const unmet = awaitPrerequisites(
-      context,
-      lease === 'valid' ? [...TO_SERVE, 'journal'] : TO_SERVE,
+    const unread = lease === 'unknown' ? { waitsFor: 'the coordination service' } : undefined
+    return (
+      awaitPrerequisites(context, lease === 'valid' ? [...TO_SERVE, 'journal'] : TO_SERVE) ?? unread
     )
-    if (unmet === undefined && lease !== 'unknown') return this.#enter('askingAgain')
-    old.pollHost()
-    old.pollNameNode()
-    this.record?.onStep(unmet ?? { waitsFor: 'the coordination service' }, deadlineMs)
   }
 
   #askAgain(): void {
@@ -323,6 +336,7 @@ export class FencingSequence implements Core<FencingInput, FencingEffect> {
     if (s.nextIndex === s.methods.length) {
       return s.stopped === undefined ? this.#endMethods('failed') : this.#enter('awaitingLease')
     }
+    if (this.#whyHoldBack() !== undefined) return this.#enter('holdingBack')
     this.#watch()
     if (s.stopped === undefined ? !old.isEvidenceFresh : old.host !== 'silent') return
     assert(s.running === undefined, 'fencing methods must run one at a time')
@@ -359,6 +373,11 @@ export class FencingSequence implements Core<FencingInput, FencingEffect> {
     const { context, old } = this
     const hasSucceeded = progress === 'reportedSuccess'
     const lease = this.#watch()
+    if (context.isPending('raiseEpoch')) {
+      // A request that is repeated after a failure belongs to the step that is reported already.
+      if (context.answers.raiseEpoch === undefined) this.record?.onStep(NEW_EPOCH, Infinity)
+      return
+    }
     if (lease.kind === 'fenced') return this.#enter('finishing')
     if (old.comeback === 'inactive' && hasSucceeded) return this.#enter('finishing')
     if (old.comeback !== undefined || this.state.stopped === 'comeback') return this.#startOver()
@@ -370,14 +389,12 @@ export class FencingSequence implements Core<FencingInput, FencingEffect> {
     if (step.cause === undefined) return this.record?.onStep(step, untilMs)
     const { giveUpMs = Infinity } = this.#takeover
     const isOver = !hasSucceeded || context.isDue(giveUpMs)
-    if (isOver && !context.isPending('raiseEpoch')) return this.#giveUpLease(step.cause)
+    if (isOver) return this.#giveUpLease(step.cause)
     this.record?.onStep(step, giveUpMs)
   }
 
   #finish(): void {
-    if (this.context.isPending('raiseEpoch')) {
-      return this.record?.onStep({ waitsFor: 'the JournalNodes' }, Infinity)
-    }
+    if (this.context.isPending('raiseEpoch')) return this.record?.onStep(NEW_EPOCH, Infinity)
     const { proof } = this.lease
     if (proof !== undefined) this.record?.onLeaseEnded({ ok: true, cause: proof })
     this.#end({ ok: true, text: this.record?.onEnded(true) ?? '' })

@@ -17,6 +17,8 @@ export type LeaseProgress =
 /** `reportedSuccess` means that a script has, which proves nothing. */
 export type MethodsProgress = 'unfinished' | 'failed' | 'reportedSuccess'
 
+export const NEW_EPOCH: FencingStep = { waitsFor: 'the JournalNodes' }
+
 const OBJECTIONS = {
   notKept: 'no controller keeps its lease. Start the controller on its host, or stop the NameNode',
   reachableAgain: 'its host is reachable again, so the next attempt asks it to step down',
@@ -101,7 +103,8 @@ export class LeaseWait {
     const hasScriptSucceeded = methods === 'reportedSuccess'
     // After a script's success, Hadoop's controller would activate even an unready NameNode.
     const needed = hasScriptSucceeded ? TO_RAISE_EPOCH : [...TO_SERVE, ...TO_RAISE_EPOCH]
-    const unmet = awaitPrerequisites(context, needed)
+    const hasActed = expiryMs !== undefined || context.isPending('raiseEpoch')
+    const unmet = hasActed ? undefined : awaitPrerequisites(context, needed)
     const verdict = judgeLease({
       nowMs: context.now,
       host,
@@ -114,7 +117,7 @@ export class LeaseWait {
       case 'wait':
         return waitFor('the lease to expire', expiryMs)
       case 'raiseEpoch':
-        return unmet === undefined ? this.#raiseEpoch() : { kind: 'waiting', step: unmet }
+        return { kind: 'waiting', step: this.#raiseEpoch(unmet) }
       case 'fenced':
         assert(
           raised?.ok === true && hasExpired,
@@ -127,11 +130,11 @@ export class LeaseWait {
     }
   }
 
-  #raiseEpoch(): LeaseProgress {
+  /** Sends the request if no prerequisite is `unmet`. A failure is reported until a try succeeds. */
+  #raiseEpoch(unmet: FencingStep | undefined): FencingStep {
     const last = this.#context.answers.raiseEpoch
-    this.#context.poll('raiseEpoch')
-    const step = { waitsFor: 'the JournalNodes', ...(last?.ok === false && { cause: last.reason }) }
-    return { kind: 'waiting', step }
+    if (unmet === undefined) this.#context.poll('raiseEpoch')
+    return last?.ok === false ? { ...NEW_EPOCH, cause: last.reason } : (unmet ?? NEW_EPOCH)
   }
 }
 

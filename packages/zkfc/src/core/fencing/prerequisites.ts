@@ -1,6 +1,7 @@
 /*
  * What the successor needs before it acts. Each prerequisite is met, has failed, or is unanswered.
- * A failed one is asked again and an unanswered one is awaited: neither means "there is no lease".
+ * Neither of the last two means "there is no lease". All are asked again and again until the
+ * successor acts, because one may be lost during the wait for another, or while a method runs.
  */
 import type { FencingStep } from './fence-results.ts'
 import type { FencingContext } from './fencing-context.ts'
@@ -23,16 +24,20 @@ export function isPrerequisite(request: Request): request is Prerequisite {
   return request in WAITS_FOR
 }
 
-/** Asks for the prerequisites that are not met, and returns one. It has a `cause` if it has failed. */
+export function isMet(context: FencingContext, request: Prerequisite): boolean {
+  return context.answers[request]?.ok === true && context.isCurrent(request)
+}
+
+/** Polls the prerequisites, and returns one that is not met. It has a `cause` if it has failed. */
 export function awaitPrerequisites(
   context: FencingContext,
   needed: readonly Prerequisite[],
 ): FencingStep | undefined {
   const unmet = needed.flatMap((request): readonly FencingStep[] => {
     const answer = context.answers[request]
-    if (answer?.ok) return []
     context.poll(request)
-    return [{ waitsFor: WAITS_FOR[request], ...(answer && { cause: answer.reason }) }]
+    if (isMet(context, request)) return []
+    return [{ waitsFor: WAITS_FOR[request], ...(answer?.ok === false && { cause: answer.reason }) }]
   })
   return unmet.find(({ cause }) => cause !== undefined) ?? unmet[0]
 }
