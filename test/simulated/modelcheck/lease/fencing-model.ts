@@ -39,7 +39,14 @@ const MOVES = [
   ['the late answer is on its way', w => w.late !== null, set({ late: null })],
   ['the lock is lost', w => w.order === 'runFencing', world => world.callOff(), 'lost'],
   ['the link changes', always, toggle('isCut'), 'lost'],
-  ['the readiness of our NameNode changes', always, toggle('isReady'), 'lost'],
+  ['the readiness of our NameNode changes', always, world => world.toggleNeed('isReady'), 'lost'],
+  ["a JournalNode's name is lost or found", always, world => world.toggleNeed('hasNames'), 'lost'],
+  [
+    'the old controller has held the lock again',
+    w => w.order === 'none' && w.age > 0 && w.expiresIn === null,
+    ({ w }) => Object.assign(w, { age: 0, breadcrumbZxid: w.breadcrumbZxid + 1 }),
+    'lost',
+  ],
   ['the link to the JournalNodes changes', always, toggle('hasJournal'), 'lost'],
   ...Object.keys(CONTROLLERS).map(controller => [
     `the controller is ${controller}`,
@@ -97,7 +104,7 @@ export class FencingModel {
     for (const [words, isPossible, act, fault] of MOVES) if (isPossible(w)) step(words, act, fault)
     if (request !== undefined) {
       step(`${request} is answered`, world => world.answer(request))
-      if (w.late === null) step(`${request} is late`, set({ late: request }), 'timeouts')
+      if (w.late === null) step(`${request} is late`, world => world.delay(request), 'timeouts')
     } else if (w.order !== 'none' && w.order !== 'lockCheck') {
       step('a tick goes by', world => world.tick())
     }

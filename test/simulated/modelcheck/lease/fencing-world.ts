@@ -19,10 +19,15 @@ const AGES_MAX_MS = {
     forgottenMs: SHORT_MS,
     deadlineMs: 0,
     giveUpMs: 0,
+    staleMs: 0,
     estimateMs: 0,
     wakeAt: 0,
   },
 }
+
+/** The facts without which our NameNode cannot serve. */
+const NEEDS = ['isReady', 'hasNames']
+const PREREQUISITES = ['ownState', 'names', 'namespace', 'journal']
 
 const reportFreeze = w => (w.nameNode === 'frozen' ? 'hasFrozen' : 'hasNotFrozen')
 
@@ -44,7 +49,6 @@ const NEW_ATTEMPT = {
   askedAge: SHORT_TICKS,
   hasSaidStandby: false,
   wasUnreachable: false,
-  wasReady: false,
   hasSentEpoch: false,
   hasJournalFailed: false,
   wasStopped: false,
@@ -55,12 +59,24 @@ const NEW_ATTEMPT = {
 export function initialWorld(start) {
   const w = {
     ...{ isCut: false, controller: 'running', nameNode: 'active', isQueueFull: false },
-    ...{ hasLease: true, isReady: true, hasJournal: true, ...start, ...NEW_ATTEMPT },
+    ...{
+      hasLease: true,
+      isReady: true,
+      hasNames: true,
+      hasJournal: true,
+      ...start,
+      ...NEW_ATTEMPT,
+    },
     ...{ order: 'none', pending: [], late: null, check: null, method: null },
     /** The ticks until the lease expires, or null before the epoch is raised. */
     expiresIn: null,
-    /** The ticks since the first attempt began. */
+    /** The ticks since the first attempt began after another controller had held the lock. */
     age: 0,
+    breadcrumbZxid: 1,
+    /** For each of `NEEDS` that is missing, the ticks for which that may still go unnoticed. */
+    unnoticed: { isReady: 0, hasNames: 0 },
+    /** A peer that has answered late is trusted for longer. */
+    hasSlowPeer: false,
   }
   return new FencingWorld({ w }).save()
 }
@@ -68,6 +84,7 @@ export function initialWorld(start) {
 const result = (ok, value) => (ok ? { ok, value } : { ok, reason: 'no' })
 const isAnswering = w => !w.isCut && ['active', 'standby'].includes(w.nameNode)
 const mayServe = w => ['active', 'hung'].includes(w.nameNode)
+const cannotServe = w => NEEDS.some(need => !w[need] && w.unnoticed[need] === 0)
 
 function forbid(isBroken, rule) {
   if (isBroken) throw new Error(rule)
@@ -99,8 +116,8 @@ const ANSWERS = {
     hasLease
       ? { kind: 'valid', leaseMs: 0, marksProbes: true, firstSeenMs: -Infinity }
       : { kind: 'none', reason: 'none' },
-  ownState: w => result((w.wasReady = w.isReady)),
-  names: () => result(true),
+  ownState: w => result(w.isReady),
+  names: w => result(w.hasNames),
   namespace: () => result(true),
   journal: w => result(w.hasJournal, { probeAgesMs: [w.isCut ? 1000 : 0] }),
   raiseEpoch: w => {
@@ -135,7 +152,7 @@ const EFFECTS = {
     if (request !== 'raiseEpoch') return
     const isForced = w.outcome === 'claimed'
     forbid(w.seen.wasUnkept, 'the epoch is raised although the lease cannot count')
-    forbid(!w.wasReady && !isForced, 'a successor that cannot serve raises the epoch')
+    forbid(cannotServe(w) && !isForced, 'a successor that cannot serve raises the epoch')
     forbid(
       w.wasUnreachable && w.seen.wasOpen && !w.hasSentEpoch,
       'the epoch is raised although the NameNode can be asked again',
@@ -143,6 +160,11 @@ const EFFECTS = {
     w.hasSentEpoch = true
   },
   cancel: (w, { request }) => {
+    // Only a lost lock excuses this, as the controller's known limits say.
+    forbid(
+      request === 'raiseEpoch' && w.order !== 'none',
+      "a new epoch may collide with our NameNode's",
+    )
     w.pending = w.pending.filter(one => one !== request)
     if (w.late === request) w.late = null
     if (request === 'oldHost') w.check = null
@@ -156,7 +178,8 @@ const EFFECTS = {
     forbid(
       w.wasUnreachable &&
         w.seen.wasCut &&
-        !w.wasReady &&
+        cannotServe(w) &&
+        !w.hasSentEpoch &&
         w.age < PATIENCE_TICKS &&
         w.nameNode !== 'gone',
       "a successor that cannot serve acts sooner than Hadoop's controller",
@@ -217,7 +240,9 @@ export class FencingWorld {
     // The time of a request that is never repeated would only multiply the states.
     const { sent, answers } = this.#core.context.state
     for (const [request, last] of Object.entries(sent)) {
-      const isFinal = !request.startsWith('old') && answers[request]?.ok !== false
+      const isNeeded = PREREQUISITES.includes(request) && !answers.raiseEpoch?.ok
+      const isFinal = !isNeeded && !request.startsWith('old') && answers[request]?.ok !== false
+      if (!isNeeded) delete last.staleMs
       if (isFinal && !last.isPending) last.atMs = -SHORT_MS
     }
     return { w: this.w, states: this.#parts.map(({ state }) => state) }
@@ -233,7 +258,24 @@ export class FencingWorld {
   order(kind) {
     if (kind === 'gracefulFence') Object.assign(this.w, NEW_ATTEMPT)
     this.w.order = kind
-    this.#step({ kind, id: 1, node: NODE, limitMs: SHORT_MS })
+    this.#step({
+      kind,
+      id: 1,
+      node: NODE,
+      limitMs: SHORT_MS,
+      breadcrumbZxid: this.w.breadcrumbZxid,
+    })
+  }
+
+  toggleNeed(need) {
+    const { w } = this
+    w[need] = !w[need]
+    w.unnoticed[need] = w[need] ? 0 : SHORT_TICKS * (w.hasSlowPeer ? 2 : 1)
+  }
+
+  delay(request) {
+    this.w.late = request
+    this.w.hasSlowPeer ||= request === 'ownState' || request === 'names'
   }
 
   callOff() {
@@ -271,6 +313,7 @@ export class FencingWorld {
     if (w.check !== null) w.check.age = Math.min(w.check.age + 1, SHORT_TICKS + 1)
     w.askedAge = Math.min(w.askedAge + 1, SHORT_TICKS)
     w.age = Math.min(w.age + 1, PATIENCE_TICKS)
+    for (const need of NEEDS) w.unnoticed[need] = Math.max(w.unnoticed[need] - 1, 0)
     if (w.expiresIn > 0) w.expiresIn -= 1
     this.#keepLease()
     if (w.wakeAt === 0) this.#step({ kind: 'tick' })
@@ -283,12 +326,14 @@ export class FencingWorld {
 
   #step(input) {
     const { w } = this
-    const wasRaising = w.pending.includes('raiseEpoch')
     for (const effect of this.#core.step(input, 0)) EFFECTS[effect.kind]?.(w, effect)
     w.wakeAt = Math.ceil(this.#core.wakeAt / TICK_MS) * TICK_MS
     const isWaiting = w.pending.length > 0 || w.method !== null || w.wakeAt < Infinity
     forbid(['gracefulFence', 'runFencing'].includes(w.order) && !isWaiting, 'the sequence is stuck')
-    forbid(w.order === 'done' && wasRaising, "a new epoch may collide with our NameNode's")
+    forbid(
+      ['done', 'none'].includes(w.order) && w.pending.length > 0,
+      'a request outlives its attempt',
+    )
   }
 }
 
