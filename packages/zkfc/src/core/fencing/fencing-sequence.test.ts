@@ -14,6 +14,7 @@ const FROZEN = { ...OPEN, controller: 'hasFrozen' }
 const METHODS = {
   sshfence: [30_000, false],
   'sshfence(slow)': [8000, true],
+  'sshfence(denied)': [6000, false],
   'shell(true)': [0, true],
   'shell(power)': [2000, true],
   'shell(hang)': [300_000, false],
@@ -59,49 +60,76 @@ function answerTo(request, w, now) {
     namespace: [0, succeed()],
     journal: [0, journal],
     raiseEpoch: [w.syncMs ?? 0, w.raiseEpoch ?? journal],
+    ...w.answers,
   }[request]
 }
 
-/** Runs a takeover, and returns its actions with their second. `after10s` changes the world. */
+/**
+ * Runs a takeover, and returns its actions with their second. `after10s` changes the world, and `at`
+ * does so at other times. The lock is lost at `lockLostMs`, and `pauseMs` passes between attempts.
+ */
 function run(changes) {
-  const w = { ...POWER_LOSS, ...changes }
+  const w = { ...POWER_LOSS, node, pauseMs: 0, exitMs: 0, ...changes }
   const core = new FencingSequence(HADOOP_CONNECT_MS)
-  const [due, actions, events] = [new Map(), [], []]
-  let now = 0
+  const [due, actions, effects, busy] = [new Map(), [], [], []]
+  let [now, id] = [0, 0]
   const later = (key, delayMs, input) => due.set(key, { key, atMs: now + delayMs, input })
   const note = text => actions.push(`${Math.floor(now / 1000)} ${text}`)
-  const begin = () => later('order', 0, { kind: 'gracefulFence', id: 1, node, limitMs: 5000 })
-  const end = ([ms, ok]) => later('method', ms, { kind: 'methodEnded', verdict: { ok } })
+  const order = (kind, delayMs) =>
+    later('order', delayMs, () => ({
+      kind,
+      id: (id += 1),
+      node: w.node,
+      limitMs: 5000,
+      breadcrumbZxid: w.zxid,
+    }))
+  const end = ([ms, ok]) => later('method', ms, () => ({ kind: 'methodEnded', verdict: { ok } }))
+  const endAttempt = how => {
+    note(how)
+    if (--w.attemptCount > 0) order('gracefulFence', w.pauseMs)
+  }
   const carryOut = {
     send: ({ request }) => {
       const [delayMs, answer] = answerTo(request, w, now)
       if (request === 'raiseEpoch') note('epoch')
-      later(request, delayMs, { kind: 'answered', request, answer })
+      later(request, delayMs, () => ({ kind: 'answered', request, answer }))
     },
     cancel: ({ request }) => due.delete(request),
     startMethod: ({ index }) => {
       note(w.methods[index])
       end(METHODS[w.methods[index]])
-      if (w.declaredMs) later('limit', 500, { kind: 'limitDeclared', limitMs: w.declaredMs })
+      if (w.declaredMs)
+        later('limit', 500, () => ({ kind: 'limitDeclared', limitMs: w.declaredMs }))
     },
-    stopMethod: () => (note('stop'), end([0, false])),
-    event: ({ event }) => events.push(event),
-    fenced: ({ id, ok }) => {
-      if (id === 1) return later('order', 0, { kind: 'runFencing', id: 2, node })
-      note(ok ? 'fenced' : 'failed')
-      if (--w.attemptCount > 0) begin()
+    stopMethod: () => (note('stop'), end([w.exitMs, w.succeedsAtStop === true])),
+    recordStepDown: () => note('stepped down'),
+    fenced: result => {
+      expect(result.id).toBe(id)
+      if (!result.ok && id % 2 === 1) order('runFencing', 0)
+      else endAttempt(result.ok ? 'fenced' : 'failed')
     },
   }
-  begin()
-  while (w.attemptCount > 0 && now < 1_000_000) {
-    const tick = { atMs: core.wakeAt, input: { kind: 'tick' } }
+  order('gracefulFence', 0)
+  later('stray', 1000, () => ({ kind: 'abortFencing', id: -1 }))
+  if (w.lockLostMs)
+    later('lock', w.lockLostMs, () => (endAttempt('lock lost'), { kind: 'abortFencing', id }))
+  const script = Object.entries({ 10_000: w.after10s, ...w.at })
+  while (w.attemptCount > 0 || due.has('method')) {
+    const tick = { atMs: core.wakeAt, input: () => ({ kind: 'tick' }) }
     const [next] = [...due.values(), tick].sort((one, other) => one.atMs - other.atMs)
     due.delete(next.key)
     now = next.atMs
-    if (now >= 10_000) Object.assign(w, w.after10s)
-    for (const effect of core.step(next.input, now)) carryOut[effect.kind]?.(effect)
+    if (now > 400_000) throw new Error(`the sequence does not end: ${actions.join(', ')}`)
+    while (now >= script[0]?.[0]) Object.assign(w, script.shift()[1])
+    for (const effect of core.step(next.input(), now)) {
+      effects.push(effect)
+      carryOut[effect.kind]?.(effect)
+    }
+    if (core.isBusy !== (busy.length % 2 === 1)) busy.push(now)
   }
-  return { actions: actions.join(', '), events }
+  const events = effects.flatMap(({ event }) => event ?? [])
+  const results = effects.filter(({ kind }) => kind === 'fenced')
+  return { actions: actions.join(', '), events, results, busy }
 }
 
 const check = (_title, changes, actions) => expect(run(changes).actions).toBe(actions)
@@ -235,3 +263,272 @@ test('a wait for safe mode does not use up the time for which the epoch is tried
   const { actions } = run({ ...UNREADY, raiseEpoch: fail('timeout') })
   expect(actions).toMatch(/^40 shell\(true\), 40 epoch, .* 80 fenced$/)
 })
+
+const NO_LEASE = { lease: { kind: 'off' } }
+const BOTH = { methods: ['sshfence', 'shell(power)'] }
+const DENIED = { methods: ['sshfence(denied)'] }
+const IN_SAFE_MODE = { ownState: fail('safe mode') }
+const NO_CONTROLLER = { ...OPEN, controllerPort: 'refuses' }
+const LOST_NAME = { answers: { names: [0, fail('unknown host')] } }
+
+test.each([
+  [
+    'the NameNode steps down',
+    { host: OPEN, answers: { stepDown: [1000, { ok: true }] } },
+    '1 stepped down, 1 fenced',
+  ],
+  ['this controller must not fence', { answers: { plan: [0, { ok: false }] } }, '0 failed'],
+  [
+    'the NameNode has stepped down while the methods were read',
+    {
+      host: OPEN,
+      state: 'standby',
+      answers: { plan: [1000, { methods: [traitsOf('sshfence')] }] },
+    },
+    '6 failed',
+  ],
+  [
+    'the host returns together with the name servers',
+    { ...LOST_NAME, at: { 10_100: { host: FROZEN, answers: {} } } },
+    '10 failed',
+  ],
+  [
+    'the host returns just before a slow answer',
+    { busyUntilMs: 10_050, after10s: { host: FROZEN } },
+    '10 failed',
+  ],
+])('no method runs if %s', check)
+
+test.each([
+  ['a method succeeds', { methods: ['sshfence(slow)'] }, '5 sshfence(slow), 5 epoch, 25 fenced'],
+  [
+    'the NameNode steps down late',
+    { after10s: { state: 'standby' } },
+    '5 sshfence, 5 epoch, 10 stop, 25 failed',
+  ],
+  [
+    'the old controller dies',
+    { ...DENIED, after10s: { host: NO_CONTROLLER } },
+    '5 sshfence(denied), 5 epoch, 25 failed',
+  ],
+])('an attempt awaits its new epoch, and says so, if %s', (_, changes, expected) => {
+  const { actions, events } = run({ ...HUNG, syncMs: 20_000, ...changes })
+  expect(actions).toBe(expected)
+  expect(events.findLast(event => event.fencingStep).fencingStep.waitsFor).toBe('the JournalNodes')
+})
+
+test.each([
+  [
+    'raises no epoch after it has lost a name during a method',
+    { host: OPEN, after10s: LOST_NAME },
+    '5 sshfence, 35 failed',
+  ],
+  [
+    'holds back the next method if it becomes unready',
+    { ...BOTH, ...NO_LEASE, after10s: IN_SAFE_MODE },
+    '2 sshfence, 40 shell(power), 42 fenced',
+  ],
+  [
+    'goes on once it has raised the epoch',
+    { ...BOTH, probeAgesMs: [0], at: { 3000: IN_SAFE_MODE } },
+    '2 sshfence, 2 epoch, 7 stop, 7 shell(power), 9 fenced',
+  ],
+  [
+    'holds back without the JournalNodes',
+    { ...DENIED, journal: fail('down') },
+    '40 sshfence(denied), 46 failed',
+  ],
+  [
+    'needs no JournalNodes without a lease',
+    { ...DENIED, ...NO_LEASE, journal: fail('down') },
+    '2 sshfence(denied), 8 failed',
+  ],
+  [
+    'does not hold back on a host that answers',
+    { ...UNREADY, ...HUNG },
+    '5 shell(true), 5 epoch, 10 fenced',
+  ],
+  [
+    'stops holding back when the NameNode is gone',
+    { ...UNREADY, after10s: { host: CLOSED } },
+    '10 shell(true), 10 epoch, 10 fenced',
+  ],
+  [
+    'gives the JournalNodes 40 s anew after they have answered',
+    {
+      ...UNREADY,
+      journal: fail('down'),
+      after10s: { journal: undefined },
+      at: { 30_000: { journal: fail('down') } },
+    },
+    '40 shell(true), 70 fenced',
+  ],
+  [
+    'trusts a script after 40 s without the namespace',
+    { ...HUNG, methods: ['shell(true)'], answers: { namespace: [0, fail('denied')] } },
+    '5 shell(true), 45 fenced',
+  ],
+])('the successor %s', check)
+
+// The first attempt holds back until 40 s, and fails at 46 s.
+test.each([
+  ['goes on in the next attempt', { pauseMs: 39_000 }, 85],
+  ['goes on after a lost lock', { lockLostMs: 20_000 }, 40],
+  ['begins anew after a long pause', { pauseMs: 40_000 }, 126],
+  ['begins anew after another controller has held the lock', { after10s: { zxid: 2 } }, 86],
+  ['begins anew for another NameNode', { after10s: { node: { ...node, host: 'h3' } } }, 86],
+  [
+    'begins anew in a second outage',
+    { pauseMs: 5000, after10s: { host: FROZEN }, at: { 12_000: { host: SILENT } } },
+    55,
+  ],
+  ['goes on if the host has returned with a frozen NameNode', { after10s: { host: FROZEN } }, 40],
+  [
+    'begins anew if the host was back between two attempts',
+    { attemptCount: 3, pauseMs: 2000, at: { 47_000: { host: OPEN }, 60_000: { host: SILENT } } },
+    101,
+  ],
+  [
+    'begins when a host that has answered falls silent',
+    { host: OPEN, after10s: { host: SILENT } },
+    51,
+  ],
+  ['begins anew after a success', { methods: ['sshfence(slow)'] }, 88],
+])('the wait of an unready successor %s', (_, changes, second) => {
+  const { actions } = run({ ...UNREADY, ...DENIED, attemptCount: 2, ...changes })
+  expect(parseInt(actions.split(', ').findLast(action => action.includes('ssh')))).toBe(second)
+})
+
+test.each([
+  [
+    'the host is checked again after the methods, which may have ended its controller',
+    {
+      ...DENIED,
+      host: { ...OPEN, controller: 'hasNotFrozen' },
+      at: { 10_999: { host: NO_CONTROLLER } },
+      answers: { stepDown: [5000, { ok: false }] },
+    },
+    '5 sshfence(denied), 5 epoch, 11 failed',
+  ],
+  [
+    'the next method follows one that has failed',
+    { ...BOTH, ...NO_LEASE, host: OPEN },
+    '5 sshfence, 35 shell(power), 37 fenced',
+  ],
+  [
+    'the lease stops sshfence if only shell(true) follows',
+    { ...HUNG, methods: ['sshfence', 'shell(true)'] },
+    '5 sshfence, 5 epoch, 10 stop, 10 fenced',
+  ],
+  [
+    'the lease does not stop sshfence if any real script follows',
+    { ...HUNG, methods: ['sshfence(slow)', 'shell(power)', 'shell(true)'] },
+    '5 sshfence(slow), 5 epoch, 13 fenced',
+  ],
+  [
+    'a person decides even if another method comes first',
+    { methods: ['sshfence', 'shell(always-fail.sh)'] },
+    '0 sshfence, 30 shell(always-fail.sh), 30 failed',
+  ],
+  [
+    'sshfence is stopped when the host returns',
+    { ...BOTH, ...NO_LEASE, after10s: { host: OPEN } },
+    '2 sshfence, 10 stop, 10 failed',
+  ],
+  [
+    'a host that was back for a moment is asked anew',
+    {
+      ...BOTH,
+      ...NO_LEASE,
+      exitMs: 2000,
+      after10s: { host: OPEN },
+      at: { 11_000: { host: SILENT } },
+    },
+    '2 sshfence, 10 stop, 12 failed',
+  ],
+  [
+    'a stopped method must run again if the host returns unfrozen',
+    { exitMs: 2000, at: { 1000: { host: OPEN } } },
+    '0 sshfence, 0 epoch, 0 stop, 2 failed',
+  ],
+  [
+    'a lease that has fenced still counts if the NameNode returns as a standby',
+    { exitMs: 2000, at: { 1000: { host: OPEN, state: 'standby' } } },
+    '0 sshfence, 0 epoch, 0 stop, 2 fenced',
+  ],
+  [
+    'a script counts as soon as the NameNode is a standby',
+    { ...HUNG, methods: ['shell(true)'], at: { 7000: { state: 'standby' } } },
+    '5 shell(true), 5 epoch, 7 fenced',
+  ],
+  [
+    'a script does not count if the NameNode returns active',
+    { ...NO_LEASE, methods: ['shell(power)'], at: { 3000: { host: OPEN, state: 'active' } } },
+    '2 shell(power), 4 failed',
+  ],
+  [
+    'a script is stopped only while the lease counts',
+    { methods: ['shell(hang)'], after10s: { host: OPEN }, at: { 50_000: { host: FROZEN } } },
+    '0 shell(hang), 0 epoch, 50 stop, 50 fenced',
+  ],
+  [
+    'a lost lock stops the method, and the next attempt awaits its exit',
+    { ...DENIED, ...NO_LEASE, lockLostMs: 3000, exitMs: 4000, attemptCount: 2 },
+    '2 sshfence(denied), 3 lock lost, 3 stop, 7 sshfence(denied), 13 failed',
+  ],
+])('%s', check)
+
+test('the sequence is busy until its last method has exited, except while the lock is checked', () => {
+  expect(run({ ...HUNG, lockLostMs: 7000, exitMs: 1000 }).busy).toEqual([0, 5000, 5000, 8000])
+})
+
+test.each([
+  ['the lease is first', {}, 'sshfence canceled, lease ok'],
+  ['sshfence succeeds as it is stopped', { succeedsAtStop: true }, 'sshfence ok, lease ok'],
+  ['sshfence is first', { host: OPEN, methods: ['sshfence(slow)'] }, 'sshfence(slow) ok'],
+  ['nobody keeps the lease', { host: NO_CONTROLLER }, 'sshfence failed, lease failed'],
+  ['the lease is off', NO_LEASE, 'sshfence failed'],
+  ['the lock is lost before the new epoch', { host: OPEN, lockLostMs: 7000 }, 'sshfence canceled'],
+  ['the lock is lost after it', { ...HUNG, lockLostMs: 7000 }, 'lease canceled, sshfence canceled'],
+])('the events say how each method has ended if %s', (_, changes, expected) => {
+  const attempts = run(changes).events.flatMap(({ attempt }) => attempt ?? [])
+  const inWords = ({ method, ok, isCanceled }) =>
+    `${method} ${ok ? 'ok' : isCanceled ? 'canceled' : 'failed'}`
+  expect(attempts.map(inWords).join(', ')).toBe(expected)
+})
+
+test.each([
+  [{ waitsFor: 'the NameNode that takes over', cause: 'safe mode', leftMs: 38_760 }, UNREADY],
+  [
+    { waitsFor: 'the coordination service', leftMs: 37_000 },
+    { lease: { kind: 'unknown' }, after10s: NO_LEASE },
+  ],
+  [
+    { waitsFor: 'the lease to expire', leftMs: 4000 },
+    { ...HUNG, methods: [] },
+  ],
+  [
+    { waitsFor: 'the JournalNodes', cause: 'denied', leftMs: 39_000 },
+    { ...HUNG, methods: ['shell(true)'], journal: fail('denied') },
+  ],
+])('a wait is reported after a second, with its deadline: %j', (step, changes) => {
+  expect(run(changes).events.find(event => event.fencingStep).fencingStep).toEqual(step)
+})
+
+test.each([
+  [{}, 'its host does not answer', false],
+  [HUNG, 'no answer within 5000 ms', false],
+  [
+    { answers: { stepDown: [0, { ok: false, text: 'unknown host', unresolved: true }] } },
+    'unknown host',
+    true,
+  ],
+])(
+  'the election learns why the NameNode has not stepped down, and what has fenced it: %#',
+  (changes, why, unresolved) => {
+    expect(run(changes).results).toMatchObject([
+      { text: expect.stringContaining(why), unresolved },
+      { text: expect.stringMatching(/^lease.*epoch 2/) },
+    ])
+  },
+)
