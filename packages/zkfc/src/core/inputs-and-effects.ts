@@ -38,7 +38,8 @@ export interface ElectionOwner {
 export interface OwnerRead {
   readonly kind: 'ownerRead'
   readonly owner: ElectionOwner
-  readonly hasBreadcrumb: boolean
+  /** The `mzxid` of the breadcrumb, if there is one. */
+  readonly breadcrumbZxid: number | undefined
   /** True if the parent znode was deleted or created again since the previous read. */
   readonly isParentChanged: boolean
 }

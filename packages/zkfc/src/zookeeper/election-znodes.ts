@@ -31,6 +31,8 @@ export interface OwnerQuery {
 export interface FoundOwner extends ElectionOwner {
   /** The NameNodes in the znode. */
   readonly named: readonly NodeRef[]
+  /** The `mzxid` of that znode. */
+  readonly zxid: number | undefined
   readonly record: ClusterRecord | undefined
   /** The `ctime` of the parent znode, which -formatZK changes. After lost data, its `czxid` may repeat. */
   readonly formattedAt: number | undefined
@@ -43,7 +45,7 @@ export interface FoundOwner extends ElectionOwner {
  */
 export async function findOwner(io: Io, client: ZooKeeper, query: OwnerQuery): Promise<FoundOwner> {
   const { parentPath, ours, znode = CRUMB_NAME, previous, timeoutMs } = query
-  const [{ data }, { data: parent, ctime: formattedAt }] = await Promise.all([
+  const [{ data, mzxid: zxid }, { data: parent, ctime: formattedAt }] = await Promise.all([
     readIfAllowed(client, `${parentPath}/${znode}`, timeoutMs),
     readIfAllowed(client, parentPath, timeoutMs),
   ])
@@ -57,6 +59,7 @@ export async function findOwner(io: Io, client: ZooKeeper, query: OwnerQuery): P
   const isMember = (node: NodeRef): boolean => includes(members, node)
   const found = {
     named,
+    zxid,
     record,
     formattedAt,
     members,
@@ -79,10 +82,10 @@ export async function readIfAllowed(
   client: ZooKeeper,
   path: string,
   timeoutMs?: number,
-): Promise<{ readonly data: Uint8Array; readonly ctime?: number }> {
+): Promise<{ readonly data: Uint8Array; readonly ctime?: number; readonly mzxid?: number }> {
   try {
     const { data, stat } = await client.getData(path, { timeoutMs })
-    return { data: data ?? NO_DATA, ctime: stat.ctime }
+    return { data: data ?? NO_DATA, ctime: stat.ctime, mzxid: stat.mzxid }
   } catch (error) {
     const code = error instanceof ZooKeeperError && error.codeName
     if (code === 'noNode' || code === 'noAuth') return { data: NO_DATA }

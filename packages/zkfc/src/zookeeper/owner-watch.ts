@@ -72,8 +72,13 @@ export class OwnerWatch {
     if (found.foreign === undefined) this.#record(client, found)
     else this.#readLater()
     const { members, foreign, named } = found
-    const hasBreadcrumb = named.length > 0
-    this.#onRead({ kind: 'ownerRead', owner: { members, foreign }, hasBreadcrumb, isParentChanged })
+    const breadcrumbZxid = named.length > 0 ? found.zxid : undefined
+    this.#onRead({
+      kind: 'ownerRead',
+      owner: { members, foreign },
+      breadcrumbZxid,
+      isParentChanged,
+    })
   }
 
   /**

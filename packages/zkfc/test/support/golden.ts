@@ -287,7 +287,7 @@ const INPUTS: Readonly<Record<string, MakeInput>> = {
     return {
       kind: 'ownerRead',
       owner: { members, foreign: undefined },
-      hasBreadcrumb: false,
+      breadcrumbZxid: undefined,
       isParentChanged: false,
     }
   },

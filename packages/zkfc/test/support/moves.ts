@@ -40,3 +40,13 @@ export function last(lines: readonly string[], overrides: Partial<FailoverSettin
   const player = played(lines.slice(0, -1), overrides)
   return player.play(lines.at(-1) ?? '').join('\n')
 }
+
+const OWN_CRUMB = 'zk ok data=own version=7'
+/** A standby finds its own name in the breadcrumb. Of the others, one is a standby and one is silent. */
+export const OWN_CRUMB_CHECKED = [
+  OWN_CRUMB,
+  OWN_CRUMB,
+  'told ok standby',
+  'told noAnswer "timeout"',
+  OWN_CRUMB,
+]

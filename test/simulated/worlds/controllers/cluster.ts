@@ -221,12 +221,14 @@ export class Cluster {
     await this.sim.runUntil(() => isFormatted)
   }
 
-  /**
-   * Wipes the coordination server's disk. The checkers do not treat the lost znodes as znodes that
-   * a client has deleted.
-   */
+  /** Wipes the coordination server's disk. */
   loseData() {
     this.server.host.disk.wipe()
+    this.forgetTree()
+  }
+
+  /** Tells the checkers that no client has caused the next difference in the znodes. */
+  forgetTree() {
     this.#isTreeLost = true
   }
   #isTreeLost = false

@@ -3,6 +3,7 @@ import {
   ACTIVATING,
   ACTIVE,
   last,
+  OWN_CRUMB_CHECKED,
   played,
   SENT,
   STANDBY,
@@ -58,7 +59,8 @@ describe('a call that is queued between the lock check and transitionToActive', 
 })
 
 describe('the pending connection attempt of an aborted activation', () => {
-  const lost = [...ACTIVATING, 'session expired', '+3000', ...REWON]
+  const rewon = ['session connected session=0x11', 'zk ok', ...OWN_CRUMB_CHECKED, 'zk ok']
+  const lost = [...ACTIVATING, 'session expired', '+3000', ...rewon]
 
   test('aborting an activation at once cancels its pending attempt to connect to the NameNode', () => {
     expect(last([...ACTIVATING, 'session expired'])).toContain('closeForActive')

@@ -5,6 +5,7 @@ import {
   ACTIVATING,
   ACTIVE,
   last,
+  OWN_CRUMB_CHECKED,
   played,
   RECORDED,
   SENT,
@@ -93,7 +94,7 @@ describe('transitionToActive', () => {
   })
 
   test('transitionToActive is not sent until the breadcrumb is rewritten at the version that was read', () => {
-    const lines = [...WON, 'zk ok data=own version=7']
+    const lines = [...WON, ...OWN_CRUMB_CHECKED]
     expect(last(lines)).toContain('zk setData crumb own version=7')
     expect(last([...lines, 'zk badVersion'])).toContain('closeSession')
   })

@@ -51,8 +51,8 @@ import type { ZkSession } from './zk-session.ts'
  *
  * If the old NameNode's host is cut off, it counts as fenced in point 3 once its controller must
  * have frozen it (`fencing/lease-wait.ts`). After a pause, or if ZooKeeper has lost the
- * breadcrumb, `PausedElection` first restores point 2. `deploy/failover.md` lists the cases
- * that remain.
+ * breadcrumb or returned to an older one, `PausedElection` first restores point 2.
+ * `deploy/failover.md` lists the cases that remain.
  *
  * After a failure the controller releases the lock, so that another controller can try, and backs
  * off. There is one exception. If our NameNode is active, and the breadcrumb names it together with
@@ -329,6 +329,9 @@ export class Activation implements SessionUser {
     if (isMissed || !facts.isBreadcrumbUpToDate) return this.#updateBreadcrumbFirst()
     const failure = this.#breadcrumb.onRead(result, facts.hasLeaseRunOut)
     if (failure !== undefined) return this.#fail(failure)
+    const { isActive, observed } = this.#nameNode
+    const isDoubtful = this.#breadcrumb.isDoubtful(isActive || observed.isActive)
+    if (isDoubtful && !facts.hasAskedOthers) return this.#updateBreadcrumbFirst()
     const { names } = this.#breadcrumb
     const targets = nodesToFence(names, this.#settings)
     const old = names.find(node => includes(targets, node))

@@ -29,6 +29,8 @@ interface BreadcrumbState {
   /** The write that was sent since that read, and whether ZooKeeper has confirmed it. */
   write: { readonly data: Uint8Array; readonly isApplied: boolean } | null
   ownZxid: number | undefined
+  /** The highest `mzxid` that this controller has seen since its own last write. */
+  newestZxid: number
   /** The guard's request. `id` is 0 unless it is pending. Null while the guard is off. */
   guard: { readonly request: ZkOperation; readonly id: number; readonly dueMs: number } | null
 }
@@ -60,6 +62,7 @@ export class Breadcrumb {
     found: NONE,
     write: null,
     ownZxid: undefined,
+    newestZxid: 0,
     guard: null,
   }
   readonly #settings: FailoverSettings
@@ -79,6 +82,7 @@ export class Breadcrumb {
   /** Takes the `mzxid` of a write of this controller whose reply this run has not seen. */
   adopt(zxid: number): void {
     this.state.ownZxid = zxid
+    this.onSeen(zxid, false)
   }
 
   /** The NameNodes that the last read has found, the last active one first. */
@@ -89,6 +93,25 @@ export class Breadcrumb {
   /** The `mzxid` that the last read has found. Every activation changes it. */
   get zxid(): number | undefined {
     return this.state.found.zxid
+  }
+
+  /** Notes that this breadcrumb has existed. Under a new parent, the zxids may begin anew. */
+  onSeen(zxid: number | undefined, isParentChanged: boolean): void {
+    this.state.newestZxid = Math.max(zxid ?? 0, isParentChanged ? 0 : this.state.newestZxid)
+  }
+
+  /** True if the last read has found an older breadcrumb than we have seen, as from a backup. */
+  get isRestored(): boolean {
+    return this.zxid !== undefined && this.zxid < this.state.newestZxid
+  }
+
+  /**
+   * True if the breadcrumb of the last read may omit the active NameNode. A controller that was away
+   * cannot recognize a restored one. So a standby also doubts one that leaves it nobody to fence.
+   */
+  isDoubtful(isOursActive: boolean): boolean {
+    const namesOnlyOurs = this.names.length === 1 && this.#namesOursFirst(this.state.found.data)
+    return this.isRestored || (namesOnlyOurs && !isOursActive)
   }
 
   /** True if ZooKeeper has confirmed a write since the last read. */
@@ -168,6 +191,7 @@ export class Breadcrumb {
   }
 
   #remember(data: Uint8Array, zxid: number | undefined): void {
+    this.state.newestZxid = zxid ?? 0
     this.state.ownZxid = this.#namesOursFirst(data) ? zxid : undefined
   }
 

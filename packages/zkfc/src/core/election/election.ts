@@ -83,6 +83,8 @@ interface ElectionState {
   phase: Phase
   /** True if the controller's checks at startup have passed, so that it may join the election. */
   hasBegun: boolean
+  /** True if the last activation has followed the phase `paused`. */
+  hasAskedOthers: boolean
   /** The failed attempt after which the phases `fenceAgain`, `closing` and `backoff` wait. */
   failure: FailedAttempt | null
 }
@@ -99,7 +101,12 @@ interface Parts {
 }
 
 export class Election {
-  private readonly state: ElectionState = { phase: 'electing', hasBegun: false, failure: null }
+  private readonly state: ElectionState = {
+    phase: 'electing',
+    hasBegun: false,
+    hasAskedOthers: false,
+    failure: null,
+  }
   private readonly elector: ActiveStandbyElector
   private readonly activation: Activation
   private readonly paused: PausedElection
@@ -177,6 +184,7 @@ export class Election {
       holdsRole: this.isActive,
       isBreadcrumbUpToDate: this.paused.isBreadcrumbUpToDate,
       mayHaveLostBreadcrumb: this.elector.mayHaveLostBreadcrumb,
+      hasAskedOthers: this.state.hasAskedOthers,
       hasLeaseRunOut: this.#parts.lease.hasRunOut,
     }
   }
@@ -336,14 +344,15 @@ export class Election {
   }
 
   /** While another cluster uses the znodes, the controller neither takes the lock nor awaits it. */
-  onOwnerRead({ owner, hasBreadcrumb, isParentChanged }: OwnerRead): void {
+  onOwnerRead({ owner, breadcrumbZxid, isParentChanged }: OwnerRead): void {
     const { breadcrumb, context, session } = this.#parts
     const wasForeign = breadcrumb.owner.foreign !== undefined
     breadcrumb.owner = owner
+    breadcrumb.onSeen(breadcrumbZxid, isParentChanged)
     if (isParentChanged) this.elector.distrustMissingBreadcrumb()
     if (owner.foreign === undefined) {
       // Without a connection, this is the late result of a read that may precede a loss of data.
-      if (hasBreadcrumb && session.isConnected) this.elector.trustMissingBreadcrumb()
+      if (breadcrumbZxid !== undefined && session.isConnected) this.elector.trustMissingBreadcrumb()
       if (wasForeign && this.elector.isHeldBack) this.#act(this.elector.contendAfter(0))
       return
     }
@@ -451,6 +460,7 @@ export class Election {
 
   #activate(): void {
     this.#parts.process.record()
+    this.state.hasAskedOthers = this.state.phase === 'paused'
     this.#lend('activating', this.activation)
   }
 

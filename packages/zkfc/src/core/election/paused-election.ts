@@ -39,10 +39,12 @@ import type { ZkSession } from './zk-session.ts'
  * - In all other cases the controller releases the lock.
  *
  * The breadcrumb is also updated before the first activation after a pause, because operators may
- * have changed roles while no controller ran, and when ZooKeeper may have lost the breadcrumb.
+ * have changed roles while no controller ran, and when ZooKeeper may have lost the breadcrumb or
+ * returned to an older one.
  *
  * Two limits remain. A NameNode that was activated while no controller could write the
- * breadcrumb, and is then unreachable, is not fenced. And a controller that missed a pause during a
+ * breadcrumb, and is then unreachable, or silent without `#suspectsSilence`, is not fenced.
+ * And a controller that missed a pause during a
  * ZooKeeper outage may act when ZooKeeper returns, before another controller has written the pause
  * znode; `baton pause` warns of this.
  * `control/pause-by-hand.test.ts` covers these cases.
@@ -227,14 +229,24 @@ export class PausedElection implements SessionUser {
   }
 
   #whomToAsk(isBreadcrumbMissing: boolean): readonly NodeRef[] {
-    const { pauses } = this.#parts
+    const { breadcrumb, pauses } = this.#parts
     const isHeld = this.#isHeld
     const named = this.#others
     const unnamed = this.#settings.others.filter(node => !includes(named, node))
-    const isUnnamedAsked =
-      !this.#isOursActive && (isHeld || pauses.isUnsettled || isBreadcrumbMissing)
-    // Without a pause, the NameNodes in the breadcrumb are not asked: the activation fences them.
-    return [...(isHeld ? named : []), ...(isUnnamedAsked ? unnamed : [])]
+    const isDoubtful = isBreadcrumbMissing || breadcrumb.isDoubtful(this.#isOursActive)
+    const isUnnamedAsked = !this.#isOursActive && (isHeld || pauses.isUnsettled || isDoubtful)
+    // Usually the NameNodes in the breadcrumb need not be asked, because the activation fences them.
+    return [...(isHeld || breadcrumb.isRestored ? named : []), ...(isUnnamedAsked ? unnamed : [])]
+  }
+
+  /**
+   * True if there is a reason to take a silent NameNode for active, although the breadcrumb does not
+   * name it. The pause of a standby is none: such a standby is often silent, as for a heap dump.
+   */
+  #suspectsSilence({ mayHaveLostBreadcrumb }: ElectionFacts): boolean {
+    const { breadcrumb, pauses } = this.#parts
+    const isLost = breadcrumb.isRestored || (breadcrumb.names.length === 0 && mayHaveLostBreadcrumb)
+    return !this.#isOursActive && (this.#isHeld || pauses.isUnsettled || isLost)
   }
 
   get #isOursActive(): boolean {
@@ -258,16 +270,18 @@ export class PausedElection implements SessionUser {
     const { local } = this.#settings
     const { breadcrumb, pauses, context, nameNode } = this.#parts
     s.active = answers.find(saysActive)?.node ?? null
-    if (s.active !== null && !this.#isHeld) {
+    if (s.active !== null && !this.#isHeld && !includes(s.names, s.active)) {
       const why = pauses.isUnsettled
         ? 'may have been activated by hand during the pause'
         : 'may still be active, though no breadcrumb names it'
       const text = `${s.active.namenodeId} ${why}, so it is fenced first`
       context.event({ kind: 'decision', text })
     }
-    // If ours has reported active meanwhile, silence is no reason to fence another NameNode.
-    const counted = answers.filter(({ outcome }) => outcome.ok || !this.#isOursActive)
+    const wasHeld = this.#isHeld
+    const counted = answers.filter(({ outcome }) => outcome.ok || this.#suspectsSilence(facts))
     s.names = whoMayBeActive({ local, named: s.names, answers: counted, nameNode })
+    // In the breadcrumb, a paused NameNode would hold back every controller until its pause ends.
+    if (this.#isHeld && !wasHeld && s.active === null) return this.#holdBack()
     assert(
       answers.filter(saysActive).every(({ node }) => includes(s.names, node)),
       'the breadcrumb must name every NameNode that has reported that it is active',
@@ -306,15 +320,18 @@ export class PausedElection implements SessionUser {
 
   #decide(facts: ElectionFacts): Outcome {
     const { active, names } = this.state
-    const others = this.#others
     this.readers.onWritten(names)
     if (!this.#isHeld) return this.#finish(TO_ACTIVATION)
     if (this.#parts.nameNode.isActive) return this.#keep(facts)
     if (active !== null || !this.#hasRole(facts)) return this.#release()
     if (!this.#isFailoverOurs) return this.#finish({ kind: 'keep' })
-    if (others.length === 0) return this.#finish(TO_ACTIVATION)
+    return this.#others.length === 0 ? this.#finish(TO_ACTIVATION) : this.#holdBack()
+  }
+
+  /** Fails the attempt, so that the next one asks the NameNodes again. */
+  #holdBack(): Outcome {
     const why = 'may still be active, and fencing is not allowed during a pause'
-    const text = `Held back by a pause: ${formatNameNodeIds(others)} ${why}`
+    const text = `Held back by a pause: ${formatNameNodeIds(this.#others)} ${why}`
     return this.#fail({ text, failure: 'paused' })
   }
 

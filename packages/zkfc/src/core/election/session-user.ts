@@ -27,6 +27,8 @@ export interface ElectionFacts {
   readonly isBreadcrumbUpToDate: boolean
   /** True if ZooKeeper may have lost the breadcrumb, so that its absence proves nothing. */
   readonly mayHaveLostBreadcrumb: boolean
+  /** True if a doubtful breadcrumb was compared with the NameNodes just before this activation. */
+  readonly hasAskedOthers: boolean
   /** True if another NameNode may have replaced ours without its knowledge. */
   readonly hasLeaseRunOut: boolean
 }

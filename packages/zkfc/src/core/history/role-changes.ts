@@ -382,7 +382,12 @@ class ChangeFinder {
     // lock of its own old session seems to wait for another controller.
     const crumb = find(events, 'breadcrumbRead')
     const isOwn = crumb?.own === true && draft.from !== undefined && !isJustWritten(events, crumb)
-    const from = isOwn ? crumb.namenodeId : (crumb?.names?.namenodeId ?? draft.from)
+    const named = isOwn ? crumb.namenodeId : crumb?.names?.namenodeId
+    // But if the active NameNode needed no activation, the breadcrumb was outdated, as after a restore.
+    const last = events.at(-1)
+    const hasStayed =
+      to === draft.from && last?.kind === 'decision' && last.isAlreadyActive === true
+    const from = hasStayed ? to : (named ?? draft.from)
     const fencedBy = findFencingMethod(events, from)
     const start = draft.unseen ?? this.#nextStart(first, from)
     const seenAt = start?.earlier?.activeAtMs
