@@ -91,7 +91,7 @@ export function isCountedQuorum(
   options: LeaderOptions,
   state: LeaderState,
   when: Condition,
-  orPromised = false,
+  orPromised: boolean,
 ): boolean {
   const fits: Condition = learner => when(learner) && (orPromised || !learner.promised)
   if (isQuorum(options, state, l => fits(l) && (l.counts || l.promised))) return true

@@ -342,7 +342,7 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
         'a quorum is connected, but some of its servers accepted this epoch from another leader',
       )
     }
-    if (state.phase === 'synchronization' && this.#ownLogSynced() && this.#hasReadyQuorum()) {
+    if (state.phase === 'synchronization' && this.#hasReadyQuorum()) {
       this.#enter('broadcast')
       this.#effects.emit({ kind: 'serve', epoch: state.newEpoch })
       state.lastLoggedZxid = Math.max(state.lastLoggedZxid, zxidOf(state.newEpoch, 0))
@@ -370,10 +370,6 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
    */
   #hasQuorumForNextEpoch(): boolean {
     return this.#hasQuorum(({ phase }) => phase === 'agreed', true)
-  }
-
-  #ownLogSynced(): boolean {
-    return this.state.syncedZxid >= this.state.lastLoggedZxid
   }
 
   /** True if a quorum has the leader's history. Learners that started without data count too. */

@@ -153,6 +153,20 @@ describe('a learner whose last zxid is older than the txns in memory', () => {
   })
 })
 
+test.each([{ isLogStuck: true }, { snapshotSizeFactor: -1, logBytes: 0, snapshotBytes: 0 }])(
+  'with %j, no learner is synchronized from the log files',
+  rules => {
+    const behind = { window: ['1:8', '1:9'], log: ['1:5', '1:6', '1:7', '1:8', '1:9'], peer: '1:5' }
+    expect(plan(behind)).toMatch('from the log')
+    expect(plan({ ...behind, rules })).toBe('SNAP')
+  },
+)
+
+test('a leader with no txn in memory reads its log only for a learner that is behind', () => {
+  const asks = peer => needsLog(at(peer), viewOf({ window: [], last: '1:8', peer }))
+  expect(['1:7', '1:8', '1:9'].filter(asks)).toEqual(['1:7'])
+})
+
 test('with forceSnapshotSync, every learner gets a snapshot', () => {
   for (const peer of ['5:2', '7:1', '3:2', '1:1']) {
     expect(plan({ window: HISTORY, peer, rules: { forceSnapshotSync: true } })).toBe('SNAP')

@@ -132,13 +132,10 @@ export function planSync(peerZxid: number, view: SyncView): SyncPlan {
     : snap('the learner has uncommitted txns, and later epochs followed')
 }
 
-/** True if every txn after `peerZxid`, up to `upToZxid`, is in memory. */
-function reachesBackTo(
-  peerZxid: number,
-  { upToZxid, recent }: Pick<SyncView, 'upToZxid' | 'recent'>,
-): boolean {
+/** True if every txn after `peerZxid`, which must be below `upToZxid`, is in memory. */
+function reachesBackTo(peerZxid: number, { recent }: Pick<SyncView, 'recent'>): boolean {
   const { minZxid } = recent
-  if (minZxid === undefined || minZxid > upToZxid) return false
+  if (minZxid === undefined) return false
   return minZxid <= peerZxid || (minZxid === peerZxid + 1 && counterOf(peerZxid) > 0)
 }
 
