@@ -30,10 +30,13 @@ export class LeaseCore {
   readonly keeper: LeaseKeeper
   role: RoleFacts = { holdsRole: false, stage: undefined, isWithdrawing: false }
 
-  constructor(settings: LeaseSettings, identity: ProcessIdentity) {
+  constructor(
+    settings: LeaseSettings,
+    identity: ProcessIdentity,
+    process = { identity, isSearching: false },
+  ) {
     const { context, observed, breadcrumb } = this
     const znode = new OfferedLease(settings.leaseMs, context, this.session)
-    const process = { identity, isSearching: false }
     this.znode = znode
     this.keeper = new LeaseKeeper(settings, { context, observed, znode, process, breadcrumb })
   }

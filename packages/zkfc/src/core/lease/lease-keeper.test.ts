@@ -197,7 +197,9 @@ class World {
 
   run(durationMs) {
     const endMs = this.now + durationMs
-    for (;;) {
+    const startMs = this.now
+    for (let count = 0; ; count++) {
+      if (count > 1000 + this.now - startMs) throw new Error('the controller never comes to rest')
       const next = this.#queue.toSorted((a, b) => a.atMs - b.atMs)[0]
       const wakeMs = this.#core.wakeAt / this.rate
       const atMs = Math.max(this.now, Math.min(next?.atMs ?? Infinity, wakeMs))
