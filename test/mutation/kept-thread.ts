@@ -11,6 +11,9 @@ let thread: Worker | undefined
 /** True if the thread loaded its modules while a change was in force, as in a table of constants. */
 let hasChangedModules = false
 
+// A thread in an endless loop would otherwise outlive an interrupted Stryker.
+process.once('disconnect', () => process.exit(1))
+
 class KeptThread extends EventEmitter implements PoolWorker {
   readonly name = 'kept-thread'
   readonly #options: PoolOptions

@@ -1,11 +1,11 @@
 /** `npm run test:mutation`: runs Stryker once for each area, and prints what the tests missed. */
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { availableParallelism, tmpdir } from 'node:os'
+import { availableParallelism } from 'node:os'
 import { join, relative, resolve } from 'node:path'
 import { Stryker } from '@stryker-mutator/core'
 import { Command } from 'commander'
 import { execaSync } from 'execa'
-import { ROOT } from '../support/paths.ts'
+import { ROOT, temporaryDirectory } from '../support/paths.ts'
 import { changedLines, fileOf, groupSources, readDecisions, type Area } from './decisions.ts'
 
 type Result = Awaited<ReturnType<Stryker['runMutationTest']>>[number]
@@ -33,6 +33,10 @@ const command = new Command('npm run test:mutation --')
   .addHelpText('after', HELP)
   .parse()
 const options = command.opts()
+
+// Stryker changes only copies outside the checkout, so even a run that is killed does no harm.
+const copies = temporaryDirectory('mutation')
+process.on('exit', copies.remove)
 
 const fromRoot = (path: string): string =>
   relative(ROOT, resolve(process.env['INIT_CWD'] ?? '.', path))
@@ -91,9 +95,7 @@ async function mutate(area: Area): Promise<Result[]> {
     vitest: { configFile: 'test/mutation/vitest.config.ts', related: false },
     plugins: ['@stryker-mutator/vitest-runner', './test/mutation/messages.mjs'],
     ignorers: ['messages'],
-    // Stryker changes only a copy outside the checkout, so even a run that is killed does no harm.
-    tempDirName: join(tmpdir(), `baton-mutation-${process.pid}`),
-    cleanTempDir: 'always',
+    tempDirName: copies.path,
     ignorePatterns: ['dist', '/coverage'],
     disableTypeChecks: false,
     concurrency: options.workers,

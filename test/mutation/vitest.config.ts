@@ -19,6 +19,11 @@ export default defineConfig({
   ssr: { resolve: { conditions: ['source', 'node', 'import', 'default'] } },
   plugins: [
     {
+      // Stryker needs the coverage only of its first run, and counting it slows the tests down.
+      name: 'coverage-once',
+      transform: code => code.replace('var c = cov.static', 'if (ns.activeMutant) return; $&'),
+    },
+    {
       // Stryker overrides the option `pool`, so it is set afterwards.
       name: KEPT_THREAD.name,
       configureVitest({ project }) {
