@@ -29,6 +29,33 @@ const DESCRIPTION = [
   'The package contains its own Node.',
 ]
 
+const withFunctions = acts =>
+  Object.fromEntries(
+    Object.entries(acts).map(([name, act]) => [name, `set -e\n${FUNCTIONS}\n${act}\n`]),
+  )
+
+export const debScripts = version =>
+  withFunctions({
+    preinst: `case "$1" in install | upgrade) refuse_downgrade '${version}' ;; esac`,
+    postinst: `if [ "$1" = configure ]; then
+  "$program/setup.sh"
+  [ -z "$2" ] || restart_services
+fi`,
+    prerm: '[ "$1" != remove ] || stop_services',
+    postrm: `case "$1" in
+  remove) ! has_systemd || systemctl daemon-reload ;;
+  purge) purge ;;
+esac`,
+  })
+
+export const rpmScripts = version =>
+  withFunctions({
+    pre: `refuse_downgrade '${version}'`,
+    post: '"$program/setup.sh"\n[ "$1" -lt 2 ] || restart_services',
+    preun: '[ "$1" -gt 0 ] || stop_services',
+    postun: '[ "$1" -gt 0 ] || ! has_systemd || systemctl daemon-reload',
+  })
+
 /**
  * Copies the tree without using hard links. The formats are built at the same time, and tar fails
  * if the build of another format changes a shared file while tar reads it.
@@ -85,24 +112,12 @@ async function makeDeb({ tree, work, out, processor, version, maintainer, env })
     Description: [SUMMARY, ...DESCRIPTION].join('\n '),
   }
   const lines = Object.entries(control).map(([key, value]) => `${key}: ${value}\n`)
-  const scripts = {
-    preinst: `case "$1" in install | upgrade) refuse_downgrade '${version}' ;; esac`,
-    postinst: `if [ "$1" = configure ]; then
-  "$program/setup.sh"
-  [ -z "$2" ] || restart_services
-fi`,
-    prerm: '[ "$1" != remove ] || stop_services',
-    postrm: `case "$1" in
-  remove) ! has_systemd || systemctl daemon-reload ;;
-  purge) purge ;;
-esac`,
-  }
   const folder = join(root, 'DEBIAN')
   mkdirSync(folder)
   writeFileSync(join(folder, 'control'), lines.join(''))
   writeFileSync(join(folder, 'conffiles'), '/etc/logrotate.d/baton-ha\n')
-  for (const [name, act] of Object.entries(scripts)) {
-    writeFileSync(join(folder, name), `#!/bin/sh\nset -e\n${FUNCTIONS}\n${act}\n`, { mode: 0o755 })
+  for (const [name, script] of Object.entries(debScripts(version))) {
+    writeFileSync(join(folder, name), `#!/bin/sh\n${script}`, { mode: 0o755 })
   }
   await makePlain(root, env)
   const file = join(out, `baton-ha_${version}_${PROCESSORS[processor].deb}.deb`)
@@ -116,7 +131,9 @@ async function makeRpm({ tree, work, out, processor, version, maintainer, env })
   await makeRoot(root, tree)
   await makePlain(root, env)
   const target = PROCESSORS[processor].rpm
-  const script = (name, act) => `%${name}\nset -e\n${FUNCTIONS.replaceAll('%', '%%')}\n${act}\n`
+  const scripts = Object.entries(rpmScripts(version)).map(
+    ([name, script]) => `%${name}\n${script.replaceAll('%', '%%')}`,
+  )
   const spec = `
 Name: baton-ha
 Version: ${version}
@@ -132,10 +149,7 @@ Requires(post): /usr/sbin/useradd, /usr/sbin/groupadd
 %description
 ${DESCRIPTION.join('\n')}
 
-${script('pre', `refuse_downgrade '${version}'`)}
-${script('post', '"$program/setup.sh"\n[ "$1" -lt 2 ] || restart_services')}
-${script('preun', '[ "$1" -gt 0 ] || stop_services')}
-${script('postun', '[ "$1" -gt 0 ] || ! has_systemd || systemctl daemon-reload')}
+${scripts.join('\n')}
 %files
 %defattr(-, root, root)
 /usr/lib/baton-ha

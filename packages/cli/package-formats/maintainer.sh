@@ -1,3 +1,4 @@
+# shellcheck shell=sh
 # Shell functions for the scripts that dpkg and rpm run. They are copied into each script, because
 # some scripts run while the package's files are not installed.
 program=/usr/lib/baton-ha

@@ -16,6 +16,7 @@ _baton() {
     esac
     break
   done
+  # shellcheck disable=SC2207 # The bash of macOS has no mapfile.
   COMPREPLY=($(compgen -W "$words" -- "\${COMP_WORDS[COMP_CWORD]}"))
 }
 complete -o default -F _baton baton

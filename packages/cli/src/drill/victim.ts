@@ -27,7 +27,7 @@ export async function findVictim(port: number, what: string): Promise<Victim | u
  * A shell script that sends SIGCONT to the frozen processes. It does so after a timeout, or as soon
  * as its standard input closes, which also happens if the drill's process dies.
  */
-const GUARD = `trap : HUP INT TERM
+const GUARD = /* sh */ `trap : HUP INT TERM
 timeout "$0" cat > /dev/null
 kill -CONT "$@"`
 

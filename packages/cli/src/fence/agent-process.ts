@@ -17,7 +17,7 @@ export interface AgentResult {
  * Kills the agent and its children as soon as descriptor 3 closes. That also happens if a controller
  * ends this program with SIGKILL, so no agent stays behind and cuts the power later.
  */
-const WITH_LIFELINE = '(read _ <&3; kill -9 0) >/dev/null 2>&1 & exec "$0" 3<&-'
+const WITH_LIFELINE = /* sh */ '(read _ <&3; kill -9 0) >/dev/null 2>&1 & exec "$0" 3<&-'
 const OUTPUT_LENGTH_MAX = 64 * 1024
 const EXIT_KILLED = 137
 

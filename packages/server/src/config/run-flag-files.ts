@@ -47,7 +47,8 @@ const FATAL_ERROR = /syntax error|unexpected EOF|No such file or directory$|Perm
  * final period keeps a trailing carriage return from being taken as part of the line break.
  */
 function program({ debianFile, shellVariables, exportedVariables }: FlagFileRun): string {
-  return `exec 87>&1 >/dev/null
+  return /* bash */ `# shellcheck disable=SC2034,SC2043 # The scripts read the variables.
+exec 87>&1 >/dev/null
 readonly baton_dir=$ZOOCFGDIR baton_name=$1
 set -T -- start-foreground
 trap 'echo "at $LINENO \${BASH_SOURCE-}" >&87' DEBUG
@@ -65,7 +66,7 @@ for baton_key in ${shellVariables.join(' ')}; do baton_report "$baton_key"; done
 for baton_key in ${exportedVariables.join(' ')}; do
   [[ $(declare -p "$baton_key" 2>&1) == 'declare -x'* ]] && baton_report "$baton_key"
 done
-echo done >&87`
+echo 'done' >&87`
 }
 
 /**
@@ -76,7 +77,7 @@ echo done >&87`
 function source(path: string): string {
   const isForeign = `[[ -k \${baton_file%/*} && ! -O $baton_file ]]`
   const refuse = `echo "foreign $baton_file" >&87; exit`
-  return `baton_file=${path}; if ${isForeign}; then ${refuse}; fi; . "$baton_file"`
+  return /* bash */ `baton_file=${path}; if ${isForeign}; then ${refuse}; fi; . "$baton_file"`
 }
 
 /**

@@ -83,7 +83,7 @@ sockets() {
     [ -r "$table" ] || continue
     # The shell reads byte by byte, which is too slow for the table of a large NameNode.
     grep -F ":$hex " "$table" |
-    while read -r slot here there state queue timer retrans user timeout inode rest; do
+    while read -r _slot here _there state _queue _timer _retrans _user _timeout inode _rest; do
       case $here in *:"$hex") echo "$state $inode" ;; esac
     done
   done
@@ -97,6 +97,7 @@ listening() { sockets | grep -q '^0A '; }
 started() {
   pid=$1
   line=$(cat "/proc/$pid/stat" 2>/dev/null) || return 0
+  # shellcheck disable=SC2086 # The line is split into its fields.
   set -- \${line##*) }
   state=$1
   start=\${20}
@@ -115,6 +116,7 @@ holders_by_hand() {
   done)
   [ -n "$inodes" ] || return 0
   for dir in /proc/[0-9]*; do
+    # shellcheck disable=SC2010 # Only the targets of the links are searched.
     if ls -l "$dir/fd" 2>/dev/null | grep -qF -e "$inodes"; then echo "\${dir#/proc/}"; fi
   done
 }
@@ -156,7 +158,7 @@ const FIND_HOLDERS = `
   fi
 `
 
-export const REMOTE_SCRIPT = `${FUNCTIONS}
+export const REMOTE_SCRIPT = /* sh */ `${FUNCTIONS}
 kill_holders() {
   if [ -n "$fuser" ]; then
     fuser -k "$port/tcp" >/dev/null 2>&1
@@ -191,6 +193,7 @@ main() {${FIND_HOLDERS}  kill_holders
   while [ "$rounds" -gt 0 ]; do
     left=$(alive)
     if [ -z "$left" ] && ! listening; then say fenced "$found"; exit 0; fi
+    # shellcheck disable=SC2086 # Each pid is an argument.
     if [ -n "$left" ] && [ "$rounds" -le 30 ] && ending $left; then say ending "$found"; exit 0; fi
     rounds=$((rounds - 1))
     pause
@@ -209,7 +212,7 @@ main "$@" </dev/null
  * The remote script for a dry run of `sshfence`. It finds the processes on the port, but kills
  * nothing. It only sends signal 0, which tests the permission to kill them.
  */
-export const REMOTE_REHEARSAL = `${FUNCTIONS}
+export const REMOTE_REHEARSAL = /* sh */ `${FUNCTIONS}
 main() {${FIND_HOLDERS}
   names=
   for one in $found; do

@@ -64,7 +64,7 @@ const SIMPLE_COMMAND = /^[^;&|<>()`\n]*$/
  * Shell code that examines a fencing script without running it. It prints the time limit that the
  * script declares, if any.
  */
-const EXAMINE_SCRIPT = `
+const EXAMINE_SCRIPT = /* bash */ `
 [ -e "$1" ] || exit 3
 [ -f "$1" ] && [ -x "$1" ] || exit 4
 head -c 1000000 "$1" | sed -nE '/^BATON_FENCING_LIMIT_SECONDS=[0-9]+[[:space:]]*$/p' | tail -n 1`

@@ -116,7 +116,7 @@ const POLICY_OPTIONS = {
 } as const
 
 /** Loads the key files into the ssh agent, runs the remaining arguments, and stops the agent. */
-const WITH_AGENT = `
+const WITH_AGENT = /* sh */ `
 count=$1
 shift
 while [ "$count" -gt 0 ]; do

@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # ensemble.sh ZOO_CFG: checks that every coordination server in the file, Java's or Baton's, is
 # serving. Exits with 1 if one is not. Needs only bash.
 lines() { sed 's/^[[:space:]]*//; s/[[:space:]]*$//' "$@"; }

@@ -1,3 +1,4 @@
+# shellcheck shell=sh
 # Creates the principals, and writes their keytabs into the new folder keytabs. Run it with sh on
 # the host of an MIT KDC. It stops at a principal that exists, so it never replaces a key in use.
 set -e
