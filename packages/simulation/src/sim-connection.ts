@@ -330,14 +330,18 @@ class SimFlow {
 
   push(segment: Unsent<Segment>): void {
     const { sim } = this.#network
-    const delayMs = this.#network.sampleDelayMs(this.#from.process.host, this.#to().process.host)
+    const from = this.#from.process.host
+    const to = this.#to().process.host
+    const delayMs = this.#network.sampleDelayMs(from, to)
     if (delayMs === undefined) {
       // This TCP segment was lost on every retransmission. Break the connection with a timeout, as
       // TCP does.
       sim.event(0, () => this.#from.breakLink('ETIMEDOUT'))
       return
     }
-    this.#lastAt = Math.max(this.#lastAt, sim.now + delayMs)
+    const { bytesPerMs = Infinity } = this.#network.link(from, to)
+    const sendingMs = segment.kind === 'data' ? segment.bytes.length / bytesPerMs : 0
+    this.#lastAt = Math.max(this.#lastAt, sim.now + delayMs) + sendingMs
     this.#queue.push({ ...segment, at: this.#lastAt } as Segment)
     if (segment.kind === 'data') this.queuedBytes += segment.bytes.length
     this.#arm()

@@ -19,6 +19,8 @@ export interface LinkOptions {
    * the delay doubles with each further loss.
    */
   readonly loss: number
+  /** The speed of each connection, in each direction. By default it is unlimited. */
+  readonly bytesPerMs?: number
 }
 
 export interface CutOptions {
